@@ -1,12 +1,13 @@
 'use strict';
 
 /**
- * The arrows between the rooms of src/: a room imports only rooms that stand before it in ROOMS.
+ * The layers of src/: a module may import only modules that come before it in MODULES.
  * src/ledger and src/raft/core do no I/O.
  */
 
-const ROOMS = [
+const MODULES = [
   'platform',
+  'errors',
   'log',
   'discovery',
   'raft',
@@ -17,7 +18,9 @@ const ROOMS = [
   'security',
   'group',
   'partitions',
+  'streams',
   'proto',
+  'service',
   'api',
   'webhooks',
   'node',
@@ -53,33 +56,33 @@ const IO_MODULES = [
   'worker_threads',
 ].join('|');
 
-/** What a room may not import although it stands further up. */
-const APART = {
+/** Imports that are forbidden although their target comes earlier in MODULES. */
+const FORBIDDEN = {
   discovery: ['log'],
   ledger: ['raft', 'discovery'],
   proto: ['log', 'discovery', 'raft', 'ledger', 'ids', 'projection', 'group'],
-  client: ['log', 'raft', 'discovery', 'ids', 'projection', 'group', 'api', 'webhooks', 'node'],
-  bench: ['node', 'api'],
+  client: ['log', 'raft', 'discovery', 'ids', 'projection', 'group', 'streams', 'service', 'api', 'webhooks', 'node'],
+  bench: ['node', 'service', 'api'],
   // It runs in a browser.
-  console: ROOMS.filter((room) => room !== 'console'),
+  console: MODULES.filter((name) => name !== 'console'),
 };
 
-const roomRules = ROOMS.map((room, at) => {
-  const forbidden = [...(APART[room] ?? []), ...ROOMS.slice(at + 1)];
+const layerRules = MODULES.map((name, at) => {
+  const forbidden = [...(FORBIDDEN[name] ?? []), ...MODULES.slice(at + 1)];
   return {
-    name: `arrows-of-${room}`,
-    comment: `src/${room} may not import ${forbidden.join(', ')}: see the arrows at the head of this file.`,
+    name: `layer-of-${name}`,
+    comment: `src/${name} may not import ${forbidden.join(', ')}: see the list at the top of this file.`,
     severity: 'error',
-    from: { path: `^src/${room}/` },
+    from: { path: `^src/${name}/` },
     to: { path: `^src/(${forbidden.join('|')})/` },
   };
 }).filter(({ to }) => to.path !== '^src/()/');
 
 module.exports = {
   forbidden: [
-    ...roomRules,
+    ...layerRules,
     {
-      name: 'pure-rooms-do-no-io',
+      name: 'pure-modules-do-no-io',
       comment: 'src/raft/core and src/ledger decide from their arguments alone; nothing on their way out may do I/O.',
       severity: 'error',
       from: { path: PURE },

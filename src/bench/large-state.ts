@@ -4,7 +4,7 @@
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { ClusterProcess } from './cluster-process';
-import { median, medianRatio, type Rounds, runAlternating } from './load/by-turns';
+import { median, medianRatio, type Rounds, runAlternating } from './load/alternating-runs';
 import { type LoadResult } from './load/closed-loop';
 import { untilQuiet } from './load/quiet-machine';
 import { runStep } from './load/suite';

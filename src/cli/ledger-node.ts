@@ -7,7 +7,7 @@ import { OPTIONS, environmentName } from '../node/config/option-table';
 import { mergeSources } from '../node/config/sources';
 import type * as Run from '../node/run';
 import { programVersion } from '../node/version';
-import { optimiseEarly } from '../platform/early-optimisation';
+import { optimiseEarly } from '../platform/tuning/early-optimisation';
 import { ExitCode, failureOf, redactUsage } from './failure';
 import { onStdoutClosed, reportUncaughtErrors, retryPartialStdoutWrites } from './process-end';
 

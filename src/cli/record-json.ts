@@ -1,5 +1,5 @@
 import { isUtf8 } from 'node:buffer';
-import { decodeLedgerRecord } from '../client/ledger-record';
+import { decodeLedgerRecord } from '../client/streams/ledger-record';
 
 /** Record type of ledger records. */
 export const LEDGER_RECORD = 1;

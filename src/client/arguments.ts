@@ -37,7 +37,7 @@ import {
   type UInt64,
   type Value,
 } from './types';
-import { type ListWebhooksOptions, type RotateSecretOptions, type WebhookOptions } from './webhook-calls';
+import { type ListWebhooksOptions, type RotateSecretOptions, type WebhookOptions } from './streams/webhook-calls';
 
 const MAX_U64 = 0xffff_ffff_ffff_ffffn;
 const MAX_U128 = 1n << 128n;

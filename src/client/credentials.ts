@@ -3,7 +3,7 @@ import { isIP } from 'node:net';
 import { checkServerIdentity, createSecureContext } from 'node:tls';
 import { type ChannelCredentials, credentials, InterceptingCall, type Interceptor } from '@grpc/grpc-js';
 import { redactSecrets } from '../platform/redact';
-import { insecureKeyMode } from '../security/key-rights';
+import { insecureKeyMode } from '../security/key-file-mode';
 import { withTrustAnchors } from '../security/trust-anchors';
 import { invalidArgument } from './errors';
 import { type CredentialOptions } from './types';

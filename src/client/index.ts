@@ -2,8 +2,8 @@
 export { LedgerClient } from './ledger-client';
 export { LedgerError, ClientReason, type ErrorCode } from './errors';
 export { partitionOfKey } from '../partitions/key-partition';
-export type { LogStream } from './log-stream';
-export { packTransfers } from './row-packing';
+export type { LogStream } from './streams/log-stream';
+export { packTransfers } from './batching/row-packing';
 export { parseKeys, type ProvenTransfer, type PublishedKeys, verifyProof } from '../proof/verify-proof';
 export {
   headJson,
@@ -26,12 +26,12 @@ export {
 export type { SignedHead } from '../proof/signed-head';
 export { newKsuid } from './ksuid';
 export { uuidV7 } from './uuid-v7';
-export { decodeLedgerRecord, type LedgerRecord } from './ledger-record';
+export { decodeLedgerRecord, type LedgerRecord } from './streams/ledger-record';
 export { resultName } from '../ledger/commands/result-codes';
 export { whyUnsendable } from './arguments';
 export type { DryRunStream } from './dry-run';
 export type { AccessKeyView, GroupStatus, MemberView, NodeStatus, ServerStatus, SqlRows } from './cluster-calls';
-export type { ListWebhooksOptions, RotateSecretOptions, WebhookOptions, WebhookView } from './webhook-calls';
-export type { ResetConsumerOptions } from './log-stream';
+export type { ListWebhooksOptions, RotateSecretOptions, WebhookOptions, WebhookView } from './streams/webhook-calls';
+export type { ResetConsumerOptions } from './streams/log-stream';
 export { type ClientSettings, clientSettings, type SettingsOptions } from './settings';
 export type * from './types';

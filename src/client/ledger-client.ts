@@ -2,8 +2,8 @@ import { type ConsistencyProof } from '../proof/consistency-proof';
 import { type SignedHead } from '../proof/signed-head';
 import { type TransferProof } from '../proof/transfer-proof';
 import * as args from './arguments';
-import { balanceStream } from './balance-stream';
-import { BatchPipe } from './batch-pipe';
+import { balanceStream } from './streams/balance-stream';
+import { BatchPipe } from './batching/batch-pipe';
 import { type Attempt, Caller, type CallLimits } from './caller';
 import {
   accessPolicy,
@@ -40,18 +40,18 @@ import {
   retryWithId,
   unknownOutcome,
 } from './errors';
-import { type ResumeOptions } from './followed-stream';
+import { type ResumeOptions } from './streams/resumable-stream';
 import { checkpoint, LedgerCalls, signedHead } from './ledger-calls';
-import { consume, logRange, produce, produceRequest, produceStream, type Values } from './log-calls';
-import { createStream, deleteStream, describeStream, listStreams, LogStream } from './log-stream';
-import { recordStream } from './record-stream';
+import { consume, logRange, produce, produceRequest, produceStream, type Values } from './streams/log-calls';
+import { createStream, deleteStream, describeStream, listStreams, LogStream } from './streams/log-stream';
+import { recordStream } from './streams/record-stream';
 import { isReturnedTransfer } from './returned-fields';
-import { RowSender } from './row-lane';
+import { RowSender } from './batching/row-sender';
 import { SeenPosition } from './seen-position';
 import { checked, fieldsOf, type ObjectShape } from './shape';
 import { sqlValueOf } from './sql-parameters';
 import { transferIdsOf } from './transaction-ids';
-import { TransferBatcher } from './transfer-lane';
+import { TransferBatcher } from './batching/transfer-batcher';
 import { uuidV7 } from './uuid-v7';
 import {
   createWebhook,
@@ -63,7 +63,7 @@ import {
   type RotateSecretOptions,
   type WebhookOptions,
   type WebhookView,
-} from './webhook-calls';
+} from './streams/webhook-calls';
 import {
   type AccountChange,
   type AccountHandle,

@@ -2,7 +2,7 @@
 import * as wire from '../proto/ledger-v1';
 import { ConsistencyLevel } from '../proto/ledger-v1';
 import { type Int64 } from '../proto/log-v1';
-import { KIND_NUMBERS } from './batch-codec';
+import { KIND_NUMBERS } from './batching/batch-codec';
 import { LedgerError } from './errors';
 import { isReturnedAccount, requestedAmount } from './returned-fields';
 import {

@@ -1,7 +1,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import { get } from './api';
 import { Loading, useLoaded } from './loading';
-import { type Account } from './shapes';
+import { type Account } from './api-types';
 import { Statement } from './statement';
 import { AccountLink, Table, Time } from './table';
 

@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks';
 import { post } from './api';
 import { ErrorAlert, useLoaded } from './loading';
 import { type MonitorState } from './samples';
-import { type Access, type Cluster, type Member } from './shapes';
+import { type Access, type Cluster, type Member } from './api-types';
 import { Size, Table, Time } from './table';
 
 export function ClusterView({ cluster, samples }: { cluster: Cluster; samples: MonitorState['samples'] }) {

@@ -1,5 +1,5 @@
 import { type Sample } from './samples';
-import { type WriteSeconds } from './shapes';
+import { type WriteSeconds } from './api-types';
 
 /**
  * Returns a quantile of the write latency across all nodes between two samples, in milliseconds, or undefined if there

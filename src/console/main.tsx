@@ -3,7 +3,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { Accounts, AccountView } from './accounts';
 import { ClusterView } from './cluster';
 import { Log } from './log';
-import { Notices } from './news';
+import { Notices } from './notices';
 import { Overview } from './overview';
 import { ProofView } from './proof';
 import { useSamples, type MonitorState } from './samples';

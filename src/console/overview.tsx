@@ -1,7 +1,7 @@
 import { Chart, type Line } from './chart';
 import { writeLatencyMs } from './latency';
 import { type Sample, type MonitorState } from './samples';
-import { type Cluster } from './shapes';
+import { type Cluster } from './api-types';
 import { Table } from './table';
 
 const GIBIBYTE = 2 ** 30;

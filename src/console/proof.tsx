@@ -1,6 +1,6 @@
 import { save } from './api';
 import { Loading, useLoaded } from './loading';
-import { type TransferProof } from './shapes';
+import { type TransferProof } from './api-types';
 import { Time, TransferLink } from './table';
 
 /**

@@ -3,7 +3,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { type CallError, getFrom } from './api';
 import { currentNode, switchToNode, HOME } from './node';
 import { isReachable, updateReachableNodes } from './reach';
-import { type Cluster } from './shapes';
+import { type Cluster } from './api-types';
 
 const POLL_INTERVAL_MS = 1_000;
 /** With this timeout, a node that is down is noticed within two seconds. */

@@ -3,7 +3,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { downloadPages, get } from './api';
 import { Chart } from './chart';
 import { ErrorAlert, useLoaded } from './loading';
-import { type Account, type Entry, type Statement as Page } from './shapes';
+import { type Account, type Entry, type Statement as Page } from './api-types';
 import { AccountLink, Table, Time, TransferLink } from './table';
 
 const PAGE_SIZE = 100;

@@ -1,5 +1,5 @@
 import { Loading, useLoaded } from './loading';
-import { type Cluster, type Streams } from './shapes';
+import { type Cluster, type Streams } from './api-types';
 import { Table, Time } from './table';
 
 interface Description {

@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks';
 import { post } from './api';
 import { fieldValue } from './form-field';
 import { ErrorAlert, Loading, useLoaded } from './loading';
-import { type Access, type Hold, type Transfer } from './shapes';
+import { type Access, type Hold, type Transfer } from './api-types';
 import { AccountLink, Table, Time, TransferLink } from './table';
 
 const PAGE_SIZE = 100;

@@ -1,5 +1,5 @@
 import { clusterConflict, nameConflictText } from '../platform/cluster-identity';
-import { type DropCounter } from './drops';
+import { type DropCounter } from './drop-counter';
 import { openEnvelope, type OpenedEnvelope } from './envelope';
 import { type Keyring } from './keyring';
 import { parseMessages, type GossipMessage } from './messages';

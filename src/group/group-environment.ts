@@ -6,7 +6,7 @@ import {
   type Random,
   type Scheduler,
 } from '../platform/environment';
-import { maintenanceTimers } from '../platform/upkeep-timers';
+import { maintenanceTimers } from '../platform/maintenance-timers';
 import { systemScheduleOnce, type ScheduleOnce } from './change-signal';
 
 /**

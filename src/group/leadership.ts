@@ -2,7 +2,7 @@ import { NodeError } from './node-port';
 import type { CoreStatus, NodeId } from '../raft/core';
 import type { Replica } from '../raft/replica/replica';
 import { CallError } from '../raft/transport';
-import { type CallMember, PEER_CALLS, decodeJson, encodeJson, textField } from './peer-calls';
+import { type CallMember, PEER_CALLS, decodeJson, encodeJson, textField } from './peers/peer-calls';
 
 interface LeadershipOptions {
   readonly replica: Pick<Replica, 'isLeader' | 'status' | 'transferLeadership'>;

@@ -11,8 +11,8 @@ import type { RestorePoint, StateMachine } from '../raft/replica/state-machine';
 import type { Attachment } from '../raft/snapshot';
 import type { IdArchive } from '../ids/id-archive';
 import type { IdStore } from '../ids/id-store';
-import { LogTree, LogTreeReader } from './log-tree';
-import { rowsToStore } from './plain-outcomes';
+import { LogTree, LogTreeReader } from './integrity/log-tree';
+import { rowsToStore } from './storage/plain-outcomes';
 import { dryRunEnded } from './dry-run/dry-run-protocol';
 import type { DryRunSource } from './dry-run/dry-run-thread';
 

@@ -13,9 +13,9 @@ import {
   type RecordPage,
   type SubmitRequest,
 } from './node-port';
-import type { Quarantine } from './quarantine';
-import { encodeToken } from './token';
-import type { TransferProofs } from './transfer-proofs';
+import type { Quarantine } from './integrity/quarantine';
+import { encodeToken } from './consistency-token';
+import type { TransferProofs } from './integrity/transfer-proofs';
 
 /** The parts of a group that serve requests. */
 export interface ServingGroup extends Pick<GroupRuntime, 'machine' | 'writes' | 'barrier' | 'records' | 'replica'> {

@@ -2,7 +2,7 @@ import { NodeError } from './node-port';
 import type { Configuration, ConfigurationChange, ConfigurationRefusal, CoreStatus, NodeId } from '../raft/core';
 import type { Replica } from '../raft/replica/replica';
 import { CallError } from '../raft/transport';
-import { type CallMember, decodeJson, encodeJson, PEER_CALLS, textField } from './peer-calls';
+import { type CallMember, decodeJson, encodeJson, PEER_CALLS, textField } from './peers/peer-calls';
 
 type MemberChange = 'add' | 'remove';
 

@@ -1,5 +1,5 @@
 import type { LedgerReader } from '../ledger/reader';
-import { recordDigest } from '../ledger/tables/key-memory';
+import { recordDigest } from '../ledger/metadata/idempotency-key-table';
 import { STREAMS_VERSION } from '../ledger/tables/tables';
 import { iterateChunks, RecordType } from '../log/chunk';
 import { decodeProducedRecord, type ProducerSequence } from '../log/produced-record';

@@ -4,7 +4,7 @@ import { LogDamageError, LogRangeError } from '../log/log-errors';
 import type { LogStore } from '../log/log-store';
 import type { FetchResult, FetchedBatch, ProjectionSource } from '../projection/source';
 import type { ChangeSignal } from './change-signal';
-import { firstMissingOutcome, OutcomeDamageError, type OutcomeManager } from './outcome-keeper';
+import { firstMissingOutcome, OutcomeDamageError, type OutcomeManager } from './storage/outcome-manager';
 
 const LONG_POLL_MS = 1_000;
 

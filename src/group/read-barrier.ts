@@ -1,7 +1,7 @@
 import { NodeError, type Consistency } from './node-port';
 import { ReplicaError } from '../raft/replica/errors';
 import type { Replica } from '../raft/replica/replica';
-import { decodeToken, tokenInvalid } from './token';
+import { decodeToken, tokenInvalid } from './consistency-token';
 import { nodeErrorOf } from './write-forwarding';
 
 /** Maximum time that a stale read waits for the leader when this node's state is older than the read allows. */

@@ -4,7 +4,7 @@ import type { EventLog } from '../platform/environment';
 import { ReplicaError } from '../raft/replica/errors';
 import type { Replica } from '../raft/replica/replica';
 import { CallError } from '../raft/transport';
-import { type QueryMember, PEER_CALLS, decodeJson, encodeJson, rulesVersionField, textField } from './peer-calls';
+import { type QueryMember, PEER_CALLS, decodeJson, encodeJson, rulesVersionField, textField } from './peers/peer-calls';
 
 interface RulesUpgradeOptions {
   readonly replica: Pick<Replica, 'id' | 'isLeader' | 'status' | 'appliedIndex' | 'linearizable' | 'submit'>;

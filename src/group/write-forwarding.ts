@@ -16,7 +16,7 @@ import {
   decodeSubmit,
   encodeTraced,
   decodeTraced,
-} from './peer-calls';
+} from './peers/peer-calls';
 
 /** Hooks through which the leader of a ledger partition handles cross-partition transfers. */
 export interface CrossTransferWrites {

@@ -10,7 +10,7 @@ import { IdArchive } from './id-archive';
 import type { IdIndex } from './id-index';
 import { IdRun } from './id-run';
 import { INDEX_SUFFIX, parseIndexFileName, indexFile } from './index-format';
-import { IndexManager } from './index-keeper';
+import { IndexManager } from './index-manager';
 import { IdFileDamageError, newerRunFormatError, runBytes, runFile, parseRunFileName } from './run-format';
 import { type RunMaker, InThreadRunMaker } from './run-maker';
 import { DAMAGED_SUFFIX, RunReceiver } from './run-receiver';

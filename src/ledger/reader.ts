@@ -10,19 +10,19 @@ import {
   incomingTransferView,
   type CrossTransferView,
   crossTransferView,
-} from './crossing-views';
+} from './cross-transfer-views';
 import { IdKind, textIdWords, TransferFields, TransferFlag } from './commands/transfer-fields';
 import { toBigInt64, word } from './commands/words';
 import { invariant } from './invariant';
-import { findIncomingTransfer } from './tables/arrived-transfer';
-import { type AccessKey } from './tables/access-table';
-import { type CatalogPartition, type CatalogStream } from './tables/catalog-table';
+import { findIncomingTransfer } from './tables/incoming-transfer';
+import { type AccessKey } from './metadata/access-table';
+import { type CatalogPartition, type CatalogStream } from './metadata/catalog-table';
 import { HoldStatus } from './tables/hold-table';
 import { type LedgerEntry } from './tables/ledger-table';
-import { type ConsumerPositions } from './tables/position-table';
-import { type ProducerState } from './tables/producer-table';
+import { type ConsumerPositions } from './metadata/position-table';
+import { type ProducerState } from './metadata/producer-table';
 import { type Tables } from './tables/tables';
-import { type Webhook } from './tables/webhook-table';
+import { type Webhook } from './metadata/webhook-table';
 import { RefKind, REMOTE_LOCATION_BYTES, TransferExtras } from './tables/transfer-extras';
 import { Row, RowFlag } from './tables/transfer-row';
 

@@ -8,7 +8,7 @@ import {
   decodeNonTransfer,
   LogRecordField,
 } from './commands/command-codec';
-import { IdCollector } from './commands/named-ids';
+import { IdCollector } from './commands/id-collector';
 import { OUTCOME_ROW_BYTES } from './commands/outcome-row';
 import { PACKED_ROW_BYTES } from './commands/packed-rows';
 import { ResultCode } from './commands/result-codes';
@@ -18,17 +18,17 @@ import { WireReader } from './commands/wire';
 import { wordsOf } from './commands/words';
 import { invariant } from './invariant';
 import { type LedgerReader, StateReader } from './reader';
-import { AccessRules } from './rules/access-rules';
+import { AccessRules } from './metadata/access-rules';
 import { ApplyContext } from './rules/apply-context';
-import { CatalogRules } from './rules/catalog-rules';
+import { CatalogRules } from './metadata/catalog-rules';
 import { MoneyRules } from './rules/money-rules';
-import { PositionRules } from './rules/position-rules';
+import { PositionRules } from './metadata/position-rules';
 import { SnapshotReader } from './snapshot/snapshot-reader';
-import { WebhookRules } from './rules/webhook-rules';
+import { WebhookRules } from './metadata/webhook-rules';
 import { writeSnapshot } from './snapshot/snapshot-writer';
 import { StateHasher, StateSlices } from './snapshot/state-hash';
 import { assertInvariants } from './snapshot/state-invariants';
-import { recordDigest } from './tables/key-memory';
+import { recordDigest } from './metadata/idempotency-key-table';
 import { type ArchivedRow, type RowArchive } from './tables/row-archive';
 import {
   CONSUMER_ADMIN_VERSION,

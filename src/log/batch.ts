@@ -17,7 +17,7 @@
  * comparison of nodes are based on it. The positions of magic, version, CRC and length and the range of the CRC are the
  * same in all format versions, so that an old program can tell a newer batch from a damaged one.
  */
-import { copyInto, rarelyCountedBuffer } from '../platform/rarely-counted-memory';
+import { copyInto, rarelyCountedBuffer } from '../platform/tuning/rarely-counted-memory';
 import { createHash, hash } from 'node:crypto';
 import { crc32 } from 'node:zlib';
 import { readU64, writeU64 } from '../platform/u64';

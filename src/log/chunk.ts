@@ -11,7 +11,7 @@
  * The subject follows the body. It is the name of the authenticated caller that wrote the records, in UTF-8, and is
  * empty if the caller had no credentials.
  */
-import { copyInto, rarelyCountedBuffer } from '../platform/rarely-counted-memory';
+import { copyInto, rarelyCountedBuffer } from '../platform/tuning/rarely-counted-memory';
 
 export const CHUNK_HEADER_BYTES = 16;
 

@@ -20,7 +20,7 @@ import {
   segmentName,
 } from './segment-header';
 import { type Scan, scanSegment } from './segment-scan';
-import { analyzeTail, adjustForShortFile } from './tail-judgement';
+import { analyzeTail, adjustForShortFile } from './tail-analysis';
 import { TermRuns } from './term-runs';
 import { keepCopy, keepCopyIfSpace } from './torn-files';
 

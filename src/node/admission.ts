@@ -1,5 +1,5 @@
 import { systemClock, type EventLog } from '../platform/environment';
-import { maintenanceTimers } from '../platform/upkeep-timers';
+import { maintenanceTimers } from '../platform/maintenance-timers';
 import { StartupError } from '../platform/startup-error';
 import type { NodePort } from '../group/node-port';
 import { type AccessKeys } from '../security/access-keys';
@@ -10,8 +10,8 @@ import { type IssuerTokens } from '../security/issuer-tokens';
 import { IssuedKeys } from '../security/issued-keys';
 import { type AccessState, PolicyFreshness } from '../security/policy-freshness';
 import { withRescueKey } from '../security/rescue-key';
-import { ClusterPolicy } from '../security/rights/cluster-policy';
-import { PolicyFiles } from '../security/rights/policy-files';
+import { ClusterPolicy } from '../security/permissions/cluster-policy';
+import { PolicyFiles } from '../security/permissions/policy-files';
 import type { NodeCertificates } from './certificates';
 import type { NodeConfig } from './config/node-config';
 import { FIRST_GROUP } from './data/data-directory';

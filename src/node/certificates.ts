@@ -1,8 +1,8 @@
 import { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import { type EventLog } from '../platform/environment';
-import { maintenanceTimers } from '../platform/upkeep-timers';
-import { insecureKeyMode } from '../security/key-rights';
+import { maintenanceTimers } from '../platform/maintenance-timers';
+import { insecureKeyMode } from '../security/key-file-mode';
 import { LiveCertificates, type CertificateExpiry } from '../security/live-certificates';
 import type { TlsFiles, TlsUse } from '../security/tls-material';
 import type { NodeConfig } from './config/node-config';

@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import { ChangeSignal } from '../group/change-signal';
 import { type GroupRuntime } from '../group/group-runtime';
-import { PEER_CALLS } from '../group/peer-calls';
-import { ConsumerCoordinator } from '../partitions/consumer-desk';
+import { PEER_CALLS } from '../group/peers/peer-calls';
+import { ConsumerCoordinator } from '../streams/consumer-coordinator';
 import { systemClock } from '../platform/environment';
 import { type IncomingCall, type PeerTransport } from '../raft/transport';
 

@@ -1,6 +1,6 @@
 import { createHistogram } from 'node:perf_hooks';
 import { Gauge, type Registry } from 'prom-client';
-import { maintenanceTimers } from '../platform/upkeep-timers';
+import { maintenanceTimers } from '../platform/maintenance-timers';
 
 const SAMPLE_INTERVAL_MS = 250;
 const NANOS_PER_MILLI = 1e6;

@@ -13,13 +13,13 @@ import { formatAddress, type HostPort, isLoopback } from './config/units';
 import { DataDirectory, FIRST_GROUP } from './data/data-directory';
 import { NodeCertificates } from './certificates';
 import { openConsumerCoordinator } from './consumers';
-import { ApiServers } from './doors';
+import { ApiServers } from './api-servers';
 import { gossipTags, loadKeyring } from './membership/gossip-setup';
-import type { DryRunOptions } from '../group/dry-run/dry-run-desk';
+import type { DryRunOptions } from '../group/dry-run/dry-run-manager';
 import { GroupRuntime, type GroupOptions } from '../group/group-runtime';
 import { ClusterEntry } from './membership/cluster-entry';
 import { memberDetails } from './membership/introduction';
-import { JoinService } from './membership/join-desk';
+import { JoinService } from './membership/join-service';
 import { LedgerGroups } from './groups/ledger-groups';
 import { NodeGroups } from './groups/node-groups';
 import { Lifecycle } from './lifecycle';
@@ -34,11 +34,11 @@ import { expectProjection, type NodeProjection, startProjection } from './projec
 import { repairPeers } from './peers/repair-peers';
 import { openRpcPort, type RpcPort } from './rpc-port';
 import { StartupError } from '../platform/startup-error';
-import { maintenanceTimers } from '../platform/upkeep-timers';
+import { maintenanceTimers } from '../platform/maintenance-timers';
 import { NodeTracer } from './tracing/node-tracer';
 import { SpanExporter } from './tracing/span-exporter';
 import { programVersion } from './version';
-import { WebhookDispatcher } from '../webhooks/webhook-desk';
+import { WebhookDispatcher } from '../webhooks/webhook-dispatcher';
 
 /**
  * Overrides for parts of the node. Tests use them to simulate older versions and to set smaller files and other limits.

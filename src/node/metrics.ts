@@ -2,7 +2,7 @@ import { Counter, Gauge, Registry, collectDefaultMetrics } from 'prom-client';
 import { addEventLoopLag, NEVER_MS } from './event-loop-lag';
 import type { ConsumerLag } from './consumer-lag';
 import type { WriteTimes } from '../group/write-times';
-import type { PostCounts } from '../webhooks/webhook-desk';
+import type { PostCounts } from '../webhooks/webhook-dispatcher';
 import type { CertificateExpiry } from '../security/live-certificates';
 
 /** The source of the metrics. It is read only during a scrape, so that counting stays cheap. */

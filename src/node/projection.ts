@@ -7,7 +7,7 @@ import {
   type RowsRequest,
 } from '../group/node-port';
 import type { HistoryResultOf, AsOf, HistoryQuery } from '../ledger/history';
-import { HistoryRefusal, type HistoryRefusalReason } from '../projection/history/history-desk';
+import { HistoryRefusal, type HistoryRefusalReason } from '../projection/history/history-service';
 import type { ProjectionTarget } from '../projection/database';
 import { ProjectionProcess } from '../projection/process';
 import type { ProjectionStatus } from '../projection/source';

@@ -13,7 +13,7 @@ import { systemClock } from '../platform/environment';
 import type { NodeIdentity } from '../raft/stable';
 import type { Finding, OnFinding } from './finding';
 import { auditLog, listSegments, type SegmentFileInfo } from './log-audit';
-import { OutcomeFileReader } from './outcome-rows';
+import { OutcomeFileReader } from './outcome-file-reader';
 import { ReadOnlyFiles } from './read-only-files';
 import { auditSnapshot, type VerifiedSnapshot, listSnapshotFiles } from './snapshot-audit';
 import { findConsistentEnds } from './ledger-ends';

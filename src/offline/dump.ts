@@ -16,7 +16,7 @@ import { ConfigurationFormatError, decodeConfiguration, type Configuration } fro
 import type { Finding } from './finding';
 import { LedgerCodeMap } from './ledger-codes';
 import { auditLog, listSegments, type SegmentStart, type SegmentFileInfo } from './log-audit';
-import { OutcomeFileReader } from './outcome-rows';
+import { OutcomeFileReader } from './outcome-file-reader';
 import { ReadOnlyFiles } from './read-only-files';
 import { listSnapshotFiles } from './snapshot-audit';
 

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { firstMissingOutcome } from '../group/outcome-keeper';
+import { firstMissingOutcome } from '../group/storage/outcome-manager';
 import type { FileSystem } from '../platform/files';
 import { firstCorruptOutcome, OUTCOME_ROW_BYTES } from '../ledger/commands/outcome-row';
 import type { FetchResult, FetchedBatch, ProjectionSource } from '../projection/source';
@@ -7,7 +7,7 @@ import { FIRST_GROUP } from '../node/data/data-directory';
 import { StartupError } from '../platform/startup-error';
 import type { OnProgress } from './finding';
 import { auditLog, findCommitIndex, listSegments, type LogItem, type SegmentFileInfo } from './log-audit';
-import { OutcomeFileReader } from './outcome-rows';
+import { OutcomeFileReader } from './outcome-file-reader';
 import { ReadOnlyFiles } from './read-only-files';
 
 /** Reads the log of a stopped node with its outcomes, from the first entry to the last one known to be committed. */

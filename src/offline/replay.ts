@@ -9,7 +9,7 @@ import type { FileSystem } from '../platform/files';
 import { InvariantViolation } from '../ledger/invariant';
 import { OUTCOME_ROW_BYTES, isOutcomeRowSet } from '../ledger/commands/outcome-row';
 import type { OnFinding } from './finding';
-import type { OutcomeFileReader } from './outcome-rows';
+import type { OutcomeFileReader } from './outcome-file-reader';
 import { scratchMachine } from './scratch-machine';
 import type { AuditedBatch } from './segment-audit';
 import { type VerifiedSnapshot, restoreMachine } from './snapshot-audit';

@@ -21,7 +21,7 @@ import { LogVersionError } from '../log/log-errors';
 import type { LogBoundary } from '../log/log-store';
 import { SEGMENT_HEADER_BYTES } from '../log/segment-header';
 import { SegmentWindow } from '../log/segment-window';
-import { analyzeTail } from '../log/tail-judgement';
+import { analyzeTail } from '../log/tail-analysis';
 import type { Finding } from './finding';
 import { SegmentSearch } from './segment-search';
 

@@ -3,7 +3,7 @@ import type { FileSystem } from '../platform/files';
 import { FIRST_GROUP } from '../node/data/data-directory';
 import type { Finding, FindingKind, OnFinding, OnProgress } from './finding';
 import { auditLog, findCommitIndex, listSegments, type SegmentFileInfo } from './log-audit';
-import { OutcomeFileReader } from './outcome-rows';
+import { OutcomeFileReader } from './outcome-file-reader';
 import { ReadOnlyFiles } from './read-only-files';
 import { Replay, type ReplayResult } from './replay';
 import { auditSnapshot, type VerifiedSnapshot, listSnapshotFiles, type SnapshotFileInfo } from './snapshot-audit';

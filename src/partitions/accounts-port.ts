@@ -1,5 +1,5 @@
 import { type Consistency, type GroupPort, type NodePosition, type WatchPort } from '../group/node-port';
-import { encodePositions } from '../group/token';
+import { encodePositions } from '../group/consistency-token';
 import { type LedgerReader } from '../ledger/reader';
 
 interface AccountsPortOptions {

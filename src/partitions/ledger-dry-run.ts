@@ -2,13 +2,13 @@ import { type Command, type CrossTransferCommand, type StartCrossTransferCommand
 import { encodeCommand } from '../ledger/commands/command-codec';
 import { decodeOutcomeRow, OUTCOME_ROW_BYTES, OutcomeFlag, type OutcomeRow } from '../ledger/commands/outcome-row';
 import { ResultCode } from '../ledger/commands/result-codes';
-import { type CrossTransferView } from '../ledger/crossing-views';
+import { type CrossTransferView } from '../ledger/cross-transfer-views';
 import { type LedgerReader } from '../ledger/reader';
 import { encodeValues, RecordType } from '../log/chunk';
-import { linkOutcomes, writeFinalOutcome } from './crossing-driver';
-import { finalOutcomeOf, endsHold, reservationOf, settlementOf, settlesAtOnce } from './crossing-steps';
+import { linkOutcomes, writeFinalOutcome } from './cross/cross-transfer-driver';
+import { finalOutcomeOf, endsHold, reservationOf, settlementOf, settlesAtOnce } from './cross/cross-transfer-steps';
 import { type Route } from './ledger-routes';
-import { dryRunMultiPayerTransaction } from './spread-dry-run';
+import { dryRunMultiPayerTransaction } from './cross/multi-payer-dry-run';
 
 /** Applies a chunk to a partition's dry-run state, and returns the outcomes. */
 export type Apply = (chunk: Buffer) => Buffer;

@@ -12,7 +12,7 @@ import {
   type WatchPort,
   type WriteTrace,
 } from '../group/node-port';
-import { decodePositions, encodePositions, encodeToken, tokenInvalid } from '../group/token';
+import { decodePositions, encodePositions, encodeToken, tokenInvalid } from '../group/consistency-token';
 import { type Command } from '../ledger/commands/commands';
 import { encodeCommand } from '../ledger/commands/command-codec';
 import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../ledger/commands/outcome-row';
@@ -22,13 +22,13 @@ import { type LedgerReader } from '../ledger/reader';
 import { PACKED_ROW_BYTES } from '../ledger/commands/packed-rows';
 import { encodeRows, encodeValues, RecordType } from '../log/chunk';
 import { AccountsPort } from './accounts-port';
-import { type CrossTransferClock, pause, systemCrossTransferClock } from './crossing-time';
+import { type CrossTransferClock, pause, systemCrossTransferClock } from './cross/cross-transfer-clock';
 import { type Apply, LedgerDryRun } from './ledger-dry-run';
-import { globalHandle, partitionOfAccount } from './ledger-places';
+import { globalHandle, partitionOfAccount } from './account-placement';
 import { PartitionedReader } from './ledger-reader';
 import { isRoute, LedgerRoutes, type Route } from './ledger-routes';
 import { copyLedgers } from './ledger-setup';
-import { type ReplayedTransaction, findReplayedTransactions, refusalsOf } from './linked-repeats';
+import { type ReplayedTransaction, findReplayedTransactions, refusalsOf } from './cross/transaction-replays';
 import { mergedToken } from './merged-token';
 import { placeOutcomes, splitRows, transferAt, writeOutcome } from './packed-rows';
 

@@ -11,7 +11,7 @@ import {
   type ProducerReader,
   type TransferView,
 } from '../ledger/reader';
-import { localHandle, globalHandle, partitionOfAccount, partitionOfHandle } from './ledger-places';
+import { localHandle, globalHandle, partitionOfAccount, partitionOfHandle } from './account-placement';
 
 /**
  * A combined view of this node's applied state of all ledger partitions. Everything except accounts and transfers is

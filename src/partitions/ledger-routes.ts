@@ -11,12 +11,12 @@ import {
 import { formatId } from '../ledger/commands/identifiers';
 import { ResultCode, type ResultInfo, resultInfo, VALIDATION_ERRORS } from '../ledger/commands/result-codes';
 import { TransferFlag } from '../ledger/commands/transfer-fields';
-import { MAX_CROSS_TRANSFERS_PER_TRANSACTION } from '../ledger/rules/crossing-rules';
-import { transactionDigest } from './group-digest';
-import { localHandle, isReservedName, globalHandle, partitionOfAccount, partitionOfHandle } from './ledger-places';
+import { MAX_CROSS_TRANSFERS_PER_TRANSACTION } from '../ledger/rules/cross-transfer-rules';
+import { transactionDigest } from './cross/transaction-digest';
+import { localHandle, isReservedName, globalHandle, partitionOfAccount, partitionOfHandle } from './account-placement';
 import { type CrossTransferLocation, type TransferView } from '../ledger/reader';
 import { type PartitionedReader } from './ledger-reader';
-import { firstDifference } from './taken-id';
+import { firstDifference } from './id-conflict';
 
 export interface Route {
   readonly partition: number;

@@ -1,5 +1,5 @@
 import { type GroupPosition } from '../group/node-port';
-import { decodePositions, encodePositions } from '../group/token';
+import { decodePositions, encodePositions } from '../group/consistency-token';
 
 /**
  * Merges two consistency tokens into one that covers both. Returns undefined if they are invalid or come from different

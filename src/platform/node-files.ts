@@ -1,11 +1,11 @@
 import { execFile } from 'node:child_process';
 import * as fs from 'node:fs';
 import { dirname } from 'node:path';
-import { DirectWrites, type Range } from './direct-writes';
+import { DirectWrites, type Range } from './tuning/direct-writes';
 import { FileSystemError, type FileSystem, type OpenMode, type RandomAccessFile } from './files';
-import { InlineSyncPolicy } from './quick-syncs';
-import { InlineWritePolicy } from './quick-writes';
-import { FilePreallocator } from './room-on-request';
+import { InlineSyncPolicy } from './tuning/inline-sync-policy';
+import { InlineWritePolicy } from './tuning/inline-write-policy';
+import { FilePreallocator } from './tuning/file-preallocator';
 
 const FLAGS: Readonly<Record<OpenMode, string>> = { read: 'r', update: 'r+', create: 'wx+' };
 

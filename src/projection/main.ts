@@ -8,7 +8,7 @@ import { type Database, type ProjectionTarget } from './database';
 import { EmbeddedDatabase } from './embedded-database';
 import { EmbeddedFolder } from './embedded-folder';
 import { NodeLink } from './node-link';
-import { HistoryService } from './history/history-desk';
+import { HistoryService } from './history/history-service';
 import { EmbeddedHistory } from './history/embedded-history';
 import { ServerHistory } from './history/server-history';
 import { exitWithNode } from './orphan-watch';
@@ -16,10 +16,10 @@ import { Backoff } from './pause';
 import { PostgresDatabase } from './postgres-database';
 import { Projector } from './projector';
 import { ReadRefusedError } from './read-rows';
-import { EmbeddedReadService, type ReadService, ServerReadService } from './reading-desk';
+import { EmbeddedReadService, type ReadService, ServerReadService } from './read-service';
 import { type ProjectionConfig } from './protocol';
 import { NamedSchema } from './schema/named-schema';
-import { schemaOf, dropOutdatedUnionViews, createUnionViews } from './schema/united-schema';
+import { schemaOf, dropOutdatedUnionViews, createUnionViews } from './schema/union-schema';
 import { type MigrationSteps } from './session';
 
 /** Bounds of the backoff between projector retries. */

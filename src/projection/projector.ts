@@ -4,7 +4,7 @@ import { type Database, DatabaseBrokenError } from './database';
 import { type Backoff, sleep } from './pause';
 import { type ChangeSetSupplier, type MigrationSteps, ProjectionSession } from './session';
 import { type FetchResult, type ProjectionSource, type ProjectionStatus, STANDING_BY } from './source';
-import { type ChangeSet } from './rows/transaction-fold';
+import { type ChangeSet } from './rows/change-set';
 
 interface ProjectorOptions {
   readonly identity: ProjectorIdentity;

@@ -6,7 +6,7 @@
 import { type AsOf, type HistoryQuery } from '../ledger/history';
 import { type ProjectorIdentity } from './checkpoint';
 import { type ProjectionTarget } from './database';
-import { type HistoryRefusalReason } from './history/history-desk';
+import { type HistoryRefusalReason } from './history/history-service';
 import { type ReadResult, type ReadFailure, type ReadRequest } from './read-rows';
 import { type FetchResult, type ProjectionStatus } from './source';
 

@@ -7,7 +7,7 @@ import { PostgresDatabase } from './postgres-database';
 import { ProjectionSession } from './session';
 import { NamedSchema } from './schema/named-schema';
 import { type ProjectionSource } from './source';
-import { type ChangeSet } from './rows/transaction-fold';
+import { type ChangeSet } from './rows/change-set';
 
 interface RebuildOptions {
   readonly identity: ProjectorIdentity;

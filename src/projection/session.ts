@@ -8,16 +8,16 @@ import {
 } from './checkpoint';
 import { BalanceUpdates } from './rows/balance-updates';
 import { type Database, type Queries, type Transaction } from './database';
-import { AccountCache } from './rows/known-accounts';
-import { assertCount, spendIds, updateBalances, writeChangeSet } from './rows/write-fold';
-import { loadCrossTransfers } from './rows/known-crossings';
-import { loadLedgers } from './rows/known-ledgers';
+import { AccountCache } from './rows/account-cache';
+import { assertCount, spendIds, updateBalances, writeChangeSet } from './rows/write-change-set';
+import { loadCrossTransfers } from './rows/cross-transfer-cache';
+import { loadLedgers } from './rows/ledger-cache';
 import { migrate } from './schema/migrate';
 import { PartIndexer } from './rows/part-indexer';
 import { sleep, yieldToEventLoop } from './pause';
 import { type FetchedBatch } from './source';
 import { type TransferPart, TransferParts } from './rows/transfer-parts';
-import { type ProjectionCaches, ChangeSet, type TransactionEnd } from './rows/transaction-fold';
+import { type ProjectionCaches, ChangeSet, type TransactionEnd } from './rows/change-set';
 
 /** Interval between attempts to acquire the projector lock. */
 const STANDBY_POLL_MS = 1_000;

@@ -1,5 +1,5 @@
 /** The ledger.v1 messages for history queries; see ledger-v1.ts. */
-import { type Balance, type Consistency, type ReadPosition } from './ledger-v1-answers';
+import { type Balance, type Consistency, type ReadPosition } from './ledger-v1-responses';
 import { type TransferView } from './ledger-v1-transfers';
 
 /** `TimeBasis` of ledger.proto. */

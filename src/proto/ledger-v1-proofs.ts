@@ -1,5 +1,5 @@
 /** The ledger.v1 messages for proofs; see ledger-v1.ts. */
-import { type Consistency } from './ledger-v1-answers';
+import { type Consistency } from './ledger-v1-responses';
 
 export interface GetProofRequest {
   id: string;

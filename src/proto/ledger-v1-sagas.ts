@@ -1,5 +1,5 @@
 /** The ledger.v1 messages for cross-partition transfers; see ledger-v1.ts. */
-import { type Consistency, type ReadPosition } from './ledger-v1-answers';
+import { type Consistency, type ReadPosition } from './ledger-v1-responses';
 
 export interface ListSagasRequest {
   partition: number;

@@ -1,5 +1,5 @@
 /** The messages of ledger.v1 about transfers; see ledger-v1.ts. */
-import { type Consistency, type ItemResult, type ReadPosition } from './ledger-v1-answers';
+import { type Consistency, type ItemResult, type ReadPosition } from './ledger-v1-responses';
 
 /** `TransferKind` of ledger.proto. */
 export const TransferKind = { PLAIN: 0, PENDING: 1, POST: 2, VOID: 3, EXPIRY: 4 } as const;

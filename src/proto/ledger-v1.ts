@@ -4,7 +4,7 @@
  * undefined, and an absent message is null.
  */
 import { type MethodDefinition, type ServiceDefinition } from '@grpc/grpc-js';
-import { type Balance, type Consistency, type ItemResult, type ReadPosition } from './ledger-v1-answers';
+import { type Balance, type Consistency, type ItemResult, type ReadPosition } from './ledger-v1-responses';
 import {
   type BatchError,
   type CreateTransfersResponse,
@@ -28,7 +28,7 @@ import { type ListSagasRequest, type ListSagasResponse } from './ledger-v1-sagas
 import { type ListTransfersRequest, type ListTransfersResponse, type PointInTime } from './ledger-v1-history';
 import { type Int64 } from './log-v1';
 
-export * from './ledger-v1-answers';
+export * from './ledger-v1-responses';
 export * from './ledger-v1-proofs';
 export * from './ledger-v1-history';
 export * from './ledger-v1-transfers';

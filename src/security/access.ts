@@ -2,11 +2,11 @@
  * The permissions of the caller of one call. The call's handler uses them to authorize the objects that the request
  * names.
  */
-import { maintenanceTimers } from '../platform/upkeep-timers';
+import { maintenanceTimers } from '../platform/maintenance-timers';
 import { type Caller, ANONYMOUS } from './caller';
 import { RefusedError } from './refused';
-import { type Action, EVERYTHING } from './rights/objects';
-import { ALL_GRANTS, type Grants, type AccountToAuthorize } from './rights/rights';
+import { type Action, EVERYTHING } from './permissions/objects';
+import { ALL_GRANTS, type Grants, type AccountToAuthorize } from './permissions/permissions';
 
 /** Interval at which the permissions of an idle stream are checked again. */
 const IDLE_CHECK_MS = 500;

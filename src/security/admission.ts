@@ -1,16 +1,16 @@
 /** Runs first for every call: authenticates the caller and checks that it may make this kind of call at all. */
 import { type Clock, type EventLog } from '../platform/environment';
-import { LogRateLimiter } from '../platform/log-allowance';
+import { LogRateLimiter } from '../platform/log-rate-limiter';
 import { Access, fullAccess, notPermitted } from './access';
 import { type Authenticated, Authentication, type Credentials } from './authentication';
 import { type Caller } from './caller';
 import { RefusedError } from './refused';
 import { RESCUE_CALLER, RESCUE_GRANTS } from './rescue-key';
-import { CALL_PERMISSIONS, type CallPermission } from './rights/call-rights';
-import { EVERYTHING } from './rights/objects';
-import { Policy, PolicyError } from './rights/policy';
-import { NO_POLICY, type PolicySource } from './rights/policy-source';
-import { ALL_GRANTS, type Grants } from './rights/rights';
+import { CALL_PERMISSIONS, type CallPermission } from './permissions/call-permissions';
+import { EVERYTHING } from './permissions/objects';
+import { Policy, PolicyError } from './permissions/policy';
+import { NO_POLICY, type PolicySource } from './permissions/policy-source';
+import { ALL_GRANTS, type Grants } from './permissions/permissions';
 
 export interface AdmissionOptions {
   readonly authentication: Authentication;

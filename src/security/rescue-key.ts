@@ -5,7 +5,7 @@ import { StartupError } from '../platform/startup-error';
 import { type AccessKeys } from './access-keys';
 import { type Caller } from './caller';
 import { accessKeyHash } from './issued-keys';
-import { type Grants } from './rights/rights';
+import { type Grants } from './permissions/permissions';
 
 /** This object is compared by identity, so an access key or a certificate with the same name gains nothing. */
 export const RESCUE_CALLER: Caller = { subject: 'rescue', by: 'key' };

@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import { createServer, type Server } from 'node:tls';
 import { systemClock } from '../platform/environment';
-import { LogRateLimiter } from '../platform/log-allowance';
+import { LogRateLimiter } from '../platform/log-rate-limiter';
 import type { LiveCertificates } from './live-certificates';
 import { describeTlsError } from './tls-errors';
 import { tlsOptionsOf } from './tls-material';

@@ -1,10 +1,10 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import { type Budget } from '../api/deadline';
-import { recordFeed } from '../api/follow/record-feed';
-import { type RecordFilter } from '../api/follow/record-filter';
+import { type Budget } from '../service/deadline';
+import { recordFeed } from '../service/follow/record-feed';
+import { type RecordFilter } from '../service/follow/record-filter';
 import { type AssignedPartition, type ConsumerMembership, type NodePort } from '../group/node-port';
-import { consumerOfWebhook } from '../ledger/rules/webhook-rules';
-import { type Webhook, WebhookState } from '../ledger/tables/webhook-table';
+import { consumerOfWebhook } from '../ledger/metadata/webhook-rules';
+import { type Webhook, WebhookState } from '../ledger/metadata/webhook-table';
 import { errorText } from '../platform/error-text';
 import { backoffMs, retryAfterMs } from './retry-delay';
 import { signedHeaders } from './signature';

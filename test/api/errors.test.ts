@@ -1,5 +1,5 @@
 import { status } from '@grpc/grpc-js';
-import { ApiError, toApiError, errorForResult, HTTP_STATUS, invalid, refusalInfo } from '../../src/api/errors';
+import { ApiError, toApiError, errorForResult, HTTP_STATUS, invalid, refusalInfo } from '../../src/service/errors';
 import { NodeError, type NodeErrorCode } from '../../src/group/node-port';
 import {
   ResultCode,

@@ -3,7 +3,7 @@ import { uuidV7 } from '../../src/client';
 import { ResultCode, resultInfo } from '../../src/ledger/commands/result-codes';
 import { TransferKind, type TransferOut } from '../../src/proto/ledger-v1';
 import { clientDefinition } from '../../src/proto/load';
-import { call, GrpcDoor, HttpDoorUnderTest } from '../support/doors';
+import { call, GrpcDoor, HttpDoorUnderTest } from '../support/api-servers';
 import { SingleNodePort } from '../support/single-node-port';
 
 const { CreateLedgers, OpenAccounts, UpdateAccounts, CreateTransfers } = clientDefinition('ledger.v1.Ledger');

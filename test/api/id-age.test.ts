@@ -3,7 +3,7 @@ import { uuidV7 } from '../../src/client';
 import { parseUuid } from '../../src/ledger/commands/identifiers';
 import { type TransferOut } from '../../src/proto/ledger-v1';
 import { clientDefinition } from '../../src/proto/load';
-import { call, GrpcDoor, HttpDoorUnderTest } from '../support/doors';
+import { call, GrpcDoor, HttpDoorUnderTest } from '../support/api-servers';
 import { SingleNodePort } from '../support/single-node-port';
 import { openStream } from './grpc/streams';
 import { encodePackedRows } from '../support/record-bytes';

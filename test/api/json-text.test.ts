@@ -1,4 +1,4 @@
-import { parseJson } from '../../src/api/json-text';
+import { parseJson } from '../../src/service/text/json-text';
 
 const read = (text: string, encoding: BufferEncoding = 'utf8'): unknown => parseJson(Buffer.from(text, encoding));
 

@@ -1,9 +1,9 @@
 import { status, type Client } from '@grpc/grpc-js';
-import { ApiError } from '../../src/api/errors';
-import { quotaOwner, RefusalQuota } from '../../src/api/refusal-quota';
+import { ApiError } from '../../src/service/errors';
+import { quotaOwner, RefusalQuota } from '../../src/service/ledger/refusal-quota';
 import { ANONYMOUS } from '../../src/security/caller';
 import { clientDefinition } from '../../src/proto/load';
-import { call, failureOf, GrpcDoor, HttpDoorUnderTest } from '../support/doors';
+import { call, failureOf, GrpcDoor, HttpDoorUnderTest } from '../support/api-servers';
 import { SingleNodePort } from '../support/single-node-port';
 import { openStream } from './grpc/streams';
 import { encodePackedRows } from '../support/record-bytes';

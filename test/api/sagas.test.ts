@@ -1,9 +1,9 @@
 import { type Command, encodeCommand, type TransferCommand } from '../../src/ledger/commands/command-codec';
 import { encodeValues } from '../../src/log/chunk';
 import { ledger } from '../cli/ledger/run-command';
-import { InMemoryCluster } from '../client/cluster-of-doors';
+import { InMemoryCluster } from '../client/in-memory-cluster';
 import { openAccount, transfer, uuid } from '../ledger/ledger-under-test';
-import { HttpDoorUnderTest } from '../support/doors';
+import { HttpDoorUnderTest } from '../support/api-servers';
 
 let cluster: InMemoryCluster;
 let http: HttpDoorUnderTest;

@@ -1,5 +1,5 @@
-import { escapeFormula, escapeUnlessNumber, unescapeFormula } from '../../src/api/spreadsheet-text';
-import { csvEntry } from '../../src/api/statement-csv';
+import { escapeFormula, escapeUnlessNumber, unescapeFormula } from '../../src/service/text/spreadsheet-text';
+import { csvEntry } from '../../src/service/history/statement-csv';
 
 test.each(['=1+1', '+49 30', '-x', '@SUM(A1)', "'=x", "''-x", '\t=x', 'Alice', "O'Neil", "'quoted'", ''])(
   '%j comes back, and is no formula in between',

@@ -5,7 +5,7 @@ import { Latencies } from '../../src/bench/load/latencies';
 import { runSuite, STEP_NAMES } from '../../src/bench/load/suite';
 import { countersIn } from '../../src/bench/metrics-text';
 import { shareOfCeiling } from '../../src/bench/report';
-import { InMemoryCluster } from '../client/cluster-of-doors';
+import { InMemoryCluster } from '../client/in-memory-cluster';
 import { testSeed } from '../support/test-seed';
 
 const SEED = testSeed('LATENCIES_SEED');

@@ -1,5 +1,5 @@
 import { LedgerClient, packTransfers } from '../../src/client';
-import { InMemoryCluster } from './cluster-of-doors';
+import { InMemoryCluster } from './in-memory-cluster';
 
 let cluster;
 let client;

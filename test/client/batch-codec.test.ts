@@ -1,7 +1,12 @@
 import fc from 'fast-check';
 import { type MessageTypeDefinition } from '@grpc/proto-loader';
-import { appendTransfer, beginTransferBatch, decodeBatchResponse, encodeRowsBatch } from '../../src/client/batch-codec';
-import { ProtobufWriter } from '../../src/client/protobuf-writer';
+import {
+  appendTransfer,
+  beginTransferBatch,
+  decodeBatchResponse,
+  encodeRowsBatch,
+} from '../../src/client/batching/batch-codec';
+import { ProtobufWriter } from '../../src/client/batching/protobuf-writer';
 import { u128ToBytes } from '../../src/ledger/commands/amounts';
 import { publishedPackage } from '../../src/proto/load';
 import { isPlausibleMicros } from '../../src/ledger/commands/time-numbers';

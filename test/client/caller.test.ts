@@ -3,7 +3,7 @@ import { Caller } from '../../src/client/caller';
 import { Directory } from '../../src/client/directory';
 import { systemEnvironment } from '../../src/client/environment';
 import { ClientReason, LedgerError as ErrorOfCalls } from '../../src/client/errors';
-import { InMemoryCluster } from './cluster-of-doors';
+import { InMemoryCluster } from './in-memory-cluster';
 
 let cluster: InMemoryCluster;
 let directory: Directory;

@@ -1,5 +1,5 @@
 import { type AssignedPartition, type ConsumedRecord, type LedgerClient, type LogStream } from '../../src/client';
-import { InMemoryCluster, eventually } from './cluster-of-doors';
+import { InMemoryCluster, eventually } from './in-memory-cluster';
 
 /**
  * The session timeout of consumers. After it has passed, a consumer without members is assigned its partitions

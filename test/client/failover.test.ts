@@ -1,6 +1,6 @@
 import { type LedgerClient, type LedgerError } from '../../src/client';
 import { NodeError } from '../../src/group/node-port';
-import { InMemoryCluster, eventually, noLeader } from './cluster-of-doors';
+import { InMemoryCluster, eventually, noLeader } from './in-memory-cluster';
 
 const TRANSFER = { debitAccount: 'A', creditAccount: 'B', amount: '1', ledger: 'USD' };
 

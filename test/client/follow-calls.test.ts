@@ -1,5 +1,5 @@
 import { type BalanceChanges, type LedgerClient, type RecordView } from '../../src/client';
-import { InMemoryCluster, eventually } from './cluster-of-doors';
+import { InMemoryCluster, eventually } from './in-memory-cluster';
 
 let cluster: InMemoryCluster;
 let client: LedgerClient;

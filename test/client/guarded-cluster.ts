@@ -2,10 +2,10 @@ import { systemClock } from '../../src/platform/environment';
 import { Admission } from '../../src/security/admission';
 import { Authentication } from '../../src/security/authentication';
 import { IssuedKeys } from '../../src/security/issued-keys';
-import { ACTIONS } from '../../src/security/rights/objects';
-import { Policy } from '../../src/security/rights/policy';
-import { Permissions } from '../../src/security/rights/rights';
-import { InMemoryCluster } from './cluster-of-doors';
+import { ACTIONS } from '../../src/security/permissions/objects';
+import { Policy } from '../../src/security/permissions/policy';
+import { Permissions } from '../../src/security/permissions/permissions';
+import { InMemoryCluster } from './in-memory-cluster';
 
 /** `root` and `leaver` have all permissions, and `nobody` has none. */
 export type Subject = 'root' | 'leaver' | 'nobody';

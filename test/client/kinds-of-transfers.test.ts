@@ -1,5 +1,5 @@
 import { decodeLedgerRecord, type LedgerClient, packTransfers } from '../../src/client';
-import { InMemoryCluster, noLeader } from './cluster-of-doors';
+import { InMemoryCluster, noLeader } from './in-memory-cluster';
 
 let cluster: InMemoryCluster;
 let client: LedgerClient;

@@ -1,5 +1,5 @@
 import { type LedgerClient, LedgerError, packTransfers } from '../../src/client';
-import { InMemoryCluster } from './cluster-of-doors';
+import { InMemoryCluster } from './in-memory-cluster';
 
 let cluster: InMemoryCluster;
 let client: LedgerClient;

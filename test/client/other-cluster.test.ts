@@ -1,6 +1,6 @@
 /** Tests addresses at which a node of a different cluster responds. */
 import { LedgerClient } from '../../src/client';
-import { InMemoryCluster, eventually } from './cluster-of-doors';
+import { InMemoryCluster, eventually } from './in-memory-cluster';
 
 const pay = { debitAccount: 'A', creditAccount: 'B', amount: '1', ledger: 'USD' };
 

@@ -1,6 +1,6 @@
 import { type LedgerClient } from '../../src/client';
 import { NodeError } from '../../src/group/node-port';
-import { InMemoryCluster, eventually, noLeader } from './cluster-of-doors';
+import { InMemoryCluster, eventually, noLeader } from './in-memory-cluster';
 
 let cluster: InMemoryCluster;
 let client: LedgerClient;

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { Policy } from '../../src/security/rights/policy';
+import { Policy } from '../../src/security/permissions/policy';
 import { describeWith, succeed } from '../deploy/program';
 import { fences, read, ROOT } from '../docs/documents';
 

@@ -1,7 +1,7 @@
 /** A bit flips in one node's memory. The node detects it, logs it and stops serving, while the others continue. */
 import { Hot } from '../../src/ledger/tables/account-table';
 import type { Tables } from '../../src/ledger/tables/tables';
-import { CHECK_EVERY } from '../../src/group/log-tree';
+import { CHECK_EVERY } from '../../src/group/integrity/log-tree';
 import type { NodeService } from '../../src/node/node-service';
 import type { LedgerClient } from '../../src/client';
 import { rulesUpTo } from '../support/test-rules';

@@ -1,8 +1,8 @@
 import { ChangeSignal } from '../../src/group/change-signal';
 import { LedgerMachine } from '../../src/group/ledger-machine';
-import { OutcomeManager, type OutcomeDamageError } from '../../src/group/outcome-keeper';
+import { OutcomeManager, type OutcomeDamageError } from '../../src/group/storage/outcome-manager';
 import { ProjectionFeed } from '../../src/group/projection-feed';
-import { RecordReader } from '../../src/group/record-reader';
+import { RecordReader } from '../../src/group/storage/record-reader';
 import { encodeCommand } from '../../src/ledger/commands/command-codec';
 import { readHeader } from '../../src/log/batch';
 import { encodeValues, RecordType } from '../../src/log/chunk';

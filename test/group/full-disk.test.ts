@@ -1,5 +1,5 @@
-import { FullDiskHandover } from '../../src/group/full-disk';
-import { PEER_CALLS, decodeJson, encodeJson } from '../../src/group/peer-calls';
+import { FullDiskHandover } from '../../src/group/storage/full-disk';
+import { PEER_CALLS, decodeJson, encodeJson } from '../../src/group/peers/peer-calls';
 import type { CoreStatus, NodeId } from '../../src/raft/core';
 import { CallError } from '../../src/raft/transport';
 import { configurationOf, idOf, leaderStatus } from '../node/membership/members';

@@ -1,5 +1,5 @@
 import { Leadership, bestSuccessor } from '../../src/group/leadership';
-import { PEER_CALLS, decodeJson, encodeJson } from '../../src/group/peer-calls';
+import { PEER_CALLS, decodeJson, encodeJson } from '../../src/group/peers/peer-calls';
 import type { CoreStatus } from '../../src/raft/core';
 import { CallError } from '../../src/raft/transport';
 import { configurationOf, idOf, leaderStatus, nameOf } from '../node/membership/members';

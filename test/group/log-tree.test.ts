@@ -2,7 +2,7 @@ import { encodeCommand } from '../../src/ledger/commands/command-codec';
 import { SnapshotFormatError } from '../../src/ledger/snapshot/snapshot-format';
 import { BatchKind, readHeader } from '../../src/log/batch';
 import { encodeValues } from '../../src/log/chunk';
-import { CHECK_EVERY, CHECKS_KEPT, LogTree, LogTreeReader } from '../../src/group/log-tree';
+import { CHECK_EVERY, CHECKS_KEPT, LogTree, LogTreeReader } from '../../src/group/integrity/log-tree';
 import { leafOf, sha256 } from '../../src/proof/merkle-tree';
 import { LedgerMachine } from '../../src/group/ledger-machine';
 import { BatchChain } from '../support/batch-chain';

@@ -1,5 +1,5 @@
 import { MemberChanges } from '../../src/group/member-changes';
-import { decodeJson, encodeJson, PEER_CALLS } from '../../src/group/peer-calls';
+import { decodeJson, encodeJson, PEER_CALLS } from '../../src/group/peers/peer-calls';
 import type { Configuration, ConfigurationChange, ConfigurationRefusal, CoreStatus } from '../../src/raft/core';
 import { CallError } from '../../src/raft/transport';
 import { configurationOf, idOf, leaderStatus, nameOf } from '../node/membership/members';

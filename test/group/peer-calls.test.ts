@@ -16,7 +16,7 @@ import {
   encodeTraced,
   numberField,
   textField,
-} from '../../src/group/peer-calls';
+} from '../../src/group/peers/peer-calls';
 import { check } from './seeded';
 
 const bytes = (maxLength = 64): fc.Arbitrary<Buffer> => fc.uint8Array({ maxLength }).map((array) => Buffer.from(array));

@@ -1,11 +1,11 @@
 import type { RecordPage } from '../../src/group/node-port';
 import { encodeValues } from '../../src/log/chunk';
-import { PEER_CALLS, decodeJson, encodeJson, encodeRecordPage } from '../../src/group/peer-calls';
-import { OutcomeDamageError } from '../../src/group/outcome-keeper';
-import { PeerRecords } from '../../src/group/peer-records';
+import { PEER_CALLS, decodeJson, encodeJson, encodeRecordPage } from '../../src/group/peers/peer-calls';
+import { OutcomeDamageError } from '../../src/group/storage/outcome-manager';
+import { PeerRecords } from '../../src/group/peers/peer-records';
 import { ProjectionFeed } from '../../src/group/projection-feed';
 import { ChangeSignal } from '../../src/group/change-signal';
-import { RecordReader } from '../../src/group/record-reader';
+import { RecordReader } from '../../src/group/storage/record-reader';
 import { CallError } from '../../src/raft/transport';
 import { BatchChain } from '../support/batch-chain';
 import { MemoryLog } from '../support/memory-log';

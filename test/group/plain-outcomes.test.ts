@@ -1,4 +1,4 @@
-import { OutcomeManager, OutcomeDamageError, firstMissingOutcome } from '../../src/group/outcome-keeper';
+import { OutcomeManager, OutcomeDamageError, firstMissingOutcome } from '../../src/group/storage/outcome-manager';
 import { LedgerMachine } from '../../src/group/ledger-machine';
 import { encodeCommand } from '../../src/ledger/commands/command-codec';
 import { isOutcomeRowSet, OUTCOME_ROW_BYTES } from '../../src/ledger/commands/outcome-row';

@@ -1,6 +1,6 @@
 import { MAX_PRODUCERS, ProducerCheck } from '../../src/group/producer-check';
 import { LedgerState } from '../../src/ledger/state';
-import { PRODUCER_RETENTION_MICROS } from '../../src/ledger/tables/producer-table';
+import { PRODUCER_RETENTION_MICROS } from '../../src/ledger/metadata/producer-table';
 import { payloadOf, type BatchHeader } from '../../src/log/batch';
 import { encodeProducedChunk, NO_KEY, type ProducedRecord } from '../../src/log/produced-record';
 import type { AppendDecision } from '../../src/raft/replica/append-check';

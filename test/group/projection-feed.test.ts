@@ -1,7 +1,7 @@
 import type { FetchedBatch } from '../../src/projection/source';
 import { BatchKind } from '../../src/log/batch';
 import { ChangeSignal } from '../../src/group/change-signal';
-import { OutcomeDamageError } from '../../src/group/outcome-keeper';
+import { OutcomeDamageError } from '../../src/group/storage/outcome-manager';
 import { ProjectionFeed } from '../../src/group/projection-feed';
 import { BatchChain } from '../support/batch-chain';
 import { MemoryLog } from '../support/memory-log';

@@ -6,8 +6,8 @@ import { BatchKind, payloadOf, readHeader } from '../../src/log/batch';
 import { encodeValues, RecordType } from '../../src/log/chunk';
 import { encodeProducedRecord } from '../../src/log/produced-record';
 import { LogRangeError } from '../../src/log/log-errors';
-import { OutcomeDamageError } from '../../src/group/outcome-keeper';
-import { RecordReader } from '../../src/group/record-reader';
+import { OutcomeDamageError } from '../../src/group/storage/outcome-manager';
+import { RecordReader } from '../../src/group/storage/record-reader';
 import { BatchChain, boundaryAfter } from '../support/batch-chain';
 import { MemoryLog } from '../support/memory-log';
 

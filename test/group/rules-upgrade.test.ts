@@ -1,5 +1,5 @@
 import { decodeRulesVersion } from '../../src/ledger/rules-versions';
-import { encodeJson, PEER_CALLS } from '../../src/group/peer-calls';
+import { encodeJson, PEER_CALLS } from '../../src/group/peers/peer-calls';
 import { RulesUpgrade } from '../../src/group/rules-upgrade';
 import type { Configuration, CoreStatus } from '../../src/raft/core';
 import { ReplicaError } from '../../src/raft/replica/errors';

@@ -1,7 +1,7 @@
-import { snapshotTransfer } from '../../src/group/snapshot-calls';
+import { snapshotTransfer } from '../../src/group/peers/snapshot-calls';
 import type { Replica } from '../../src/raft/replica/replica';
 import { UnreadLog } from '../../src/raft/replica/unread-log';
-import { CatchUpThrottle } from '../../src/raft/replica/catch-up-pace';
+import { CatchUpThrottle } from '../../src/raft/replica/catch-up-throttle';
 import { systemClock, systemScheduler } from '../../src/platform/environment';
 import type { CoreStatus } from '../../src/raft/core';
 import { CallError } from '../../src/raft/transport';

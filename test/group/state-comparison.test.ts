@@ -1,6 +1,6 @@
-import { StateComparison } from '../../src/group/state-comparison';
-import type { StateCheck } from '../../src/group/log-tree';
-import { encodeJson, PEER_CALLS, PeerBodyError } from '../../src/group/peer-calls';
+import { StateComparison } from '../../src/group/integrity/state-comparison';
+import type { StateCheck } from '../../src/group/integrity/log-tree';
+import { encodeJson, PEER_CALLS, PeerBodyError } from '../../src/group/peers/peer-calls';
 import type { CoreStatus } from '../../src/raft/core';
 import { CallError } from '../../src/raft/transport';
 import { configurationOf, idOf, nameOf } from '../node/membership/members';

@@ -1,7 +1,7 @@
 import type { Rules } from '../../src/ledger/rules-versions';
 import { readHeader } from '../../src/log/batch';
 import { DiskSpace } from '../../src/platform/disk-space';
-import { GroupStorage } from '../../src/group/group-storage';
+import { GroupStorage } from '../../src/group/storage/group-storage';
 import type { Configuration, SnapshotMeta } from '../../src/raft/core';
 import { LevelStableStore } from '../../src/raft/stable';
 import { FileKeyValues } from '../raft/stable/file-key-values';

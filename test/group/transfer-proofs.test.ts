@@ -1,5 +1,5 @@
 import { verifyProof } from '../../src/proof/verify-proof';
-import { payment, ProofFixture } from '../proof/proof-world';
+import { payment, ProofFixture } from '../proof/proof-fixture';
 
 let world: ProofFixture;
 beforeEach(() => {

@@ -1,6 +1,12 @@
 import type { Committed, SubmitRequest, WriteTrace } from '../../src/group/node-port';
 import { encodeValues, withSubject } from '../../src/log/chunk';
-import { PEER_CALLS, decodeCommitted, encodeCommitted, encodeSubmit, encodeTraced } from '../../src/group/peer-calls';
+import {
+  PEER_CALLS,
+  decodeCommitted,
+  encodeCommitted,
+  encodeSubmit,
+  encodeTraced,
+} from '../../src/group/peers/peer-calls';
 import { WriteForwarding } from '../../src/group/write-forwarding';
 import { EntryKind } from '../../src/raft/core';
 import { ReplicaError, type ReplicaErrorReason } from '../../src/raft/replica/errors';

@@ -1,4 +1,4 @@
-import { idsDamaged } from '../../src/group/group-storage';
+import { idsDamaged } from '../../src/group/storage/group-storage';
 import { CHAIN_ROWS, chainStart } from '../../src/ledger/tables/row-chain';
 import { Row, TRANSFER_WORDS } from '../../src/ledger/tables/transfer-row';
 import { IdStore } from '../../src/ids/id-store';

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { status } from '@grpc/grpc-js';
 import { clientDefinition } from '../../src/proto/load';
-import { failureOf } from '../support/doors';
+import { failureOf } from '../support/api-servers';
 import { attackedNode } from './dev-node';
 
 const log = clientDefinition('log.v1.Log');

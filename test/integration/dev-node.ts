@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { Client, credentials, type MethodDefinition } from '@grpc/grpc-js';
 import { freePorts } from '../../src/bench/free-ports';
 import { NodeCommand } from '../cli/node-command';
-import { call } from '../support/doors';
+import { call } from '../support/api-servers';
 
 /** Runs `ledger-node --dev` in its own process. Tests reach it only from outside, through three loopback ports. */
 export class DevNode {

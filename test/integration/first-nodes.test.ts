@@ -1,7 +1,7 @@
 import { rmSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { SeededRandom } from '../support/seeded-random';
-import { BootstrapMembers } from './founders';
+import { BootstrapMembers } from './bootstrap-members';
 import { testSeed } from '../support/test-seed';
 
 const READY = 120_000;

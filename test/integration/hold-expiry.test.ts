@@ -2,7 +2,7 @@ import { ClusterProcess, STEADY } from '../support/cluster-process';
 import { WallClock } from '../support/wall-clock';
 import { decodeLedgerRecord, LedgerClient } from '../../src/client';
 import { HoldStatus, TransferKind } from '../../src/proto/ledger-v1';
-import { NodeConnections } from './node-doors';
+import { NodeConnections } from './node-connections';
 
 const HOLDS = 20;
 /** Long enough that no hold expires before the test advances the nodes' clocks, however long the setup takes. */

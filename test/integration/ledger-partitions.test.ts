@@ -4,7 +4,7 @@ import { resolve } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { LedgerClient, partitionOfKey, verifyConsistency, verifyProof } from '../../src/client';
-import { decodePositions, encodeToken } from '../../src/group/token';
+import { decodePositions, encodeToken } from '../../src/group/consistency-token';
 import { ClusterProcess, STEADY } from '../support/cluster-process';
 import { start, type TestPostgres } from '../support/postgres';
 

@@ -7,7 +7,7 @@ import { Agent, request as httpRequest } from 'node:http';
 import { type ClientHttp2Session, connect } from 'node:http2';
 import { gzipSync } from 'node:zlib';
 import { status } from '@grpc/grpc-js';
-import { ACTIONS } from '../../src/security/rights/objects';
+import { ACTIONS } from '../../src/security/permissions/objects';
 import { framed, prefix, RawCall, type RawStatus } from '../api/grpc/raw-call';
 import { eventually } from '../api/grpc/streams';
 import { ClusterProcess, STEADY } from '../support/cluster-process';

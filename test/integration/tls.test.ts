@@ -7,7 +7,7 @@ import { Authority } from '../../src/security/authority';
 import { CertificateFolder } from '../../src/security/certificate-folder';
 import { securePeer } from '../../src/security/peer-tls';
 import { ledger } from '../cli/ledger/run-command';
-import { TestNode } from '../raft/transport/peer-kit';
+import { TestNode } from '../raft/transport/peer-fixtures';
 
 const PATIENCE = 120_000;
 const BOTH = ['serverAuth', 'clientAuth'];

@@ -1,6 +1,6 @@
 import { type Command, encodeCommand } from '../../src/ledger/commands/command-codec';
 import { resultName } from '../../src/ledger/commands/result-codes';
-import { MAX_ACCESS_KEYS, POLICY_MAX_BYTES } from '../../src/ledger/rules/access-rules';
+import { MAX_ACCESS_KEYS, POLICY_MAX_BYTES } from '../../src/ledger/metadata/access-rules';
 import { LedgerState } from '../../src/ledger/state';
 import { Tables } from '../../src/ledger/tables/tables';
 import { encodeValues } from '../../src/log/chunk';

@@ -5,9 +5,9 @@ import {
   MAX_GROUPS,
   MAX_STREAM_PARTITIONS,
   MAX_STREAMS,
-} from '../../src/ledger/rules/catalog-rules';
+} from '../../src/ledger/metadata/catalog-rules';
 import { LedgerState } from '../../src/ledger/state';
-import { FIRST_STREAM_GROUP } from '../../src/ledger/tables/catalog-table';
+import { FIRST_STREAM_GROUP } from '../../src/ledger/metadata/catalog-table';
 import { Tables } from '../../src/ledger/tables/tables';
 import { encodeValues } from '../../src/log/chunk';
 import { createLedger, LedgerUnderTest } from './ledger-under-test';

@@ -1,6 +1,6 @@
 import { type Command, encodeCommand, type PartitionPosition } from '../../src/ledger/commands/command-codec';
 import { resultName } from '../../src/ledger/commands/result-codes';
-import { MAX_POSITIONS } from '../../src/ledger/rules/position-rules';
+import { MAX_POSITIONS } from '../../src/ledger/metadata/position-rules';
 import { LedgerState } from '../../src/ledger/state';
 import { encodeValues } from '../../src/log/chunk';
 import { LedgerUnderTest } from './ledger-under-test';

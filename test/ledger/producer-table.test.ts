@@ -1,5 +1,5 @@
 import { LedgerState } from '../../src/ledger/state';
-import { PRODUCER_RETENTION_MICROS } from '../../src/ledger/tables/producer-table';
+import { PRODUCER_RETENTION_MICROS } from '../../src/ledger/metadata/producer-table';
 import { Tables } from '../../src/ledger/tables/tables';
 import { encodeProducedChunk, NO_KEY, type ProducedRecord } from '../../src/log/produced-record';
 import { LedgerUnderTest } from './ledger-under-test';

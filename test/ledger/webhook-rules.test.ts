@@ -1,6 +1,6 @@
 import { type Command, encodeCommand } from '../../src/ledger/commands/command-codec';
 import { resultName } from '../../src/ledger/commands/result-codes';
-import { consumerOfWebhook, MAX_WEBHOOKS } from '../../src/ledger/rules/webhook-rules';
+import { consumerOfWebhook, MAX_WEBHOOKS } from '../../src/ledger/metadata/webhook-rules';
 import { LedgerState } from '../../src/ledger/state';
 import { Tables } from '../../src/ledger/tables/tables';
 import { encodeValues } from '../../src/log/chunk';

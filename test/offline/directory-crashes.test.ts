@@ -8,7 +8,7 @@ import { restore } from '../../src/offline/restore';
 import { verifyDirectory } from '../../src/offline/verify';
 import { scratchFolder } from '../raft/stable/scratch-folder';
 import { nameOf } from '../node/membership/members';
-import { CrashingProcess } from './doomed-process';
+import { CrashingProcess } from './crashing-process';
 import { ENTRIES, fingerprint, RECORDS, smallDirectory } from './small-directory';
 
 const PATIENCE = 600_000;

@@ -1,6 +1,6 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { GroupStorage } from '../../src/group/group-storage';
+import { GroupStorage } from '../../src/group/storage/group-storage';
 import { NodeFiles } from '../../src/platform/node-files';
 import { DirectorySource } from '../../src/offline/directory-source';
 import { makeDirectory } from '../../src/offline/new-directory';

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { readHeader } from '../../src/log/batch';
 import { NodeFiles } from '../../src/platform/node-files';
-import { GroupStorage } from '../../src/group/group-storage';
+import { GroupStorage } from '../../src/group/storage/group-storage';
 import { LevelStableStore } from '../../src/raft/stable';
 import { CLUSTER, configurationOf, idOf, nameOf } from '../node/membership/members';
 import { recordedEvents } from '../node/recorded-events';

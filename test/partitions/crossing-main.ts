@@ -1,5 +1,5 @@
 import { parseArgs } from 'node:util';
-import { runCrossTransfers } from './crossing-run';
+import { runCrossTransfers } from './cross-transfer-run';
 
 const USAGE = `usage: ./scripts/crossings [--seed N] [--seeds COUNT] [--kill-at MESSAGE]
 

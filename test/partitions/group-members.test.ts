@@ -1,5 +1,5 @@
-import { nextMemberChange, type MembersView } from '../../src/partitions/group-members';
-import { changedConfiguration } from '../../src/raft/core/configuration-change';
+import { nextMemberChange, type MembersView } from '../../src/node/groups/group-members';
+import { changedConfiguration } from '../../src/raft/core/membership/configuration-change';
 import type { Configuration } from '../../src/raft/core';
 
 const id = (n: number): string => n.toString(16).padStart(16, '0');

@@ -7,7 +7,7 @@ import {
   REPLICAS,
   type PlacedGroup,
   type Placement,
-} from '../../src/partitions/group-placement';
+} from '../../src/node/groups/group-placement';
 
 const groups = (count: number) => Array.from({ length: count }, (_, i) => ({ group: 65_536 + i, members: [] }));
 

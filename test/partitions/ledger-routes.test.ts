@@ -3,7 +3,7 @@ import { LedgerState } from '../../src/ledger/state';
 import { Tables } from '../../src/ledger/tables/tables';
 import { encodeValues, RecordType } from '../../src/log/chunk';
 import { partitionOfKey } from '../../src/partitions/key-partition';
-import { globalHandle } from '../../src/partitions/ledger-places';
+import { globalHandle } from '../../src/partitions/account-placement';
 import { PartitionedReader } from '../../src/partitions/ledger-reader';
 import { isRoute, LedgerRoutes } from '../../src/partitions/ledger-routes';
 import { createLedger, linked, openAccount, pending, post, reversal, transfer } from '../ledger/ledger-under-test';

@@ -1,4 +1,4 @@
-import { copyInto } from '../../src/platform/rarely-counted-memory';
+import { copyInto } from '../../src/platform/tuning/rarely-counted-memory';
 
 describe.each([
   ['small', () => Buffer.alloc(100, 7)],

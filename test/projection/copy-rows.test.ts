@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { CopyRows } from '../../src/projection/rows/copy-rows';
 import { type Quantity } from '../../src/projection/rows/exact-sum';
-import { CachedAccount } from '../../src/projection/rows/known-account';
+import { CachedAccount } from '../../src/projection/rows/cached-account';
 import { writeNumeric } from '../../src/projection/rows/numeric-wire';
-import { PlainTransferRows } from '../../src/projection/rows/usual-rows';
+import { PlainTransferRows } from '../../src/projection/rows/plain-transfer-rows';
 import { check } from '../ledger/random-runs';
 
 const FILE = 'projection/copy-rows.test.ts';

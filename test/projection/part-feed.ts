@@ -1,5 +1,5 @@
 import { type ChangeSetSupplier, type ProjectionSession } from '../../src/projection/session';
-import { type ChangeSet } from '../../src/projection/rows/transaction-fold';
+import { type ChangeSet } from '../../src/projection/rows/change-set';
 import { type RandomHistory } from './random-history';
 
 /** Supplies small change sets up to the commit index, in the way that the projector supplies large ones. */

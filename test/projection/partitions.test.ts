@@ -1,4 +1,4 @@
-import { encodePositions, encodeToken } from '../../src/group/token';
+import { encodePositions, encodeToken } from '../../src/group/consistency-token';
 import { formatMinor } from '../../src/ledger/commands/amounts';
 import {
   type Command,

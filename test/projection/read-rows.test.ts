@@ -1,4 +1,4 @@
-import { EmbeddedReadService, type ReadService, ServerReadService } from '../../src/projection/reading-desk';
+import { EmbeddedReadService, type ReadService, ServerReadService } from '../../src/projection/read-service';
 import { type ReadRequest } from '../../src/projection/read-rows';
 import { type Database } from '../../src/projection/database';
 import { KINDS, makeWarmTestDatabase, type TestDatabase } from './databases';

@@ -1,5 +1,5 @@
 import { ProjectionSession } from '../../src/projection/session';
-import { spendIds } from '../../src/projection/rows/write-fold';
+import { spendIds } from '../../src/projection/rows/write-change-set';
 import { TransferPart } from '../../src/projection/rows/transfer-parts';
 import { KINDS, makeWarmTestDatabase, type TestDatabase } from './databases';
 import { CLUSTER } from './running-projector';

@@ -6,7 +6,7 @@ import {
   verifyConsistency,
 } from '../../src/proof/consistency-proof';
 import { proofJson, ProofError } from '../../src/proof/transfer-proof';
-import { payment, ProofFixture } from './proof-world';
+import { payment, ProofFixture } from './proof-fixture';
 
 let world: ProofFixture;
 beforeEach(() => {

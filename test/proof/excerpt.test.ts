@@ -5,7 +5,7 @@ import { signExcerpt } from '../../src/proof/excerpt';
 import { headText, signHead } from '../../src/proof/signed-head';
 import { parseProof, ProofError, proofJson, type TransferProof } from '../../src/proof/transfer-proof';
 import { recordOfBatch, verifyProof } from '../../src/proof/verify-proof';
-import { payment, ProofFixture } from './proof-world';
+import { payment, ProofFixture } from './proof-fixture';
 
 const OWN = payment('own', '0.5');
 let world: ProofFixture;

@@ -2,7 +2,7 @@ import { generateKeyPairSync } from 'node:crypto';
 import { headText, rawPublicKey, signHead } from '../../src/proof/signed-head';
 import { parseProof, ProofError, proofJson, type TransferProof } from '../../src/proof/transfer-proof';
 import { parseKeys, verifyProof } from '../../src/proof/verify-proof';
-import { CLUSTER, NODE, payment, ProofFixture } from './proof-world';
+import { CLUSTER, NODE, payment, ProofFixture } from './proof-fixture';
 
 let world: ProofFixture;
 beforeEach(() => {

@@ -1,7 +1,7 @@
 import type { Place } from '../support/faulty-files';
 import { SEGMENT_HEADER_BYTES } from '../../src/log/segment-header';
 import { SECTOR_BYTES } from '../support/faulty-inode';
-import { FaultInjector } from './aim';
+import { FaultInjector } from './fault-injector';
 import type { SimNode } from './sim-node';
 import { MILLISECOND } from './virtual-time';
 

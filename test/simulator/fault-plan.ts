@@ -1,11 +1,11 @@
 import type { SeededRandom } from '../support/seeded-random';
-import { FaultInjector, type FaultTargets } from './aim';
-import { TimedCrashes } from './ambushes';
+import { FaultInjector, type FaultTargets } from './fault-injector';
+import { TimedCrashes } from './timed-crashes';
 import { DiskFaults } from './disk-faults';
 import { JointSplit } from './joint-split';
 import { LaggingReader } from './lagging-reader';
 import type { LateSteps } from './late-steps';
-import { LateReadConfirmation } from './late-word';
+import { LateReadConfirmation } from './late-read-confirmation';
 import { MachineFaults } from './machine-faults';
 import { MembershipOrders } from './membership-orders';
 import { NetworkFaults } from './network-faults';

@@ -1,4 +1,4 @@
-import type { GroupStorage } from '../../src/group/group-storage';
+import type { GroupStorage } from '../../src/group/storage/group-storage';
 import type { NodeId } from '../../src/raft/core';
 import type { Replica } from '../../src/raft/replica/replica';
 

@@ -1,5 +1,5 @@
 import type { SeededRandom } from '../support/seeded-random';
-import type { PhaseTargets } from './aim';
+import type { PhaseTargets } from './fault-injector';
 import type { SimNode } from './sim-node';
 import { violated } from './violation';
 

@@ -1,4 +1,4 @@
-import type { TransferItem } from '../../src/api/transfer-item';
+import type { TransferItem } from '../../src/service/ledger/transfer-item';
 import type { Command } from '../../src/ledger/commands/command-codec';
 import { formatId } from '../../src/ledger/commands/identifiers';
 import { decodeOutcomeRow, OUTCOME_ROW_BYTES } from '../../src/ledger/commands/outcome-row';

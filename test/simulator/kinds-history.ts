@@ -2,7 +2,7 @@ import { formatId, normaliseId, type TransferId } from '../../src/ledger/command
 import type { OutcomeRow } from '../../src/ledger/commands/outcome-row';
 import type { LedgerReader, TransferView } from '../../src/ledger/reader';
 import { ResultCode, burnsId, resultName } from '../../src/ledger/commands/result-codes';
-import type { TransferItem } from '../../src/api/transfer-item';
+import type { TransferItem } from '../../src/service/ledger/transfer-item';
 import { violated } from './violation';
 
 /** One transfer of any kind, from its client's point of view. */

@@ -2,7 +2,7 @@ import type { ClientReadableStream } from '@grpc/grpc-js';
 import { clientDefinition } from '../../src/proto/load';
 import type { ConsumeResponse } from '../../src/proto/log-v1';
 import type { SeededRandom } from '../support/seeded-random';
-import type { FaultTargets } from './aim';
+import type { FaultTargets } from './fault-injector';
 import { Scene } from './scene';
 import type { SimClient } from './sim-client';
 import { SimConnection } from './sim-connection';

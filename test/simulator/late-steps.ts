@@ -1,5 +1,5 @@
 import { type Committed, type GroupPort, NodeError, type SubmitRequest } from '../../src/group/node-port';
-import { FaultInjector } from './aim';
+import { FaultInjector } from './fault-injector';
 import type { ProcessLife } from './process-life';
 import { MILLISECOND, SECOND } from './virtual-time';
 

@@ -1,5 +1,5 @@
 import { DEFAULT_LIMITS } from '../../src/group/limits';
-import type { PhaseTargets } from './aim';
+import type { PhaseTargets } from './fault-injector';
 import type { SimNode } from './sim-node';
 
 /** Long enough for a client's first calls to reach the followers, and too short for an election. */

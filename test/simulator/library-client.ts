@@ -3,7 +3,7 @@ import type { ClientEnvironment } from '../../src/client/environment';
 import { LedgerError } from '../../src/client/errors';
 import type { TransferOutcome } from '../../src/client/types';
 import { resultCodeByName } from '../../src/ledger/commands/result-codes';
-import { decodePositions, decodeToken } from '../../src/group/token';
+import { decodePositions, decodeToken } from '../../src/group/consistency-token';
 import { partitionOfKey } from '../../src/partitions/key-partition';
 import type { SeededRandom } from '../support/seeded-random';
 import type { TransferOperation } from './client-history';

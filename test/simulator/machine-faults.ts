@@ -1,4 +1,4 @@
-import { FaultInjector } from './aim';
+import { FaultInjector } from './fault-injector';
 import type { SimNode } from './sim-node';
 import { MILLISECOND, SECOND } from './virtual-time';
 

@@ -1,4 +1,4 @@
-import { parseRunOptions, commandFor, USAGE, type RunOptions } from './choice';
+import { parseRunOptions, commandFor, USAGE, type RunOptions } from './run-options';
 import { runSeed, type SeedFailure, type SeedResult } from './seed-run';
 import { inWorkers } from './seed-workers';
 import { shrink } from './shrink';

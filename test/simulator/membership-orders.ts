@@ -1,6 +1,6 @@
 import { MAX_VOTERS } from '../../src/node/membership/membership-policy';
 import type { Rules } from '../../src/ledger/rules-versions';
-import { FaultInjector } from './aim';
+import { FaultInjector } from './fault-injector';
 import type { SimNode } from './sim-node';
 import { NEW_RULES, OLD_RULES } from './sim-rules';
 import { MILLISECOND, SECOND } from './virtual-time';

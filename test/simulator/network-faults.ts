@@ -1,4 +1,4 @@
-import { FaultInjector } from './aim';
+import { FaultInjector } from './fault-injector';
 import { drawNetworkConditions, FAIR_WEATHER } from './network';
 import type { SimNode } from './sim-node';
 import { MILLISECOND } from './virtual-time';

@@ -1,4 +1,4 @@
-import type { PhaseTargets } from './aim';
+import type { PhaseTargets } from './fault-injector';
 import type { SimNode } from './sim-node';
 import { MILLISECOND } from './virtual-time';
 

@@ -1,6 +1,6 @@
 import type { SeededRandom } from '../support/seeded-random';
-import type { FaultTargets } from './aim';
-import type { TimedCrashes } from './ambushes';
+import type { FaultTargets } from './fault-injector';
+import type { TimedCrashes } from './timed-crashes';
 import { Scene } from './scene';
 import type { SimClient } from './sim-client';
 import type { SimNode } from './sim-node';

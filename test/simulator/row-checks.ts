@@ -1,9 +1,9 @@
 import type { LedgerReader } from '../../src/ledger/reader';
 import { NO_HASH } from '../../src/log/batch';
-import { AccountCache } from '../../src/projection/rows/known-accounts';
-import { CrossTransferCache } from '../../src/projection/rows/known-crossings';
-import { LedgerCache } from '../../src/projection/rows/known-ledgers';
-import { ChangeSet } from '../../src/projection/rows/transaction-fold';
+import { AccountCache } from '../../src/projection/rows/account-cache';
+import { CrossTransferCache } from '../../src/projection/rows/cross-transfer-cache';
+import { LedgerCache } from '../../src/projection/rows/ledger-cache';
+import { ChangeSet } from '../../src/projection/rows/change-set';
 import type { CommittedEntry } from './committed-history';
 import { violated } from './violation';
 

@@ -1,4 +1,4 @@
-import { nodesOf, partitionsOf, type RunOptions } from './choice';
+import { nodesOf, partitionsOf, type RunOptions } from './run-options';
 import { Simulation, SimulationFailure, type SimulationReport } from './simulation';
 
 /** The report of a successful run, in a form that can be sent between processes. */

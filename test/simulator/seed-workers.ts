@@ -1,5 +1,5 @@
 import { fork, type ChildProcess } from 'node:child_process';
-import type { RunOptions } from './choice';
+import type { RunOptions } from './run-options';
 import { runSeed, type SeedChoice, type SeedResult } from './seed-run';
 
 /** A request to a worker process. */

@@ -1,4 +1,4 @@
-import { parseRunOptions, commandFor } from './choice';
+import { parseRunOptions, commandFor } from './run-options';
 import type { FaultKind } from './fault-plan';
 import type { SeedChoice, SeedResult } from './seed-run';
 import { shrink } from './shrink';

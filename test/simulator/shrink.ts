@@ -1,4 +1,4 @@
-import type { RunOptions } from './choice';
+import type { RunOptions } from './run-options';
 import { FAULT_KINDS } from './fault-plan';
 import { runSeed, type SeedFailure } from './seed-run';
 

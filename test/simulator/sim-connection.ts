@@ -4,10 +4,10 @@ import { Metadata, status, type ClientReadableStream, type MethodDefinition, typ
 import type { ConnectionEvents } from '../../src/client/connection';
 import type { BytesDuplex, ServerConnection } from '../../src/client/environment';
 import { fromServiceError, LedgerError } from '../../src/client/errors';
-import type { CallFailure } from '../../src/api/grpc/door';
+import type { CallFailure } from '../../src/api/grpc/grpc-api';
 import type { SeededRandom } from '../support/seeded-random';
 import type { ProcessLife } from './process-life';
-import type { Answer, SimServer, SimServerStream } from './sim-door';
+import type { Answer, SimServer, SimServerStream } from './sim-server';
 import { MILLISECOND, type VirtualTime } from './virtual-time';
 
 /** A process that serves clients. */

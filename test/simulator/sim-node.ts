@@ -5,7 +5,7 @@ import { LogDamageError } from '../../src/log/log-errors';
 import { DiskFullError } from '../../src/platform/disk-space';
 import type { GroupRuntime } from '../../src/group/group-runtime';
 import { IdFileDamageError } from '../../src/ids/run-format';
-import type { ConsumerCoordinator } from '../../src/partitions/consumer-desk';
+import type { ConsumerCoordinator } from '../../src/streams/consumer-coordinator';
 import type { NodeGroups } from '../../src/node/groups/node-groups';
 import type { NodeService } from '../../src/node/node-service';
 import { StartupError } from '../../src/platform/startup-error';
@@ -23,7 +23,7 @@ import { formatMember, SimProcess } from './sim-process';
 import type { SimTransport } from './sim-transport';
 import type { SimWorld } from './sim-world';
 import { Violation } from './violation';
-import type { SimServer } from './sim-door';
+import type { SimServer } from './sim-server';
 import { OLD_RULES } from './sim-rules';
 import { MILLISECOND } from './virtual-time';
 

@@ -1,4 +1,4 @@
-import type { GroupStorage } from '../../src/group/group-storage';
+import type { GroupStorage } from '../../src/group/storage/group-storage';
 import type { LedgerMachine } from '../../src/group/ledger-machine';
 import type { Message, NodeId } from '../../src/raft/core';
 import type { ReplicaLimits, ReplicaTiming } from '../../src/raft/replica/replica-options';

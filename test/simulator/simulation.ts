@@ -1,5 +1,5 @@
 import { BatchKind } from '../../src/log/batch';
-import type { GroupStorage } from '../../src/group/group-storage';
+import type { GroupStorage } from '../../src/group/storage/group-storage';
 import type { LedgerMachine } from '../../src/group/ledger-machine';
 import type { Configuration, Message, NodeId } from '../../src/raft/core';
 import type { StateMachine } from '../../src/raft/replica/state-machine';
@@ -10,7 +10,7 @@ import { SeededRandom } from '../support/seeded-random';
 import { Calls, type Callee } from './calls';
 import { ClientHistory, type RunReport } from './client-history';
 import type { CommittedHistory } from './committed-history';
-import { DamageTracker } from './damage-ledger';
+import { DamageTracker } from './damage-tracker';
 import { FaultCounts } from './fault-counts';
 import { FaultPlan, type FaultKind, kindsNotFor } from './fault-plan';
 import { GroupChecks } from './group-checks';

@@ -1,5 +1,5 @@
 import type { SeededRandom } from '../support/seeded-random';
-import type { FaultTargets } from './aim';
+import type { FaultTargets } from './fault-injector';
 import { Scene } from './scene';
 import type { SimClient } from './sim-client';
 import type { SimNode } from './sim-node';

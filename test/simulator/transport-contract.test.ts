@@ -3,7 +3,7 @@ import { FrameType } from '../../src/raft/transport/frame';
 import { CallError, type CallHandler } from '../../src/raft/transport';
 import { decodeMessage } from '../../src/raft/transport/message-decoder';
 import { encodeMessage } from '../../src/raft/transport/message-encoder';
-import { nodeId } from '../raft/transport/peer-kit';
+import { nodeId } from '../raft/transport/peer-fixtures';
 import { describeTransport, type TransportEnd } from '../raft/transport/transport-contract';
 import { SeededRandom } from '../support/seeded-random';
 import { Calls } from './calls';

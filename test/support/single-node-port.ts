@@ -32,10 +32,10 @@ import {
   type SubmitRequest,
 } from '../../src/group/node-port';
 import { type TargetRules } from '../../src/security/allowed-targets';
-import { ConsumerCoordinator } from '../../src/partitions/consumer-desk';
+import { ConsumerCoordinator } from '../../src/streams/consumer-coordinator';
 import { ChangeSignal } from '../../src/group/change-signal';
 import { WriteTimes } from '../../src/group/write-times';
-import { DryRunManager, type DryRunOptions } from '../../src/group/dry-run/dry-run-desk';
+import { DryRunManager, type DryRunOptions } from '../../src/group/dry-run/dry-run-manager';
 
 /** The compiled program of the dry run thread, which is needed because worker threads cannot load TypeScript. */
 export const DRY_RUN_PROGRAM = resolve(__dirname, '../../dist/api/grpc/dry-run-program.js');
@@ -86,6 +86,7 @@ export class SingleNodePort implements NodePort {
     newName: () => randomUUID(),
     others: () => [],
     hasEnded: () => false,
+    sessionTimeoutMs: 6_000,
   });
   private index = 1;
   private time = FIRST_TIME;

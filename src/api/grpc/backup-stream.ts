@@ -1,10 +1,10 @@
 /** `cluster.v1.Cluster.Backup`: streams the node's data, with back-pressure. */
 import { type ServerWritableStream } from '@grpc/grpc-js';
 import { type BackupChunkOut } from '../../proto/cluster-v1';
-import { withTimeout } from '../deadline';
-import { shuttingDown } from '../errors';
-import { requireDecoded, type GrpcApi, failStream, unimplemented } from './door';
-import { drained, lifetimeOf, StreamEnded } from './stream-writer';
+import { withTimeout } from '../../service/deadline';
+import { shuttingDown } from '../../service/errors';
+import { requireDecoded, type GrpcApi, failStream, unimplemented } from './grpc-api';
+import { drained, lifetimeOf, StreamEnded } from './calls/stream-writer';
 
 type Call = ServerWritableStream<object, BackupChunkOut>;
 

@@ -14,15 +14,21 @@ import {
   type TransferLeadershipResponse,
 } from '../../proto/cluster-v1';
 import { type Int64 } from '../../proto/log-v1';
-import { accessKeys, accessPolicy, createAccessKey, revokeAccessKey, setAccessPolicy } from '../access-changes';
-import { type CallContext } from '../call-context';
-import { checkNodeName, changeLeader, snapshotNow } from '../cluster-changes';
+import {
+  accessKeys,
+  accessPolicy,
+  createAccessKey,
+  revokeAccessKey,
+  setAccessPolicy,
+} from '../../service/cluster/access-changes';
+import { type CallContext } from '../../service/call-context';
+import { checkNodeName, changeLeader, snapshotNow } from '../../service/cluster/cluster-changes';
 import { type Access } from '../../security/access';
-import { type Budget, withTimeout } from '../deadline';
-import { invalid } from '../errors';
+import { type Budget, withTimeout } from '../../service/deadline';
+import { invalid } from '../../service/errors';
 import { type GroupStatusView, type MemberView } from '../../group/node-port';
 import { backupStream } from './backup-stream';
-import { type GrpcApi, unimplemented } from './door';
+import { type GrpcApi, unimplemented } from './grpc-api';
 
 const DEFAULT_SQL_ROWS = 1_000;
 const MAX_SQL_ROWS = 10_000;

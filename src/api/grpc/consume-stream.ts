@@ -1,10 +1,10 @@
 /** `log.v1.Log.ConsumeStream`: an endless stream of records from a given offset, optionally filtered. */
 import { type ConsumeRequest, type ConsumeResponseOut } from '../../proto/log-v1';
-import { streamObject } from '../../security/rights/objects';
-import { type FeedItem, recordFeed } from '../follow/record-feed';
-import { RecordFilter } from '../follow/record-filter';
-import { type GrpcApi } from './door';
-import { type SubscriptionCall, subscriptionStream, writeTo } from './follower-stream';
+import { streamObject } from '../../security/permissions/objects';
+import { type FeedItem, recordFeed } from '../../service/follow/record-feed';
+import { RecordFilter } from '../../service/follow/record-filter';
+import { type GrpcApi } from './grpc-api';
+import { type SubscriptionCall, subscriptionStream, writeTo } from './calls/subscription-stream';
 import { offsetOf, recordOut } from './record-codec';
 
 export function consumeStream(api: GrpcApi): (call: SubscriptionCall<ConsumeRequest, ConsumeResponseOut>) => void {

@@ -6,10 +6,10 @@ import { serverDefinition } from '../../proto/load';
 import { type DryRunRequest, type DryRunResponse, type ReadPosition } from '../../proto/ledger-v1';
 import { type Int64 } from '../../proto/log-v1';
 import { Oversized } from '../../proto/oversized';
-import { type DryRunResult } from '../dry-run-batch';
-import { type ApiError } from '../errors';
+import { type DryRunResult } from '../../service/ledger/dry-run-batch';
+import { type ApiError } from '../../service/errors';
 import { balanceOut, transactionResult, openAccountResult, transferResult } from './ledger-codec';
-import { requireDecoded } from './door';
+import { requireDecoded } from './grpc-api';
 
 export function dryRunOut(answer: DryRunResult): DryRunResponse<Int64> {
   const { accounts, transfers, groups, balances, position } = answer;

@@ -2,8 +2,8 @@
  * Entry point of the dry-run worker thread (DryRunThread). It handles `DryRunStream` requests on a copy of the state.
  */
 import { runDryRunWorker } from '../../group/dry-run/dry-run-worker';
-import { DryRunCopy } from '../dry-run-copy';
-import { ApiError } from '../errors';
+import { DryRunCopy } from '../../service/ledger/dry-run-copy';
+import { ApiError } from '../../service/errors';
 import { decodeDryRun, dryRunOut, dryRunRefusal, encodeDryRun } from './dry-run-codec';
 
 runDryRunWorker((state, { limits, position }) => {

@@ -4,12 +4,12 @@
  */
 import { join } from 'node:path';
 import { type ServerDuplexStream } from '@grpc/grpc-js';
-import { ApiError, shuttingDown } from '../errors';
+import { ApiError, shuttingDown } from '../../service/errors';
 import { type DryRun, singlePartitionOnly } from '../../group/node-port';
-import { type GrpcApi, failStream } from './door';
+import { type GrpcApi, failStream } from './grpc-api';
 import { consistencyOfDryRun } from './dry-run-codec';
 import { decodeConsistency } from './ledger-codec';
-import { drained, lifetimeOf, StreamEnded } from './stream-writer';
+import { drained, lifetimeOf, StreamEnded } from './calls/stream-writer';
 
 type Call = ServerDuplexStream<Buffer, Buffer>;
 

@@ -1,8 +1,8 @@
 /** `grpc.health.v1.Health`: whether this node serves the log and the ledger. */
 import { type sendUnaryData, type ServerUnaryCall, type ServerWritableStream } from '@grpc/grpc-js';
-import { ApiError, shuttingDown } from '../errors';
-import { type AdmittedServices } from './admitted-services';
-import { type GrpcApi, failStream } from './door';
+import { ApiError, shuttingDown } from '../../service/errors';
+import { type AdmittedServices } from './calls/admitted-services';
+import { type GrpcApi, failStream } from './grpc-api';
 import { healthDefinition } from './standard-protos';
 
 const ServingStatus = { SERVING: 1, NOT_SERVING: 2, SERVICE_UNKNOWN: 3 } as const;

@@ -15,15 +15,15 @@ import {
   TimeBasis as Basis,
 } from '../../proto/ledger-v1';
 import { type Int64 } from '../../proto/log-v1';
-import { type CallContext } from '../call-context';
-import { invalid } from '../errors';
-import { accountNotYetOpen } from '../history-balance';
-import { checkTransferQuery, momentOf, type TransferListRequest } from '../history-questions';
-import { readHistory } from '../history-reads';
-import { transferViewOf } from '../history-views';
-import { readableAccount } from '../readable';
-import { type AccountState } from '../reads';
-import { type GrpcApi } from './door';
+import { type CallContext } from '../../service/call-context';
+import { invalid } from '../../service/errors';
+import { accountNotYetOpen } from '../../service/history/history-balance';
+import { checkTransferQuery, momentOf, type TransferListRequest } from '../../service/history/history-queries';
+import { readHistory } from '../../service/history/history-reads';
+import { transferViewOf } from '../../service/history/history-views';
+import { readableAccount } from '../../service/ledger/readable';
+import { type AccountState } from '../../service/ledger/reads';
+import { type GrpcApi } from './grpc-api';
 import { decodeConsistency, transferOut } from './ledger-codec';
 
 export async function getPastBalance(

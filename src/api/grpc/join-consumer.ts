@@ -4,14 +4,14 @@
  */
 import { type ServerDuplexStream } from '@grpc/grpc-js';
 import { type JoinConsumerRequest, type JoinConsumerResponseOut } from '../../proto/log-v1';
-import { isConsumerOfWebhook } from '../../ledger/rules/webhook-rules';
-import { streamObject } from '../../security/rights/objects';
+import { isConsumerOfWebhook } from '../../ledger/metadata/webhook-rules';
+import { streamObject } from '../../security/permissions/objects';
 import { type AssignedPartition, type ConsumerMembership } from '../../group/node-port';
-import { invalid, shuttingDown } from '../errors';
-import { recordFeed } from '../follow/record-feed';
-import { requireDecoded, type GrpcApi, failStream, unimplemented } from './door';
+import { invalid, shuttingDown } from '../../service/errors';
+import { recordFeed } from '../../service/follow/record-feed';
+import { requireDecoded, type GrpcApi, failStream, unimplemented } from './grpc-api';
 import { offsetOf, recordOut } from './record-codec';
-import { drained, lifetimeOf, StreamEnded } from './stream-writer';
+import { drained, lifetimeOf, StreamEnded } from './calls/stream-writer';
 
 /** A partition that is being read. */
 interface Feed {

@@ -17,11 +17,11 @@ import {
   type TransferView as TransferMessage,
 } from '../../proto/ledger-v1';
 import { type Int64 } from '../../proto/log-v1';
-import { invalid } from '../errors';
-import { ItemError } from '../item-fault';
+import { invalid } from '../../service/errors';
+import { ItemError } from '../../service/ledger/item-error';
 import { type Consistency } from '../../group/node-port';
-import { atLeast, type AccountState } from '../reads';
-import { decidingMember, type TransactionSpan } from '../transfer-batch';
+import { atLeast, type AccountState } from '../../service/ledger/reads';
+import { decidingMember, type TransactionSpan } from '../../service/ledger/transfer-batch';
 
 export function decodeConsistency(message: ConsistencyMessage | null): Consistency {
   const level = message?.level ?? ConsistencyLevel.LINEARIZABLE;

@@ -7,15 +7,15 @@ import {
   type ProduceRequest,
   type ProduceResponseOut,
 } from '../../proto/log-v1';
-import { streamObject } from '../../security/rights/objects';
+import { streamObject } from '../../security/permissions/objects';
 import { type GroupPort } from '../../group/node-port';
-import { appendRecords } from '../append-records';
-import { type CallContext } from '../call-context';
-import { withTimeout } from '../deadline';
-import { invalid } from '../errors';
-import { offsetOutOfRange } from '../log-range';
+import { appendRecords } from '../../service/streams/append-records';
+import { type CallContext } from '../../service/call-context';
+import { withTimeout } from '../../service/deadline';
+import { invalid } from '../../service/errors';
+import { offsetOutOfRange } from '../../service/streams/log-range';
 import { consumeStream } from './consume-stream';
-import { type GrpcApi } from './door';
+import { type GrpcApi } from './grpc-api';
 import { joinConsumer } from './join-consumer';
 import { produceStream } from './produce-stream';
 import { offsetOf, destinationOf, produceResponse, producedRecord, recordOut } from './record-codec';

@@ -9,15 +9,15 @@
 import { type ServerDuplexStream } from '@grpc/grpc-js';
 import { type ProducedRecord } from '../../log/produced-record';
 import { type ProduceRequest, type ProduceResponseOut } from '../../proto/log-v1';
-import { streamObject } from '../../security/rights/objects';
+import { streamObject } from '../../security/permissions/objects';
 import { type AppendedRecord } from '../../group/append-once';
 import { type GroupPort, NodeError } from '../../group/node-port';
-import { appendRecords } from '../append-records';
-import { type CallContext } from '../call-context';
-import { ApiError } from '../errors';
-import { type RecordDestination } from '../partitions';
-import { type GrpcApi } from './door';
-import { DuplexSession } from './duplex-session';
+import { appendRecords } from '../../service/streams/append-records';
+import { type CallContext } from '../../service/call-context';
+import { ApiError } from '../../service/errors';
+import { type RecordDestination } from '../../service/streams/partitions';
+import { type GrpcApi } from './grpc-api';
+import { DuplexSession } from './calls/duplex-session';
 import { destinationOf, produceResponse, producedRecord } from './record-codec';
 
 type Call = ServerDuplexStream<ProduceRequest, ProduceResponseOut>;

@@ -10,10 +10,10 @@ import {
 } from '../../proto/ledger-v1';
 import { type Int64 } from '../../proto/log-v1';
 import { type SignedHead } from '../../proof/signed-head';
-import { type CallContext } from '../call-context';
-import { type Budget } from '../deadline';
-import { checkpointOf, consistencyProofOf, headOf, proofOf } from '../proofs';
-import { type GrpcApi } from './door';
+import { type CallContext } from '../../service/call-context';
+import { type Budget } from '../../service/deadline';
+import { checkpointOf, consistencyProofOf, headOf, proofOf } from '../../service/ledger/proofs';
+import { type GrpcApi } from './grpc-api';
 import { decodeConsistency } from './ledger-codec';
 
 export async function getProof(

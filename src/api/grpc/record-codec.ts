@@ -1,9 +1,9 @@
 /** Converts log records between their protobuf form and the node's internal form. */
 import { type ProduceRequest, type ProduceResponseOut, type RecordOut } from '../../proto/log-v1';
 import { type ProducedRecord, type ProducerSequence } from '../../log/produced-record';
-import { checkProduced } from '../append-records';
-import { invalid } from '../errors';
-import { type RecordDestination } from '../partitions';
+import { checkProduced } from '../../service/streams/append-records';
+import { invalid } from '../../service/errors';
+import { type RecordDestination } from '../../service/streams/partitions';
 import { type AppendedRecord } from '../../group/append-once';
 import { type Limits } from '../../group/limits';
 import { type LogRecordView } from '../../group/node-port';

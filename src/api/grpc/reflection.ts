@@ -3,9 +3,9 @@ import { type handleBidiStreamingCall, type ServiceDefinition, type UntypedServi
 import { type PackageDefinition } from '@grpc/proto-loader';
 import { ReflectionService } from '@grpc/reflection';
 import { publishedPackage } from '../../proto/load';
-import { shuttingDown } from '../errors';
-import { type AdmittedServices } from './admitted-services';
-import { type GrpcApi, failStream } from './door';
+import { shuttingDown } from '../../service/errors';
+import { type AdmittedServices } from './calls/admitted-services';
+import { type GrpcApi, failStream } from './grpc-api';
 import { standardPackage } from './standard-protos';
 
 type Handler = handleBidiStreamingCall<object, object>;

@@ -1,6 +1,6 @@
 /** The methods of `log.v1.Log` that manage streams and their consumers. */
 import { type UntypedServiceImplementation } from '@grpc/grpc-js';
-import { type CatalogStream } from '../../ledger/tables/catalog-table';
+import { type CatalogStream } from '../../ledger/metadata/catalog-table';
 import {
   type ConsumerPosition as PositionMessage,
   type ConsumerRequest,
@@ -14,7 +14,7 @@ import {
   type Stream,
   type StreamRequest,
 } from '../../proto/log-v1';
-import { deleteConsumer, resetConsumer } from '../consumers';
+import { deleteConsumer, resetConsumer } from '../../service/streams/consumers';
 import {
   type ConsumerPosition,
   createStream,
@@ -22,8 +22,8 @@ import {
   describeStream,
   listStreams,
   type StreamView,
-} from '../streams';
-import { type GrpcApi } from './door';
+} from '../../service/streams/streams';
+import { type GrpcApi } from './grpc-api';
 import { offsetOf } from './record-codec';
 
 export function streamCalls(api: GrpcApi): UntypedServiceImplementation {

@@ -15,15 +15,15 @@ import {
 } from '../../proto/ledger-v1';
 import { type Int64 } from '../../proto/log-v1';
 import { type Oversized } from '../../proto/oversized';
-import { type CallContext } from '../call-context';
-import { type CallTrace, type CallTracer, traced } from '../call-trace';
-import { type ApiError, errorForResult, invalid, refusalInfo } from '../errors';
-import { checkBytes } from '../submit-items';
-import { transferBatch } from '../transfer-batch';
-import { type GrpcApi } from './door';
-import { DuplexSession } from './duplex-session';
+import { type CallContext } from '../../service/call-context';
+import { type CallTrace, type CallTracer, traced } from '../../service/call-trace';
+import { type ApiError, errorForResult, invalid, refusalInfo } from '../../service/errors';
+import { checkBytes } from '../../service/ledger/submit-items';
+import { transferBatch } from '../../service/ledger/transfer-batch';
+import { type GrpcApi } from './grpc-api';
+import { DuplexSession } from './calls/duplex-session';
 import { transferResult } from './ledger-codec';
-import { undecodedRequestError } from './undecoded-request';
+import { undecodedRequestError } from './calls/undecoded-request';
 
 /** Byte offset of the flags in a packed row. */
 const FLAGS_AT = 60;

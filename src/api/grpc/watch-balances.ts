@@ -1,9 +1,9 @@
 /** `ledger.v1.Ledger.WatchBalances`: streams the current balances of some accounts, and then their changes. */
 import { type WatchBalancesRequest, type WatchBalancesResponse } from '../../proto/ledger-v1';
 import { type Int64 } from '../../proto/log-v1';
-import { type BalanceChanges, watchBalances, watchedNames } from '../follow/balance-watch';
-import { type GrpcApi } from './door';
-import { type SubscriptionCall, subscriptionStream, writeAndFlush } from './follower-stream';
+import { type BalanceChanges, watchBalances, watchedNames } from '../../service/follow/balance-watch';
+import { type GrpcApi } from './grpc-api';
+import { type SubscriptionCall, subscriptionStream, writeAndFlush } from './calls/subscription-stream';
 import { balanceOut, decodeConsistency, noBalance } from './ledger-codec';
 
 type WatchResponse = WatchBalancesResponse<Int64>;

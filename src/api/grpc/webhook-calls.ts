@@ -9,7 +9,7 @@ import {
   type RotateWebhookSecretRequest,
   type WebhookRequest,
 } from '../../proto/log-v1';
-import { type CallContext } from '../call-context';
+import { type CallContext } from '../../service/call-context';
 import {
   createWebhook,
   deleteWebhook,
@@ -17,8 +17,8 @@ import {
   pauseWebhook,
   resumeWebhook,
   rotateWebhookSecret,
-} from '../webhooks';
-import { type GrpcApi } from './door';
+} from '../../service/streams/webhooks';
+import { type GrpcApi } from './grpc-api';
 import { offsetOf } from './record-codec';
 
 export function webhookCalls(api: GrpcApi): UntypedServiceImplementation {

@@ -1,6 +1,6 @@
 /** Accounts and balances as JSON. */
 import { formatMinor } from '../../ledger/commands/amounts';
-import { type AccountState } from '../reads';
+import { type AccountState } from '../../service/ledger/reads';
 
 export interface BalanceJson {
   readonly posted: string;

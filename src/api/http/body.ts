@@ -1,8 +1,8 @@
 /** Reads request bodies within a size limit and parses their JSON fields. */
 import { type IncomingMessage } from 'node:http';
 import { MAX_TEXT_BYTES } from '../../proto/field-limits';
-import { ApiError, invalid } from '../errors';
-import { JsonTextError, parseJson } from '../json-text';
+import { ApiError, invalid } from '../../service/errors';
+import { JsonTextError, parseJson } from '../../service/text/json-text';
 import { fieldTooLarge, quoted } from './query';
 
 /**

@@ -2,8 +2,8 @@
 import { type ServerResponse } from 'node:http';
 import { type Socket } from 'node:net';
 import { callerOfCertificate, type ConnectionCaller } from '../../security/connection-caller';
-import { type Connection } from '../limits/connections';
-import { type Limiter } from '../limits/limiter';
+import { type Connection } from '../../service/limits/connections';
+import { type Limiter } from '../../service/limits/limiter';
 
 export interface ClientSocket {
   readonly connection: Connection;

@@ -3,8 +3,8 @@
  * nothing for a minute is disconnected.
  */
 import { type ServerResponse } from 'node:http';
-import { type ApiError, shuttingDown } from '../errors';
-import { type Lease } from '../limits/lease';
+import { type ApiError, shuttingDown } from '../../service/errors';
+import { type Lease } from '../../service/limits/lease';
 
 /** Milliseconds without an event before a keep-alive comment is sent. */
 const HEARTBEAT_MS = 15_000;

@@ -4,8 +4,8 @@
  */
 import { isIP } from 'node:net';
 import { type IncomingMessage } from 'node:http';
-import { ApiError } from '../errors';
-import { type ConsoleCors } from './member-pages';
+import { ApiError } from '../../service/errors';
+import { type ConsoleCors } from './console-cors';
 
 const WILDCARDS = new Set(['0.0.0.0', '::']);
 

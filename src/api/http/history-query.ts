@@ -1,8 +1,8 @@
 /** Parses the query parameters of history requests. */
 import { type HistoryPoint, type TimeBasis } from '../../ledger/history';
-import { invalid } from '../errors';
-import { momentOf, type TransferListRequest } from '../history-questions';
-import { type Point, readPoint, timeInsteadOfOffset } from '../time-text';
+import { invalid } from '../../service/errors';
+import { momentOf, type TransferListRequest } from '../../service/history/history-queries';
+import { type Point, readPoint, timeInsteadOfOffset } from '../../service/text/time-text';
 import { CONSISTENCY, type QueryNames, wholeNumber } from './query';
 
 const MAX_CODE = 0xffff_ffff;

@@ -1,7 +1,7 @@
 /** The header `Idempotency-Key`. A write honours it or refuses it: ignoring it would make the caller's retries unsafe. */
 import { type IncomingMessage } from 'node:http';
 import { formatId, normaliseId } from '../../ledger/commands/identifiers';
-import { type ApiError, invalid } from '../errors';
+import { type ApiError, invalid } from '../../service/errors';
 import { type JsonObject, optionalText } from './body';
 
 const HEADER = 'Idempotency-Key';

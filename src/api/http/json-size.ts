@@ -1,7 +1,7 @@
 /** Estimates the size of a JSON document without parsing it into objects. The document need not be valid. */
 import { DEFAULT_LIMITS } from '../../group/limits';
-import { type ApiError, invalid } from '../errors';
-import { ITEM_BYTES } from '../limits/lease';
+import { type ApiError, invalid } from '../../service/errors';
+import { ITEM_BYTES } from '../../service/limits/lease';
 import { invalidJson } from './body';
 
 /** Maximum nesting depth. No valid request is nested deeper than three levels. */

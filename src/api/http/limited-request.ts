@@ -4,9 +4,9 @@
  */
 import { type IncomingMessage, type ServerResponse } from 'node:http';
 import { type Access } from '../../security/access';
-import { type Connection } from '../limits/connections';
-import { BufferShare, type Lease, type LeaseHolder, SMALL_MESSAGE_BYTES } from '../limits/lease';
-import { type CallClass, classOfCall, type Limiter, mayUseReserve } from '../limits/limiter';
+import { type Connection } from '../../service/limits/connections';
+import { BufferShare, type Lease, type LeaseHolder, SMALL_MESSAGE_BYTES } from '../../service/limits/lease';
+import { type CallClass, classOfCall, type Limiter, mayUseReserve } from '../../service/limits/limiter';
 import { declaredBodyBytes, discardBody, readBody } from './body';
 import { checkJsonSize } from './json-size';
 import { type Reply } from './reply';

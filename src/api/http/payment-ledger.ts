@@ -2,8 +2,8 @@
 import { type NodePort } from '../../group/node-port';
 import { normaliseName } from '../../ledger/commands/identifiers';
 import { type Transfer } from '../../proto/ledger-v1';
-import { type CallContext } from '../call-context';
-import { withTimeout } from '../deadline';
+import { type CallContext } from '../../service/call-context';
+import { withTimeout } from '../../service/deadline';
 
 /** The ledger for requests that do not specify one, unless it can be inferred from their accounts. */
 export const DEFAULT_LEDGER = 'USD';

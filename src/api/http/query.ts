@@ -1,8 +1,8 @@
 /** Parses the query parameters that reads have in common. */
-import { type ApiError, invalid } from '../errors';
+import { type ApiError, invalid } from '../../service/errors';
 import { MAX_TEXT_BYTES } from '../../proto/field-limits';
 import { type Consistency } from '../../group/node-port';
-import { atLeast } from '../reads';
+import { atLeast } from '../../service/ledger/reads';
 
 /** Parameters of every read with a consistency level. */
 export const CONSISTENCY: readonly string[] = ['consistency', 'token', 'max_staleness_ms'];

@@ -1,6 +1,6 @@
 /** The replies that route handlers return, and the code that sends them. */
 import { type ServerResponse } from 'node:http';
-import { type ApiError } from '../errors';
+import { type ApiError } from '../../service/errors';
 
 export interface Reply {
   readonly status: number;

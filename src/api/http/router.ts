@@ -1,7 +1,7 @@
 /** Matches paths to routes and checks their parameters. */
-import { type CallContext } from '../call-context';
-import { ApiError } from '../errors';
-import { type Lease } from '../limits/lease';
+import { type CallContext } from '../../service/call-context';
+import { ApiError } from '../../service/errors';
+import { type Lease } from '../../service/limits/lease';
 import { type EventReply } from './event-stream';
 import { type ANY_PARAMETERS, type QueryNames } from './query';
 import { type Reply } from './reply';

@@ -2,12 +2,12 @@
 import { formatMinor } from '../../ledger/commands/amounts';
 import { type OutcomeRow } from '../../ledger/commands/outcome-row';
 import { type Transfer } from '../../proto/ledger-v1';
-import { type CallContext } from '../call-context';
-import { dryRun } from '../dry-run';
-import { ItemError } from '../item-fault';
+import { type CallContext } from '../../service/call-context';
+import { dryRun } from '../../service/ledger/dry-run';
+import { ItemError } from '../../service/ledger/item-error';
 import { type Limits } from '../../group/limits';
 import { type NodePort } from '../../group/node-port';
-import { decidingMember } from '../transfer-batch';
+import { decidingMember } from '../../service/ledger/transfer-batch';
 import { namedBalanceJson } from './account-json';
 import { ok, type Reply } from './reply';
 import { infoOf } from './transfer-json';

@@ -6,9 +6,9 @@ import { type HoldView, type LedgerReader, type LedgerView, type TransferView } 
 import { type ResultInfo, resultInfo, resultName } from '../../ledger/commands/result-codes';
 import { TransferFlag } from '../../ledger/commands/transfer-fields';
 import { type Transfer, TransferKind } from '../../proto/ledger-v1';
-import { errorForResult, refusalInfo } from '../errors';
-import { ItemError } from '../item-fault';
-import { type TransferItem } from '../transfer-item';
+import { errorForResult, refusalInfo } from '../../service/errors';
+import { ItemError } from '../../service/ledger/item-error';
+import { type TransferItem } from '../../service/ledger/transfer-item';
 import {
   base64Bytes,
   type JsonObject,

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import Table from 'cli-table3';
 import { ClusterProcess } from '../cluster-process';
-import { median, runAlternating } from '../load/by-turns';
+import { median, runAlternating } from '../load/alternating-runs';
 import { type LoadResult } from '../load/closed-loop';
 import { runStep } from '../load/suite';
 import { Workload } from '../load/workload';

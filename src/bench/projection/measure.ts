@@ -6,7 +6,7 @@ import { type Database, type ProjectionTarget } from '../../projection/database'
 import { EmbeddedDatabase } from '../../projection/embedded-database';
 import { PostgresDatabase } from '../../projection/postgres-database';
 import { rebuild } from '../../projection/rebuild';
-import { queryBalance } from '../../projection/history/balance-then';
+import { queryBalance } from '../../projection/history/balance-query';
 import { type HistoryDatabase } from '../../projection/history/history-database';
 import { EmbeddedHistory } from '../../projection/history/embedded-history';
 import { ServerHistory } from '../../projection/history/server-history';

@@ -3,7 +3,7 @@
  * API, or just the transfers, as an array or one per line (NDJSON). Field names are those of docs/api-http.md.
  */
 import { type TransactionInput, type TransferInput } from '../../client';
-import { parseJsonText } from '../../api/json-text';
+import { parseJsonText } from '../../service/text/json-text';
 import { UsageError } from './terminal';
 
 type JsonObject = Readonly<Record<string, unknown>>;

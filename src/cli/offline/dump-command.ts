@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { join } from 'node:path';
 import type { Command } from 'commander';
-import { decodeLedgerRecord, type LedgerRecord } from '../../client/ledger-record';
+import { decodeLedgerRecord, type LedgerRecord } from '../../client/streams/ledger-record';
 import { NodeFiles } from '../../platform/node-files';
 import { OptionError } from '../../node/config/units';
 import { type DumpedEntry, type DumpedRecord, type DumpItem, dumpLog } from '../../offline/dump';

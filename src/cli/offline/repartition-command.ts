@@ -1,5 +1,5 @@
 import { type Command } from 'commander';
-import { MAX_TOKEN_POSITIONS } from '../../group/token';
+import { MAX_TOKEN_POSITIONS } from '../../group/consistency-token';
 import { NodeFiles } from '../../platform/node-files';
 import { StartupError } from '../../platform/startup-error';
 import { repartition, type Repartitioned } from '../../offline/repartition/repartition';

@@ -1,7 +1,7 @@
 import { stat } from 'node:fs/promises';
 import type { Command } from 'commander';
 import { NodeFiles } from '../../platform/node-files';
-import { FIRST_STREAM_GROUP } from '../../ledger/tables/catalog-table';
+import { FIRST_STREAM_GROUP } from '../../ledger/metadata/catalog-table';
 import { StartupError } from '../../platform/startup-error';
 import { restore, type Restored } from '../../offline/restore';
 import { BackupError, BackupReader } from '../../raft/backup';

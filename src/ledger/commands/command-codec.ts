@@ -4,7 +4,7 @@
  * wins.
  */
 import { i128FromBytes, i128ToBytes, u128FromBytes, u128ToBytes } from './amounts';
-import { isCatalogField, readCatalogCommand, writeCatalogCommand } from './catalog-codec';
+import { isCatalogField, readCatalogCommand, writeCatalogCommand } from '../metadata/catalog-codec';
 import {
   type AccountRef,
   type AmountSpec,
@@ -40,7 +40,7 @@ import {
   TransferFlag,
 } from './transfer-fields';
 import { WireReader, WireType, WireWriter } from './wire';
-import { isWebhookField, readWebhookCommand, writeWebhookCommand } from './webhook-codec';
+import { isWebhookField, readWebhookCommand, writeWebhookCommand } from '../metadata/webhook-codec';
 import { joinWords } from './words';
 
 export type * from './commands';

@@ -49,7 +49,7 @@ export const OutcomeFlag = {
   /** A hold of this amount was released without moving any money. */
   RELEASES: 0x80,
   /**
-   * Used only on disk: this row of a chunk's first transfer represents the whole chunk. See group/plain-outcomes.ts.
+   * Used only on disk: this row of a chunk's first transfer represents the whole chunk. See group/storage/plain-outcomes.ts.
    */
   FOR_CHUNK: 0x100,
   /** Set in every row that was written. */

@@ -1,4 +1,4 @@
-import { rarelyCountedMemory } from '../../platform/rarely-counted-memory';
+import { rarelyCountedMemory } from '../../platform/tuning/rarely-counted-memory';
 import { OUTCOME_ROW_BYTES, OUTCOME_ROW_WORDS, OutcomeFlag } from '../commands/outcome-row';
 import { type ResultCode } from '../commands/result-codes';
 import { highWord, lowWord } from '../commands/words';

@@ -1,7 +1,7 @@
 import { type Tables } from '../tables/tables';
 import { AccountRules } from './account-rules';
-import { CrossTransferRules } from './crossing-rules';
-import { TransactionRules } from './group-rules';
+import { CrossTransferRules } from './cross-transfer-rules';
+import { TransactionRules } from './transaction-rules';
 import { PackedRules } from './packed-rules';
 import { Posting } from './posting';
 import { TransferRules } from './transfer-rules';

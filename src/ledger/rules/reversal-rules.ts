@@ -2,7 +2,7 @@ import { formatUuid } from '../commands/identifiers';
 import { ResultCode } from '../commands/result-codes';
 import { IdKind, type TransferFields } from '../commands/transfer-fields';
 import { add128, compare128, fromBigInt128 } from '../commands/words';
-import { findIncomingTransfer } from '../tables/arrived-transfer';
+import { findIncomingTransfer } from '../tables/incoming-transfer';
 import { type Tables } from '../tables/tables';
 import { type TransferPlan } from './transfer-plan';
 

@@ -12,20 +12,20 @@ import {
   TransferFlag,
 } from '../commands/transfer-fields';
 import { compare128, copy128, isZero128, joinWords } from '../commands/words';
-import { type OpenCrossTransfer } from '../tables/crossing-table';
+import { type OpenCrossTransfer } from '../tables/cross-transfer-table';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { type Tables } from '../tables/tables';
 import { type RemoteSide, storeExtras } from '../tables/transfer-extras';
 import { Row, ROW_TRANSFER_FLAGS_SHIFT, RowFlag, SUBJECT_SHIFT } from '../tables/transfer-row';
 import { type AccountRules } from './account-rules';
 import { type ApplyContext } from './apply-context';
-import { CrossTransferRepeats } from './crossing-repeats';
+import { CrossTransferRepeats } from './cross-transfer-repeats';
 import { HoldRules } from './hold-rules';
 import { type Posting } from './posting';
 import { RepeatRules } from './repeat-rules';
 import { ReversalRules } from './reversal-rules';
 import { TransferPlan } from './transfer-plan';
-import { TransferValidator } from './transfer-shape';
+import { TransferValidator } from './transfer-validator';
 
 /** A payee in another partition. */
 export interface RemotePayee extends RemoteSide {

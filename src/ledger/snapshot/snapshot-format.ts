@@ -28,7 +28,7 @@
  *
  * Frames have no checksums, because the file that contains the snapshot has one for its whole content.
  */
-import { type AccessKey } from '../tables/access-table';
+import { type AccessKey } from '../metadata/access-table';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { type SubjectTable } from '../tables/subject-table';
 import { RESULT_CODE_COUNT } from '../commands/result-codes';

@@ -1,12 +1,12 @@
-import { restoreCrossTransfer } from './crossing-format';
+import { restoreCrossTransfer } from './cross-transfer-frames';
 import { HOLD_WORDS } from '../tables/hold-table';
 import { type PagedRows } from '../tables/paged-rows';
 import { type RowArchive } from '../tables/row-archive';
 import { Tables } from '../tables/tables';
 import { type TransferTable } from '../tables/transfer-table';
-import { decodeCatalog } from './catalog-frames';
-import { decodeConsumer } from './consumer-frames';
-import { decodeProducers } from './producer-frames';
+import { decodeCatalog } from '../metadata/catalog-frames';
+import { decodeConsumer } from '../metadata/consumer-frames';
+import { decodeProducers } from '../metadata/producer-frames';
 import {
   decodeAccessKey,
   decodeHead,
@@ -19,7 +19,7 @@ import {
   type SnapshotCounts,
   SnapshotFormatError,
 } from './snapshot-format';
-import { decodeWebhook } from './webhook-frames';
+import { decodeWebhook } from '../metadata/webhook-frames';
 
 const INITIAL_BUFFER_BYTES = 64 << 10;
 

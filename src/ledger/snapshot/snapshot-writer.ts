@@ -1,9 +1,9 @@
 import { ARENA_PAGE_BYTES } from '../tables/byte-arena';
-import { crossTransferFrames } from './crossing-format';
+import { crossTransferFrames } from './cross-transfer-frames';
 import { type CapturedRows, type PagedRows } from '../tables/paged-rows';
-import { encodeCatalog } from './catalog-frames';
-import { encodeConsumer } from './consumer-frames';
-import { encodeProducers } from './producer-frames';
+import { encodeCatalog } from '../metadata/catalog-frames';
+import { encodeConsumer } from '../metadata/consumer-frames';
+import { encodeProducers } from '../metadata/producer-frames';
 import {
   encodeAccessKey,
   encodeHead,
@@ -13,7 +13,7 @@ import {
   FrameKind,
 } from './snapshot-format';
 import { KEY_DIGESTS_VERSION, type Tables } from '../tables/tables';
-import { encodeWebhook } from './webhook-frames';
+import { encodeWebhook } from '../metadata/webhook-frames';
 
 /**
  * Returns the state at the time of the call as a sequence of frames. Nothing is copied in advance: immutable rows are

@@ -1,12 +1,12 @@
 import { createHash, type Hash } from 'node:crypto';
-import { crossTransferFrames } from './crossing-format';
+import { crossTransferFrames } from './cross-transfer-frames';
 import { type PagedRows } from '../tables/paged-rows';
-import { type CatalogTable } from '../tables/catalog-table';
+import { type CatalogTable } from '../metadata/catalog-table';
 import { type Tables } from '../tables/tables';
-import { encodeCatalog } from './catalog-frames';
-import { encodeConsumer } from './consumer-frames';
-import { encodeProducers } from './producer-frames';
-import { encodeWebhook } from './webhook-frames';
+import { encodeCatalog } from '../metadata/catalog-frames';
+import { encodeConsumer } from '../metadata/consumer-frames';
+import { encodeProducers } from '../metadata/producer-frames';
+import { encodeWebhook } from '../metadata/webhook-frames';
 import { encodeAccessKey, encodeHead, encodeLedger, encodeSubjects } from './snapshot-format';
 
 /**

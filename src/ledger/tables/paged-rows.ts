@@ -1,4 +1,4 @@
-import { rarelyCountedMemory } from '../../platform/rarely-counted-memory';
+import { rarelyCountedMemory } from '../../platform/tuning/rarely-counted-memory';
 import { invariant } from '../invariant';
 
 /** Row numbers must fit into a 32-bit word, even after adding 1. */

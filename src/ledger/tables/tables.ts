@@ -1,23 +1,23 @@
-import { AccessTable } from './access-table';
+import { AccessTable } from '../metadata/access-table';
 import { AccountTable } from './account-table';
 import { ByteArena } from './byte-arena';
-import { CatalogTable } from './catalog-table';
-import { CrossTransferTable } from './crossing-table';
+import { CatalogTable } from '../metadata/catalog-table';
+import { CrossTransferTable } from './cross-transfer-table';
 import { ExpiryQueue } from './expiry-queue';
-import { TransactionTable } from './group-table';
+import { TransactionTable } from './transaction-table';
 import { HoldTable } from './hold-table';
 import { invariant } from '../invariant';
 import { Journal } from './journal';
 import { LedgerTable } from './ledger-table';
 import { LimitTable } from './limit-table';
-import { PositionTable } from './position-table';
-import { ProducerTable } from './producer-table';
+import { PositionTable } from '../metadata/position-table';
+import { ProducerTable } from '../metadata/producer-table';
 import { ReversalTable } from './reversal-table';
 import { RESULT_CODE_COUNT, type ResultCode } from '../commands/result-codes';
 import { type RowArchive } from './row-archive';
 import { SubjectTable } from './subject-table';
 import { TransferTable } from './transfer-table';
-import { WebhookTable } from './webhook-table';
+import { WebhookTable } from '../metadata/webhook-table';
 
 /** First rules version in which extras are stored with their rows; see RowExtras. */
 export const ROW_EXTRAS_VERSION = 2;

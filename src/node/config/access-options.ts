@@ -1,5 +1,5 @@
 import { type IssuerOptions, isUrl } from '../../security/issuer-options';
-import type { PolicyFileNames } from '../../security/rights/policy-files';
+import type { PolicyFileNames } from '../../security/permissions/policy-files';
 import { OptionError } from './units';
 
 const OIDC_FLAGS = ['oidc-issuer', 'oidc-audience', 'oidc-keys', 'oidc-roles-claim', 'oidc-subject-prefix'] as const;

@@ -1,6 +1,6 @@
 /** The options that limit callers' resource use. Each limit has one flag per caller and one for the whole node. */
 import { z } from 'zod';
-import { DEFAULT_COUNTS, MIN_BUFFER_BYTES, type Quota, type QuotaOverrides } from '../../api/limits/quotas';
+import { DEFAULT_COUNTS, MIN_BUFFER_BYTES, type Quota, type QuotaOverrides } from '../../service/limits/quotas';
 import { OptionError, parseSize } from './units';
 
 const LIMITS = [

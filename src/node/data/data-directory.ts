@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { types } from 'node:util';
-import { deleteReserveFileIfDiskFull } from '../../platform/ballast';
+import { deleteReserveFileIfDiskFull } from '../../platform/reserve-file';
 import { MemoryFiles } from '../../platform/memory-files';
 import { NodeFiles } from '../../platform/node-files';
 import { isMissing, type FileSystem } from '../../platform/files';
@@ -15,10 +15,10 @@ import {
   type StableStore,
 } from '../../raft/stable';
 import type { NodeConfig } from '../config/node-config';
-import { firstConfiguration, type BootstrapPlan } from '../membership/founding';
-import type { VoteRecord } from '../membership/founding-vote';
-import type { Adoption } from '../membership/join-desk';
-import { loadVote, saveVote } from './founding-file';
+import { firstConfiguration, type BootstrapPlan } from '../membership/bootstrap-plan';
+import type { VoteRecord } from '../membership/bootstrap-vote';
+import type { Adoption } from '../membership/join-service';
+import { loadVote, saveVote } from './bootstrap-vote-file';
 import { newNodeId, openStable } from './stable-directory';
 import { reasonOf } from '../../platform/error-text';
 import { StartupError } from '../../platform/startup-error';

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
-import { FIRST_STREAM_GROUP } from '../../ledger/tables/catalog-table';
+import { FIRST_STREAM_GROUP } from '../../ledger/metadata/catalog-table';
 import type { FileSystem } from '../../platform/files';
 import { systemClock, type EventLog } from '../../platform/environment';
 import {

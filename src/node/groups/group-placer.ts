@@ -1,8 +1,8 @@
 import type { CatalogReader } from '../../ledger/reader';
-import { FIRST_STREAM_GROUP } from '../../ledger/tables/catalog-table';
+import { FIRST_STREAM_GROUP } from '../../ledger/metadata/catalog-table';
 import { encodeCommand } from '../../ledger/commands/command-codec';
 import { encodeValues, RecordType } from '../../log/chunk';
-import { firstPlacements, ledgerPlacements, nextMove, type Placement } from '../../partitions/group-placement';
+import { firstPlacements, ledgerPlacements, nextMove, type Placement } from './group-placement';
 import type { EventLog } from '../../platform/environment';
 import { EntryKind, type NodeId } from '../../raft/core';
 import { ReplicaError } from '../../raft/replica/errors';

@@ -1,6 +1,6 @@
 import type { GroupRuntime } from '../../group/group-runtime';
 import type { CatalogReader } from '../../ledger/reader';
-import { FIRST_STREAM_GROUP, type CatalogPartition } from '../../ledger/tables/catalog-table';
+import { FIRST_STREAM_GROUP, type CatalogPartition } from '../../ledger/metadata/catalog-table';
 import type { EventLog } from '../../platform/environment';
 import { EMPTY_CONFIGURATION, type Configuration, type NodeId, type Server } from '../../raft/core';
 import { FIRST_GROUP, type DataDirectory } from '../data/data-directory';

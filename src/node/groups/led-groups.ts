@@ -3,9 +3,9 @@ import type { GroupEnvironment } from '../../group/group-environment';
 import type { GroupRuntime } from '../../group/group-runtime';
 import { NodeError } from '../../group/node-port';
 import type { CatalogReader } from '../../ledger/reader';
-import { FIRST_STREAM_GROUP } from '../../ledger/tables/catalog-table';
-import { type MemberChange, nextMemberChange } from '../../partitions/group-members';
-import { preferredLeaders } from '../../partitions/group-placement';
+import { FIRST_STREAM_GROUP } from '../../ledger/metadata/catalog-table';
+import { type MemberChange, nextMemberChange } from './group-members';
+import { preferredLeaders } from './group-placement';
 import type { Clock, EventLog } from '../../platform/environment';
 import type { Configuration, NodeId } from '../../raft/core';
 

@@ -2,9 +2,9 @@ import { type GroupRuntime } from '../../group/group-runtime';
 import { type GroupPort, NodeError } from '../../group/node-port';
 import { type CrossTransferWrites } from '../../group/write-forwarding';
 import { type LedgerReader } from '../../ledger/reader';
-import { CrossTransferDriver } from '../../partitions/crossing-driver';
-import { crossTransferWrites, partitionOf } from '../../partitions/crossing-ports';
-import { type CrossTransferClock, systemCrossTransferClock } from '../../partitions/crossing-time';
+import { CrossTransferDriver } from '../../partitions/cross/cross-transfer-driver';
+import { crossTransferWrites, partitionOf } from '../../partitions/cross/cross-transfer-ports';
+import { type CrossTransferClock, systemCrossTransferClock } from '../../partitions/cross/cross-transfer-clock';
 import { copyLedgers, lacksLedgers } from '../../partitions/ledger-setup';
 import { type EventLog, type Scheduler } from '../../platform/environment';
 

@@ -1,7 +1,7 @@
 import type { GroupRuntime } from '../../group/group-runtime';
-import type { PreparedBackup } from '../../group/group-backup';
+import type { PreparedBackup } from '../../group/storage/group-backup';
 import { NodeError, type RunningBackup } from '../../group/node-port';
-import { FIRST_STREAM_GROUP } from '../../ledger/tables/catalog-table';
+import { FIRST_STREAM_GROUP } from '../../ledger/metadata/catalog-table';
 import { consistentCut, dependentEntry, type DependentEntry, type PartitionEnd } from '../../partitions/consistent-cut';
 
 const RETRY_DELAY_MS = 100;

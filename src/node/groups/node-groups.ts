@@ -1,12 +1,12 @@
 import { GroupRuntime, type GroupOptions } from '../../group/group-runtime';
-import { RemoteGroup } from '../../group/group-elsewhere';
+import { RemoteGroup } from '../../group/peers/remote-group';
 import { type GroupEnvironment, systemEnvironment } from '../../group/group-environment';
 import type { CatalogReader, LedgerReader } from '../../ledger/reader';
 import { ACCESS_CONTROL_VERSION } from '../../ledger/tables/tables';
-import { localPosition, type MemberPosition } from '../../group/member-position';
+import { localPosition, type MemberPosition } from '../../group/peers/member-position';
 import { NodeError, type GroupPort, type RunningBackup } from '../../group/node-port';
-import { backupFromMember } from '../../group/peer-backup';
-import type { CallMember } from '../../group/peer-calls';
+import { backupFromMember } from '../../group/peers/peer-backup';
+import type { CallMember } from '../../group/peers/peer-calls';
 import type { EventLog } from '../../platform/environment';
 import { IntervalTimers } from '../../platform/interval-timers';
 import type { Message, NodeId, Server } from '../../raft/core';
@@ -14,7 +14,7 @@ import type { DataDirectory } from '../data/data-directory';
 import { CatalogWatch } from './catalog-watch';
 import { GroupBudgets, IDLE_CACHE_BYTES } from './group-budgets';
 import { GroupPlacer } from './group-placer';
-import { GroupNotifier } from './group-rounds';
+import { GroupNotifier } from './group-notifier';
 import { GroupSet } from './group-set';
 import { LedGroups } from './led-groups';
 

@@ -10,11 +10,11 @@ import type { NodeConfig } from '../config/node-config';
 import { isLoopback } from '../config/units';
 import type { DataDirectory } from '../data/data-directory';
 import { searchForCluster, MAX_PAUSE_MS, type SearchResult } from './cluster-search';
-import { firstConfiguration, type BootstrapPlan } from './founding';
+import { firstConfiguration, type BootstrapPlan } from './bootstrap-plan';
 import { JointBootstrap } from './joint-bootstrap';
-import { BootstrapVote, NO_BALLOT } from './founding-vote';
+import { BootstrapVote, NO_BALLOT } from './bootstrap-vote';
 import type { BootstrapMode } from './introduction';
-import type { JoinService } from './join-desk';
+import type { JoinService } from './join-service';
 import { Neighbours } from './neighbours';
 
 export interface ClusterEntryOptions {

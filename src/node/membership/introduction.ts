@@ -1,6 +1,6 @@
-import { decodeJson, encodeJson, numberField, rulesVersionField, textField } from '../../group/peer-calls';
+import { decodeJson, encodeJson, numberField, rulesVersionField, textField } from '../../group/peers/peer-calls';
 import type { Configuration } from '../../raft/core';
-import { decodeBootstrapPlan, isBootstrapMember, type BootstrapPlan } from './founding';
+import { decodeBootstrapPlan, isBootstrapMember, type BootstrapPlan } from './bootstrap-plan';
 
 /** The node that requests an introduction. */
 export interface Requester {

@@ -1,11 +1,11 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Gossip } from '../../discovery/gossip';
-import { decodeJson, encodeJson, PEER_CALLS } from '../../group/peer-calls';
+import { decodeJson, encodeJson, PEER_CALLS } from '../../group/peers/peer-calls';
 import type { EventLog, Random } from '../../platform/environment';
 import type { Server } from '../../raft/core';
 import { CallError, type PeerTransport } from '../../raft/transport';
-import { decodeBootstrapPlan, firstConfiguration, isBootstrapMember, type BootstrapPlan } from './founding';
+import { decodeBootstrapPlan, firstConfiguration, isBootstrapMember, type BootstrapPlan } from './bootstrap-plan';
 import {
   decodeAccept,
   decodeBallot,
@@ -13,7 +13,7 @@ import {
   proposeBootstrap,
   type BootstrapVote,
   type Voter,
-} from './founding-vote';
+} from './bootstrap-vote';
 import type { Neighbours } from './neighbours';
 
 export interface JointBootstrapOptions {

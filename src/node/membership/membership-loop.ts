@@ -1,6 +1,6 @@
 import type { Gossip } from '../../discovery/gossip';
 import { systemClock, type Clock, type EventLog, type Scheduler } from '../../platform/environment';
-import { maintenanceTimers } from '../../platform/upkeep-timers';
+import { maintenanceTimers } from '../../platform/maintenance-timers';
 import type { Server } from '../../raft/core';
 import type { PeerTransport } from '../../raft/transport';
 import type { DataDirectory } from '../data/data-directory';

@@ -4,7 +4,7 @@ import type { EventLog } from '../../platform/environment';
 import type { Replica } from '../../raft/replica/replica';
 import { nextMembershipAction, type Candidate, type MembershipAction } from './membership-policy';
 import { newestMembers } from './newest-members';
-import { PEER_CALLS, decodeJson, encodeJson, rulesVersionField, textField } from '../../group/peer-calls';
+import { PEER_CALLS, decodeJson, encodeJson, rulesVersionField, textField } from '../../group/peers/peer-calls';
 
 export interface MembershipManagerOptions {
   readonly replica: Pick<Replica, 'id' | 'isLeader' | 'status' | 'changeConfiguration'>;

@@ -1,5 +1,5 @@
 import { isLive, type GossipMember } from '../../discovery/member';
-import { PEER_CALLS } from '../../group/peer-calls';
+import { PEER_CALLS } from '../../group/peers/peer-calls';
 import type { EventLog } from '../../platform/environment';
 import type { NodeId } from '../../raft/core';
 import { decodeIntroduction, encodeRequester, type Requester, type Introduction } from './introduction';

@@ -1,5 +1,5 @@
 import { isLive, type GossipMember } from '../../discovery/member';
-import { decodeJson, encodeJson, PEER_CALLS } from '../../group/peer-calls';
+import { decodeJson, encodeJson, PEER_CALLS } from '../../group/peers/peer-calls';
 import type { EventLog } from '../../platform/environment';
 import type { NodeId } from '../../raft/core';
 import type { NodeConfig } from '../config/node-config';

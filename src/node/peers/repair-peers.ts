@@ -3,7 +3,7 @@ import type { NodeId, Server } from '../../raft/core';
 import type { PeerTransport } from '../../raft/transport';
 import type { NodeConfig } from '../config/node-config';
 import { FIRST_GROUP, type DataDirectory } from '../data/data-directory';
-import type { RepairPeers } from '../../group/log-repair';
+import type { RepairPeers } from '../../group/storage/log-repair';
 import type { PeerAddresses } from './peer-addresses';
 import { StartupError } from '../../platform/startup-error';
 

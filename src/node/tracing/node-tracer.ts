@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import type { CallTrace, CallTracer } from '../../api/call-trace';
+import type { CallTrace, CallTracer } from '../../service/call-trace';
 import { MAX_TRACES, type WritePhases, type WriteTrace } from '../../group/node-port';
 import type { Span } from './span-messages';
 

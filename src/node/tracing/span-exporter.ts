@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { type EventLog, systemClock } from '../../platform/environment';
-import { LogRateLimiter } from '../../platform/log-allowance';
+import { LogRateLimiter } from '../../platform/log-rate-limiter';
 import { type Environment, otlpSettings } from './otlp-settings';
 import type { ExportThreadData, FromExportThread, Span, ToExportThread } from './span-messages';
 

@@ -6,9 +6,9 @@ import { PACKED_ROW_BYTES, readPackedRow } from '../../ledger/commands/packed-ro
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { BatchKind, payloadOf, readHeader } from '../../log/batch';
 import { type Chunk, ChunkFormatError, iterateChunks, RecordType } from '../../log/chunk';
-import { partitionOfAccount } from '../../partitions/ledger-places';
+import { partitionOfAccount } from '../../partitions/account-placement';
 import { type NewPartition } from './new-partition';
-import { assertNotReserved, type DecidedTransfer, TransferPlacer } from './transfer-placing';
+import { assertNotReserved, type DecidedTransfer, TransferPlacer } from './transfer-placer';
 
 /** Flush threshold per partition. It is far below the entry size limit, even if a transfer becomes several records. */
 const MAX_BUFFERED_BYTES = 512 << 10;

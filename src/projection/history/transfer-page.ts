@@ -6,10 +6,10 @@ import {
   type PastTransfersQuery,
 } from '../../ledger/history';
 import { type TextRow } from '../database';
-import { MAX_OFFSET, balanceByEffectiveOrder, balanceByPosting, type HistoricalBalance } from './balance-then';
-import { type QueryRange, resolveQueryRange } from './bearings';
+import { MAX_OFFSET, balanceByEffectiveOrder, balanceByPosting, type HistoricalBalance } from './balance-query';
+import { type QueryRange, resolveQueryRange } from './query-range';
 import { type HistoryDatabase } from './history-database';
-import { INFINITE_TIME } from './sql-parts';
+import { INFINITE_TIME } from './sql-fragments';
 import { effectOn, entryOf, transferOf } from './transfer-row';
 import { listPositionOf, type IndexScan, readWindow } from './transfer-windows';
 

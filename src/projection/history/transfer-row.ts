@@ -3,9 +3,9 @@ import { type PastHold, type PastTransfer, type StatementEntry } from '../../led
 import { formatMinor } from '../../ledger/commands/amounts';
 import { type TextRow } from '../database';
 import { subjectOf } from '../schema/callers';
-import { remoteAccountNameSql } from '../schema/crossings';
-import { formatAtScale, parseMinorUnits, parseSafeInteger } from './exact-text';
-import { microsSql } from './sql-parts';
+import { remoteAccountNameSql } from '../schema/cross-transfers';
+import { formatAtScale, parseMinorUnits, parseSafeInteger } from './number-parsing';
+import { microsSql } from './sql-fragments';
 
 const MICROS_PER_MILLI = 1000;
 

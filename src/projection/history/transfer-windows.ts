@@ -5,9 +5,9 @@
  */
 import { type ListCursor, type PastTransfersQuery } from '../../ledger/history';
 import { type TextRow } from '../database';
-import { parseSafeInteger } from './exact-text';
+import { parseSafeInteger } from './number-parsing';
 import { type HistoryDatabase, type HistoryStatement } from './history-database';
-import { microsSql, timestampSql } from './sql-parts';
+import { microsSql, timestampSql } from './sql-fragments';
 import { COLUMNS, JOINS, KIND } from './transfer-row';
 
 /**

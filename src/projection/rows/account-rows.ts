@@ -10,10 +10,10 @@ import { type OutcomeRow } from '../../ledger/commands/outcome-row';
 import { ResultCode, resultName } from '../../ledger/commands/result-codes';
 import { type ChangedAccounts } from './changed-accounts';
 import { type CopyRows } from './copy-rows';
-import { type AccountSettings, CachedAccount } from './known-account';
-import { type AccountCache } from './known-accounts';
-import { type CachedLedger, type LedgerCache } from './known-ledgers';
-import { type RecordContext } from './place';
+import { type AccountSettings, CachedAccount } from './cached-account';
+import { type AccountCache } from './account-cache';
+import { type CachedLedger, type LedgerCache } from './ledger-cache';
+import { type RecordContext } from './record-context';
 import { type NewRows } from './table-rows';
 
 /** The fields of a new account other than its limits and closed flag. */

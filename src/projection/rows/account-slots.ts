@@ -1,4 +1,4 @@
-import { type CachedAccount } from './known-account';
+import { type CachedAccount } from './cached-account';
 
 const INITIAL_SLOTS = 1024;
 /**

@@ -1,6 +1,6 @@
 import { formatMinor } from '../../ledger/commands/amounts';
 import { type ChangedBalance } from './balance-updates';
-import { type CachedAccount } from './known-account';
+import { type CachedAccount } from './cached-account';
 import { type CopyRows } from './copy-rows';
 
 /** The accounts that one change set modifies. Each row is updated once, however many records touch it. */

@@ -1,7 +1,7 @@
 import { type CopyRows } from './copy-rows';
 import { type Queries } from '../database';
 import { toQuantity, type Quantity } from './exact-sum';
-import { minorUnits } from './known-ledgers';
+import { minorUnits } from './ledger-cache';
 
 export type HoldEnd = 'posted' | 'voided' | 'expired';
 

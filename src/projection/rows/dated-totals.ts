@@ -1,6 +1,6 @@
 import { formatMinor } from '../../ledger/commands/amounts';
 import { plus, type Quantity } from './exact-sum';
-import { type CachedAccount } from './known-account';
+import { type CachedAccount } from './cached-account';
 
 /** Bucket width of each level in microseconds: an exact moment, an hour and a day. */
 const BUCKETS = [0, 3_600_000_000, 86_400_000_000] as const;

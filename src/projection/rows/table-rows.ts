@@ -1,5 +1,5 @@
 import { CopyRows } from './copy-rows';
-import { PlainTransferRows } from './usual-rows';
+import { PlainTransferRows } from './plain-transfer-rows';
 
 /** New rows of one table. */
 export interface TableRows {

@@ -15,12 +15,12 @@ import { type ChangedHolds, type HoldEnd } from './changed-holds';
 import { type CopyRows } from './copy-rows';
 import { type DatedTotals } from './dated-totals';
 import { toQuantity } from './exact-sum';
-import { type Effect, type CachedAccount } from './known-account';
-import { type AccountCache } from './known-accounts';
-import { type CachedLedger, type LedgerCache } from './known-ledgers';
-import { type RecordContext } from './place';
+import { type Effect, type CachedAccount } from './cached-account';
+import { type AccountCache } from './account-cache';
+import { type CachedLedger, type LedgerCache } from './ledger-cache';
+import { type RecordContext } from './record-context';
 import { type NewRows } from './table-rows';
-import { type PlainTransfer } from './usual-rows';
+import { type PlainTransfer } from './plain-transfer-rows';
 
 const OK = resultName(ResultCode.OK);
 const TWO_TO_32 = 2 ** 32;

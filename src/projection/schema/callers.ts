@@ -1,4 +1,4 @@
-import { ACCOUNT_STATEMENT, TRANSFER_HISTORY } from './every-kind-views';
+import { ACCOUNT_STATEMENT, TRANSFER_HISTORY } from './transfer-kind-views';
 
 /**
  * Returns SQL for the subject that wrote the record of `row`. Each `callers` row covers a range of offsets in a batch.

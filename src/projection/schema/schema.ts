@@ -4,11 +4,11 @@
  */
 import { type Database } from '../database';
 import { CALLERS } from './callers';
-import { CROSS_TRANSFERS } from './crossings';
+import { CROSS_TRANSFERS } from './cross-transfers';
 import { DATED_TOTALS_BY_SIDE } from './dated-totals-by-side';
 import { EFFECTIVE_BALANCES } from './effective-balances';
-import { TRANSFER_KIND_TABLES } from './every-kind-tables';
-import { TRANSFER_KIND_VIEWS } from './every-kind-views';
+import { TRANSFER_KIND_TABLES } from './transfer-kind-tables';
+import { TRANSFER_KIND_VIEWS } from './transfer-kind-views';
 import { TRANSFER_PARTS } from './transfer-parts-tables';
 import { VIEWS } from './views';
 

@@ -3,7 +3,7 @@
  * part, so no row is rewritten. The migration fails if a user's view depends on the table, because that view would then
  * see only the first part.
  */
-import { ACCOUNT_STATEMENT, TRANSFER_HISTORY } from './every-kind-views';
+import { ACCOUNT_STATEMENT, TRANSFER_HISTORY } from './transfer-kind-views';
 
 export const TRANSFER_PARTS = `
 DO $check$

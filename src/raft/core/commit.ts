@@ -1,6 +1,6 @@
 import { invariant } from './errors';
-import { isAtLeastAsUpToDate } from './raft-log';
-import { quorumIndex } from './quorum';
+import { isAtLeastAsUpToDate } from './log/raft-log';
+import { quorumIndex } from './membership/quorum';
 import type { RaftState } from './raft-state';
 
 /**

@@ -1,5 +1,5 @@
 import { advanceCommit, appliedTo, clearLossIfRecovered } from './commit';
-import { isVoter } from './configuration';
+import { isVoter } from './membership/configuration';
 import { campaign, ownVoteDurable, peerGone } from './election';
 import { snapshotInstalled } from './follower';
 import type { Message } from './messages';
@@ -10,7 +10,7 @@ import { requestRead, startReadRound } from './read-index';
 import type { Ready, StorageAck } from './ready';
 import { takeReady, type ReportedState } from './take-ready';
 import { appendLoaded, flushAppends, loadingEnded, peerUnreachable, snapshotSent } from './replication';
-import { linkChanged, wakeFollower } from './resting';
+import { linkChanged, wakeFollower } from './quiescence';
 import { statusOf, type CoreStatus } from './status';
 import { step } from './step';
 import { tickElection, tickLeader } from './ticking';

@@ -1,9 +1,9 @@
-import { memberIds, isVoter } from './configuration';
+import { memberIds, isVoter } from './membership/configuration';
 import type { PreVote, PreVoteResp, TimeoutNow, Vote, VoteResp } from './messages';
-import { voteResult } from './quorum';
-import { isAtLeastAsUpToDate } from './raft-log';
+import { voteResult } from './membership/quorum';
+import { isAtLeastAsUpToDate } from './log/raft-log';
 import type { RaftState } from './raft-state';
-import { wake } from './resting';
+import { wake } from './quiescence';
 import { becomeCandidate, becomeFollower, becomeLeader, becomePreCandidate } from './roles';
 import { NO_NODE, type NodeId } from './types';
 

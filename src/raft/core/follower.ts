@@ -2,7 +2,7 @@ import { clearLossIfRecovered } from './commit';
 import { invariant } from './errors';
 import type { Append, Heartbeat, InstallSnapshot } from './messages';
 import type { RaftState } from './raft-state';
-import { acceptQuiesceRequest } from './resting';
+import { acceptQuiesceRequest } from './quiescence';
 import type { Entry, NodeId, SnapshotMeta } from './types';
 import { NO_NODE } from './types';
 

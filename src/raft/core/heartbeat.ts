@@ -1,5 +1,5 @@
 import type { RaftState } from './raft-state';
-import { mayQuiesce } from './resting';
+import { mayQuiesce } from './quiescence';
 
 /**
  * Sends every peer the commit index and the newest read round that awaits confirmation. The round is repeated in every

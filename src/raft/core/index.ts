@@ -5,7 +5,7 @@ export * from './options';
 export * from './ready';
 export type { CoreStatus, PeerStatus } from './status';
 export { RaftCore } from './core';
-export { isAtLeastAsUpToDate } from './raft-log';
+export { isAtLeastAsUpToDate } from './log/raft-log';
 export { RaftInvariantError, RaftMessageError } from './errors';
 export {
   ConfigurationFormatError,
@@ -13,4 +13,4 @@ export {
   EMPTY_CONFIGURATION,
   encodeConfiguration,
   isMember,
-} from './configuration';
+} from './membership/configuration';

@@ -3,7 +3,7 @@ import type { AppendResp, HeartbeatResp } from './messages';
 import type { Progress } from './progress';
 import type { RaftState } from './raft-state';
 import { confirmReads } from './read-index';
-import { quiesceIfFollowersHave } from './resting';
+import { quiesceIfFollowersHave } from './quiescence';
 
 /** The response may be late, a duplicate, or for an append that is no longer tracked. */
 export function handleAppendResp(r: RaftState, m: AppendResp): void {

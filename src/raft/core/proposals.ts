@@ -1,10 +1,10 @@
 import { hasCommittedInTerm } from './commit';
-import { encodeConfiguration, isJoint, isVoter } from './configuration';
-import { changedConfiguration, leaveJoint, promotedBy } from './configuration-change';
+import { encodeConfiguration, isJoint, isVoter } from './membership/configuration';
+import { changedConfiguration, leaveJoint, promotedBy } from './membership/configuration-change';
 import { invariant } from './errors';
-import { appendOwn, bytesOf } from './leader-log';
+import { appendOwn, bytesOf } from './log/leader-log';
 import type { RaftState } from './raft-state';
-import { wakeForWork } from './resting';
+import { wakeForWork } from './quiescence';
 import {
   EntryKind,
   NO_NODE,

@@ -1,10 +1,10 @@
-import { configurationProblem, memberIds } from './configuration';
+import { configurationProblem, memberIds } from './membership/configuration';
 import { invariant } from './errors';
-import { Membership } from './membership';
+import { Membership } from './membership/membership';
 import type { CoreOptions } from './options';
 import { Outbox } from './outbox';
 import { Progress } from './progress';
-import { RaftLog } from './raft-log';
+import { RaftLog } from './log/raft-log';
 import { ReadQueue } from './read-queue';
 import {
   NO_NODE,
@@ -15,7 +15,7 @@ import {
   type Role,
   type SnapshotMeta,
 } from './types';
-import { UncommittedTail } from './uncommitted-tail';
+import { UncommittedTail } from './log/uncommitted-tail';
 
 /**
  * The whole consensus state of one node. The other modules in this folder hold the rules that read and change it,

@@ -1,10 +1,10 @@
 import { hasCommittedInTerm } from './commit';
 import { broadcastHeartbeat } from './heartbeat';
 import type { ReadIndex, ReadIndexResp } from './messages';
-import { quorumIndex } from './quorum';
+import { quorumIndex } from './membership/quorum';
 import type { RaftState } from './raft-state';
 import type { PendingRead } from './read-queue';
-import { wake, wakeFollower } from './resting';
+import { wake, wakeFollower } from './quiescence';
 import { NO_NODE, type NodeId, type ReadRefusalReason } from './types';
 
 /**

@@ -1,6 +1,6 @@
-import { memberIds } from './configuration';
+import { memberIds } from './membership/configuration';
 import { invariant } from './errors';
-import { appendOwn } from './leader-log';
+import { appendOwn } from './log/leader-log';
 import type { RaftState } from './raft-state';
 import { refuseAllReads } from './read-index';
 import { EntryKind, NO_NODE, type NodeId } from './types';

@@ -6,7 +6,7 @@ import type { Append, Heartbeat, InstallSnapshot, Message } from './messages';
 import { handleAppendResp, handleHeartbeatResp } from './peer-responses';
 import type { RaftState } from './raft-state';
 import { handleReadIndex, handleReadIndexResp } from './read-index';
-import { wake, wakeFollower } from './resting';
+import { wake, wakeFollower } from './quiescence';
 import { becomeFollower } from './roles';
 import { NO_NODE } from './types';
 

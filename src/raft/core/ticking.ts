@@ -1,9 +1,9 @@
 import { broadcastHeartbeat } from './heartbeat';
 import { campaign, mayCampaign } from './election';
-import { voteResult } from './quorum';
+import { voteResult } from './membership/quorum';
 import type { RaftState } from './raft-state';
 import { repeatRequests } from './replication';
-import { requestHeartbeat, quiesceIfFollowersHave } from './resting';
+import { requestHeartbeat, quiesceIfFollowersHave } from './quiescence';
 import { becomeFollower } from './roles';
 import { tickTransfer } from './transfer';
 import { NO_NODE } from './types';

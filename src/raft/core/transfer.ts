@@ -1,7 +1,7 @@
-import { isVoter } from './configuration';
+import { isVoter } from './membership/configuration';
 import { isRemovedLeader } from './proposals';
 import type { RaftState } from './raft-state';
-import { wakeForWork } from './resting';
+import { wakeForWork } from './quiescence';
 import { becomeFollower } from './roles';
 import { NO_NODE, type NodeId, type TransferRefusal } from './types';
 

@@ -1,8 +1,8 @@
 import { DiskFullError } from '../../platform/disk-space';
 import { LogDamageError } from '../../log/log-errors';
 import { RaftMessageError, type Message, type NodeId, type RaftCore, type Ready } from '../core';
-import { CatchUpThrottle } from './catch-up-pace';
-import { CommitAnnouncer } from './commit-notices';
+import { CatchUpThrottle } from './catch-up-throttle';
+import { CommitAnnouncer } from './commit-announcer';
 import { entryOf, verifyEntry } from './entries';
 import type { ReplicaOptions } from './replica-options';
 

@@ -10,7 +10,7 @@ import {
   type StoredSnapshot,
 } from '../snapshot';
 import { CallError, type IncomingCall } from '../transport';
-import type { CatchUpThrottle } from './catch-up-pace';
+import type { CatchUpThrottle } from './catch-up-throttle';
 import type { EventLog } from '../../platform/environment';
 
 /** The method numbers of the calls that transfer a snapshot. */

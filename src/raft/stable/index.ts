@@ -13,5 +13,5 @@ export {
   type StableStore,
   type VoteState,
 } from './stable-store';
-export { retryOnFullDisk } from './when-room';
+export { retryOnFullDisk } from './retry-on-full-disk';
 export { ownerFromVoteFiles } from './vote-owner';

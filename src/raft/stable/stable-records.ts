@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib';
 import { z } from 'zod';
-import { canonicalConfiguration, configurationProblem, isNodeId } from '../core/configuration';
+import { canonicalConfiguration, configurationProblem, isNodeId } from '../core/membership/configuration';
 
 /**
  * A record in the database is a CRC-32 over key and value, followed by JSON. A record under the wrong key counts as

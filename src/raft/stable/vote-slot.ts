@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib';
 import { readU64, writeU64 } from '../../platform/u64';
-import { isNodeId } from '../core/configuration';
+import { isNodeId } from '../core/membership/configuration';
 import type { HardState, NodeId } from '../core/types';
 
 /**

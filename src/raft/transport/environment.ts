@@ -1,6 +1,6 @@
 import type { Duplex } from 'node:stream';
 import type { Clock, EventLog, Random } from '../../platform/environment';
-import { maintenanceTimers } from '../../platform/upkeep-timers';
+import { maintenanceTimers } from '../../platform/maintenance-timers';
 import type { Hello, Identity } from './hello';
 
 /** Timers are injected, so that tests can control time. */

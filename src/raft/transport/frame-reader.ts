@@ -1,4 +1,4 @@
-import { copyInto, rarelyCountedBuffer } from '../../platform/rarely-counted-memory';
+import { copyInto, rarelyCountedBuffer } from '../../platform/tuning/rarely-counted-memory';
 import { decodeFrameHeader, FRAME_HEADER_BYTES, verifyFrame, type Frame, type FrameHeader } from './frame';
 
 const EMPTY_BUFFER: Buffer = Buffer.alloc(0);

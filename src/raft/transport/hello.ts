@@ -1,5 +1,5 @@
 import { CLUSTER_NAME_RULE, isClusterName, type ClusterIdentity } from '../../platform/cluster-identity';
-import { isNodeId } from '../core/configuration';
+import { isNodeId } from '../core/membership/configuration';
 import { WireFormatError } from './wire-format-error';
 import { WireReader } from './wire-reader';
 import { truncateText, WireWriter } from './wire-writer';

@@ -7,7 +7,7 @@ import { FrameType, type Frame } from './frame';
 import type { FrameConnection } from './frame-connection';
 import { acceptPeer, type EstablishedConnection } from './handshake';
 import type { Hello } from './hello';
-import { LogRateLimiter } from '../../platform/log-allowance';
+import { LogRateLimiter } from '../../platform/log-rate-limiter';
 import { decodeMessage } from './message-decoder';
 import { WireFormatError } from './wire-format-error';
 

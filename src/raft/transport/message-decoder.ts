@@ -1,5 +1,5 @@
 import { BatchFormatError, payloadOf, readHeader } from '../../log/batch';
-import { ConfigurationFormatError, decodeConfiguration } from '../core/configuration';
+import { ConfigurationFormatError, decodeConfiguration } from '../core/membership/configuration';
 import type { Message, MessageType } from '../core/messages';
 import { EntryKind, type Configuration, type Entry, type NodeId, type ReadRefusalReason } from '../core/types';
 import type { Frame } from './frame';

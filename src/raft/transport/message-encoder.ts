@@ -1,4 +1,4 @@
-import { encodeConfiguration } from '../core/configuration';
+import { encodeConfiguration } from '../core/membership/configuration';
 import type { Message } from '../core/messages';
 import { Offset, Bit, MESSAGE_FIXED_BYTES, MESSAGE_NUMBERS, REFUSAL_NUMBERS, type Numbers } from './message-layout';
 import { writeNodeId } from './node-id-numbers';

@@ -1,4 +1,4 @@
-import { isNodeId } from '../core/configuration';
+import { isNodeId } from '../core/membership/configuration';
 import type { NodeId } from '../core/types';
 
 /** The eight bytes of a node id as two big-endian numbers, which are much quicker to write and compare than text. */

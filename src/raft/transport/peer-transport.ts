@@ -4,12 +4,12 @@ import type { Message } from '../core/messages';
 import type { NodeId } from '../core/types';
 import { callAddress, type AddressResponse, type AddressCallOptions } from './address-call';
 import { CallError } from './call-error';
-import { CallChannel } from './call-lane';
+import { CallChannel } from './call-channel';
 import { CallServer, type CallHandler } from './call-server';
 import { DEFAULT_LIMITS, type TransportEnvironment, type TransportLimits } from './environment';
 import { assertIdentity } from './hello';
 import { InboundPeers, type MessageHandler } from './inbound-peers';
-import { RaftChannel } from './message-lane';
+import { RaftChannel } from './raft-channel';
 import { splitAddress, tuneSocket } from './tcp-dial';
 
 export interface PeerTransportOptions {

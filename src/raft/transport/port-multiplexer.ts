@@ -1,6 +1,6 @@
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import type { Clock, EventLog } from '../../platform/environment';
-import { LogRateLimiter } from '../../platform/log-allowance';
+import { LogRateLimiter } from '../../platform/log-rate-limiter';
 import type { Timers } from './environment';
 import { PEER_PREFACE } from './frame';
 import { splitAddress } from './tcp-dial';

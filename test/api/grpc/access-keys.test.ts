@@ -1,9 +1,9 @@
 import { type Client } from '@grpc/grpc-js';
 import { clientDefinition } from '../../../src/proto/load';
-import { accessPolicy, createAccessKey, setAccessPolicy } from '../../../src/api/access-changes';
+import { accessPolicy, createAccessKey, setAccessPolicy } from '../../../src/service/cluster/access-changes';
 import { ANONYMOUS } from '../../../src/security/caller';
 import { IssuedKeys } from '../../../src/security/issued-keys';
-import { call, failureOf, GrpcDoor, withoutAccessControl } from '../../support/doors';
+import { call, failureOf, GrpcDoor, withoutAccessControl } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 
 const { CreateAccessKey, ListAccessKeys, RevokeAccessKey } = clientDefinition('cluster.v1.Cluster');

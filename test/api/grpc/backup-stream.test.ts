@@ -2,7 +2,7 @@ import { type Client, type ClientReadableStream, status } from '@grpc/grpc-js';
 import { NodeError, type RunningBackup } from '../../../src/group/node-port';
 import { type BackupChunk } from '../../../src/proto/cluster-v1';
 import { clientDefinition } from '../../../src/proto/load';
-import { GrpcDoor } from '../../support/doors';
+import { GrpcDoor } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 
 const { Backup } = clientDefinition('cluster.v1.Cluster');

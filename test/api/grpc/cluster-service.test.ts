@@ -1,6 +1,6 @@
 import { status, type Client } from '@grpc/grpc-js';
 import { clientDefinition } from '../../../src/proto/load';
-import { call, failureOf, GrpcDoor } from '../../support/doors';
+import { call, failureOf, GrpcDoor } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 
 const { Status, Members, TransferLeadership, AddMember, RemoveMember, TakeSnapshot } =

@@ -3,7 +3,7 @@ import { NodeError } from '../../../src/group/node-port';
 import { encodeValues, RecordType } from '../../../src/log/chunk';
 import { clientDefinition } from '../../../src/proto/load';
 import { type ConsumeResponse } from '../../../src/proto/log-v1';
-import { GrpcDoor } from '../../support/doors';
+import { GrpcDoor } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 import { eventually, follow } from './streams';
 

@@ -1,8 +1,8 @@
 import { status, type Client } from '@grpc/grpc-js';
-import { budgetOf, stepBudget, withTimeout } from '../../../src/api/deadline';
+import { budgetOf, stepBudget, withTimeout } from '../../../src/service/deadline';
 import { type SubmitRequest } from '../../../src/group/node-port';
 import { clientDefinition } from '../../../src/proto/load';
-import { call, failureOf, GrpcDoor } from '../../support/doors';
+import { call, failureOf, GrpcDoor } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 
 const { Produce, Consume } = clientDefinition('log.v1.Log');

@@ -10,7 +10,7 @@ import {
   type TransferOut,
 } from '../../../src/proto/ledger-v1';
 import { clientDefinition } from '../../../src/proto/load';
-import { call, GrpcDoor } from '../../support/doors';
+import { call, GrpcDoor } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 import { eventually, openStream, type StreamUnderTest } from './streams';
 

@@ -1,6 +1,6 @@
 /** WatchBalances, and ConsumeStream with a filter. */
 import { status, type Client } from '@grpc/grpc-js';
-import { Limiter } from '../../../src/api/limits/limiter';
+import { Limiter } from '../../../src/service/limits/limiter';
 import { clientDefinition } from '../../../src/proto/load';
 import { ConsistencyLevel, type WatchBalancesResponse } from '../../../src/proto/ledger-v1';
 import { type ConsumeResponse, type RecordFilter } from '../../../src/proto/log-v1';
@@ -9,7 +9,7 @@ import { encodeCommand } from '../../../src/ledger/commands/command-codec';
 import { encodeRows, encodeValues, RecordType } from '../../../src/log/chunk';
 import { type SubmitRequest } from '../../../src/group/node-port';
 import { openAccount, packed } from '../../ledger/ledger-under-test';
-import { call, failureOf, GrpcDoor } from '../../support/doors';
+import { call, failureOf, GrpcDoor } from '../../support/api-servers';
 import { encodePackedRows } from '../../support/record-bytes';
 import { SingleNodePort } from '../../support/single-node-port';
 import { eventually, follow, type StreamUnderTest } from './streams';

@@ -8,7 +8,7 @@ import { connect, type Socket } from 'node:net';
 import { gzipSync } from 'node:zlib';
 import { type Client, type ServiceError, status } from '@grpc/grpc-js';
 import { clientDefinition } from '../../../src/proto/load';
-import { call, GrpcDoor } from '../../support/doors';
+import { call, GrpcDoor } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 import { junkOf } from '../junk-bytes';
 

@@ -7,7 +7,7 @@ import {
   type TransferView,
 } from '../../../src/proto/ledger-v1';
 import { clientDefinition } from '../../../src/proto/load';
-import { call, GrpcDoor } from '../../support/doors';
+import { call, GrpcDoor } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 
 const { OpenAccounts, CreateTransfers, GetTransfer } = clientDefinition('ledger.v1.Ledger');

@@ -2,7 +2,7 @@ import { status, type Client } from '@grpc/grpc-js';
 import { NodeError, type Consistency } from '../../../src/group/node-port';
 import { clientDefinition } from '../../../src/proto/load';
 import { ConsistencyLevel } from '../../../src/proto/ledger-v1';
-import { call, failureOf, GrpcDoor } from '../../support/doors';
+import { call, failureOf, GrpcDoor } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 
 const { OpenAccounts, CreateTransfers, CreateLedgers, GetAccount, GetBalance, GetBalances, GetTransfer, ListAccounts } =

@@ -1,7 +1,7 @@
 import { status, type Client } from '@grpc/grpc-js';
 import { clientDefinition } from '../../../src/proto/load';
 import { type CreateTransfersResponse, type TransferOut } from '../../../src/proto/ledger-v1';
-import { call, failureOf, GrpcDoor } from '../../support/doors';
+import { call, failureOf, GrpcDoor } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 
 const { CreateLedgers, OpenAccounts, CreateTransfers } = clientDefinition('ledger.v1.Ledger');

@@ -2,7 +2,7 @@ import { status, type Client } from '@grpc/grpc-js';
 import { decodeLogRecord } from '../../../src/ledger/commands/record-value';
 import { clientDefinition } from '../../../src/proto/load';
 import { NodeError } from '../../../src/group/node-port';
-import { call, failureOf, GrpcDoor } from '../../support/doors';
+import { call, failureOf, GrpcDoor } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 
 const { Produce, Consume, GetServers } = clientDefinition('log.v1.Log');

@@ -1,4 +1,4 @@
-import { MessageFramer } from '../../../src/api/grpc/message-framer';
+import { MessageFramer } from '../../../src/api/grpc/calls/message-framer';
 import { framed } from './raw-call';
 
 test('messages come out the same however their bytes are cut into chunks', () => {

@@ -1,7 +1,7 @@
 import { status, type Client } from '@grpc/grpc-js';
 import { NodeError } from '../../../src/group/node-port';
 import { clientDefinition } from '../../../src/proto/load';
-import { GrpcDoor } from '../../support/doors';
+import { GrpcDoor } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 import { eventually, openStream, type StreamUnderTest } from './streams';
 import { type ProduceRequestOut, type ProduceResponse } from '../../../src/proto/log-v1';

@@ -1,9 +1,9 @@
 /** A gRPC call made of raw bytes, whose sender and reader can stall at any point. */
 import { type ClientHttp2Session, type ClientHttp2Stream, type IncomingHttpHeaders } from 'node:http2';
 import { Metadata } from '@grpc/grpc-js';
-import { MessageFramer } from '../../../src/api/grpc/message-framer';
+import { MessageFramer } from '../../../src/api/grpc/calls/message-framer';
 import { STATUS_DETAILS_KEY } from '../../../src/proto/rpc-status';
-import { describeFailure } from '../../support/doors';
+import { describeFailure } from '../../support/api-servers';
 
 /** The status of a call; its code is -1 if the stream was reset without one. */
 export type RawStatus = ReturnType<typeof describeFailure>;

@@ -4,7 +4,7 @@ import { partitionOfKey } from '../../../src/partitions/key-partition';
 import { clientDefinition } from '../../../src/proto/load';
 import { type ProduceRequestOut } from '../../../src/proto/log-v1';
 import { Access } from '../../../src/security/access';
-import { call, failureOf, GrpcDoor } from '../../support/doors';
+import { call, failureOf, GrpcDoor } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 import { eventually, follow, openStream } from './streams';
 

@@ -6,7 +6,7 @@ import {
   Metadata,
   type ServiceError,
 } from '@grpc/grpc-js';
-import { describeFailure } from '../../support/doors';
+import { describeFailure } from '../../support/api-servers';
 
 export type Ending = ReturnType<typeof describeFailure> | 'OK';
 

@@ -5,7 +5,7 @@ import { type PackedTransfer } from '../../../src/ledger/commands/packed-rows';
 import { iterateChunks } from '../../../src/log/chunk';
 import { clientDefinition } from '../../../src/proto/load';
 import { type SubmitBatchRequestOut, type SubmitBatchResponse } from '../../../src/proto/ledger-v1';
-import { call, GrpcDoor } from '../../support/doors';
+import { call, GrpcDoor } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 import { eventually, openStream, type StreamUnderTest } from './streams';
 import { encodePackedRows } from '../../support/record-bytes';

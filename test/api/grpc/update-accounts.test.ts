@@ -1,7 +1,7 @@
 import { type Client } from '@grpc/grpc-js';
 import { type AccountUpdateOut, LimitChange } from '../../../src/proto/ledger-v1';
 import { clientDefinition } from '../../../src/proto/load';
-import { call, failureOf, GrpcDoor } from '../../support/doors';
+import { call, failureOf, GrpcDoor } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 
 const { OpenAccounts, UpdateAccounts, CreateTransfers, GetAccount } = clientDefinition('ledger.v1.Ledger');

@@ -1,5 +1,5 @@
 import { type Consistency, NodeError } from '../../../src/group/node-port';
-import { HttpDoorUnderTest } from '../../support/doors';
+import { HttpDoorUnderTest } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 
 let port: SingleNodePort;

@@ -1,7 +1,7 @@
 import { get, type IncomingMessage } from 'node:http';
 import { encodeValues, RecordType } from '../../../src/log/chunk';
-import { Limiter } from '../../../src/api/limits/limiter';
-import { HttpDoorUnderTest } from '../../support/doors';
+import { Limiter } from '../../../src/service/limits/limiter';
+import { HttpDoorUnderTest } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 import { eventually } from '../grpc/streams';
 import { rawRequest } from './raw-http';

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { type LedgerClient } from '../../../src/client';
 import { type NodePort } from '../../../src/group/node-port';
 import { guardedCluster, type GuardedCluster } from '../../client/guarded-cluster';
-import { HttpDoorUnderTest } from '../../support/doors';
+import { HttpDoorUnderTest } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 
 /** A shop that may pay from its own accounts to those of its customers. */

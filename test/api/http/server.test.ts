@@ -1,6 +1,6 @@
 import { connect } from 'node:net';
 import { until } from '../../projection/until';
-import { HttpDoorUnderTest } from '../../support/doors';
+import { HttpDoorUnderTest } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 import { junkOf } from '../junk-bytes';
 import { exchange, parseAnswer, rawRequest } from './raw-http';

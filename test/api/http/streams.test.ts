@@ -1,5 +1,5 @@
 import { partitionOfKey } from '../../../src/partitions/key-partition';
-import { HttpDoorUnderTest } from '../../support/doors';
+import { HttpDoorUnderTest } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 
 let port: SingleNodePort;

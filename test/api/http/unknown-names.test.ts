@@ -1,4 +1,4 @@
-import { HttpDoorUnderTest } from '../../support/doors';
+import { HttpDoorUnderTest } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 
 const UUID = 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11';

@@ -1,7 +1,7 @@
 /** Tests over real sockets how much memory slow senders, slow readers and bursts can hold. */
 import { deflateSync, gzipSync } from 'node:zlib';
 import { status } from '@grpc/grpc-js';
-import { type BufferTimeouts } from '../../../src/api/limits/buffer-queue';
+import { type BufferTimeouts } from '../../../src/service/limits/buffer-queue';
 import { clientDefinition } from '../../../src/proto/load';
 import { framed, prefix } from '../grpc/raw-call';
 import { eventually } from '../grpc/streams';

@@ -1,6 +1,6 @@
-import { quotasOf } from '../../../src/api/limits/quotas';
+import { quotasOf } from '../../../src/service/limits/quotas';
 import { DEFAULT_LIMITS } from '../../../src/group/limits';
-import { POLICY_MAX_BYTES } from '../../../src/ledger/rules/access-rules';
+import { POLICY_MAX_BYTES } from '../../../src/ledger/metadata/access-rules';
 import { quotaOverridesOf } from '../../../src/node/config/limit-options';
 import { MAX_LIST_ITEMS, maxBytesOf } from '../../../src/proto/field-limits';
 

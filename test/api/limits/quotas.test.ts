@@ -1,7 +1,7 @@
 /** The quotas of connections, calls, streams and the request rate, over real sockets. */
 import { status } from '@grpc/grpc-js';
-import { SPARE_CONNECTIONS } from '../../../src/api/limits/connections';
-import { type LimiterOptions } from '../../../src/api/limits/limiter';
+import { SPARE_CONNECTIONS } from '../../../src/service/limits/connections';
+import { type LimiterOptions } from '../../../src/service/limits/limiter';
 import { clientDefinition } from '../../../src/proto/load';
 import { framed, prefix, type RawCall } from '../grpc/raw-call';
 import { eventually } from '../grpc/streams';

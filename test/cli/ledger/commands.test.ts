@@ -1,6 +1,6 @@
 import { encodeCommand } from '../../../src/ledger/commands/command-codec';
 import { encodeValues, RecordType } from '../../../src/log/chunk';
-import { InMemoryCluster, eventually, noLeader } from '../../client/cluster-of-doors';
+import { InMemoryCluster, eventually, noLeader } from '../../client/in-memory-cluster';
 import { anyNumber, anyText, type CommandOptions, type CommandResult, ledger, matching } from './run-command';
 
 let cluster: InMemoryCluster;

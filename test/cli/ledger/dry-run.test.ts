@@ -1,4 +1,4 @@
-import { InMemoryCluster } from '../../client/cluster-of-doors';
+import { InMemoryCluster } from '../../client/in-memory-cluster';
 import { type CommandOptions, type CommandResult, ledger, matching } from './run-command';
 
 let cluster: InMemoryCluster;

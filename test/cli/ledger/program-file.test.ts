@@ -2,7 +2,7 @@
 import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { InMemoryCluster, eventually } from '../../client/cluster-of-doors';
+import { InMemoryCluster, eventually } from '../../client/in-memory-cluster';
 
 const PROGRAM = resolve(__dirname, '../../../dist/cli/ledger.js');
 

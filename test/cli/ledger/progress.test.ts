@@ -1,7 +1,7 @@
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { PassThrough, Readable } from 'node:stream';
 import { runLedger } from '../../../src/cli/ledger/program';
-import { InMemoryCluster } from '../../client/cluster-of-doors';
+import { InMemoryCluster } from '../../client/in-memory-cluster';
 
 let cluster: InMemoryCluster;
 beforeAll(async () => {

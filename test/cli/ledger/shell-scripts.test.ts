@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { StatementReader } from '../../../src/cli/ledger/shell/statement-reader';
 import { type LedgerClient } from '../../../src/client';
-import { InMemoryCluster } from '../../client/cluster-of-doors';
+import { InMemoryCluster } from '../../client/in-memory-cluster';
 import { type CommandResult, ledger, matching } from './run-command';
 
 let cluster: InMemoryCluster;

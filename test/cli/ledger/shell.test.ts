@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { SCRIPTS } from '../../../src/cli/ledger/completion';
 import { wordsOf } from '../../../src/cli/ledger/command-line';
-import { InMemoryCluster } from '../../client/cluster-of-doors';
+import { InMemoryCluster } from '../../client/in-memory-cluster';
 import { ROOT } from '../../docs/documents';
 import { ledger, matching } from './run-command';
 

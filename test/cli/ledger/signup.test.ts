@@ -1,4 +1,4 @@
-import { InMemoryCluster } from '../../client/cluster-of-doors';
+import { InMemoryCluster } from '../../client/in-memory-cluster';
 import { ledger, matching } from './run-command';
 
 let cluster;

@@ -1,5 +1,5 @@
 import { LedgerClient } from '../../../src/client';
-import { InMemoryCluster, eventually } from '../../client/cluster-of-doors';
+import { InMemoryCluster, eventually } from '../../client/in-memory-cluster';
 import { partitionOfKey } from '../../../src/partitions/key-partition';
 import { anyNumber, type CommandOptions, type CommandResult, ledger, matching } from './run-command';
 

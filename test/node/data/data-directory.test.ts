@@ -7,7 +7,7 @@ import { DataDirectory, FIRST_GROUP } from '../../../src/node/data/data-director
 import { StartupError } from '../../../src/platform/startup-error';
 import { EMPTY_CONFIGURATION } from '../../../src/raft/core';
 import { MAX_KNOWN_PEERS } from '../../../src/raft/stable';
-import { firstConfiguration } from '../../../src/node/membership/founding';
+import { firstConfiguration } from '../../../src/node/membership/bootstrap-plan';
 import { CLUSTER, idOf } from '../membership/members';
 import { recordedEvents } from '../recorded-events';
 

@@ -1,7 +1,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { Rules } from '../../../src/ledger/rules-versions';
-import { FIRST_STREAM_GROUP } from '../../../src/ledger/tables/catalog-table';
+import { FIRST_STREAM_GROUP } from '../../../src/ledger/metadata/catalog-table';
 import { NodesInProcess } from '../node-in-process';
 import { changeCatalog, eventually, portOf, produce, produceOnce, valuesIn } from './streams';
 

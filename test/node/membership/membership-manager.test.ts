@@ -1,4 +1,4 @@
-import { PEER_CALLS } from '../../../src/group/peer-calls';
+import { PEER_CALLS } from '../../../src/group/peers/peer-calls';
 import type { ConfigurationRefusal } from '../../../src/raft/core';
 import { CLUSTER, configurationOf, gossiped, idOf, nameOf, rpcOf } from './members';
 import { World, type Answer } from './membership-world';

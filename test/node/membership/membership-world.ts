@@ -1,6 +1,6 @@
 import type { GossipMember } from '../../../src/discovery/member';
 import { MembershipManager } from '../../../src/node/membership/membership-manager';
-import { PEER_CALLS, decodeJson, encodeJson } from '../../../src/group/peer-calls';
+import { PEER_CALLS, decodeJson, encodeJson } from '../../../src/group/peers/peer-calls';
 import type { ConfigurationChange, ConfigurationRefusal, CoreStatus } from '../../../src/raft/core';
 import { recordedEvents, type RecordedEvents } from '../recorded-events';
 import { CLUSTER, configurationOf, gossiped, idOf, leaderStatus, nameOf, rpcOf } from './members';

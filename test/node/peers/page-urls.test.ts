@@ -1,5 +1,5 @@
 import type { GossipMember } from '../../../src/discovery/member';
-import { encodeJson } from '../../../src/group/peer-calls';
+import { encodeJson } from '../../../src/group/peers/peer-calls';
 import { ownPageUrl, PageUrls } from '../../../src/node/peers/page-urls';
 import { CLUSTER, gossiped, idOf, rpcOf } from '../membership/members';
 

@@ -50,7 +50,7 @@ function wrap(file, name, method, wrapper) {
 
 if (isMainThread && process.env.DEATH_ORDER) {
   process.on('SIGUSR2', () => (order = JSON.parse(readFileSync(process.env.DEATH_ORDER, 'utf8'))));
-  wrap('partitions/cross-transfer-batcher.js', 'CrossTransferBatcher', 'send', async function (send, chunk) {
+  wrap('partitions/cross/cross-transfer-batcher.js', 'CrossTransferBatcher', 'send', async function (send, chunk) {
     const records = () => chunk.flatMap((one) => one.records);
     reach('sent', records);
     await send();

@@ -1,7 +1,7 @@
 import { formatMinor } from '../../../src/ledger/commands/amounts';
 import { type Command } from '../../../src/ledger/commands/command-codec';
 import { type AccountView } from '../../../src/ledger/reader';
-import { MAX_OFFSET, balanceByEffectiveOrder } from '../../../src/projection/history/balance-then';
+import { MAX_OFFSET, balanceByEffectiveOrder } from '../../../src/projection/history/balance-query';
 import { type HistoryDatabase } from '../../../src/projection/history/history-database';
 import { EmbeddedHistory } from '../../../src/projection/history/embedded-history';
 import { ServerHistory } from '../../../src/projection/history/server-history';

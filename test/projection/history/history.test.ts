@@ -5,7 +5,7 @@ import {
   type PastTransfersResult,
   type PastTransfersQuery,
 } from '../../../src/ledger/history';
-import { HistoryService } from '../../../src/projection/history/history-desk';
+import { HistoryService } from '../../../src/projection/history/history-service';
 import { EmbeddedHistory } from '../../../src/projection/history/embedded-history';
 import { ServerHistory } from '../../../src/projection/history/server-history';
 import { type AccountView } from '../../../src/ledger/reader';

@@ -1,5 +1,5 @@
 import type { Configuration, Entry, Message, NodeId } from '../../../src/raft/core';
-import { quorumIndex } from '../../../src/raft/core/quorum';
+import { quorumIndex } from '../../../src/raft/core/membership/quorum';
 import type { SimNode } from './sim-node';
 
 /**

@@ -1,4 +1,4 @@
-import { quorumIndex, voteResult, type VoteResult } from '../../../src/raft/core/quorum';
+import { quorumIndex, voteResult, type VoteResult } from '../../../src/raft/core/membership/quorum';
 import { configuration, id } from './memory-log';
 
 describe('the quorum of a simple configuration', () => {

@@ -1,4 +1,4 @@
-import { RaftLog } from '../../../src/raft/core/raft-log';
+import { RaftLog } from '../../../src/raft/core/log/raft-log';
 import { entry, MemoryLog } from './memory-log';
 
 /** Builds a RaftLog from a replica log with entries 1 to 3 of term 1, plus the given pending entries. */

@@ -1,6 +1,6 @@
 import { decodeConfiguration, encodeConfiguration, type Configuration } from '../../../src/raft/core';
-import { configurationProblem, MAX_REMOVED } from '../../../src/raft/core/configuration';
-import { changedConfiguration } from '../../../src/raft/core/configuration-change';
+import { configurationProblem, MAX_REMOVED } from '../../../src/raft/core/membership/configuration';
+import { changedConfiguration } from '../../../src/raft/core/membership/configuration-change';
 import { configuration, id, server } from './memory-log';
 
 function changed(from: Configuration, change: Parameters<typeof changedConfiguration>[1]): Configuration {

@@ -1,4 +1,4 @@
-import { UncommittedTail } from '../../../src/raft/core/uncommitted-tail';
+import { UncommittedTail } from '../../../src/raft/core/log/uncommitted-tail';
 
 test('bytes are counted from proposal to commit, over any number of entries', () => {
   const LAG = 5;

@@ -1,6 +1,6 @@
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { CatchUpThrottle } from '../../../src/raft/replica/catch-up-pace';
+import { CatchUpThrottle } from '../../../src/raft/replica/catch-up-throttle';
 import { CallError } from '../../../src/raft/transport';
 import { CONFIGURATION, SnapshottedGroup } from './snapshotted-group';
 import { CALLS, TransferEnd as End } from './transfer-end';

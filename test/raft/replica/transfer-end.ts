@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import { NodeFiles } from '../../../src/platform/node-files';
 import { RunReceiver } from '../../../src/ids/run-receiver';
-import { SNAPSHOT_CALLS } from '../../../src/group/snapshot-calls';
+import { SNAPSHOT_CALLS } from '../../../src/group/peers/snapshot-calls';
 import type { Message } from '../../../src/raft/core';
-import { CatchUpThrottle } from '../../../src/raft/replica/catch-up-pace';
+import { CatchUpThrottle } from '../../../src/raft/replica/catch-up-throttle';
 import { systemClock, systemScheduler } from '../../../src/platform/environment';
 import { SnapshotTransfer } from '../../../src/raft/replica/snapshot-transfer';
 import { SnapshotStore } from '../../../src/raft/snapshot';

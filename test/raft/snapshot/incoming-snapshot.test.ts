@@ -2,7 +2,7 @@ import { FileSystemError } from '../../../src/platform/files';
 import type { SnapshotStore } from '../../../src/raft/snapshot';
 import { FaultyFiles } from '../../support/faulty-files';
 import { SeededRandom } from '../../support/seeded-random';
-import { contentOf, DIRECTORY, metaAt, openStore, piecesOf, someChunks } from './snapshot-kit';
+import { contentOf, DIRECTORY, metaAt, openStore, piecesOf, someChunks } from './snapshot-fixtures';
 
 const random = new SeededRandom(11);
 

@@ -2,7 +2,7 @@ import type { SnapshotStore } from '../../../src/raft/snapshot';
 import { FaultyFiles, PowerLoss } from '../../support/faulty-files';
 import type { Survival } from '../../support/faulty-inode';
 import { SeededRandom } from '../../support/seeded-random';
-import { contentOf, metaAt, openStore, piecesOf, someChunks } from './snapshot-kit';
+import { contentOf, metaAt, openStore, piecesOf, someChunks } from './snapshot-fixtures';
 
 const CHUNKS = someChunks(new SeededRandom(5), 6, 900);
 const CONTENT = Buffer.concat(CHUNKS).toString('hex');

@@ -8,7 +8,7 @@ import { SnapshotError, SnapshotStore } from '../../../src/raft/snapshot';
 import { SNAPSHOT_FORMAT_VERSION } from '../../../src/raft/snapshot/snapshot-format';
 import { FaultyFiles } from '../../support/faulty-files';
 import { SeededRandom } from '../../support/seeded-random';
-import { CLUSTER, contentOf, DIRECTORY, metaAt, openStore, someChunks } from './snapshot-kit';
+import { CLUSTER, contentOf, DIRECTORY, metaAt, openStore, someChunks } from './snapshot-fixtures';
 
 const random = new SeededRandom(7);
 

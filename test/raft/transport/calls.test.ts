@@ -1,6 +1,6 @@
 import { connect, type Socket } from 'node:net';
 import { CallError, systemTimers, type Timers } from '../../../src/raft/transport';
-import { nodeId, LONG_TIMEOUT_MS, RawServer, TestNode, until } from './peer-kit';
+import { nodeId, LONG_TIMEOUT_MS, RawServer, TestNode, until } from './peer-fixtures';
 
 const ECHO = 1;
 const NEVER = 2;

@@ -1,4 +1,4 @@
-import { encodeConfiguration } from '../../../src/raft/core/configuration';
+import { encodeConfiguration } from '../../../src/raft/core/membership/configuration';
 import type { Message } from '../../../src/raft/core/messages';
 import { EntryKind, type Configuration, type Entry } from '../../../src/raft/core/types';
 import { NO_HASH, sealBatch } from '../../../src/log/batch';

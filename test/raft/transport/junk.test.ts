@@ -3,7 +3,7 @@ import { encodeFrame, FrameType } from '../../../src/raft/transport/frame';
 import { encodeHello } from '../../../src/raft/transport/hello';
 import { encodeMessage } from '../../../src/raft/transport/message-encoder';
 import { everyMessage } from './generated-messages';
-import { CLUSTER, heartbeat, nodeId, LONG_TIMEOUT_MS, TestNode, until } from './peer-kit';
+import { CLUSTER, heartbeat, nodeId, LONG_TIMEOUT_MS, TestNode, until } from './peer-fixtures';
 import { testSeed } from '../../support/test-seed';
 
 /** To reproduce a failure, use the seed that it prints: JUNK_SEED=… npx jest test/raft/transport/junk */

@@ -1,4 +1,4 @@
-import { TestNode, until } from './peer-kit';
+import { TestNode, until } from './peer-fixtures';
 import { describeTransport, type TransportEnd } from './transport-contract';
 
 function endOf(node: TestNode): TransportEnd {

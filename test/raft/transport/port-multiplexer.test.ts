@@ -2,7 +2,7 @@ import { connect, type Socket } from 'node:net';
 import { Client, credentials, Server, ServerCredentials, status, type ServiceError } from '@grpc/grpc-js';
 import { systemClock } from '../../../src/platform/environment';
 import { PortMultiplexer, systemTimers, type PortMultiplexerOptions } from '../../../src/raft/transport';
-import { LONG_TIMEOUT_MS, recordingLog, until, type LogLine } from './peer-kit';
+import { LONG_TIMEOUT_MS, recordingLog, until, type LogLine } from './peer-fixtures';
 
 interface Seen {
   readonly port: PortMultiplexer;

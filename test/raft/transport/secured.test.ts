@@ -1,7 +1,7 @@
 import type { Duplex } from 'node:stream';
 import { connect, TLSSocket } from 'node:tls';
 import type { Role } from '../../../src/raft/transport';
-import { heartbeat, LONG_TIMEOUT_MS, TestNode, until } from './peer-kit';
+import { heartbeat, LONG_TIMEOUT_MS, TestNode, until } from './peer-fixtures';
 
 const KEY = Buffer.alloc(32, 0x5a);
 const CIPHERS = 'PSK-AES256-GCM-SHA384';

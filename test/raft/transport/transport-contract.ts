@@ -2,7 +2,7 @@ import type { Message } from '../../../src/raft/core';
 import { CallError, type CallHandler } from '../../../src/raft/transport';
 import { BatchChain } from '../../support/batch-chain';
 import { SeededRandom } from '../../support/seeded-random';
-import { nodeId } from './peer-kit';
+import { nodeId } from './peer-fixtures';
 
 /** The subset of PeerTransport that both the real and the simulated transport implement. */
 export interface TransportEnd {

@@ -3,7 +3,7 @@ import { Client, credentials, Metadata, status } from '@grpc/grpc-js';
 import { type NodeProcess } from '../../../src/bench/node-process';
 import { clientDefinition } from '../../../src/proto/load';
 import { StreamUnderTest } from '../../api/grpc/streams';
-import { describeFailure } from '../../support/doors';
+import { describeFailure } from '../../support/api-servers';
 
 const METHODS: Record<string, any> = {
   ...clientDefinition('ledger.v1.Ledger'),

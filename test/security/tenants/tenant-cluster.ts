@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { freePorts } from '../../../src/bench/free-ports';
 import { NodeProcess } from '../../../src/bench/node-process';
-import { ACTIONS } from '../../../src/security/rights/objects';
+import { ACTIONS } from '../../../src/security/permissions/objects';
 import { Caller } from './caller';
 
 export type Tenant = 'a' | 'b';

@@ -1,13 +1,13 @@
 import { CLIENT_MUTATIONS } from './clients';
 import { COMMIT_MUTATIONS } from './commitment';
-import { CROSS_TRANSFER_MUTATIONS } from './crossings';
+import { CROSS_TRANSFER_MUTATIONS } from './cross-transfers';
 import { DISK_MUTATIONS } from './disk';
 import { MEMBERSHIP_MUTATIONS } from './membership';
 import type { Mutation } from './mutation';
 import { READ_MUTATIONS } from './reads';
 import { REPLICATION_MUTATIONS } from './replication';
-import { QUIESCENCE_MUTATIONS } from './resting';
-import { CORRUPTION_MUTATIONS } from './rot';
+import { QUIESCENCE_MUTATIONS } from './quiescence';
+import { CORRUPTION_MUTATIONS } from './corruption';
 import { SNAPSHOT_MUTATIONS } from './snapshots';
 import { STREAM_MUTATIONS } from './streams';
 import { VOTE_MUTATIONS } from './votes';

@@ -135,8 +135,8 @@ export const CLIENT_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'src/group/write-forwarding.ts',
-        original: `return !error.sent || (error.remote`,
-        replacement: `return !error.remote || (error.remote`,
+        original: `!error.sent || (error.remote`,
+        replacement: `!error.remote || (error.remote`,
       },
     ],
   },
@@ -210,7 +210,7 @@ export const CLIENT_MUTATIONS: readonly Mutation[] = [
       'The client says that nothing happened when its last try was refused, although an earlier one had no answer.',
     edits: [
       {
-        file: 'src/client/batch-pipe.ts',
+        file: 'src/client/batching/batch-pipe.ts',
         original: `entry.unknown ||= mayHaveBeenApplied(error);`,
         replacement: `entry.unknown = mayHaveBeenApplied(error);`,
       },

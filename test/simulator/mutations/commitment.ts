@@ -104,7 +104,7 @@ export const COMMIT_MUTATIONS: readonly Mutation[] = [
     breaks: 'The disk’s answer to a write is believed although the written entry was replaced meanwhile.',
     edits: [
       {
-        file: 'src/raft/core/raft-log.ts',
+        file: 'src/raft/core/log/raft-log.ts',
         original: `if (index > this.durable && this.has(index, term)) this.durable = index;`,
         replacement: `if (index > this.durable) this.durable = Math.min(index, this.lastIndex);`,
       },

@@ -1,7 +1,7 @@
 import type { Mutation } from './mutation';
 
 const PROPOSALS = 'src/raft/core/proposals.ts';
-const QUORUM = 'src/raft/core/quorum.ts';
+const QUORUM = 'src/raft/core/membership/quorum.ts';
 
 /** Bugs in membership changes: which nodes count, from when, and which changes must not overlap. */
 export const MEMBERSHIP_MUTATIONS: readonly Mutation[] = [
@@ -60,7 +60,7 @@ export const MEMBERSHIP_MUTATIONS: readonly Mutation[] = [
     breaks: 'Several voters are changed in one step, without a joint configuration between old and new.',
     edits: [
       {
-        file: 'src/raft/core/configuration-change.ts',
+        file: 'src/raft/core/membership/configuration-change.ts',
         original: `return withLearners({ ...from, voters: wanted, votersOutgoing: from.voters });`,
         replacement: `return withLearners({ ...from, voters: wanted, votersOutgoing: [] });`,
       },

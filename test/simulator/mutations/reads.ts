@@ -131,7 +131,7 @@ export const READ_MUTATIONS: readonly Mutation[] = [
       'A node that is behind filters records of a peer by the accounts that it knows itself, and leaves out those of newer ones.',
     edits: [
       {
-        file: 'src/api/follow/record-feed.ts',
+        file: 'src/service/follow/record-feed.ts',
         original: `if (filter) await waitUntilApplied(port, page.records, signal);`,
         replacement: ``,
       },

@@ -136,7 +136,7 @@ function dispatch`,
     breaks: 'A leader that is cut off from its majority takes writes without end.',
     edits: [
       {
-        file: 'src/raft/core/uncommitted-tail.ts',
+        file: 'src/raft/core/log/uncommitted-tail.ts',
         original: `return this.total === 0 || this.total + bytes <= this.maxBytes;`,
         replacement: `return bytes >= 0;`,
       },

@@ -51,17 +51,17 @@ export const STREAM_MUTATIONS: readonly Mutation[] = [
     breaks: 'A member that has lost a partition sets back the position of the one that has it now.',
     edits: [
       {
-        file: 'src/ledger/rules/position-rules.ts',
+        file: 'src/ledger/metadata/position-rules.ts',
         original: `if (epoch < current) result = ResultCode.EXISTS;`,
         replacement: `if (epoch < 0) result = ResultCode.EXISTS;`,
       },
       {
-        file: 'src/ledger/rules/position-rules.ts',
+        file: 'src/ledger/metadata/position-rules.ts',
         original: `else if (epoch > current) epochs`,
         replacement: `else if (epoch !== current) epochs`,
       },
       {
-        file: 'src/partitions/consumer-sharing.ts',
+        file: 'src/streams/partition-assignor.ts',
         original: `slot !== undefined && slot.epoch === epoch && (slot.owner === undefined || slot.owner === member)`,
         replacement: `slot !== undefined`,
       },
@@ -73,7 +73,7 @@ export const STREAM_MUTATIONS: readonly Mutation[] = [
     breaks: 'A leader that is elected again gives out partitions as if nobody had led meanwhile.',
     edits: [
       {
-        file: 'src/partitions/consumer-sessions.ts',
+        file: 'src/streams/consumer-sessions.ts',
         original: `this.sessions.clear();`,
         replacement: ``,
       },
@@ -85,7 +85,7 @@ export const STREAM_MUTATIONS: readonly Mutation[] = [
     breaks: 'A partition that somebody has is given to another member in the same epoch.',
     edits: [
       {
-        file: 'src/partitions/consumer-sharing.ts',
+        file: 'src/streams/partition-assignor.ts',
         original: `slot.epoch++;`,
         replacement: `slot.epoch = Math.max(slot.epoch, 1);`,
       },

@@ -59,7 +59,7 @@ export const VOTE_MUTATIONS: readonly Mutation[] = [
     breaks: 'Logs are compared by their length alone, not by the term of their last entry first.',
     edits: [
       {
-        file: 'src/raft/core/raft-log.ts',
+        file: 'src/raft/core/log/raft-log.ts',
         original: `return a.term > b.term || (a.term === b.term && a.index >= b.index);`,
         replacement: `return a.index >= b.index;`,
       },

@@ -1,8 +1,8 @@
 /** The `statement` and `transfers` commands, which query the transfer history. */
 import { type Command } from 'commander';
 import { type LedgerClient, type ListedTransfer, type ListTransfersOptions, type TransferPage } from '../../../client';
-import { csvBalance, csvEntry, csvHeader } from '../../../api/statement-csv';
-import { type Point } from '../../../api/time-text';
+import { csvBalance, csvEntry, csvHeader } from '../../../service/history/statement-csv';
+import { type Point } from '../../../service/text/time-text';
 import { rangeEnd, rejectTimesParsedAsOffsets, wholeNumber } from '../arguments';
 import { addConsistencyOptions, type ConsistencyOptions, consistencyOf } from '../consistency';
 import {

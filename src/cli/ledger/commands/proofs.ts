@@ -1,7 +1,7 @@
 /** The `proof`, `keys` and `verify-proof` commands. */
 import { readFileSync } from 'node:fs';
 import { type Command } from 'commander';
-import { decodeJson } from '../../../api/json-text';
+import { decodeJson } from '../../../service/text/json-text';
 import {
   checkpointSize,
   consistencyJson,

@@ -13,7 +13,7 @@ import {
 } from '../../../client';
 import { wholeNumber } from '../arguments';
 import { LEDGER_RECORD, recordJson } from '../../record-json';
-import { ConsumerEndWatcher } from '../group-end';
+import { ConsumerEndWatcher } from '../consumer-end-watcher';
 import { linesOf } from '../line-splitter';
 import { type Output } from '../output';
 import { type Session } from '../session';

@@ -1,7 +1,7 @@
 /** The `transaction` command: applies several transfers atomically. */
 import { readFile } from 'node:fs/promises';
 import { type Command } from 'commander';
-import { decodeJson } from '../../../api/json-text';
+import { decodeJson } from '../../../service/text/json-text';
 import { uuidV7 } from '../../../client';
 import { reasonOf } from '../../../platform/error-text';
 import { runDryRun } from '../dry-run';

@@ -2,12 +2,12 @@
 import { crc32 } from 'node:zlib';
 import { type LedgerClient, uuidV7 } from '../../../client';
 import { UsageError } from '../terminal';
-import { csvFields } from './csv-fields';
+import { csvFields } from './formats/csv-fields';
 import { type ImportRow, type NamedTransfer } from './import-row';
 import { type InputRecord } from './input-records';
-import { type ValidationErrors } from './mistakes';
+import { type ValidationErrors } from './validation-errors';
 import { type ReaderOptions, RowReader } from './row-reader';
-import { SeenTexts } from './seen-texts';
+import { SeenTexts } from './ids/seen-texts';
 import { type StatementObserver } from './statement/statement-reader';
 
 const LINE_FEED = 0x0a;

@@ -5,16 +5,16 @@ import { UsageError } from '../terminal';
 import { FileCheck } from './file-check';
 import { type FilePasses } from './file-passes';
 import { type ImportOptions } from './import-options';
-import { type ImportProfile } from './import-profile';
+import { type ImportProfile } from './profiles/import-profile';
 import { haveThreeDecimals } from './ledger-scales';
-import { ValidationErrors } from './mistakes';
+import { ValidationErrors } from './validation-errors';
 import { RowReader } from './row-reader';
 import { type RowSink } from './row-sender';
 import { checkStatement } from './statement/statement-import';
 import { type CheckedFile } from './checked-file';
-import { type TableOptions } from './table-options';
-import { TableTotals } from './table-totals';
-import { VerbatimRows } from './verbatim-rows';
+import { type TableOptions } from './formats/table-options';
+import { TableTotals } from './formats/table-totals';
+import { VerbatimRows } from './ids/verbatim-rows';
 
 export interface CheckContext {
   readonly session: Session;

@@ -11,7 +11,7 @@ import { ImportProgressLine } from './import-progress';
 import { ImportRun, type ImportTally } from './import-run';
 import { type RefusedRows } from './refused-rows';
 import { type RowResult } from './row-sender';
-import { RowDryRunner } from './row-trial';
+import { RowDryRunner } from './row-dry-runner';
 import { printReport } from './statement/statement-report';
 
 /** Maximum number of refused rows listed in the output. The file given with `--refused` gets all of them. */

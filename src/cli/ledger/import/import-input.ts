@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { type Readable } from 'node:stream';
 import { exportColumnsOf, writeExportAsJson } from '../export/export-reader';
 import { UsageError } from '../terminal';
-import { type ImportProfile, profileForBankFile, rejectTableOptions, withFlags } from './import-profile';
+import { type ImportProfile, profileForBankFile, rejectTableOptions, withFlags } from './profiles/import-profile';
 import { type RecordForm } from './input-records';
 import { type ImportFormat } from './row-reader';
 import {
@@ -14,9 +14,9 @@ import {
   bankFormatOf,
   writeBankTable,
 } from './sources/bank/bank-table';
-import { tableOptions } from './table-layout';
-import { type TableOptions } from './table-options';
-import { detectEncoding, headOf, openAsUtf8 } from './text-encoding';
+import { tableOptions } from './formats/table-layout';
+import { type TableOptions } from './formats/table-options';
+import { detectEncoding, headOf, openAsUtf8 } from './formats/text-encoding';
 
 export interface ImportInput {
   readonly stream: Readable;

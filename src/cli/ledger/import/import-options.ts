@@ -1,9 +1,9 @@
 /** The options of `ledger import`. */
 import { type Command } from 'commander';
 import { oneOf } from '../session';
-import { BUILT_IN_PROFILES } from './built-in-profiles';
-import { DATE_ORDERS } from './date-format';
-import { collectLastPairs, collectWordMeanings, collectPairs } from './repeated-pairs';
+import { BUILT_IN_PROFILES } from './profiles/built-in-profiles';
+import { DATE_ORDERS } from './formats/date-format';
+import { collectLastPairs, collectWordMeanings, collectPairs } from './ids/repeated-pairs';
 import { SIGNS } from './statement/column-sign';
 import { ROW_ORDERS } from './statement/row-order';
 import { DIRECTIONS, STATUS_CHOICES } from './statement/words';

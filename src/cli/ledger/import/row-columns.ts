@@ -1,7 +1,7 @@
 /** Defines the columns of an import and how their values are parsed. Column names match the fields of the HTTP API. */
-import { readTime } from '../../../api/time-text';
+import { readTime } from '../../../service/text/time-text';
 import { type Columns, RowError, text, type ValueReader, trimmedText } from './row-values';
-import { type TableOptions } from './table-options';
+import { type TableOptions } from './formats/table-options';
 
 export type ImportKind = 'accounts' | 'transfers';
 

@@ -1,4 +1,4 @@
-import { currencyCode, isCurrencyOf } from './amount-format';
+import { currencyCode, isCurrencyOf } from './formats/amount-format';
 import { RowError } from './row-values';
 
 /**

@@ -1,11 +1,11 @@
 import { isUtf8 } from 'node:buffer';
 import { type AccountInput } from '../../../client';
 import { UsageError } from '../terminal';
-import { type AmountOwner } from './amount-format';
-import { type HeaderMapping, isBlank, REFUSED_ROW_COLUMNS } from './column-mapping';
-import { csvFields } from './csv-fields';
-import { lineId } from './derived-ids';
-import { headerOf, MAPPED_COLUMNS } from './file-header';
+import { type AmountOwner } from './formats/amount-format';
+import { type HeaderMapping, isBlank, REFUSED_ROW_COLUMNS } from './profiles/column-mapping';
+import { csvFields } from './formats/csv-fields';
+import { lineId } from './ids/derived-ids';
+import { headerOf, MAPPED_COLUMNS } from './formats/file-header';
 import { type ImportRow, type NamedTransfer, type VerbatimIds } from './import-row';
 import { type InputRecord, type RecordForm } from './input-records';
 import { ACCOUNT_COLUMNS, type ImportKind, readValues, TRANSFER_COLUMNS } from './row-columns';
@@ -13,9 +13,9 @@ import { ledgerOf } from './row-ledger';
 import { type Columns, RowError } from './row-values';
 import { type EarlierImport } from './statement/earlier-import';
 import { type StatementObserver, StatementReader } from './statement/statement-reader';
-import { type TableOptions } from './table-options';
-import { hasTotalLabel, type TotalRow } from './table-totals';
-import { ID_COLUMNS, verbatimIdsIn } from './verbatim-ids';
+import { type TableOptions } from './formats/table-options';
+import { hasTotalLabel, type TotalRow } from './formats/table-totals';
+import { ID_COLUMNS, verbatimIdsIn } from './ids/verbatim-ids';
 
 export type ImportFormat = 'csv' | 'ndjson';
 

@@ -11,7 +11,7 @@ import { type Unit } from './input-chunks';
 import { PackableRows } from './packable-rows';
 import { PartitionOrder } from './partition-order';
 import { type ImportRow, type NamedTransfer } from './import-row';
-import { transferBytes } from './known-ids';
+import { transferBytes } from './ids/known-ids';
 
 /** The outcome of one row. */
 export interface RowResult {

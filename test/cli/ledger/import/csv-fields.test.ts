@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { csvFields } from '../../../../src/cli/ledger/import/csv-fields';
+import { csvFields } from '../../../../src/cli/ledger/import/formats/csv-fields';
 import { RecordSplitter } from '../../../../src/cli/ledger/import/input-records';
 import { testSeed } from '../../../support/test-seed';
 

@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { InMemoryCluster } from '../../../client/cluster-of-doors';
+import { InMemoryCluster } from '../../../client/in-memory-cluster';
 import { type CommandOptions, type CommandResult, ledger, matching } from '../run-command';
 
 let cluster: InMemoryCluster;

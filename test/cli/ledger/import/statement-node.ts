@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { LedgerClient } from '../../../../src/client';
-import { InMemoryCluster } from '../../../client/cluster-of-doors';
+import { InMemoryCluster } from '../../../client/in-memory-cluster';
 import { type CommandResult, ledger } from '../run-command';
 
 /** A node shared by all tests in a file. Each statement gets its own account. */

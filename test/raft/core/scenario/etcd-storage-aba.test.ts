@@ -1,5 +1,5 @@
 import { played } from './script';
-import { translated } from './etcd-words';
+import { translated } from './etcd-commands';
 
 /**
  * A rewrite of etcd's scenario `testdata/async_storage_writes_append_aba_race.txt` (github.com/etcd-io/raft), in the

@@ -2,7 +2,7 @@
  * Inspects the unmapped columns to find any that could affect a row's amount, its direction, or whether it should be
  * imported.
  */
-import { type HeaderMapping } from '../column-mapping';
+import { type HeaderMapping } from '../profiles/column-mapping';
 import { type Sign } from './column-sign';
 import { signOf } from './row-amounts';
 import { type FieldTexts } from './statement-fields';

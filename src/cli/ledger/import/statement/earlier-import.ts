@@ -3,10 +3,10 @@
  */
 import { type LedgerClient, type TransferView } from '../../../../client';
 import { normaliseName } from '../../../../ledger/commands/identifiers';
-import { lineId } from '../derived-ids';
+import { lineId } from '../ids/derived-ids';
 import { type ImportRow, type NamedTransfer } from '../import-row';
-import { knownIds, lookUp } from '../known-ids';
-import { SeenTexts } from '../seen-texts';
+import { knownIds, lookUp } from '../ids/known-ids';
+import { SeenTexts } from '../ids/seen-texts';
 import { Exact } from './exact';
 import { comparableText } from './statement-ids';
 

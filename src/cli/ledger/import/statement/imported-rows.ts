@@ -3,7 +3,7 @@ import { type LedgerClient, LedgerError, type TransferView } from '../../../../c
 import { normaliseName } from '../../../../ledger/commands/identifiers';
 import { type ImportRow, type NamedTransfer } from '../import-row';
 import { type Unit } from '../input-chunks';
-import { knownIds, lookUp } from '../known-ids';
+import { knownIds, lookUp } from '../ids/known-ids';
 import { type RowResult, type RowSink, transfersOf } from '../row-sender';
 import { Exact } from './exact';
 import { scopedId } from './statement-ids';

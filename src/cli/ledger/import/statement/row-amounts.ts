@@ -1,6 +1,6 @@
 /** Parses the amounts in a statement row, from the point of view of the statement's account. */
 import { type Decimal } from 'decimal.js';
-import { type AmountFormat, currencyCode, splitSign } from '../amount-format';
+import { type AmountFormat, currencyCode, splitSign } from '../formats/amount-format';
 import { RowError } from '../row-values';
 import { UsageError } from '../../terminal';
 import { ColumnSign, type Sign } from './column-sign';

@@ -1,6 +1,6 @@
 /** Detects whether a statement lists its newest row first. */
 import { type Decimal } from 'decimal.js';
-import { type DateFormat } from '../date-format';
+import { type DateFormat } from '../formats/date-format';
 import { ZERO } from './exact';
 import { type StatementEntry, type StatementObserver } from './statement-reader';
 import { type SummaryRow } from './summary-rows';

@@ -1,7 +1,7 @@
 /** Checks that a statement is internally consistent, and sums up the money it moves. */
 import { type Decimal } from 'decimal.js';
 import { UsageError } from '../../terminal';
-import { type ValidationErrors } from '../mistakes';
+import { type ValidationErrors } from '../validation-errors';
 import { BalanceCheck } from './balance-check';
 import { type Ambiguity } from './column-survey';
 import { formatDecimal, ZERO } from './exact';

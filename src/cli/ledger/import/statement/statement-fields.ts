@@ -1,6 +1,6 @@
 /** The fields that only statements have, and the column names that are recognized for them in every statement. */
-import { currencyCode } from '../amount-format';
-import { columnName, type MappingRules } from '../column-mapping';
+import { currencyCode } from '../formats/amount-format';
+import { columnName, type MappingRules } from '../profiles/column-mapping';
 import { type Columns, text, trimmedText } from '../row-values';
 
 /** The text of each field in a row. Blank fields are omitted. */

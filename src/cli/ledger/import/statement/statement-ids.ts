@@ -1,6 +1,6 @@
 /** Derives ids for statement rows that stay the same from one export to the next. */
-import { hashedId } from '../derived-ids';
-import { SeenTexts } from '../seen-texts';
+import { hashedId } from '../ids/derived-ids';
+import { SeenTexts } from '../ids/seen-texts';
 
 export interface RowContent {
   readonly account: string;

@@ -1,15 +1,15 @@
 /** Converts the rows of a statement, whose amounts are relative to the statement's own account, into transfers. */
 import { type Decimal } from 'decimal.js';
 import { transferIdsOf } from '../../../../client/transaction-ids';
-import { type HeaderMapping } from '../column-mapping';
-import { lineId } from '../derived-ids';
-import { MAPPED_COLUMNS } from '../file-header';
+import { type HeaderMapping } from '../profiles/column-mapping';
+import { lineId } from '../ids/derived-ids';
+import { MAPPED_COLUMNS } from '../formats/file-header';
 import { type ImportRow, type NamedTransfer } from '../import-row';
 import { type InputRecord } from '../input-records';
 import { readValues } from '../row-columns';
 import { ledgerOf } from '../row-ledger';
 import { RowError } from '../row-values';
-import { type StatementRules, type TableOptions } from '../table-options';
+import { type StatementRules, type TableOptions } from '../formats/table-options';
 import { type EarlierMatcher } from './earlier-import';
 import { type RowAmounts } from './row-amounts';
 import { isBooked, isInBalance } from './row-status';

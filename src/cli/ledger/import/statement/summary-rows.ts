@@ -1,6 +1,6 @@
 /** Distinguishes the balances, totals and remarks in a statement from its payments, and parses their figures. */
 import { type Decimal } from 'decimal.js';
-import { looksLikeDate } from '../date-format';
+import { looksLikeDate } from '../formats/date-format';
 import { type StatementAmounts } from './row-amounts';
 import { type FieldTexts, MONEY_FIELDS, type MoneyField } from './statement-fields';
 import { labelOf, mayHaveLabel, type SummaryKind } from './summary-labels';

@@ -1,5 +1,5 @@
 /** Words that banks and payment providers use for the direction and the status of a row. */
-import { patternOf } from '../column-mapping';
+import { patternOf } from '../profiles/column-mapping';
 
 export const DIRECTIONS = ['in', 'out'] as const;
 export type Direction = (typeof DIRECTIONS)[number];

@@ -2,10 +2,10 @@
 import { createWriteStream } from 'node:fs';
 import { type Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { csvCell } from '../../../../../api/csv-cell';
-import { escapeFormula } from '../../../../../api/spreadsheet-text';
+import { csvCell } from '../../../../../service/text/csv-cell';
+import { escapeFormula } from '../../../../../service/text/spreadsheet-text';
 import { UsageError } from '../../../terminal';
-import { type ImportProfile } from '../../import-profile';
+import { type ImportProfile } from '../../profiles/import-profile';
 import { encodeNumberedRecord } from '../numbered-records';
 import { type BankOptions, type BankRow, MAX_TEXT_LENGTH } from './bank-row';
 import { camtRows } from './camt';

@@ -1,7 +1,7 @@
 /** Converts a sheet of a workbook (.xlsx) to CSV. Record n of the CSV is row n of the sheet. */
 import { createWriteStream } from 'node:fs';
 import { pipeline } from 'node:stream/promises';
-import { csvCell } from '../../../../../api/csv-cell';
+import { csvCell } from '../../../../../service/text/csv-cell';
 import { UsageError } from '../../../terminal';
 import { Archive, MAX_UNPACKED_BYTES, WorkbookError } from './archive';
 import { readParts, type SheetEntry } from './parts';

@@ -1,0 +1,48 @@
+import type { Http2Session } from 'node:http2';
+import type { Socket } from 'node:net';
+import { callerOfCertificate, type ConnectionCaller } from '../../../security/connection-caller';
+import type { Connection } from '../../../service/limits/connections';
+
+export interface ClientConnection {
+  /** The client's address and port. */
+  readonly peer: string;
+  readonly caller: ConnectionCaller;
+  readonly connection: Connection;
+}
+
+/** Records the caller of each connection, so that its certificate is read once and not for every call. */
+export class ConnectionCallers {
+  private readonly byPeer = new Map<string, ClientConnection>();
+  private readonly bySession = new WeakMap<Http2Session, ClientConnection>();
+
+  add(connection: Connection): void {
+    const { socket } = connection;
+    const key = keyOf(socket);
+    const peer = `${socket.remoteAddress}:${socket.remotePort}`;
+    const client = { peer, caller: callerOfCertificate(socket), connection };
+    this.byPeer.set(key, client);
+    socket.once('close', () => {
+      // A new connection from the same port may already have replaced this entry.
+      if (this.byPeer.get(key) === client) this.byPeer.delete(key);
+    });
+  }
+
+  /** Returns undefined if the connection has closed. */
+  of(session: Http2Session | undefined): ClientConnection | undefined {
+    if (session === undefined) return undefined;
+    let client = this.bySession.get(session);
+    if (client === undefined && !session.destroyed) {
+      // A session exposes only a proxy of its socket, so look the connection up by address.
+      client = this.byPeer.get(keyOf(session.socket));
+      if (client) this.bySession.set(session, client);
+    }
+    return client;
+  }
+}
+
+/**
+ * The key includes the local address, because one client port can be connected to several addresses of this machine.
+ */
+function keyOf({ remoteAddress, remotePort, localAddress }: Socket): string {
+  return `${remoteAddress}:${remotePort} ${localAddress}`;
+}

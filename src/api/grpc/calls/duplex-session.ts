@@ -1,0 +1,133 @@
+/**
+ * A bidirectional stream that answers requests in order. It ends when the caller has half-closed and everything is answered, at
+ * the first error, or when the server closes.
+ */
+import { type ServerDuplexStream } from '@grpc/grpc-js';
+import { Oversized } from '../../../proto/oversized';
+import { shuttingDown } from '../../../service/errors';
+import { requireDecoded, type GrpcApi, failStream } from '../grpc-api';
+import { drained, lifetimeOf, StreamEnded } from './stream-writer';
+import { undecodedRequestError } from './undecoded-request';
+
+export abstract class DuplexSession<Request, Response> {
+  /** Set once no more requests are accepted: the caller half-closed, an error occurred, or the server is closing. */
+  private ending: { readonly error: Error | undefined } | undefined;
+  private wake: (() => void) | undefined;
+  private readonly lifetime: ReturnType<typeof lifetimeOf>;
+
+  /** @param name the method name, which is logged with unexpected errors */
+  constructor(
+    protected readonly api: GrpcApi,
+    protected readonly call: ServerDuplexStream<Request, Response>,
+    private readonly name: string,
+  ) {
+    // Shutdown doesn't cut the stream: requests in flight still get their response.
+    this.lifetime = lifetimeOf(call, new AbortController().signal);
+    call.on('data', (request: Request) => this.receive(request));
+    call.on('end', () => this.endWith(undefined));
+  }
+
+  /** Queues a request. If this throws, the stream ends with that error. */
+  protected abstract enqueue(request: Request): void;
+  /** Whether the queue is full, so that reading from the caller must pause. */
+  protected abstract isFull(): boolean;
+  /**
+   * Answers the next queued request.
+   * @returns false if the queue is empty
+   */
+  protected abstract answerNext(): Promise<boolean>;
+  /**
+   * Handles a request that was too large to decode. By default this ends the stream; a subclass may refuse only that
+   * request.
+   */
+  protected enqueueOversized(request: Oversized): void {
+    throw undecodedRequestError(request);
+  }
+  /** Returns the error to send to the caller when the stream fails. */
+  protected failure(error: unknown): Error {
+    return this.api.apiError(error, this.name);
+  }
+
+  /** Serves the call until it ends. */
+  serve(): void {
+    const leave = this.api.calls.enter();
+    this.run()
+      .catch((error: unknown) => this.api.onUnexpectedError(error, this.name))
+      .finally(() => {
+        this.lifetime.release();
+        leave();
+      });
+  }
+
+  /** @returns a promise to await before the next write if there is backpressure, otherwise undefined */
+  protected write(response: Response): Promise<void> | undefined {
+    this.throwIfDisconnected();
+    return this.call.write(response) ? undefined : drained(this.call, this.lifetime.signal);
+  }
+
+  /** Subclasses call this after removing requests from their queue. */
+  protected resumeUnlessFull(): void {
+    if (this.ending === undefined && !this.isFull()) this.call.resume();
+  }
+
+  private async run(): Promise<void> {
+    const stop = this.api.calls.stopSignal;
+    const disconnected = this.lifetime.signal;
+    const onStop = (): void => this.endWith(shuttingDown());
+    const onDisconnect = (): void => this.notify();
+    stop.addEventListener('abort', onStop, { once: true });
+    disconnected.addEventListener('abort', onDisconnect, { once: true });
+    if (stop.aborted) onStop();
+    try {
+      await this.answerAll();
+      if (this.ending?.error === undefined) this.call.end(this.api.leaderMetadata());
+      else throw this.ending.error;
+    } catch (error) {
+      if (!(error instanceof StreamEnded)) failStream(this.call, this.api.failure(this.failure(error), this.name));
+    } finally {
+      this.ending ??= { error: undefined };
+      // Drain what the caller still sends, or it would never see the status.
+      this.call.resume();
+      stop.removeEventListener('abort', onStop);
+      disconnected.removeEventListener('abort', onDisconnect);
+    }
+  }
+
+  private async answerAll(): Promise<void> {
+    this.call.sendMetadata(this.api.leaderMetadata());
+    for (;;) {
+      this.throwIfDisconnected();
+      if (await this.answerNext()) continue;
+      if (this.ending !== undefined) return;
+      await new Promise<void>((resolve) => (this.wake = resolve));
+    }
+  }
+
+  private receive(request: Request): void {
+    if (this.ending !== undefined) return;
+    try {
+      this.api.accessOf(this.call).revalidate();
+      if (request instanceof Oversized) this.enqueueOversized(request);
+      else this.enqueue(requireDecoded(request));
+    } catch (error) {
+      this.endWith(this.api.apiError(error, this.name));
+      return;
+    }
+    if (this.isFull()) this.call.pause();
+    this.notify();
+  }
+
+  private throwIfDisconnected(): void {
+    if (this.lifetime.signal.aborted) throw new StreamEnded();
+  }
+
+  private endWith(error: Error | undefined): void {
+    this.ending ??= { error };
+    this.notify();
+  }
+
+  private notify(): void {
+    this.wake?.();
+    this.wake = undefined;
+  }
+}

@@ -1,0 +1,266 @@
+/**
+ * Reads the requests of one admitted call, one at a time and within its caller's quotas. It replaces the reader of grpc-js, which
+ * buffers, inflates and decodes all that arrives before the application can count it.
+ */
+import { type ServerHttp2Stream } from 'node:http2';
+import { gunzipSync, inflateSync } from 'node:zlib';
+import { status } from '@grpc/grpc-js';
+import { type ApiError } from '../../../service/errors';
+import { BufferShare, ITEM_BYTES, type Lease, SMALL_MESSAGE_BYTES } from '../../../service/limits/lease';
+import { MessageFramer } from './message-framer';
+import { type ServedMethod } from './served-method';
+
+/**
+ * Estimated heap overhead, beyond the size on the wire, of a decoded request and of each string or number in its lists.
+ */
+const REQUEST_BYTES = 512;
+const SCALAR_BYTES = 256;
+/** A stream stops reading ahead when its unanswered requests exceed both of these limits. */
+const READ_AHEAD = { requests: 10, bytes: 16 * 1024 * 1024 };
+const MAX_BACKOFF_MS = 1000;
+
+const DECOMPRESSORS = new Map([
+  ['gzip', gunzipSync],
+  ['deflate', inflateSync],
+]);
+
+export interface RequestSink {
+  onRequest(request: unknown): void;
+  onHalfClose(): void;
+  /** Called when the caller has reached a limit. */
+  refuse(apiError: ApiError): void;
+  /** Called when the bytes are not a valid message. As on any other gRPC server, these errors carry no reason. */
+  fail(code: status, details: string): void;
+}
+
+export class RequestReader {
+  private readonly framer = new MessageFramer();
+  private step: 'prefix' | 'space' | 'body' | 'decode' = 'prefix';
+  /** The length of the current message, and the bytes that were claimed for it. */
+  private length = 0;
+  private claimed = 0;
+  private body: Buffer | undefined;
+  /** Bytes claimed for each request of a stream. The entries from index `answered` on are still unanswered. */
+  private unanswered: number[] = [];
+  private answered = 0;
+  private unansweredBytes = 0;
+  private backoffMs = 0;
+  private isFirst = true;
+  private isWanted = false;
+  private isWaiting = false;
+  private isReading = false;
+  private isStopped = false;
+
+  /** @param encoding the call's header `grpc-encoding` */
+  constructor(
+    private readonly stream: ServerHttp2Stream,
+    private readonly encoding: string,
+    private readonly method: ServedMethod,
+    private readonly lease: Lease,
+    private readonly sink: RequestSink,
+  ) {
+    stream.on('data', (chunk: Buffer) => {
+      if (this.isStopped) return;
+      lease.onReceived(chunk.length);
+      this.framer.push(chunk);
+      this.read();
+    });
+    stream.on('end', () => this.read());
+  }
+
+  get hasUnanswered(): boolean {
+    return this.unansweredBytes > 0;
+  }
+
+  /** Asks for the next request, or for the half-close if there are no more. */
+  requestNext(): void {
+    this.isWanted = true;
+    this.read();
+  }
+
+  /** A response has been sent, so the oldest unanswered request is no longer in memory. */
+  onAnswered(): void {
+    const bytes = this.unanswered[this.answered];
+    if (bytes === undefined) return;
+    if (++this.answered * 2 >= this.unanswered.length) {
+      this.unanswered = this.unanswered.slice(this.answered);
+      this.answered = 0;
+    }
+    this.unansweredBytes -= bytes;
+    this.lease.release(bytes);
+    this.read();
+  }
+
+  /** Stops reading and discards any further data. */
+  stop(): void {
+    if (this.isStopped) return;
+    this.isStopped = true;
+    this.body = undefined;
+    this.framer.clear();
+    this.lease.endReceiving();
+    this.lease.release(this.claimed);
+    this.stream.resume();
+  }
+
+  private read(): void {
+    // Guard against reentry: the sink may ask for the next request while it is handling one.
+    if (this.isReading) return;
+    this.isReading = true;
+    try {
+      while (this.isWanted && !this.isWaiting && !this.isStopped && this.advance());
+    } finally {
+      this.isReading = false;
+    }
+    if (this.isStopped) return;
+    // While the stream is paused, HTTP/2 flow control applies backpressure to the caller.
+    if (this.framer.hasUnread) this.stream.pause();
+    else if (this.stream.isPaused()) this.stream.resume();
+  }
+
+  /** @returns false if the step needs more data or a response first */
+  private advance(): boolean {
+    switch (this.step) {
+      case 'prefix':
+        return this.readPrefix();
+      case 'space':
+        return this.withSpace(BufferShare.RECEIVE, () => this.claimBody());
+      case 'body':
+        return this.readBody();
+      case 'decode':
+        return this.withSpace(this.method.isSubscription ? BufferShare.SUBSCRIBE : BufferShare.WORK, () =>
+          this.decode(),
+        );
+    }
+  }
+
+  private readPrefix(): boolean {
+    const length = this.framer.nextLength();
+    if (length === undefined) return this.needData();
+    const { maxRequestBytes } = this.method;
+    if (length > maxRequestBytes) {
+      this.sink.fail(status.RESOURCE_EXHAUSTED, `Received message larger than max (${length} vs ${maxRequestBytes})`);
+      return false;
+    }
+    if (this.unanswered.length - this.answered > READ_AHEAD.requests && this.unansweredBytes > READ_AHEAD.bytes) {
+      return false;
+    }
+    // The first request was counted with its call. Later ones are delayed, since a refusal would end the stream.
+    const delayMs = this.isFirst ? 0 : this.lease.takeRequest();
+    if (delayMs > 0) {
+      this.isWaiting = true;
+      // Many streams may compete for the same rate limit. Exponential backoff keeps them from busy polling.
+      this.backoffMs = Math.max(delayMs, Math.min(2 * this.backoffMs, MAX_BACKOFF_MS));
+      setTimeout(() => this.resumeReading(), this.backoffMs).unref();
+      return false;
+    }
+    this.backoffMs = 0;
+    this.length = length;
+    this.step = length > SMALL_MESSAGE_BYTES ? 'space' : 'body';
+    return true;
+  }
+
+  private claimBody(): void {
+    this.claimed = this.length;
+    this.lease.claim(this.length);
+    this.lease.beginReceiving();
+    this.step = 'body';
+  }
+
+  private readBody(): boolean {
+    this.body = this.framer.nextBody();
+    if (this.body === undefined) return this.needData();
+    this.lease.endReceiving();
+    this.step = 'decode';
+    return true;
+  }
+
+  private needData(): boolean {
+    if (!this.stream.readableEnded) return false;
+    this.stop();
+    this.sink.onHalfClose();
+    return false;
+  }
+
+  private withSpace(share: number, work: () => void): boolean {
+    if (this.lease.hasSpace(share)) {
+      work();
+      return true;
+    }
+    this.isWaiting = true;
+    this.lease.waitForSpace({
+      share,
+      proceed: () => {
+        if (!this.isStopped) work();
+        this.resumeReading();
+      },
+      // Earlier requests of a stream may be in flight, and a refusal would claim that nothing was done.
+      refuse: this.isFirst ? (apiError) => this.sink.refuse(apiError) : undefined,
+    });
+    return false;
+  }
+
+  private resumeReading(): void {
+    this.isWaiting = false;
+    this.read();
+  }
+
+  private decode(): void {
+    const bytes = this.framer.isCompressed ? this.decompress(this.body!) : this.body;
+    if (bytes === undefined) return;
+    let request: unknown;
+    try {
+      request = this.method.decode(bytes);
+    } catch (error) {
+      this.sink.fail(status.INTERNAL, `Error deserializing request: ${(error as Error).message}`);
+      return;
+    }
+    const held = bytes.length + heapBytesOf(request);
+    this.lease.claim(held - this.claimed);
+    this.claimed = 0;
+    if (this.method.answersEachRequest) {
+      this.unanswered.push(held);
+      this.unansweredBytes += held;
+    } else if (this.method.requestStream) this.lease.release(held);
+    this.body = undefined;
+    this.step = 'prefix';
+    this.isFirst = this.isWanted = false;
+    this.sink.onRequest(request);
+  }
+
+  /**
+   * Decompresses synchronously, so that at most one inflated message is uncounted at a time. Returns undefined if the
+   * call has failed.
+   */
+  private decompress(body: Buffer): Buffer | undefined {
+    const { encoding, sink } = this;
+    if (encoding === 'identity') return body;
+    const inflate = DECOMPRESSORS.get(encoding);
+    const maxOutputLength = this.method.maxRequestBytes;
+    try {
+      if (inflate) return inflate(body, { maxOutputLength });
+      const name = JSON.stringify(encoding.slice(0, 64));
+      sink.fail(status.UNIMPLEMENTED, `Received message compressed with unsupported encoding ${name}`);
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code === 'ERR_BUFFER_TOO_LARGE') {
+        const details = `Received message that decompresses to a size larger than ${maxOutputLength}`;
+        sink.fail(status.RESOURCE_EXHAUSTED, details);
+      } else sink.fail(status.INTERNAL, 'Failed to decompress message');
+    }
+    return undefined;
+  }
+}
+
+/**
+ * Estimates the heap size of a decoded request from the lengths of its lists. List items contain no long lists
+ * themselves.
+ */
+function heapBytesOf(request: unknown): number {
+  if (typeof request !== 'object' || request === null || Buffer.isBuffer(request)) return 0;
+  let bytes = REQUEST_BYTES;
+  for (const name in request) {
+    const value = (request as Record<string, unknown>)[name];
+    if (!Array.isArray(value)) bytes += heapBytesOf(value);
+    else bytes += value.length * (typeof value[0] === 'object' ? ITEM_BYTES : SCALAR_BYTES);
+  }
+  return bytes;
+}

@@ -1,0 +1,45 @@
+/** The properties of a method that the server needs to admit its calls and track their memory. */
+import { type MethodDefinition } from '@grpc/grpc-js';
+import { type Limits } from '../../../group/limits';
+import { SMALL_MESSAGE_BYTES } from '../../../service/limits/lease';
+import { type CallClass, classOfCall } from '../../../service/limits/limiter';
+
+/** Streams that keep each request in memory until its response is sent. Other streams consume a request immediately. */
+const ANSWERS_EACH_REQUEST = /\/(SubmitBatches|ProduceStream|DryRunStream|ServerReflectionInfo)$/;
+const READS = /\/(Get\w+|List\w+|Describe\w+|Consume|DryRun|Sql)$/;
+
+export interface ServedMethod {
+  /** The name as it appears in the table of required permissions, such as `log.v1.Log/Produce`. */
+  readonly name: string;
+  readonly callClass: CallClass;
+  readonly requestStream: boolean;
+  readonly responseStream: boolean;
+  /** Whether one request opens a stream of responses. */
+  readonly isSubscription: boolean;
+  readonly answersEachRequest: boolean;
+  /** Whether it is a unary call that changes nothing, so that its response may still be replaced by a refusal. */
+  readonly isUnaryRead: boolean;
+  readonly maxRequestBytes: number;
+  readonly decode: (bytes: Buffer) => unknown;
+  readonly encode: (response: unknown) => Buffer;
+}
+
+export function servedMethod(definition: MethodDefinition<unknown, unknown>, limits: Limits): ServedMethod {
+  const { path, requestStream, responseStream } = definition;
+  const name = path.slice(1);
+  const callClass = classOfCall(name);
+  const needsNoCredentials = callClass === 'health' || callClass === 'public';
+  return {
+    name,
+    callClass,
+    requestStream,
+    responseStream,
+    isSubscription: responseStream && !requestStream,
+    answersEachRequest: ANSWERS_EACH_REQUEST.test(path),
+    isUnaryRead: !responseStream && READS.test(path),
+    // Health and reflection requests contain only a name, so a small limit is enough.
+    maxRequestBytes: needsNoCredentials ? SMALL_MESSAGE_BYTES : limits.messageBytes,
+    decode: definition.requestDeserialize,
+    encode: definition.responseSerialize,
+  };
+}

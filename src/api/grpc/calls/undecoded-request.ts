@@ -1,0 +1,31 @@
+/** The errors of requests that were refused before they were decoded. */
+import { DEFAULT_LIMITS } from '../../../group/limits';
+import { type Malformed } from '../../../proto/malformed';
+import { Oversized } from '../../../proto/oversized';
+import { ApiError, invalid } from '../../../service/errors';
+
+export function undecodedRequestError(request: Malformed): ApiError {
+  if (!(request instanceof Oversized)) {
+    return new ApiError(
+      'INVALID_ARGUMENT',
+      'MALFORMED_REQUEST',
+      `The request is not a valid message: ${request.reason}.`,
+    );
+  }
+  const { field, unit, size, limit, containsMessages: holdsMessages } = request.excess;
+  if (unit === 'bytes') {
+    return invalid(field, field === 'policy' ? 'POLICY_TOO_LARGE' : 'FIELD_TOO_LARGE', `The field ${request.reason}.`);
+  }
+  // Use the same reasons that the handlers return for a list that is only slightly too long.
+  const { pageItems } = DEFAULT_LIMITS;
+  if (field.startsWith('filter.')) {
+    return invalid('filter', 'FILTER_TOO_LARGE', `A filter has at most ${pageItems} items.`);
+  }
+  if (holdsMessages && size !== undefined) {
+    return invalid(field, 'BATCH_TOO_LARGE', `The batch has ${size} items; at most ${limit} are allowed.`);
+  }
+  if (field === 'accounts' || field === 'ids') {
+    return invalid(field, 'PAGE_TOO_LARGE', `At most ${pageItems} ${field} can be requested at once.`);
+  }
+  return invalid(field, 'FIELD_TOO_LARGE', `The field ${request.reason}.`);
+}

@@ -1,0 +1,199 @@
+/**
+ * State and helpers shared by all gRPC methods: the node, limits, deadlines, response metadata, and the count of
+ * in-flight calls that a graceful shutdown waits for.
+ */
+import {
+  type handleUnaryCall,
+  Metadata,
+  type ServerDuplexStream,
+  type ServerUnaryCall,
+  type ServerWritableStream,
+} from '@grpc/grpc-js';
+import { Malformed } from '../../proto/malformed';
+import { encodeRpcStatus, STATUS_DETAILS_KEY } from '../../proto/rpc-status';
+import { type Access } from '../../security/access';
+import { type Admission } from '../../security/admission';
+import { type CallContext } from '../../service/call-context';
+import { type CallTrace, type CallTracer, traced } from '../../service/call-trace';
+import { type Budget, budgetOf, stepBudget } from '../../service/deadline';
+import { ApiError, toApiError, type OnUnexpectedError, shuttingDown } from '../../service/errors';
+import { type FeedClock, systemFeedClock } from '../../service/follow/wait-for-record';
+import { type Lease } from '../../service/limits/lease';
+import { type Limits } from '../../group/limits';
+import { type NodePort } from '../../group/node-port';
+import { Partitions } from '../../service/streams/partitions';
+import { quotaOwner, RefusalQuota } from '../../service/ledger/refusal-quota';
+import { TransferWrites } from '../../service/ledger/transfer-writes';
+import { InFlightCalls } from './calls/in-flight-calls';
+import { undecodedRequestError } from './calls/undecoded-request';
+
+/** `domain` of every google.rpc.ErrorInfo. */
+export const ERROR_DOMAIN = 'ledger-node';
+/** Metadata key whose value is the name of the leader. */
+export const LEADER_KEY = 'ledger-leader';
+
+type AnyCall =
+  Pick<ServerUnaryCall<unknown, unknown>, 'getDeadline'> | Pick<ServerWritableStream<unknown, unknown>, 'getDeadline'>;
+
+type UnaryHandler<Request, Response> = (request: Request, context: CallContext) => Promise<Response> | Response;
+
+/** The status of a failed call, in the form that grpc-js expects. */
+export interface CallFailure {
+  readonly code: number;
+  readonly details: string;
+  readonly metadata: Metadata;
+}
+
+export class GrpcApi {
+  readonly calls = new InFlightCalls();
+  readonly transfers: TransferWrites;
+  readonly partitions: Partitions;
+  readonly time: FeedClock = systemFeedClock;
+  /**
+   * The permissions and the lease of each admitted call. The key is the call's metadata, because both the interceptor
+   * and the handler have that object.
+   */
+  readonly admitted = new WeakMap<Metadata, { readonly access: Access; readonly lease: Lease }>();
+
+  constructor(
+    readonly port: NodePort,
+    readonly limits: Limits,
+    readonly onUnexpectedError: OnUnexpectedError,
+    readonly admission: Admission,
+    quota = new RefusalQuota(),
+    /** Undefined if the node sends no traces. */
+    readonly tracer?: CallTracer,
+  ) {
+    this.transfers = new TransferWrites(port, limits, quota);
+    this.partitions = new Partitions(port);
+  }
+
+  /**
+   * Wraps a unary handler: checks that the request was decoded, sets the time budget, and sends the handler's result,
+   * or its error as a status.
+   */
+  unary<Request, Response>(name: string, handler: UnaryHandler<Request, Response>): handleUnaryCall<Request, Response> {
+    return (call, callback) => {
+      const leave = this.calls.enter();
+      (this.tracer ? this.runHandlerTraced(this.tracer, call, handler) : this.runHandler(call, handler))
+        .then((response) => {
+          call.sendMetadata(this.leaderMetadata());
+          callback(null, response, this.leaderMetadata());
+        })
+        .catch((error: unknown) => callback(this.failure(error, name)))
+        // This is reached only if the response cannot be sent, which means that the caller is gone.
+        .catch((error: unknown) => this.onUnexpectedError(error, name))
+        .finally(leave);
+    };
+  }
+
+  private runHandlerTraced<Request, Response>(
+    tracer: CallTracer,
+    call: ServerUnaryCall<Request, Response>,
+    handler: UnaryHandler<Request, Response>,
+  ): Promise<Response> {
+    const trace = tracer.begin(call.getPath().slice(1), call.metadata.get('traceparent').map(String));
+    return traced(trace, () => this.runHandler(call, handler, trace));
+  }
+
+  private async runHandler<Request, Response>(
+    call: ServerUnaryCall<Request, Response>,
+    handler: UnaryHandler<Request, Response>,
+    trace?: CallTrace,
+  ): Promise<Response> {
+    if (this.calls.stopping) throw shuttingDown();
+    const context = this.contextOf(call, this.budget(call), trace);
+    const response = await handler(requireDecoded(call.request), context);
+    await context.access.checkBeforeResponse();
+    return response;
+  }
+
+  budget(call: AnyCall): Budget {
+    return budgetOf(remainingMs(call), this.limits.deadlineMs);
+  }
+
+  contextOf(
+    call: Pick<ServerUnaryCall<unknown, unknown>, 'getPeer' | 'metadata'>,
+    budget: Budget,
+    trace?: CallTrace,
+  ): CallContext {
+    const access = this.accessOf(call);
+    const { caller } = access;
+    // Strip the port, so that all connections from one address share a quota.
+    const owner = quotaOwner(caller, call.getPeer().replace(/:\d+$/, ''));
+    return { caller, access, quotaOwner: owner, budget, receivedAt: performance.now(), trace };
+  }
+
+  accessOf({ metadata }: { readonly metadata: Metadata }): Access {
+    const access = this.admitted.get(metadata)?.access;
+    if (!access) throw new Error('A handler was called without authorization.');
+    return access;
+  }
+
+  /** Returns undefined if the handlers run without a server, as in the simulator. */
+  leaseOf({ metadata }: { readonly metadata: Metadata }): Lease | undefined {
+    return this.admitted.get(metadata)?.lease;
+  }
+
+  /** Returns the time budget for one step of a long-lived stream. */
+  stepBudget(call: AnyCall): Budget {
+    return stepBudget(remainingMs(call), this.limits.deadlineMs);
+  }
+
+  apiError(error: unknown, where: string): ApiError {
+    return toApiError(error, where, this.onUnexpectedError);
+  }
+
+  failure(error: unknown, where: string): CallFailure {
+    const apiError = this.apiError(error, where);
+    const metadata = this.leaderMetadata();
+    const errorInfo = { reason: apiError.reason, domain: ERROR_DOMAIN, metadata: apiError.details };
+    metadata.set(
+      STATUS_DETAILS_KEY,
+      encodeRpcStatus({
+        code: apiError.grpcStatus,
+        message: apiError.message,
+        errorInfo,
+        fieldViolations: apiError.fieldViolations,
+        ...(apiError.retryAfterMs === undefined ? {} : { retryAfterMs: apiError.retryAfterMs }),
+      }),
+    );
+    return { code: apiError.grpcStatus, details: apiError.message, metadata };
+  }
+
+  leaderMetadata(): Metadata {
+    const metadata = new Metadata();
+    const leader = this.port.leaderName();
+    if (leader !== undefined) metadata.set(LEADER_KEY, printable(leader));
+    return metadata;
+  }
+}
+
+/** Returns the request, or throws if it could not be decoded. */
+export function requireDecoded<T>(request: T): T {
+  if (request instanceof Malformed) throw undecodedRequestError(request);
+  return request;
+}
+
+export function unimplemented(call: string): ApiError {
+  return new ApiError('UNIMPLEMENTED', 'UNIMPLEMENTED', `${call} is not available in this version.`);
+}
+
+/** Ends a stream with an error status once everything written before is sent. */
+export function failStream(
+  call: ServerWritableStream<unknown, unknown> | ServerDuplexStream<unknown, unknown>,
+  failure: CallFailure,
+): void {
+  if (!call.cancelled && !call.destroyed) call.emit('error', failure);
+}
+
+function remainingMs(call: AnyCall): number {
+  const deadline = call.getDeadline();
+  const at = deadline instanceof Date ? deadline.getTime() : deadline;
+  return at === Infinity ? Infinity : at - Date.now();
+}
+
+/** Metadata values are printable ASCII (gRPC over HTTP/2, ASCII-Value). */
+function printable(text: string): string {
+  return text.replace(/[^ -~]+/gu, (part) => encodeURIComponent(part.replace(/\p{Surrogate}/gu, '\ufffd')));
+}

@@ -1,0 +1,72 @@
+/** `/`: serves the web console, which `npm run build` builds from src/console. */
+import { readdirSync, readFileSync } from 'node:fs';
+import { extname, join } from 'node:path';
+import { notFound } from '../../../service/errors';
+import { type ConsoleCors } from '../console-cors';
+import { NO_PARAMETERS } from '../query';
+import { text } from '../reply';
+import { endpoint, type Methods } from '../router';
+
+/** The path is the same from src/api/http and dist/api/http. */
+const FOLDER = join(__dirname, '..', '..', '..', '..', 'dist', 'console');
+const TYPES: Readonly<Record<string, string>> = {
+  '.css': 'text/css; charset=utf-8',
+  '.html': 'text/html; charset=utf-8',
+  '.js': 'text/javascript; charset=utf-8',
+};
+
+/**
+ * Content Security Policy that allows only the page's own files. `pageHeaders` adds the nodes that the page may call.
+ */
+const POLICY = [
+  "default-src 'none'",
+  "script-src 'self'",
+  "style-src 'self'",
+  'img-src data:',
+  "frame-src 'self'",
+  "base-uri 'none'",
+  "form-action 'none'",
+  "frame-ancestors 'none'",
+].join('; ');
+
+/**
+ * The Content Security Policy of an open page cannot change, so the console calls nodes that joined later through this
+ * empty page in a frame. See src/console/reach.ts.
+ */
+const REACH_PAGE = '<!doctype html><title>Calls of other nodes</title>';
+const REACH_POLICY = "default-src 'none'; base-uri 'none'; form-action 'none'; frame-ancestors 'self'";
+
+/** Assets can be cached indefinitely, because their names change with their content. */
+const ASSET_HEADERS = { 'Cache-Control': 'public, max-age=31536000, immutable' };
+
+/** The files are read once. They never change while a node runs. */
+export function consoleRoutes(cors: Pick<ConsoleCors, 'urls'>): Record<string, Methods> {
+  const contentOf = (...path: string[]): string => readFileSync(join(FOLDER, ...path), 'utf8');
+  const page = contentOf('index.html');
+  const assets = new Map(readdirSync(join(FOLDER, 'assets')).map((name) => [name, contentOf('assets', name)]));
+  return {
+    '/': { GET: endpoint(NO_PARAMETERS, () => text(page, contentTypeOf('.html'), pageHeaders(POLICY, cors.urls()))) },
+    '/reach': {
+      GET: endpoint(NO_PARAMETERS, () =>
+        text(REACH_PAGE, contentTypeOf('.html'), pageHeaders(REACH_POLICY, cors.urls())),
+      ),
+    },
+    '/assets/{file}': {
+      GET: endpoint(NO_PARAMETERS, ({ params }) => {
+        const name = params['file'] ?? '';
+        const content = assets.get(name);
+        if (content === undefined) throw notFound('NOT_FOUND', 'There is no such file; reload the page.');
+        return text(content, contentTypeOf(extname(name)), ASSET_HEADERS);
+      }),
+    },
+  };
+}
+
+function pageHeaders(basePolicy: string, nodes: readonly string[]): Readonly<Record<string, string>> {
+  const policy = `${basePolicy}; connect-src ${["'self'", ...nodes].join(' ')}`;
+  return { 'Content-Security-Policy': policy, 'Referrer-Policy': 'no-referrer' };
+}
+
+function contentTypeOf(extension: string): string {
+  return TYPES[extension] ?? 'text/plain; charset=utf-8';
+}

@@ -1,0 +1,117 @@
+/** Balances and records as server-sent events, which a browser's EventSource resumes by itself. */
+import { invalid } from '../../../service/errors';
+import { watchBalances, watchedNames, type BalanceChanges } from '../../../service/follow/balance-watch';
+import { recordFeed } from '../../../service/follow/record-feed';
+import { RecordFilter } from '../../../service/follow/record-filter';
+import { streamObject } from '../../../security/permissions/objects';
+import { offsetOutOfRange } from '../../../service/streams/log-range';
+import { type Limits } from '../../../group/limits';
+import { type Consistency, type GroupPort, type NodePort } from '../../../group/node-port';
+import { type Partitions } from '../../../service/streams/partitions';
+import { readableAccount } from '../../../service/ledger/readable';
+import { atLeast, portOfAccount, readAt } from '../../../service/ledger/reads';
+import { balanceJson } from '../account-json';
+import { type EventReply, type EventStream } from '../event-stream';
+import { CONSISTENCY_ONLY, consistencyOf, type QueryNames, wholeNumber } from '../query';
+import { recordJson } from '../record-json';
+import { endpoint, type HttpRequest, type Methods } from '../router';
+
+const RECORD_PARAMETERS: QueryNames = {
+  once: ['from', 'stream', 'partition'],
+  lists: ['type', 'command', 'ledger', 'account', 'handle', 'result'],
+};
+
+export function eventRoutes(port: NodePort, limits: Limits, partitions: Partitions): Record<string, Methods> {
+  const streamingEndpoint = (
+    parameters: QueryNames,
+    handler: (request: HttpRequest) => Promise<EventReply>,
+  ): Methods => ({
+    GET: endpoint(parameters, (request) => {
+      request.lease.becomeStream();
+      return handler(request);
+    }),
+  });
+  return {
+    '/api/v1/accounts/{name}/events': streamingEndpoint(CONSISTENCY_ONLY, (request) =>
+      balanceEvents(port, limits, request),
+    ),
+    '/api/v1/records/events': streamingEndpoint(RECORD_PARAMETERS, (request) =>
+      recordEvents(partitions, limits, request),
+    ),
+  };
+}
+
+async function balanceEvents(port: NodePort, limits: Limits, request: HttpRequest): Promise<EventReply> {
+  const { access, query, params, lastEventId, budget } = request;
+  const consistency: Consistency = lastEventId === undefined ? consistencyOf(query) : atLeast(lastEventId);
+  const names = watchedNames([params['name'] ?? ''], limits);
+  // Refuse before the stream begins, while an HTTP status can still be sent.
+  const { position } = await readAt(portOfAccount(port, names[0]!), consistency, budget, (reader) =>
+    readableAccount(reader, access, names[0]!, 'name'),
+  );
+  const follow = async (stream: EventStream): Promise<void> => {
+    const options = { port, access, consistency: atLeast(position.token), budget, signal: stream.signal };
+    for await (const changes of watchBalances(names, options)) await stream.send(balanceEvent(changes));
+  };
+  return { follow };
+}
+
+/** Builds the event for one account. If nothing changed, it has no data and only advances the resume position. */
+function balanceEvent({ balances, position }: BalanceChanges): Parameters<EventStream['send']>[0] {
+  const { token: id, offset } = position;
+  const state = balances[0]?.state;
+  if (state === undefined) return { id };
+  const { name, ledger } = state.account;
+  return {
+    id,
+    event: 'balance',
+    data: { account: name, ledger: ledger.code, ...balanceJson(state), offset, token: id },
+  };
+}
+
+async function recordEvents(partitions: Partitions, limits: Limits, request: HttpRequest): Promise<EventReply> {
+  const { access, query, lastEventId, budget } = request;
+  const name = query.get('stream') ?? '';
+  access.authorize('consume', streamObject(name));
+  const filter = new RecordFilter(
+    {
+      types: query.getAll('type').map(typeNumber),
+      commands: query.getAll('command'),
+      ledgers: query.getAll('ledger'),
+      accounts: query.getAll('account'),
+      handles: query.getAll('handle'),
+      results: query.getAll('result'),
+    },
+    limits,
+  );
+  const port = await partitions.find(name, wholeNumber(query, 'partition'), budget);
+  const from = lastEventId === undefined ? await startOffset(port, request) : offsetAfterEvent(lastEventId);
+  const page = await port.readRecords(from, 1, budget.workMs);
+  if (from < page.firstOffset) throw offsetOutOfRange(from, page);
+  const follow = async (stream: EventStream): Promise<void> => {
+    const options = { port, filter, budget: () => budget, signal: stream.signal, lease: request.lease };
+    for await (const { record, nextOffset } of recordFeed(from, options)) {
+      access.revalidate();
+      access.authorize('consume', streamObject(name));
+      // The id is the last offset scanned. If nothing matched, it is sent without data.
+      const id = String(nextOffset - 1);
+      await stream.send(record ? { id, event: 'record', data: recordJson(record) } : { id });
+    }
+  };
+  return { follow };
+}
+
+/** Returns the `from` parameter, or by default the end of the log. */
+async function startOffset(port: GroupPort, { query, budget }: HttpRequest): Promise<number> {
+  return query.has('from') ? wholeNumber(query, 'from') : port.leaderOffset(budget.workMs);
+}
+
+function offsetAfterEvent(lastEventId: string): number {
+  if (/^\d{1,15}$/.test(lastEventId)) return Number(lastEventId) + 1;
+  const message = 'Last-Event-ID must be the id of an event of this stream, which is a record offset.';
+  throw invalid('Last-Event-ID', 'EVENT_ID_INVALID', message);
+}
+
+function typeNumber(text: string): number {
+  return /^\d{1,9}$/.test(text) ? Number(text) : -1;
+}

@@ -1,0 +1,34 @@
+import { foldText } from '../statement/words';
+
+const LANGUAGES = ['en', 'de', 'de-AT', 'fr', 'es', 'it', 'nl', 'pt', 'sv', 'da', 'pl'];
+
+let months: ReadonlyMap<string, number> | undefined;
+
+/** Returns the number of a month, given its full or abbreviated name in a common European language. */
+export function monthNamed(name: string): number | undefined {
+  return (months ??= allNames()).get(foldText(name));
+}
+
+/**
+ * Maps every unambiguous prefix of a month name with at least three letters to its month. For example, French `jui` is
+ * excluded because it matches two months.
+ */
+function allNames(): ReadonlyMap<string, number> {
+  const found = new Map([
+    ['mrz', 3],
+    ['mrt', 3],
+  ]);
+  const ambiguous = new Set<string>();
+  for (const language of LANGUAGES) {
+    const format = new Intl.DateTimeFormat(language, { month: 'long', timeZone: 'UTC' });
+    for (let month = 1; month <= 12; month++) {
+      const name = foldText(format.format(Date.UTC(2000, month - 1)));
+      for (let length = 3; length <= name.length; length++) {
+        const prefix = name.slice(0, length);
+        if ((found.get(prefix) ?? month) !== month) ambiguous.add(prefix);
+        found.set(prefix, month);
+      }
+    }
+  }
+  return new Map([...found].filter(([name]) => !ambiguous.has(name)));
+}

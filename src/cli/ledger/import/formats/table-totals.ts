@@ -1,0 +1,83 @@
+/** Recognizes and verifies the totals row below a list of accounts or transfers. */
+import { type Decimal } from 'decimal.js';
+import { type AmountFormat } from './amount-format';
+import { type ImportRow } from '../import-row';
+import { type ValidationErrors } from '../validation-errors';
+import { parseExact, formatDecimal, ZERO } from '../statement/exact';
+import { labelOf } from '../statement/summary-labels';
+
+export interface TotalRow {
+  readonly line: number;
+  /** The row's values as pairs of field and text. */
+  readonly entries: readonly (readonly [string, string])[];
+}
+
+/** Returns whether the first non-empty cell is a word like "Total" and all other cells are numbers or empty. */
+export function hasTotalLabel(cells: readonly string[]): boolean {
+  const first = cells.find((cell) => cell !== '' && cell.trim() !== '') ?? '';
+  if (first.length > 30) return false;
+  const label = labelOf(first);
+  if (label?.kind !== 'total' || !label.isWholeCell) return false;
+  return cells.slice(cells.indexOf(first) + 1).every((cell) => /^\s*$|^\D{0,4}\d[\d.,'’\s]*\D{0,4}$/.test(cell));
+}
+
+const MAX_NOTES = 20;
+
+/**
+ * Verifies totals. Rows must be added in order. A total may cover all rows above it, or only those since the previous
+ * total.
+ */
+export class TableTotals {
+  private readonly whole = new Map<string, Decimal>();
+  private readonly section = new Map<string, Decimal>();
+  /**
+   * Lines that define an account with a name like "Total". They are recognized because their limits don't equal the
+   * sums.
+   */
+  readonly dataLines = new Set<number>();
+  readonly notes: string[] = [];
+
+  /** @param errors undefined if the totals should not be verified */
+  constructor(
+    private readonly amounts: AmountFormat,
+    private readonly errors: ValidationErrors | undefined,
+  ) {}
+
+  row({ transfer, account }: ImportRow): void {
+    const figures = { amount: transfer?.amount, min_balance: account?.minBalance, max_balance: account?.maxBalance };
+    for (const [field, text] of Object.entries(figures)) {
+      const figure = parseExact(text ?? '');
+      if (!figure) continue;
+      for (const sums of [this.whole, this.section]) sums.set(field, figure.plus(sums.get(field) ?? 0));
+    }
+  }
+
+  total({ line, entries }: TotalRow): void {
+    const mismatch = this.mismatch(entries, this.section) && this.mismatch(entries, this.whole);
+    this.section.clear();
+    const name = entries.find(([field]) => field === 'name')?.[1].trim();
+    if (mismatch !== undefined && name && this.errors) {
+      this.dataLines.add(line);
+      return this.note(
+        `line ${line} opens an account named ${name}, since its limits are not the totals of the others`,
+      );
+    }
+    if (mismatch !== undefined) this.errors?.addMismatch(line, mismatch);
+    this.note(`line ${line} is a total, and is not imported`);
+  }
+
+  private note(text: string): void {
+    if (this.notes.length < MAX_NOTES) this.notes.push(text);
+  }
+
+  private mismatch(entries: TotalRow['entries'], sums: ReadonlyMap<string, Decimal>): string | undefined {
+    for (const [field, text] of entries) {
+      if (!['amount', 'min_balance', 'max_balance'].includes(field)) continue;
+      const figure = parseExact(this.amounts.readSigned(text).text);
+      const sum = sums.get(field) ?? ZERO;
+      if (figure && !figure.equals(sum))
+        return `the total is ${formatDecimal(figure)}, but the rows add up to ${formatDecimal(sum)}`;
+    }
+    return undefined;
+  }
+}

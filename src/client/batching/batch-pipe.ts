@@ -1,0 +1,265 @@
+/**
+ * Pipelines batches to the leader over one stream. A batch is retried if the stream breaks, the leader changes or the
+ * cluster is temporarily unavailable. Retries are safe because every transfer has an id.
+ *
+ * Batches are sent in order, but later batches may overtake one that is being retried.
+ */
+import { status } from '@grpc/grpc-js';
+import { type BatchResponse, type BatchFailure } from './batch-codec';
+import { BatchStream } from './batch-stream';
+import { type Directory } from '../directory';
+import { type Timers } from '../environment';
+import {
+  ClientReason,
+  closedError,
+  type ErrorCode,
+  isAuthError,
+  shouldReportDiskFull,
+  LedgerError,
+  mayHaveBeenApplied,
+  timeoutError,
+  retryStrategyOf,
+  unknownOutcome,
+} from '../errors';
+
+/** Interval between checks for expired deadlines and unresponsive streams. */
+const SWEEP_INTERVAL_MS = 50;
+/** If a batch has had no response for this long, the client checks whether the leader has changed. */
+const STALL_TIMEOUT_MS = 1_500;
+/** Backoff before a batch is retried. It doubles with each failure, and random jitter shortens it by up to half. */
+const MIN_BACKOFF_MS = 20;
+const MAX_BACKOFF_MS = 500;
+/** Upper limit on a retry delay that a server requests, because the delay also holds up other batches. */
+const MAX_RETRY_AFTER_MS = 2_000;
+
+export interface Batch {
+  /** Identifies the batch within this client. The server echoes it in the response. */
+  readonly sequence: number;
+  /** The encoded SubmitBatchRequest. */
+  readonly bytes: Buffer;
+  /** Deadline on the clock of `BatchPipeOptions.now`. */
+  readonly deadline: number;
+  readonly timeoutMs: number;
+  settle(response: BatchResponse): void;
+  fail(error: LedgerError): void;
+}
+
+interface BatchPipeOptions {
+  readonly directory: Directory;
+  readonly maxInFlight: number;
+  readonly now: () => number;
+  /** Returns a random number in [0, 1). */
+  readonly random: () => number;
+  readonly timers: Timers;
+  /** Called when there is capacity for another batch. */
+  readonly onCapacity: () => void;
+}
+
+interface InFlightBatch {
+  readonly batch: Batch;
+  /** The stream that the batch was last sent on, or undefined while the batch is waiting to be sent. */
+  stream: BatchStream | undefined;
+  sentAt: number;
+  /** True if an earlier attempt may have succeeded although it got no response. */
+  unknown: boolean;
+  lastError: LedgerError | undefined;
+}
+
+export class BatchPipe {
+  /** Batches in flight, keyed by sequence number, in the order in which they were sent. */
+  private readonly inFlight = new Map<number, InFlightBatch>();
+  private stream: BatchStream | undefined;
+  private stopSweeping: (() => void) | undefined;
+  private recovering = false;
+  private failures = 0;
+  private leaderCheckedAt = 0;
+  private drainWaiters: (() => void)[] = [];
+  private capacityWaiters: (() => void)[] = [];
+
+  constructor(private readonly options: BatchPipeOptions) {}
+
+  /** How many more batches may be sent now. */
+  get capacity(): number {
+    return this.options.maxInFlight - this.inFlight.size;
+  }
+
+  send(batch: Batch): void {
+    if (this.capacity <= 0) throw new Error('Too many batches are in flight. Check for free capacity before sending.');
+    const entry: InFlightBatch = { batch, stream: undefined, sentAt: 0, unknown: false, lastError: undefined };
+    this.inFlight.set(batch.sequence, entry);
+    this.stopSweeping ??= this.options.timers.every(SWEEP_INTERVAL_MS, () => this.sweep());
+    if (this.recovering && this.stream === undefined) return;
+    this.transmit(entry);
+  }
+
+  /**
+   * Switches to the current leader for future batches. Batches already in flight still get their responses from the old
+   * leader.
+   */
+  followLeader(): void {
+    const leader = this.options.directory.leader();
+    if (!this.stream || !leader || this.stream.connection === leader) return;
+    this.stream.finish();
+    this.stream = undefined;
+  }
+
+  /** Resolves when nothing is in flight. */
+  drain(): Promise<void> {
+    if (this.inFlight.size === 0) return Promise.resolve();
+    return new Promise((resolve) => this.drainWaiters.push(resolve));
+  }
+
+  /** Resolves when there is capacity for another batch. */
+  waitForCapacity(): Promise<void> {
+    if (this.capacity > 0) return Promise.resolve();
+    return new Promise((resolve) => this.capacityWaiters.push(resolve));
+  }
+
+  close(): void {
+    this.stream?.cancel();
+    this.stream = undefined;
+    for (const entry of [...this.inFlight.values()]) {
+      entry.stream?.cancel();
+      entry.unknown ||= entry.stream?.hasSent === true;
+      this.giveUp(entry, closedError());
+    }
+  }
+
+  private transmit(entry: InFlightBatch): void {
+    try {
+      this.stream ??= new BatchStream(this.options.directory.forWrite(), {
+        answered: (response) => this.answered(response),
+        ended: (stream, error) => this.ended(stream, error),
+      });
+    } catch (error) {
+      if (!(error instanceof LedgerError)) throw error;
+      this.handleBatchError(entry, error);
+      return;
+    }
+    entry.stream = this.stream;
+    entry.sentAt = this.options.now();
+    this.stream.send(entry.batch.bytes);
+  }
+
+  private answered(response: BatchResponse): void {
+    const entry = this.inFlight.get(response.sequence);
+    // The batch is already settled. This happens when it was sent twice and both attempts get a response.
+    if (!entry) return;
+    if (response.error) {
+      this.handleBatchError(entry, toLedgerError(response.error, entry.stream?.connection.address));
+      return;
+    }
+    this.failures = 0;
+    if (entry.stream) this.options.directory.answered(entry.stream.connection);
+    this.remove(entry);
+    entry.batch.settle(response);
+  }
+
+  /** Handles an error that applies to the whole batch: schedules a retry, or fails the batch if a retry cannot help. */
+  private handleBatchError(entry: InFlightBatch, error: LedgerError): void {
+    entry.lastError = error;
+    entry.unknown ||= mayHaveBeenApplied(error);
+    entry.stream = undefined;
+    const { deadline, timeoutMs } = entry.batch;
+    if (retryStrategyOf(error) === 'none' || shouldReportDiskFull(error, deadline - this.options.now(), timeoutMs))
+      this.giveUp(entry, error);
+    else this.scheduleRecovery(error);
+  }
+
+  private ended(stream: BatchStream, error: LedgerError): void {
+    if (this.stream === stream) this.stream = undefined;
+    const affected = [...this.inFlight.values()].filter((entry) => entry.stream === stream);
+    if (affected.length === 0) return;
+    const isRefused = isAuthError(error);
+    if (!isRefused) this.options.directory.failed(stream.connection);
+    for (const entry of affected) {
+      entry.stream = undefined;
+      entry.unknown ||= stream.hasSent && !isRefused && error.reason !== ClientReason.NOT_CONNECTED;
+      entry.lastError = error;
+      if (retryStrategyOf(error) === 'none') this.giveUp(entry, error);
+    }
+    this.scheduleRecovery(error);
+  }
+
+  private scheduleRecovery(error: LedgerError): void {
+    if (this.recovering || this.inFlight.size === 0) return;
+    this.recovering = true;
+    const doubled = MIN_BACKOFF_MS * 2 ** Math.min(this.failures++, 8);
+    const backoff = Math.min(MAX_BACKOFF_MS, doubled) * (0.5 + this.options.random() / 2);
+    const pause =
+      retryStrategyOf(error) === 'later'
+        ? Math.min(MAX_RETRY_AFTER_MS, Math.max(backoff, error.retryAfterMs ?? 0))
+        : backoff;
+    this.options.timers.after(pause, () => void this.recover());
+  }
+
+  /** Finds the current leader and resends the waiting batches in order. */
+  private async recover(): Promise<void> {
+    // A failed refresh can be ignored: if no server is reachable, sending the batches fails and reports that.
+    await this.options.directory.refresh().catch(() => undefined);
+    this.recovering = false;
+    this.followLeader();
+    for (const entry of [...this.inFlight.values()]) {
+      if (entry.stream === undefined && this.inFlight.has(entry.batch.sequence)) this.transmit(entry);
+    }
+  }
+
+  private sweep(): void {
+    const now = this.options.now();
+    let oldest: InFlightBatch | undefined;
+    for (const entry of [...this.inFlight.values()]) {
+      if (entry.batch.deadline <= now) {
+        entry.unknown ||= entry.stream?.hasSent === true;
+        this.giveUp(entry, timeoutError(entry.batch.timeoutMs, entry.unknown, entry.lastError));
+      } else if (entry.stream && (oldest === undefined || entry.sentAt < oldest.sentAt)) oldest = entry;
+    }
+    if (oldest && now - Math.max(oldest.sentAt, this.leaderCheckedAt) > STALL_TIMEOUT_MS) {
+      this.leaderCheckedAt = now;
+      void this.checkStalledLeader(oldest);
+    }
+  }
+
+  /**
+   * Abandons the stream if its server is no longer the leader. A paused or partitioned leader stays connected but never
+   * responds, so the client asks the other servers.
+   */
+  private async checkStalledLeader(oldest: InFlightBatch): Promise<void> {
+    const { directory } = this.options;
+    await directory.refresh().catch(() => undefined);
+    const { stream } = oldest;
+    const leader = directory.leader();
+    if (!stream || !this.inFlight.has(oldest.batch.sequence) || !leader || leader === stream.connection) return;
+    stream.cancel();
+    const { address } = stream.connection;
+    this.ended(
+      stream,
+      new LedgerError('UNAVAILABLE', 'CONNECTION_LOST', `${address} is not responding and is no longer the leader.`),
+    );
+  }
+
+  /**
+   * Fails the batch. If an earlier attempt may have succeeded, the outcome is reported as unknown, whatever the last
+   * error was.
+   */
+  private giveUp(entry: InFlightBatch, error: LedgerError): void {
+    this.remove(entry);
+    entry.batch.fail(entry.unknown ? unknownOutcome(error) : error);
+  }
+
+  private remove(entry: InFlightBatch): void {
+    this.inFlight.delete(entry.batch.sequence);
+    if (this.inFlight.size === 0) {
+      this.stopSweeping?.();
+      this.stopSweeping = undefined;
+      for (const resolve of this.drainWaiters.splice(0)) resolve();
+    }
+    for (const resolve of this.capacityWaiters.splice(0)) resolve();
+    this.options.onCapacity();
+  }
+}
+
+function toLedgerError(failure: BatchFailure, address: string | undefined): LedgerError {
+  const code = (status[failure.code] ?? 'UNKNOWN') as ErrorCode;
+  const retryAfterMs = failure.retryAfterMs === 0 ? undefined : failure.retryAfterMs;
+  return new LedgerError(code, failure.reason, failure.message, { address, retryAfterMs });
+}

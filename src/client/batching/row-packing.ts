@@ -1,0 +1,35 @@
+import { parseUuid } from '../../ledger/commands/identifiers';
+import { PACKED_ROW_BYTES, writePackedRow } from '../../ledger/commands/packed-rows';
+import { TransferFlag } from '../../ledger/commands/transfer-fields';
+import * as args from '../arguments';
+import { invalidArgument } from '../errors';
+import { checked } from '../shape';
+import { type PackableTransfer } from '../types';
+import { uuidV7 } from '../uuid-v7';
+
+/** Packs transfers into rows for `submitRows`, in the given order. */
+export function packTransfers(transfers: readonly PackableTransfer[]): Buffer {
+  checked(args.packableTransfers, transfers, 'transfers');
+  const rows = Buffer.alloc(transfers.length * PACKED_ROW_BYTES);
+  transfers.forEach((transfer, i) => {
+    const { id = uuidV7(), debitHandle, creditHandle, amountMinor, code = 0, userData = 0n } = transfer;
+    const bytes = parseUuid(id);
+    if (bytes === undefined) {
+      throw invalidArgument(`Only a UUID fits a packed row, not the id "${id}".`, { field: `transfers[${i}].id` });
+    }
+    writePackedRow(rows, i * PACKED_ROW_BYTES, {
+      id: bytes,
+      debitHandle: Number(debitHandle),
+      creditHandle: Number(creditHandle),
+      amount: amountMinor,
+      userData: BigInt(userData),
+      code,
+      flags: flagsOf(transfer),
+    });
+  });
+  return rows;
+}
+
+function flagsOf({ pending = false, balancing = false }: PackableTransfer): number {
+  return (pending ? TransferFlag.PENDING : 0) | (balancing ? TransferFlag.BALANCING : 0);
+}

@@ -1,0 +1,100 @@
+import { MAX_ROWS, PACKED_ROW_BYTES } from '../../ledger/commands/packed-rows';
+import { type BatchResponse, encodeRowsBatch } from './batch-codec';
+import { type BatchPipe } from './batch-pipe';
+import { type CallLimits } from '../caller';
+import { awaitSentWrite, type Timers } from '../environment';
+import { abortedError, closedError, invalidArgument, type LedgerError } from '../errors';
+import { WaitQueue } from './wait-queue';
+import { type RowsOutcome } from '../types';
+
+/** Interval between checks for calls that have timed out. */
+const SWEEP_INTERVAL_MS = 50;
+
+interface RowSenderOptions {
+  readonly pipe: BatchPipe;
+  readonly now: () => number;
+  readonly timers: Timers;
+  readonly nextSequence: () => number;
+  readonly maxWaiting: number;
+  readonly onPosition: (token: string, offset: number) => void;
+}
+
+/** Sends packed rows, one batch per call. Calls wait while the pipe is full. */
+export class RowSender {
+  private readonly waiting: WaitQueue;
+  private stopSweeping: (() => void) | undefined;
+  private closing = false;
+  /** Number of calls that have left the wait queue but have not sent their batch yet. */
+  private admitted = 0;
+
+  constructor(private readonly options: RowSenderOptions) {
+    this.waiting = new WaitQueue(options.maxWaiting);
+  }
+
+  /** Sends one batch. Rejects with a LedgerError. `rows` must not be modified until the promise settles. */
+  async submit(rows: Uint8Array, limits: CallLimits): Promise<RowsOutcome> {
+    const { signal, timeoutMs } = limits;
+    if (this.closing) throw closedError();
+    if (signal?.aborted) throw abortedError(signal);
+    checkRows(rows);
+    const { pipe, now } = this.options;
+    const deadline = now() + timeoutMs;
+    if (pipe.capacity - this.admitted <= 0 || this.waiting.size > 0) {
+      this.stopSweeping ??= this.options.timers.every(SWEEP_INTERVAL_MS, () => this.sweep());
+      await this.waiting.wait(deadline, limits);
+      this.admitted -= 1;
+      if (this.closing) throw closedError();
+    }
+    return awaitSentWrite(this.send(rows, deadline, timeoutMs), signal);
+  }
+
+  /** Admits waiting calls. Call this when the pipe has free capacity again. */
+  admitWaiting(): void {
+    const count = Math.min(this.options.pipe.capacity - this.admitted, this.waiting.size);
+    if (count <= 0) return;
+    this.admitted += count;
+    this.waiting.admit(count);
+  }
+
+  /** Rejects new and waiting calls. Resolves when all batches in flight have settled. */
+  async drain(): Promise<void> {
+    this.abandon();
+    await this.options.pipe.drain();
+  }
+
+  abandon(): void {
+    this.closing = true;
+    this.stopSweeping?.();
+    this.stopSweeping = undefined;
+    this.waiting.rejectAll(closedError());
+  }
+
+  private send(rows: Uint8Array, deadline: number, timeoutMs: number): Promise<RowsOutcome> {
+    const { pipe, nextSequence, onPosition } = this.options;
+    return new Promise((resolve, reject: (error: LedgerError) => void) => {
+      const sequence = nextSequence();
+      const settle = (response: BatchResponse): void => {
+        const { count, baseOffset, timestamp, refused, repeats, amounts, token } = response;
+        onPosition(token, baseOffset + count - 1);
+        resolve({ count, baseOffset, timestamp, refused, repeats, amounts, token });
+      };
+      pipe.send({ sequence, bytes: encodeRowsBatch(sequence, rows), deadline, timeoutMs, settle, fail: reject });
+    });
+  }
+
+  private sweep(): void {
+    this.waiting.expire(this.options.now());
+    if (this.waiting.size > 0) return;
+    this.stopSweeping?.();
+    this.stopSweeping = undefined;
+  }
+}
+
+function checkRows(rows: Uint8Array): void {
+  const count = rows.length / PACKED_ROW_BYTES;
+  if (Number.isInteger(count) && count >= 1 && count <= MAX_ROWS) return;
+  throw invalidArgument(
+    `Packed rows are 1 to ${MAX_ROWS} whole rows of ${PACKED_ROW_BYTES} bytes, not ${rows.length} bytes; ` +
+      'split larger input into several calls.',
+  );
+}

@@ -1,0 +1,300 @@
+/**
+ * Combines single transfers into batches. Each transfer is encoded into the open batch immediately. The batch is sent
+ * at the end of the current event loop iteration, or as soon as the pipe has capacity. A lone transfer is therefore not
+ * delayed, while a busy program fills its batches.
+ */
+import * as args from '../arguments';
+import { appendTraceparent, appendTransfer, beginTransferBatch, type BatchResponse } from './batch-codec';
+import { type Batch, type BatchPipe } from './batch-pipe';
+import { inSpan, startSpan } from '../call-spans';
+import { type CallLimits } from '../caller';
+import { awaitSentWrite, type Timers } from '../environment';
+import {
+  abortedError,
+  closedError,
+  LedgerError,
+  withRetryAdvice,
+  timeoutError,
+  retryWithId,
+  unknownOutcome,
+} from '../errors';
+import { ProtobufWriter } from './protobuf-writer';
+import { fieldsOf } from '../shape';
+import { uuidV7 } from '../uuid-v7';
+import { WaitQueue } from './wait-queue';
+import { type TransferInput, type TransferOutcome } from '../types';
+
+/**
+ * The server accepts 8,190 items and 1 MiB per batch. MAX_BYTES is lower because items take slightly more space in the
+ * log than in the request.
+ */
+const MAX_ITEMS = 8190;
+const MAX_BYTES = 768 * 1024;
+const MAX_TRACES = 16;
+/** Interval between checks for transfers that have timed out. */
+const SWEEP_INTERVAL_MS = 50;
+
+interface TransferBatcherOptions {
+  readonly pipe: BatchPipe;
+  /** Milliseconds on a monotonic clock. */
+  readonly now: () => number;
+  readonly timers: Timers;
+  readonly nextSequence: () => number;
+  /** Maximum number of transfers that are encoded but not yet sent. Further transfers wait for capacity. */
+  readonly maxQueued: number;
+  /** Maximum number of transfers that wait for capacity. Further transfers are rejected. */
+  readonly maxWaiting: number;
+  /** Called with the consistency token and the last offset of each committed batch. */
+  readonly onPosition: (token: string, offset: number) => void;
+}
+
+interface PendingTransfer {
+  readonly id: string;
+  readonly deadline: number;
+  readonly timeoutMs: number;
+  readonly resolve: (outcome: TransferOutcome) => void;
+  readonly reject: (error: LedgerError) => void;
+}
+
+interface TransferBatch extends Batch {
+  readonly items: readonly PendingTransfer[];
+  /** The earliest deadline among the batch's transfers. The batch's own `deadline` is the latest. */
+  readonly earliestDeadline: number;
+}
+
+export class TransferBatcher {
+  private readonly writer = new ProtobufWriter(MAX_BYTES + 64 * 1024);
+  private readonly waitQueue: WaitQueue;
+  /** Batches that are closed but not yet sent. */
+  private sealed: TransferBatch[] = [];
+  private readonly sent = new Set<TransferBatch>();
+  /** The transfers of the open batch, in order. */
+  private items: PendingTransfer[] = [];
+  /** Number of trace contexts in the open batch. */
+  private traces = 0;
+  private sequence: number;
+  private queued = 0;
+  private flushing = false;
+  private closing = false;
+  private stopSweeping: (() => void) | undefined;
+
+  constructor(private readonly options: TransferBatcherOptions) {
+    this.waitQueue = new WaitQueue(options.maxWaiting);
+    this.sequence = this.begin();
+  }
+
+  /**
+   * Queues a transfer. A refusal by the ledger resolves as an outcome. Other failures reject with a LedgerError that
+   * has the transfer's id.
+   */
+  submit(transfer: TransferInput, limits: CallLimits): Promise<TransferOutcome> {
+    const span = startSpan('transfer');
+    return span ? inSpan(span, this.accept(transfer, limits, span.traceparent)) : this.accept(transfer, limits);
+  }
+
+  private accept(
+    transfer: TransferInput,
+    { timeoutMs, signal }: CallLimits,
+    traceparent?: string,
+  ): Promise<TransferOutcome> {
+    const id = transfer.id ?? uuidV7();
+    const deadline = this.options.now() + timeoutMs;
+    if (signal === undefined && !this.closing && this.queued < this.options.maxQueued && this.waitQueue.size === 0) {
+      return this.enqueue(id, transfer, deadline, timeoutMs, traceparent);
+    }
+    return this.submitLater(id, transfer, deadline, { timeoutMs, signal }, traceparent);
+  }
+
+  /** The slow path, for transfers that must wait for capacity or have an abort signal. */
+  private async submitLater(
+    id: string,
+    transfer: TransferInput,
+    deadline: number,
+    limits: CallLimits,
+    traceparent: string | undefined,
+  ): Promise<TransferOutcome> {
+    const { signal, timeoutMs } = limits;
+    try {
+      if (this.closing) throw closedError();
+      if (signal?.aborted) throw abortedError(signal);
+      // Copy the transfer, because the caller may reuse the object while it waits.
+      const { metadata, ...fields } = fieldsOf(args.transfer, transfer);
+      const copy = metadata === undefined ? fields : { ...fields, metadata: Buffer.from(metadata) };
+      if (this.queued >= this.options.maxQueued || this.waitQueue.size > 0) {
+        this.ensureSweeping();
+        await this.waitQueue.wait(deadline, limits);
+      }
+      return await awaitSentWrite(this.enqueue(id, copy, deadline, timeoutMs, traceparent), signal);
+    } catch (error) {
+      throw error instanceof LedgerError && error.id === undefined ? withRetryAdvice(error, retryWithId(id)) : error;
+    }
+  }
+
+  /** Schedules a flush. Call this when the pipe has free capacity again. */
+  flushSoon(): void {
+    if (this.flushing || this.queued + this.waitQueue.size === 0) return;
+    this.flushing = true;
+    // Flush at the end of the event loop iteration, so that callers who got their responses together share the next
+    // batch.
+    this.options.timers.soon(() => this.flush());
+  }
+
+  /** Rejects new transfers and those waiting for capacity. Resolves when all other transfers have settled. */
+  async drain(): Promise<void> {
+    this.closing = true;
+    this.waitQueue.rejectAll(closedError());
+    for (;;) {
+      this.flush();
+      if (this.queued === 0) break;
+      await this.options.pipe.waitForCapacity();
+    }
+    await this.options.pipe.drain();
+    this.abandon();
+  }
+
+  /** Rejects everything that has not been sent. */
+  abandon(): void {
+    this.closing = true;
+    this.stopSweeping?.();
+    this.stopSweeping = undefined;
+    this.waitQueue.rejectAll(closedError());
+    this.seal();
+    this.queued = 0;
+    for (const batch of this.sealed.splice(0)) batch.fail(closedError());
+  }
+
+  private enqueue(
+    id: string,
+    transfer: TransferInput,
+    deadline: number,
+    timeoutMs: number,
+    traceparent: string | undefined,
+  ): Promise<TransferOutcome> {
+    return new Promise((resolve, reject) => {
+      if (this.closing) throw closedError();
+      this.ensureSweeping();
+      appendTransfer(this.writer, id, transfer);
+      if (traceparent !== undefined) this.appendTrace(traceparent);
+      this.items.push({ id, deadline, timeoutMs, resolve, reject });
+      this.queued += 1;
+      if (this.items.length >= MAX_ITEMS || this.writer.length >= MAX_BYTES) this.seal();
+      if (!this.flushing && this.options.pipe.capacity > 0) this.flushSoon();
+    });
+  }
+
+  /** Adds a trace context to the batch, up to a limit, because the server creates spans for each one. */
+  private appendTrace(traceparent: string): void {
+    if (this.traces >= MAX_TRACES) return;
+    this.traces += 1;
+    appendTraceparent(this.writer, traceparent);
+  }
+
+  private ensureSweeping(): void {
+    this.stopSweeping ??= this.options.timers.every(SWEEP_INTERVAL_MS, () => this.sweep());
+  }
+
+  private begin(): number {
+    const sequence = this.options.nextSequence();
+    beginTransferBatch(this.writer, sequence);
+    this.traces = 0;
+    return sequence;
+  }
+
+  /** Closes the open batch. */
+  private seal(): void {
+    if (this.items.length === 0) return;
+    this.sealed.push(this.createBatch(this.sequence, this.writer.copy(), this.items));
+    this.items = [];
+    this.sequence = this.begin();
+  }
+
+  private flush(): void {
+    this.flushing = false;
+    const { pipe, maxQueued } = this.options;
+    while (pipe.capacity > 0 && this.queued > 0) {
+      if (this.sealed.length === 0) this.seal();
+      const batch = this.sealed.shift()!;
+      this.queued -= batch.items.length;
+      this.sent.add(batch);
+      pipe.send(batch);
+    }
+    this.waitQueue.admit(maxQueued - this.queued);
+  }
+
+  private createBatch(sequence: number, bytes: Buffer, items: readonly PendingTransfer[]): TransferBatch {
+    let last = items[0]!;
+    let earliestDeadline = last.deadline;
+    for (const item of items) {
+      if (item.deadline > last.deadline) last = item;
+      if (item.deadline < earliestDeadline) earliestDeadline = item.deadline;
+    }
+    const { deadline, timeoutMs } = last;
+    const batch: TransferBatch = {
+      sequence,
+      bytes,
+      deadline,
+      timeoutMs,
+      items,
+      earliestDeadline,
+      settle: (response) => this.settle(batch, response),
+      fail: (error) => this.fail(batch, error),
+    };
+    return batch;
+  }
+
+  private settle(batch: TransferBatch, response: BatchResponse): void {
+    const { items } = batch;
+    if (response.items.length !== items.length) {
+      const message = `The server answered ${response.items.length} results to a batch of ${items.length} transfers.`;
+      this.fail(batch, unknownOutcome(new LedgerError('INTERNAL', 'MALFORMED_ANSWER', message)));
+      return;
+    }
+    this.sent.delete(batch);
+    const { token } = response;
+    // There is no base offset if the batch was not logged, or was split across several partitions.
+    this.options.onPosition(token, response.baseOffset >= 0 ? response.baseOffset + items.length - 1 : -1);
+    for (let i = 0; i < items.length; i++) {
+      const { result, message, offset, timestamp, replayed, amountMoved, amountHeld } = response.items[i]!;
+      const { id, resolve } = items[i]!;
+      resolve({ id, result, message, offset, timestamp, replayed, amountMoved, amountHeld, token });
+    }
+  }
+
+  private fail(batch: TransferBatch, error: LedgerError): void {
+    this.sent.delete(batch);
+    for (const { id, reject } of batch.items) reject(withRetryAdvice(error, retryWithId(id)));
+  }
+
+  private sweep(): void {
+    const now = this.options.now();
+    this.waitQueue.expire(now);
+    if (this.items.some((item) => item.deadline <= now)) this.seal();
+    const expired = this.sealed.filter((batch) => batch.deadline <= now);
+    if (expired.length > 0) {
+      this.sealed = this.sealed.filter((batch) => batch.deadline > now);
+      for (const batch of expired) {
+        this.queued -= batch.items.length;
+        batch.fail(timeoutError(batch.timeoutMs, false, undefined));
+      }
+    }
+    for (const batch of [...this.sealed, ...this.sent]) this.expireItems(batch, now);
+    if (this.queued + this.sent.size + this.waitQueue.size > 0) return;
+    this.stopSweeping?.();
+    this.stopSweeping = undefined;
+  }
+
+  /**
+   * Rejects transfers that time out before the rest of their batch. Their outcome is unknown, because the batch may
+   * still be applied. Transfers that share the batch's deadline fail with the batch instead, because its error is more
+   * informative.
+   */
+  private expireItems(batch: TransferBatch, now: number): void {
+    if (batch.earliestDeadline > now) return;
+    for (const item of batch.items) {
+      // Rejecting a transfer twice has no effect.
+      if (item.deadline <= now && item.deadline < batch.deadline) {
+        item.reject(withRetryAdvice(timeoutError(item.timeoutMs, true, undefined), retryWithId(item.id)));
+      }
+    }
+  }
+}

@@ -1,0 +1,42 @@
+/** Streams the current balances and every later change, using ledger.v1.Ledger.WatchBalances. */
+import { clientDefinition } from '../../proto/load';
+import { resumableStream, type ResumeOptions } from './resumable-stream';
+import { type SeenPosition } from '../seen-position';
+import { balanceView, consistencyOut, positionOf } from '../wire-views';
+import { type BalanceChanges, type BalanceView, type WatchOptions } from '../types';
+
+const LEDGER = clientDefinition('ledger.v1.Ledger');
+
+/**
+ * Yields only balances that have changed. If the connection is lost, resumes on another server from a state that is at
+ * least as recent.
+ */
+export function balanceStream(
+  names: readonly string[],
+  follow: ResumeOptions,
+  seen: SeenPosition,
+  options: Pick<WatchOptions, 'consistency'>,
+): AsyncGenerator<BalanceChanges, void, undefined> {
+  const lastYielded = new Map<string, string>();
+  let latestToken: string | undefined;
+  return resumableStream(follow, async function* (open) {
+    const consistency = consistencyOut(
+      latestToken === undefined ? options.consistency : { atLeast: latestToken },
+      seen.token,
+    );
+    for await (const response of open(LEDGER.WatchBalances, { accounts: [...names], consistency })) {
+      const position = positionOf(response.position);
+      latestToken = position.token;
+      seen.observe(position.token, position.offset);
+      const balances = response.balances.map(balanceView).filter((balance) => recordIfChanged(lastYielded, balance));
+      if (balances.length > 0) yield { balances, position };
+    }
+  });
+}
+
+function recordIfChanged(lastYielded: Map<string, string>, balance: BalanceView): boolean {
+  const fingerprint = `${balance.ledger} ${balance.version} ${balance.available}`;
+  if (lastYielded.get(balance.account) === fingerprint) return false;
+  lastYielded.set(balance.account, fingerprint);
+  return true;
+}

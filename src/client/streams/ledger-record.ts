@@ -1,0 +1,145 @@
+/**
+ * Decodes the ledger's own records (type 1) into plain objects suitable for JSON: 64-bit integers and amounts become
+ * decimal strings, and bytes become base64. The format is defined in proto/ledger/v1/record.proto.
+ */
+import { type MessageTypeDefinition } from '@grpc/proto-loader';
+import { formatMinor, u128FromBytes } from '../../ledger/commands/amounts';
+import { formatUuid } from '../../ledger/commands/identifiers';
+import { resultName } from '../../ledger/commands/result-codes';
+import { publishedPackage } from '../../proto/load';
+
+type WireFields = Readonly<Record<string, unknown>>;
+
+const COMMANDS = [
+  'create_ledger',
+  'open_account',
+  'update_account',
+  'transfer',
+  'expire_hold',
+  'set_dedup_age',
+  'create_access_key',
+  'revoke_access_key',
+  'set_access_policy',
+  'create_stream',
+  'delete_stream',
+  'place_group',
+  'commit_positions',
+  'create_webhook',
+  'delete_webhook',
+  'report_webhook',
+  'rotate_webhook_secret',
+  'delete_consumer',
+  'start_crossing',
+  'reserve_crossing',
+  'decide_crossing',
+  'settle_crossing',
+  'finish_crossings',
+  'resolve_crossing',
+] as const;
+
+type WireRecord = { readonly [Name in (typeof COMMANDS)[number]]?: WireFields | null } & {
+  readonly undecodable?: Buffer | null;
+  readonly outcome: WireOutcome | null;
+};
+
+interface WireOutcome {
+  readonly result: number;
+  readonly replayed: boolean;
+  readonly debit_handle: string;
+  readonly credit_handle: string;
+  readonly amount_moved: Buffer;
+  readonly ledger: string;
+  readonly scale: number;
+  readonly offset: string;
+  readonly timestamp: string;
+  readonly opened_debit: boolean;
+  readonly opened_credit: boolean;
+  readonly amount_held: Buffer;
+  readonly amount_released: Buffer;
+  readonly hold: string;
+  readonly hold_id: Buffer;
+  readonly hold_text_id: string;
+  readonly debit_account: string;
+  readonly credit_account: string;
+}
+
+type PlainFields = Record<string, string | number | boolean>;
+
+/** A decoded ledger record. Field names match the published proto, and empty optional fields are omitted. */
+export interface LedgerRecord {
+  readonly command: (typeof COMMANDS)[number] | 'undecodable';
+  /** The fields of the request. */
+  readonly fields: Readonly<PlainFields>;
+  /** The ledger's decision. Undefined if the record has none. */
+  readonly outcome: Readonly<PlainFields> | undefined;
+}
+
+/** Fields that are empty for a plain transfer, and are omitted when empty. */
+const OMITTED_WHEN_EMPTY = new Set([
+  ...['timeout_ms', 'pending_id', 'pending_text_id', 'reverses', 'reverses_text_id', 'effective_time', 'imported_time'],
+  ...['group_id', 'group_text_id', 'group_index', 'group_size'],
+]);
+const ID_FIELDS = new Set(['id', 'pending_id', 'reverses', 'group_id']);
+
+/** Decodes a record of type 1. Throws if the bytes are not a ledger.v1.LogRecord. */
+export function decodeLedgerRecord(value: Buffer): LedgerRecord {
+  const type = publishedPackage()['ledger.v1.LogRecord'] as unknown as MessageTypeDefinition<object, object>;
+  const record = type.deserialize(value) as WireRecord;
+  const outcome = record.outcome ? outcomeFields(record.outcome) : undefined;
+  for (const command of COMMANDS) {
+    const fields = record[command];
+    if (fields) return { command, fields: commandFields(fields), outcome };
+  }
+  const bytes = record.undecodable ?? Buffer.alloc(0);
+  return { command: 'undecodable', fields: { bytes: bytes.toString('base64') }, outcome };
+}
+
+/**
+ * The steps of a cross-partition transfer embed the transfer. Its fields are flattened, so that they look like those of
+ * any other transfer.
+ */
+function commandFields({ transfer, starts, result, ...fields }: WireFields): PlainFields {
+  return {
+    ...(transfer ? plainFields(transfer as WireFields) : {}),
+    ...plainFields(fields),
+    ...(Array.isArray(starts) ? { starts: starts.join(' ') } : {}),
+    ...(typeof result === 'number' ? { result: resultName(result) } : {}),
+  };
+}
+
+function plainFields(fields: WireFields): PlainFields {
+  const plain: PlainFields = {};
+  const isInTransaction = Number(fields['group_size'] ?? 0) > 0;
+  for (const [name, value] of Object.entries(fields)) {
+    const converted = Buffer.isBuffer(value) ? formatBytesField(name, value) : value;
+    if (typeof converted !== 'string' && typeof converted !== 'number' && typeof converted !== 'boolean') continue;
+    // Within a transaction, 0 is the index of the first transfer, not an empty value.
+    const hasValue = converted !== '' && converted !== '0' && (converted !== 0 || isInTransaction);
+    if (hasValue || !OMITTED_WHEN_EMPTY.has(name)) plain[name] = converted;
+  }
+  return plain;
+}
+
+/** Formats ids as UUIDs and amounts as integers in minor units. Any other bytes are user data, and become base64. */
+function formatBytesField(name: string, value: Buffer): string {
+  if (ID_FIELDS.has(name) && value.length === 16) return formatUuid(value);
+  if (name === 'amount_minor' && value.length === 16) return u128FromBytes(value).toString();
+  return value.toString('base64');
+}
+
+function outcomeFields({ debit_account, credit_account, ...outcome }: WireOutcome): PlainFields {
+  const { amount_moved, amount_held, amount_released, hold, hold_id, hold_text_id, result, ...rest } = outcome;
+  const amount = (bytes: Buffer): string => formatMinor(bytes.length === 16 ? u128FromBytes(bytes) : 0n, outcome.scale);
+  return {
+    ...rest,
+    result: resultName(result),
+    amount_moved: amount(amount_moved),
+    ...(amount_held.length === 0 ? {} : { amount_held: amount(amount_held) }),
+    ...(amount_released.length === 0 ? {} : { amount_released: amount(amount_released) }),
+    ...(hold === '0' ? {} : { hold }),
+    ...(hold_id.length === 16 ? { hold_id: formatUuid(hold_id) } : {}),
+    ...(hold_text_id === '' ? {} : { hold_text_id }),
+    ...(debit_account === '' ? {} : { debit_account }),
+    ...(credit_account === '' ? {} : { credit_account }),
+  };
+}

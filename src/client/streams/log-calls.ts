@@ -1,0 +1,155 @@
+/** The calls of log.v1.Log that produce and consume opaque values. */
+import { type ClientDuplexStream } from '@grpc/grpc-js';
+import { clientDefinition } from '../../proto/load';
+import { type ProduceRequestOut, type ProduceResponse } from '../../proto/log-v1';
+import { type Caller, type CallLimits } from '../caller';
+import { type ServerConnection } from '../environment';
+import { ClientReason, LedgerError, mayHaveBeenApplied } from '../errors';
+import { streamError } from './resumable-stream';
+import { type PartitionName, recordView } from './record-stream';
+import {
+  type LogRange,
+  type ProduceOptions,
+  type RecordPlace,
+  type RecordView,
+  type StreamValue,
+  type Timed,
+  type Value,
+} from '../types';
+
+const LOG = clientDefinition('log.v1.Log');
+
+/** Maximum number of values in flight on one ProduceStream. */
+const MAX_IN_FLIGHT = 8190;
+
+export type Values<V> = Iterable<Value | V> | AsyncIterable<Value | V>;
+
+/** Resolves once the record is committed. */
+export async function produce(
+  caller: Caller,
+  request: ProduceRequestOut,
+  { atLeastOnce = false, idempotencyKey, producer, signal, timeoutMs }: Timed<ProduceOptions>,
+): Promise<RecordPlace> {
+  const kind = atLeastOnce || idempotencyKey !== undefined || producer !== undefined ? 'idempotent' : 'once';
+  const response = await caller.call({ target: 'leader', kind, timeoutMs, signal }, (server, time) =>
+    server.unary(LOG.Produce, request, time),
+  );
+  return toRecordPlace(response);
+}
+
+/**
+ * Yields the partition and offset of each value, in order, once it is committed. At the first failure it throws a
+ * LedgerError, without retrying. The error's `details.acknowledged` is the number of values that were committed before
+ * it.
+ */
+export async function* produceStream(
+  connection: ServerConnection,
+  values: Values<StreamValue>,
+  connectTimeoutMs: number,
+  name: string,
+): AsyncGenerator<RecordPlace, void, undefined> {
+  await connection.untilReady(connectTimeoutMs);
+  const stream = connection.openTypedDuplex(LOG.ProduceStream);
+  const window = { sent: 0, acknowledged: 0, failure: undefined as Error | undefined, wake: (): void => undefined };
+  const pumping = pump(stream, values, window, name).catch((error: unknown) => {
+    window.failure = error instanceof Error ? error : new Error(String(error));
+    stream.cancel();
+  });
+  try {
+    for await (const response of stream as AsyncIterable<ProduceResponse>) {
+      window.acknowledged += 1;
+      window.wake();
+      yield toRecordPlace(response);
+    }
+    await pumping;
+  } catch (error) {
+    if (window.failure === undefined) throw withAcknowledgedCount(streamError(error, connection), window);
+  } finally {
+    stream.cancel();
+    window.wake();
+  }
+  // An error thrown by the caller's iterable is passed on unchanged.
+  if (window.failure !== undefined) throw window.failure;
+  if (window.acknowledged < window.sent) throw withAcknowledgedCount(streamError(undefined, connection), window);
+}
+
+interface Window {
+  sent: number;
+  acknowledged: number;
+  failure: Error | undefined;
+  wake: () => void;
+}
+
+async function pump(
+  stream: ClientDuplexStream<ProduceRequestOut, ProduceResponse>,
+  values: Values<StreamValue>,
+  window: Window,
+  name: string,
+): Promise<void> {
+  const waitForWake = (): Promise<void> => new Promise((resolve) => (window.wake = resolve));
+  stream.on('drain', () => window.wake());
+  for await (const value of values) {
+    if (stream.destroyed) return;
+    window.sent += 1;
+    const canWrite = stream.write(produceRequest(value, name));
+    if (!canWrite || window.sent - window.acknowledged >= MAX_IN_FLIGHT) await waitForWake();
+  }
+  stream.end();
+}
+
+function withAcknowledgedCount(error: LedgerError, window: Window): LedgerError {
+  const details = { ...error.details, acknowledged: String(window.acknowledged) };
+  // The server appends values one at a time and stops at the first failure.
+  const isOutcomeUnknown = window.sent > window.acknowledged && mayHaveBeenApplied(error);
+  const reason = isOutcomeUnknown ? ClientReason.OUTCOME_UNKNOWN : error.reason;
+  const message = `${error.message} ${window.acknowledged} values were acknowledged before.`;
+  return new LedgerError(error.code, reason, message, { details, cause: error, address: error.address });
+}
+
+/** Rejects with OUT_OF_RANGE if there is no record at the offset. */
+export async function consume(caller: Caller, offset: number, limits: CallLimits): Promise<RecordView> {
+  const { record } = await caller.call({ ...limits, target: 'follower', kind: 'read' }, (server, time) =>
+    server.unary(LOG.Consume, { offset }, time),
+  );
+  return recordView(record);
+}
+
+/** Returns the first retained offset of a log and the next offset to be written, according to its leader. */
+export async function logRange(caller: Caller, limits: CallLimits, log: PartitionName = {}): Promise<LogRange> {
+  try {
+    await caller.call({ ...limits, target: 'leader', kind: 'read' }, (server, time) =>
+      server.unary(LOG.Consume, { ...log, offset: Number.MAX_SAFE_INTEGER }, time),
+    );
+  } catch (error) {
+    // The read at the maximum offset always fails, and its error details contain the log's range.
+    const details = error instanceof LedgerError && error.code === 'OUT_OF_RANGE' ? error.details : undefined;
+    if (details?.['next_offset'] === undefined) throw error;
+    return { firstOffset: Number(details['first_offset'] ?? 0), nextOffset: Number(details['next_offset']) };
+  }
+  throw new LedgerError('INTERNAL', 'MALFORMED_ANSWER', 'The server returned a record at the maximum offset.');
+}
+
+/** @param stream empty for the default stream */
+export function produceRequest(given: Value | StreamValue, stream: string): ProduceRequestOut {
+  const record: StreamValue = typeof given === 'string' || !('value' in given) ? { value: given } : given;
+  const { value, key, partition, idempotencyKey, producer } = record;
+  return {
+    record: { value: bytesOf(value), ...(key !== undefined && { key: bytesOf(key) }) },
+    ...(stream !== '' && { stream }),
+    ...(partition !== undefined && { partition }),
+    ...(idempotencyKey !== undefined && { idempotency_key: idempotencyKey }),
+    ...(producer && {
+      producer_id: String(producer.id),
+      producer_epoch: producer.epoch ?? 0,
+      sequence: producer.sequence,
+    }),
+  };
+}
+
+function toRecordPlace({ partition, offset, replayed }: ProduceResponse): RecordPlace {
+  return { partition, offset: Number(offset), replayed };
+}
+
+function bytesOf(value: Value): Buffer {
+  return typeof value === 'string' ? Buffer.from(value, 'utf8') : Buffer.from(value);
+}

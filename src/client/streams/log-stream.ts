@@ -1,0 +1,228 @@
+import { type ConsumerPosition as PositionMessage, type Stream } from '../../proto/log-v1';
+import { clientDefinition } from '../../proto/load';
+import * as args from '../arguments';
+import { type Caller, type CallLimits } from '../caller';
+import { type ServerConnection } from '../environment';
+import { consumerBatches, consumerStream } from './consumer-stream';
+import { type ResumeOptions } from './resumable-stream';
+import { logRange, produce, produceRequest, produceStream, type Values } from './log-calls';
+import { recordStream } from './record-stream';
+import { checked, type ObjectShape } from '../shape';
+import {
+  type CallOptions,
+  type ConsumedRecord,
+  type ConsumerPosition,
+  type JoinOptions,
+  type LogRange,
+  type RecordPlace,
+  type RecordView,
+  type StreamConsumeOptions,
+  type StreamDescription,
+  type StreamProduceOptions,
+  type StreamValue,
+  type StreamView,
+  type Timed,
+  type Value,
+} from '../types';
+
+const LOG = clientDefinition('log.v1.Log');
+const MAX_BATCH_RECORDS = 1_000;
+
+/** The parts of LedgerClient that a LogStream needs. */
+export interface StreamClient {
+  readonly caller: Caller;
+  /** Validates the options and adds the default timeout. */
+  timed<T extends CallOptions>(shape: ObjectShape<T>, options: CallOptions): Timed<T>;
+  resumeOptions(options: Timed<CallOptions>): ResumeOptions;
+  /** Chooses the server for a stream of writes. */
+  forWrite(): ServerConnection;
+  /** Awaits a write. If it fails, adds retry advice to the error. */
+  adviseOnFailure<T>(call: Promise<T>): Promise<T>;
+}
+
+export interface ResetConsumerOptions extends CallOptions {
+  /** Default: all partitions. Required when resetting to an offset in a stream with several partitions. */
+  readonly partition?: number;
+}
+
+/** A named stream, which has one log per partition. */
+export class LogStream {
+  constructor(
+    readonly name: string,
+    private readonly client: StreamClient,
+  ) {}
+
+  /**
+   * Appends a value and resolves once it is committed. If the outcome is unknown, the client retries only with
+   * `idempotencyKey` or `producer`, which prevent duplicates, or with `atLeastOnce`.
+   *
+   * @example
+   * const { partition, offset } = await client.stream('orders').produce('paid', { key: 'order-7' });
+   */
+  async produce(value: Value, options: StreamProduceOptions = {}): Promise<RecordPlace> {
+    const timed = this.client.timed(args.streamProduceOptions, options);
+    const request = produceRequest({ ...timed, value: checked(args.value, value, 'value') }, this.name);
+    return this.client.adviseOnFailure(produce(this.client.caller, request, timed));
+  }
+
+  /**
+   * Appends values and yields their partitions and offsets in the same order. The order is also preserved within each
+   * partition. Throws at the first failure, without retrying.
+   *
+   * @example
+   * const values = [{ key: 'order-7', value: 'paid' }, { key: 'order-8', value: 'shipped' }];
+   * for await (const { offset } of client.stream('orders').produceAll(values)) console.log(offset);
+   */
+  produceAll(values: Values<StreamValue>): AsyncGenerator<RecordPlace, void, undefined> {
+    const { timeoutMs } = this.client.timed(args.callOptions, {});
+    return produceStream(this.client.forWrite(), values, timeoutMs, this.name);
+  }
+
+  /**
+   * Yields the records of one partition. At the end of the partition it waits for more. To stop, leave the loop, abort
+   * `signal` or close the client.
+   *
+   * @example
+   * for await (const record of client.stream('orders').consume({ partition: 2, from: 0 })) console.log(record);
+   */
+  consume(options: StreamConsumeOptions = {}): AsyncGenerator<RecordView, void, undefined> {
+    const timed = this.client.timed(args.streamConsumeOptions, options);
+    const { from = 0, partition = 0 } = timed;
+    return recordStream(from, this.client.resumeOptions(timed), timed, { stream: this.name, partition });
+  }
+
+  /**
+   * Joins a named consumer, whose members share the partitions. A record counts as processed when the loop asks for the
+   * next one. The cluster stores the consumer's positions. When a member leaves, its unprocessed records go to another
+   * member, so a record may be delivered twice.
+   *
+   * @example
+   * for await (const record of client.stream('orders').join('billing')) await bill(record.value);
+   */
+  join(consumer: string, options: JoinOptions = {}): AsyncGenerator<ConsumedRecord, void, undefined> {
+    const timed = this.client.timed(args.joinOptions, options);
+    const name = { consumer: checked(args.name, consumer, 'consumer'), stream: this.name };
+    return consumerStream(name, this.client.resumeOptions(timed), timed.onAssigned);
+  }
+
+  /**
+   * Like `join`, but yields all records that have arrived as one batch of at most 1,000. They count as processed when
+   * the loop asks for the next batch.
+   *
+   * @example
+   * for await (const records of client.stream('orders').joinInBatches('search')) await index(records);
+   */
+  joinInBatches(
+    consumer: string,
+    options: JoinOptions = {},
+  ): AsyncGenerator<readonly ConsumedRecord[], void, undefined> {
+    const timed = this.client.timed(args.joinOptions, options);
+    const name = { consumer: checked(args.name, consumer, 'consumer'), stream: this.name };
+    return consumerBatches(name, this.client.resumeOptions(timed), timed.onAssigned, MAX_BATCH_RECORDS);
+  }
+
+  /**
+   * Moves a named consumer to the first retained record, to the next record to be written, or to an offset. Resolves to
+   * the new positions. Rejects with CONSUMER_ACTIVE while the consumer has members.
+   *
+   * @example
+   * await client.stream('orders').resetConsumer('billing', 'earliest');
+   */
+  async resetConsumer(
+    consumer: string,
+    to: 'earliest' | 'latest' | number,
+    options: ResetConsumerOptions = {},
+  ): Promise<ConsumerPosition[]> {
+    const { partition, ...limits } = this.client.timed(args.resetConsumerOptions, options);
+    checked(args.resetTarget, to, 'to');
+    const request = {
+      consumer: checked(args.name, consumer, 'consumer'),
+      stream: this.name,
+      ...(typeof to === 'number' ? { offset: to } : { to }),
+      ...(partition !== undefined && { partition }),
+    };
+    const { positions } = await this.client.caller.call(
+      { ...limits, target: 'leader', kind: 'idempotent' },
+      (server, time) => server.unary(LOG.ResetConsumer, request, time),
+    );
+    return positions.map(positionView);
+  }
+
+  /**
+   * Deletes the stored positions of a named consumer. Rejects with CONSUMER_ACTIVE while the consumer has members.
+   *
+   * @example
+   * await client.stream('orders').deleteConsumer('billing');
+   */
+  async deleteConsumer(consumer: string, options: CallOptions = {}): Promise<void> {
+    const limits = this.client.timed(args.callOptions, options);
+    const request = { consumer: checked(args.name, consumer, 'consumer'), stream: this.name };
+    await this.client.caller.call({ ...limits, target: 'leader', kind: 'once' }, (server, time) =>
+      server.unary(LOG.DeleteConsumer, request, time),
+    );
+  }
+
+  /**
+   * Returns the first retained offset of a partition and the next offset to be written, according to its leader.
+   *
+   * @example
+   * const { firstOffset, nextOffset } = await client.stream('orders').range(2);
+   */
+  async range(partition = 0, options: CallOptions = {}): Promise<LogRange> {
+    const log = { stream: this.name, partition: checked(args.partition, partition, 'partition') };
+    return logRange(this.client.caller, this.client.timed(args.callOptions, options), log);
+  }
+}
+
+/** Idempotent: repeating the request returns the same stream. */
+export async function createStream(
+  caller: Caller,
+  name: string,
+  partitions: number,
+  limits: CallLimits,
+): Promise<StreamView> {
+  const { stream } = await caller.call({ ...limits, target: 'leader', kind: 'idempotent' }, (server, time) =>
+    server.unary(LOG.CreateStream, { name, partitions }, time),
+  );
+  return streamView(stream!);
+}
+
+export async function listStreams(caller: Caller, limits: CallLimits): Promise<StreamView[]> {
+  const { streams } = await caller.call({ ...limits, target: 'follower', kind: 'read' }, (server, time) =>
+    server.unary(LOG.ListStreams, {}, time),
+  );
+  return streams.map(streamView);
+}
+
+export async function describeStream(caller: Caller, name: string, limits: CallLimits): Promise<StreamDescription> {
+  const response = await caller.call({ ...limits, target: 'leader', kind: 'read' }, (server, time) =>
+    server.unary(LOG.DescribeStream, { name }, time),
+  );
+  return {
+    ...streamView(response.stream!),
+    partitions: response.partitions.map(({ partition, group, leader, members, first_offset, next_offset }) => ({
+      partition,
+      group,
+      leader,
+      members,
+      firstOffset: Number(first_offset),
+      nextOffset: Number(next_offset),
+    })),
+    positions: response.positions.map(positionView),
+  };
+}
+
+/** Not retried, because another client may have created a new stream with the same name in the meantime. */
+export async function deleteStream(caller: Caller, name: string, limits: CallLimits): Promise<void> {
+  await caller.call({ ...limits, target: 'leader', kind: 'once' }, (server, time) =>
+    server.unary(LOG.DeleteStream, { name }, time),
+  );
+}
+
+function streamView({ name, partitions, created_at }: Stream): StreamView {
+  return { name, partitions, createdAt: Number(created_at) };
+}
+
+function positionView({ consumer, partition, next_offset, lag }: PositionMessage): ConsumerPosition {
+  return { consumer, partition, nextOffset: Number(next_offset), lag: Number(lag) };
+}

@@ -1,0 +1,80 @@
+/** Streams the records of a log from a given offset, using log.v1.Log.ConsumeStream. */
+import { clientDefinition } from '../../proto/load';
+import { type ConsumeRequestOut, type Record } from '../../proto/log-v1';
+import { LedgerError } from '../errors';
+import { resumableStream, type ResumeOptions } from './resumable-stream';
+import { type ConsumeOptions, type RecordFilter, type RecordView } from '../types';
+
+const LOG = clientDefinition('log.v1.Log');
+
+/** The request fields that identify a log. If they are omitted, the default stream is used. */
+export type PartitionName = Pick<ConsumeRequestOut, 'stream' | 'partition'>;
+
+/** Yields records without gaps or duplicates. If the connection is lost, resumes on another server. */
+export function recordStream(
+  from: number,
+  follow: ResumeOptions,
+  { filter, until = Infinity, onProgress }: Pick<ConsumeOptions, 'filter' | 'until' | 'onProgress'>,
+  log: PartitionName = {},
+): AsyncGenerator<RecordView, void, undefined> {
+  let next = from;
+  const advanceTo = (offset: number): void => {
+    next = offset;
+    onProgress?.(next);
+  };
+  return resumableStream(follow, async function* (open) {
+    if (next >= until) return;
+    for await (const response of open(LOG.ConsumeStream, {
+      ...log,
+      offset: next,
+      ...(filter && { filter: filterOut(filter) }),
+    })) {
+      const view = response.record === null ? undefined : recordView(response.record);
+      if (view && (view.offset < next || (!filter && view.offset !== next)))
+        throw unexpectedOffsetError(view.offset, next);
+      if (view && view.offset >= until) return;
+      const reached = filter ? Number(response.next_offset) : next + 1;
+      // A server that is too old to support filters sends every record and does not report its progress.
+      if (reached < next || (view && reached <= view.offset)) throw filterUnsupportedError();
+      if (view) yield view;
+      advanceTo(reached);
+      if (next >= until) return;
+    }
+  });
+}
+
+export function filterOut(filter: RecordFilter): NonNullable<ConsumeRequestOut['filter']> {
+  const { types = [], commands = [], ledgers = [], accounts = [], handles = [], results = [] } = filter;
+  return {
+    types: [...types],
+    commands: [...commands],
+    ledgers: [...ledgers],
+    accounts: [...accounts],
+    handles: handles.map((handle) => String(handle)),
+    results: [...results],
+  };
+}
+
+function unexpectedOffsetError(offset: number, next: number): LedgerError {
+  const message = `The stream has offset ${offset} where ${next} was expected.`;
+  return new LedgerError('INTERNAL', 'MALFORMED_ANSWER', message);
+}
+
+function filterUnsupportedError(): LedgerError {
+  const message = 'The server does not report its progress, so it is too old to filter records.';
+  return new LedgerError('UNIMPLEMENTED', 'UNIMPLEMENTED', message);
+}
+
+export function recordView(record: Record | null): RecordView {
+  if (record === null) throw new LedgerError('INTERNAL', 'MALFORMED_ANSWER', 'The answer holds no record.');
+  const { value, type, subject, key } = record;
+  return {
+    offset: Number(record.offset),
+    term: Number(record.term),
+    timestamp: Number(record.timestamp),
+    type,
+    value,
+    ...(key.length > 0 && { key }),
+    ...(subject !== '' && { subject }),
+  };
+}

@@ -1,0 +1,104 @@
+/** Streams that resume on another server when their connection is lost. */
+import { type MethodDefinition, type ServiceError } from '@grpc/grpc-js';
+import { type Directory } from '../directory';
+import { type ClientEnvironment, sleep, type ServerConnection } from '../environment';
+import { ClientReason, fromServiceError, LedgerError, retryStrategyOf } from '../errors';
+
+/** Backoff between attempts to resume. It doubles with each attempt. */
+const MIN_BACKOFF_MS = 25;
+const MAX_BACKOFF_MS = 500;
+
+export interface ResumeOptions {
+  readonly directory: Directory;
+  readonly environment: ClientEnvironment;
+  /** The stream fails if no server has worked for this long. */
+  readonly timeoutMs: number;
+  readonly signal: AbortSignal;
+}
+
+/** The responses from one server. The generator never returns: it throws when the stream ends. */
+export type Responses<Response> = AsyncGenerator<Response, never, undefined>;
+
+/** Opens a server stream on the currently chosen server. */
+export type OpenStream = <Request, Response>(
+  method: MethodDefinition<Request, Response>,
+  request: Request,
+) => Responses<Response>;
+
+/**
+ * Yields everything that `read` yields. After a connection is lost, calls `read` again with another server, and `read`
+ * must resume where it left off. `markHealthy` reports that the server works, which resets the backoff and the timeout.
+ *
+ * Ends when `read` returns or the signal is aborted. Throws a LedgerError if trying another server would not help.
+ */
+export async function* resumableStream<T>(
+  { directory, environment, timeoutMs, signal }: ResumeOptions,
+  read: (open: OpenStream, connection: ServerConnection, markHealthy: () => void) => AsyncGenerator<T, void, undefined>,
+): AsyncGenerator<T, void, undefined> {
+  let failingSince: number | undefined;
+  let failures = 0;
+  const markHealthy = (): void => {
+    failingSince = undefined;
+    failures = 0;
+  };
+  while (!signal.aborted) {
+    const connection = directory.forRead();
+    try {
+      await connection.untilReady(timeoutMs);
+      if (signal.aborted) return;
+      yield* read(
+        (method, request) => readResponses(connection, method, request, signal, markHealthy),
+        connection,
+        markHealthy,
+      );
+      return;
+    } catch (error) {
+      if (!(error instanceof LedgerError)) throw error;
+      if (signal.aborted) return;
+      failingSince ??= environment.now();
+      const hasTimedOut = environment.now() - failingSince > timeoutMs;
+      if (retryStrategyOf(error) === 'none' || hasTimedOut) throw error;
+      directory.failed(connection);
+      await directory.refresh().catch(() => undefined);
+      await sleep(environment.timers, Math.min(MAX_BACKOFF_MS, MIN_BACKOFF_MS * 2 ** Math.min(failures++, 8)));
+    }
+  }
+}
+
+async function* readResponses<Request, Response>(
+  connection: ServerConnection,
+  method: MethodDefinition<Request, Response>,
+  request: Request,
+  signal: AbortSignal,
+  markHealthy: () => void,
+): Responses<Response> {
+  const stream = connection.openServerStream(method, request);
+  const stop = (): void => stream.cancel();
+  signal.addEventListener('abort', stop, { once: true });
+  stream.on('metadata', markHealthy);
+  try {
+    for await (const response of stream as AsyncIterable<Response>) yield response;
+  } catch (error) {
+    throw streamError(error, connection);
+  } finally {
+    signal.removeEventListener('abort', stop);
+    stream.cancel();
+  }
+  throw streamError(undefined, connection);
+}
+
+/**
+ * Converts the error that ended a stream to a LedgerError.
+ * @param error undefined if the server ended the stream without an error
+ */
+export function streamError(error: unknown, connection: Pick<ServerConnection, 'address'>): LedgerError {
+  if (error instanceof LedgerError) return error;
+  if (error instanceof Error && 'code' in error && 'metadata' in error) {
+    return fromServiceError(error as ServiceError, connection.address);
+  }
+  const message = `${connection.address}: ${error instanceof Error ? error.message : 'the server ended the stream.'}`;
+  return new LedgerError('UNAVAILABLE', ClientReason.CONNECTION_LOST, message, {
+    address: connection.address,
+    cause: error,
+  });
+}

@@ -1,0 +1,120 @@
+/**
+ * The log tree: a Merkle tree over all applied entries and their outcomes, used for proofs. At every 256th entry it
+ * also records a state check, which is a digest that nodes compare to detect divergence.
+ *
+ * In a snapshot, the tree precedes the ledger: u32 magic "LNHT", u32 version 1, u64 number of entries, and the hashes
+ * of the tree.
+ */
+import { createHash } from 'node:crypto';
+import type { BatchHeader } from '../../log/batch';
+import { SnapshotFormatError } from '../../ledger/snapshot/snapshot-format';
+import { HASH_BYTES, MerkleTree, leafOf } from '../../proof/merkle-tree';
+
+/** A state check is recorded at every entry whose index is a multiple of this. */
+export const CHECK_EVERY = 256;
+/** Number of recent state checks that are kept, so that lagging peers can still compare theirs. */
+export const CHECKS_KEPT = 64;
+
+const MAGIC = 0x5448_4e4c;
+const VERSION = 1;
+const HEAD_BYTES = 16;
+const MAX_ENTRIES = 2 ** 48;
+
+/** A hash of the state after entry `index`. If it differs between nodes, one of them has diverged. */
+export interface StateCheck {
+  readonly index: number;
+  readonly digest: Buffer;
+}
+
+export class LogTree {
+  private recentChecks: StateCheck[] = [];
+
+  constructor(readonly tree: MerkleTree = new MerkleTree()) {}
+
+  /** The latest checks, oldest first. */
+  get checks(): readonly StateCheck[] {
+    return this.recentChecks;
+  }
+
+  /**
+   * Adds an applied entry.
+   * @param outcomes the entry's outcome rows; ignored unless the entry is a batch of records
+   * @param slice returns the hash of one slice of the current state
+   */
+  append(header: BatchHeader, outcomes: Buffer, slice: (number: number) => Buffer): void {
+    const { tree } = this;
+    if (header.index !== tree.size + 1) {
+      throw new Error(`Entry ${header.index} was applied instead of entry ${tree.size + 1}.`);
+    }
+    tree.append(leafOf(header, outcomes));
+    if (header.index % CHECK_EVERY !== 0) return;
+    const digest = createHash('sha256')
+      .update(tree.root())
+      .update(slice(header.index / CHECK_EVERY))
+      .digest();
+    this.recentChecks.push({ index: header.index, digest });
+    if (this.recentChecks.length > CHECKS_KEPT) this.recentChecks.shift();
+  }
+
+  /** Serializes the current tree for a snapshot. Entries that are added later don't affect the result. */
+  capture(): Iterable<Buffer> {
+    const { size, hashes } = this.tree.capture();
+    const head = Buffer.alloc(HEAD_BYTES);
+    head.writeUInt32LE(MAGIC, 0);
+    head.writeUInt32LE(VERSION, 4);
+    head.writeBigUInt64LE(BigInt(size), 8);
+    return (function* () {
+      yield head;
+      yield* hashes;
+    })();
+  }
+}
+
+/** Reads the log tree from the beginning of a snapshot, chunk by chunk. */
+export class LogTreeReader {
+  private head = Buffer.alloc(0);
+  private body: Buffer[] = [];
+  private missingBytes = 0;
+  private entries: number | undefined;
+
+  /**
+   * Consumes the tree's bytes and returns the rest of the chunk, which belongs to the ledger. Throws
+   * SnapshotFormatError if the snapshot has no log tree.
+   */
+  take(chunk: Buffer): Buffer {
+    let rest = chunk;
+    if (this.entries === undefined) {
+      const wanted = HEAD_BYTES - this.head.length;
+      this.head = Buffer.concat([this.head, rest.subarray(0, wanted)]);
+      rest = rest.subarray(wanted);
+      if (this.head.length < HEAD_BYTES) return rest;
+      this.entries = readEntryCount(this.head);
+      this.missingBytes = MerkleTree.capturedHashCount(this.entries) * HASH_BYTES;
+    }
+    // Copy the bytes, since the caller may reuse the chunk.
+    const treeBytes = Buffer.from(rest.subarray(0, this.missingBytes));
+    if (treeBytes.length > 0) this.body.push(treeBytes);
+    this.missingBytes -= treeBytes.length;
+    return rest.subarray(treeBytes.length);
+  }
+
+  finish(): LogTree {
+    if (this.entries === undefined || this.missingBytes > 0) {
+      throw new SnapshotFormatError('The snapshot is incomplete: it ends within the log tree.');
+    }
+    return new LogTree(MerkleTree.restore(this.entries, Buffer.concat(this.body)));
+  }
+}
+
+function readEntryCount(head: Buffer): number {
+  const version = head.readUInt32LE(4);
+  if (head.readUInt32LE(0) !== MAGIC || version !== VERSION) {
+    throw new SnapshotFormatError(
+      `The snapshot does not begin with a log tree of version ${VERSION}. Another version of this program wrote it; run that one.`,
+    );
+  }
+  const entries = Number(head.readBigUInt64LE(8));
+  if (entries > MAX_ENTRIES)
+    throw new SnapshotFormatError(`The snapshot claims to have a log of ${entries} entries, which is impossible.`);
+  return entries;
+}

@@ -1,0 +1,145 @@
+/**
+ * Nodes compare digests of their states, see LogTree. The state that a majority of the voters has is taken as correct.
+ * A node that differs has suffered a memory error or a bug, and must stop serving requests.
+ */
+import type { NodeId } from '../../raft/core';
+import type { EventLog } from '../../platform/environment';
+import type { Replica } from '../../raft/replica/replica';
+import { CallError } from '../../raft/transport';
+import type { StateCheck } from './log-tree';
+import { type QueryMember, decodeJson, encodeJson, PEER_CALLS, PeerBodyError } from '../peers/peer-calls';
+
+interface StateComparisonOptions {
+  readonly replica: Pick<Replica, 'status'>;
+  readonly checks: () => readonly StateCheck[];
+  readonly call: QueryMember;
+  readonly nameOf: (id: NodeId) => string;
+  readonly events: EventLog;
+  /** Called if this node differs from the majority. `why` says where, in one sentence. */
+  readonly diverged: (why: string) => void;
+}
+
+/** Hexadecimal digests by index. */
+type Checks = ReadonlyMap<number, string>;
+
+const DIGEST = /^[0-9a-f]{64}$/;
+/** Maximum number of checks accepted in a response. Peers keep fewer than this. */
+const MAX_CHECKS = 1024;
+
+export class StateComparison {
+  private busy = false;
+  /** Index of the last check that was compared. */
+  private lastComparedIndex = 0;
+  /** Nodes whose divergence was already logged. Once a node diverges, all its later checks differ too. */
+  private readonly reported = new Set<string>();
+
+  constructor(private readonly options: StateComparisonOptions) {}
+
+  /** Index of the last check that was compared; 0 if there is none. */
+  get comparedIndex(): number {
+    return this.lastComparedIndex;
+  }
+
+  /** Serves PEER_CALLS.checks. */
+  serve(): Buffer {
+    return encodeJson({ checks: this.options.checks().map(({ index, digest }) => [index, digest.toString('hex')]) });
+  }
+
+  /** Called periodically. Never rejects. */
+  async step(): Promise<void> {
+    const own = this.options.checks();
+    if (this.busy || (own.at(-1)?.index ?? 0) <= this.lastComparedIndex) return;
+    this.busy = true;
+    try {
+      await this.compare(new Map(own.map(({ index, digest }) => [index, digest.toString('hex')])));
+    } catch (error) {
+      this.options.events.error({ err: error }, 'the state was not compared with that of the peers; trying again');
+    } finally {
+      this.busy = false;
+    }
+  }
+
+  private async compare(own: Checks): Promise<void> {
+    const { id, configuration } = this.options.replica.status();
+    const { voters } = configuration;
+    const others = voters.filter((voter) => voter !== id);
+    if (others.length === 0) return;
+    const responses = await Promise.all(others.map(async (voter) => [voter, await this.fetchChecks(voter)] as const));
+    const checksByVoter = new Map<NodeId, Checks>(
+      responses.flatMap(([voter, checks]) => (checks ? [[voter, checks]] : [])),
+    );
+    if (voters.includes(id)) checksByVoter.set(id, own);
+    for (const index of [...own.keys()].sort((a, b) => a - b)) {
+      if (
+        index > this.lastComparedIndex &&
+        !this.compareAt(index, own.get(index) as string, checksByVoter, voters.length)
+      )
+        return;
+    }
+  }
+
+  /**
+   * Fetches a voter's checks. Resolves to undefined if the voter does not respond, or runs a version that lacks this
+   * call.
+   */
+  private async fetchChecks(voter: NodeId): Promise<Checks | undefined> {
+    try {
+      return parseChecks(await this.options.call(voter, PEER_CALLS.checks, encodeJson({})));
+    } catch (error) {
+      if (!(error instanceof CallError) && !(error instanceof PeerBodyError)) throw error;
+      this.options.events.debug({ peer: voter, err: error }, 'a peer did not send the checks of its state');
+      return undefined;
+    }
+  }
+
+  /**
+   * Compares the digests at one index. Returns false if too few voters have reported one; the index is then compared
+   * again later.
+   */
+  private compareAt(index: number, own: string, checksByVoter: ReadonlyMap<NodeId, Checks>, voters: number): boolean {
+    const digests = new Map<string, NodeId[]>();
+    for (const [voter, checks] of checksByVoter) {
+      const digest = checks.get(index);
+      if (digest !== undefined) digests.set(digest, [...(digests.get(digest) ?? []), voter]);
+    }
+    const majority = Math.floor(voters / 2) + 1;
+    const majorityDigest = [...digests].find(([, nodes]) => nodes.length >= majority)?.[0];
+    if (majorityDigest === undefined) {
+      const reportCount = [...digests.values()].flat().length;
+      if (digests.size > 1) this.report('nobody', index, 'states differ, and no majority of the voters agrees on one');
+      if (reportCount === voters) this.lastComparedIndex = index;
+      return reportCount === voters;
+    }
+    this.lastComparedIndex = index;
+    for (const [digest, nodes] of digests) {
+      if (digest === majorityDigest) continue;
+      for (const voter of nodes) this.report(voter, index, 'the state of a node differs from that of the majority');
+    }
+    if (own !== majorityDigest) this.options.diverged(divergenceMessage(index));
+    return true;
+  }
+
+  private report(nodeId: NodeId, index: number, message: string): void {
+    if (this.reported.has(nodeId)) return;
+    this.reported.add(nodeId);
+    const { events, nameOf } = this.options;
+    events.error({ index, ...(nodeId !== 'nobody' && { differs: nameOf(nodeId) }) }, message);
+  }
+}
+
+function divergenceMessage(index: number): string {
+  return `At entry ${index}, the state of this node differs from that of the majority, so its memory or its program is faulty.`;
+}
+
+function parseChecks(body: Buffer): Checks {
+  const { checks } = decodeJson(body);
+  if (!Array.isArray(checks) || checks.length > MAX_CHECKS)
+    throw new PeerBodyError('A peer sent an invalid list of checks.');
+  return new Map(checks.map(parseCheck));
+}
+
+function parseCheck(item: unknown): [number, string] {
+  const [index, digest] = (Array.isArray(item) ? item : []) as unknown[];
+  if (typeof index === 'number' && typeof digest === 'string' && DIGEST.test(digest)) return [index, digest];
+  throw new PeerBodyError('A peer sent an invalid check of its state.');
+}

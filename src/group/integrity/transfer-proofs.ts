@@ -1,0 +1,191 @@
+import type { KeyObject } from 'node:crypto';
+import { NodeError, singlePartitionOnly } from '../node-port';
+import { readHeader } from '../../log/batch';
+import type { LogStore } from '../../log/log-store';
+import type { FetchedBatch } from '../../projection/source';
+import { BLOCK_LEAVES, type MerkleTree, leafOf } from '../../proof/merkle-tree';
+import { signCheckpoint } from '../../proof/checkpoint';
+import type { Continuation } from '../../proof/consistency-proof';
+import { signExcerpt } from '../../proof/excerpt';
+import { signHead, type SignedHead } from '../../proof/signed-head';
+import type { ProofKind, TransferProof } from '../../proof/transfer-proof';
+import { isTransferAt, recordOfBatch } from '../../proof/verify-proof';
+
+interface TransferProofsOptions {
+  readonly group: number;
+  readonly key: KeyObject;
+  readonly clusterId: () => string;
+  readonly nodeId: string;
+  readonly log: Pick<LogStore, 'indexOfOffset'>;
+  /** Returns the current tree. This is a function because a snapshot may replace the tree. */
+  readonly tree: () => MerkleTree;
+  readonly nextOffset: () => number;
+  /** Reads one or more batches and their outcomes, from this node's log or from a peer. Rejects if no node has them. */
+  readonly load: (fromIndex: number, maxBytes: number) => Promise<readonly FetchedBatch[]>;
+  readonly nowMicros: () => number;
+}
+
+/** Maximum number of waiting calls, because a proof may have to read 128 batches. */
+const MAX_WAITING = 16;
+const READ_BYTES = 4 << 20;
+/** Number of blocks whose leaves are cached, at about 12 KB each. A cache miss reads up to 128 batches. */
+const MAX_CACHED_BLOCKS = 64;
+/** A proof must fit into one message. */
+const MAX_PROOF_BYTES = 12 << 20;
+
+/** Signs log heads, and creates inclusion proofs for transfers and consistency proofs between heads. */
+export class TransferProofs {
+  private queueTail: Promise<unknown> = Promise.resolve();
+  private waiting = 0;
+  /** LRU cache of the leaves of complete blocks, which never change. The most recently used block comes last. */
+  private readonly leafCache = new Map<number, Buffer[]>();
+
+  constructor(private readonly options: TransferProofsOptions) {}
+
+  /** The signed head over all applied entries. */
+  head(): SignedHead {
+    const { group, key, clusterId, nodeId, nextOffset, nowMicros, tree } = this.options;
+    const { size } = tree();
+    const head = { clusterId: clusterId(), group, nodeId, size, root: tree().root() };
+    return signHead({ ...head, nextOffset: nextOffset(), time: nowMicros() }, key);
+  }
+
+  /** Returns the head as a checkpoint that public witnesses can cosign. */
+  checkpoint(): string {
+    const { group, key, clusterId, tree } = this.options;
+    return signCheckpoint({ clusterId: clusterId(), group, size: tree().size, root: tree().root() }, key);
+  }
+
+  /** Proves that the log contains the transfer whose record is at `offset`. Rejects with NodeError. */
+  prove(id: string, offset: number, kind: ProofKind = 'batch'): Promise<TransferProof> {
+    return this.enqueue(async () => {
+      const proof = await this.buildProof(id, offset);
+      return kind === 'batch' ? withinSizeLimit(proof) : this.excerptOf(proof);
+    });
+  }
+
+  /**
+   * Proves that the first `to` entries of the log extend the first `from`. Rejects with NodeError.
+   * @param to 0 to cover all applied entries and include a new head for them
+   */
+  continuation(from: number, to: number): Promise<Continuation> {
+    return this.enqueue(() => this.buildConsistencyProof(from, to));
+  }
+
+  /** Queues the work, so that only one proof is created at a time. */
+  private enqueue<T>(buildProof: () => Promise<T>): Promise<T> {
+    if (this.waiting >= MAX_WAITING) {
+      const message = `${MAX_WAITING} calls are already waiting for proofs; try again in a moment.`;
+      throw new NodeError('RESOURCE_EXHAUSTED', 'OVERLOADED', message, { retryAfterMs: 500 });
+    }
+    this.waiting += 1;
+    const proof = this.queueTail.then(buildProof);
+    this.queueTail = proof.catch(() => undefined).finally(() => (this.waiting -= 1));
+    return proof;
+  }
+
+  private async buildProof(id: string, offset: number): Promise<TransferProof> {
+    const { log, tree } = this.options;
+    const index = await log.indexOfOffset(offset);
+    if (index === undefined) throw notAvailable(offset);
+    const [{ batch, outcomes }] = await this.load(index, 1);
+    const record = offset - readHeader(batch).baseOffset;
+    // In a transaction over several partitions, even a transfer within one of them is logged as several steps.
+    if (!isTransferAt(batch, record, id))
+      throw singlePartitionOnly('Proofs of transfers in a cross-partition transaction');
+    const leaves = tree().leavesNeeded(index - 1) && (await this.leavesOf(Math.floor((index - 1) / BLOCK_LEAVES)));
+    // There is no await between computing the path and the head, so both describe the same tree.
+    const path = tree().path(index - 1, leaves);
+    return { id, batch, outcomes, record, path, head: this.head() };
+  }
+
+  /**
+   * Reduces a proof to a signed excerpt with a single record. The batch may come from a peer, so the node verifies it
+   * against its own tree before signing.
+   */
+  private excerptOf(proof: TransferProof): TransferProof {
+    const { id, head } = proof;
+    const logged = recordOfBatch(proof);
+    const batch = signExcerpt(logged, head, this.options.key);
+    return { id, batch, record: 0, outcomes: Buffer.from(logged.outcome), path: [], head };
+  }
+
+  private async buildConsistencyProof(from: number, to: number): Promise<Continuation> {
+    const { tree } = this.options;
+    if (Math.max(from, to) > tree().size) throw headBeyondLog(Math.max(from, to), tree().size);
+    const blocks = new Map<number, Buffer[]>();
+    // Loop, because the last block of the tree may become complete during a read, and its leaves are then needed too.
+    for (;;) {
+      const missing = [...tree().blocksSplitBy(from, to)].find((block) => !blocks.has(block));
+      if (missing === undefined) break;
+      blocks.set(missing, await this.leavesOf(missing));
+    }
+    if (to > 0) return { path: tree().consistency(from, to, blocks) };
+    return { path: tree().consistency(from, tree().size, blocks), newer: this.head() };
+  }
+
+  private async leavesOf(block: number): Promise<Buffer[]> {
+    const cached = this.leafCache.get(block);
+    const leaves = cached && this.options.tree().isBlock(block, cached) ? cached : await this.readLeaves(block);
+    this.leafCache.delete(block);
+    this.leafCache.set(block, leaves);
+    for (const [oldest] of this.leafCache) {
+      if (this.leafCache.size <= MAX_CACHED_BLOCKS) break;
+      this.leafCache.delete(oldest);
+    }
+    return leaves;
+  }
+
+  /** Reads the leaves of a complete block from the log. */
+  private async readLeaves(block: number): Promise<Buffer[]> {
+    const [first, last] = [block * BLOCK_LEAVES + 1, (block + 1) * BLOCK_LEAVES];
+    const leaves: Buffer[] = [];
+    while (first + leaves.length <= last) {
+      for (const { batch, outcomes } of await this.load(first + leaves.length, READ_BYTES)) {
+        if (first + leaves.length <= last) leaves.push(leafOf(readHeader(batch), outcomes));
+      }
+    }
+    if (!this.options.tree().isBlock(block, leaves)) {
+      throw new Error(`The log from entry ${first} on does not match this node's state.`);
+    }
+    return leaves;
+  }
+
+  private async load(fromIndex: number, maxBytes: number): Promise<readonly [FetchedBatch, ...FetchedBatch[]]> {
+    let found: readonly FetchedBatch[];
+    try {
+      found = await this.options.load(fromIndex, maxBytes);
+    } catch (error) {
+      throw notAvailable(fromIndex, error);
+    }
+    const [first, ...rest] = found;
+    if (!first) throw notAvailable(fromIndex);
+    return [first, ...rest];
+  }
+}
+
+function withinSizeLimit(proof: TransferProof): TransferProof {
+  if (proof.batch.length + proof.outcomes.length <= MAX_PROOF_BYTES) return proof;
+  throw new NodeError(
+    'RESOURCE_EXHAUSTED',
+    'PROOF_TOO_LARGE',
+    `The batch of this transfer has ${proof.batch.length} bytes, too many for a proof.`,
+  );
+}
+
+function headBeyondLog(size: number, entries: number): NodeError {
+  return new NodeError(
+    'OUT_OF_RANGE',
+    'HEAD_BEYOND_LOG',
+    `The log has ${entries} entries, but the head has ${size}. The head is of another log, or entries were lost.`,
+  );
+}
+
+function notAvailable(place: number, cause?: unknown): NodeError {
+  return new NodeError(
+    'UNAVAILABLE',
+    'PROOF_NOT_AVAILABLE',
+    `Neither this node nor a peer that answers has the part of the log that the proof needs (from ${place} on). It may have been dropped.`,
+    cause === undefined ? {} : { cause },
+  );
+}

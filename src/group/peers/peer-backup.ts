@@ -1,0 +1,132 @@
+/**
+ * Backup of a group that has no replica on the node that got the request. That node fetches the backup from a member,
+ * piece by piece.
+ */
+import type { Scheduler } from '../../platform/environment';
+import type { NodeId } from '../../raft/core';
+import { CallError } from '../../raft/transport';
+import type { GroupBackup } from '../storage/group-backup';
+import { NodeError, type RunningBackup } from '../node-port';
+import { type CallMember, decodeJson, encodeJson, numberField, PEER_CALLS } from './peer-calls';
+
+/** A member aborts a backup if no piece was requested for this long. */
+const IDLE_TIMEOUT_MS = 60_000;
+const PIECE_BYTES = 1 << 20;
+const PIECE_TIMEOUT_MS = 30_000;
+const RETRY_AFTER_MS = 5_000;
+const END = Buffer.alloc(0);
+
+interface OutgoingBackup {
+  readonly number: number;
+  readonly running: RunningBackup;
+  readonly pieces: AsyncIterator<Buffer>;
+  readonly stopIdleTimer: () => void;
+  /** Bytes that were read from the backup but not sent yet. */
+  rest: Buffer;
+  wasRequestedRecently: boolean;
+}
+
+/**
+ * Serves PEER_CALLS.backup. A request without a number starts a backup. A request with a number gets the next piece of
+ * that backup; an empty piece marks the end.
+ */
+export class BackupSender {
+  private current: OutgoingBackup | undefined;
+  private begun = 0;
+
+  constructor(
+    private readonly backup: Pick<GroupBackup, 'begin'>,
+    private readonly scheduler: Scheduler,
+  ) {}
+
+  async serve(body: Buffer, deadlineMs: number): Promise<Buffer> {
+    try {
+      const request = decodeJson(body);
+      if (request['number'] === undefined) return await this.begin(deadlineMs);
+      const number = numberField(request, 'number');
+      if (request['isOver'] !== true) return await this.next(number);
+      await this.end(number);
+      return END;
+    } catch (error) {
+      if (error instanceof NodeError) throw new CallError(error.code, error.reason, error.message, { sent: true });
+      throw error;
+    }
+  }
+
+  private async begin(deadlineMs: number): Promise<Buffer> {
+    const running = await this.backup.begin(deadlineMs);
+    const number = ++this.begun;
+    const stopIdleTimer = this.scheduler.every(IDLE_TIMEOUT_MS, () => {
+      if (this.current?.wasRequestedRecently === false) void this.end(number);
+      else if (this.current) this.current.wasRequestedRecently = false;
+    });
+    const pieces = running.bytes[Symbol.asyncIterator]();
+    this.current = { number, running, pieces, stopIdleTimer, rest: END, wasRequestedRecently: true };
+    return encodeJson({ number, expectedBytes: running.expectedBytes });
+  }
+
+  private async next(number: number): Promise<Buffer> {
+    const { current } = this;
+    if (current?.number !== number) throw backupInterrupted('this member has ended the backup');
+    current.wasRequestedRecently = true;
+    while (current.rest.length < PIECE_BYTES) {
+      const next = await current.pieces.next();
+      if (next.done === true) break;
+      current.rest = current.rest.length === 0 ? next.value : Buffer.concat([current.rest, next.value]);
+    }
+    const piece = current.rest.subarray(0, PIECE_BYTES);
+    current.rest = current.rest.subarray(PIECE_BYTES);
+    if (piece.length === 0) await this.end(number);
+    return piece;
+  }
+
+  private async end(number: number): Promise<void> {
+    const { current } = this;
+    if (current?.number !== number) return;
+    this.current = undefined;
+    current.stopIdleTimer();
+    await current.running.close();
+  }
+}
+
+/** Starts a backup on the first member that can make one. Rejects with NodeError if none can. */
+export async function backupFromMember(
+  members: readonly NodeId[],
+  call: CallMember,
+  deadlineMs: number,
+): Promise<RunningBackup> {
+  let lastError: unknown = 'none of its members is alive';
+  for (const member of members) {
+    try {
+      const begun = decodeJson(await call(member, PEER_CALLS.backup, encodeJson({}), deadlineMs));
+      const number = numberField(begun, 'number');
+      const callSender = (rest: object): Promise<Buffer> =>
+        call(member, PEER_CALLS.backup, encodeJson({ number, ...rest }), PIECE_TIMEOUT_MS);
+      // If this call is lost, the member ends the backup after its idle timeout.
+      const close = (): Promise<void> => callSender({ isFinished: true }).then(ignore, ignore);
+      return { expectedBytes: numberField(begun, 'expectedBytes'), bytes: piecesFrom(() => callSender({})), close };
+    } catch (error) {
+      if (!(error instanceof CallError)) throw error;
+      lastError = error;
+    }
+  }
+  throw backupInterrupted(lastError instanceof Error ? lastError.message : String(lastError), lastError);
+}
+
+async function* piecesFrom(next: () => Promise<Buffer>): AsyncGenerator<Buffer, void, undefined> {
+  try {
+    for (let piece = await next(); piece.length > 0; piece = await next()) yield piece;
+  } catch (error) {
+    if (!(error instanceof CallError)) throw error;
+    throw backupInterrupted(error.message, error);
+  }
+}
+
+function backupInterrupted(why: string, cause?: unknown): NodeError {
+  const message = `A part of the backup could not be fetched from the nodes that store it: ${why}. Begin the backup again.`;
+  return new NodeError('UNAVAILABLE', 'NOT_READY', message, { retryAfterMs: RETRY_AFTER_MS, cause });
+}
+
+function ignore(): void {
+  // The result of the call is not needed.
+}

@@ -1,0 +1,92 @@
+/**
+ * Raw log entries for a peer that repairs its log: batches as they are on disk, committed or not.
+ *
+ * The request is JSON with the first and the last index. The response starts with three u64: the first index, last
+ * index and commit index of the responder's log. The batches follow, starting at the requested index. If the log
+ * doesn't have that entry, there are none.
+ */
+import { BatchFormatError, readHeader, verifyBatch } from '../../log/batch';
+import { LogRangeError } from '../../log/log-errors';
+import type { LogStore } from '../../log/log-store';
+import { PeerBodyError, decodeJson, encodeJson, numberField } from './peer-calls';
+
+/** A response ends after the batch that reaches this size, or before a batch that would not fit into a frame. */
+const MAX_RESPONSE_BYTES = 4 << 20;
+const RESPONSE_HEADER_BYTES = 24;
+
+export interface PeerEntries {
+  /** First index of the peer's log. */
+  readonly firstIndex: number;
+  readonly lastIndex: number;
+  /** The commit index that the peer knows. */
+  readonly commit: number;
+  /** Consecutive verified batches, starting at the requested index; empty if the peer does not have that entry. */
+  readonly batches: readonly Buffer[];
+}
+
+export function encodeEntriesRequest(from: number, to: number): Buffer {
+  return encodeJson({ from, to });
+}
+
+/** Serves PEER_CALLS.entries. Rejects with LogDamageError if this node's log is corrupt as well. */
+export async function serveEntries(log: LogStore, commit: number, body: Buffer): Promise<Buffer> {
+  const request = decodeJson(body);
+  const [from, to] = [numberField(request, 'from'), numberField(request, 'to')];
+  const head = Buffer.alloc(RESPONSE_HEADER_BYTES);
+  head.writeBigUInt64LE(BigInt(log.firstIndex), 0);
+  head.writeBigUInt64LE(BigInt(log.lastIndex), 8);
+  head.writeBigUInt64LE(BigInt(Math.min(await knownCommit(log, commit), log.lastIndex)), 16);
+  const batches = from < log.firstIndex || from > log.lastIndex ? [] : await readRange(log, from, to);
+  return Buffer.concat([head, ...batches]);
+}
+
+/**
+ * Returns the highest known commit index. A node that has just started has not heard it from a leader yet, so the
+ * commit index stored in the newest batch serves as a lower bound.
+ */
+async function knownCommit(log: LogStore, commit: number): Promise<number> {
+  const last = log.lastIndex < log.firstIndex ? undefined : (await readRange(log, log.lastIndex, log.lastIndex))[0];
+  return last ? Math.max(commit, readHeader(last).commitIndex) : commit;
+}
+
+async function readRange(log: LogStore, from: number, to: number): Promise<readonly Buffer[]> {
+  try {
+    const batches = await log.read(from, MAX_RESPONSE_BYTES);
+    return batches.slice(0, Math.max(0, to - from + 1));
+  } catch (error) {
+    // Retention dropped the entries during the read.
+    if (error instanceof LogRangeError) return [];
+    throw error;
+  }
+}
+
+/** Throws PeerBodyError if the response is invalid. */
+export function decodeEntries(body: Buffer, from: number): PeerEntries {
+  if (body.length < RESPONSE_HEADER_BYTES) {
+    throw new PeerBodyError(
+      `A peer sent log entries in ${body.length} bytes; their header alone has ${RESPONSE_HEADER_BYTES}.`,
+    );
+  }
+  const batches: Buffer[] = [];
+  for (let at = RESPONSE_HEADER_BYTES; at < body.length;) {
+    const batch = batchAt(body, at);
+    if (batch.index !== from + batches.length) {
+      throw new PeerBodyError(`A peer was asked for entry ${from + batches.length}, but sent entry ${batch.index}.`);
+    }
+    batches.push(batch.bytes);
+    at += batch.bytes.length;
+  }
+  const number = (at: number): number => Number(body.readBigUInt64LE(at));
+  return { firstIndex: number(0), lastIndex: number(8), commit: number(16), batches };
+}
+
+function batchAt(body: Buffer, at: number): { readonly index: number; readonly bytes: Buffer } {
+  try {
+    const { length } = readHeader(body, at);
+    const bytes = body.subarray(at, at + length);
+    return { index: verifyBatch(bytes).index, bytes };
+  } catch (error) {
+    if (!(error instanceof BatchFormatError)) throw error;
+    throw new PeerBodyError(`A peer sent an invalid log entry: ${error.message}`);
+  }
+}

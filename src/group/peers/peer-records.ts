@@ -1,0 +1,132 @@
+import { CallError } from '../../raft/transport';
+import type { EventLog } from '../../platform/environment';
+import type { RecordPage } from '../node-port';
+import type { FetchedBatch } from '../../projection/source';
+import { BatchFormatError, readHeader, type BatchHeader } from '../../log/batch';
+import { OUTCOME_ROW_BYTES } from '../../ledger/commands/outcome-row';
+import {
+  type CallMember,
+  PEER_CALLS,
+  PeerBodyError,
+  decodeJson,
+  decodeRecordPage,
+  encodeJson,
+  encodeRecordPage,
+  numberField,
+} from './peer-calls';
+import type { ProjectionFeed } from '../projection-feed';
+import type { RecordReader } from '../storage/record-reader';
+
+interface PeerRecordsOptions {
+  /** The other members, live ones first. */
+  readonly peers: () => readonly string[];
+  readonly call: CallMember;
+  readonly events: EventLog;
+  /** Monotonic clock in milliseconds. */
+  readonly now: () => number;
+}
+
+const BATCHES_DEADLINE_MS = 5_000;
+const MAX_PEER_BYTES = 4 << 20;
+
+/**
+ * Fetches older records from peers and serves them to peers. A node may lack them because it got a snapshot when it joined, or keeps
+ * less of the log than others.
+ */
+export class PeerRecords {
+  constructor(private readonly options: PeerRecordsOptions) {}
+
+  /** Fetches records from the first peer that has them. Resolves to undefined if no peer does. */
+  async records(from: number, maxBytes: number, deadlineMs: number): Promise<RecordPage | undefined> {
+    const body = encodeJson({ from, maxBytes: Math.min(maxBytes, MAX_PEER_BYTES) });
+    return this.firstResponse(PEER_CALLS.records, body, deadlineMs, (response) => {
+      const page = decodeRecordPage(response);
+      if (page.records.some(({ offset }, at) => offset !== from + at)) {
+        throw new PeerBodyError(`A peer was asked for the records from offset ${from} on, but sent others.`);
+      }
+      return page.records.length > 0 ? page : undefined;
+    });
+  }
+
+  /** Fetches batches and their outcomes from the first peer that has them. Rejects if no peer does. */
+  async batches(fromIndex: number, maxBytes: number): Promise<readonly FetchedBatch[]> {
+    const body = encodeJson({ fromIndex, maxBytes: Math.min(maxBytes, MAX_PEER_BYTES) });
+    const found = await this.firstResponse(PEER_CALLS.batches, body, BATCHES_DEADLINE_MS, (response) => {
+      const batches = decodeBatches(response, fromIndex);
+      return batches.length > 0 ? batches : undefined;
+    });
+    if (found) return found;
+    throw new Error(`Neither this node nor a peer that answers has the log from index ${fromIndex} on.`);
+  }
+
+  async serveRecords(reader: RecordReader, body: Buffer): Promise<Buffer> {
+    const request = decodeJson(body);
+    const maxBytes = Math.min(numberField(request, 'maxBytes'), MAX_PEER_BYTES);
+    return encodeRecordPage(await reader.readLocal(numberField(request, 'from'), maxBytes));
+  }
+
+  async serveBatches(feed: ProjectionFeed, body: Buffer): Promise<Buffer> {
+    const request = decodeJson(body);
+    const maxBytes = Math.min(numberField(request, 'maxBytes'), MAX_PEER_BYTES);
+    const batches = await feed.localBatches(numberField(request, 'fromIndex'), maxBytes);
+    const parts: Buffer[] = [];
+    let bytes = 0;
+    for (const { batch, outcomes } of batches) {
+      // The outcomes of small records are larger than the batch itself, and the response must fit into a frame.
+      if (bytes > 0 && bytes + batch.length + outcomes.length > MAX_PEER_BYTES) break;
+      parts.push(batch, outcomes);
+      bytes += batch.length + outcomes.length;
+    }
+    return Buffer.concat(parts);
+  }
+
+  private async firstResponse<T>(
+    method: number,
+    body: Buffer,
+    deadlineMs: number,
+    read: (response: Buffer) => T | undefined,
+  ): Promise<T | undefined> {
+    const { peers, call, events, now } = this.options;
+    const until = now() + deadlineMs;
+    for (const peer of peers()) {
+      const remaining = until - now();
+      if (remaining <= 0) return undefined;
+      try {
+        const found = read(await call(peer, method, body, remaining));
+        if (found !== undefined) return found;
+      } catch (error) {
+        if (!(error instanceof CallError) && !(error instanceof PeerBodyError)) throw error;
+        events.debug({ peer, err: error }, 'fetching older log entries from a peer failed');
+      }
+    }
+    return undefined;
+  }
+}
+
+/** The header of each batch contains its length and the number of outcome rows that follow it. */
+function decodeBatches(body: Buffer, fromIndex: number): FetchedBatch[] {
+  const found: FetchedBatch[] = [];
+  for (let at = 0; at < body.length;) {
+    const header = headerAt(body, at);
+    if (header.index !== fromIndex + found.length) {
+      throw new PeerBodyError(
+        `A peer was asked for batch ${fromIndex + found.length}, but sent batch ${header.index}.`,
+      );
+    }
+    const outcomesAt = at + header.length;
+    const end = outcomesAt + header.count * OUTCOME_ROW_BYTES;
+    if (end > body.length) throw new PeerBodyError(`A peer's answer ends within batch ${header.index}.`);
+    found.push({ batch: body.subarray(at, outcomesAt), outcomes: body.subarray(outcomesAt, end) });
+    at = end;
+  }
+  return found;
+}
+
+function headerAt(body: Buffer, at: number): BatchHeader {
+  try {
+    return readHeader(body, at);
+  } catch (error) {
+    if (error instanceof BatchFormatError) throw new PeerBodyError(`A peer sent an invalid batch: ${error.message}`);
+    throw error;
+  }
+}

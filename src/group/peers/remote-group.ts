@@ -1,0 +1,278 @@
+import type { LedgerReader } from '../../ledger/reader';
+import { ACCESS_CONTROL_VERSION } from '../../ledger/tables/tables';
+import type { EventLog } from '../../platform/environment';
+import type { NodeId } from '../../raft/core';
+import { ReplicaError } from '../../raft/replica/errors';
+import { CallError } from '../../raft/transport';
+import { ChangeSignal } from '../change-signal';
+import type { GroupEnvironment } from '../group-environment';
+import type { GroupRuntime } from '../group-runtime';
+import {
+  decodePosition,
+  encodePositionQuery,
+  localPosition,
+  type MemberPosition,
+  type PositionQuery,
+} from './member-position';
+import {
+  NodeError,
+  type Committed,
+  type Consistency,
+  type GroupPort,
+  type NodePosition,
+  type RecordPage,
+  type SubmitRequest,
+} from '../node-port';
+import { type CallMember, PEER_CALLS, PeerBodyError } from './peer-calls';
+import { PeerRecords } from './peer-records';
+import { encodeToken, tokenInvalid } from '../consistency-token';
+import { WriteForwarding } from '../write-forwarding';
+
+interface RemoteGroupOptions {
+  readonly group: number;
+  /** Id of this node. */
+  readonly self: NodeId;
+  readonly clusterId: () => string;
+  /** The group's members besides this node, live ones first. */
+  readonly members: () => readonly NodeId[];
+  /** Returns the local replica of the group, if one has been opened in the meantime. */
+  readonly local: () => GroupRuntime | undefined;
+  /** Throws a NodeError if this node is not serving requests. */
+  readonly assertRunning: () => void;
+  readonly call: CallMember;
+  readonly nameOf: (id: NodeId) => string;
+  /** An empty ledger state, since a remote group has no accounts. */
+  readonly emptyReader: LedgerReader;
+  readonly events: EventLog;
+  readonly environment: GroupEnvironment;
+}
+
+const QUERY_TIMEOUT_MS = 1_000;
+const RETRY_DELAY_MS = 25;
+/** How long a member waits for the next record before it responds. */
+const LONG_POLL_MS = 10_000;
+/** Error codes that are worth retrying, on another member or a little later. */
+const RETRYABLE_CODES: ReadonlySet<string> = new Set([
+  'UNAVAILABLE',
+  'INTERNAL',
+  'RESOURCE_EXHAUSTED',
+  'DEADLINE_EXCEEDED',
+]);
+const UNKNOWN_POSITION: MemberPosition = {
+  leader: '',
+  appliedIndex: 0,
+  firstOffset: 0,
+  nextOffset: 0,
+  members: [],
+  names: [],
+};
+
+/** Proxy for a group of which this node has no open replica. Calls go to the group's members. */
+export class RemoteGroup implements GroupPort {
+  /** The most recent position that a member reported. */
+  private known = UNKNOWN_POSITION;
+  private readonly positionChanged: ChangeSignal;
+  private readonly now: () => number;
+  private polling: Promise<void> | undefined;
+  private waiterCount = 0;
+  private readonly writes: WriteForwarding;
+  private readonly records: PeerRecords;
+
+  constructor(private readonly options: RemoteGroupOptions) {
+    const { self, call, nameOf, members, events, local, environment } = options;
+    const now = (): number => environment.clock.monotonicMs();
+    this.now = now;
+    this.positionChanged = new ChangeSignal(environment.after);
+    const leaderId = (): NodeId => this.leaderId();
+    const rejectNotOpen = (): Promise<never> =>
+      Promise.reject(new ReplicaError('NOT_LEADER', 'The group is not open here.'));
+    this.writes = new WriteForwarding({
+      replica: {
+        id: self,
+        get leaderId() {
+          return leaderId();
+        },
+        wake: () => undefined,
+        submit: (...write) => local()?.replica.submit(...write) ?? rejectNotOpen(),
+      },
+      call,
+      nameOf,
+      now,
+      // Every group except group 0 starts with this rules version, and group 0 is never remote.
+      rulesVersion: () => ACCESS_CONTROL_VERSION,
+      leaderChange: (millis) => this.findLeader(millis),
+    });
+    this.records = new PeerRecords({ peers: members, call, events, now });
+  }
+
+  get ledger(): LedgerReader {
+    return this.options.local()?.machine.reader ?? this.options.emptyReader;
+  }
+
+  submit(request: SubmitRequest, deadlineMs: number): Promise<Committed> {
+    this.options.assertRunning();
+    return this.writes.submit(request, deadlineMs);
+  }
+
+  async barrier(consistency: Consistency, deadlineMs: number): Promise<void> {
+    await this.queryWithRetries({ consistency }, deadlineMs);
+  }
+
+  position(): NodePosition {
+    const { appliedIndex, nextOffset } = this.known;
+    return { appliedIndex, offset: nextOffset - 1, token: this.tokenFor(appliedIndex) };
+  }
+
+  tokenFor(index: number): string {
+    return encodeToken(this.options.clusterId(), { group: this.options.group, index });
+  }
+
+  async readRecords(from: number, maxBytes: number, deadlineMs: number): Promise<RecordPage> {
+    const until = this.now() + deadlineMs;
+    if (from >= this.known.nextOffset) await this.queryWithRetries({}, deadlineMs);
+    const { firstOffset, nextOffset } = this.known;
+    if (from >= nextOffset) return { records: [], firstOffset, nextOffset };
+    const remainingMs = Math.max(1, until - this.now());
+    const local = this.options.local();
+    const page = local
+      ? await local.records.page(from, maxBytes, remainingMs)
+      : await this.records.records(from, maxBytes, remainingMs);
+    if (page) return page;
+    // Refresh the first offset, because another member may have retained more of its log.
+    await this.queryWithRetries({}, Math.max(1, until - this.now()));
+    if (from < this.known.firstOffset) return { records: [], firstOffset: this.known.firstOffset, nextOffset };
+    throw new NodeError(
+      'UNAVAILABLE',
+      'NOT_READY',
+      `The records from offset ${from} on exist, but no member of group ${this.options.group} has sent them; try again.`,
+      { retryAfterMs: QUERY_TIMEOUT_MS },
+    );
+  }
+
+  async waitForOffset(offset: number, signal: AbortSignal): Promise<void> {
+    this.waiterCount += 1;
+    try {
+      while (this.known.nextOffset <= offset) {
+        signal.throwIfAborted();
+        this.options.assertRunning();
+        this.polling ??= this.pollForRecords().finally(() => (this.polling = undefined));
+        await this.positionChanged.next(LONG_POLL_MS, signal);
+      }
+    } finally {
+      this.waiterCount -= 1;
+    }
+  }
+
+  async leaderOffset(deadlineMs: number): Promise<number> {
+    return (await this.queryWithRetries({ consistency: { level: 'LINEARIZABLE' } }, deadlineMs)).nextOffset;
+  }
+
+  leaderId(): NodeId {
+    return this.options.local()?.replica.leaderId ?? this.known.leader;
+  }
+
+  /** Resolves to the position of another member that has applied everything committed before the call. */
+  newestPosition(deadlineMs: number): Promise<MemberPosition> {
+    return this.queryMembers({ consistency: { level: 'LINEARIZABLE' } }, deadlineMs);
+  }
+
+  /** Wakes all waiters. Called when this node stops. */
+  notify(): void {
+    this.positionChanged.notify();
+  }
+
+  /** Long-polls the members for new records, on behalf of all callers of `waitForOffset`. */
+  private async pollForRecords(): Promise<void> {
+    while (this.waiterCount > 0) {
+      const { nextOffset } = this.known;
+      try {
+        await this.queryWithRetries({ offset: nextOffset }, LONG_POLL_MS);
+      } catch (error) {
+        if (!(error instanceof NodeError)) throw error;
+        this.options.events.debug({ group: this.options.group, err: error }, 'no member reported its log position');
+        this.positionChanged.notify();
+        await this.positionChanged.next(QUERY_TIMEOUT_MS);
+      }
+    }
+  }
+
+  private async findLeader(millis: number): Promise<void> {
+    const startedAt = this.now();
+    const before = this.known.leader;
+    try {
+      await this.queryOnce({}, QUERY_TIMEOUT_MS);
+    } catch (error) {
+      if (!(error instanceof NodeError)) throw error;
+    }
+    const { leader } = this.known;
+    if (leader !== '' && leader !== before) return;
+    // Wait out the interval, so that a group without a leader is not polled in a tight loop.
+    await this.positionChanged.next(Math.max(1, millis - (this.now() - startedAt)));
+  }
+
+  /** Queries the position, and retries until a member responds or the deadline passes. Rejects with NodeError. */
+  private async queryWithRetries(query: PositionQuery, deadlineMs: number): Promise<MemberPosition> {
+    const until = this.now() + deadlineMs;
+    for (;;) {
+      this.options.assertRunning();
+      try {
+        return await this.queryOnce(query, Math.max(1, until - this.now()));
+      } catch (error) {
+        const isOutOfTime = this.now() + RETRY_DELAY_MS >= until;
+        if (!(error instanceof NodeError) || !RETRYABLE_CODES.has(error.code) || isOutOfTime) throw error;
+        await this.positionChanged.next(RETRY_DELAY_MS);
+      }
+    }
+  }
+
+  private async queryOnce(query: PositionQuery, deadlineMs: number): Promise<MemberPosition> {
+    const localGroup = this.options.local();
+    return localGroup
+      ? this.updatePosition(await localPosition(localGroup, query, deadlineMs))
+      : this.queryMembers(query, deadlineMs);
+  }
+
+  /** Queries the members in order, each at most once, and returns the first response. */
+  private async queryMembers(query: PositionQuery, deadlineMs: number): Promise<MemberPosition> {
+    const { group, members, call } = this.options;
+    const until = this.now() + deadlineMs;
+    let lastError = new NodeError('UNAVAILABLE', 'NOT_READY', `No member of group ${group} answers; try again.`, {
+      retryAfterMs: QUERY_TIMEOUT_MS,
+    });
+    for (const member of members()) {
+      const remainingMs = until - this.now();
+      if (remainingMs <= 0) break;
+      try {
+        return this.updatePosition(
+          decodePosition(await call(member, PEER_CALLS.position, encodePositionQuery(query), remainingMs)),
+        );
+      } catch (error) {
+        lastError = nodeErrorOf(error);
+        if (!RETRYABLE_CODES.has(lastError.code)) throw lastError;
+      }
+    }
+    throw lastError;
+  }
+
+  /** Updates the known position. From a member that is behind, only the leader is taken. */
+  private updatePosition(position: MemberPosition): MemberPosition {
+    const isNewer = position.appliedIndex >= this.known.appliedIndex;
+    this.known = isNewer ? position : { ...this.known, leader: position.leader };
+    if (isNewer) this.positionChanged.notify();
+    return position;
+  }
+}
+
+function nodeErrorOf(error: unknown): NodeError {
+  if (error instanceof PeerBodyError) return new NodeError('UNAVAILABLE', 'NOT_READY', error.message);
+  if (!(error instanceof CallError)) throw error;
+  const { reason, message, remote } = error;
+  if (remote && reason === 'TOKEN_INVALID') return tokenInvalid('consistency.token', message);
+  if (remote && (reason === 'NO_LEADER' || reason === 'STALE_READ')) {
+    return new NodeError('UNAVAILABLE', reason, message, { retryAfterMs: QUERY_TIMEOUT_MS });
+  }
+  return new NodeError('UNAVAILABLE', 'NOT_READY', `A member of the group did not answer: ${message}.`, {
+    retryAfterMs: QUERY_TIMEOUT_MS,
+    cause: error,
+  });
+}

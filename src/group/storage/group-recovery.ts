@@ -1,0 +1,218 @@
+import { basename, join } from 'node:path';
+import { FIRST_STREAM_GROUP } from '../../ledger/metadata/catalog-table';
+import { LogDamageError, LogVersionError, type LogDamage } from '../../log/log-errors';
+import { highestIndexIn, quarantineSegments } from '../../log/quarantine';
+import { firstIndexOf } from '../../log/segment-header';
+import { repairSegment, RepairRefusedError } from '../../log/segment-repair';
+import { SegmentedLog } from '../../log/segmented-log';
+import type { WatchedDisk } from '../../platform/disk-space';
+import type { EventLog } from '../../platform/environment';
+import type { FileSystem } from '../../platform/files';
+import { EMPTY_CONFIGURATION, isAtLeastAsUpToDate, type HardState, type LogPosition } from '../../raft/core';
+import { SEGMENTS_PER_AGE } from '../../raft/replica/age-retention';
+import type { StableStore } from '../../raft/stable';
+import { LogRepair, type RepairPeers } from './log-repair';
+import { StartupError } from '../../platform/startup-error';
+
+/** The part of the node's data directory that a group uses. */
+export interface GroupDirectory {
+  readonly files: FileSystem;
+  readonly stable: StableStore;
+  readonly clusterId: string;
+  readonly nodeId: string;
+  groupFolder(group: number): string;
+}
+
+export interface GroupRecoveryOptions {
+  readonly group: number;
+  readonly config: {
+    readonly segmentBytes: number;
+    /** Maximum age of log entries in milliseconds. Undefined means no age limit. */
+    readonly retentionAge?: number | undefined;
+    /** Size of the in-memory cache of the newest entries. */
+    readonly cacheBytes?: number | undefined;
+  };
+  readonly data: GroupDirectory;
+  readonly events: EventLog;
+  readonly fatal: (error: unknown) => void;
+  /**
+   * Peers that can provide lost entries. Without peers, corruption that can't be repaired locally fails the startup.
+   */
+  readonly peers?: RepairPeers | undefined;
+  /** Reports whether the disk is full. Without it, a full disk ends the process. The caller must close it. */
+  readonly space?: WatchedDisk | undefined;
+}
+
+/**
+ * Stream logs start with small segments, because a node may have a thousand stream partitions, many of them nearly
+ * empty.
+ */
+const STREAM_LOG = { firstSegmentBytes: 64 << 10, usedBeforeNext: 1 / 8 };
+
+const WEEK_MS = 7 * 24 * 3_600_000;
+
+/**
+ * Opens the log at startup, even if part of it was lost. Corruption is repaired with entries from peers. If that is
+ * impossible, the corrupt segments are quarantined, and the node continues with the rest of the log and a loss mark
+ * that records how much it may have lost. docs/internals/stable-storage.md explains why that is safe.
+ */
+export class GroupRecovery {
+  private readonly dir: string;
+  /** The location (file and position) that was last repaired with entries from peers. */
+  private lastPeerRepair: string | undefined;
+  /** Locations for which a local repair was attempted. If one is still corrupt, peers are needed. */
+  private readonly locallyRepaired = new Set<string>();
+
+  constructor(
+    private readonly options: GroupRecoveryOptions,
+    private readonly hardState: HardState,
+  ) {
+    this.dir = join(options.data.groupFolder(options.group), 'log');
+  }
+
+  /** Opens the log, repairing it as often as necessary. Rejects with StartupError if no repair is possible. */
+  async openLog(): Promise<SegmentedLog> {
+    for (;;) {
+      try {
+        return await this.tryToOpen();
+      } catch (error) {
+        if (error instanceof LogVersionError) throw new StartupError(error.message, 1);
+        if (!(error instanceof LogDamageError)) throw error;
+        await this.repair(error);
+      }
+    }
+  }
+
+  /**
+   * Quarantines the whole log, because there is no usable snapshot that it continues. The leader will resend
+   * everything.
+   * @returns false if there is no other node to get the data from
+   */
+  async startOver(why: string): Promise<boolean> {
+    const { group, peers, data, events } = this.options;
+    if (!peers || peers.alone()) return false;
+    const mark = await this.markLoss();
+    const setAside = await quarantineSegments({ ...this.location, fromIndex: 1, lostIndex: mark.index });
+    // Clear the configuration. With one that is older than the lost log, this node could elect itself.
+    await data.stable.saveSnapshot(group, { index: 0, term: 0, file: '', configuration: EMPTY_CONFIGURATION });
+    events.warn({ why, setAside, mark }, 'this node starts over and will resync everything from the leader');
+    return true;
+  }
+
+  /** The last entry that this node may have acknowledged and no longer has, according to the log and the stable store. */
+  async possibleLoss(log: SegmentedLog): Promise<LogPosition | undefined> {
+    const { group, data } = this.options;
+    const { stable } = data;
+    const marked = stable.lossMark(group);
+    const { lostAcknowledged } = log.recovery;
+    const known = lostAcknowledged === undefined || (marked && marked.index >= lostAcknowledged);
+    // The term of a lost entry is unknown, but it can't be above the stored one.
+    const cut = known ? undefined : { index: lostAcknowledged, term: this.hardState.term };
+    const mark = higher(higher(marked, cut), stable.logEnd(group));
+    if (!mark || isAtLeastAsUpToDate({ index: log.lastIndex, term: log.lastTerm }, mark)) {
+      if (marked) await stable.saveLossMark(group, undefined);
+      if (lostAcknowledged !== undefined) await log.settleLoss();
+      return undefined;
+    }
+    if (mark !== marked) await stable.saveLossMark(group, mark);
+    return mark;
+  }
+
+  private tryToOpen(): Promise<SegmentedLog> {
+    const { group, config, data, fatal, space } = this.options;
+    return SegmentedLog.open({
+      dir: this.dir,
+      files: data.files,
+      group,
+      segmentBytes: config.segmentBytes,
+      ...(group >= FIRST_STREAM_GROUP && STREAM_LOG),
+      ...(config.cacheBytes !== undefined && { cacheBytes: config.cacheBytes }),
+      segmentAge: segmentAgeOf(config.retentionAge),
+      space,
+      onFatal: fatal,
+    });
+  }
+
+  private async repair(error: LogDamageError): Promise<void> {
+    const { group, peers, data, events } = this.options;
+    const { damage } = error;
+    if (await this.repairLocally(damage)) return;
+    if (!peers || peers.alone()) throw new StartupError(error.message, 1);
+    events.warn({ ...damage, err: error }, 'the log is damaged; asking the peers for the entries');
+    // If the same location is corrupt again, either the disk loses writes or the fetched entries don't match the log.
+    const location = locationOf(damage);
+    const isRepeated = this.lastPeerRepair === location;
+    this.lastPeerRepair = location;
+    const repair = new LogRepair({ ...this.location, peers, events });
+    if (!isRepeated && (await repair.run(damage)) === 'repaired') return;
+    const mark = await this.markLoss();
+    const fromIndex = firstIndexOf(basename(damage.file)) ?? 1;
+    const setAside = await quarantineSegments({ ...this.location, fromIndex, lostIndex: mark.index });
+    // The remaining log may end before a configuration change, and under the initial configuration this node could
+    // elect itself.
+    const pointer = data.stable.snapshot(group);
+    if (pointer?.index === 0) {
+      await data.stable.saveSnapshot(group, { ...pointer, configuration: EMPTY_CONFIGURATION });
+    }
+    events.warn(
+      { ...damage, setAside, mark },
+      'no peer has the missing entries: the damaged part of the log is quarantined',
+    );
+  }
+
+  /** Tries a repair without peers. Flush marks and segment headers can be rebuilt from the entries around them. */
+  private async repairLocally(damage: LogDamage): Promise<boolean> {
+    const location = locationOf(damage);
+    if (this.locallyRepaired.has(location)) return false;
+    this.locallyRepaired.add(location);
+    try {
+      await repairSegment({ ...this.location, damage, batches: [], committed: 0 });
+    } catch (error) {
+      if (error instanceof LogDamageError || error instanceof RepairRefusedError) return false;
+      throw error;
+    }
+    this.options.events.warn({ ...damage }, 'a damaged segment was repaired; no entry was lost');
+    return true;
+  }
+
+  private get location() {
+    return { group: this.options.group, dir: this.dir, files: this.options.data.files };
+  }
+
+  /**
+   * Persists the highest position that this node may have acknowledged. Must be called before anything is quarantined.
+   * The position consists of the stored term and the highest index in the log, the snapshot pointer and earlier marks.
+   */
+  private async markLoss(): Promise<LogPosition> {
+    const { group, data } = this.options;
+    const { stable, files } = data;
+    const known = [
+      await highestIndexIn(files, this.dir),
+      stable.snapshot(group)?.index ?? 0,
+      stable.lossMark(group)?.index ?? 0,
+      stable.logEnd(group)?.index ?? 0,
+    ];
+    const mark = { index: Math.max(...known), term: this.hardState.term };
+    await stable.saveLossMark(group, mark);
+    return mark;
+  }
+}
+
+/**
+ * Returns the age at which a segment is rolled over. Without age-based retention it is one week. Otherwise a node with
+ * little traffic would write to one segment for years, and only finished segments are scrubbed or dropped by size.
+ * @param retentionAge in milliseconds
+ * @returns the age in microseconds
+ */
+function segmentAgeOf(retentionAge = WEEK_MS * SEGMENTS_PER_AGE): number {
+  return (retentionAge * 1_000) / SEGMENTS_PER_AGE;
+}
+
+function higher(a: LogPosition | undefined, b: LogPosition | undefined): LogPosition | undefined {
+  if (!a || !b) return a ?? b;
+  return isAtLeastAsUpToDate(a, b) ? a : b;
+}
+
+function locationOf({ file, position }: LogDamage): string {
+  return `${file}:${position}`;
+}

@@ -1,0 +1,285 @@
+import { join } from 'node:path';
+import { BatchKind, payloadOf } from '../../log/batch';
+import { DiskFullError, type WatchedDisk } from '../../platform/disk-space';
+import { isDiskFull } from '../../platform/files';
+import { OutcomeStore } from '../../log/outcomes';
+import type { SegmentedLog } from '../../log/segmented-log';
+import { decodeRulesVersion, Rules, RulesVersionError } from '../../ledger/rules-versions';
+import type { HardState, LogPosition, SnapshotMeta } from '../../raft/core';
+import { configurationsAbove, type ConfigurationAt } from '../../raft/replica/entries';
+import { NoUsableSnapshotError, Snapshotter } from '../../raft/replica/snapshotter';
+import { UnreadLog } from '../../raft/replica/unread-log';
+import { SnapshotError, SnapshotStore } from '../../raft/snapshot';
+import { StableStoreError, retryOnFullDisk } from '../../raft/stable';
+import { GroupRecovery, type GroupRecoveryOptions } from './group-recovery';
+import { NodeError } from '../node-port';
+import type { IdFileDamageError } from '../../ids/run-format';
+import { IDS_DIRECTORY, IdStore, type IdStoreOptions } from '../../ids/id-store';
+import { firstRulesOf, LedgerMachine } from '../ledger-machine';
+import type { Scheduler } from '../../platform/environment';
+import { StartupError } from '../../platform/startup-error';
+
+export interface GroupStorageOptions extends GroupRecoveryOptions {
+  readonly config: GroupRecoveryOptions['config'] & {
+    readonly dataDir: string;
+    readonly snapshotBytes: number;
+    /** Size limit of the log. It may change while the group runs. */
+    readonly retentionBytes: number | undefined;
+  };
+  /** The versions of the ledger rules that this program can apply. Only tests replace the default. */
+  readonly rules?: Rules | undefined;
+  /** Options of the id store. Tests use smaller runs, and no worker thread on a simulated disk. */
+  readonly ids?: Pick<IdStoreOptions, 'runRows' | 'keptRows' | 'runExtras' | 'keptExtras' | 'maker'> | undefined;
+  /** See OutcomeStoreOptions. */
+  readonly scheduler?: Pick<Scheduler, 'every'> | undefined;
+}
+
+const HASH_SEED_DIGITS = 8;
+
+/** Everything that one Raft group stores on this node's disk: votes, log, outcomes, snapshots and ids. */
+export class GroupStorage {
+  readonly space: WatchedDisk | undefined;
+  readonly log: SegmentedLog;
+  readonly outcomes: OutcomeStore;
+  readonly machine: LedgerMachine;
+  readonly ids: IdStore;
+  readonly snapshots: SnapshotStore;
+  readonly snapshotter: Snapshotter;
+  /** Tracks the parts of the log that retention must keep because a reader still needs them. */
+  readonly unread: UnreadLog;
+  readonly hardState: HardState;
+  /** The snapshot that the state was restored from. */
+  readonly snapshotMeta: SnapshotMeta;
+  /** The configurations in the log after that snapshot. */
+  readonly configurations: readonly ConfigurationAt[];
+  /** The last entry that this node may have acknowledged and no longer has. */
+  readonly mayHaveLost: LogPosition | undefined;
+
+  private constructor(
+    private readonly options: GroupStorageOptions,
+    parts: Omit<GroupStorage, 'space' | 'settleLoss' | 'close'>,
+  ) {
+    this.space = options.space;
+    this.log = parts.log;
+    this.outcomes = parts.outcomes;
+    this.machine = parts.machine;
+    this.ids = parts.ids;
+    this.snapshots = parts.snapshots;
+    this.snapshotter = parts.snapshotter;
+    this.unread = parts.unread;
+    this.hardState = parts.hardState;
+    this.snapshotMeta = parts.snapshotMeta;
+    this.configurations = parts.configurations;
+    this.mayHaveLost = parts.mayHaveLost;
+  }
+
+  /** Rejects with StartupError if the data on disk is unusable and no peer can repair it. */
+  static async open(options: GroupStorageOptions): Promise<GroupStorage> {
+    try {
+      return await GroupStorage.openParts(options);
+    } catch (error) {
+      if (!isOutOfSpace(error)) throw error;
+      const detail = error instanceof Error ? error.message : '';
+      throw new StartupError(
+        `${options.config.dataDir}: the disk is full (${detail}) Free some disk space, and start again`,
+        1,
+        { cause: error },
+      );
+    }
+  }
+
+  private static async openParts(options: GroupStorageOptions): Promise<GroupStorage> {
+    const { group, config, data, events, space, rules = new Rules() } = options;
+    const vote = data.stable.voteState(group);
+    if (vote.kind === 'doubtful') throw voteUnknown(config.dataDir, vote.why);
+    const { hardState } = vote;
+    const recovery = new GroupRecovery(options, hardState);
+    const log = await recovery.openLog();
+    logRecoveryResult(log, options);
+    const outcomes = await OutcomeStore.open({ log, files: data.files, space, scheduler: options.scheduler });
+    // Each node has its own seed, so that an attacker can't choose ids and names that collide in the hash tables of all
+    // nodes.
+    const hashSeed = Number.parseInt(data.nodeId.slice(0, HASH_SEED_DIGITS), 16);
+    const ids = await openIds(options, hashSeed);
+    const machine = new LedgerMachine(outcomes, hashSeed, rules, ids, firstRulesOf(group));
+    const snapshots = await openSnapshots(options);
+    const unread = new UnreadLog();
+    const snapshotter = new Snapshotter({
+      group,
+      store: snapshots,
+      stable: data.stable,
+      log,
+      machine,
+      snapshotBytes: config.snapshotBytes,
+      retentionBytes: () => config.retentionBytes,
+      unread,
+      space,
+      events,
+    });
+    const snapshotMeta = await restoreState(snapshotter, config.dataDir);
+    if (snapshotMeta instanceof NoUsableSnapshotError) {
+      await ids.stop();
+      await outcomes.close();
+      await log.close();
+      if (await recovery.startOver(snapshotMeta.message)) return GroupStorage.open(options);
+      throw new StartupError(`${config.dataDir}: ${snapshotMeta.message}`, 1);
+    }
+    events.debug({ index: snapshotMeta.index, offset: machine.nextOffset }, 'the state is restored');
+    // A partly received snapshot is not listed yet, so its attachments would be mistaken for orphans.
+    if (!(await snapshots.isReceiving())) await ids.removeOrphans(attachmentsOf(snapshots));
+    ids.beginMerging();
+    const configurations = await readConfigurations(log, snapshotMeta.index, rules, config.dataDir);
+    const mayHaveLost = await recovery.possibleLoss(log);
+    if (mayHaveLost && options.peers?.alone()) throw entriesLost(log, mayHaveLost, data.groupFolder(group));
+    return new GroupStorage(options, {
+      log,
+      outcomes,
+      machine,
+      ids,
+      snapshots,
+      snapshotter,
+      unread,
+      hardState,
+      snapshotMeta,
+      configurations,
+      mayHaveLost,
+    });
+  }
+
+  /**
+   * Deletes the loss mark, once this node has the lost entries again or it is certain that they were never committed.
+   */
+  async settleLoss(): Promise<void> {
+    const { group, data } = this.options;
+    await this.log.settleLoss();
+    await retryOnFullDisk(this.space, () => data.stable.saveLossMark(group, undefined));
+  }
+
+  async close(): Promise<void> {
+    await this.snapshotter.stop();
+    await this.ids.stop();
+    await this.outcomes.close();
+    try {
+      await this.log.close();
+    } catch (error) {
+      // Entries that were waiting for free space were never acknowledged, so it is safe to lose them.
+      if (!(error instanceof DiskFullError)) throw error;
+    }
+    await this.saveLogEnd();
+  }
+
+  /**
+   * Persists the end position of the log. If the tail is missing at the next startup, the log alone may not reveal
+   * that.
+   */
+  private async saveLogEnd(): Promise<void> {
+    const { group, data } = this.options;
+    const { durableIndex: index } = this.log;
+    const term = this.log.termAt(index);
+    if (term === undefined) throw new Error(`The log does not know the term of its last durable entry ${index}.`);
+    try {
+      await data.stable.saveLogEnd(group, { index, term });
+    } catch (error) {
+      // The previous value remains. It is an earlier end of the same log, so it is still a valid lower bound.
+      if (!isOutOfSpace(error)) throw error;
+    }
+  }
+}
+
+function logRecoveryResult(log: SegmentedLog, { events }: GroupStorageOptions): void {
+  const { torn } = log.recovery;
+  if (torn) {
+    const copy = torn.keptAs ? 'a copy of its bytes was saved' : 'there was no space to save a copy';
+    events.warn({ ...torn }, `a torn tail was cut off the log; ${copy}`);
+  }
+  events.debug({ firstIndex: log.firstIndex, lastIndex: log.lastIndex }, 'the log is open');
+}
+
+function openIds(options: GroupStorageOptions, seed: number): Promise<IdStore> {
+  const { group, data, events, fatal, ids } = options;
+  return IdStore.open({
+    directory: join(data.groupFolder(group), IDS_DIRECTORY),
+    files: data.files,
+    seed,
+    events,
+    fatal,
+    queryError: idsDamaged,
+    ...ids,
+  });
+}
+
+function openSnapshots({ group, data, space }: GroupStorageOptions): Promise<SnapshotStore> {
+  const directory = join(data.groupFolder(group), 'snapshots');
+  return SnapshotStore.open({ directory, files: data.files, clusterId: data.clusterId, group, space });
+}
+
+function attachmentsOf(store: SnapshotStore): ReadonlySet<string> {
+  return new Set(store.list().flatMap(({ meta }) => (meta.attachments ?? []).map(({ name }) => name)));
+}
+
+function isOutOfSpace(error: unknown): boolean {
+  if (error instanceof StableStoreError || error instanceof SnapshotError) return error.code === 'DISK_FULL';
+  return error instanceof DiskFullError || isDiskFull(error);
+}
+
+/**
+ * Restores the newest snapshot. If none is usable, returns the error instead of throwing it, since the node may be able
+ * to resync from its peers.
+ */
+async function restoreState(snapshotter: Snapshotter, dataDir: string): Promise<SnapshotMeta | NoUsableSnapshotError> {
+  try {
+    return await snapshotter.restoreNewest();
+  } catch (error) {
+    if (error instanceof NoUsableSnapshotError) return error;
+    throw startupErrorOf(error, dataDir);
+  }
+}
+
+/**
+ * Reads the configurations in the log after the snapshot. Also checks that this program supports every rules version
+ * that the log activates. Otherwise the node would start, and then exit as soon as it applies that entry.
+ */
+async function readConfigurations(
+  log: SegmentedLog,
+  after: number,
+  rules: Rules,
+  dataDir: string,
+): Promise<readonly ConfigurationAt[]> {
+  try {
+    return await configurationsAbove(log, after, (header, batch) => {
+      if (header.kind !== BatchKind.Version) return;
+      rules.check(decodeRulesVersion(payloadOf(batch)), `Entry ${header.index} of the log switches on`);
+    });
+  } catch (error) {
+    throw startupErrorOf(error, dataDir);
+  }
+}
+
+function startupErrorOf(error: unknown, dataDir: string): unknown {
+  if (!(error instanceof RulesVersionError)) return error;
+  return new StartupError(`${dataDir}: ${error.message}`, 1, { cause: error });
+}
+
+function entriesLost(log: SegmentedLog, lost: LogPosition, folder: string): StartupError {
+  const path = log.segmentViews().at(-1)?.path ?? folder;
+  return new StartupError(
+    `${path} from byte ${log.recovery.torn?.position ?? 0} on: entries ${log.lastIndex + 1} to ${lost.index} are missing. ` +
+      'They may have been acknowledged, and this node knows no other member that could have them. ' +
+      'Restore the data directory from a backup, or start the node with --start-join-addrs if there are other members',
+    1,
+  );
+}
+
+function voteUnknown(dataDir: string, why: string): StartupError {
+  return new StartupError(
+    `${dataDir}: this node no longer knows how it voted (${why}), and a second vote in the same term could split the cluster. ` +
+      'Remove the data directory and start the node with --start-join-addrs: it joins again under its name and gets everything from its peers',
+    1,
+  );
+}
+
+/** Returns the error for a query that needs a corrupt id file. */
+export function idsDamaged(damage: IdFileDamageError): NodeError {
+  const message = `${damage.message} Retry on this node or on another one.`;
+  return new NodeError('UNAVAILABLE', 'IDS_DAMAGED', message, { cause: damage });
+}

@@ -1,0 +1,167 @@
+/**
+ * Compact storage of outcomes. Most packed transfers are plain: they succeed exactly as submitted, between accounts of
+ * one ledger, so their outcomes can be derived from the log. If all transfers of a large chunk are plain, only the
+ * first outcome row is stored, with the flag FOR_CHUNK.
+ */
+import {
+  PLAIN_OK_WORD,
+  firstCorruptOutcome,
+  isOutcomeRowSet,
+  OUTCOME_ROW_BYTES,
+  OUTCOME_ROW_WORDS,
+  OutcomeFlag,
+  writeOutcomeChecksums,
+} from '../../ledger/commands/outcome-row';
+import { PACKED_ROW_BYTES, PACKED_ROW_WORDS } from '../../ledger/commands/packed-rows';
+import { highWord, lowWord, word, wordsOf } from '../../ledger/commands/words';
+import { BatchKind, payloadOf, readHeader } from '../../log/batch';
+import { type Chunk, ChunkFormatError, iterateChunks, RecordType } from '../../log/chunk';
+
+/**
+ * Minimum chunk size for compact storage. For smaller chunks, writing all rows along with the next chunk's is faster
+ * than a separate write.
+ */
+const MIN_ROWS = 256;
+/** Byte offset of the flags in a packed row. */
+const FLAGS_AT = 60;
+
+/** Outcome rows as they are stored. */
+export interface StoredRows {
+  /** Offset of the first record. */
+  readonly offset: number;
+  readonly rows: Buffer;
+}
+
+interface PackedChunk {
+  /** Offset of the first record. */
+  readonly offset: number;
+  readonly count: number;
+  readonly body: Buffer;
+}
+
+/**
+ * Returns the outcome rows that have to be stored for a batch.
+ * @param rows the sealed outcome rows of all records in the batch
+ */
+export function rowsToStore(batch: Buffer, rows: Buffer): readonly StoredRows[] {
+  const { baseOffset } = readHeader(batch);
+  const stored: StoredRows[] = [];
+  let kept = 0;
+  const keepUntil = (at: number): void => {
+    if (at > kept) stored.push({ offset: baseOffset + kept / OUTCOME_ROW_BYTES, rows: rows.subarray(kept, at) });
+  };
+  for (const chunk of packedChunks(batch)) {
+    const at = (chunk.offset - baseOffset) * OUTCOME_ROW_BYTES;
+    const end = at + chunk.count * OUTCOME_ROW_BYTES;
+    if (!isPlain(chunk, rows.subarray(at, end))) continue;
+    keepUntil(at);
+    stored.push({ offset: chunk.offset, rows: rowForChunk(rows.subarray(at, end), chunk.offset) });
+    kept = end;
+  }
+  keepUntil(rows.length);
+  return stored;
+}
+
+/**
+ * Reads stored rows, and reconstructs those that compact storage omitted.
+ * @param batches all batches that have records in this range
+ * @param read returns stored rows, with zeros for missing ones
+ */
+export async function readExpandedRows(
+  offset: number,
+  count: number,
+  batches: readonly Buffer[],
+  read: (offset: number, count: number) => Promise<Buffer>,
+): Promise<Buffer> {
+  const rows = await read(offset, count);
+  for (const batch of batches) {
+    for (const chunk of packedChunks(batch)) {
+      const from = Math.max(offset, chunk.offset);
+      const to = Math.min(offset + count, chunk.offset + chunk.count);
+      const at = (from - offset) * OUTCOME_ROW_BYTES;
+      if (from >= to || (isOutcomeRowSet(rows, at) && !isForChunk(rows, at))) continue;
+      const first = from === chunk.offset ? rows.subarray(at, at + OUTCOME_ROW_BYTES) : await read(chunk.offset, 1);
+      // Leave a corrupt row as it is, so that the caller reports it.
+      if (!isForChunk(first) || firstCorruptOutcome(first, chunk.offset) >= 0) continue;
+      const reconstructed = plainRows(chunk, first);
+      reconstructed.copy(rows, at, (from - chunk.offset) * OUTCOME_ROW_BYTES, (to - chunk.offset) * OUTCOME_ROW_BYTES);
+    }
+  }
+  return rows;
+}
+
+/** The chunks of packed rows that are large enough to be stored as one row. */
+function packedChunks(batch: Buffer): readonly PackedChunk[] {
+  const { kind, baseOffset, count } = readHeader(batch);
+  if (kind !== BatchKind.Records || count < MIN_ROWS) return [];
+  const found: PackedChunk[] = [];
+  let offset = baseOffset;
+  for (const { type, width, count: records, body } of chunksOf(batch)) {
+    const isPacked = type === RecordType.Ledger && width === PACKED_ROW_BYTES && records >= MIN_ROWS;
+    if (isPacked && offset + records <= baseOffset + count) found.push({ offset, count: records, body });
+    offset += records;
+  }
+  return found;
+}
+
+/** Returns no chunks for a malformed batch. The error is reported when the records are read. */
+export function chunksOf(batch: Buffer): readonly Chunk[] {
+  try {
+    return iterateChunks(payloadOf(batch));
+  } catch (error) {
+    if (error instanceof ChunkFormatError) return [];
+    throw error;
+  }
+}
+
+/**
+ * Whether `plainRows` would reproduce all of these rows. A transfer with flags is never plain, since flags can change
+ * its amount.
+ */
+function isPlain({ count, body }: PackedChunk, rows: Buffer): boolean {
+  const words = wordsOf(rows, rows.length);
+  const ledger = word(words, 1);
+  for (let i = 0; i < count; i++) {
+    const at = i * OUTCOME_ROW_WORDS;
+    if (words[at] !== PLAIN_OK_WORD || words[at + 1] !== ledger) return false;
+    if (body.readUInt32LE(i * PACKED_ROW_BYTES + FLAGS_AT) !== 0) return false;
+  }
+  return true;
+}
+
+function isForChunk(rows: Buffer, at = 0): boolean {
+  return (rows.readUInt16LE(at + 2) & OutcomeFlag.FOR_CHUNK) !== 0;
+}
+
+function rowForChunk(rows: Buffer, offset: number): Buffer {
+  const row = Buffer.alloc(OUTCOME_ROW_BYTES);
+  rows.copy(row, 0, 0, OUTCOME_ROW_BYTES);
+  row.writeUInt16LE(row.readUInt16LE(2) | OutcomeFlag.FOR_CHUNK, 2);
+  writeOutcomeChecksums(row, offset);
+  return row;
+}
+
+/**
+ * Reconstructs the outcome rows of a plain chunk.
+ * @param first the single row that is stored for the chunk
+ */
+function plainRows({ offset, count, body }: PackedChunk, first: Buffer): Buffer {
+  const shared = wordsOf(first, OUTCOME_ROW_BYTES);
+  const packed = wordsOf(body, body.length);
+  const rows = Buffer.alloc(count * OUTCOME_ROW_BYTES);
+  const words = wordsOf(rows, rows.length);
+  for (let i = 0; i < count; i++) {
+    const at = i * OUTCOME_ROW_WORDS;
+    const from = i * PACKED_ROW_WORDS;
+    words[at] = PLAIN_OK_WORD;
+    words[at + 1] = word(shared, 1);
+    words[at + 2] = word(packed, from + 4);
+    words[at + 4] = word(packed, from + 6);
+    words[at + 6] = lowWord(offset + i);
+    words[at + 7] = highWord(offset + i);
+    for (let part = 8; part < 12; part++) words[at + part] = word(packed, from + part);
+    for (let part = 12; part < 15; part++) words[at + part] = word(shared, part);
+  }
+  writeOutcomeChecksums(rows, offset);
+  return rows;
+}

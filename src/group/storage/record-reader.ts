@@ -1,0 +1,183 @@
+import { NodeError, type LogRecordView, type RecordPage } from '../node-port';
+import { payloadOf, readHeader, type BatchHeader } from '../../log/batch';
+import { ChunkFormatError, RecordType, iterateChunks, type Chunk } from '../../log/chunk';
+import { decodeProducedRecord } from '../../log/produced-record';
+import { LogDamageError, LogRangeError } from '../../log/log-errors';
+import type { LogStore } from '../../log/log-store';
+import { OUTCOME_ROW_BYTES, isOutcomeRowSet } from '../../ledger/commands/outcome-row';
+import {
+  recordValue,
+  type AccountNameLookup,
+  type HoldLookup,
+  type LedgerCodeLookup,
+} from '../../ledger/commands/record-value';
+import { OutcomeDamageError, type OutcomeManager } from './outcome-manager';
+
+interface RecordReaderOptions {
+  readonly log: LogStore;
+  /**
+   * Reads outcome rows. Rejects with OutcomeDamageError if they are corrupt, and with LogRangeError if the log has
+   * dropped the records.
+   */
+  readonly readOutcomes: OutcomeManager['read'];
+  /** Replaces corrupt outcomes with a peer's copy. Resolves to false if no peer provided one. */
+  readonly repairOutcomes: (damage: OutcomeDamageError) => Promise<boolean>;
+  /** Returns the error for a missing outcome. */
+  readonly damageAt: (offset: number) => OutcomeDamageError;
+  readonly ledgerCodes: LedgerCodeLookup;
+  readonly holds: HoldLookup;
+  readonly accountNames?: AccountNameLookup;
+  readonly appliedIndex: () => number;
+  /** The offset after the last applied record. */
+  readonly nextOffset: () => number;
+  /** Gets records that this node no longer has from a peer. Resolves to undefined if no peer has them. */
+  readonly fromPeers: (from: number, maxBytes: number, deadlineMs: number) => Promise<RecordPage | undefined>;
+}
+
+/** Counted for each record in addition to its value, so that pages of empty values are limited too. */
+const RECORD_OVERHEAD_BYTES = 32;
+const RETRY_AFTER_MS = 500;
+
+/** Reads committed records and their outcomes by offset. */
+export class RecordReader {
+  constructor(private readonly options: RecordReaderOptions) {}
+
+  /** Reads the records from `from` on, from this node's log or from a peer. Rejects with NodeError. */
+  async page(from: number, maxBytes: number, deadlineMs: number): Promise<RecordPage> {
+    const nextOffset = this.options.nextOffset();
+    if (from >= nextOffset) return { records: [], firstOffset: this.options.log.firstOffset, nextOffset };
+    const found =
+      (await this.readLocalWithRepair(from, maxBytes)) ?? (await this.options.fromPeers(from, maxBytes, deadlineMs));
+    if (found) return found;
+    const { firstOffset } = this.options.log;
+    if (from < firstOffset) return { records: [], firstOffset, nextOffset };
+    // Fail instead of returning an empty page, which would make a client that tails the log retry in a tight loop.
+    throw new NodeError(
+      'UNAVAILABLE',
+      'NOT_READY',
+      `The records from offset ${from} on exist, but neither this node nor a peer that answers can read them now; try again.`,
+      { retryAfterMs: RETRY_AFTER_MS },
+    );
+  }
+
+  /**
+   * Reads from the local log and repairs corrupt outcomes. Resolves to undefined if the log starts after `from` or is
+   * corrupt, so that the caller falls back to a peer.
+   * @param repaired offset up to which outcomes were repaired
+   */
+  private async readLocalWithRepair(from: number, maxBytes: number, repaired = -1): Promise<RecordPage | undefined> {
+    if (from < this.options.log.firstOffset) return undefined;
+    try {
+      const page = await this.readLocal(from, maxBytes);
+      return page.records.length > 0 ? page : undefined;
+    } catch (error) {
+      if (error instanceof LogDamageError) return undefined;
+      if (!(error instanceof OutcomeDamageError) || error.offset <= repaired) throw error;
+      // The next attempt may find more corrupt outcomes after this offset.
+      return (await this.options.repairOutcomes(error))
+        ? this.readLocalWithRepair(from, maxBytes, error.offset)
+        : undefined;
+    }
+  }
+
+  /** Reads records from this node's log. The page is empty if the log starts after `from`. */
+  async readLocal(from: number, maxBytes: number): Promise<RecordPage> {
+    try {
+      return await this.read(from, maxBytes);
+    } catch (error) {
+      if (!(error instanceof LogRangeError)) throw error;
+      // The records were dropped during the read.
+      return { records: [], firstOffset: this.options.log.firstOffset, nextOffset: this.options.nextOffset() };
+    }
+  }
+
+  private async read(from: number, maxBytes: number): Promise<RecordPage> {
+    const { log } = this.options;
+    const nextOffset = this.options.nextOffset();
+    const records: LogRecordView[] = [];
+    let bytes = 0;
+    let offset = from;
+    let index = from < log.firstOffset || from >= nextOffset ? undefined : await log.indexOfOffset(from);
+    while (index !== undefined && offset < nextOffset && (bytes < maxBytes || records.length === 0)) {
+      const batches = await log.read(index, Math.max(1, maxBytes - bytes));
+      if (batches.length === 0) break;
+      for (const batch of batches) {
+        const header = readHeader(batch);
+        index = header.index + 1;
+        if (header.index > this.options.appliedIndex()) return { records, firstOffset: log.firstOffset, nextOffset };
+        if (header.count === 0) continue;
+        bytes += await this.addRecords(batch, header, offset, maxBytes - bytes, records);
+        offset = header.baseOffset + header.count;
+        if (bytes >= maxBytes) break;
+      }
+    }
+    return { records, firstOffset: log.firstOffset, nextOffset };
+  }
+
+  /**
+   * Appends the records of one batch to `into`, starting at offset `from`, up to `remainingBytes`. Resolves to the
+   * number of bytes added.
+   */
+  private async addRecords(
+    batch: Buffer,
+    header: BatchHeader,
+    from: number,
+    remainingBytes: number,
+    into: LogRecordView[],
+  ): Promise<number> {
+    const skip = Math.max(0, from - header.baseOffset);
+    const outcomes = await this.options.readOutcomes(header.baseOffset + skip, header.count - skip, [batch]);
+    let ordinal = 0;
+    let bytes = 0;
+    for (const chunk of chunksOf(batch, header)) {
+      for (let at = Math.max(0, skip - ordinal); at < chunk.count; at += 1) {
+        if (bytes >= remainingBytes && into.length > 0) return bytes;
+        const indexInBatch = ordinal + at;
+        const row = (indexInBatch - skip) * OUTCOME_ROW_BYTES;
+        if (chunk.type === RecordType.Ledger && !isOutcomeRowSet(outcomes, row)) {
+          throw this.options.damageAt(header.baseOffset + indexInBatch);
+        }
+        const content = this.contentOf(chunk, at, outcomes, row);
+        into.push({
+          offset: header.baseOffset + indexInBatch,
+          term: header.term,
+          timestamp: header.time,
+          ...content,
+          ...(chunk.subject !== '' && { subject: chunk.subject }),
+        });
+        bytes += content.value.length + (content.key?.length ?? 0) + chunk.subject.length + RECORD_OVERHEAD_BYTES;
+      }
+      ordinal += chunk.count;
+    }
+    return bytes;
+  }
+
+  private contentOf(
+    chunk: Chunk,
+    at: number,
+    outcomes: Buffer,
+    row: number,
+  ): Pick<LogRecordView, 'type' | 'value' | 'key'> {
+    const bytes = chunk.record(at);
+    if (chunk.type === RecordType.Produced) {
+      const { value, key } = decodeProducedRecord(bytes);
+      return { type: RecordType.Value, value, ...(key.length > 0 && { key }) };
+    }
+    const { ledgerCodes, holds, accountNames } = this.options;
+    const value = recordValue(chunk.type, chunk.width, bytes, outcomes, row, ledgerCodes, holds, accountNames);
+    return { type: chunk.type, value };
+  }
+}
+
+function chunksOf(batch: Buffer, header: BatchHeader): readonly Chunk[] {
+  try {
+    return iterateChunks(payloadOf(batch));
+  } catch (error) {
+    if (!(error instanceof ChunkFormatError)) throw error;
+    throw new NodeError(
+      'FAILED_PRECONDITION',
+      'RECORD_UNDECODABLE',
+      `Batch ${header.index} was committed, but its records are malformed: ${error.message}`,
+    );
+  }
+}

@@ -1,0 +1,127 @@
+import type { FreeSpaceMonitor } from '../../platform/disk-space';
+import type { LogScrub } from '../../log/log-scrub';
+import type { SegmentedLog } from '../../log/segmented-log';
+import { AgeRetention } from '../../raft/replica/age-retention';
+import { RESERVE_FILE_BYTES } from '../../platform/reserve-file';
+import type { EventLog, Scheduler } from '../../platform/environment';
+import type { Snapshotter } from '../../raft/replica/snapshotter';
+import type { UnreadLog } from '../../raft/replica/unread-log';
+import type { SnapshotStore } from '../../raft/snapshot';
+
+interface StorageMaintenanceOptions {
+  readonly log: SegmentedLog;
+  readonly snapshots: SnapshotStore;
+  readonly snapshotter: Pick<Snapshotter, 'take' | 'runMaintenance' | 'isLogHeld'>;
+  readonly appliedIndex: () => number;
+  /** Maximum age of log entries in milliseconds. Undefined means no age limit. */
+  readonly retentionAge: number | undefined;
+  /** The parts of the log that retention must keep because a reader still needs them. */
+  readonly unread?: UnreadLog | undefined;
+  /** Returns the current log time, see Replica.logMicros. */
+  readonly logMicros: () => number;
+  readonly scheduler: Pick<Scheduler, 'every'>;
+  readonly events: EventLog;
+  /** Creates the reserve file, which is deleted to free space when the node starts on a full disk. */
+  readonly ensureReserveFile?: () => Promise<void>;
+  readonly space?: Pick<FreeSpaceMonitor, 'hasSpaceFor'>;
+}
+
+/** Interval between scrub steps. A step reads up to 1 MiB, so the scrub reads at most 2 MiB per second. */
+const SCRUB_INTERVAL_MS = 500;
+const SNAPSHOT_RETRY_INTERVAL_MS = 1_000;
+const RETENTION_INTERVAL_MS = 5_000;
+const RESERVE_FILE_INTERVAL_MS = 1_000;
+const DIRECTORY_CHECK_INTERVAL_MS = 1_000;
+
+/**
+ * Periodic storage maintenance: scrubbing, age-based retention, creating the reserve file, and retrying snapshots that
+ * failed on a full disk.
+ */
+export class StorageMaintenance {
+  private readonly age: AgeRetention | undefined;
+  private readonly scrub: LogScrub;
+  private retentionRun: Promise<void> | undefined;
+  private reserveFileCreation: Promise<void> | undefined;
+  private timerCancellers: (() => void)[] = [];
+  /** The log's batch count at the last call of `isBusy`. */
+  private lastBatches = 0;
+
+  constructor(private readonly options: StorageMaintenanceOptions) {
+    const { log, snapshots: store, snapshotter, appliedIndex, retentionAge, unread, events } = options;
+    const takeSnapshot = (): Promise<number> => snapshotter.take();
+    const isHeld = (): boolean => snapshotter.isLogHeld;
+    if (retentionAge !== undefined) {
+      this.age = new AgeRetention({
+        log,
+        store,
+        takeSnapshot,
+        appliedIndex,
+        age: retentionAge * 1_000,
+        isHeld,
+        unread,
+      });
+    }
+    this.scrub = log.scrub(
+      () => this.isBusy(),
+      (error) => events.warn({ err: error }, 'the scrub could not read a segment; continuing with the next one'),
+    );
+    log.damage.subscribe((damage, error) =>
+      events.error(
+        { ...damage, err: error },
+        'the log is damaged: reads use the peers instead, and the next start of this node repairs it',
+      ),
+    );
+  }
+
+  start(): void {
+    const { scheduler, snapshotter } = this.options;
+    this.timerCancellers = [
+      scheduler.every(SCRUB_INTERVAL_MS, () => this.scrub.tick()),
+      scheduler.every(SNAPSHOT_RETRY_INTERVAL_MS, () => snapshotter.runMaintenance()),
+      scheduler.every(RETENTION_INTERVAL_MS, () => this.enforceAgeRetention()),
+      scheduler.every(RESERVE_FILE_INTERVAL_MS, () => this.createReserveFile()),
+      scheduler.every(DIRECTORY_CHECK_INTERVAL_MS, () => this.options.log.checkFileStillExists()),
+    ];
+  }
+
+  /** Resolves when the current work has finished. */
+  async stop(): Promise<void> {
+    for (const stop of this.timerCancellers.splice(0)) stop();
+    this.scrub.stop();
+    await this.retentionRun;
+    await this.reserveFileCreation;
+  }
+
+  private enforceAgeRetention(): void {
+    const { logMicros, events } = this.options;
+    if (!this.age || this.retentionRun) return;
+    this.retentionRun = this.age
+      .enforce(logMicros())
+      .catch((error: unknown) => {
+        events.warn({ err: error }, 'old segments were not dropped; trying again');
+      })
+      .finally(() => {
+        this.retentionRun = undefined;
+      });
+  }
+
+  /**
+   * Creates the reserve file. Once is enough, because it is deleted only at startup. It is not needed while the log is
+   * smaller than the reserve.
+   */
+  private createReserveFile(): void {
+    const { log, space, ensureReserveFile, events } = this.options;
+    if (this.reserveFileCreation || !ensureReserveFile || !space?.hasSpaceFor(RESERVE_FILE_BYTES)) return;
+    if (log.segmentViews().reduce((sum, { bytes }) => sum + bytes, 0) < RESERVE_FILE_BYTES) return;
+    this.reserveFileCreation = ensureReserveFile().catch((error: unknown) => {
+      events.warn({ err: error }, 'the reserve file (ballast) was not created: starting on a full disk may fail');
+    });
+  }
+
+  private isBusy(): boolean {
+    const { batches } = this.options.log.stats();
+    const written = batches !== this.lastBatches;
+    this.lastBatches = batches;
+    return written;
+  }
+}

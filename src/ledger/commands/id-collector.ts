@@ -1,0 +1,93 @@
+import { type Chunk, RecordType } from '../../log/chunk';
+import { CommandRange, decodeNonTransfer, LogRecordField } from './command-codec';
+import { writeOriginKey } from './origin-key';
+import { PACKED_ROW_BYTES, PACKED_ROW_WORDS } from './packed-rows';
+import { decodeTransfer } from './transfer-codec';
+import { type IdFields, IdKind, TransferFields } from './transfer-fields';
+import { WireReader } from './wire';
+import { wordsOf } from './words';
+
+const LENGTH_BYTES = 4;
+const ID_WORDS = 4;
+/**
+ * Maximum number of lookup keys per record: the transfer's own id, the pending id, the id of the reversed transfer, and
+ * the origin key of a reversed cross-partition transfer.
+ */
+const MAX_IDS_PER_RECORD = 4;
+
+/**
+ * Collects the ids that a batch's transfers use or refer to, so that they can be looked up in the archive before the
+ * batch is applied.
+ */
+export class IdCollector {
+  private readonly wire = new WireReader();
+  private readonly range = new CommandRange();
+  private readonly fields = new TransferFields();
+  private words = new Uint32Array(0);
+  private used = 0;
+
+  /**
+   * Returns four words per id, in record order and possibly with duplicates. The result is valid until the next call.
+   */
+  collect(chunks: readonly Chunk[]): Uint32Array {
+    this.used = 0;
+    for (const chunk of chunks) {
+      if (chunk.type !== RecordType.Ledger) continue;
+      if (chunk.width === PACKED_ROW_BYTES) this.addPackedRows(chunk.body, chunk.count);
+      else if (chunk.width === 0) this.addMessages(chunk.body, chunk.count);
+    }
+    return this.words.subarray(0, this.used);
+  }
+
+  private addPackedRows(body: Buffer, count: number): void {
+    this.ensureCapacity(count);
+    const { words } = this;
+    const rows = wordsOf(body, count * PACKED_ROW_BYTES);
+    for (let i = 0, at = 0; i < count; i++, at += PACKED_ROW_WORDS, this.used += ID_WORDS) {
+      for (let j = 0; j < ID_WORDS; j++) words[this.used + j] = rows[at + j] as number;
+    }
+  }
+
+  private addMessages(body: Buffer, count: number): void {
+    this.ensureCapacity(count * MAX_IDS_PER_RECORD);
+    const { fields, range } = this;
+    for (let i = 0, at = 0; i < count; i++) {
+      const start = at + LENGTH_BYTES;
+      at = start + body.readUInt32LE(at);
+      range.find(body, start, at);
+      if (range.field === LogRecordField.START_CROSSING) this.addCrossTransfer(body);
+      else if (range.field !== LogRecordField.TRANSFER) continue;
+      if (!decodeTransfer(this.wire, fields, body, range.start, range.end)) continue;
+      this.addId(fields.id);
+      this.addId(fields.pending);
+      this.addId(fields.reverses);
+    }
+  }
+
+  /**
+   * For a reversal, adds the origin key of the reversed transfer. Then narrows `range` to the nested transfer command.
+   */
+  private addCrossTransfer(body: Buffer): void {
+    const { range, words } = this;
+    const command = decodeNonTransfer(range.field, body, range.start, range.end);
+    if (command?.kind === 'start_crossing' && command.reversed !== undefined) {
+      writeOriginKey(command.to, command.reversed, words.subarray(this.used, (this.used += ID_WORDS)));
+    }
+    range.findInner(body, 1);
+  }
+
+  /** Invalid ids are skipped, because a transfer with an invalid id is refused without a lookup. */
+  private addId(id: IdFields): void {
+    if (id.kind === IdKind.NONE || !this.fields.isIdValid(id)) return;
+    this.words.set(id.words, this.used);
+    this.used += ID_WORDS;
+  }
+
+  private ensureCapacity(ids: number): void {
+    const needed = this.used + ids * ID_WORDS;
+    if (needed <= this.words.length) return;
+    const grown = new Uint32Array(Math.max(needed, 2 * this.words.length));
+    grown.set(this.words.subarray(0, this.used));
+    this.words = grown;
+  }
+}

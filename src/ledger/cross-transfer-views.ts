@@ -1,0 +1,108 @@
+import { decodeTransferCommand } from './commands/command-codec';
+import { type CrossTransferRequest } from './commands/commands';
+import { invariant } from './invariant';
+import {
+  type IncomingCrossTransfer,
+  type IncomingStatus,
+  type CrossTransferDecision,
+  type TransactionRange,
+  type CrossTransferKind,
+  type OpenCrossTransfer,
+  type MultiPayerInfo,
+} from './tables/cross-transfer-table';
+import { type Tables } from './tables/tables';
+
+/**
+ * A cross-partition transfer as seen by the payer's partition. It is either undecided or waiting for the payee's side
+ * to settle.
+ */
+export interface CrossTransferView {
+  /**
+   * Offset of the record that started the transfer. Together with the payer's partition, it identifies the transfer.
+   */
+  readonly start: number;
+  /** Time of the start record, in microseconds since the Unix epoch. */
+  readonly time: number;
+  /** The payee's partition. */
+  readonly to: number;
+  readonly kind: CrossTransferKind;
+  /** Undefined for an expiry. */
+  readonly transfer: CrossTransferRequest | undefined;
+  /** Code and scale of the transfer's ledger. */
+  readonly ledger: string;
+  readonly scale: number;
+  /** Amount that is on hold or was moved, in minor units. */
+  readonly amount: bigint;
+  /** The caller that requested the transfer, or empty if the caller was not authenticated. */
+  readonly subject: string;
+  /** The transaction that the transfer belongs to. All of its transfers are posted or cancelled together. */
+  readonly group: TransactionRange | undefined;
+  /** For a post, void or expiry: the offset at which the pending transfer started. */
+  readonly holdStart: number;
+  /** Undefined until the transfer is decided. */
+  readonly decision: CrossTransferDecision | undefined;
+  /** Set if the transfer belongs to a multi-payer transaction. */
+  readonly multiPayer: MultiPayerInfo | undefined;
+}
+
+/** A cross-partition transfer as seen by the payee's partition. */
+export interface IncomingTransferView {
+  /** The payer's partition, and the offset in it of the record that started the transfer. */
+  readonly from: number;
+  readonly start: number;
+  readonly status: IncomingStatus;
+  /** True if the cancellation arrived before the transfer did. */
+  readonly isOutOfOrder: boolean;
+  readonly result: number;
+  /** The command, with its id converted to text. Undefined unless the amount is on hold. */
+  readonly transfer: CrossTransferRequest | undefined;
+  readonly ledger: string;
+  readonly scale: number;
+  /** Minor units. */
+  readonly amount: bigint;
+}
+
+export function crossTransferView(tables: Tables, crossTransfer: OpenCrossTransfer): CrossTransferView {
+  const { start, time, to, kind, transfer, moved, subject, group, holdStart, decision, debit, multiPayer } =
+    crossTransfer;
+  // A proposal has no accounts in this partition.
+  const ledger = debit === 0 ? undefined : tables.ledgers.byNumber(tables.accounts.ledgerOf(debit));
+  return {
+    start,
+    time,
+    to,
+    kind,
+    transfer: transfer.length === 0 ? undefined : commandOf(transfer),
+    ledger: ledger?.code ?? '',
+    scale: ledger?.scale ?? 0,
+    amount: moved,
+    subject: tables.subjects.name(subject),
+    group,
+    holdStart,
+    decision,
+    multiPayer,
+  };
+}
+
+export function incomingTransferView(tables: Tables, crossTransfer: IncomingCrossTransfer): IncomingTransferView {
+  const { from, start, status, result, debit, amount, transfer } = crossTransfer;
+  const ledger = debit === 0 ? undefined : tables.ledgers.byNumber(tables.accounts.ledgerOf(debit));
+  return {
+    from,
+    start,
+    status,
+    isOutOfOrder: status === 'cancelled' && debit === 0,
+    result,
+    transfer: transfer.length === 0 ? undefined : commandOf(transfer),
+    ledger: ledger?.code ?? '',
+    scale: ledger?.scale ?? 0,
+    amount,
+  };
+}
+
+function commandOf(transfer: Buffer): CrossTransferRequest {
+  const command = decodeTransferCommand(transfer, 0, transfer.length);
+  const hasBothAccounts = command?.debit !== undefined && command.credit !== undefined;
+  invariant(hasBothAccounts, 'A stored cross-partition transfer must decode to a command with both accounts.');
+  return command as CrossTransferRequest;
+}

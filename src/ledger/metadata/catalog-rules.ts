@@ -1,0 +1,74 @@
+import { type CreateStreamCommand, type DeleteStreamCommand, type PlaceGroupCommand } from '../commands/commands';
+import { isStreamName } from '../commands/identifiers';
+import { OutcomeFlag } from '../commands/outcome-row';
+import { ResultCode } from '../commands/result-codes';
+import { type CatalogTable, FIRST_STREAM_GROUP } from './catalog-table';
+import { type PositionTable } from './position-table';
+import { type ApplyContext } from '../rules/apply-context';
+
+export const MAX_STREAMS = 10_000;
+export const MAX_STREAM_PARTITIONS = 1_024;
+/** Maximum number of Raft groups in the catalog, counting the partitions of all streams and of the ledger. */
+export const MAX_GROUPS = 16_384;
+export const MAX_GROUP_MEMBERS = 16;
+const NODE_ID_MAX_BYTES = 128;
+
+/**
+ * Applies the catalog commands. They reuse existing result codes, because the number of codes is part of the state
+ * hash: EXISTS means that the name is taken, LIMIT_VIOLATED that there are too many streams or groups, and
+ * ACCOUNT_NOT_FOUND that the stream or group is unknown.
+ */
+export class CatalogRules {
+  constructor(
+    private readonly catalog: CatalogTable,
+    private readonly positions: PositionTable,
+  ) {}
+
+  /** The command is idempotent, so it can be retried if its outcome is unknown. */
+  createStream({ name, partitions }: CreateStreamCommand, context: ApplyContext): void {
+    const { catalog } = this;
+    if (!isStreamName(name) || !(partitions >= 1 && partitions <= MAX_STREAM_PARTITIONS)) {
+      return writeResult(context, ResultCode.MALFORMED_RECORD);
+    }
+    const existing = catalog.stream(name);
+    if (existing?.partitions.length === partitions) return writeResult(context, ResultCode.OK, OutcomeFlag.REPLAYED);
+    if (existing) return writeResult(context, ResultCode.EXISTS);
+    if (catalog.streamCount >= MAX_STREAMS || catalog.groupCount + partitions > MAX_GROUPS) {
+      return writeResult(context, ResultCode.LIMIT_VIOLATED);
+    }
+    catalog.create(name, partitions, context.time);
+    writeResult(context, ResultCode.OK);
+  }
+
+  deleteStream({ name }: DeleteStreamCommand, context: ApplyContext): void {
+    if (!this.catalog.stream(name)) return writeResult(context, ResultCode.ACCOUNT_NOT_FOUND);
+    this.catalog.delete(name);
+    this.positions.deleteStream(name);
+    writeResult(context, ResultCode.OK);
+  }
+
+  /** A ledger partition is added to the catalog by its first placement. A stream's partition must already be there. */
+  placeGroup({ group, members }: PlaceGroupCommand, context: ApplyContext): void {
+    const { catalog } = this;
+    const sorted = [...new Set(members)].sort();
+    const areValid = sorted.every((id) => id !== '' && Buffer.byteLength(id) <= NODE_ID_MAX_BYTES);
+    if (group < 1 || sorted.length === 0 || sorted.length > MAX_GROUP_MEMBERS || !areValid) {
+      return writeResult(context, ResultCode.MALFORMED_RECORD);
+    }
+    const existing = catalog.group(group);
+    if (!existing && group >= FIRST_STREAM_GROUP) return writeResult(context, ResultCode.ACCOUNT_NOT_FOUND);
+    if (!existing && catalog.groupCount >= MAX_GROUPS) return writeResult(context, ResultCode.LIMIT_VIOLATED);
+    const placement = existing ?? { group, stream: '', partition: group, members: [] };
+    if (areEqualLists(placement.members, sorted)) return writeResult(context, ResultCode.OK, OutcomeFlag.REPLAYED);
+    catalog.setGroup({ ...placement, members: sorted, isBootstrap: placement.members.length === 0 });
+    writeResult(context, ResultCode.OK);
+  }
+}
+
+function areEqualLists(left: readonly string[], right: readonly string[]): boolean {
+  return left.length === right.length && left.every((text, i) => text === right[i]);
+}
+
+function writeResult(context: ApplyContext, result: ResultCode, flags = 0): void {
+  context.write(result, flags, 0, 0, undefined);
+}

@@ -1,0 +1,79 @@
+import { type ProducerSequence } from '../../log/produced-record';
+import { IdempotencyKeyTable } from './idempotency-key-table';
+
+/** Number of recent runs of records whose offsets are stored for each producer. */
+export const MAX_RUNS_PER_PRODUCER = 5;
+/** How long idle producers and idempotency keys are retained: one day, in microseconds of log time. */
+export const PRODUCER_RETENTION_MICROS = 86_400_000_000;
+
+/** Records of one producer that follow each other directly in the log. */
+export interface ProducerRun {
+  readonly sequence: number;
+  readonly offset: number;
+  count: number;
+}
+
+export interface ProducerState {
+  readonly epoch: number;
+  /** Sequence number of the producer's next record. All earlier records have been appended. */
+  next: number;
+  /** Time of the producer's last record. */
+  time: number;
+  /** The most recent runs, oldest first. */
+  readonly runs: ProducerRun[];
+}
+
+/**
+ * Tracks what producers have written, so that the leader can detect a duplicate record before appending it. All data is
+ * derived from the log and is therefore the same on every node.
+ */
+export class ProducerTable {
+  readonly keys = new IdempotencyKeyTable(PRODUCER_RETENTION_MICROS);
+  /** Ordered by the time of each producer's last record. */
+  private readonly byId = new Map<bigint, ProducerState>();
+
+  get isEmpty(): boolean {
+    return this.byId.size === 0 && this.keys.isEmpty;
+  }
+
+  get count(): number {
+    return this.byId.size;
+  }
+
+  find(id: bigint): ProducerState | undefined {
+    return this.byId.get(id);
+  }
+
+  all(): Iterable<readonly [bigint, ProducerState]> {
+    return this.byId;
+  }
+
+  /** Registers a record that is now in the log. The leader has already checked it, so there is nothing to decide. */
+  append({ id, epoch, sequence }: ProducerSequence, offset: number, time: number): void {
+    const known = this.byId.get(id);
+    const isStale = known !== undefined && (epoch < known.epoch || (epoch === known.epoch && sequence < known.next));
+    if (isStale || !Number.isSafeInteger(sequence)) return;
+    const state = known?.epoch === epoch ? known : { epoch, next: sequence, time, runs: [] };
+    const last = state.runs.at(-1);
+    if (last && last.sequence + last.count === sequence && last.offset + last.count === offset) last.count++;
+    else state.runs.push({ sequence, offset, count: 1 });
+    if (state.runs.length > MAX_RUNS_PER_PRODUCER) state.runs.shift();
+    state.next = sequence + 1;
+    state.time = time;
+    this.restore(id, state);
+    this.evictIdle(time - PRODUCER_RETENTION_MICROS);
+  }
+
+  /** Stores a producer's state and moves it to the end of the map, as the most recently active. */
+  restore(id: bigint, state: ProducerState): void {
+    this.byId.delete(id);
+    this.byId.set(id, state);
+  }
+
+  private evictIdle(before: number): void {
+    for (const [id, { time }] of this.byId) {
+      if (time >= before) return;
+      this.byId.delete(id);
+    }
+  }
+}

@@ -1,0 +1,141 @@
+import {
+  type CreateWebhookCommand,
+  type DeleteWebhookCommand,
+  type ReportWebhookCommand,
+  type RotateWebhookSecretCommand,
+  type WebhookCommand,
+} from '../commands/commands';
+import { isStreamName } from '../commands/identifiers';
+import { OutcomeFlag } from '../commands/outcome-row';
+import { ResultCode } from '../commands/result-codes';
+import { type Tables } from '../tables/tables';
+import { type Webhook, WebhookState } from './webhook-table';
+import { type ApplyContext } from '../rules/apply-context';
+import { MAX_LEDGER_PARTITIONS, MAX_POSITIONS } from './position-rules';
+
+export const MAX_WEBHOOKS = 100;
+export const WEBHOOK_NAME_MAX = 100;
+export const WEBHOOK_URL_MAX_BYTES = 2_000;
+export const WEBHOOK_FILTER_MAX_BYTES = 64 << 10;
+export const WEBHOOK_REASON_MAX_BYTES = 500;
+export const WEBHOOK_SECRET_BYTES = 32;
+export const MAX_SECRET_OVERLAP_MS = 30 * 86_400_000;
+/** Each old secret adds a signature to every request. Beyond this limit, a rotation drops the oldest secret. */
+export const MAX_OLD_SECRETS = 10;
+const CONSUMER_PREFIX = 'webhook.';
+const MICROS_PER_MS = 1_000;
+const MICROS_PER_SECOND = 1_000_000;
+const STATES: ReadonlySet<number> = new Set(Object.values(WebhookState));
+
+/** Returns the name of the consumer that stores a webhook's delivery position. */
+export function consumerOfWebhook(name: string): string {
+  return CONSUMER_PREFIX + name;
+}
+
+export function isConsumerOfWebhook(consumer: string): boolean {
+  return consumer.startsWith(CONSUMER_PREFIX);
+}
+
+/**
+ * Applies the webhook commands. They reuse existing result codes: EXISTS means that the name is taken, LIMIT_VIOLATED
+ * that there are too many webhooks, and ACCOUNT_NOT_FOUND that the name is unknown.
+ */
+export class WebhookRules {
+  constructor(private readonly tables: Tables) {}
+
+  apply(command: WebhookCommand, context: ApplyContext): void {
+    if (command.kind === 'create_webhook') this.create(command, context);
+    else if (command.kind === 'delete_webhook') this.delete(command, context);
+    else if (command.kind === 'rotate_webhook_secret') this.rotate(command, context);
+    else this.report(command, context);
+  }
+
+  private create(command: CreateWebhookCommand, context: ApplyContext): void {
+    const { webhooks, positions, nextOffset } = this.tables;
+    const { name, url, secret, filter, from, others = [], createdBy } = command;
+    if (!isValid(command)) return writeResult(context, ResultCode.MALFORMED_RECORD);
+    const existing = webhooks.find(name);
+    if (existing) {
+      const isRepeat = existing.secret.equals(secret);
+      return writeResult(context, isRepeat ? ResultCode.OK : ResultCode.EXISTS, isRepeat ? OutcomeFlag.REPLAYED : 0);
+    }
+    if (webhooks.count >= MAX_WEBHOOKS || positions.partitions + others.length >= MAX_POSITIONS) {
+      return writeResult(context, ResultCode.LIMIT_VIOLATED);
+    }
+    const { time } = context;
+    webhooks.set({
+      name,
+      url,
+      secret,
+      oldSecrets: [],
+      filter,
+      createdBy,
+      createdAt: time,
+      state: WebhookState.ACTIVE,
+      reason: '',
+      since: time,
+    });
+    const partitions = 1 + others.length;
+    const consumer = consumerOfWebhook(name);
+    const position = positions.extend(positions.find(consumer, '') ?? positions.add(consumer, '', 1), partitions);
+    position.offsets.set([Math.min(from ?? nextOffset, nextOffset), ...others]);
+    // The epoch must exceed that of any earlier webhook with this name, which may still be delivering.
+    const epoch = Math.floor(time / MICROS_PER_SECOND) % 2 ** 32;
+    position.epochs.forEach(
+      (previousEpoch, partition) => (position.epochs[partition] = Math.max(previousEpoch, epoch)),
+    );
+    writeResult(context, ResultCode.OK);
+  }
+
+  private delete({ name }: DeleteWebhookCommand, context: ApplyContext): void {
+    const { webhooks, positions } = this.tables;
+    if (!webhooks.find(name)) return writeResult(context, ResultCode.ACCOUNT_NOT_FOUND);
+    webhooks.remove(name);
+    positions.delete(consumerOfWebhook(name), '');
+    writeResult(context, ResultCode.OK);
+  }
+
+  /** Keeps all unexpired secrets, because the receiver may never have received the latest one. */
+  private rotate({ name, secret, overlapMs }: RotateWebhookSecretCommand, context: ApplyContext): void {
+    if (secret.length !== WEBHOOK_SECRET_BYTES || overlapMs > MAX_SECRET_OVERLAP_MS) {
+      return writeResult(context, ResultCode.MALFORMED_RECORD);
+    }
+    const webhook = this.tables.webhooks.find(name);
+    if (!webhook) return writeResult(context, ResultCode.ACCOUNT_NOT_FOUND);
+    if (webhook.secret.equals(secret)) return writeResult(context, ResultCode.OK, OutcomeFlag.REPLAYED);
+    const end = context.time + overlapMs * MICROS_PER_MS;
+    const oldSecrets = [{ secret: webhook.secret, expiresAt: end }, ...webhook.oldSecrets]
+      .map((old) => ({ ...old, expiresAt: Math.min(old.expiresAt, end) }))
+      .filter(({ expiresAt }) => expiresAt > context.time)
+      .slice(0, MAX_OLD_SECRETS);
+    this.tables.webhooks.set({ ...webhook, secret, oldSecrets });
+    writeResult(context, ResultCode.OK);
+  }
+
+  private report({ name, state, reason }: ReportWebhookCommand, context: ApplyContext): void {
+    const webhook = this.tables.webhooks.find(name);
+    if (!STATES.has(state) || Buffer.byteLength(reason) > WEBHOOK_REASON_MAX_BYTES) {
+      return writeResult(context, ResultCode.MALFORMED_RECORD);
+    }
+    if (!webhook) return writeResult(context, ResultCode.ACCOUNT_NOT_FOUND);
+    const since = webhook.state === state ? webhook.since : context.time;
+    this.tables.webhooks.set({ ...webhook, state: state as Webhook['state'], reason, since });
+    writeResult(context, ResultCode.OK);
+  }
+}
+
+function isValid({ name, url, secret, filter, others = [] }: CreateWebhookCommand): boolean {
+  return (
+    isStreamName(name) &&
+    name.length <= WEBHOOK_NAME_MAX &&
+    url !== '' &&
+    Buffer.byteLength(url) <= WEBHOOK_URL_MAX_BYTES &&
+    secret.length === WEBHOOK_SECRET_BYTES &&
+    filter.length <= WEBHOOK_FILTER_MAX_BYTES &&
+    others.length < MAX_LEDGER_PARTITIONS
+  );
+}
+
+function writeResult(context: ApplyContext, result: ResultCode, flags = 0): void {
+  context.write(result, flags, 0, 0, undefined);
+}

@@ -1,0 +1,301 @@
+import { MAX_MINOR } from '../commands/amounts';
+import { encodeTransfer } from '../commands/command-codec';
+import {
+  type CrossTransferRequest,
+  type ReserveCrossTransferCommand,
+  type ResolveCrossTransferCommand,
+  type SettleCrossTransferCommand,
+} from '../commands/commands';
+import { writeOriginKey } from '../commands/origin-key';
+import { formatId } from '../commands/identifiers';
+import { OutcomeFlag } from '../commands/outcome-row';
+import { ResultCode } from '../commands/result-codes';
+import { decodeTransfer } from '../commands/transfer-codec';
+import { TransferFields, TransferFlag } from '../commands/transfer-fields';
+import { WireReader } from '../commands/wire';
+import { fromBigInt128 } from '../commands/words';
+import { type IncomingCrossTransfer } from '../tables/cross-transfer-table';
+import { type LedgerEntry } from '../tables/ledger-table';
+import { type Tables } from '../tables/tables';
+import { type AccountRules, isAccountName } from './account-rules';
+import { type ApplyContext } from './apply-context';
+import { InTransitAccounts } from './in-transit-accounts';
+import { type Posting } from './posting';
+import { type TransferRules } from './transfer-rules';
+
+const NO_BYTES = Buffer.alloc(0);
+
+/** The accounts of an incoming transfer that passed the payee's checks. */
+interface AcceptedAccounts extends Pick<IncomingCrossTransfer, 'debit' | 'credit'> {
+  /** OutcomeFlag.OPENED_CREDIT if the transfer opened the payee's account, and 0 otherwise. */
+  readonly opened: number;
+}
+
+/**
+ * The payee's side of cross-partition transfers. It checks the payee and reserves the amount, then settles as the
+ * payer's partition instructs.
+ */
+export class CrossTransferPayeeRules {
+  private readonly fields = new TransferFields();
+  private readonly wire = new WireReader();
+  private readonly amount = new Uint32Array(4);
+  private readonly inTransit: InTransitAccounts;
+
+  constructor(
+    private readonly tables: Tables,
+    private readonly accountRules: AccountRules,
+    private readonly posting: Posting,
+    private readonly rules: TransferRules,
+  ) {
+    this.inTransit = new InTransitAccounts(tables);
+  }
+
+  /**
+   * Puts the amount on hold or settles it immediately, or stores the reason for refusing it. If the transfer is already
+   * settled or cancelled, the command is a late duplicate and only gets an outcome that reports this.
+   */
+  reserve(command: ReserveCrossTransferCommand, context: ApplyContext): boolean {
+    const { from, start, oldest, amount, transfer } = command;
+    const { crossTransfers, subjects } = this.tables;
+    if (amount <= 0n || amount > MAX_MINOR || !this.hasValidPayeeName(transfer)) return false;
+    crossTransfers.finishBefore(from, oldest);
+    const known = crossTransfers.incomingAt(from, start);
+    if (known !== undefined) this.replayOutcome(known, context);
+    else if (crossTransfers.isFinished(from, start)) this.refuse(ResultCode.PENDING_TRANSFER_NOT_FOUND, 0, context);
+    else {
+      const subject = subjects.numberOf(command.subject);
+      const empty = { from, start, debit: 0, credit: 0, amount, subject, transfer: NO_BYTES };
+      const parties = this.checkPayee(command, context);
+      if (typeof parties === 'number') crossTransfers.putIncoming({ ...empty, status: 'refused', result: parties });
+      else
+        this.acceptTransfer(
+          command,
+          { ...empty, debit: parties.debit, credit: parties.credit },
+          parties.opened,
+          context,
+        );
+    }
+    return true;
+  }
+
+  private hasValidPayeeName({ credit }: CrossTransferRequest): boolean {
+    const name = 'name' in credit ? Buffer.from(credit.name, 'utf8') : NO_BYTES;
+    return isAccountName(name, 0, name.length);
+  }
+
+  private replayOutcome({ status, result, debit, credit, amount }: IncomingCrossTransfer, context: ApplyContext): void {
+    if (status === 'cancelled') return this.refuse(ResultCode.PENDING_TRANSFER_ALREADY_VOIDED, 0, context);
+    if (status === 'refused') return this.refuse(result, OutcomeFlag.REPLAYED | OutcomeFlag.REFUSED_BEFORE, context);
+    this.writeOkOutcome(OutcomeFlag.HOLDS | OutcomeFlag.REPLAYED, debit, credit, amount, context);
+  }
+
+  /** Checks the payee: account, closed status and limits (rules 3, 6 and 7 of docs/rules-of-money.md). */
+  private checkPayee(command: ReserveCrossTransferCommand, context: ApplyContext): AcceptedAccounts | ResultCode {
+    const { tables } = this;
+    const { from, to, transfer } = command;
+    const ledger = tables.ledgers.find(command.ledger);
+    const name = Buffer.from('name' in transfer.credit ? transfer.credit.name : '', 'utf8');
+    const payee = tables.accounts.findName(name, 0, name.length);
+    const result = this.checkAccount(payee, ledger, command);
+    if (result !== ResultCode.OK) return this.refuseAndReturn(result, context);
+    const debit = this.inTransit.findOrOpen(to, from, ledger as LedgerEntry, context);
+    if (debit === 0) return this.refuseAndReturn(ResultCode.EXISTS_WITH_DIFFERENT_LIMITS, context);
+    fromBigInt128(this.amount, 0, command.amount);
+    const limitResult = this.checkLimits(debit, payee, ledger as LedgerEntry);
+    if (limitResult !== ResultCode.OK) {
+      // The outcome includes the in-transit account, because this record may have opened it.
+      context.write(limitResult, 0, debit, 0, ledger);
+      return limitResult;
+    }
+    const opensAccount = payee === 0;
+    const credit = opensAccount
+      ? this.accountRules.openByTransfer(name, 0, name.length, ledger as LedgerEntry, context)
+      : payee;
+    return { debit, credit, opened: opensAccount ? OutcomeFlag.OPENED_CREDIT : 0 };
+  }
+
+  private acceptTransfer(
+    { amount, settles = false, transfer }: ReserveCrossTransferCommand,
+    parties: Omit<IncomingCrossTransfer, 'status' | 'result'>,
+    opened: number,
+    context: ApplyContext,
+  ): void {
+    const { crossTransfers } = this.tables;
+    const { debit, credit } = parties;
+    const incoming = { ...parties, transfer: encodeWithTextId(transfer), result: ResultCode.OK };
+    const fields = this.plan(incoming, incoming.transfer);
+    const isPending = (fields.flags & TransferFlag.PENDING) !== 0;
+    if (settles && !isPending) this.posting.post(debit, credit, this.rules.plan.moved);
+    else this.posting.hold(debit, credit, this.rules.plan.moved);
+    if (settles) this.storeTransfer(incoming, fields, isPending, context);
+    else crossTransfers.putIncoming({ ...incoming, status: 'held' });
+    this.writeOkOutcome(opened | (settles && !isPending ? 0 : OutcomeFlag.HOLDS), debit, credit, amount, context);
+    if (settles) context.setHold(this.rules.plan.hold);
+  }
+
+  /**
+   * Stores an incoming transfer permanently. The amount of a pending transfer stays on hold until `resolve` is applied.
+   */
+  private storeTransfer(
+    incoming: Omit<IncomingCrossTransfer, 'status'>,
+    fields: TransferFields,
+    isPending: boolean,
+    context: ApplyContext,
+  ): void {
+    const { rules, tables } = this;
+    const { from, start, subject } = incoming;
+    if (isPending) {
+      rules.holds.createFromReservation(tables.transfers.count, 0, rules.plan, context.time);
+      tables.crossTransfers.putHold({ hold: rules.plan.hold, isPayerSide: false, partition: from, start });
+    }
+    rules.storeDecided(ResultCode.OK, fields, subject, context);
+    tables.crossTransfers.putIncoming({ ...incoming, status: 'posted', transfer: NO_BYTES });
+  }
+
+  /** @param payee handle, or 0 for an account that does not exist */
+  private checkAccount(
+    payee: number,
+    ledger: LedgerEntry | undefined,
+    { transfer, scale }: ReserveCrossTransferCommand,
+  ): ResultCode {
+    const { accounts } = this.tables;
+    // As within a single partition, an account is opened automatically only if the transfer specifies the ledger.
+    const opensAccount = ledger !== undefined && ledger.autoOpen && transfer.ledger !== '';
+    if (payee === 0 && !opensAccount) return ResultCode.CREDIT_ACCOUNT_NOT_FOUND;
+    const isSameLedger =
+      ledger !== undefined && ledger.scale === scale && (payee === 0 || accounts.ledgerOf(payee) === ledger.number);
+    if (!isSameLedger) return ResultCode.ACCOUNTS_MUST_HAVE_THE_SAME_LEDGER;
+    return payee !== 0 && accounts.isClosed(payee) ? ResultCode.CREDIT_ACCOUNT_CLOSED : ResultCode.OK;
+  }
+
+  private checkLimits(debit: number, payee: number, ledger: LedgerEntry): ResultCode {
+    const { amount, posting, tables } = this;
+    const mayCredit =
+      payee === 0 ? tables.limits.allowsFirstCredit(ledger.defaultLimits, amount, 0) : posting.mayCredit(payee, amount);
+    if (!mayCredit) return ResultCode.EXCEEDS_MAX_BALANCE;
+    return posting.overflows(debit, payee, amount) ? ResultCode.OVERFLOW : ResultCode.OK;
+  }
+
+  /**
+   * Posts or releases the amount on hold. If a cancellation arrives before its transfer, a tombstone is stored so that
+   * the transfer is refused later. A refusal here means that the two partitions disagree about the transfer, which only
+   * corruption can cause.
+   */
+  settle({ from, start, oldest, posts }: SettleCrossTransferCommand, context: ApplyContext): boolean {
+    const { crossTransfers } = this.tables;
+    crossTransfers.finishBefore(from, oldest);
+    const status =
+      crossTransfers.incomingAt(from, start)?.status ?? (crossTransfers.isFinished(from, start) ? 'finished' : 'new');
+    const isSettled = status === 'finished' || (posts ? status === 'posted' : status !== 'posted' && status !== 'new');
+    if (status === 'held')
+      this.settleHeld(crossTransfers.incomingAt(from, start) as IncomingCrossTransfer, posts, context);
+    else if (isSettled) context.write(ResultCode.OK, OutcomeFlag.REPLAYED, 0, 0, undefined);
+    else if (status === 'posted') this.refuse(ResultCode.PENDING_TRANSFER_ALREADY_POSTED, 0, context);
+    else if (posts) this.refuse(ResultCode.PENDING_TRANSFER_NOT_FOUND, 0, context);
+    else {
+      const emptyFields = { debit: 0, credit: 0, amount: 0n, subject: 0, transfer: NO_BYTES };
+      crossTransfers.putIncoming({ from, start, status: 'cancelled', result: ResultCode.OK, ...emptyFields });
+      context.write(ResultCode.OK, 0, 0, 0, undefined);
+    }
+    return true;
+  }
+
+  private settleHeld(incoming: IncomingCrossTransfer, posts: boolean, context: ApplyContext): void {
+    const { posting, rules, tables } = this;
+    const { debit, credit, amount } = incoming;
+    const { plan } = rules;
+    const fields = this.plan(incoming, incoming.transfer);
+    const staysOnHold = posts && (fields.flags & TransferFlag.PENDING) !== 0;
+    if (!staysOnHold) posting.release(debit, credit, plan.moved, !posts);
+    if (posts && !staysOnHold) posting.post(debit, credit, plan.moved);
+    if (posts) this.storeTransfer(incoming, fields, staysOnHold, context);
+    else tables.crossTransfers.putIncoming({ ...incoming, status: 'cancelled', transfer: NO_BYTES });
+    const effect = staysOnHold ? 0 : posts ? OutcomeFlag.POSTS : OutcomeFlag.RELEASES;
+    this.writeOkOutcome(effect, debit, credit, staysOnHold ? 0n : amount, context);
+    context.setHold(plan.hold);
+  }
+
+  /**
+   * Posts or releases a hold in the same way as the payer's partition did. A result other than OK means that there is
+   * no matching hold, which only corruption can cause.
+   */
+  resolve(command: ResolveCrossTransferCommand, context: ApplyContext): boolean {
+    const { from, start, oldest } = command;
+    const { crossTransfers, holds } = this.tables;
+    crossTransfers.finishBefore(from, oldest);
+    if (crossTransfers.incomingAt(from, start) !== undefined || crossTransfers.isFinished(from, start)) {
+      context.write(ResultCode.OK, OutcomeFlag.REPLAYED, 0, 0, undefined);
+      return true;
+    }
+    const hold = crossTransfers.findIncomingHold(from, command.hold);
+    if (hold === 0) this.refuse(ResultCode.PENDING_TRANSFER_NOT_FOUND, 0, context);
+    else if (command.amount > holds.amount(hold)) this.refuse(ResultCode.PENDING_TRANSFER_AMOUNT_EXCEEDED, 0, context);
+    else this.endHold(hold, command, context);
+    return true;
+  }
+
+  private endHold(hold: number, command: ResolveCrossTransferCommand, context: ApplyContext): void {
+    const { rules, tables } = this;
+    const { crossTransfers, holds, subjects, transfers } = tables;
+    const { from, start, transfer } = command;
+    const posts = command.amount > 0n;
+    const amount = posts ? command.amount : holds.amount(hold);
+    const subject = subjects.numberOf(command.subject);
+    const parties = { from, start, debit: holds.debit(hold), credit: holds.credit(hold), amount, subject };
+    const fields = this.plan(parties, transfer ? encodeWithTextId(transfer) : NO_BYTES);
+    rules.plan.hold = hold;
+    let effect: number = OutcomeFlag.RELEASES;
+    if (transfer === undefined) rules.holds.release(hold, context.offset);
+    else if (posts) {
+      const isPartial = rules.holds.post(transfers.count, rules.plan, context.offset);
+      effect = OutcomeFlag.POSTS | (isPartial ? OutcomeFlag.POSTS_PART : 0);
+    } else rules.holds.void(transfers.count, rules.plan, context.offset);
+    if (transfer) rules.storeDecided(ResultCode.OK, fields, subject, context);
+    crossTransfers.endHold(hold);
+    const status = posts ? 'posted' : 'cancelled';
+    crossTransfers.putIncoming({ ...parties, status, result: ResultCode.OK, transfer: NO_BYTES });
+    this.writeOkOutcome(effect, parties.debit, parties.credit, amount, context);
+    context.setHold(hold);
+  }
+
+  /**
+   * Fills in the plan as if the transfer were local. Its lookup key is derived from its origin; see `writeOriginKey`.
+   */
+  private plan(
+    { from, start, debit, credit, amount }: Omit<IncomingCrossTransfer, 'status' | 'result' | 'transfer'>,
+    transfer: Buffer,
+  ): TransferFields {
+    const { fields, tables } = this;
+    const { plan } = this.rules;
+    decodeTransfer(this.wire, fields, transfer, 0, transfer.length);
+    writeOriginKey(from, start, fields.id.words);
+    plan.begin(debit, credit, tables.ledgers.byNumber(tables.accounts.ledgerOf(credit)));
+    fromBigInt128(plan.amount, 0, amount);
+    fromBigInt128(plan.moved, 0, amount);
+    plan.isInMinorUnits = true;
+    plan.isBalancing = (fields.flags & TransferFlag.BALANCING) !== 0;
+    plan.remote = { isDebit: true, partition: from, start };
+    return fields;
+  }
+
+  private refuseAndReturn(result: ResultCode, context: ApplyContext): ResultCode {
+    this.refuse(result, 0, context);
+    return result;
+  }
+
+  private refuse(result: ResultCode, flags: number, context: ApplyContext): void {
+    context.write(result, flags, 0, 0, undefined);
+  }
+
+  private writeOkOutcome(flags: number, debit: number, credit: number, amount: bigint, context: ApplyContext): void {
+    const { accounts, ledgers } = this.tables;
+    context.write(ResultCode.OK, flags, debit, credit, ledgers.byNumber(accounts.ledgerOf(credit)));
+    fromBigInt128(this.amount, 0, amount);
+    context.setAmount(this.amount, 0);
+  }
+}
+
+/** Encodes the command with its id as text, because ids are unique only within the payer's partition. */
+function encodeWithTextId(transfer: CrossTransferRequest): Buffer {
+  return encodeTransfer({ ...transfer, id: { kind: 'text', text: formatId(transfer.id) } });
+}

@@ -1,0 +1,177 @@
+import { type ProposalRef, type MultiPayerTransaction, type StartCrossTransferCommand } from '../commands/commands';
+import { formatId } from '../commands/identifiers';
+import { OutcomeFlag } from '../commands/outcome-row';
+import { burnsId, ResultCode } from '../commands/result-codes';
+import { type TransferFields } from '../commands/transfer-fields';
+import { fromBigInt128 } from '../commands/words';
+import {
+  type CrossTransferDecision,
+  type TransactionRange,
+  type OpenCrossTransfer,
+  NO_REFERENCES,
+} from '../tables/cross-transfer-table';
+import { DIGEST_WORDS } from '../tables/transaction-table';
+import { type Tables } from '../tables/tables';
+import { TransferExtras } from '../tables/transfer-extras';
+import { SUBJECT_SHIFT } from '../tables/transfer-row';
+import { type ApplyContext } from './apply-context';
+import { type TransferRules } from './transfer-rules';
+
+/**
+ * Rules for transactions whose payers are in several partitions (src/partitions/cross-transfer.ts describes the
+ * protocol). The first payer's partition is the coordinator, which stores the proposals and makes the decision. Each
+ * payer's partition starts its transfers as usual, but processes each proposal only once and stores the transaction.
+ */
+export class MultiPayerRules {
+  private readonly amount = new Uint32Array(4);
+  private readonly extras = new TransferExtras();
+
+  constructor(
+    private readonly tables: Tables,
+    private readonly rules: TransferRules,
+  ) {}
+
+  /**
+   * Stores a proposed transfer until its transaction is decided. A retry joins the transaction that is already in
+   * progress. Returns false if the records do not form a transaction.
+   * @param bytes the encoded transfer
+   * @param group the offset range of the transaction's records
+   */
+  propose(
+    { from, to, multiPayer, transfer }: StartCrossTransferCommand,
+    bytes: Buffer,
+    group: TransactionRange,
+    context: ApplyContext,
+  ): boolean {
+    const { crossTransfers } = this.tables;
+    const id = transfer.group === undefined ? '' : formatId(transfer.group.id);
+    const first = crossTransfers.proposals.firstOf(id);
+    const { digest } = multiPayer as MultiPayerTransaction;
+    const start = context.offset;
+    if (first !== undefined && first !== group.first) {
+      const known = crossTransfers.openAt(first + start - group.first);
+      if (known?.multiPayer?.digest.equals(digest) === true) this.rules.writeInProgress(known, context);
+      else this.refuse(ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS, 0, context);
+      return true;
+    }
+    if (first === undefined && start !== group.first) return false;
+    crossTransfers.putOpen({
+      start,
+      time: context.time,
+      to,
+      debit: 0,
+      credit: 0,
+      amount: 0n,
+      moved: 0n,
+      subject: context.subject >>> SUBJECT_SHIFT,
+      id: new Uint32Array(4),
+      kind: 'proposal',
+      transfer: bytes,
+      ...NO_REFERENCES,
+      group,
+      decision: undefined,
+      multiPayer: { digest, id, from },
+    });
+    context.write(ResultCode.TRANSFER_UNDER_WAY, 0, 0, 0, undefined);
+    return true;
+  }
+
+  /** A proposal has no amount on hold, so deciding it only records the result. */
+  decide(proposal: OpenCrossTransfer, result: ResultCode, context: ApplyContext): void {
+    const decision = { result, offset: context.offset, time: context.time };
+    this.tables.crossTransfers.putOpen({ ...proposal, decision });
+    this.writeDecisionOutcome(decision, 0, context);
+  }
+
+  writeDecisionOutcome({ result, offset, time }: CrossTransferDecision, flags: number, context: ApplyContext): void {
+    context.write(result, flags, 0, 0, undefined);
+    context.setOffsetAndTime(offset, time);
+  }
+
+  /** Writes the original response to a proposal that was already processed. Returns false if the proposal is new. */
+  replayResponse({ partition, start, oldest }: ProposalRef, context: ApplyContext): boolean {
+    const { crossTransfers } = this.tables;
+    crossTransfers.finishBefore(partition, oldest);
+    const response = crossTransfers.proposals.responseTo(partition, start);
+    if (response === undefined && !crossTransfers.isFinished(partition, start)) return false;
+    const crossTransfer = response && crossTransfers.openAt(response.start);
+    if (crossTransfer !== undefined) {
+      this.rules.writeInProgress(crossTransfer, context);
+      fromBigInt128(this.amount, 0, crossTransfer.moved);
+      context.setAmount(this.amount, 0);
+    } else {
+      const isRefused = response !== undefined && response.result !== ResultCode.OK;
+      this.refuse(isRefused ? response.result : ResultCode.PENDING_TRANSFER_NOT_FOUND, OutcomeFlag.REPLAYED, context);
+    }
+    return true;
+  }
+
+  /**
+   * Stores this partition's response to a proposal.
+   * @param result OK if the transfer was started in this partition
+   */
+  storeResponse({ partition, start: proposal }: ProposalRef, result: ResultCode, context: ApplyContext): void {
+    const start = result === ResultCode.OK ? context.offset : -1;
+    this.tables.crossTransfers.proposals.putResponse({ partition, proposal, start, result });
+  }
+
+  /**
+   * Compares the transaction with the stored transaction that has the same id. If the transfer must be refused as a
+   * result, writes the refusal and returns true.
+   */
+  refuseIfConflicting(fields: TransferFields, { digest }: MultiPayerTransaction, context: ApplyContext): boolean {
+    const { transactions } = this.tables;
+    const { group, groupIndex, source } = fields;
+    if (!group.isGiven || !fields.isIdValid(group)) return false;
+    const ageResult = this.rules.checkAge(source, group, context.time);
+    const known = ageResult === ResultCode.OK ? transactions.find(source, group) : -1;
+    if (ageResult !== ResultCode.OK) this.refuse(ageResult, 0, context);
+    else if (known < 0) return false;
+    else if (!transactions.hasDigest(known, wordsOf(digest))) {
+      this.refuse(ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS, 0, context);
+    } else if (transactions.failed(known) < 0 || transactions.failed(known) === groupIndex) return false;
+    else {
+      const flags = OutcomeFlag.REPLAYED | OutcomeFlag.REFUSED_BEFORE;
+      this.refuse(ResultCode.LINKED_TRANSFER_FAILED, flags, context);
+    }
+    return true;
+  }
+
+  /**
+   * Refuses a transfer of a transaction whose payers are all local if its transaction id belongs to a stored
+   * multi-payer transaction, because the request can only be a subset of that one. Returns true if a refusal was
+   * written.
+   */
+  refuseIfSubset(fields: TransferFields, context: ApplyContext): boolean {
+    const { transactions, transfers } = this.tables;
+    const { group, source } = fields;
+    if (!group.isGiven || !fields.isIdValid(group)) return false;
+    const known = transactions.find(source, group);
+    // Single-partition transactions are stored in the same table, so check that this one is cross-partition.
+    const isMultiPayer =
+      known >= 0 && transfers.readExtras(transactions.firstRow(known), this.extras).remoteLocation !== undefined;
+    if (isMultiPayer) this.refuse(ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS, 0, context);
+    return isMultiPayer;
+  }
+
+  /** Stores the transaction. Call this right after the transfer was stored under its id. */
+  storeTransaction(fields: TransferFields, digest: Buffer, result: ResultCode, { offset, time }: ApplyContext): void {
+    const { transactions, transfers } = this.tables;
+    const { group: id, groupIndex, groupSize: size, source } = fields;
+    const isFinal = result === ResultCode.OK || burnsId(result);
+    if (!isFinal || !fields.isIdValid(id) || transactions.find(source, id) >= 0) return;
+    const failed = result === ResultCode.OK ? -1 : groupIndex;
+    const firstRow = transfers.count - 1;
+    transactions.add({ id, source, digest: wordsOf(digest), offset, time, firstRow, size, failed, result });
+  }
+
+  private refuse(result: ResultCode, flags: number, context: ApplyContext): void {
+    context.write(result, flags, 0, 0, undefined);
+    if ((flags & OutcomeFlag.REPLAYED) === 0) this.tables.count(result);
+    else this.tables.replayed++;
+  }
+}
+
+function wordsOf(digest: Buffer): Uint32Array {
+  return Uint32Array.from({ length: DIGEST_WORDS }, (_, i) => digest.readUInt32LE(4 * i));
+}

@@ -1,0 +1,82 @@
+import type { CallTracer } from '../service/call-trace';
+import { createGrpcServer, type GrpcServer } from '../api/grpc/server';
+import { createHttpServer, type HttpServer } from '../api/http/server';
+import { Limiter } from '../service/limits/limiter';
+import type { NodePort } from '../group/node-port';
+import { RefusalQuota } from '../service/ledger/refusal-quota';
+import type { EventLog } from '../platform/environment';
+import type { Admission } from '../security/admission';
+import { openNodeAdmission } from './admission';
+import type { NodeCertificates } from './certificates';
+import type { NodeConfig } from './config/node-config';
+
+/** Creates the gRPC and HTTP servers of a node. The two servers share each caller's quotas. */
+export class ApiServers {
+  private readonly quota: RefusalQuota;
+  private readonly limiter: Limiter;
+  private admission: Admission | undefined;
+
+  constructor(
+    private readonly port: NodePort,
+    private readonly config: NodeConfig,
+    private readonly events: EventLog,
+    private readonly tracer: CallTracer | undefined,
+  ) {
+    this.quota = new RefusalQuota(config.refusalQuota);
+    this.limiter = new Limiter({ quotas: config.quotas, log: events });
+  }
+
+  /**
+   * Must be called before `grpc` and `http`. Rejects with a StartupError if a file cannot be used.
+   * @returns a function that stops watching the policy files
+   */
+  async openAdmission(certificates: NodeCertificates): Promise<() => void> {
+    const opened = await openNodeAdmission(this.config, certificates, this.port, this.events);
+    this.admission = opened.admission;
+    return () => opened.stop();
+  }
+
+  /** Returns the number of refused calls for each reason. */
+  refused(): ReadonlyMap<string, number> {
+    return new Map([...(this.admission?.refused() ?? []), ...this.limiter.refused()]);
+  }
+
+  grpc(): GrpcServer {
+    return createGrpcServer(this.port, {
+      admission: this.opened(),
+      refusalQuota: this.quota,
+      limiter: this.limiter,
+      tracer: this.tracer,
+      onUnexpectedError: this.logUnexpectedError,
+    });
+  }
+
+  http(host: string, port: number, { server }: NodeCertificates): HttpServer {
+    return createHttpServer(this.port, {
+      host,
+      port,
+      allowedHosts: [...advertisedHosts(this.config), ...this.config.httpAllowedHosts],
+      admission: this.opened(),
+      refusalQuota: this.quota,
+      limiter: this.limiter,
+      tracer: this.tracer,
+      ...(server && { tls: server }),
+      onUnexpectedError: this.logUnexpectedError,
+    });
+  }
+
+  private opened(): Admission {
+    if (!this.admission) throw new Error('An API server was created before openAdmission() was called.');
+    return this.admission;
+  }
+
+  private readonly logUnexpectedError = (error: unknown, where: string): void => {
+    this.events.error({ err: error, where }, 'unexpected error; the caller got INTERNAL');
+  };
+}
+
+/** Returns the advertised host names, which are allowed in the Host header of HTTP requests. */
+function advertisedHosts(config: NodeConfig): string[] {
+  const addresses = [config.advertiseAddr, config.advertiseRpcAddr, config.advertiseHttpAddr];
+  return addresses.flatMap((address) => (address ? [address.host] : []));
+}

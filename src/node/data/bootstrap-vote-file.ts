@@ -1,0 +1,43 @@
+import { join } from 'node:path';
+import { PeerBodyError } from '../../group/peers/peer-calls';
+import type { FileSystem } from '../../platform/files';
+import { decodeVoteRecord, type VoteRecord } from '../membership/bootstrap-vote';
+
+/**
+ * Stores this node's vote on bootstrapping a cluster (`--bootstrap-expect`). The file is never deleted, because a
+ * bootstrap member that missed the decision may ask for it much later.
+ */
+export const BOOTSTRAP_VOTE_FILE = 'founding.json';
+
+/** Returns the vote, undefined if this node never voted, or an error message if the file is corrupt. */
+export async function loadVote(files: FileSystem, dataDir: string): Promise<VoteRecord | string | undefined> {
+  const path = join(dataDir, BOOTSTRAP_VOTE_FILE);
+  if (!(await files.exists(path))) return undefined;
+  const file = await files.open(path, 'read');
+  try {
+    const bytes = Buffer.alloc(await file.size());
+    await file.read(bytes, 0);
+    return decodeVoteRecord(JSON.parse(bytes.toString('utf8')));
+  } catch (error) {
+    if (error instanceof SyntaxError || error instanceof PeerBodyError) return `${path} is damaged: ${error.message}`;
+    throw error;
+  } finally {
+    await file.close();
+  }
+}
+
+/** Resolves when the record is durable. */
+export async function saveVote(files: FileSystem, dataDir: string, record: VoteRecord): Promise<void> {
+  const path = join(dataDir, BOOTSTRAP_VOTE_FILE);
+  const temporaryPath = `${path}.new`;
+  if (await files.exists(temporaryPath)) await files.unlink(temporaryPath);
+  const file = await files.open(temporaryPath, 'create');
+  try {
+    await file.write([Buffer.from(JSON.stringify(record))], 0);
+    await file.sync();
+  } finally {
+    await file.close();
+  }
+  await files.rename(temporaryPath, path);
+  await files.syncDirectory(dataDir);
+}

@@ -1,0 +1,36 @@
+import type { Configuration, ConfigurationChange, NodeId, Server } from '../../raft/core';
+
+export interface MembersView {
+  /** This node, which is the leader of the group. */
+  readonly self: NodeId;
+  readonly configuration: Configuration;
+  /** The members that the group should have. */
+  readonly wanted: readonly NodeId[];
+  /** The members of the cluster, with their addresses. */
+  readonly servers: readonly Server[];
+  /** Whether a learner has nearly all committed entries. */
+  readonly caughtUp: (id: NodeId) => boolean;
+  /** Whether a member may become a voter. All others stay learners. */
+  readonly mayVote: (id: NodeId) => boolean;
+}
+
+export type MemberChange = Extract<ConfigurationChange, { readonly type: 'addLearner' | 'promote' | 'remove' }>;
+
+/**
+ * Returns the next membership change that moves a group towards its desired members. Additions come before removals, so
+ * that the number of replicas never drops. The leader is removed last, and another member then takes over.
+ */
+export function nextMemberChange(view: MembersView): MemberChange | undefined {
+  const { self, configuration, wanted, servers, caughtUp, mayVote } = view;
+  const { voters, learners } = configuration;
+  if (configuration.votersOutgoing.length > 0 || wanted.length === 0) return undefined;
+  const joining = wanted.find((id) => !voters.includes(id) && (mayVote(id) || !learners.includes(id)));
+  if (joining !== undefined) {
+    if (learners.includes(joining)) return caughtUp(joining) ? { type: 'promote', id: joining } : undefined;
+    const server = servers.find(({ id }) => id === joining);
+    return server && { type: 'addLearner', server };
+  }
+  const leaving = [...learners, ...voters].filter((id) => !wanted.includes(id));
+  const next = leaving.find((id) => id !== self) ?? leaving[0];
+  return next === undefined ? undefined : { type: 'remove', id: next };
+}

@@ -1,0 +1,152 @@
+import type { NodeId } from '../../raft/core';
+
+/** More replicas would make writes slower without surviving many more failures. */
+export const REPLICAS = 3;
+
+/** A group and the nodes that it is placed on. */
+export interface PlacedGroup {
+  readonly group: number;
+  /** Empty until the group has been placed. */
+  readonly members: readonly NodeId[];
+}
+
+export interface Placement extends PlacedGroup {
+  readonly members: readonly [NodeId, ...NodeId[]];
+}
+
+/** Counts the groups on each node. */
+export function groupsPerNode(groups: readonly PlacedGroup[], nodes: readonly NodeId[]): Map<NodeId, number> {
+  const groupCounts = new Map(nodes.map((id) => [id, 0]));
+  for (const { members } of groups) {
+    for (const id of members) if (groupCounts.has(id)) groupCounts.set(id, (groupCounts.get(id) ?? 0) + 1);
+  }
+  return groupCounts;
+}
+
+/**
+ * Chooses the initial members of each unplaced group: the nodes with the fewest groups.
+ * @param nodes all members of the cluster
+ * @param alive the nodes that are reachable now. The others are used only if there are too few of these
+ */
+export function firstPlacements(
+  groups: readonly PlacedGroup[],
+  nodes: readonly NodeId[],
+  alive: ReadonlySet<NodeId>,
+): Placement[] {
+  const groupCounts = groupsPerNode(groups, nodes);
+  const count = (id: NodeId): number => groupCounts.get(id) ?? 0;
+  const isDown = (id: NodeId): number => (alive.has(id) ? 0 : 1);
+  const placements: Placement[] = [];
+  for (const { group, members } of groups) {
+    if (members.length > 0) continue;
+    const order = [...nodes].sort((a, b) => isDown(a) - isDown(b) || count(a) - count(b) || (a < b ? -1 : 1));
+    const [first, ...others] = order.slice(0, REPLICAS);
+    if (first === undefined) return placements;
+    for (const id of [first, ...others]) groupCounts.set(id, count(id) + 1);
+    placements.push({ group, members: [first, ...others] });
+  }
+  return placements;
+}
+
+/**
+ * Places the ledger partitions from 1 up. They are replicated on all members, because every node serves reads from its
+ * own state. Returns all partitions that are not placed yet, or else the next one that needs a membership change.
+ * @param voters the cluster's voters. They are a partition's initial members, since all initial members vote
+ */
+export function ledgerPlacements(
+  groups: readonly PlacedGroup[],
+  partitions: number,
+  nodes: readonly NodeId[],
+  voters: readonly NodeId[],
+  alive: ReadonlySet<NodeId>,
+): readonly Placement[] {
+  const placed = new Map(groups.map(({ group, members }) => [group, members]));
+  const numbers = Array.from({ length: partitions - 1 }, (_, i) => i + 1);
+  const first = numbers.flatMap((group) => (placed.has(group) ? [] : (placementOf(group, voters) ?? [])));
+  if (first.length > 0) return first;
+  for (const group of numbers) {
+    const members = placed.get(group) ?? [];
+    const remaining = members.filter((id) => nodes.includes(id));
+    // All members have left the cluster, so the group can't commit a change.
+    if (remaining.length === 0) continue;
+    const added = nodes.find((id) => alive.has(id) && !members.includes(id));
+    const next = added === undefined ? remaining : [...remaining, added];
+    const placement = next.length === members.length && added === undefined ? undefined : placementOf(group, next);
+    if (placement) return [placement];
+  }
+  return [];
+}
+
+/**
+ * Returns the next group that should change its members, so that each group has REPLICAS members in the cluster and the
+ * groups are spread evenly across the nodes. One member changes at a time.
+ * @param nodes members of the cluster that may hold groups
+ * @param alive the nodes that are reachable now. Only these are given new groups
+ */
+export function nextMove(
+  groups: readonly PlacedGroup[],
+  nodes: readonly NodeId[],
+  alive: ReadonlySet<NodeId>,
+): Placement | undefined {
+  const groupCounts = groupsPerNode(groups, nodes);
+  const byLoad = nodes
+    .filter((id) => alive.has(id))
+    .sort((a, b) => loadOf(groupCounts, a) - loadOf(groupCounts, b) || (a < b ? -1 : 1));
+  for (const { group, members } of groups) {
+    if (members.length === 0) continue;
+    const remaining = members.filter((id) => groupCounts.has(id));
+    // All members have left the cluster, so the group can't commit a change.
+    if (remaining.length === 0) continue;
+    const added = remaining.length < REPLICAS ? byLoad.find((id) => !members.includes(id)) : undefined;
+    const next = added === undefined ? remaining : [...remaining, added];
+    if (next.length !== members.length || added !== undefined) return placementOf(group, next);
+  }
+  return rebalancingMove(groups, byLoad, groupCounts);
+}
+
+/** Moves a group from the most loaded node to the least loaded one, if that improves the balance. */
+function rebalancingMove(
+  groups: readonly PlacedGroup[],
+  byLoad: readonly NodeId[],
+  groupCounts: ReadonlyMap<NodeId, number>,
+): Placement | undefined {
+  const [leastLoaded, mostLoaded] = [byLoad[0], byLoad.at(-1)];
+  if (
+    leastLoaded === undefined ||
+    mostLoaded === undefined ||
+    loadOf(groupCounts, mostLoaded) - loadOf(groupCounts, leastLoaded) < 2
+  )
+    return undefined;
+  const moved = groups.find(({ members }) => members.includes(mostLoaded) && !members.includes(leastLoaded));
+  return moved && placementOf(moved.group, [...moved.members.filter((id) => id !== mostLoaded), leastLoaded]);
+}
+
+function loadOf(groupCounts: ReadonlyMap<NodeId, number>, id: NodeId): number {
+  return groupCounts.get(id) ?? 0;
+}
+
+function placementOf(group: number, [first, ...others]: readonly NodeId[]): Placement | undefined {
+  return first === undefined ? undefined : { group, members: [first, ...others] };
+}
+
+/**
+ * Chooses a preferred leader for each group, so that leadership is spread evenly. The choice is deterministic, so all
+ * nodes derive the same result from the same catalog.
+ * @param mayLead false for a member that has no vote in the group
+ */
+export function preferredLeaders(
+  groups: readonly PlacedGroup[],
+  mayLead: (group: number, id: NodeId) => boolean,
+): ReadonlyMap<number, NodeId> {
+  const leaderCounts = new Map<NodeId, number>();
+  const preferred = new Map<number, NodeId>();
+  for (const { group, members } of groups) {
+    const [best] = members
+      .filter((id) => mayLead(group, id))
+      .sort((a, b) => loadOf(leaderCounts, a) - loadOf(leaderCounts, b) || (a < b ? -1 : 1));
+    if (best === undefined) continue;
+    leaderCounts.set(best, loadOf(leaderCounts, best) + 1);
+    preferred.set(group, best);
+  }
+  return preferred;
+}

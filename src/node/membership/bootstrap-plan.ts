@@ -1,0 +1,52 @@
+import { PeerBodyError } from '../../group/peers/peer-calls';
+import {
+  ConfigurationFormatError,
+  decodeConfiguration,
+  isMember,
+  type Configuration,
+  type NodeId,
+  type Server,
+} from '../../raft/core';
+import { MAX_VOTERS } from './membership-policy';
+
+/** The initial state of a cluster, from which all bootstrap members start. */
+export interface BootstrapPlan {
+  readonly clusterId: string;
+  readonly partitions: number;
+  readonly configuration: Configuration;
+}
+
+const CLUSTER_ID = /^[0-9a-f]{32}$/;
+
+export function isClusterId(text: string): boolean {
+  return CLUSTER_ID.test(text);
+}
+
+/** The first MAX_VOTERS servers, ordered by name, are voters. The others are learners. */
+export function firstConfiguration(servers: readonly Server[]): Configuration {
+  const ids = [...servers].sort((a, b) => (a.name < b.name ? -1 : 1)).map(({ id }) => id);
+  return { voters: ids.slice(0, MAX_VOTERS), votersOutgoing: [], learners: ids.slice(MAX_VOTERS), servers };
+}
+
+export function isBootstrapMember({ configuration }: BootstrapPlan, nodeId: NodeId): boolean {
+  return isMember(configuration, nodeId);
+}
+
+/** Validates data from a peer or a file. Throws PeerBodyError. */
+export function decodeBootstrapPlan(value: unknown): BootstrapPlan {
+  const { clusterId, partitions, configuration } = (value ?? {}) as Record<string, unknown>;
+  const isValid = typeof clusterId === 'string' && isClusterId(clusterId) && typeof partitions === 'number';
+  if (!isValid || !Number.isSafeInteger(partitions)) {
+    throw new PeerBodyError(`${JSON.stringify(value)} does not describe a new cluster.`);
+  }
+  try {
+    return {
+      clusterId,
+      partitions,
+      configuration: decodeConfiguration(Buffer.from(JSON.stringify(configuration ?? {}))),
+    };
+  } catch (error) {
+    if (!(error instanceof ConfigurationFormatError)) throw error;
+    throw new PeerBodyError(`The members of a new cluster are invalid: ${error.message}`);
+  }
+}

@@ -1,0 +1,182 @@
+import { PeerBodyError } from '../../group/peers/peer-calls';
+import type { NodeId, Server } from '../../raft/core';
+import { decodeBootstrapPlan, type BootstrapPlan } from './bootstrap-plan';
+
+/*
+ * Nodes that bootstrap a cluster together have no log and no leader yet. They use single-decree Paxos (Lamport: Paxos
+ * Made Simple, 2001) to agree on the cluster's id and initial members. The validation of the flags ensures that any two
+ * quorums overlap, so the nodes can never decide on two clusters, whichever of them are paused or restarted.
+ */
+
+/** A Paxos ballot number, which identifies and orders attempts. */
+export interface Ballot {
+  readonly round: number;
+  readonly proposer: NodeId;
+}
+
+export interface Accepted {
+  readonly ballot: Ballot;
+  readonly founding: BootstrapPlan;
+}
+
+/** A node's promise and accepted proposal. The record must be durable before the node responds. */
+export interface VoteRecord {
+  readonly promised: Ballot;
+  readonly accepted?: Accepted | undefined;
+}
+
+export const NO_BALLOT: Ballot = { round: 0, proposer: '' };
+
+export type PromiseAnswer =
+  { readonly ok: true; readonly accepted?: Accepted | undefined } | { readonly ok: false; readonly promised: Ballot };
+
+export type AcceptAnswer = { readonly ok: true } | { readonly ok: false; readonly promised: Ballot };
+
+export function compareBallots(a: Ballot, b: Ballot): number {
+  if (a.round !== b.round) return a.round - b.round;
+  return a.proposer < b.proposer ? -1 : a.proposer > b.proposer ? 1 : 0;
+}
+
+/** The vote of one node: a Paxos acceptor. */
+export class BootstrapVote {
+  private queue: Promise<unknown> = Promise.resolve();
+
+  constructor(
+    private record: VoteRecord,
+    /** Saves the record, and resolves when it is durable. */
+    private readonly save: (record: VoteRecord) => Promise<void>,
+  ) {}
+
+  /** Returns a new ballot. This node promises it first, so that it cannot use the same ballot again after a crash. */
+  newBallot(proposer: NodeId, afterRound: number): Promise<Ballot> {
+    return this.serialized(async () => {
+      const { promised, accepted } = this.record;
+      const ballot = { round: Math.max(afterRound, promised.round) + 1, proposer };
+      await this.replace({ promised: ballot, accepted });
+      return ballot;
+    });
+  }
+
+  promise(ballot: Ballot): Promise<PromiseAnswer> {
+    return this.serialized(async () => {
+      const { promised, accepted } = this.record;
+      if (compareBallots(ballot, promised) < 0) return { ok: false, promised };
+      await this.replace({ promised: ballot, accepted });
+      return { ok: true, accepted };
+    });
+  }
+
+  accept(ballot: Ballot, founding: BootstrapPlan): Promise<AcceptAnswer> {
+    return this.serialized(async () => {
+      const { promised } = this.record;
+      if (compareBallots(ballot, promised) < 0) return { ok: false, promised };
+      await this.replace({ promised: ballot, accepted: { ballot, founding } });
+      return { ok: true };
+    });
+  }
+
+  private async replace(record: VoteRecord): Promise<void> {
+    await this.save(record);
+    this.record = record;
+  }
+
+  /** Handles requests one by one, since each depends on what the previous one has stored. */
+  private serialized<T>(work: () => Promise<T>): Promise<T> {
+    const result = this.queue.then(work);
+    this.queue = result.catch(() => undefined);
+    return result;
+  }
+}
+
+/** A local or remote voter. Its methods reject if there is no response. */
+export interface Voter {
+  readonly server: Server;
+  promise(ballot: Ballot): Promise<PromiseAnswer>;
+  accept(ballot: Ballot, founding: BootstrapPlan): Promise<AcceptAnswer>;
+}
+
+export type Attempt =
+  | { readonly decided: BootstrapPlan }
+  /** The attempt did not get enough votes. The next attempt must use a round later than `round`. */
+  | { readonly decided: undefined; readonly round: number };
+
+export interface Proposal {
+  readonly self: Server;
+  readonly vote: BootstrapVote;
+  readonly others: readonly Voter[];
+  readonly quorum: number;
+  /** Round of the last failed attempt, or 0 if there was none. */
+  readonly afterRound: number;
+  /** Creates the plan for a new cluster with these members. */
+  readonly fresh: (members: readonly Server[]) => BootstrapPlan;
+}
+
+/**
+ * Makes one attempt to agree on a new cluster. If an earlier attempt may have decided on a plan, that plan is proposed
+ * again.
+ */
+export async function proposeBootstrap(proposal: Proposal): Promise<Attempt> {
+  const { self, vote, others, quorum, afterRound, fresh } = proposal;
+  const ballot = await vote.newBallot(self.id, afterRound);
+  const voters: Voter[] = [
+    {
+      server: self,
+      promise: (requested) => vote.promise(requested),
+      accept: (requested, founding) => vote.accept(requested, founding),
+    },
+    ...others,
+  ];
+  const promises = await collectResponses(voters, (voter) => voter.promise(ballot));
+  const promisers = promises.filter(({ answer }) => answer.ok);
+  if (promisers.length < quorum) return { decided: undefined, round: latestRound(ballot, promises) };
+  const accepted = promisers.flatMap(({ answer }) => (answer.ok && answer.accepted ? [answer.accepted] : []));
+  const latest = accepted.sort((a, b) => compareBallots(a.ballot, b.ballot)).at(-1);
+  const founding = latest?.founding ?? fresh(promisers.map(({ voter }) => voter.server));
+  const votes = await collectResponses(
+    promisers.map(({ voter }) => voter),
+    (voter) => voter.accept(ballot, founding),
+  );
+  if (votes.filter(({ answer }) => answer.ok).length >= quorum) return { decided: founding };
+  return { decided: undefined, round: latestRound(ballot, votes) };
+}
+
+async function collectResponses<T>(voters: readonly Voter[], request: (voter: Voter) => Promise<T>) {
+  const settled = await Promise.allSettled(voters.map(request));
+  return settled.flatMap((outcome, i) =>
+    outcome.status === 'fulfilled' ? [{ voter: voters[i]!, answer: outcome.value }] : [],
+  );
+}
+
+function latestRound(ballot: Ballot, answers: readonly { readonly answer: PromiseAnswer | AcceptAnswer }[]): number {
+  return Math.max(ballot.round, ...answers.map(({ answer }) => (answer.ok ? 0 : answer.promised.round)));
+}
+
+type Fields = Readonly<Record<string, unknown>>;
+
+/** This and the following functions validate data from a peer or a file. They throw PeerBodyError. */
+export function decodeBallot(value: unknown): Ballot {
+  const { round, proposer } = (value ?? {}) as Fields;
+  if (typeof round === 'number' && Number.isSafeInteger(round) && typeof proposer === 'string')
+    return { round, proposer };
+  throw new PeerBodyError(`${JSON.stringify(value)} is no ballot.`);
+}
+
+export function decodeVoteRecord(value: unknown): VoteRecord {
+  const { promised, accepted } = (value ?? {}) as Fields;
+  return { promised: decodeBallot(promised), accepted: decodeAccepted(accepted) };
+}
+
+export function decodePromise(answer: Fields): PromiseAnswer {
+  if (answer['ok'] === true) return { ok: true, accepted: decodeAccepted(answer['accepted']) };
+  return { ok: false, promised: decodeBallot(answer['promised']) };
+}
+
+export function decodeAccept(answer: Fields): AcceptAnswer {
+  return answer['ok'] === true ? { ok: true } : { ok: false, promised: decodeBallot(answer['promised']) };
+}
+
+function decodeAccepted(value: unknown): Accepted | undefined {
+  if (value === undefined) return undefined;
+  const { ballot, founding } = (value ?? {}) as Fields;
+  return { ballot: decodeBallot(ballot), founding: decodeBootstrapPlan(founding) };
+}

@@ -1,0 +1,175 @@
+import type { IncomingCall, PeerTransport } from '../../raft/transport';
+import { CallError } from '../../raft/transport';
+import { StartupError } from '../../platform/startup-error';
+import { decodeJson, encodeJson, numberField, PEER_CALLS, textField } from '../../group/peers/peer-calls';
+import { isClusterId } from './bootstrap-plan';
+import { decodeRequester, encodeIntroduction, type Requester, type Introduction } from './introduction';
+
+export interface Adoption {
+  readonly clusterId: string;
+  readonly partitions: number;
+}
+
+export interface NodeIdentity {
+  readonly clusterId: string;
+  readonly nodeId: string;
+  readonly name: string;
+  readonly rpcAddr: string;
+  /** The newest rules version that this program supports. */
+  readonly rulesVersion: number;
+  /** The URL of this node's console. See PageUrls. */
+  readonly pageUrl?: string | undefined;
+}
+
+/**
+ * Resolves to the reason why this node must not join a cluster, or to undefined if it may. A rejection aborts the
+ * node's startup.
+ */
+export type Objection = (clusterId: string) => Promise<string | undefined>;
+
+interface PendingJoin {
+  readonly objection: Objection;
+  readonly resolve: (adoption: Adoption) => void;
+  readonly reject: (error: unknown) => void;
+}
+
+export interface JoinServiceOptions {
+  readonly identity: () => NodeIdentity;
+  /** Makes the membership durable. The leader gets its response only afterward. */
+  readonly save: (adoption: Adoption) => Promise<void>;
+  /** Called when this node was removed from its cluster. */
+  readonly onRemoved?: () => void;
+  /** Returns additional fields for the introduction. */
+  readonly introductionDetails?: (requester: Requester) => Pick<Introduction, 'begins' | 'knowsAsker' | 'founding'>;
+}
+
+/**
+ * Handles the peer calls that concern this node's membership. A leader that discovers a node without a cluster asks it
+ * to identify itself, and then adopts or refuses it.
+ */
+export class JoinService {
+  private waiting: PendingJoin | undefined;
+  private entered = false;
+
+  constructor(private readonly options: JoinServiceOptions) {}
+
+  /** Registers the call handlers. */
+  serve(transport: Pick<PeerTransport, 'handle'>): this {
+    transport.handle(PEER_CALLS.identify, (call) => this.identify(call));
+    transport.handle(PEER_CALLS.adopt, (call) => this.adopt(call));
+    transport.handle(PEER_CALLS.refuse, (call) => this.refuse(call));
+    transport.handle(PEER_CALLS.removed, (call) => this.removed(call));
+    return this;
+  }
+
+  /**
+   * Resolves when this node belongs to a cluster, because a leader adopted it or `enter` was called. Rejects with StartupError if
+   * the cluster refuses this node.
+   */
+  waitForAdoption(objection: Objection = () => Promise.resolve(undefined)): Promise<Adoption> {
+    return new Promise((resolve, reject) => {
+      this.waiting = { objection, resolve, reject };
+    });
+  }
+
+  /**
+   * Enters a cluster, using `save` to make that durable. Returns false if this node has already entered one or is not
+   * waiting for one. Every way of entering a cluster goes through this method, so that a node can never enter two.
+   */
+  async enter(adoption: Adoption, save: () => Promise<void>): Promise<boolean> {
+    const { waiting } = this;
+    if (!waiting || this.entered) return false;
+    this.entered = true;
+    try {
+      await save();
+    } catch (error) {
+      // The disk failed. Abort the startup, and return an error to the leader.
+      waiting.reject(error);
+      throw error;
+    }
+    waiting.resolve(adoption);
+    return true;
+  }
+
+  async identify({ body }: Pick<IncomingCall, 'body'>): Promise<Buffer> {
+    const requester = decodeRequester(body);
+    return encodeIntroduction({
+      ...this.options.identity(),
+      ...(requester && this.options.introductionDetails?.(requester)),
+    });
+  }
+
+  async adopt(call: IncomingCall): Promise<Buffer> {
+    const body = decodeJson(call.body);
+    const adoption = { clusterId: textField(body, 'clusterId'), partitions: numberField(body, 'partitions') };
+    this.checkAddressee(textField(body, 'nodeId'));
+    if (!isClusterId(adoption.clusterId)) {
+      throw refusal('CLUSTER_ID_INVALID', `"${adoption.clusterId}" is not the id of a cluster`);
+    }
+    // This is a retry from a leader that missed the first response.
+    if (this.identity.clusterId === adoption.clusterId) return encodeJson({});
+    await this.checkClusterAllowed(adoption.clusterId);
+    if (!(await this.enter(adoption, () => this.options.save(adoption)))) throw this.notJoiningError();
+    return encodeJson({});
+  }
+
+  async refuse(call: IncomingCall): Promise<Buffer> {
+    const body = decodeJson(call.body);
+    this.checkAddressee(textField(body, 'nodeId'));
+    if (!this.waiting || this.entered) return encodeJson({});
+    await this.checkClusterAllowed(call.peer.clusterId);
+    const reason = textField(body, 'reason');
+    // Leaders running version 0.1.0 send only the reason.
+    const required = body['requiredRules'] === undefined ? undefined : numberField(body, 'requiredRules');
+    const why = required === undefined ? reason : rulesTooOld(required, this.identity.rulesVersion);
+    this.waiting.reject(new StartupError(`the cluster refuses this node: ${why}`, 2));
+    return encodeJson({});
+  }
+
+  /** No cluster check is needed here, because the handshake has already refused callers from other clusters. */
+  async removed(call: IncomingCall): Promise<Buffer> {
+    this.checkAddressee(textField(decodeJson(call.body), 'nodeId'));
+    if (this.identity.clusterId === '') throw refusal('NOT_JOINING', 'this node belongs to no cluster');
+    this.options.onRemoved?.();
+    return encodeJson({});
+  }
+
+  private get identity(): NodeIdentity {
+    return this.options.identity();
+  }
+
+  /** Any cluster may call, but only the one that this node was configured to join may adopt or refuse it. */
+  private async checkClusterAllowed(clusterId: string): Promise<void> {
+    if (!this.waiting) throw this.notJoiningError();
+    const { waiting } = this;
+    const objection = await waiting.objection(clusterId).catch((error: unknown) => {
+      waiting.reject(error);
+      throw error;
+    });
+    if (objection !== undefined) throw refusal('NOT_TOLD_TO_JOIN', objection);
+  }
+
+  /** Checks that the call is meant for this node, and not for another node that had this address before. */
+  private checkAddressee(nodeId: string): void {
+    const ownId = this.identity.nodeId;
+    if (nodeId !== ownId) throw refusal('NOT_ME', `this is node ${ownId}, not ${nodeId}`);
+  }
+
+  private notJoiningError(): CallError {
+    const { clusterId } = this.identity;
+    const why =
+      clusterId === '' ? 'this node is not looking for a cluster' : `this node belongs to cluster ${clusterId}`;
+    return refusal('NOT_JOINING', `${why} and joins no other`);
+  }
+}
+
+function rulesTooOld(required: number, known: number): string {
+  return (
+    `it requires version ${required} of the rules of money, and this program knows them up to version ${known}. ` +
+    `Install a release that knows version ${required}, such as the one that the other nodes run`
+  );
+}
+
+function refusal(reason: string, message: string): CallError {
+  return new CallError('FAILED_PRECONDITION', reason, message, { sent: true });
+}

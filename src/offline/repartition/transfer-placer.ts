@@ -1,0 +1,227 @@
+/** Writes records to the new partitions that reproduce the effect of the transfers in the old partition. */
+import { encodeCommand } from '../../ledger/commands/command-codec';
+import { type AccountRef, type ReferringCommand, type TransferCommand } from '../../ledger/commands/commands';
+import { formatId } from '../../ledger/commands/identifiers';
+import { type OutcomeRow } from '../../ledger/commands/outcome-row';
+import { burnsId, ResultCode, resultName } from '../../ledger/commands/result-codes';
+import { TransferFlag } from '../../ledger/commands/transfer-fields';
+import { type LedgerReader } from '../../ledger/reader';
+import { RecordType } from '../../log/chunk';
+import { isReservedName, partitionOfAccount } from '../../partitions/account-placement';
+import { StartupError } from '../../platform/startup-error';
+import { type NewPartition } from './new-partition';
+
+export type AnyTransfer = TransferCommand | ReferringCommand;
+
+export interface DecidedTransfer {
+  readonly command: AnyTransfer;
+  readonly outcome: OutcomeRow;
+  readonly subject: string;
+}
+
+/** Handles from this value upwards exist in no partition. Distinct unknown accounts get distinct handles above it. */
+const UNUSED_HANDLE = 2 ** 47;
+
+export class TransferPlacer {
+  /** Number of refused transfers for which a retry now returns a different reason. */
+  changedRefusals = 0;
+
+  constructor(
+    private readonly partitions: readonly NewPartition[],
+    /** Returns the state of the old ledger after the transfers that are being placed. */
+    private readonly oldReader: () => LedgerReader,
+  ) {}
+
+  /** @param transfers a single transfer, or all transfers of one transaction */
+  place(transfers: readonly DecidedTransfer[]): void {
+    const [first] = transfers as readonly [DecidedTransfer, ...DecidedTransfer[]];
+    if (transfers.some(({ outcome }) => outcome.replayed)) return;
+    const partitions = new Set(transfers.flatMap((transfer) => this.partitionsOf(transfer)));
+    const hasPayers = transfers.every(
+      ({ command, outcome }) => this.nameOf(command.debit, outcome.debitHandle) !== undefined,
+    );
+    if (partitions.size === 1 && hasPayers) {
+      const [partition] = partitions as unknown as readonly [NewPartition];
+      const spendsId = transfers.some(({ outcome: { result } }) => result === ResultCode.OK || burnsId(result));
+      if (spendsId) for (const transfer of transfers) this.placeInPartition(partition, transfer);
+      return;
+    }
+    // A transaction that spans partitions is split into separate transfers. A client that retries the transaction is
+    // told that its transfers already exist.
+    for (const { command, ...rest } of transfers) {
+      const transfer = { ...rest, command: { ...command, group: undefined } };
+      if (transfer.outcome.result === ResultCode.OK) this.placeSuccessful(transfer);
+      else if (burnsId(transfer.outcome.result)) this.placeRefused(transfer, first.command.group !== undefined);
+    }
+  }
+
+  private placeSuccessful(transfer: DecidedTransfer): void {
+    const [payer, payee] = this.partitionsOf(transfer) as [NewPartition, NewPartition];
+    if (payer === payee) return this.placeInPartition(payer, transfer);
+    const { command, outcome, subject } = transfer;
+    if (command.kind === 'refer' || (command.flags & TransferFlag.PENDING) !== 0)
+      throw unsupportedCrossTransferError(transfer);
+    const [from, to] = [payer.number, payee.number];
+    const withNames = { ...command, ...this.withNames(transfer) } as TransferCommand;
+    const start = this.startCrossTransfer(payer, payee, withNames, subject, outcome);
+    const ledger = this.oldReader().ledgerByNumber(outcome.ledgerNumber);
+    if (!ledger) throw new Error(`The old ledger has no ledger ${outcome.ledgerNumber}.`);
+    const add = (partition: NewPartition, bytes: Buffer): void =>
+      void partition.add(RecordType.Ledger, bytes, '', (newOutcome) => assertSameOutcome(transfer, newOutcome));
+    const place = { from, start, oldest: start };
+    add(
+      payee,
+      encodeCommand({
+        kind: 'reserve_crossing',
+        ...place,
+        to,
+        transfer: withNames,
+        ledger: ledger.code,
+        scale: ledger.scale,
+        amount: outcome.amount,
+        subject,
+        settles: true,
+      }),
+    );
+    add(payer, encodeCommand({ kind: 'decide_crossing', start, result: ResultCode.OK, finishes: true }));
+  }
+
+  private startCrossTransfer(
+    payer: NewPartition,
+    payee: NewPartition,
+    transfer: TransferCommand,
+    subject: string,
+    outcome: OutcomeRow,
+  ): number {
+    const record = encodeCommand({ kind: 'start_crossing', transfer, from: payer.number, to: payee.number });
+    return payer.add(RecordType.Ledger, record, subject, (newOutcome) => {
+      if (newOutcome.result === ResultCode.TRANSFER_UNDER_WAY || newOutcome.result === outcome.result) return;
+      if (outcome.result === ResultCode.OK || !burnsId(newOutcome.result))
+        throw outcomeMismatchError(formatId(transfer.id), outcome, newOutcome);
+      // The payer's partition now checks first, so a problem with the payer takes precedence over the old reason.
+      this.changedRefusals++;
+    });
+  }
+
+  /** Places a refused transfer so that its id stays spent: a retry must never turn into a payment. */
+  private placeRefused(transfer: DecidedTransfer, wasInTransaction: boolean): void {
+    const { command, outcome, subject } = transfer;
+    const [payer, payee] = this.partitionsOf(transfer) as [NewPartition, NewPartition];
+    // If the payer was an unknown handle, that account may have been opened since, and could be in any partition.
+    const hasPayer = this.nameOf(command.debit, outcome.debitHandle) !== undefined;
+    // An unknown payee is also unknown to the payer's partition, which therefore gives the same result.
+    const isPayeeUnknown = outcome.result === ResultCode.CREDIT_ACCOUNT_NOT_FOUND;
+    if (hasPayer && !wasInTransaction && (isPayeeUnknown || payer === payee))
+      return this.placeInPartition(payer, transfer);
+    if (hasPayer && isPayeeUnknown) return this.placeRefusedTransactionMember(payer, transfer);
+    const isPlain = command.kind === 'transfer' && (command.flags & TransferFlag.PENDING) === 0;
+    if (isPlain && payer !== payee && outcome.debitHandle !== 0) {
+      const start = this.startCrossTransfer(
+        payer,
+        payee,
+        { ...command, ...this.withNames(transfer) } as TransferCommand,
+        subject,
+        outcome,
+      );
+      // The decision has no effect if the payer's partition has already refused the transfer.
+      const { result } = outcome;
+      payer.add(RecordType.Ledger, encodeCommand({ kind: 'decide_crossing', start, result, finishes: true }));
+      return;
+    }
+    this.changedRefusals++;
+    const refused = { ...command, ...this.withNames(transfer), credit: { handle: UNUSED_HANDLE } } as AnyTransfer;
+    for (const partition of hasPayer ? [payer] : this.partitions) {
+      partition.add(RecordType.Ledger, encodeCommand(refused), subject, (newOutcome) => {
+        if (!burnsId(newOutcome.result)) throw outcomeMismatchError(formatId(command.id), outcome, newOutcome);
+      });
+    }
+  }
+
+  /**
+   * Places a refused transfer that was part of a transaction. If the transaction opened the payer's account, that was
+   * rolled back with it, so the transfer is now refused for the unknown payer instead.
+   */
+  private placeRefusedTransactionMember(payer: NewPartition, transfer: DecidedTransfer): void {
+    const { command, outcome, subject } = transfer;
+    payer.add(
+      RecordType.Ledger,
+      encodeCommand({ ...command, ...this.withNames(transfer) } as AnyTransfer),
+      subject,
+      (newOutcome) => {
+        if (!burnsId(newOutcome.result)) throw outcomeMismatchError(formatId(command.id), outcome, newOutcome);
+        if (newOutcome.result !== outcome.result) this.changedRefusals++;
+      },
+    );
+  }
+
+  private placeInPartition(partition: NewPartition, transfer: DecidedTransfer): void {
+    const { command, subject } = transfer;
+    const bytes = encodeCommand({ ...command, ...this.withNames(transfer) } as AnyTransfer);
+    partition.add(RecordType.Ledger, bytes, subject, (newOutcome) => assertSameOutcome(transfer, newOutcome));
+  }
+
+  /** Returns the new partitions of the payer and the payee. */
+  private partitionsOf({ command, outcome }: DecidedTransfer): readonly [NewPartition, NewPartition] {
+    const partitionFor = (ref: AccountRef | undefined, handle: number): NewPartition | undefined => {
+      const name = this.nameOf(ref, handle);
+      return name === undefined ? undefined : this.partitions[partitionOfAccount(name, this.partitions.length)];
+    };
+    const [payer, payee] = [
+      partitionFor(command.debit, outcome.debitHandle),
+      partitionFor(command.credit, outcome.creditHandle),
+    ];
+    const fallback = payer ?? payee ?? this.partitions[0];
+    if (!fallback) throw new Error('A ledger has at least one partition.');
+    return [payer ?? fallback, payee ?? fallback];
+  }
+
+  /**
+   * Replaces account handles with names, because handles change. An account that the command omits, to inherit it from
+   * the transfer that it refers to, stays omitted.
+   */
+  private withNames({ command, outcome }: DecidedTransfer): Pick<AnyTransfer, 'debit' | 'credit'> {
+    const withNames = (ref: AccountRef | undefined, handle: number): AccountRef | undefined => {
+      if (ref === undefined || 'name' in ref) return ref;
+      const name = this.nameOf(ref, handle);
+      return name === undefined ? { handle: UNUSED_HANDLE + 1 + (ref.handle % UNUSED_HANDLE) } : { name };
+    };
+    return {
+      debit: withNames(command.debit, outcome.debitHandle),
+      credit: withNames(command.credit, outcome.creditHandle),
+    };
+  }
+
+  /** @param handle the handle from the outcome, which is 0 if the account did not exist at the time */
+  private nameOf(ref: AccountRef | undefined, handle: number): string | undefined {
+    if (ref && 'name' in ref) return ref.name;
+    return handle === 0 ? undefined : this.oldReader().accountByHandle(handle)?.name;
+  }
+}
+
+export function assertNotReserved(name: string): void {
+  if (!isReservedName(name)) return;
+  const what = `the account "${name}" cannot be moved: names that begin with "in-transit:" are reserved in a ledger with several partitions`;
+  throw new StartupError(what, 1);
+}
+
+function assertSameOutcome({ command, outcome }: DecidedTransfer, newOutcome: OutcomeRow): void {
+  if (
+    newOutcome.result === outcome.result &&
+    (outcome.result !== ResultCode.OK || newOutcome.amount === outcome.amount)
+  )
+    return;
+  throw outcomeMismatchError(formatId(command.id), outcome, newOutcome);
+}
+
+function outcomeMismatchError(id: string, oldReader: OutcomeRow, newOutcome: OutcomeRow): StartupError {
+  const formatOutcome = ({ result, amount }: OutcomeRow): string => `${resultName(result)} with ${amount}`;
+  return new StartupError(
+    `transfer ${id} was ${formatOutcome(oldReader)}, but would be ${formatOutcome(newOutcome)} in the new partitions`,
+    1,
+  );
+}
+
+function unsupportedCrossTransferError({ command }: DecidedTransfer): StartupError {
+  const what = `transfer ${formatId(command.id)} is a hold or a reversal between accounts that would be in different partitions, which is not possible yet`;
+  return new StartupError(`${what}. Choose another number of partitions`, 1);
+}

@@ -1,0 +1,483 @@
+import { type Committed, type GroupPosition, NodeError, type WriteTrace } from '../../group/node-port';
+import { type CrossTransferCommand } from '../../ledger/commands/commands';
+import { encodeCommand } from '../../ledger/commands/command-codec';
+import { decodeOutcomeRow, OUTCOME_ROW_BYTES, OutcomeFlag } from '../../ledger/commands/outcome-row';
+import { type SeenOffset } from '../../ledger/commands/seen-offsets';
+import { ResultCode } from '../../ledger/commands/result-codes';
+import { type CrossTransferView } from '../../ledger/cross-transfer-views';
+import { type LedgerReader } from '../../ledger/reader';
+import { type EventLog } from '../../platform/environment';
+import {
+  type CommittedCrossTransfers,
+  type CrossTransferCompleter,
+  type CrossTransferPartition,
+  type TransactionRange,
+} from './cross-transfer';
+import { type AppliedRecord, CrossTransferBatcher, type SeenPartitions } from './cross-transfer-batcher';
+import {
+  AMOUNT_AT,
+  finalOutcomeOf,
+  assertSettled,
+  endsHold,
+  reservationOf,
+  settlementOf,
+  settlesAtOnce,
+} from './cross-transfer-steps';
+import { type CrossTransferClock, pause, withTimeout } from './cross-transfer-clock';
+import { type FinalResult, type Proposal, MultiPayerTransaction } from './multi-payer-transaction';
+
+interface CrossTransferDriverOptions {
+  /** Number of the payer's partition. */
+  readonly partition: number;
+  /** Returns this node's applied state of that partition. */
+  readonly ledger: () => Pick<
+    LedgerReader,
+    'crossTransfer' | 'crossTransferStarts' | 'ledgers' | 'nextOffset' | 'oldestCrossTransfer'
+  >;
+  /**
+   * Returns any partition of the ledger, including the payer's. Throws a NodeError if there is none with this number.
+   */
+  readonly partitionAt: (partition: number) => CrossTransferPartition;
+  /** Whether this node leads the payer's partition. */
+  readonly isLeader: () => boolean;
+  readonly time: CrossTransferClock;
+  readonly events: EventLog;
+  /** A transaction is cancelled if a payee's partition does not respond within this many milliseconds. */
+  readonly responseTimeoutMs?: number | undefined;
+}
+
+/**
+ * The final result of each transfer of a transaction, by start offset. Undefined if this node can no longer find out,
+ * because another leader has taken over.
+ */
+type FinalResults = ReadonlyMap<number, FinalResult> | undefined;
+
+const DEFAULT_RESPONSE_TIMEOUT_MS = 30_000;
+const MIN_BACKOFF_MS = 20;
+const MAX_BACKOFF_MS = 1_000;
+const POLL_INTERVAL_MS = 500;
+/**
+ * Delay before completed transfers are removed from the state. No caller waits for that, so many are batched into one
+ * record.
+ */
+const FINISH_DELAY_MS = 200;
+const MAX_FINISHED_PER_RECORD = 1_000;
+/** How long a result is cached, for a retry that was submitted before the transfer was removed from the state. */
+const RESULT_CACHE_MS = 5_000;
+/** Maximum number of cross-partition transfers in flight. Each takes about a kilobyte in both partitions. */
+export const MAX_CROSS_TRANSFERS = 50_000;
+
+/**
+ * Runs on a partition's leader, and drives the cross-partition transfers that start there through their steps (see
+ * cross-transfer.ts). All it needs is in the partition's state, and every step is idempotent, so any node can resume
+ * where another one stopped.
+ */
+export class CrossTransferDriver implements CrossTransferCompleter, SeenPartitions {
+  private readonly batchers = new Map<number, CrossTransferBatcher>();
+  /** The next offset of each other partition, as of its latest response. */
+  private readonly seenOffsets = new Map<number, number>();
+  private readonly inFlight = new Map<number, Promise<FinalResults>>();
+  /** Keyed by the start offset of the transfer. */
+  private readonly traces = new Map<number, WriteTrace>();
+  private finished: number[] = [];
+  private stopped = false;
+  private stopPolling = (): void => undefined;
+
+  constructor(private readonly options: CrossTransferDriverOptions) {}
+
+  /**
+   * Resumes the transfers that earlier leaders left open. Checks now and then periodically, since this node may become
+   * leader at any time.
+   */
+  start(): void {
+    this.resume();
+    this.stopPolling = this.options.time.after(POLL_INTERVAL_MS, () => this.start());
+  }
+
+  stop(): void {
+    this.stopped = true;
+    this.stopPolling();
+  }
+
+  /** Call this before submitting cross-partition transfers. Throws a NodeError if too many are in flight. */
+  assertCapacity(count: number): void {
+    if (this.inFlight.size + count <= MAX_CROSS_TRANSFERS) return;
+    throw new NodeError(
+      'RESOURCE_EXHAUSTED',
+      'OVERLOADED',
+      `Partition ${this.options.partition} has ${MAX_CROSS_TRANSFERS} cross-partition transfers in flight, which is the limit. ` +
+        'This one was not done; try again.',
+      { retryAfterMs: 200 },
+    );
+  }
+
+  /**
+   * Waits for the final outcomes of the cross-partition transfers in a chunk, at most until the deadline.
+   * @param transactions the positions of transactions in the chunk
+   */
+  async complete(
+    committed: Committed,
+    deadlineMs: number,
+    transactions: readonly TransactionRange[] = [],
+    trace?: WriteTrace,
+  ): Promise<CommittedCrossTransfers> {
+    const outcomes = Buffer.from(committed.outcomes);
+    const others = new Map<number, number>();
+    const work: Promise<void>[] = [];
+    let { index } = committed;
+    const decidedAt = (decision: number): void => {
+      index = Math.max(index, decision);
+    };
+    for (let at = 0; at < outcomes.length; at += OUTCOME_ROW_BYTES) {
+      if (outcomes.readUInt8(at) !== (ResultCode.TRANSFER_UNDER_WAY as number)) continue;
+      if (trace) this.traces.set(decodeOutcomeRow(outcomes, at).offset, trace);
+      work.push(this.completeRow(outcomes.subarray(at, at + OUTCOME_ROW_BYTES), others, decidedAt));
+    }
+    if (work.length > 0) await withTimeout(this.options.time, deadlineMs, Promise.all(work));
+    // Copy the rows, so that transfers that complete after the deadline don't modify the result.
+    const finalOutcomes = Buffer.from(outcomes);
+    for (const { first, size } of transactions) {
+      linkOutcomes(finalOutcomes.subarray(first * OUTCOME_ROW_BYTES, (first + size) * OUTCOME_ROW_BYTES));
+    }
+    return { ...committed, index, outcomes: finalOutcomes, others: positionsOf(others) };
+  }
+
+  private async completeRow(
+    row: Buffer,
+    others: Map<number, number>,
+    decidedAt: (index: number) => void,
+  ): Promise<void> {
+    const { offset, openedDebit, replayed } = decodeOutcomeRow(row);
+    const finalResult = (await this.drive(offset))?.get(offset);
+    if (finalResult === undefined) return;
+    const { outcome, index } = finalResult;
+    decidedAt(index);
+    writeFinalOutcome(
+      row,
+      outcome,
+      (openedDebit ? OutcomeFlag.OPENED_DEBIT : 0) | (replayed ? OutcomeFlag.REPLAYED : 0),
+    );
+    for (const other of finalResult.others)
+      others.set(other.group, Math.max(other.index, others.get(other.group) ?? 0));
+  }
+
+  private resume(): void {
+    if (!this.isDriving) return;
+    for (const start of this.options.ledger().crossTransferStarts()) void this.drive(start);
+  }
+
+  private get isDriving(): boolean {
+    return !this.stopped && this.options.isLeader();
+  }
+
+  /**
+   * Drives a transfer and the rest of its transaction, or returns the run that is already in progress. Never rejects.
+   */
+  private drive(start: number): Promise<FinalResults> {
+    const known = this.inFlight.get(start);
+    if (known !== undefined) return known;
+    const crossTransfers = this.openTransfersOf(start);
+    const starts = crossTransfers.length === 0 ? [start] : crossTransfers.map((crossTransfer) => crossTransfer.start);
+    const finalResult = new Promise<FinalResults>((resolve) => {
+      void this.run(crossTransfers, resolve).then((isFinished) => {
+        // This has no effect if the promise was already resolved with a result.
+        resolve(undefined);
+        this.options.time.after(isFinished ? RESULT_CACHE_MS : POLL_INTERVAL_MS, () => {
+          for (const item of starts) this.inFlight.delete(item);
+          for (const item of starts) this.traces.delete(item);
+        });
+      });
+    });
+    for (const item of starts) this.inFlight.set(item, finalResult);
+    return finalResult;
+  }
+
+  /**
+   * Returns the transfer, or all open transfers of its transaction in order. Returns none if the transfer is finished.
+   */
+  private openTransfersOf(start: number): readonly CrossTransferView[] {
+    const ledger = this.options.ledger();
+    const crossTransfer = ledger.crossTransfer(start);
+    // A transfer of a multi-payer transaction is driven by the partition that proposed it.
+    const isProposed = crossTransfer?.multiPayer !== undefined && crossTransfer.kind !== 'proposal';
+    if (crossTransfer === undefined || isProposed) return [];
+    if (crossTransfer.group === undefined) return [crossTransfer];
+    const { first, size } = crossTransfer.group;
+    const members = Array.from({ length: size }, (_, i) => ledger.crossTransfer(first + i));
+    return members.filter((member) => member?.group?.first === first) as CrossTransferView[];
+  }
+
+  /**
+   * Resolves to false if the run could not continue. The transfers then stay open, and `resume` picks them up again.
+   */
+  private async run(
+    crossTransfers: readonly CrossTransferView[],
+    reply: (finalResult: FinalResults) => void,
+  ): Promise<boolean> {
+    try {
+      const [first] = crossTransfers;
+      if (first?.kind === 'proposal') return await this.runMultiPayer(crossTransfers as readonly Proposal[], reply);
+      if (first !== undefined && settlesAtOnce(first)) return await this.runStandalone(first, reply);
+      const decided = await this.decide(crossTransfers);
+      if (decided === undefined) return false;
+      const posts = decided.every(({ outcome }) => outcome.readUInt8(0) === (ResultCode.OK as number));
+      // A refusal changes nothing for the payee, so it is reported at once. A payment is reported only after the
+      // payee's side is settled.
+      if (!posts) reply(finalResultsOf(crossTransfers, decided));
+      // A refused attempt to end a hold never reaches the payee's partition, so there is nothing to settle.
+      const needsSettlement = posts || !crossTransfers.every(endsHold);
+      const settled = needsSettlement
+        ? await Promise.all(crossTransfers.map((crossTransfer) => this.settle(crossTransfer, posts)))
+        : [];
+      if (settled.includes(undefined)) return false;
+      reply(finalResultsOf(crossTransfers, decided, settled));
+      for (const { start } of crossTransfers) this.finishSoon(start);
+      return true;
+    } catch (error) {
+      const starts = crossTransfers.map(({ start }) => start);
+      this.options.events.error({ err: error, starts }, 'a cross-partition transfer was interrupted; retrying');
+      return false;
+    }
+  }
+
+  /** Runs a multi-payer transaction, whose payers are in several partitions. */
+  private runMultiPayer(proposals: readonly Proposal[], reply: (finalResult: FinalResults) => void): Promise<boolean> {
+    const { ledger, partition, responseTimeoutMs = DEFAULT_RESPONSE_TIMEOUT_MS } = this.options;
+    const group = new MultiPayerTransaction(proposals, {
+      partition,
+      responseTimeoutMs,
+      isDriving: () => this.isDriving,
+      oldest: (start) => Math.min(start, ledger().oldestCrossTransfer() ?? 0),
+      ledgerCode: (number) => {
+        const found = ledger()
+          .ledgers()
+          .find((item) => item.number === number);
+        if (found) return found.code;
+        throw new Error(`Partition ${partition} has no ledger ${number} yet, which another one has.`);
+      },
+      submitWithRetries: (...steps) => this.submitWithRetries(...steps),
+    });
+    return group.run((ends) => reply(new Map(proposals.map(({ start }, i) => [start, ends[i] as FinalResult]))));
+  }
+
+  /**
+   * Runs a standalone transfer. The payee's partition settles its side in one step, and its response is the decision.
+   * So the transfer must never time out, however long that partition is unreachable.
+   */
+  private async runStandalone(
+    crossTransfer: CrossTransferView,
+    reply: (finalResult: FinalResults) => void,
+  ): Promise<boolean> {
+    const { start, to } = crossTransfer;
+    const reserved = await this.reserve(crossTransfer, Infinity);
+    if (reserved === undefined) return false;
+    const { result } = decodeOutcomeRow(reserved.outcome);
+    const decided = await this.submitWithRetries(this.options.partition, () => [
+      { kind: 'decide_crossing', start, result, finishes: true },
+    ]);
+    const [decision] = decided ?? [];
+    if (decision === undefined || isAlreadyFinished(decision)) return false;
+    reply(
+      finalResultsOf(
+        [crossTransfer],
+        [decision],
+        [result === ResultCode.OK ? { group: to, index: reserved.index } : undefined],
+      ),
+    );
+    return true;
+  }
+
+  /**
+   * Writes the decision, and resolves to the outcomes of the first decision in the log, which may come from an earlier
+   * leader.
+   */
+  private async decide(crossTransfers: readonly CrossTransferView[]): Promise<readonly AppliedRecord[] | undefined> {
+    const results = await this.resultsOf(crossTransfers);
+    if (results === undefined) return undefined;
+    const decided = await this.submitWithRetries(this.options.partition, () =>
+      crossTransfers.map(({ start }, i) => ({ kind: 'decide_crossing', start, result: results[i] as ResultCode })),
+    );
+    return decided?.some(isAlreadyFinished) === true ? undefined : decided;
+  }
+
+  /** Determines the result to decide for each transfer. Resolves to undefined if this node can no longer find out. */
+  private async resultsOf(crossTransfers: readonly CrossTransferView[]): Promise<readonly ResultCode[] | undefined> {
+    const [first] = crossTransfers;
+    if (first === undefined) return undefined;
+    const failed = ResultCode.LINKED_TRANSFER_FAILED;
+    if (first.decision !== undefined) return crossTransfers.map(({ decision }) => decision?.result ?? failed);
+    // The payers' partition has refused one transfer of the transaction, so the others are not attempted.
+    if (first.group !== undefined && first.group.size > crossTransfers.length) return crossTransfers.map(() => failed);
+    // Ending a hold needs no reservation, because the hold already reserved the amount at the payee.
+    if (endsHold(first)) return [ResultCode.OK];
+    const { responseTimeoutMs = DEFAULT_RESPONSE_TIMEOUT_MS } = this.options;
+    const reserved = await Promise.all(
+      crossTransfers.map((crossTransfer) => this.reserve(crossTransfer, responseTimeoutMs)),
+    );
+    if (!this.isDriving && reserved.includes(undefined)) return undefined;
+    const results = reserved.map((record) =>
+      record ? decodeOutcomeRow(record.outcome).result : ResultCode.PARTITION_UNAVAILABLE,
+    );
+    const refused = results.findIndex((result) => result !== ResultCode.OK);
+    return results.map((result, i) => (refused < 0 || i === refused ? result : failed));
+  }
+
+  private async reserve(crossTransfer: CrossTransferView, timeoutMs: number): Promise<AppliedRecord | undefined> {
+    const record = (): CrossTransferCommand => reservationOf(crossTransfer, this.referenceTo(crossTransfer));
+    return (await this.submitWithRetries(crossTransfer.to, () => [record()], timeoutMs))?.[0];
+  }
+
+  private async settle(crossTransfer: CrossTransferView, posts: boolean): Promise<GroupPosition | undefined> {
+    const { start, to } = crossTransfer;
+    const { partition: from } = this.options;
+    const record = (): CrossTransferCommand | undefined =>
+      settlementOf(crossTransfer, this.referenceTo(crossTransfer), posts);
+    const settled = await this.submitWithRetries(to, () => [record() as CrossTransferCommand]);
+    if (settled?.[0] === undefined) return undefined;
+    assertSettled(settled[0], { from, start, to, posts });
+    return { group: to, index: settled[0].index };
+  }
+
+  private referenceTo({ start }: CrossTransferView): {
+    readonly from: number;
+    readonly start: number;
+    readonly oldest: number;
+  } {
+    const oldest = Math.min(start, this.options.ledger().oldestCrossTransfer() ?? 0);
+    return { from: this.options.partition, start, oldest };
+  }
+
+  private finishSoon(start: number): void {
+    if (this.finished.push(start) === 1) this.options.time.after(FINISH_DELAY_MS, () => void this.finish());
+  }
+
+  private async finish(): Promise<void> {
+    const { finished } = this;
+    this.finished = [];
+    try {
+      for (let at = 0; at < finished.length; at += MAX_FINISHED_PER_RECORD) {
+        const starts = finished.slice(at, at + MAX_FINISHED_PER_RECORD);
+        await this.submitWithRetries(this.options.partition, () => [{ kind: 'finish_crossings', starts }]);
+      }
+    } catch (error) {
+      this.options.events.error(
+        { err: error },
+        'completed cross-partition transfers were not removed from the state; they will be resumed',
+      );
+    }
+  }
+
+  /**
+   * Submits records in one batch, and retries until they are applied. The records are idempotent, so duplicates are
+   * harmless.
+   * @param timeoutMs how long to keep retrying
+   * @returns undefined if this node no longer leads the payer's partition, or after the timeout
+   */
+  private async submitWithRetries(
+    partition: number,
+    records: () => readonly CrossTransferCommand[],
+    timeoutMs = Infinity,
+  ): Promise<readonly AppliedRecord[] | undefined> {
+    const { events, time } = this.options;
+    const until = time.now() + timeoutMs;
+    for (let wait = MIN_BACKOFF_MS; this.isDriving && time.now() < until; wait = nextBackoff(wait)) {
+      try {
+        const steps = records();
+        return await this.batcherFor(partition).submit(steps.map(encodeCommand), this.tracesOf(steps));
+      } catch (error) {
+        if (!(error instanceof NodeError)) throw error;
+        events.debug({ partition, reason: error.reason }, 'retrying a step of a cross-partition transfer');
+      }
+      await pause(time, wait);
+    }
+    return undefined;
+  }
+
+  private tracesOf(steps: readonly CrossTransferCommand[]): readonly WriteTrace[] {
+    if (this.traces.size === 0) return [];
+    return steps.flatMap((step) => ('start' in step ? (this.traces.get(step.start) ?? []) : []));
+  }
+
+  /** Returns the offsets that steps sent now may depend on; see consistent-cut.ts. */
+  seen(): readonly SeenOffset[] {
+    const { partition, ledger } = this.options;
+    const others = Array.from(this.seenOffsets, ([other, nextOffset]) => ({ partition: other, nextOffset }));
+    return [{ partition, nextOffset: ledger().nextOffset }, ...others];
+  }
+
+  recordSeen({ partition, nextOffset }: SeenOffset): void {
+    if (partition !== this.options.partition) {
+      this.seenOffsets.set(partition, Math.max(nextOffset, this.seenOffsets.get(partition) ?? 0));
+    }
+  }
+
+  private batcherFor(partition: number): CrossTransferBatcher {
+    const { partitionAt, time } = this.options;
+    const known = this.batchers.get(partition);
+    if (known) return known;
+    const batcher = new CrossTransferBatcher(partition, () => partitionAt(partition), this, time);
+    this.batchers.set(partition, batcher);
+    return batcher;
+  }
+}
+
+/** Whether another leader has already decided and finished the transfer. */
+function isAlreadyFinished({ outcome }: AppliedRecord): boolean {
+  return outcome.readUInt8(0) === (ResultCode.PENDING_TRANSFER_NOT_FOUND as number);
+}
+
+function nextBackoff(wait: number): number {
+  return Math.min(2 * wait, MAX_BACKOFF_MS);
+}
+
+function positionsOf(others: ReadonlyMap<number, number>): readonly GroupPosition[] {
+  return Array.from(others, ([group, index]) => ({ group, index })).sort((a, b) => a.group - b.group);
+}
+
+/**
+ * Overwrites a transfer's outcome row with its final outcome.
+ * @param flags outcome flags from the start of the transfer, which are carried over
+ */
+export function writeFinalOutcome(row: Buffer, decided: Buffer, flags: number): void {
+  decided.copy(row);
+  row.writeUInt16LE(decided.readUInt16LE(2) | flags, 2);
+  if (row.readUInt8(0) !== (ResultCode.OK as number)) row.fill(0, AMOUNT_AT, AMOUNT_AT + 16);
+}
+
+function finalResultsOf(
+  crossTransfers: readonly CrossTransferView[],
+  decided: readonly AppliedRecord[],
+  settled: readonly (GroupPosition | undefined)[] = [],
+): FinalResults {
+  const resultAt = (crossTransfer: CrossTransferView, i: number): FinalResult => {
+    const { outcome, index } = decided[i] as AppliedRecord;
+    return { outcome: finalOutcomeOf(crossTransfer, outcome), index, others: [settled[i] ?? []].flat() };
+  };
+  return new Map(crossTransfers.map((crossTransfer, i) => [crossTransfer.start, resultAt(crossTransfer, i)]));
+}
+
+/**
+ * Rewrites the outcomes of a transaction so that they are all-or-nothing: the first failed transfer keeps its result,
+ * and the others get LINKED_TRANSFER_FAILED. A transfer that was already executed outside this transaction also makes
+ * it fail.
+ */
+export function linkOutcomes(rows: Buffer): void {
+  const results: { readonly at: number; readonly result: number; readonly isReplay: boolean }[] = [];
+  for (let at = 0; at < rows.length; at += OUTCOME_ROW_BYTES) {
+    const isReplay = (rows.readUInt16LE(at + 2) & OutcomeFlag.REPLAYED) !== 0;
+    results.push({ at, result: rows.readUInt8(at), isReplay });
+  }
+  const { OK, LINKED_TRANSFER_FAILED, TRANSFER_UNDER_WAY, EXISTS, EXISTS_WITH_DIFFERENT_TRANSFERS } = ResultCode;
+  const isDone = results.every(({ result }) => result === (OK as number));
+  if (isDone || results.some(({ result }) => result === (TRANSFER_UNDER_WAY as number))) return;
+  // This result applies to the whole transaction, so every row keeps it.
+  if (results.every(({ result }) => result === (EXISTS_WITH_DIFFERENT_TRANSFERS as number))) return;
+  const cause = results.find(
+    ({ result, isReplay }) => result !== (LINKED_TRANSFER_FAILED as number) && (result !== (OK as number) || isReplay),
+  );
+  for (const { at, result } of results) {
+    const own = result === (OK as number) ? EXISTS : result;
+    rows.writeUInt8(at === cause?.at ? own : LINKED_TRANSFER_FAILED, at);
+    rows.fill(0, at + AMOUNT_AT, at + AMOUNT_AT + 16);
+  }
+}

@@ -1,0 +1,98 @@
+/**
+ * Builds the follow-up records and the final outcome of a cross-partition transfer that has started; see
+ * cross-transfer.ts.
+ */
+import { u128ToBytes } from '../../ledger/commands/amounts';
+import {
+  type ReserveCrossTransferCommand,
+  type ResolveCrossTransferCommand,
+  type SettleCrossTransferCommand,
+} from '../../ledger/commands/commands';
+import { decodeOutcomeRow, OutcomeFlag } from '../../ledger/commands/outcome-row';
+import { ResultCode, resultName } from '../../ledger/commands/result-codes';
+import { type CrossTransferView } from '../../ledger/cross-transfer-views';
+import { invariant } from '../../ledger/invariant';
+
+/** Identifies the transfer in the payee's partition. */
+type TransferReference = Pick<SettleCrossTransferCommand, 'from' | 'start' | 'oldest'>;
+
+const HOLD_EFFECTS = OutcomeFlag.POSTS | OutcomeFlag.POSTS_PART | OutcomeFlag.RELEASES;
+/** Byte offset of the amount in an outcome row. */
+export const AMOUNT_AT = 32;
+
+export function endsHold({ kind }: CrossTransferView): boolean {
+  return kind === 'post' || kind === 'void' || kind === 'expiry';
+}
+
+/**
+ * Whether the payee's partition settles its side as soon as it has checked the payee. A transfer in a transaction has
+ * to wait for the others. The end of a hold is decided by the payer's partition alone.
+ */
+export function settlesAtOnce(crossTransfer: CrossTransferView): boolean {
+  return (
+    crossTransfer.group === undefined &&
+    crossTransfer.multiPayer === undefined &&
+    crossTransfer.decision === undefined &&
+    !endsHold(crossTransfer)
+  );
+}
+
+/**
+ * Builds the `reserve` record. A transfer that ends a hold has none, because the hold already reserved the amount at
+ * the payee.
+ */
+export function reservationOf(
+  crossTransfer: CrossTransferView,
+  reference: TransferReference,
+): ReserveCrossTransferCommand {
+  const { to, transfer, ledger, scale, amount, subject } = crossTransfer;
+  invariant(transfer !== undefined, 'Only the expiry of a hold has no transfer, and it needs no reservation.');
+  const settles = settlesAtOnce(crossTransfer);
+  return { kind: 'reserve_crossing', ...reference, to, transfer, ledger, scale, amount, subject, settles };
+}
+
+/**
+ * Builds the record that settles the payee's side. Returns undefined for a refused attempt to end a hold, which the
+ * payee's partition never saw.
+ */
+export function settlementOf(
+  crossTransfer: CrossTransferView,
+  reference: TransferReference,
+  posts: boolean,
+): SettleCrossTransferCommand | ResolveCrossTransferCommand | undefined {
+  if (!endsHold(crossTransfer)) return { kind: 'settle_crossing', ...reference, posts };
+  const { kind, transfer, holdStart: hold, subject } = crossTransfer;
+  const amount = kind === 'post' ? crossTransfer.amount : 0n;
+  return posts ? { kind: 'resolve_crossing', ...reference, hold, amount, transfer, subject } : undefined;
+}
+
+/** @throws Error if the payee's partition does not know the transfer that it was told to settle */
+export function assertSettled(
+  { outcome }: { readonly outcome: Buffer },
+  {
+    from,
+    start,
+    to,
+    posts,
+  }: Pick<TransferReference, 'from' | 'start'> & { readonly to: number; readonly posts: boolean },
+): void {
+  const { result } = decodeOutcomeRow(outcome);
+  if (result === ResultCode.OK) return;
+  throw new Error(
+    `Partition ${to} should ${posts ? 'post' : 'release'} transfer ${start} of partition ${from}, ` +
+      `but answered ${resultName(result)}: one of the two has lost records.`,
+  );
+}
+
+/**
+ * Converts the outcome of the decision into the transfer's outcome. Only a pending transfer reports a hold to its
+ * caller; the amount was put on hold when the transfer started.
+ */
+export function finalOutcomeOf(crossTransfer: CrossTransferView, decided: Buffer): Buffer {
+  const finalOutcome = Buffer.from(decided);
+  const isHeld = crossTransfer.kind === 'pending' && decided.readUInt8(0) === (ResultCode.OK as number);
+  if (isHeld) u128ToBytes(crossTransfer.amount).copy(finalOutcome, AMOUNT_AT);
+  const effect = isHeld ? OutcomeFlag.HOLDS : endsHold(crossTransfer) ? decided.readUInt16LE(2) & HOLD_EFFECTS : 0;
+  finalOutcome.writeUInt16LE(OutcomeFlag.ROW_IS_SET | effect, 2);
+  return finalOutcome;
+}

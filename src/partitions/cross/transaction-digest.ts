@@ -1,0 +1,20 @@
+import { createHash } from 'node:crypto';
+import { encodeTransfer } from '../../ledger/commands/command-codec';
+import { type CrossTransferRequest } from '../../ledger/commands/commands';
+
+const DOMAIN = 'ledger-node/spread-group/v1\0';
+
+/**
+ * Returns the SHA-256 of a transaction's transfers, in order. A retry of the transaction must produce the same digest,
+ * so this format must never change. The accounts must be given by name.
+ */
+export function transactionDigest(transfers: readonly CrossTransferRequest[]): Buffer {
+  const hash = createHash('sha256').update(DOMAIN);
+  for (const transfer of transfers) {
+    const bytes = encodeTransfer(transfer);
+    const length = Buffer.alloc(4);
+    length.writeUInt32LE(bytes.length);
+    hash.update(length).update(bytes);
+  }
+  return hash.digest();
+}

@@ -1,0 +1,213 @@
+/** Computes an account's balance at a point in its history, by posting time or by effective time. */
+import {
+  type AsOf,
+  type PastBalanceResult,
+  type ListCursor,
+  type HistoryPoint,
+  type PastBalance,
+} from '../../ledger/history';
+import { formatMinor } from '../../ledger/commands/amounts';
+import { type TextRow } from '../database';
+import { parseMinorUnits, parseSafeInteger } from './number-parsing';
+import { type HistoryDatabase, type HistoryStatement } from './history-database';
+import { timestampSql, INFINITE_TIME, offsetAt, offsetBefore } from './sql-fragments';
+
+/** An offset that is greater than that of any record. */
+export const MAX_OFFSET = Number.MAX_SAFE_INTEGER;
+
+const ACCOUNT_JOINS = `
+  LEFT JOIN ledger.accounts a ON a.handle = $2::text::bigint
+  LEFT JOIN ledger.ledgers l ON l.code = a.ledger`;
+const TOTAL_COLUMNS = `b.debits_posted::text, b.credits_posted::text, b.debits_pending::text, b.credits_pending::text`;
+/**
+ * Joins the first account change after the offset. Its `min_balance_before` is the lower limit that applied at the
+ * offset. If there is no later change, the current limit applied.
+ */
+const MIN_BALANCE_JOIN = `
+  LEFT JOIN LATERAL (
+    SELECT true AS changed, h.min_balance_before FROM ledger.account_changes h
+     WHERE h.account = a.handle AND h.log_offset > p.at_offset AND h.result = 'ok' AND p.at_offset >= 0
+     ORDER BY h.log_offset LIMIT 1) k ON true`;
+
+/**
+ * The balance by posting order. Parameters: $1 partition, $2 account, $3 time or null, $4 offset or null, $5 the last
+ * visible offset, or null for everything that has been projected.
+ */
+const BALANCE_BY_POSTING: HistoryStatement = {
+  name: 'history balance by posting',
+  sql: `
+SELECT c.raft_index::text, c.log_offset::text AS reflected, p.at_offset::text, a.opened_offset::text, l.scale::text,
+       ${TOTAL_COLUMNS}, (CASE WHEN k.changed THEN k.min_balance_before ELSE a.min_balance END)::text AS min_balance
+  FROM ledger.checkpoint c
+ CROSS JOIN LATERAL (
+    SELECT least(coalesce($5::text::bigint, c.log_offset),
+                 CASE WHEN $3::text IS NULL THEN $4::text::bigint
+                      ELSE ${offsetAt(timestampSql('$3'), 'c.partition')} END) AS at_offset) p
+  ${ACCOUNT_JOINS}
+  LEFT JOIN LATERAL ledger.balance_at_offset(a.handle, p.at_offset) b ON true
+  ${MIN_BALANCE_JOIN}
+ WHERE c.partition = $1::text::integer`,
+};
+
+/**
+ * Returns SQL that corrects one side's total for transfers that the per-day, per-hour and per-moment sums cannot
+ * separate.
+ */
+function correction(side: 'debit' | 'credit'): string {
+  const accountFilter = `t.${side}_account = a.handle AND t.result = 'ok'`;
+  return `
+ CROSS JOIN LATERAL (
+    SELECT coalesce((SELECT sum(t.amount_moved) FROM ledger.transfers t
+                      WHERE ${accountFilter} AND t.effective_time = p.moment
+                        AND t.log_offset <= least($4::text::bigint, p.reflected)), 0)
+         - coalesce((SELECT sum(t.amount_moved) FILTER (WHERE t.effective_time IS NOT NULL) FROM ledger.transfers t
+                      WHERE ${accountFilter} AND t.log_offset > p.whole AND t.log_offset <= p.undated), 0)
+         - coalesce((SELECT sum(later.amount) FROM ledger.dated_totals d
+                       JOIN ledger.batches r ON r.partition = c.partition AND r.time = d.at
+                      CROSS JOIN LATERAL (
+                        SELECT sum(t.amount_moved) FILTER (WHERE t.effective_time < p.moment) AS amount
+                          FROM ledger.transfers t
+                         WHERE ${accountFilter} AND t.log_offset >= r.first_offset AND t.log_offset <= r.last_offset) later
+                      WHERE d.account = a.handle AND NOT d.by_effective AND d.level = 0 AND d.at > h.reflected_time
+                        AND p.reflected < c.log_offset), 0) AS ${side}s) ${side}`;
+}
+
+/** Returns SQL for the time of the last batch that ends at or before an offset. */
+function timeAt(offset: string): string {
+  return `coalesce((SELECT r.time FROM ledger.batches r WHERE r.partition = c.partition AND r.last_offset <= ${offset}
+                     ORDER BY r.last_offset DESC LIMIT 1), timestamptz '-infinity')`;
+}
+
+/**
+ * The balance by effective time. It starts from the running total in the last row that was posted by that time. That
+ * total includes transfers with an explicit effective time according to their posting time, so the query subtracts them
+ * by posting time and adds them back by effective time. Both sums come from `dated_totals` (days, hours, moments), so
+ * the cost does not depend on the number of transfers. Only three sets of transfers are read row by row: those at the
+ * same moment up to the offset, those in the same batch, and those recorded after the last visible offset.
+ *
+ * Parameters: $1 partition, $2 account, $3 time, $4 offset, $5 the last visible offset, or null for everything that has
+ * been projected.
+ */
+const BALANCE_BY_EFFECTIVE_TIME: HistoryStatement = {
+  name: 'history balance by effect',
+  sql: `
+SELECT c.raft_index::text, c.log_offset::text AS reflected, p.reflected::text AS at_offset, a.opened_offset::text,
+       l.scale::text,
+       (coalesce(b.debits_posted, 0) + counted.debits - recorded.debits + debit.debits)::text AS debits_posted,
+       (coalesce(b.credits_posted, 0) + counted.credits - recorded.credits + credit.credits)::text AS credits_posted
+  FROM ledger.checkpoint c
+ CROSS JOIN LATERAL (
+    SELECT m.*, least(m.reflected, greatest(m.whole, least(${offsetAt('m.moment', 'c.partition')}, $4::text::bigint))) AS undated
+      FROM (SELECT n.*, least(n.reflected, ${offsetBefore('n.moment', 'c.partition')}) AS whole
+              FROM (SELECT ${timestampSql('$3')} AS moment, coalesce($5::text::bigint, c.log_offset) AS reflected) n) m
+    OFFSET 0) p
+ CROSS JOIN LATERAL (SELECT ${timeAt('p.whole')} AS whole_time, ${timeAt('p.reflected')} AS reflected_time OFFSET 0) h
+  ${ACCOUNT_JOINS}
+  LEFT JOIN LATERAL ledger.balance_at_offset(a.handle, p.undated) b ON true
+ CROSS JOIN LATERAL ledger.dated_totals_until(a.handle, true, p.moment - interval '1 microsecond') counted
+ CROSS JOIN LATERAL ledger.dated_totals_until(a.handle, false, h.whole_time) recorded
+  ${correction('debit')}
+  ${correction('credit')}
+ WHERE c.partition = $1::text::integer`,
+};
+
+/** A historical balance, together with the log position and scale that it refers to. */
+export interface HistoricalBalance {
+  readonly asOf: AsOf;
+  readonly offset: number;
+  readonly isOpen: boolean;
+  readonly scale: number;
+  readonly balance: PastBalance;
+  /** The posted balance, in minor units. */
+  readonly posted: bigint;
+}
+
+/** @param visibleOffset the last record to include; undefined includes everything that has been projected */
+export async function balanceByPosting(
+  database: HistoryDatabase,
+  group: number,
+  account: number,
+  at: { readonly offset: number } | { readonly time: number },
+  visibleOffset?: number,
+): Promise<HistoricalBalance | undefined> {
+  const time = 'time' in at ? String(at.time) : null;
+  const offset = 'offset' in at ? String(at.offset) : null;
+  const parameters = [
+    String(group),
+    String(account),
+    time,
+    offset,
+    visibleOffset === undefined ? null : String(visibleOffset),
+  ];
+  const [row] = await database.rows(BALANCE_BY_POSTING, parameters);
+  return row && balanceResult(row, true);
+}
+
+/** Returns the balance after all transfers up to `position`, in order of effective time. */
+export async function balanceByEffectiveOrder(
+  database: HistoryDatabase,
+  group: number,
+  account: number,
+  position: ListCursor,
+  visibleOffset?: number,
+): Promise<HistoricalBalance | undefined> {
+  const [time, offset] = [String(position.time), String(position.offset)];
+  const upTo = visibleOffset === undefined ? null : String(visibleOffset);
+  // Once all transfers are included, both orders give the same balance, so use the cheaper query.
+  const includesEverything = position.time >= INFINITE_TIME && position.offset === MAX_OFFSET;
+  const [row] = includesEverything
+    ? await database.rows(BALANCE_BY_POSTING, [String(group), String(account), null, offset, upTo])
+    : await database.rows(BALANCE_BY_EFFECTIVE_TIME, [String(group), String(account), time, offset, upTo]);
+  return row && balanceResult(row, false);
+}
+
+/** Returns the balance after all transfers whose effective time is at or before `time`. */
+function balanceAtEffectiveTime(
+  database: HistoryDatabase,
+  group: number,
+  account: number,
+  time: number,
+): Promise<HistoricalBalance | undefined> {
+  const position = time >= INFINITE_TIME ? { time, offset: MAX_OFFSET } : { time: time + 1, offset: -1 };
+  return balanceByEffectiveOrder(database, group, account, position);
+}
+
+export async function queryBalance(
+  database: HistoryDatabase,
+  group: number,
+  account: number,
+  at: HistoryPoint,
+): Promise<PastBalanceResult | undefined> {
+  const balanceResult =
+    'time' in at && at.by === 'effective'
+      ? await balanceAtEffectiveTime(database, group, account, at.time)
+      : await balanceByPosting(database, group, account, at);
+  if (!balanceResult) return undefined;
+  const { asOf, offset, isOpen, balance } = balanceResult;
+  return { asOf, offset, ...(isOpen && { balance }) };
+}
+
+function balanceResult(row: TextRow, byPosting: boolean): HistoricalBalance {
+  const scale = row['scale'] === null ? 0 : parseSafeInteger(row['scale']);
+  const offset = parseSafeInteger(row['at_offset']);
+  const opened = row['opened_offset'] ?? null;
+  const minor = (column: string): bigint => parseMinorUnits(row[column], scale);
+  const posted = minor('credits_posted') - minor('debits_posted');
+  const hasLimit = byPosting && (row['min_balance'] ?? null) !== null;
+  const text = (amount: bigint): string => formatMinor(amount, scale);
+  return {
+    asOf: { index: parseSafeInteger(row['raft_index']), offset: parseSafeInteger(row['reflected']) },
+    offset,
+    scale,
+    posted,
+    isOpen: opened !== null && parseSafeInteger(opened) <= offset,
+    balance: {
+      debitsPosted: text(minor('debits_posted')),
+      creditsPosted: text(minor('credits_posted')),
+      debitsPending: byPosting ? text(minor('debits_pending')) : null,
+      creditsPending: byPosting ? text(minor('credits_pending')) : null,
+      posted: text(posted),
+      available: hasLimit ? text(posted - minor('debits_pending') - minor('min_balance')) : null,
+    },
+  };
+}

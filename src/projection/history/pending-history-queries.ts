@@ -1,0 +1,79 @@
+import { type HistoryResultOf, type AsOf, type HistoryQuery } from '../../ledger/history';
+import { type FromChild, type ToChild } from '../protocol';
+import { HistoryRefusal } from './history-service';
+
+/** Maximum number of history queries in flight. Further queries are refused immediately. */
+const MAX_IN_FLIGHT = 64;
+/** Fraction of a query's timeout that the projection process gets. The rest allows for the response to arrive. */
+const PROCESS_TIMEOUT_FRACTION = 0.9;
+
+type QueryMessage = Extract<ToChild, { type: 'ask' }>;
+type ResponseMessage = Extract<FromChild, { type: 'answered' | 'notAnswered' }>;
+
+interface PendingQuery {
+  readonly queryMessage: QueryMessage;
+  readonly onResponse: (message: ResponseMessage) => void;
+}
+
+/** Tracks the history queries that the node has sent to the projection process, until each is answered or times out. */
+export class PendingHistoryQueries {
+  private readonly pending = new Map<number, PendingQuery>();
+  private lastRequestId = 0;
+
+  /** @param describeState returns a short description of the projection's state, for error messages */
+  constructor(private readonly describeState: () => string) {}
+
+  /** Sends a query and waits for its result. Rejects with {@link HistoryRefusal}. */
+  submit<Q extends HistoryQuery>(
+    question: Q,
+    needs: AsOf,
+    deadlineMs: number,
+    send: (message: ToChild) => void,
+  ): Promise<HistoryResultOf<Q>> {
+    if (this.pending.size >= MAX_IN_FLIGHT) {
+      return Promise.reject(
+        new HistoryRefusal('BUSY', `${MAX_IN_FLIGHT} history queries are already in flight; try again later.`),
+      );
+    }
+    const request = ++this.lastRequestId;
+    return new Promise((resolve, reject) => {
+      const timer = setTimeout(() => {
+        this.pending.delete(request);
+        reject(new HistoryRefusal('BEHIND', `The projection process did not answer in time: ${this.describeState()}.`));
+      }, deadlineMs);
+      const queryMessage: QueryMessage = {
+        type: 'ask',
+        request,
+        question,
+        needs,
+        deadlineMs: deadlineMs * PROCESS_TIMEOUT_FRACTION,
+      };
+      const onResponse = (message: ResponseMessage): void => {
+        clearTimeout(timer);
+        this.pending.delete(request);
+        if (message.type === 'answered') resolve(JSON.parse(message.answer) as HistoryResultOf<Q>);
+        else reject(new HistoryRefusal(message.reason, message.message));
+      };
+      this.pending.set(request, { queryMessage, onResponse });
+      send(queryMessage);
+    });
+  }
+
+  /** Delivers a response. The response is dropped if its query has already timed out. */
+  settle(message: ResponseMessage): void {
+    this.pending.get(message.request)?.onResponse(message);
+  }
+
+  /** Resends all pending queries to the new process after a planned restart. */
+  resendAll(send: (message: ToChild) => void): void {
+    for (const { queryMessage } of this.pending.values()) send(queryMessage);
+  }
+
+  /** Refuses all pending queries because the process has exited. */
+  refuseAll(why: string): void {
+    for (const request of [...this.pending.keys()]) {
+      const message = `The projection is paused: ${why}.`;
+      this.settle({ type: 'notAnswered', request, reason: 'PAUSED', message });
+    }
+  }
+}

@@ -1,0 +1,91 @@
+/** Reads the projection's checkpoint, and converts the time range of a history query to offsets. */
+import { type AsOf, type ListCursor, type TimeBasis, type PastTransfersQuery } from '../../ledger/history';
+import { parseSafeInteger } from './number-parsing';
+import { type HistoryDatabase, type HistoryStatement } from './history-database';
+import { timestampSql, offsetAt, offsetBefore } from './sql-fragments';
+
+export const CHECKPOINT_QUERY: HistoryStatement = {
+  name: 'history reached',
+  sql: `SELECT raft_index::text, log_offset::text FROM ledger.checkpoint WHERE partition = $1::text::integer`,
+};
+
+/** Returns the checkpoint, or undefined if nothing has been projected for this partition yet. */
+export async function readProjectedPosition(database: HistoryDatabase, group: number): Promise<AsOf | undefined> {
+  const [row] = await database.rows(CHECKPOINT_QUERY, [String(group)]);
+  return row && { index: parseSafeInteger(row['raft_index']), offset: parseSafeInteger(row['log_offset']) };
+}
+
+const START = timestampSql('$2');
+const END = timestampSql('$4');
+
+/**
+ * Parameters: $1 partition, $2 start time or null, $3 the offset at the start time after which to start, $4 exclusive
+ * end time or null.
+ */
+const RANGE_QUERY: HistoryStatement = {
+  name: 'history bearings',
+  sql: `
+SELECT raft_index::text, log_offset::text,
+       (CASE WHEN $2::text IS NULL THEN -1
+             ELSE greatest(${offsetBefore(START, 'partition')}, least(${offsetAt(START, 'partition')}, $3::text::bigint))
+        END)::text AS undated,
+       (CASE WHEN $4::text IS NULL THEN NULL ELSE ${offsetBefore(END, 'partition')} END)::text AS until
+  FROM ledger.checkpoint WHERE partition = $1::text::integer`,
+};
+
+export interface QueryRange {
+  readonly visible: AsOf;
+  /** The last offset before the range, in posting order. */
+  readonly start: number;
+  /**
+   * Where this page starts among the transfers without an explicit effective time: after this offset, or before it if
+   * the list is newest first.
+   */
+  readonly undatedCursor: number;
+  /** The last offset of the range for transfers without an explicit effective time; undefined if the range is open. */
+  readonly until: number | undefined;
+}
+
+export async function resolveQueryRange(
+  database: HistoryDatabase,
+  group: number,
+  query: PastTransfersQuery,
+): Promise<QueryRange | undefined> {
+  const { after, by, fromOffset = 0, fromTime, newestFirst = false, toOffset, toTime } = query;
+  const position = by === 'effective' && !newestFirst ? after?.place : undefined;
+  const time = position?.time ?? fromTime;
+  const [row] = await database.rows(RANGE_QUERY, [
+    ...[String(group), time === undefined ? null : String(time), String(position?.offset ?? -1)],
+    toTime === undefined ? null : String(toTime),
+  ]);
+  if (!row) return undefined;
+  const visible = after?.asOf ?? {
+    index: parseSafeInteger(row['raft_index']),
+    offset: parseSafeInteger(row['log_offset']),
+  };
+  const byTime = parseSafeInteger(row['undated']);
+  const start = Math.max(byTime, fromOffset - 1);
+  const ends = [
+    toOffset === undefined ? [] : toOffset - 1,
+    row['until'] === null ? [] : parseSafeInteger(row['until']),
+  ].flat();
+  const range = { visible, start, until: ends.length === 0 ? undefined : Math.min(...ends) };
+  if (newestFirst) {
+    const last = after ? await lastOffsetBefore(database, group, after.place, by) : Infinity;
+    return { ...range, undatedCursor: Math.min(last, range.until ?? Infinity, visible.offset) + 1 };
+  }
+  return { ...range, undatedCursor: by === 'posting' && after ? Math.max(start, after.place.offset) : start };
+}
+
+/** Returns the last offset before a list position, among the transfers without an explicit effective time. */
+async function lastOffsetBefore(
+  database: HistoryDatabase,
+  group: number,
+  { time, offset }: ListCursor,
+  by: TimeBasis,
+): Promise<number> {
+  if (by === 'posting') return offset - 1;
+  const [row] = await database.rows(RANGE_QUERY, [String(group), String(time), String(offset - 1), null]);
+  if (!row) throw new Error('The projected rows of this partition disappeared between two pages.');
+  return parseSafeInteger(row['undated']);
+}

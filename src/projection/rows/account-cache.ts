@@ -1,0 +1,90 @@
+import { AccountSlots } from './account-slots';
+import { type Queries, type TextRow } from '../database';
+import { toQuantity, type Quantity } from './exact-sum';
+import { CachedAccount } from './cached-account';
+import { type LedgerCache, minorUnits } from './ledger-cache';
+
+/** Number of accounts that are cached between transactions. Each takes about 300 bytes. */
+const DEFAULT_CAPACITY = 200_000;
+
+/** A cache of recently used accounts. When it is full, the accounts not used since the last eviction are evicted. */
+export class AccountCache {
+  private slots = new AccountSlots();
+
+  constructor(private readonly capacity = DEFAULT_CAPACITY) {}
+
+  find(handle: number): CachedAccount | undefined {
+    return this.slots.find(handle);
+  }
+
+  has(handle: number): boolean {
+    return this.slots.has(handle);
+  }
+
+  /** @throws Error if the account was neither loaded from the database nor opened by an earlier record */
+  get(handle: number): CachedAccount {
+    const account = this.find(handle);
+    if (account === undefined) {
+      throw new Error(
+        `An outcome names account ${handle}, which no earlier record of the log opened and the database does not have.`,
+      );
+    }
+    return account;
+  }
+
+  add(account: CachedAccount): void {
+    if (this.find(account.handle))
+      throw new Error(`Account ${account.handle} is opened by the log for the second time.`);
+    this.slots.add(account);
+  }
+
+  /** Whether it is time to evict unused accounts. */
+  get needsEviction(): boolean {
+    return this.slots.accessedCount >= this.capacity / 2;
+  }
+
+  /** Evicts the accounts not used since the last eviction. Call this only once the database has their balances. */
+  evictUnused(): void {
+    if (!this.needsEviction) return;
+    this.slots = this.slots.retainAccessed();
+  }
+
+  /** Loads the given accounts from the database, skipping those that are cached or have no row. */
+  async load(database: Queries, handles: Iterable<number>, ledgers: LedgerCache): Promise<void> {
+    const missing: number[] = [];
+    for (const handle of handles) if (this.find(handle) === undefined) missing.push(handle);
+    if (missing.length === 0) return;
+    const { rows } = await database.query(
+      `SELECT a.handle, a.ledger, a.min_balance, a.max_balance, a.closed::text, b.debits_posted, b.credits_posted,
+              b.debits_pending, b.credits_pending, b.version, b.as_of_offset
+         FROM unnest($1::text::bigint[]) AS wanted (handle)
+         JOIN ledger.accounts a ON a.handle = wanted.handle
+         JOIN ledger.balances b ON b.account = wanted.handle`,
+      [`{${missing.join(',')}}`],
+    );
+    for (const row of rows) this.add(accountOf(row, ledgers));
+  }
+}
+
+function accountOf(row: TextRow, ledgers: LedgerCache): CachedAccount {
+  const code = row['ledger'] ?? '';
+  const ledger = ledgers.find(code);
+  if (!ledger) throw new Error(`The database has account ${row['handle']} of ledger "${code}", but no such ledger.`);
+  const account = new CachedAccount(Number(row['handle']), ledger, {
+    min: minorUnits(row['min_balance']),
+    max: minorUnits(row['max_balance']),
+    closed: row['closed'] === 'true',
+  });
+  account.debits = quantity(row['debits_posted']);
+  account.credits = quantity(row['credits_posted']);
+  account.debitsPending = quantity(row['debits_pending']);
+  account.creditsPending = quantity(row['credits_pending']);
+  account.version = Number(row['version']);
+  account.lastOffset = Number(row['as_of_offset']);
+  return account;
+}
+
+/** Parses a total. Postgres keeps the decimal places of the summed values, so the text is at the ledger's scale. */
+function quantity(text: string | null | undefined): Quantity {
+  return toQuantity(minorUnits(text) ?? 0n);
+}

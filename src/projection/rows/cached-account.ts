@@ -1,0 +1,72 @@
+import { formatMinor } from '../../ledger/commands/amounts';
+import { minus, plus, type Quantity } from './exact-sum';
+import { type CachedLedger } from './ledger-cache';
+
+/** The properties of an account, other than its balance, that can change. */
+export interface AccountSettings {
+  /** The balance limits in minor units; undefined means no limit. */
+  readonly min: bigint | undefined;
+  readonly max: bigint | undefined;
+  readonly closed: boolean;
+}
+
+/** The amounts that one record moves, puts on hold and releases, in minor units. */
+export interface Effect {
+  readonly moved: Quantity;
+  readonly held: Quantity;
+  readonly released: Quantity;
+}
+
+/** The state of an account after the records projected so far. The next row's running totals are computed from it. */
+export class CachedAccount {
+  debits: Quantity = 0;
+  credits: Quantity = 0;
+  debitsPending: Quantity = 0;
+  creditsPending: Quantity = 0;
+  version = 0;
+  lastOffset = -1;
+  /** The version stored in the database while a change set is modifying the account. */
+  versionBefore = 0;
+  /** The change set that last modified the account. */
+  changedIn: object | undefined;
+  /** The change set that opened the account. The database has no row for it until that change set is committed. */
+  openedIn: object | undefined;
+  settingsChangedIn: object | undefined;
+
+  constructor(
+    readonly handle: number,
+    readonly ledger: CachedLedger,
+    public settings: AccountSettings,
+  ) {}
+
+  /** Debits the account in the common case, where no hold is involved. */
+  pay(amount: Quantity, offset: number): void {
+    this.debits = plus(this.debits, amount);
+    this.recordChange(offset);
+  }
+
+  receive(amount: Quantity, offset: number): void {
+    this.credits = plus(this.credits, amount);
+    this.recordChange(offset);
+  }
+
+  applyDebit({ moved, held, released }: Effect, offset: number): void {
+    this.pay(moved, offset);
+    this.debitsPending = minus(plus(this.debitsPending, held), released);
+  }
+
+  applyCredit({ moved, held, released }: Effect, offset: number): void {
+    this.receive(moved, offset);
+    this.creditsPending = minus(plus(this.creditsPending, held), released);
+  }
+
+  /** Formats a quantity as Postgres prints it, at the ledger's scale. */
+  text(quantity: Quantity): string {
+    return formatMinor(BigInt(quantity), this.ledger.scale);
+  }
+
+  private recordChange(offset: number): void {
+    this.version++;
+    this.lastOffset = offset;
+  }
+}

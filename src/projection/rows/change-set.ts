@@ -1,0 +1,409 @@
+import { BatchKind, type BatchHeader, payloadOf, verifyBatch } from '../../log/batch';
+import { type Chunk, ChunkFormatError, iterateChunks, RecordType } from '../../log/chunk';
+import { type Command, decodeCommand, type TransferCommand } from '../../ledger/commands/command-codec';
+import {
+  decodeOutcomeRow,
+  isOutcomeRowSet,
+  OUTCOME_ROW_BYTES,
+  OutcomeFlag,
+  type OutcomeRow,
+} from '../../ledger/commands/outcome-row';
+import { PACKED_ROW_BYTES, readPackedRow } from '../../ledger/commands/packed-rows';
+import { ResultCode } from '../../ledger/commands/result-codes';
+import { AccountRows } from './account-rows';
+import { ChangedAccounts } from './changed-accounts';
+import { ChangedCrossTransfers } from './changed-cross-transfers';
+import { ChangedHolds } from './changed-holds';
+import { CrossTransferRows } from './cross-transfer-rows';
+import { type Checkpoint } from '../checkpoint';
+import { type Queries } from '../database';
+import { DatedTotals } from './dated-totals';
+import { type AccountCache } from './account-cache';
+import { type CrossTransferCache } from './cross-transfer-cache';
+import { type LedgerCache } from './ledger-cache';
+import { type RecordContext } from './record-context';
+import { type FetchedBatch } from '../source';
+import { NewRows, type TableRows, type TransferTableRows } from './table-rows';
+import { TransferRows } from './transfer-rows';
+
+const EMPTY_BUFFER = Buffer.alloc(0);
+
+/** The checkpoint after a transaction, and the time of its last batch in microseconds. */
+export type TransactionEnd = Checkpoint & { readonly batchTime: number };
+
+/** The cached state from which new rows are computed. */
+export interface ProjectionCaches {
+  readonly ledgers: LedgerCache;
+  readonly accounts: AccountCache;
+  readonly crossTransfers: CrossTransferCache;
+}
+
+/**
+ * Accumulates consecutive batches into new rows, balance updates and a checkpoint, which are written in one database
+ * transaction. It updates the cached accounts as it goes, so the cache must be discarded if the transaction fails.
+ */
+export class ChangeSet {
+  readonly accounts = new ChangedAccounts();
+  readonly holds: ChangedHolds;
+  readonly crossTransfers = new ChangedCrossTransfers();
+  readonly dated = new DatedTotals();
+  /** Number of records added, not counting system records, which have no offset. */
+  records = 0;
+  /** Total size of the added batches, as stored in the log. */
+  bytes = 0;
+  private readonly rows: NewRows;
+  private readonly accountRows: AccountRows;
+  private readonly transferRows: TransferRows;
+  private readonly crossTransferRows: CrossTransferRows;
+  private position: TransactionEnd;
+  /** Offset of the first record in this change set. */
+  readonly firstOffset: number;
+
+  constructor(
+    from: Checkpoint,
+    private readonly group: number,
+    private readonly caches: ProjectionCaches,
+    /** Transfers at or past this offset are collected separately; see {@link NewRows}. */
+    boundary = Infinity,
+  ) {
+    const { ledgers, accounts } = caches;
+    this.rows = new NewRows(boundary);
+    this.position = { ...from, batchTime: 0 };
+    this.firstOffset = from.offset + 1;
+    this.holds = new ChangedHolds(group);
+    this.accountRows = new AccountRows(this.rows, ledgers, accounts, this.accounts);
+    this.transferRows = new TransferRows({
+      rows: this.rows,
+      ledgers,
+      accounts,
+      changed: this.accounts,
+      holds: this.holds,
+      dated: this.dated,
+      accountRows: this.accountRows,
+    });
+    this.crossTransferRows = new CrossTransferRows({
+      rows: this.rows,
+      ledgers,
+      accounts,
+      accountRows: this.accountRows,
+      transferRows: this.transferRows,
+      known: caches.crossTransfers,
+      changed: this.crossTransfers,
+    });
+  }
+
+  get lastIndex(): number {
+    return this.position.index;
+  }
+
+  get lastOffset(): number {
+    return this.position.offset;
+  }
+
+  /** Number of new rows for `ledger.transfers`. */
+  get transfers(): number {
+    return this.rows.transfers.count + this.rows.transfersPastBoundary.count;
+  }
+
+  /**
+   * Offsets of refused transfers that spend their id unless an earlier row already did, which only the database knows.
+   */
+  get tentativeIdSpends(): readonly number[] {
+    return this.transferRows.tentativeIdSpends;
+  }
+
+  /**
+   * Loads the uncached accounts and holds that the batches refer to. Call this before adding the batches.
+   * @param whenReadable resolves with the database once earlier change sets can be read from it
+   */
+  async prepare(whenReadable: () => Promise<Queries>, batches: readonly FetchedBatch[]): Promise<void> {
+    const { accounts, ledgers } = this.caches;
+    const outcomes = batches.map((batch) => batch.outcomes);
+    const { handles, holds } = findRequiredRows(outcomes, (handle) => accounts.has(handle));
+    if (handles.size === 0 && holds.length === 0) return;
+    const database = await whenReadable();
+    await accounts.load(database, [...handles], ledgers);
+    await this.holds.load(database, holds);
+  }
+
+  /**
+   * @param outcomes 64 bytes per record for a batch of records, and empty otherwise
+   * @throws Error if the batch is damaged or is not the next one in the log
+   */
+  add(batch: Buffer, outcomes: Buffer): void {
+    const header = verifyBatch(batch);
+    this.assertFollows(header, outcomes);
+    if (header.kind === BatchKind.Records) this.addRecords(header, payloadOf(batch), outcomes);
+    else if (header.kind === BatchKind.System) this.addSystemRecords(header, payloadOf(batch));
+    if (header.count > 0) this.addBatch(header);
+    this.records += header.count;
+    this.bytes += batch.length;
+    this.position = {
+      index: header.index,
+      offset: header.baseOffset + header.count - 1,
+      // A copy, so that these 32 bytes don't keep the whole batch in memory.
+      hash: Buffer.from(header.hash),
+      batchTime: header.time,
+    };
+  }
+
+  /** Completes the change set and returns its checkpoint. Nothing can be added afterwards. */
+  end(): TransactionEnd {
+    this.accounts.end(this.rows.balances);
+    this.holds.writeNewRows(this.rows.holds);
+    this.crossTransfers.writeNewRows(this.rows.crossings);
+    return this.position;
+  }
+
+  copies(): readonly (TableRows | TransferTableRows)[] {
+    return this.rows.tables();
+  }
+
+  private addBatch({ baseOffset, count, time }: BatchHeader): void {
+    const { batches } = this.rows;
+    batches.row();
+    batches.int4(this.group);
+    batches.int8(baseOffset + count - 1);
+    batches.int8(baseOffset);
+    batches.timestamptz(time);
+  }
+
+  private assertFollows(header: BatchHeader, outcomes: Buffer): void {
+    const { index, offset, hash } = this.position;
+    if (header.group !== this.group || header.index !== index + 1) {
+      throw new Error(
+        `The node gave batch ${header.index} of group ${header.group}; batch ${index + 1} of group ${this.group} was asked for.`,
+      );
+    }
+    if (!header.previousHash.equals(hash) || header.baseOffset !== offset + 1) {
+      throw new Error(
+        `The database holds another history than this node's log: batch ${header.index} follows offset ` +
+          `${header.baseOffset - 1} and hash ${header.previousHash.toString('hex')}, the checkpoint has offset ${offset} ` +
+          `and hash ${hash.toString('hex')}. Rebuild the projection.`,
+      );
+    }
+    const expected = header.kind === BatchKind.Records ? header.count * OUTCOME_ROW_BYTES : 0;
+    if (outcomes.length !== expected) {
+      throw new Error(
+        `Batch ${header.index} came with ${outcomes.length} bytes of outcomes; ${expected} were expected for its ` +
+          `${header.count} records.`,
+      );
+    }
+  }
+
+  /** Adds the records of a batch. If the payload is malformed, its records have outcomes but no bytes. */
+  private addRecords(header: BatchHeader, payload: Buffer, outcomes: Buffer): void {
+    let ordinal = 0;
+    const chunks = chunksOf(payload);
+    this.addCallers(header, chunks);
+    for (const chunk of chunks) {
+      const count = Math.min(chunk.count, header.count - ordinal);
+      for (let i = 0; i < count; i++, ordinal++) {
+        if (
+          chunk.type === RecordType.Value ||
+          chunk.type === RecordType.Produced ||
+          this.addPacked(header, ordinal, chunk, i, outcomes)
+        )
+          continue;
+        this.addRecord(header, ordinal, outcomes, chunk.record(i), chunk);
+      }
+    }
+    for (; ordinal < header.count; ordinal++) this.addRecord(header, ordinal, outcomes, EMPTY_BUFFER);
+  }
+
+  /** Adds one `callers` row for each run of consecutive chunks with the same subject. */
+  private addCallers({ baseOffset, count }: BatchHeader, chunks: readonly Chunk[]): void {
+    const { callers } = this.rows;
+    const end = baseOffset + count;
+    let next = baseOffset;
+    for (let i = 0; i < chunks.length && next < end;) {
+      const { subject } = chunks[i] as Chunk;
+      const first = next;
+      for (; i < chunks.length && chunks[i]?.subject === subject; i++) next += (chunks[i] as Chunk).count;
+      if (subject === '') continue;
+      callers.row();
+      callers.int4(this.group);
+      callers.int8(Math.min(next, end) - 1);
+      callers.int8(first);
+      callers.text(subject);
+    }
+  }
+
+  /**
+   * Tries the fast path for packed transfers.
+   * @returns false, without adding anything, if the record does not qualify
+   */
+  private addPacked(header: BatchHeader, ordinal: number, chunk: Chunk, i: number, outcomes: Buffer): boolean {
+    if (chunk.width !== PACKED_ROW_BYTES) return false;
+    const context = { group: this.group, offset: header.baseOffset + ordinal, time: header.time };
+    return this.transferRows.tryAddPacked(
+      chunk.body,
+      i * PACKED_ROW_BYTES,
+      outcomes,
+      ordinal * OUTCOME_ROW_BYTES,
+      context,
+    );
+  }
+
+  /** @param chunk undefined if the record is missing from a malformed payload */
+  private addRecord(header: BatchHeader, ordinal: number, outcomes: Buffer, bytes: Buffer, chunk?: Chunk): void {
+    const position = ordinal * OUTCOME_ROW_BYTES;
+    const context = { group: this.group, offset: header.baseOffset + ordinal, time: header.time };
+    if (!isOutcomeRowSet(outcomes, position)) {
+      throw new Error(`The node gave the record at offset ${context.offset} without its outcome.`);
+    }
+    const outcome = decodeOutcomeRow(outcomes, position);
+    if (outcome.replayed) return;
+    if (outcome.result === ResultCode.MALFORMED_RECORD) return this.addMalformed(bytes, context);
+    const command = chunk?.width === PACKED_ROW_BYTES ? packedCommand(bytes) : decodeCommand(bytes);
+    if (command === undefined) {
+      throw new Error(`The record at offset ${context.offset} has an outcome, but cannot be decoded by this program.`);
+    }
+    this.addCommand(command, outcome, context, chunk?.subject ?? '');
+  }
+
+  private addCommand(command: Command, outcome: OutcomeRow, context: RecordContext, subject: string): void {
+    const succeeded = outcome.result === ResultCode.OK;
+    switch (command.kind) {
+      case 'transfer':
+      case 'refer':
+        this.transferRows.transfer(command, outcome, context);
+        break;
+      case 'expire_hold':
+        // No effect means that the hold had not expired, so nothing happened.
+        if (outcome.effect === 'released') this.transferRows.addExpiry(outcome, context);
+        break;
+      case 'update_account':
+        this.accountRows.addAccountChange(command, outcome, context);
+        break;
+      case 'open_account':
+        if (succeeded) this.accountRows.addOpenedAccount(command, outcome, context);
+        break;
+      case 'create_ledger':
+        if (succeeded) this.accountRows.addLedger(command, outcome.ledgerNumber, context);
+        break;
+      case 'set_dedup_age':
+      case 'create_access_key':
+      case 'revoke_access_key':
+      case 'set_access_policy':
+      case 'create_stream':
+      case 'delete_stream':
+      case 'place_group':
+      case 'commit_positions':
+      case 'create_webhook':
+      case 'delete_webhook':
+      case 'report_webhook':
+      case 'rotate_webhook_secret':
+      case 'delete_consumer':
+        break;
+      case 'start_crossing':
+      case 'reserve_crossing':
+      case 'decide_crossing':
+      case 'settle_crossing':
+      case 'finish_crossings':
+      case 'resolve_crossing':
+        this.crossTransferRows.add(command, outcome, context, subject);
+        break;
+    }
+  }
+
+  private addMalformed(bytes: Uint8Array, { group, offset, time }: RecordContext): void {
+    const { malformed } = this.rows;
+    malformed.row();
+    malformed.int4(group);
+    malformed.int8(offset);
+    malformed.timestamptz(time);
+    malformed.bytes(bytes);
+  }
+
+  /** System records take no offsets, so no outcomes are kept for them. */
+  private addSystemRecords(header: BatchHeader, payload: Buffer): void {
+    const context = { group: this.group, offset: -1, time: header.time };
+    for (const chunk of chunksOf(payload)) {
+      if (chunk.type !== RecordType.Ledger || chunk.width !== 0) continue;
+      for (let i = 0; i < chunk.count; i++) {
+        const command = decodeCommand(chunk.record(i));
+        if (command?.kind === 'create_ledger') this.accountRows.addSystemLedger(command, context);
+        else if (command && !COMMANDS_WITHOUT_ROWS.has(command.kind)) {
+          throw new Error(
+            `Batch ${header.index} of the system has a command "${command.kind}" whose outcome this program cannot know: upgrade this node.`,
+          );
+        }
+      }
+    }
+  }
+}
+
+/** System commands that produce no rows. */
+const COMMANDS_WITHOUT_ROWS: ReadonlySet<Command['kind']> = new Set<Command['kind']>([
+  'set_dedup_age',
+  'create_access_key',
+  'revoke_access_key',
+  'set_access_policy',
+  'create_stream',
+  'delete_stream',
+  'place_group',
+  'commit_positions',
+  'create_webhook',
+  'delete_webhook',
+  'report_webhook',
+  'rotate_webhook_secret',
+  'delete_consumer',
+]);
+
+/** As in the state machine, a payload that is malformed anywhere yields no chunks at all. */
+function chunksOf(payload: Buffer): readonly Chunk[] {
+  try {
+    return iterateChunks(payload);
+  } catch (error) {
+    if (error instanceof ChunkFormatError) return [];
+    throw error;
+  }
+}
+
+function packedCommand(bytes: Buffer): TransferCommand {
+  const { id, debitHandle, creditHandle, amount, code, userData, flags } = readPackedRow(bytes);
+  return {
+    kind: 'transfer',
+    id: { kind: 'uuid', bytes: Buffer.from(id.buffer, id.byteOffset, id.length) },
+    debit: { handle: debitHandle },
+    credit: { handle: creditHandle },
+    amount: { minor: amount },
+    ledger: '',
+    code,
+    userData,
+    metadata: EMPTY_BUFFER,
+    flags,
+  };
+}
+
+const TWO_TO_32 = 2 ** 32;
+const HOLD_HIGH_BYTE_FACTOR = 2 ** 24;
+
+/** The accounts and holds that must be loaded before outcomes can be turned into rows. */
+interface RequiredRows {
+  readonly handles: ReadonlySet<number>;
+  /** Holds that are partially posted. Their outcomes don't include the amount that was on hold. */
+  readonly holds: readonly number[];
+}
+
+/** @param isCached returns true for an account that does not need to be loaded */
+function findRequiredRows(outcomes: readonly Buffer[], isCached: (handle: number) => boolean): RequiredRows {
+  const handles = new Set<number>();
+  const holds: number[] = [];
+  for (const rows of outcomes) {
+    for (let position = 0; position < rows.length; position += OUTCOME_ROW_BYTES) {
+      const flags = rows.readUInt16LE(position + 2);
+      // A retry produces no row, and a record without an outcome has no accounts.
+      if ((flags & OutcomeFlag.ROW_IS_SET) === 0 || (flags & OutcomeFlag.REPLAYED) !== 0) continue;
+      const debit = rows.readUInt32LE(position + 12) * TWO_TO_32 + rows.readUInt32LE(position + 8);
+      const credit = rows.readUInt32LE(position + 20) * TWO_TO_32 + rows.readUInt32LE(position + 16);
+      if (debit !== 0 && !isCached(debit)) handles.add(debit);
+      if (credit !== 0 && !isCached(credit)) handles.add(credit);
+      if ((flags & OutcomeFlag.POSTS_PART) !== 0) {
+        holds.push(rows.readUInt8(position + 1) * HOLD_HIGH_BYTE_FACTOR + rows.readUIntLE(position + 57, 3));
+      }
+    }
+  }
+  return { handles, holds };
+}

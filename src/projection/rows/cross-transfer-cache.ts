@@ -1,0 +1,81 @@
+import { type CrossTransferRequest, decodeTransferCommand, encodeTransfer } from '../../ledger/commands/command-codec';
+import { type Queries } from '../database';
+import { minorUnits } from './ledger-cache';
+
+/** A cross-partition transfer has one side in the payer's partition and one in the payee's. */
+export type CrossTransferSide = 'payer' | 'payee';
+
+/** A cross-partition transfer whose side in this partition has started but not yet ended. */
+export interface CachedCrossTransfer {
+  readonly side: CrossTransferSide;
+  /** The payer's partition and, in `start`, the offset of the record that started the transfer there. */
+  readonly from: number;
+  readonly start: number;
+  readonly transfer: CrossTransferRequest;
+  /** The amount that is held or moved, in minor units. */
+  readonly amount: bigint;
+  /** The authenticated subject that requested the transfer; empty if the request was not authenticated. */
+  readonly subject: string;
+}
+
+/**
+ * Caches all cross-partition transfers that are in flight. Its size is bounded, because the nodes limit their number.
+ */
+export class CrossTransferCache {
+  private readonly inFlight = new Map<string, CachedCrossTransfer>();
+
+  add(crossTransfer: CachedCrossTransfer): void {
+    this.inFlight.set(keyOf(crossTransfer.side, crossTransfer.from, crossTransfer.start), crossTransfer);
+  }
+
+  /**
+   * Removes and returns a transfer.
+   * @throws Error if the transfer is not in flight
+   */
+  end(side: CrossTransferSide, from: number, start: number): CachedCrossTransfer {
+    const key = keyOf(side, from, start);
+    const crossTransfer = this.inFlight.get(key);
+    if (!crossTransfer) {
+      throw new Error(
+        `The log ends transfer ${start} of partition ${from} on the ${side}'s side, but no earlier record started it.`,
+      );
+    }
+    this.inFlight.delete(key);
+    return crossTransfer;
+  }
+}
+
+export function keyOf(side: CrossTransferSide, from: number, start: number): string {
+  return `${side} ${from} ${start}`;
+}
+
+export async function loadCrossTransfers(database: Queries): Promise<CrossTransferCache> {
+  const { rows } = await database.query(
+    `SELECT side, payer_partition::text, start_offset::text, subject, amount, encode(command, 'hex') AS command
+       FROM ledger.crossings WHERE command IS NOT NULL`,
+  );
+  const cache = new CrossTransferCache();
+  for (const row of rows) {
+    const command = Buffer.from(row['command'] ?? '', 'hex');
+    const transfer = decodeTransferCommand(command, 0, command.length);
+    if (transfer?.debit === undefined || transfer.credit === undefined) {
+      throw new Error(
+        `The database has a transfer between partitions (${row['start_offset']}) that cannot be decoded.`,
+      );
+    }
+    cache.add({
+      side: row['side'] as CrossTransferSide,
+      from: Number(row['payer_partition']),
+      start: Number(row['start_offset']),
+      transfer: transfer as CrossTransferRequest,
+      amount: minorUnits(row['amount']) ?? 0n,
+      subject: row['subject'] ?? '',
+    });
+  }
+  return cache;
+}
+
+/** Encodes the `command` column, which {@link loadCrossTransfers} reads back. */
+export function storedCommand({ transfer }: CachedCrossTransfer): Buffer {
+  return encodeTransfer(transfer);
+}

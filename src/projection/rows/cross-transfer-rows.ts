@@ -1,0 +1,220 @@
+import { minorFromText } from '../../ledger/commands/amounts';
+import { type CrossTransferCommand, type CrossTransferRequest } from '../../ledger/commands/commands';
+import { formatId } from '../../ledger/commands/identifiers';
+import { type OutcomeRow } from '../../ledger/commands/outcome-row';
+import { ResultCode, resultName } from '../../ledger/commands/result-codes';
+import { inTransitAccountName } from '../../ledger/rules/in-transit-accounts';
+import { type AccountRows } from './account-rows';
+import { type ChangedCrossTransfers } from './changed-cross-transfers';
+import { type AccountCache } from './account-cache';
+import { type CachedCrossTransfer, type CrossTransferCache } from './cross-transfer-cache';
+import { type LedgerCache } from './ledger-cache';
+import { type RecordContext } from './record-context';
+import { type NewRows } from './table-rows';
+import { type CrossTransferStep, type TransferRows } from './transfer-rows';
+
+interface CrossTransferRowsDependencies {
+  readonly rows: NewRows;
+  readonly ledgers: LedgerCache;
+  readonly accounts: AccountCache;
+  readonly accountRows: AccountRows;
+  readonly transferRows: TransferRows;
+  readonly known: CrossTransferCache;
+  readonly changed: ChangedCrossTransfers;
+}
+
+type CommandOf<Kind extends CrossTransferCommand['kind']> = Extract<CrossTransferCommand, { readonly kind: Kind }>;
+
+/**
+ * Writes the rows for cross-partition transfers (src/partitions describes the protocol). In the payer's partition, the
+ * transfer's row comes from the record that decides it. In the payee's partition, it comes from the record that settles
+ * it. The other steps get rows of kind `crossing`, because they change pending amounts.
+ */
+export class CrossTransferRows {
+  constructor(private readonly dependencies: CrossTransferRowsDependencies) {}
+
+  /** @param subject the authenticated subject that wrote the record */
+  add(command: CrossTransferCommand, outcome: OutcomeRow, context: RecordContext, subject: string): void {
+    switch (command.kind) {
+      case 'start_crossing':
+        return this.start(command, outcome, context, subject);
+      case 'reserve_crossing':
+        return this.reserve(command, outcome, context, subject);
+      case 'decide_crossing':
+        return this.decide(command, outcome, context, subject);
+      case 'settle_crossing':
+        return this.settle(command, outcome, context, subject);
+      case 'resolve_crossing':
+        return this.resolve(command, outcome, context, subject);
+      case 'finish_crossings':
+        return;
+    }
+  }
+
+  /**
+   * Handles the first step. A problem on the payer's side refuses the transfer immediately, as for a local transfer.
+   */
+  private start(
+    command: CommandOf<'start_crossing'>,
+    outcome: OutcomeRow,
+    context: RecordContext,
+    writer: string,
+  ): void {
+    const { from, multiPayer: spread, to, transfer } = command;
+    // A record that only proposes part of a multi-payer transaction has no row here, only in that payer's partition.
+    if (spread && !spread.proposal) return;
+    const { changed, known, ledgers, transferRows } = this.dependencies;
+    const subject = spread?.proposal?.subject ?? writer;
+    this.ensureInTransitAccount(outcome.creditHandle, from, to, outcome.ledgerNumber, context);
+    if (outcome.result !== ResultCode.TRANSFER_UNDER_WAY) {
+      transferRows.transfer(transfer, outcome, context, { kind: 'own', remote: 'credit' });
+      return this.addCaller({ subject }, context, writer);
+    }
+    transferRows.transfer(transfer, outcome, context, { kind: 'crossing', remote: 'credit' });
+    const { code, scale } = ledgers.get(outcome.ledgerNumber);
+    // A transfer that ends a hold has no amount in this outcome, so use the requested amount.
+    const amount = outcome.amount > 0n ? outcome.amount : requestedAmount(transfer, scale);
+    const crossTransfer = { side: 'payer', from, start: context.offset, transfer, amount, subject } as const;
+    const details = { to, id: formatId(transfer.id), ledger: code, scale };
+    known.add(crossTransfer);
+    changed.begin(
+      { ...crossTransfer, ...details },
+      { status: 'trying', result: resultName(outcome.result), place: context },
+    );
+  }
+
+  private reserve(
+    command: CommandOf<'reserve_crossing'>,
+    outcome: OutcomeRow,
+    context: RecordContext,
+    writer: string,
+  ): void {
+    const { amount, from, ledger, scale, settles = false, start, subject, to, transfer } = command;
+    const { changed, known, transferRows } = this.dependencies;
+    this.ensureInTransitAccount(outcome.debitHandle, to, from, outcome.ledgerNumber, context);
+    const result = resultName(outcome.result);
+    const crossTransfer = { side: 'payee', from, start, transfer, amount, subject } as const;
+    const started = { ...crossTransfer, to, id: formatId(transfer.id), ledger, scale };
+    // The transfer was cancelled before this step arrived.
+    if (outcome.result === ResultCode.PENDING_TRANSFER_ALREADY_VOIDED) return;
+    if (outcome.result === ResultCode.PENDING_TRANSFER_NOT_FOUND) return;
+    if (outcome.result !== ResultCode.OK) return changed.begin(started, { status: 'refused', result, place: context });
+    const kind = settles ? 'arrival' : 'crossing';
+    transferRows.transfer(transfer, outcome, context, { kind, remote: 'debit' });
+    const state = { status: settles ? 'posted' : 'held', result, place: context } as const;
+    changed.begin(started, state);
+    if (!settles) return known.add(crossTransfer);
+    changed.end(crossTransfer, state);
+    this.addCaller(crossTransfer, context, writer);
+  }
+
+  private decide(
+    { start }: CommandOf<'decide_crossing'>,
+    outcome: OutcomeRow,
+    context: RecordContext,
+    writer: string,
+  ): void {
+    // There is no row if another leader has already finished the transfer, or if this decides a proposal.
+    if (outcome.debitHandle === 0) return;
+    const { changed, known, transferRows } = this.dependencies;
+    const crossTransfer = known.end('payer', context.group, start);
+    transferRows.transfer(crossTransfer.transfer, outcome, context, {
+      kind: 'own',
+      remote: 'credit',
+      ...retainedAmount(crossTransfer, outcome),
+    });
+    this.addCaller(crossTransfer, context, writer);
+    const status = outcome.result === ResultCode.OK ? 'posted' : 'cancelled';
+    changed.end(crossTransfer, { status, result: resultName(outcome.result), place: context });
+  }
+
+  private settle(
+    command: CommandOf<'settle_crossing'>,
+    outcome: OutcomeRow,
+    context: RecordContext,
+    writer: string,
+  ): void {
+    // The transfer was cancelled before any amount was reserved.
+    if (outcome.effect === 'none' && outcome.hold === 0) return;
+    const { changed, known, transferRows } = this.dependencies;
+    const crossTransfer = known.end('payee', command.from, command.start);
+    const kind = command.posts ? 'arrival' : 'crossing';
+    transferRows.transfer(crossTransfer.transfer, outcome, context, {
+      kind,
+      remote: 'debit',
+      ...retainedAmount(crossTransfer, outcome),
+    });
+    this.addCaller(crossTransfer, context, writer);
+    const status = command.posts ? 'posted' : 'cancelled';
+    changed.end(crossTransfer, { status, result: resultName(outcome.result), place: context });
+  }
+
+  /** Handles the step that ends a hold in the payee's partition after it has ended in the payer's partition. */
+  private resolve(
+    command: CommandOf<'resolve_crossing'>,
+    outcome: OutcomeRow,
+    context: RecordContext,
+    writer: string,
+  ): void {
+    const { from, start, subject, transfer } = command;
+    const { changed, ledgers, transferRows } = this.dependencies;
+    if (transfer === undefined) return transferRows.addExpiry(outcome, context, 'arrival_expiry');
+    const crossTransfer = { side: 'payee', from, start, transfer, amount: outcome.amount, subject } as const;
+    transferRows.transfer(transfer, outcome, context, { kind: 'arrival', remote: 'debit' });
+    this.addCaller(crossTransfer, context, writer);
+    const { code, scale } = ledgers.get(outcome.ledgerNumber);
+    const details = { to: context.group, id: formatId(transfer.id), ledger: code, scale };
+    const state = { status: 'posted', result: resultName(outcome.result), place: context } as const;
+    changed.begin({ ...crossTransfer, ...details }, state);
+    changed.end(crossTransfer, state);
+  }
+
+  /**
+   * Adds an in-transit account on first use. No outcome flags that it was opened, but the record that opens it is
+   * always the first whose outcome refers to it.
+   */
+  private ensureInTransitAccount(
+    handle: number,
+    own: number,
+    other: number,
+    ledgerNumber: number,
+    context: RecordContext,
+  ): void {
+    const { accountRows, accounts, ledgers } = this.dependencies;
+    if (handle === 0 || accounts.find(handle) !== undefined) return;
+    const ledger = ledgers.get(ledgerNumber);
+    accountRows.addInTransitAccount(inTransitAccountName(own, other, ledger.code), handle, ledger, context);
+  }
+
+  /**
+   * Attributes the record to the subject that requested the transfer, since a node wrote it on that subject's behalf.
+   */
+  private addCaller(
+    { subject }: Pick<CachedCrossTransfer, 'subject'>,
+    { group, offset }: RecordContext,
+    writer: string,
+  ): void {
+    if (subject === '' || writer !== '') return;
+    const { callers } = this.dependencies.rows;
+    callers.row();
+    callers.int4(group);
+    callers.int8(offset);
+    callers.int8(offset);
+    callers.text(subject);
+  }
+}
+
+/** Returns the amount that a pending transfer keeps on hold. The outcome omits it, because this step moves nothing. */
+function retainedAmount(
+  { amount }: CachedCrossTransfer,
+  { effect, hold, result }: OutcomeRow,
+): Pick<CrossTransferStep, 'stays'> {
+  return result === ResultCode.OK && effect === 'none' && hold !== 0 ? { stays: amount } : {};
+}
+
+/** Returns the requested amount in minor units, or 0 if it is inherited from the transfer that this one refers to. */
+function requestedAmount({ amount }: CrossTransferRequest, scale: number): bigint {
+  if (amount === undefined) return 0n;
+  const parsed = 'minor' in amount ? amount : minorFromText(amount.text, scale, 'half_up');
+  return 'minor' in parsed ? parsed.minor : 0n;
+}

@@ -1,0 +1,138 @@
+/** Writes a change set to the database: new rows with COPY, and updates with one statement per table. */
+import { type Transaction } from '../database';
+import { type BalanceUpdates } from './balance-updates';
+import { type ChangedAccounts } from './changed-accounts';
+import { type ChangedCrossTransfers } from './changed-cross-transfers';
+import { type ChangedHolds } from './changed-holds';
+import { type DatedTotals } from './dated-totals';
+import { type ChangeSet } from './change-set';
+import { type TransferPart } from './transfer-parts';
+
+/**
+ * Writes everything except balances, which are updated once for several change sets.
+ * @param loadingPart the table part that this transaction is bulk-loading, if any; it isn't attached yet
+ */
+export async function writeChangeSet(
+  transaction: Transaction,
+  changeSet: ChangeSet,
+  group: number,
+  loadingPart: TransferPart | undefined,
+): Promise<void> {
+  for (const tableRows of changeSet.copies()) {
+    const { table, columns, rows } = tableRows;
+    if (rows.count === 0) continue;
+    // Transfers before the boundary belong to the last existing part.
+    const goesToLoadingPart =
+      loadingPart !== undefined &&
+      'isBeyond' in tableRows &&
+      (tableRows.isBeyond || changeSet.firstOffset >= loadingPart.first);
+    const target = goesToLoadingPart ? `ledger.${loadingPart.name}` : table;
+    const written = await transaction.copy(target, columns, rows.finish());
+    assertCount(target, written, rows.count);
+  }
+  const { accounts, crossTransfers, dated, holds } = changeSet;
+  if (accounts.settingsUpdateCount > 0) {
+    assertCount('ledger.accounts', await updateAccountSettings(transaction, accounts), accounts.settingsUpdateCount);
+  }
+  if (holds.updates > 0) assertCount('ledger.holds', await endHolds(transaction, holds, group), holds.updates);
+  if (crossTransfers.updates > 0) {
+    assertCount('ledger.crossings', await endCrossTransfers(transaction, crossTransfers), crossTransfers.updates);
+  }
+  if (dated.size > 0) assertCount('ledger.dated_totals', await addDatedTotals(transaction, dated), dated.size);
+}
+
+/** Throws on an unexpected row count, which indicates corruption, so that nothing more is written. */
+export function assertCount(table: string, written: number, expected: number): void {
+  if (written !== expected) {
+    throw new Error(`${table} took ${written} rows where ${expected} were expected; the transaction is rolled back.`);
+  }
+}
+
+/** Checks each row's version, so that a row that another writer has changed is never overwritten. */
+export async function updateBalances(transaction: Transaction, balances: BalanceUpdates): Promise<number> {
+  const { affected } = await transaction.query(
+    `UPDATE ledger.balances b
+        SET debits_posted = d.debits, credits_posted = d.credits, debits_pending = d.debits_pending,
+            credits_pending = d.credits_pending, version = d.version, as_of_offset = d.last_offset
+       FROM unnest($1::text::bigint[], $2::text::bigint[], $3::text::numeric[], $4::text::numeric[],
+                   $5::text::numeric[], $6::text::numeric[], $7::text::bigint[], $8::text::bigint[])
+            AS d (account, before, debits, credits, debits_pending, credits_pending, version, last_offset)
+      WHERE b.account = d.account AND b.version = d.before`,
+    balances.arrays(),
+  );
+  return affected;
+}
+
+async function updateAccountSettings(transaction: Transaction, accounts: ChangedAccounts): Promise<number> {
+  const { affected } = await transaction.query(
+    `UPDATE ledger.accounts a
+        SET min_balance = d.min, max_balance = d.max, closed = d.closed
+       FROM unnest($1::text::bigint[], $2::text::numeric[], $3::text::numeric[], $4::text::boolean[])
+            AS d (handle, min, max, closed)
+      WHERE a.handle = d.handle`,
+    accounts.settingsArrays(),
+  );
+  return affected;
+}
+
+/** Updates only holds that are still pending, so that another writer's change is never overwritten. */
+async function endHolds(transaction: Transaction, holds: ChangedHolds, group: number): Promise<number> {
+  const { affected } = await transaction.query(
+    `UPDATE ledger.holds h
+        SET status = d.status, ended_offset = d.ended
+       FROM unnest($1::text::bigint[], $2::text::text[], $3::text::bigint[]) AS d (number, status, ended)
+      WHERE h.partition = $4::text::integer AND h.number = d.number AND h.status = 'pending'`,
+    [...holds.endArrays(), String(group)],
+  );
+  return affected;
+}
+
+/**
+ * Updates only cross-partition transfers that are still in flight, so that another writer's change is never
+ * overwritten.
+ */
+async function endCrossTransfers(transaction: Transaction, crossTransfers: ChangedCrossTransfers): Promise<number> {
+  const { affected } = await transaction.query(
+    `UPDATE ledger.crossings c
+        SET status = d.status, result = d.result, ended_offset = d.ended, command = NULL,
+            ended_at = timestamptz 'epoch' + d.micros * interval '1 microsecond'
+       FROM unnest($1::text::text[], $2::text::integer[], $3::text::bigint[], $4::text::text[], $5::text::text[],
+                   $6::text::bigint[], $7::text::bigint[]) AS d (side, payer, start, status, result, micros, ended)
+      WHERE c.side = d.side AND c.payer_partition = d.payer AND c.start_offset = d.start AND c.command IS NOT NULL`,
+    crossTransfers.endArrays(),
+  );
+  return affected;
+}
+
+/** Adds to the existing totals, and inserts missing ones. */
+async function addDatedTotals(transaction: Transaction, dated: DatedTotals): Promise<number> {
+  const { affected } = await transaction.query(
+    `INSERT INTO ledger.dated_totals AS t (account, by_effective, level, at, debits, credits)
+     SELECT account, by_effective, level, timestamptz 'epoch' + micros * interval '1 microsecond', debits, credits
+       FROM unnest($1::text::bigint[], $2::text::boolean[], $3::text::smallint[], $4::text::bigint[], $5::text::numeric[],
+                   $6::text::numeric[]) AS d (account, by_effective, level, micros, debits, credits)
+     ON CONFLICT (account, by_effective, level, at) DO UPDATE
+        SET debits = t.debits + excluded.debits, credits = t.credits + excluded.credits`,
+    dated.arrays(),
+  );
+  return affected;
+}
+
+/**
+ * Sets `spends_id` on the first of these refused transfers for each id, unless an earlier row has spent the id. The
+ * offsets are joined rather than tested in a condition, where Postgres would parse the array again for each row.
+ */
+export async function spendIds(transaction: Transaction, offsets: readonly number[], group: number): Promise<void> {
+  await transaction.query(
+    `UPDATE ledger.transfers t
+        SET spends_id = true
+       FROM (SELECT DISTINCT ON (r.id) r.id, r.log_offset
+               FROM unnest($2::text::bigint[]) AS o (log_offset)
+               JOIN ledger.transfers r ON r.partition = $1::text::integer AND r.log_offset = o.log_offset
+              ORDER BY r.id, r.log_offset) d
+      WHERE t.partition = $1::text::integer AND t.log_offset = d.log_offset
+        AND NOT EXISTS (SELECT FROM ledger.transfers s
+                         WHERE s.id = d.id AND s.partition = $1::text::integer AND s.spends_id)`,
+    [String(group), `{${offsets.join(',')}}`],
+  );
+}

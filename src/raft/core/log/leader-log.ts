@@ -1,0 +1,37 @@
+import { invariant } from '../errors';
+import type { RaftState } from '../raft-state';
+import type { Configuration, Entry } from '../types';
+
+/** Appends an entry of this leader's term. A configuration takes effect at once (4.1). */
+export function appendOwn(
+  r: RaftState,
+  kind: number,
+  payload: readonly Buffer[],
+  count: number,
+  configuration?: Configuration,
+): Entry {
+  invariant(r.isLeader, () => `A ${r.role} cannot create an entry of term ${r.term}; only the leader may.`);
+  const index = r.log.lastIndex + 1;
+  const sealed = r.options.seal(kind, index, r.term, r.log.commit, payload, count);
+  invariant(
+    sealed.index === index && sealed.term === r.term && sealed.kind === kind,
+    () =>
+      `Entry ${index} of term ${r.term} and kind ${kind} was expected, ` +
+      `but seal() returned entry ${sealed.index} of term ${sealed.term} and kind ${sealed.kind}.`,
+  );
+  const entry: Entry = configuration === undefined ? sealed : { ...sealed, config: configuration };
+  r.log.append(entry);
+  // A configuration entry does not count towards the uncommitted limit, because it may be needed to restore a majority.
+  r.uncommitted.add(configuration === undefined ? bytesOf(payload) : 0);
+  if (configuration !== undefined) {
+    r.membership.append(index, configuration);
+    r.updateProgress();
+  }
+  return entry;
+}
+
+export function bytesOf(payload: readonly Buffer[]): number {
+  let bytes = 0;
+  for (const part of payload) bytes += part.length;
+  return bytes;
+}

@@ -1,0 +1,90 @@
+import { isVoter } from './configuration';
+import { invariant } from '../errors';
+import type { Configuration, NodeId } from '../types';
+
+interface ConfigurationEntry {
+  readonly index: number;
+  readonly configuration: Configuration;
+}
+
+/**
+ * Tracks the current configuration, which is the latest one in the log, committed or not (4.1). Also keeps the last
+ * applied configuration and all later ones, because a truncation can make one of them current again and snapshots need
+ * them.
+ */
+export class Membership {
+  /**
+   * Configurations in ascending index order. The list is never empty, and its first item is at or below the applied
+   * index.
+   */
+  private history: ConfigurationEntry[];
+
+  constructor(base: ConfigurationEntry, above: readonly ConfigurationEntry[]) {
+    this.history = [base];
+    for (const { index, configuration } of above) this.append(index, configuration);
+  }
+
+  get current(): Configuration {
+    return this.latest.configuration;
+  }
+
+  /** The index of the entry with the current configuration. */
+  get index(): number {
+    return this.latest.index;
+  }
+
+  append(index: number, configuration: Configuration): void {
+    invariant(
+      index > this.index,
+      () => `A configuration at entry ${index} cannot follow the one at entry ${this.index}.`,
+    );
+    this.history.push({ index, configuration });
+  }
+
+  /** Removes the configurations from `index` on. Returns whether that changed the current one. */
+  truncateFrom(index: number): boolean {
+    const kept = this.history.filter((known) => known.index < index);
+    invariant(
+      kept.length > 0,
+      () => `Cannot truncate from entry ${index}: the configuration in entry ${this.history[0]?.index} is committed.`,
+    );
+    const changed = kept.length < this.history.length;
+    this.history = kept;
+    return changed;
+  }
+
+  /** Drops the configurations that were replaced at or below `applied`. */
+  compactTo(applied: number): void {
+    while ((this.history[1]?.index ?? Number.POSITIVE_INFINITY) <= applied) this.history.shift();
+  }
+
+  reset(base: ConfigurationEntry): void {
+    this.history = [base];
+  }
+
+  /** The configuration after the entry at `index`, which must not be below the last compaction. */
+  at(index: number): Configuration {
+    const found = this.history.findLast((known) => known.index <= index);
+    invariant(
+      found !== undefined,
+      () => `The configuration at entry ${index} is not kept; the oldest one is from entry ${this.history[0]?.index}.`,
+    );
+    return found.configuration;
+  }
+
+  /**
+   * Whether the node is a voter in the last committed configuration or in any later one. Checking only the latest is
+   * not enough: if a leader fails while removing itself, it may be the only node that can be elected and commit the
+   * removal (4.2.2).
+   */
+  isVoterSince(commit: number, id: NodeId): boolean {
+    const committed = this.history.findLastIndex((known) => known.index <= commit);
+    return this.history.slice(Math.max(0, committed)).some((known) => isVoter(known.configuration, id));
+  }
+
+  private get latest(): ConfigurationEntry {
+    const latest = this.history.at(-1);
+    invariant(latest !== undefined, () => 'There is no configuration, not even the empty one.');
+    return latest;
+  }
+}

@@ -1,0 +1,47 @@
+/** The policy in the cluster's replicated state, as this node has applied it. */
+import { type EventLog } from '../../platform/environment';
+import { RefusedError } from '../refused';
+import { Policy, PolicyError } from './policy';
+import { Permissions } from './permissions';
+
+export class ClusterPolicy {
+  private text = '';
+  private current: Permissions | undefined;
+  private invalid: RefusedError | undefined;
+
+  /** @param applied returns the text of the policy, or an empty string if there is none */
+  constructor(
+    private readonly applied: () => string,
+    private readonly events: Pick<EventLog, 'info' | 'warn'>,
+  ) {}
+
+  /** Checks the state on every call, so that a new policy takes effect as soon as it is applied. */
+  permissions(): Permissions | undefined {
+    const text = this.applied();
+    if (text !== this.text) this.load(text);
+    // Always store the string. After a snapshot it is an equal but distinct string, and comparing that with the old one
+    // would scan the whole text on every call.
+    this.text = text;
+    if (this.invalid) throw this.invalid;
+    return this.current;
+  }
+
+  /**
+   * The policy was validated before it was set, but possibly by another version of the program, so parsing can still
+   * fail.
+   */
+  private load(text: string): void {
+    try {
+      this.current = text === '' ? undefined : new Permissions(Policy.parse(text));
+      this.invalid = undefined;
+      this.events.info({}, text === '' ? 'the cluster has no policy any more' : 'loaded the new policy of the cluster');
+    } catch (error) {
+      if (!(error instanceof PolicyError)) throw error;
+      const advice = 'Start a node with --rescue-key-file, and set a new one.';
+      this.events.warn({}, `The policy of the cluster cannot be used: ${error.message} ${advice}`);
+      // The error's message quotes a line of the policy, which callers may not read, so it is only logged.
+      const message = `The policy of the cluster cannot be used; the log of this node says why. ${advice}`;
+      this.invalid = new RefusedError('UNAVAILABLE', 'POLICY_INVALID', message, { cause: error });
+    }
+  }
+}

@@ -1,0 +1,138 @@
+/** The permissions of each subject under the current policy. */
+import { type Caller } from '../caller';
+import { AccountDecisionCache, MAX_PAGES } from './account-decision-cache';
+import { accountObject, type Action, actionOf, type AccountOperation, ACCOUNT_OPERATIONS } from './objects';
+import { type Policy, ROLE_PREFIX, type SubjectPolicy } from './policy';
+
+/**
+ * Maximum number of subjects whose decisions are cached. At this limit, or at MAX_PAGES, the whole cache is cleared.
+ */
+const MAX_SUBJECTS = 4096;
+
+/** The fields of an account that authorization needs. */
+export interface AccountToAuthorize {
+  readonly handle: number;
+  readonly name: string;
+  readonly ledger: { readonly code: string };
+}
+
+/** The permissions of one subject. */
+export interface Grants {
+  allows(action: Action, object: string): boolean;
+  /** Whether the subject may perform this action on every object. */
+  allowsAll(action: Action): boolean;
+  /** Returns false only if the subject is known to have this permission on no object. */
+  allowsAny(action: Action): boolean;
+  allowsAccount(operation: AccountOperation, account: AccountToAuthorize): boolean;
+  /** Whether a payment may open this account in a ledger with `auto_open`. */
+  mayOpenByPaying(ledger: string, name: string): boolean;
+  /** Returns the cached result of `allowsAccount`, or undefined if there is none. */
+  cachedDecision(operation: AccountOperation, handle: number): boolean | undefined;
+}
+
+export const ALL_GRANTS: Grants = {
+  allows: () => true,
+  allowsAll: () => true,
+  allowsAny: () => true,
+  allowsAccount: () => true,
+  mayOpenByPaying: () => true,
+  cachedDecision: () => true,
+};
+
+export class Permissions {
+  private readonly subjects = new Map<string, Grants>();
+  private callersWithRoles = new WeakMap<Caller, Grants>();
+  private pages = 0;
+
+  constructor(private current: Policy) {}
+
+  get policy(): Policy {
+    return this.current;
+  }
+
+  /** Replaces the policy. The new one also applies to streams that are already open. */
+  change(policy: Policy): void {
+    this.current = policy;
+    this.clearCache();
+  }
+
+  of(subject: string): Grants {
+    let grants = this.subjects.get(subject);
+    if (!grants) {
+      if (this.subjects.size >= MAX_SUBJECTS) this.clearCache();
+      grants = this.grantsOf(subject, []);
+      this.subjects.set(subject, grants);
+    }
+    return grants;
+  }
+
+  /** The permissions of the caller's subject and of the roles in its token. */
+  ofCaller(caller: Caller): Grants {
+    const { subject, roles } = caller;
+    if (roles === undefined || this.current.tokenRoles.size === 0) return this.of(subject);
+    const grants = this.callersWithRoles.get(caller) ?? this.grantsOf(subject, roles);
+    this.callersWithRoles.set(caller, grants);
+    return grants;
+  }
+
+  private grantsOf(subject: string, roles: readonly string[]): Grants {
+    const names = roles.map((role) => ROLE_PREFIX + role).filter((name) => this.current.tokenRoles.has(name));
+    // A token, key or certificate must not gain a role's permissions by having the role's name as its subject.
+    if (!subject.startsWith(ROLE_PREFIX)) names.push(subject);
+    return new SubjectGrants(this.current.grantsOf(...names), () => this.addPage());
+  }
+
+  private addPage(): void {
+    // Calls that are being authorized keep their own reference to their cache until they finish.
+    if (this.pages >= MAX_PAGES) this.clearCache();
+    this.pages++;
+  }
+
+  private clearCache(): void {
+    this.subjects.clear();
+    this.callersWithRoles = new WeakMap();
+    this.pages = 0;
+  }
+}
+
+class SubjectGrants implements Grants {
+  private readonly accounts: AccountDecisionCache;
+
+  constructor(
+    private readonly policy: SubjectPolicy,
+    onPage: () => void,
+  ) {
+    this.accounts = new AccountDecisionCache(onPage);
+  }
+
+  allows(action: Action, object: string): boolean {
+    return this.policy.allows(action, object);
+  }
+
+  allowsAll(action: Action): boolean {
+    return this.policy.allowsAll(action);
+  }
+
+  allowsAny(action: Action): boolean {
+    return this.policy.allowsAny(action);
+  }
+
+  allowsAccount(operation: AccountOperation, account: AccountToAuthorize): boolean {
+    const cached = this.cachedDecision(operation, account.handle);
+    if (cached !== undefined) return cached;
+    const isAllowed = this.policy.allows(
+      actionOf(operation),
+      accountObject(operation, account.ledger.code, account.name),
+    );
+    this.accounts.set(account.handle, ACCOUNT_OPERATIONS.indexOf(operation), isAllowed);
+    return isAllowed;
+  }
+
+  mayOpenByPaying(ledger: string, name: string): boolean {
+    return this.policy.mayOpenByPaying(ledger, name);
+  }
+
+  cachedDecision(operation: AccountOperation, handle: number): boolean | undefined {
+    return this.accounts.get(handle, ACCOUNT_OPERATIONS.indexOf(operation));
+  }
+}

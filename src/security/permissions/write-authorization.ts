@@ -1,0 +1,282 @@
+/** Authorizes writes by the accounts that they open, change, debit and credit. */
+import {
+  type AccountRef,
+  type Command,
+  type ReferringCommand,
+  type TransferCommand,
+} from '../../ledger/commands/commands';
+import { formatId } from '../../ledger/commands/identifiers';
+import { PACKED_ROW_WORDS } from '../../ledger/commands/packed-rows';
+import { joinWords, word, wordsOf } from '../../ledger/commands/words';
+import { type AccountView, type LedgerReader } from '../../ledger/reader';
+import { type Access } from '../access';
+import { type RefusedError } from '../refused';
+import { accountObject, actionOf, type AccountOperation, EVERYTHING, ledgerObject, objectInAnyLedger } from './objects';
+import { type Grants } from './permissions';
+
+/** The ledger state in which accounts are looked up. */
+export interface LedgerState {
+  readonly reader: LedgerReader;
+  /** Resolves once the reader shows everything that is committed. */
+  catchUp(): Promise<void>;
+}
+
+/** An account that a request names, and what the request does with it. */
+export interface AccountUse {
+  readonly operation: AccountOperation;
+  readonly account: AccountRef;
+}
+
+export interface Writes {
+  readonly commands: readonly Command[];
+  /**
+   * Accounts named by items that are refused for an account-specific reason. They are authorized too, because the
+   * refusal would reveal that the account exists.
+   */
+  readonly lookedUp: readonly AccountUse[];
+}
+
+/** Word offsets in a packed row. */
+const DEBIT_AT = 4;
+const CREDIT_AT = 6;
+
+/**
+ * Rejects with a RefusedError unless the caller is permitted to make all of the writes.
+ * @returns the commands to submit in place of the given ones; see `WriteAuthorizer.refer`
+ */
+export function authorizeWrites(access: Access, writes: Writes, state: LedgerState): Promise<readonly Command[]> {
+  return authorizeWithCatchUp(access, state, (authorizer) => authorizer.writes(writes));
+}
+
+/** @param rows packed transfers whose format has already been validated */
+export function authorizeRows(access: Access, rows: Buffer, state: LedgerState): Promise<void> {
+  return authorizeWithCatchUp(access, state, (authorizer) => authorizer.rows(rows));
+}
+
+/** Like `authorizeWrites`, for a dry run on the reader's state. The caller also needs `read` on every account. */
+export function authorizeDryRun(access: Access, writes: Writes, reader: LedgerReader): readonly Command[] {
+  return new WriteAuthorizer(access, reader, { isUpToDate: true, requiresRead: true }).writes(writes);
+}
+
+async function authorizeWithCatchUp<T>(
+  access: Access,
+  state: LedgerState,
+  run: (authorizer: WriteAuthorizer) => T,
+): Promise<T> {
+  try {
+    return run(new WriteAuthorizer(access, state.reader, { isUpToDate: false, requiresRead: false }));
+  } catch (error) {
+    if (!(error instanceof StateMayBeStale)) throw error;
+    // The account may exist even though this node has not applied its creation yet.
+    await state.catchUp();
+    access.revalidate();
+    return run(new WriteAuthorizer(access, state.reader, { isUpToDate: true, requiresRead: false }));
+  }
+}
+
+class StateMayBeStale extends Error {}
+
+interface Parties {
+  readonly debit: AccountRef;
+  readonly credit: AccountRef;
+  /** The code of the ledger, or an empty string if the command names none. */
+  readonly ledger: string;
+}
+
+interface AuthorizerOptions {
+  /** Whether the reader is up to date, so that an account that it does not know really does not exist. */
+  readonly isUpToDate: boolean;
+  readonly requiresRead: boolean;
+}
+
+const UNUSABLE_REFERENCE =
+  'The transfer that it refers to is unknown to this node, or the permissions do not cover its accounts. ' +
+  'Name the accounts of that transfer if it was sent a moment ago.';
+const RESERVED_NAME = 'The payment would open this account, and the policy gives its name to another caller.';
+
+class WriteAuthorizer {
+  private readonly grants: Grants;
+  /**
+   * The accounts of the earlier transfers in this call, by transfer id. Later commands of the call may refer to them.
+   */
+  private readonly earlier = new Map<string, Parties>();
+
+  constructor(
+    private readonly access: Access,
+    private readonly reader: LedgerReader,
+    private readonly options: AuthorizerOptions,
+  ) {
+    this.grants = access.grants;
+  }
+
+  writes({ commands, lookedUp }: Writes): readonly Command[] {
+    for (const { operation, account } of lookedUp) this.account(operation, account, '');
+    const { grants, options } = this;
+    const mayTransferAll = grants.allowsAll('transfer') && (!options.requiresRead || grants.allowsAll('read'));
+    const refers = !mayTransferAll && commands.some((command) => command.kind === 'refer');
+    return commands.map((command) => {
+      if (command.kind !== 'transfer' && command.kind !== 'refer') return this.other(command);
+      if (mayTransferAll) return command;
+      if (command.kind === 'refer') return this.refer(command);
+      this.authorizeTransfer(command);
+      if (refers) this.remember(command, command);
+      return command;
+    });
+  }
+
+  rows(rows: Buffer): void {
+    const { grants } = this;
+    if (grants.allowsAll('transfer')) return;
+    const words = wordsOf(rows, rows.length);
+    for (let at = 0; at < words.length; at += PACKED_ROW_WORDS) {
+      const debit = joinWords(word(words, at + DEBIT_AT), word(words, at + DEBIT_AT + 1));
+      if (grants.cachedDecision('debit', debit) !== true) this.account('debit', { handle: debit }, '');
+      const credit = joinWords(word(words, at + CREDIT_AT), word(words, at + CREDIT_AT + 1));
+      if (grants.cachedDecision('credit', credit) !== true) this.account('credit', { handle: credit }, '');
+    }
+  }
+
+  private other(command: Command): Command {
+    if (command.kind === 'create_ledger') this.authorize('open', ledgerObject(command.code));
+    else if (command.kind === 'update_account') this.account('open', command.account, '');
+    else if (command.kind === 'open_account')
+      this.authorize('open', accountObject('open', command.ledger, command.name));
+    // Only the node itself writes the other commands.
+    else throw this.access.refusal('admin', EVERYTHING);
+    return command;
+  }
+
+  private authorizeTransfer({ debit, credit, ledger }: TransferCommand): void {
+    const debited = this.account('debit', debit, ledger);
+    const credited = this.account('credit', credit, ledger);
+    if (!debited) this.authorizeAutoOpen(debit, ledger);
+    if (!credited) this.authorizeAutoOpen(credit, ledger);
+  }
+
+  /**
+   * Authorizes a post, void or reversal. If such a command omits its accounts, the state machine takes them from the
+   * transfer that has the referenced id when the command is applied. That transfer need not be the earlier item of this
+   * call, because the id may already be in use, even if this node cannot see that yet. The command is therefore
+   * returned with the accounts that were authorized, and the state machine refuses it if the transfer has different
+   * ones.
+   */
+  private refer(command: ReferringCommand): ReferringCommand {
+    const { action, to, debit, credit, ledger } = command;
+    if (debit) this.account('debit', debit, ledger);
+    if (credit) this.account('credit', credit, ledger);
+    const claimed = this.earlier.get(formatId(to));
+    const other = debit && credit ? { debit, credit, ledger } : (claimed ?? this.authorizeStored(command));
+    const [from, into] = action === 'reverse' ? [other.credit, other.debit] : [other.debit, other.credit];
+    const parties = { debit: debit ?? from, credit: credit ?? into, ledger: ledger === '' ? other.ledger : ledger };
+    if (claimed && !debit) this.account('debit', from, parties.ledger);
+    if (claimed && !credit) this.account('credit', into, parties.ledger);
+    this.remember(command, parties);
+    // A stored transfer never changes, so its accounts need not be pinned. Only an account named in the command could
+    // select a different transfer, in another partition.
+    return claimed || debit || credit ? { ...command, ...parties } : command;
+  }
+
+  /**
+   * Authorizes the accounts that the command omits. An unknown transfer and another tenant's transfer get the same
+   * refusal.
+   */
+  private authorizeStored({ action, to, debit, credit }: ReferringCommand): Parties {
+    const view = this.reader.transferById(to);
+    const payer = view && this.reader.accountByHandle(view.debitHandle);
+    const payee = view && this.reader.accountByHandle(view.creditHandle);
+    if (!payer || !payee) {
+      if (!this.options.isUpToDate) throw new StateMayBeStale();
+      throw this.access.refusal('transfer', EVERYTHING, UNUSABLE_REFERENCE);
+    }
+    const [from, into] = action === 'reverse' ? [payee, payer] : [payer, payee];
+    if ((!debit && !this.allows('debit', from)) || (!credit && !this.allows('credit', into))) {
+      throw this.access.refusal('transfer', EVERYTHING, UNUSABLE_REFERENCE);
+    }
+    return { debit: { name: payer.name }, credit: { name: payee.name }, ledger: '' };
+  }
+
+  /** If several transfers have the same id, the first one wins. */
+  private remember({ id }: TransferCommand | ReferringCommand, { debit, credit, ledger }: Parties): void {
+    const key = formatId(id);
+    if (!this.earlier.has(key)) this.earlier.set(key, { debit, credit, ledger });
+  }
+
+  /** Authorizes an operation on an account. Returns the account, or undefined if this node does not know it. */
+  private account(operation: AccountOperation, ref: AccountRef, ledger: string): AccountView | undefined {
+    const account = 'name' in ref ? this.reader.account(ref.name) : this.reader.accountByHandle(ref.handle);
+    this.authorizeUse(operation, ref, ledger, account);
+    if (this.options.requiresRead) this.authorizeUse('read', ref, ledger, account);
+    return account;
+  }
+
+  private allows(operation: AccountOperation, account: AccountView): boolean {
+    const { grants, options } = this;
+    return grants.allowsAccount(operation, account) && (!options.requiresRead || grants.allowsAccount('read', account));
+  }
+
+  private authorizeUse(
+    operation: AccountOperation,
+    ref: AccountRef,
+    ledger: string,
+    account: AccountView | undefined,
+  ): void {
+    const isAllowed = account
+      ? this.grants.allowsAccount(operation, account)
+      : this.allowsMissing(operation, ref, ledger);
+    if (!isAllowed) throw this.refusal(operation, ref, ledger, account);
+  }
+
+  /**
+   * Decides for an account that does not exist yet. It may be opened before the write is applied, and the state machine
+   * then requires it to be in the ledger that the write names.
+   */
+  private allowsMissing(operation: AccountOperation, ref: AccountRef, ledger: string): boolean {
+    const action = actionOf(operation);
+    if (this.grants.allowsAll(action)) return true;
+    const allowsIn = (code: string): boolean =>
+      'name' in ref && this.grants.allows(action, accountObject(operation, code, ref.name));
+    if ('name' in ref && ledger !== '') return allowsIn(ledger);
+    if (!this.options.isUpToDate) throw new StateMayBeStale();
+    return 'name' in ref && this.reader.ledgers().every(({ code }) => allowsIn(code));
+  }
+
+  /**
+   * Unless the caller may read the account, the refusal only repeats what the request said, so that it does not reveal
+   * whether the account exists.
+   */
+  private refusal(
+    operation: AccountOperation,
+    ref: AccountRef,
+    ledger: string,
+    account: AccountView | undefined,
+  ): RefusedError {
+    const { access, grants, reader } = this;
+    const action = actionOf(operation);
+    if ('handle' in ref) return access.refusal(action, `${operation}/#${ref.handle}`);
+    if (account && access.mayRead(account)) {
+      return access.refusal(action, accountObject(operation, account.ledger.code, account.name));
+    }
+    const named = accountObject(operation, ledger, ref.name);
+    const isNamedRefused = ledger !== '' && !grants.allows(action, named);
+    return access.refusal(action, isNamedRefused ? named : objectInAnyLedger(operation, reader.ledgers(), ref.name));
+  }
+
+  /**
+   * Authorizes the implicit opening of an account. A transfer opens an account that it refers to by name if its ledger
+   * has `auto_open`.
+   */
+  private authorizeAutoOpen(ref: AccountRef, ledger: string): void {
+    if (!('name' in ref) || ledger === '' || this.reader.ledger(ledger)?.autoOpen === false) return;
+    if (this.grants.mayOpenByPaying(ledger, ref.name)) return;
+    if (!this.options.isUpToDate) throw new StateMayBeStale();
+    throw this.access.refusal('open', accountObject('open', ledger, ref.name), RESERVED_NAME);
+  }
+
+  /**
+   * Unlike `Access.authorize`, this does not store the check for revalidation, because the next batch of a stream names
+   * other objects.
+   */
+  private authorize(action: 'open', object: string): void {
+    if (!this.grants.allows(action, object)) throw this.access.refusal(action, object);
+  }
+}

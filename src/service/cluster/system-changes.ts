@@ -1,0 +1,38 @@
+/** Changes to cluster-wide metadata, such as access keys and streams. They are logged in group 0 and take no offset. */
+import { type Command, encodeCommand } from '../../ledger/commands/command-codec';
+import { decodeOutcomeRow, type OutcomeRow } from '../../ledger/commands/outcome-row';
+import { encodeValues, RecordType } from '../../log/chunk';
+import { type NodePort } from '../../group/node-port';
+import { type CallContext } from '../call-context';
+import { withTimeout } from '../deadline';
+import { ApiError } from '../errors';
+
+/**
+ * Resolves when the change has also been applied on this node. Changes that the node itself initiates have no `access`.
+ */
+export async function changeSystem(
+  port: NodePort,
+  command: Command,
+  { access, caller, budget }: Pick<CallContext, 'caller' | 'budget'> & Partial<Pick<CallContext, 'access'>>,
+): Promise<OutcomeRow> {
+  await access?.confirm(budget.workMs);
+  const chunk = encodeValues(RecordType.Ledger, [encodeCommand(command)]);
+  const request = { type: 1, kind: 'system', chunk, count: 1, subject: caller.subject } as const;
+  const { index, outcomes } = await withTimeout(port.submit(request, budget.workMs), budget.timeoutMs, 'write');
+  const applied = port.barrier({ level: 'AT_LEAST', token: port.tokenFor(index) }, budget.workMs);
+  await withTimeout(applied, budget.timeoutMs, 'write');
+  return decodeOutcomeRow(outcomes, 0);
+}
+
+/**
+ * Refuses a feature until its rules version is active, because older nodes would treat its records as malformed.
+ * @param feature name for the error message, such as `access keys`
+ */
+export function requireRulesVersion(port: NodePort, version: number, feature: string): void {
+  if ((port.status().groups[0]?.rulesVersion ?? 0) >= version) return;
+  throw new ApiError(
+    'FAILED_PRECONDITION',
+    'RULES_TOO_OLD',
+    `Not every node of the cluster runs a version that knows ${feature}. Upgrade all of them, then try again.`,
+  );
+}

@@ -1,0 +1,103 @@
+/**
+ * Reports the balances of some accounts now and after every change. Nothing is queued: each check reads the latest state, so a
+ * slow reader may miss intermediate values but never the current one.
+ */
+import { setTimeout as pause } from 'node:timers/promises';
+import { normaliseName } from '../../ledger/commands/identifiers';
+import { type LedgerReader } from '../../ledger/reader';
+import { type Access } from '../../security/access';
+import { type Budget } from '../deadline';
+import { errorForResult, invalid, refusalInfo } from '../errors';
+import { type Limits } from '../../group/limits';
+import { type Consistency, type NodePort } from '../../group/node-port';
+import { findReadableAccount } from '../ledger/readable';
+import { type AccountState, readAt, type ReadPosition } from '../ledger/reads';
+import { waitForRecord } from './wait-for-record';
+
+/** Minimum time between two checks of one watch, in milliseconds, so that a busy ledger doesn't trigger one per change. */
+const CHECK_INTERVAL_MS = 10;
+/** Added to the check interval for each watched account, so that large watches use no more CPU than small ones. */
+const CHECK_MS_PER_ACCOUNT = 0.1;
+/** Interval between heartbeats while nothing changes, in milliseconds. */
+const HEARTBEAT_MS = 10_000;
+
+export interface WatchedBalance {
+  /** The account name that was requested. */
+  readonly name: string;
+  /** Undefined if the account does not exist. */
+  readonly state: AccountState | undefined;
+}
+
+/** The balances that changed since the last update. The first update has all balances, and a heartbeat has none. */
+export interface BalanceChanges {
+  readonly balances: readonly WatchedBalance[];
+  readonly position: ReadPosition;
+}
+
+export interface WatchOptions {
+  readonly port: NodePort;
+  /** The reader's permissions, which may be revoked during the watch. */
+  readonly access: Access;
+  /** Consistency level of the first update. */
+  readonly consistency: Consistency;
+  readonly budget: Budget;
+  /** Aborted when the reader disconnects or the server closes, which makes the watch throw. */
+  readonly signal: AbortSignal;
+}
+
+/** Normalises the names to watch. Throws INVALID_ARGUMENT if the list is empty, is too long or has an invalid name. */
+export function watchedNames(names: readonly string[], limits: Limits): readonly string[] {
+  if (names.length === 0) throw invalid('accounts', 'ACCOUNTS_REQUIRED', 'Name at least one account to watch.');
+  if (names.length > limits.pageItems) {
+    const message = `At most ${limits.pageItems} accounts can be watched by one stream, not ${names.length}.`;
+    throw invalid('accounts', 'PAGE_TOO_LARGE', message);
+  }
+  return names.map((name) => {
+    const normalised = normaliseName(name);
+    if (normalised === undefined) throw errorForResult(refusalInfo('account_name_invalid'), 'accounts');
+    return normalised;
+  });
+}
+
+/** Yields balance updates indefinitely; it ends only by throwing. */
+export async function* watchBalances(
+  names: readonly string[],
+  { port: node, access, consistency, budget, signal }: WatchOptions,
+): AsyncGenerator<BalanceChanges, never, undefined> {
+  const port = node.partitions?.ofAccounts(names) ?? node;
+  const seen = new Map<string, string>();
+  let latest = await readAt(port, consistency, budget, (reader) => changesSince(seen, names, reader, access));
+  access.require('balances', () => names.forEach((name) => findReadableAccount(port.ledger, access, name)));
+  yield { balances: latest.value, position: latest.position };
+  let lastSentAt = performance.now();
+  for (;;) {
+    const timeoutMs = Math.max(1, lastSentAt + HEARTBEAT_MS - performance.now());
+    const hasAdvanced = await waitForRecord(port, latest.position.offset + 1, timeoutMs, signal);
+    const { token, offset } = port.position();
+    latest = { value: changesSince(seen, names, port.ledger, access), position: { token, offset } };
+    if (latest.value.length > 0 || !hasAdvanced) {
+      yield { balances: latest.value, position: latest.position };
+      lastSentAt = performance.now();
+    }
+    await pause(Math.ceil(CHECK_INTERVAL_MS + names.length * CHECK_MS_PER_ACCOUNT), undefined, { signal, ref: false });
+  }
+}
+
+function changesSince(
+  seen: Map<string, string>,
+  names: readonly string[],
+  reader: LedgerReader,
+  access: Access,
+): WatchedBalance[] {
+  access.revalidate();
+  const changed: WatchedBalance[] = [];
+  for (const name of names) {
+    const state = findReadableAccount(reader, access, name);
+    // A change of limits changes the available amount without changing the balance's version.
+    const fingerprint = state ? `${state.balance.version} ${state.balance.available}` : '';
+    if (seen.get(name) === fingerprint) continue;
+    seen.set(name, fingerprint);
+    changed.push({ name, state });
+  }
+  return changed;
+}

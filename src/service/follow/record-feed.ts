@@ -1,0 +1,111 @@
+/**
+ * Follows the log from a given offset, for both APIs. The feed reads at most one page ahead of the reader, optionally
+ * filters the records, and sends progress messages between them.
+ */
+import { type Budget, withTimeout } from '../deadline';
+import { type Lease } from '../limits/lease';
+import { PageBuffer } from '../limits/page-buffer';
+import { offsetOutOfRange } from '../streams/log-range';
+import { type GroupPort, type LogRecordView, type RecordPage } from '../../group/node-port';
+import { waitForRecord, type FeedClock, systemFeedClock } from './wait-for-record';
+import { type RecordFilter } from './record-filter';
+
+/** Bytes of records to read at a time. */
+const PAGE_BYTES = 1024 * 1024;
+/** Minimum time between two progress messages of a filtered stream, in milliseconds. */
+const PROGRESS_MS = 1000;
+
+/** A record, or a progress message: everything before `nextOffset` has been scanned. */
+export interface FeedItem {
+  readonly record: LogRecordView | undefined;
+  readonly nextOffset: number;
+}
+
+export interface FeedOptions {
+  readonly port: GroupPort;
+  readonly filter: RecordFilter | undefined;
+  /** Returns the time budget for reading one page. */
+  readonly budget: () => Budget;
+  /** Aborted when the reader disconnects or the server closes, which makes the feed throw. */
+  readonly signal: AbortSignal;
+  readonly time?: FeedClock;
+  /** The lease of the call, against which the memory of the pages is counted. */
+  readonly lease?: Lease | undefined;
+}
+
+/**
+ * Yields records indefinitely. It ends by throwing OUT_OF_RANGE if the offset is no longer retained, or any error of
+ * the node.
+ */
+export async function* recordFeed(from: number, options: FeedOptions): AsyncGenerator<FeedItem, never, undefined> {
+  const { port, filter, signal, time = systemFeedClock } = options;
+  const progress = new Progress(from, time);
+  const buffer = options.lease && new PageBuffer(options.lease, signal);
+  let next = from;
+  for (;;) {
+    signal.throwIfAborted();
+    const page = await (buffer?.next(PAGE_BYTES, (bytes) => readPage(options, next, bytes)) ?? readPage(options, next));
+    if (page.records.length === 0) {
+      if (next < page.firstOffset) throw offsetOutOfRange(next, page);
+      if (progress.isDue(next)) yield progress.report(next);
+      const dueIn = progress.dueIn(next);
+      if (dueIn === undefined) await port.waitForOffset(next, signal);
+      else await waitForRecord(port, next, dueIn, signal, time);
+      continue;
+    }
+    if (filter) await waitUntilApplied(port, page.records, signal);
+    for (const record of page.records) {
+      signal.throwIfAborted();
+      next = record.offset + 1;
+      if (filter && !filter.matches(record, port.ledger)) continue;
+      yield { record, nextOffset: progress.report(next).nextOffset };
+    }
+    if (progress.isDue(next)) yield progress.report(next);
+  }
+}
+
+/** Tracks the last offset that was reported to the reader. */
+class Progress {
+  private reportedOffset: number;
+  private reportedAt = -Infinity;
+
+  constructor(
+    from: number,
+    private readonly time: FeedClock,
+  ) {
+    this.reportedOffset = from;
+  }
+
+  /** Whether a progress message is due, even though there is no record to send. */
+  isDue(next: number): boolean {
+    return next > this.reportedOffset && this.time.now() >= this.reportedAt + PROGRESS_MS;
+  }
+
+  /** Returns the milliseconds until the next progress message, or undefined if the reader is up to date. */
+  dueIn(next: number): number | undefined {
+    return next > this.reportedOffset ? Math.max(1, this.reportedAt + PROGRESS_MS - this.time.now()) : undefined;
+  }
+
+  report(next: number): FeedItem {
+    this.reportedOffset = next;
+    this.reportedAt = this.time.now();
+    return { record: undefined, nextOffset: next };
+  }
+}
+
+/**
+ * A page fetched from a peer may be ahead of this node's state, which then lacks the accounts that the filter needs.
+ */
+async function waitUntilApplied(
+  port: GroupPort,
+  records: readonly LogRecordView[],
+  signal: AbortSignal,
+): Promise<void> {
+  const last = records.at(-1)!.offset;
+  if (port.position().offset < last) await port.waitForOffset(last, signal);
+}
+
+function readPage({ port, budget }: FeedOptions, from: number, maxBytes = PAGE_BYTES): Promise<RecordPage> {
+  const { workMs, timeoutMs } = budget();
+  return withTimeout(port.readRecords(from, maxBytes, workMs), timeoutMs, 'read');
+}

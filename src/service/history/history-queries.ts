@@ -1,0 +1,164 @@
+/** Validates requests for transfer lists and statements and turns them into history queries. */
+import { type HistoryPoint, type TimeBasis, type PastTransfersQuery } from '../../ledger/history';
+import { normaliseAmount } from '../../ledger/commands/amounts';
+import { formatId, isLedgerCode, normaliseId } from '../../ledger/commands/identifiers';
+import { type LedgerReader } from '../../ledger/reader';
+import { resultCodeByName } from '../../ledger/commands/result-codes';
+import { type Access } from '../../security/access';
+import { type ApiError, errorForResult, invalid, refusalInfo } from '../errors';
+import { DEFAULT_PAGE_ITEMS, type Limits } from '../../group/limits';
+import { encodeHistoryPageToken, decodeHistoryPageToken } from './history-page-token';
+import { readableAccount } from '../ledger/readable';
+import { type AccountState } from '../ledger/reads';
+
+export const PAST_KINDS = ['plain', 'pending', 'post', 'void', 'reversal', 'expiry'] as const;
+/** Filter value that matches every result. */
+const ANY_RESULT = 'any';
+const SIDES: readonly string[] = ['debit', 'credit'];
+
+/** The criteria of a transfer list. Absent criteria are empty or undefined. */
+export interface TransferListRequest {
+  readonly account: string;
+  readonly side: string;
+  readonly ids: readonly string[];
+  readonly ledger: string;
+  readonly kinds: readonly string[];
+  readonly results: readonly string[];
+  readonly codes: readonly number[];
+  readonly minAmount: string;
+  readonly maxAmount: string;
+  readonly by: TimeBasis;
+  readonly newestFirst: boolean;
+  readonly fromOffset: number | undefined;
+  readonly toOffset: number | undefined;
+  readonly fromTime: number | undefined;
+  readonly toTime: number | undefined;
+  /** Page size; 0 selects the default. */
+  readonly pageSize: number;
+  readonly pageToken: string;
+}
+
+/** A validated query whose account has yet to be resolved against the state. */
+export interface CheckedTransferQuery {
+  readonly isFirstPage: boolean;
+  question(
+    reader: LedgerReader,
+    access: Access,
+  ): { readonly question: PastTransfersQuery; readonly account: AccountState | undefined };
+  /** Returns the token for the next page, or an empty string after the last page. */
+  nextToken(asOf: { index: number; offset: number }, next: { time: number; offset: number } | undefined): string;
+}
+
+export function checkTransferQuery(request: TransferListRequest, limits: Limits): CheckedTransferQuery {
+  if (request.pageSize > limits.pageItems) {
+    const message = `A page has at most ${limits.pageItems} items, not ${request.pageSize}.`;
+    throw invalid('page_size', 'PAGE_TOO_LARGE', message);
+  }
+  const filters = {
+    ...filtersOf(request, limits),
+    ...rangeOf(request),
+    by: request.by,
+    // Absent if false, so that page tokens of earlier versions stay valid.
+    ...(request.newestFirst && { newestFirst: true }),
+  };
+  const queryKey = JSON.stringify({ ...filters, account: request.account });
+  const after = request.pageToken === '' ? undefined : decodeHistoryPageToken(request.pageToken, queryKey);
+  const limit = request.pageSize === 0 ? Math.min(DEFAULT_PAGE_ITEMS, limits.pageItems) : request.pageSize;
+  return {
+    isFirstPage: after === undefined,
+    question: (reader, access) => {
+      const account = request.account === '' ? undefined : readableAccount(reader, access, request.account, 'account');
+      const accountFilter = account && { account: account.account.handle };
+      return { account, question: { kind: 'transfers', ...filters, ...accountFilter, limit, ...(after && { after }) } };
+    },
+    nextToken: (asOf, next) => (next === undefined ? '' : encodeHistoryPageToken({ asOf, place: next }, queryKey)),
+  };
+}
+
+type Filters = Pick<
+  PastTransfersQuery,
+  'side' | 'ids' | 'ledger' | 'kinds' | 'results' | 'codes' | 'minAmount' | 'maxAmount'
+>;
+
+function filtersOf(request: TransferListRequest, limits: Limits): Filters {
+  const { side, ids, ledger, kinds, results, codes } = request;
+  if (side !== '' && (request.account === '' || !SIDES.includes(side))) {
+    throw filterError('side', 'side must be debit or credit, and requires an account.');
+  }
+  if (ids.length > limits.pageItems) {
+    throw invalid('ids', 'PAGE_TOO_LARGE', `At most ${limits.pageItems} ids can be requested at once.`);
+  }
+  if (ledger !== '' && !isLedgerCode(ledger)) throw errorForResult(refusalInfo('ledger_code_invalid'), 'ledger');
+  const invalidValue = kinds.find((kind) => !(PAST_KINDS as readonly string[]).includes(kind));
+  if (invalidValue !== undefined)
+    throw filterError('kinds', `A kind is one of ${PAST_KINDS.join(', ')}, not "${invalidValue}".`);
+  if (codes.length > limits.pageItems) throw filterError('codes', `At most ${limits.pageItems} codes can be named.`);
+  const minAmount = parseAmount(request.minAmount, 'min_amount');
+  const maxAmount = parseAmount(request.maxAmount, 'max_amount');
+  const wanted = parseResults(results);
+  return {
+    ...(side !== '' && { side: side as 'debit' | 'credit' }),
+    ...(ids.length > 0 && { ids: ids.map(parseId) }),
+    ...(ledger !== '' && { ledger }),
+    ...(kinds.length > 0 && { kinds: [...kinds] }),
+    ...(wanted && { results: wanted }),
+    ...(codes.length > 0 && { codes: [...codes] }),
+    ...(minAmount !== undefined && { minAmount }),
+    ...(maxAmount !== undefined && { maxAmount }),
+  };
+}
+
+function parseId(text: string): string {
+  const id = normaliseId(text);
+  if (id === undefined) throw errorForResult(refusalInfo('id_invalid'), 'ids');
+  return formatId(id);
+}
+
+/** Parses the result filter. By default only successful transfers match; undefined means that all results match. */
+function parseResults(results: readonly string[]): string[] | undefined {
+  if (results.length === 0) return ['ok'];
+  if (results.includes(ANY_RESULT)) return undefined;
+  const invalidValue = results.find((name) => resultCodeByName(name) === undefined);
+  if (invalidValue !== undefined)
+    throw filterError('results', `"${invalidValue}" is not a result; "${ANY_RESULT}" matches all.`);
+  return [...results];
+}
+
+function parseAmount(text: string, field: string): string | undefined {
+  if (text === '') return undefined;
+  const normalised = normaliseAmount(text);
+  if (!('error' in normalised)) return normalised.text;
+  if (normalised.error === 'amount_must_not_be_zero') return '0';
+  throw errorForResult(refusalInfo(normalised.error), field);
+}
+
+function rangeOf(
+  request: TransferListRequest,
+): Pick<PastTransfersQuery, 'fromOffset' | 'toOffset' | 'fromTime' | 'toTime'> {
+  const { by, fromOffset, toOffset, fromTime, toTime } = request;
+  const hasOffsets = fromOffset !== undefined || toOffset !== undefined;
+  if (hasOffsets && by === 'effective') {
+    throw filterError('by', 'Offsets follow posting order: specify times instead, or order by posting.');
+  }
+  return {
+    ...(fromOffset !== undefined && { fromOffset }),
+    ...(toOffset !== undefined && { toOffset }),
+    ...(fromTime !== undefined && { fromTime }),
+    ...(toTime !== undefined && { toTime }),
+  };
+}
+
+/** @param by must be `posting` if the point in time is an offset */
+export function momentOf(offset: number | undefined, time: number | undefined, by: TimeBasis): HistoryPoint {
+  if ((offset === undefined) === (time === undefined)) {
+    throw invalid('at', 'MOMENT_INVALID', 'A point in time is an offset or a time: exactly one of the two.');
+  }
+  if (offset !== undefined && by === 'effective') {
+    throw invalid('at', 'MOMENT_INVALID', 'Offsets follow posting order: specify a time instead.');
+  }
+  return offset === undefined ? { time: time ?? 0, by } : { offset };
+}
+
+function filterError(field: string, message: string): ApiError {
+  return invalid(field, 'FILTER_INVALID', message);
+}

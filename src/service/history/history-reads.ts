@@ -1,0 +1,168 @@
+/** Runs history queries at the requested consistency level. */
+import {
+  type HistoryResultOf,
+  type AsOf,
+  type HistoryQuery,
+  type PastTransfer,
+  type PastTransfersQuery,
+} from '../../ledger/history';
+import { type LedgerReader } from '../../ledger/reader';
+import { type CallContext } from '../call-context';
+import { type Budget, withTimeout } from '../deadline';
+import { ApiError } from '../errors';
+import { type Consistency, type GroupPort, type LedgerPartitions, type NodePort } from '../../group/node-port';
+import { localHandle, partitionOfHandle } from '../../partitions/account-placement';
+import { mergedTransfers } from './merged-transfers';
+import { mayReadTransfer } from '../ledger/readable';
+import { readableTransfers, type TransferWindow } from './readable-transfers';
+import { type ReadPosition } from '../ledger/reads';
+
+/** A minimum position that every state of the projection satisfies. */
+const ANY_POSITION: AsOf = { index: 0, offset: -1 };
+/** Minimum time allowed for the query itself, in milliseconds, however long the wait for the state took. */
+const MIN_QUERY_MS = 1;
+
+export interface HistoryRead<Q extends HistoryQuery> {
+  readonly answer: HistoryResultOf<Q>;
+  /** Builds the position of the result, with a consistency token of the partition that answered. */
+  readonly positionAt: (index: number, offset: number) => ReadPosition;
+}
+
+/** @param buildQuery called once this node's state is recent enough */
+export async function readHistory<Q extends HistoryQuery>(
+  port: NodePort,
+  consistency: Consistency,
+  { access, budget }: Pick<CallContext, 'access' | 'budget'>,
+  buildQuery: (reader: LedgerReader) => Q,
+): Promise<HistoryRead<Q>> {
+  const startedAt = performance.now();
+  const remainingMs = (totalMs: number): number => Math.max(MIN_QUERY_MS, totalMs - (performance.now() - startedAt));
+  const remainingBudget = (): Budget => ({
+    workMs: remainingMs(budget.workMs),
+    timeoutMs: remainingMs(budget.timeoutMs),
+  });
+  await withTimeout(port.barrier(consistency, budget.workMs), budget.timeoutMs, 'read');
+  const question = buildQuery(port.ledger);
+  if (question.kind !== 'transfers' || question.account !== undefined) {
+    const source = port.partitions
+      ? partitionSource(port, port.partitions, question)
+      : singlePartitionSource(port, question);
+    return readFrom(source, consistency, remainingBudget());
+  }
+  const { offset, token } = port.position();
+  const read = (request: PastTransfersQuery): Promise<TransferWindow> =>
+    port.partitions
+      ? readAllPartitions(port, port.partitions, request, remainingBudget().workMs)
+      : readSinglePartition(port, request, consistency, remainingBudget());
+  const answer = access.grants.allowsAll('read')
+    ? (await read(question)).answer
+    : await readableTransfers(question, {
+        read,
+        mayRead: (transfer) => mayReadTransfer(port.ledger, access, transfer),
+        isLate: () => remainingBudget().workMs < budget.workMs / 2,
+      });
+  // With several partitions, report the combined position of all partitions from before the query ran.
+  const positionAt = (index: number, at: number): ReadPosition =>
+    port.partitions ? { token, offset } : { token: port.tokenFor(index), offset: at };
+  // TypeScript does not narrow Q from the check of `question.kind`.
+  return { answer: answer as HistoryResultOf<Q>, positionAt };
+}
+
+async function readFrom<Q extends HistoryQuery>(
+  source: HistorySource<Q>,
+  consistency: Consistency,
+  { workMs, timeoutMs }: Budget,
+): Promise<HistoryRead<Q>> {
+  const minPosition = requiredPosition(source.question, consistency, source.log);
+  const answer = await withTimeout(source.ask(minPosition, workMs), timeoutMs, 'read');
+  return { answer, positionAt: (index, offset) => ({ token: source.log.tokenFor(index), offset }) };
+}
+
+/** Lists transfers of all accounts in a ledger with one partition. */
+async function readSinglePartition(
+  port: NodePort,
+  question: PastTransfersQuery,
+  consistency: Consistency,
+  budget: Budget,
+): Promise<TransferWindow> {
+  const { answer } = await readFrom(singlePartitionSource(port, question), consistency, budget);
+  const placeAfter: TransferWindow['placeAfter'] = (index) => {
+    const { effectiveTime, timestamp, offset } = answer.transfers[index] as PastTransfer;
+    return { asOf: answer.asOf, place: { time: question.by === 'posting' ? 0 : (effectiveTime ?? timestamp), offset } };
+  };
+  return { answer, placeAfter };
+}
+
+/** The projection that answers a query, and the log that the query's offsets refer to. */
+interface HistorySource<Q extends HistoryQuery> {
+  readonly log: Pick<GroupPort, 'position' | 'tokenFor'>;
+  readonly question: Q;
+  ask(minPosition: AsOf, deadlineMs: number): Promise<HistoryResultOf<Q>>;
+}
+
+function singlePartitionSource<Q extends HistoryQuery>(port: NodePort, question: Q): HistorySource<Q> {
+  return {
+    log: port,
+    question,
+    ask: async (minPosition, deadlineMs) => {
+      if (port.history) return port.history(question, minPosition, deadlineMs);
+      throw new ApiError('UNAVAILABLE', 'NO_PROJECTION', 'This node keeps no history; ask another one.');
+    },
+  };
+}
+
+/** Lists transfers of all accounts, merged from all partitions. */
+function readAllPartitions(
+  port: NodePort,
+  partitions: LedgerPartitions,
+  question: PastTransfersQuery,
+  deadlineMs: number,
+): Promise<TransferWindow> {
+  const deadline = performance.now() + deadlineMs;
+  const minPosition = Array.from({ length: partitions.count }, (_, partition): AsOf => {
+    return question.after ? ANY_POSITION : { index: port.group(partition).position().appliedIndex, offset: -1 };
+  });
+  return mergedTransfers(question, partitions.count, async (partition, request) => {
+    const time = Math.max(MIN_QUERY_MS, deadline - performance.now());
+    const found = await partitions.history(partition, request, minPosition[partition] ?? ANY_POSITION, time);
+    return { ...found, transfers: found.transfers.map((past) => withGlobalHandles(port.ledger, past)) };
+  });
+}
+
+/** Routes a query about one account to that account's partition, which has its whole history. */
+function partitionSource<Q extends HistoryQuery>(
+  port: NodePort,
+  partitions: LedgerPartitions,
+  request: Q,
+): HistorySource<Q> {
+  const { account = 0 } = request;
+  const partition = partitionOfHandle(account);
+  const question = { ...request, account: localHandle(account) };
+  return {
+    log: port.group(partition),
+    question,
+    ask: async (minPosition, deadlineMs) => {
+      const answer = await partitions.history(partition, question, minPosition, deadlineMs);
+      if (!('transfers' in answer)) return answer;
+      return { ...answer, transfers: answer.transfers.map((past) => withGlobalHandles(port.ledger, past)) };
+    },
+  };
+}
+
+/** Replaces the partition-local account handles with cluster-wide ones. */
+function withGlobalHandles(reader: LedgerReader, past: PastTransfer): PastTransfer {
+  const handleOf = (name: string): number => reader.account(name)?.handle ?? 0;
+  return { ...past, debitHandle: handleOf(past.debitAccount), creditHandle: handleOf(past.creditAccount) };
+}
+
+function requiredPosition(question: HistoryQuery, consistency: Consistency, log: Pick<GroupPort, 'position'>): AsOf {
+  if (question.kind === 'transfers' && question.after) return question.after.asOf;
+  const { appliedIndex, offset } = log.position();
+  const wanted = question.kind === 'balance' && 'offset' in question.at ? question.at.offset : -1;
+  if (wanted > offset) {
+    const message = `There is no record at offset ${wanted} yet; the last one is at ${offset}.`;
+    throw new ApiError('OUT_OF_RANGE', 'OFFSET_NOT_REACHED', message, { details: { next_offset: String(offset + 1) } });
+  }
+  const acceptsAnyState = consistency.level === 'STALE' && consistency.maxStalenessMs === 0;
+  return { index: acceptsAnyState ? ANY_POSITION.index : appliedIndex, offset: wanted };
+}

@@ -1,0 +1,35 @@
+/** Converts transfers from the history into the same views as transfers from the current state. */
+import { type PastTransfer } from '../../ledger/history';
+import { type LedgerReader, type TransferView } from '../../ledger/reader';
+import { resultCodeByName } from '../../ledger/commands/result-codes';
+
+export function transferViewOf(past: PastTransfer, reader: LedgerReader): TransferView {
+  const { hold, ledger, metadata, moved, result, refersTo, effectiveTime, importedTime, group } = past;
+  const code = resultCodeByName(result);
+  if (code === undefined) throw new Error(`The projection has a transfer with the unknown result "${result}".`);
+  return {
+    ...past,
+    ledger: ledger === '' ? undefined : reader.ledger(ledger),
+    moved: minorOf(moved),
+    result: code,
+    userData: BigInt(past.userData),
+    metadata: Buffer.from(metadata, 'hex'),
+    refersTo,
+    effectiveTime,
+    importedTime,
+    group,
+    hold: hold && {
+      number: hold.number,
+      status: hold.status,
+      amount: minorOf(hold.amount),
+      transferId: past.id,
+      expiresAt: hold.expiresAt,
+      resolvedBy: hold.resolvedBy,
+    },
+  };
+}
+
+/** Converts decimal text at the ledger's scale to minor units. */
+function minorOf(text: string): bigint {
+  return BigInt(text.replace('.', ''));
+}

@@ -1,0 +1,94 @@
+/**
+ * Lists the transfers of all accounts in a ledger with several partitions, merged by time. The cursor is the last
+ * transfer of a page, and all partitions resume from it. Transfers with the same time are ordered by partition number.
+ */
+import { type AsOf, type PastTransfer, type PastTransfersResult, type PastTransfersQuery } from '../../ledger/history';
+import { invalid } from '../errors';
+import { type TransferWindow } from './readable-transfers';
+
+/** Queries one partition. */
+type QueryPartition = (partition: number, question: PastTransfersQuery) => Promise<PastTransfersResult>;
+
+interface PartitionTransfer {
+  readonly partition: number;
+  readonly time: number;
+  readonly past: PastTransfer;
+}
+
+/**
+ * An upper bound beyond every record, so that later pages include matching transfers that were added since the first
+ * page.
+ */
+const UNBOUNDED: AsOf = { index: 0, offset: 2 ** 50 };
+
+/**
+ * @returns a page whose `asOf.index` holds the partition of its last transfer; the next query passes that value back
+ */
+export async function mergedTransfers(
+  question: PastTransfersQuery,
+  count: number,
+  queryPartition: QueryPartition,
+): Promise<TransferWindow> {
+  if (question.fromOffset !== undefined || question.toOffset !== undefined) {
+    const message = 'Each partition of the ledger has its own offsets: specify times or an account.';
+    throw invalid('from_offset', 'FILTER_INVALID', message);
+  }
+  const partitions = Array.from({ length: count }, (_, partition) => partition);
+  const lists = await Promise.all(
+    partitions.map((partition) => readPartitionPage(partition, question, queryPartition)),
+  );
+  const { limit, newestFirst = false } = question;
+  const order = newestFirst ? -1 : 1;
+  const found = lists.flatMap((list) => list.found);
+  found.sort((a, b) => order * (a.time - b.time || a.partition - b.partition || a.past.offset - b.past.offset));
+  const page = found.slice(0, limit);
+  const last = page.at(-1);
+  const isEnd = found.length <= limit && lists.every((list) => list.isEnd);
+  const next = last && !isEnd ? { time: last.time, offset: last.past.offset } : undefined;
+  const answer = {
+    asOf: { index: last?.partition ?? 0, offset: last?.past.offset ?? -1 },
+    transfers: page.map(({ past }) => past),
+    ...(next && { next }),
+  };
+  const placeAfter: TransferWindow['placeAfter'] = (index) => {
+    const { partition, time, past } = page[index] as PartitionTransfer;
+    return { asOf: { index: partition, offset: past.offset }, place: { time, offset: past.offset } };
+  };
+  return { answer, placeAfter };
+}
+
+/** Reads up to one page of transfers from one partition. */
+async function readPartitionPage(
+  partition: number,
+  question: PastTransfersQuery,
+  queryPartition: QueryPartition,
+): Promise<{ readonly found: readonly PartitionTransfer[]; readonly isEnd: boolean }> {
+  const found: PartitionTransfer[] = [];
+  let rest: PastTransfersQuery | undefined = resumedQuery(partition, question);
+  while (rest && found.length < question.limit) {
+    const { asOf, next, transfers }: PastTransfersResult = await queryPartition(partition, rest);
+    for (const past of transfers) found.push({ partition, time: timeOf(past, question), past });
+    rest = next && { ...rest, after: { asOf, place: next } };
+  }
+  return { found, isEnd: rest === undefined };
+}
+
+/** Translates the merged cursor into a query for one partition that resumes after the previous page. */
+function resumedQuery(partition: number, question: PastTransfersQuery): PastTransfersQuery {
+  const { after, by, newestFirst = false, ...criteria } = question;
+  const first = { ...criteria, by, newestFirst };
+  if (!after) return first;
+  const { time, offset } = after.place;
+  const last = after.asOf.index;
+  if (partition === last) {
+    return { ...first, after: { asOf: UNBOUNDED, place: { time: by === 'posting' ? 0 : time, offset } } };
+  }
+  // Whether this partition's transfers with exactly that time sort after the cursor, and so are still to come.
+  const isAfterCursor = newestFirst ? partition < last : partition > last;
+  if (newestFirst) return { ...first, toTime: Math.min(criteria.toTime ?? Infinity, isAfterCursor ? time + 1 : time) };
+  return { ...first, fromTime: Math.max(criteria.fromTime ?? 0, isAfterCursor ? time : time + 1) };
+}
+
+function timeOf({ effectiveTime, timestamp }: PastTransfer, { by }: PastTransfersQuery): number {
+  return by === 'effective' ? (effectiveTime ?? timestamp) : timestamp;
+}

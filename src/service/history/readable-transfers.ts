@@ -1,0 +1,71 @@
+/**
+ * Lists the transfers of all accounts for a caller that may read only some of them. If the projection applied the
+ * filters, the page tokens would reveal whether other callers' transfers match, and a few calls could find their
+ * amounts. So the projection is queried without filters, and a page ends at a readable transfer or after a fixed number
+ * of rows.
+ */
+import { Decimal } from 'decimal.js';
+import { type PastTransfer, type PastTransfersResult, type PastTransfersQuery } from '../../ledger/history';
+import { type HistoryPageToken } from './history-page-token';
+
+/** Rows fetched from the projection per query, and the maximum scanned for one page. */
+const WINDOW_ROWS = 1_000;
+const MAX_SCANNED_ROWS = 10_000;
+/** Approximate size of a page, so that transfers with long metadata make shorter pages. */
+const MAX_PAGE_BYTES = 1024 * 1024;
+const ROW_BYTES = 400;
+
+/** A page of the projection that can be continued after any of its transfers. */
+export interface TransferWindow {
+  readonly answer: PastTransfersResult;
+  readonly placeAfter: (index: number) => HistoryPageToken;
+}
+
+export interface ReadableScan {
+  readonly read: (question: PastTransfersQuery) => Promise<TransferWindow>;
+  readonly mayRead: (transfer: PastTransfer) => boolean;
+  /** Checked between windows. If it returns true, time is running out and the page ends early. */
+  readonly isLate: () => boolean;
+}
+
+export async function readableTransfers(
+  question: PastTransfersQuery,
+  scan: ReadableScan,
+): Promise<PastTransfersResult> {
+  const { ledger: _l, kinds: _k, results: _r, codes: _c, minAmount: _min, maxAmount: _max, ...range } = question;
+  const transfers: PastTransfer[] = [];
+  let unfiltered: PastTransfersQuery = { ...range, limit: WINDOW_ROWS };
+  let last: HistoryPageToken | undefined;
+  let [bytes, scanned] = [0, 0];
+  for (;;) {
+    const { answer, placeAfter } = await scan.read(unfiltered);
+    for (const [index, transfer] of answer.transfers.entries()) {
+      if (!scan.mayRead(transfer) || !matchesFilters(transfer, question)) continue;
+      const isFull = transfers.length >= question.limit || bytes >= MAX_PAGE_BYTES;
+      if (last && isFull) return { asOf: last.asOf, transfers, next: last.place };
+      transfers.push(transfer);
+      bytes += ROW_BYTES + transfer.metadata.length;
+      last = placeAfter(index);
+    }
+    const { asOf, next } = answer;
+    scanned += answer.transfers.length;
+    if (!next) return { asOf, transfers };
+    if (scanned >= MAX_SCANNED_ROWS || scan.isLate()) return { asOf, transfers, next };
+    unfiltered = { ...unfiltered, after: { asOf, place: next } };
+  }
+}
+
+/** The same filters as FILTERS in projection/history/transfer-windows.ts. */
+function matchesFilters(transfer: PastTransfer, question: PastTransfersQuery): boolean {
+  const { ledger, kinds, results, codes, minAmount, maxAmount } = question;
+  const { balancing, result, hold, moved } = transfer;
+  const amount = balancing && result === 'ok' ? (hold?.amount ?? moved) : transfer.amount;
+  return (
+    (ledger === undefined || transfer.ledger === ledger) &&
+    (kinds === undefined || kinds.includes(transfer.kind)) &&
+    (results === undefined || results.includes(result)) &&
+    (codes === undefined || codes.includes(transfer.code)) &&
+    (minAmount === undefined || (amount !== '' && new Decimal(amount).gte(minAmount))) &&
+    (maxAmount === undefined || (amount !== '' && new Decimal(amount).lte(maxAmount)))
+  );
+}

@@ -1,0 +1,104 @@
+/** Turns the accounts and ledgers of a request into commands. */
+import { METADATA_MAX_BYTES } from '../../ledger/rules/account-rules';
+import { MAX_SCALE, minorFromLimit, normaliseLimit } from '../../ledger/commands/amounts';
+import {
+  type AccountRef,
+  type CreateLedgerCommand,
+  type LimitSpec,
+  type OpenAccountCommand,
+  type UpdateAccountCommand,
+} from '../../ledger/commands/command-codec';
+import { isLedgerCode, normaliseName } from '../../ledger/commands/identifiers';
+import { isPlausibleMicros } from '../../ledger/commands/time-numbers';
+import { type LedgerReader } from '../../ledger/reader';
+import { type AccountSpec, type AccountUpdate, type LedgerSpec, LimitChange } from '../../proto/ledger-v1';
+import { ItemError, itemError } from './item-error';
+
+/** Valid values of `Rounding` in ledger.proto: reject and half up. */
+const ROUNDINGS = [0, 1];
+
+export function openAccountCommand(spec: AccountSpec, reader: LedgerReader): OpenAccountCommand | ItemError {
+  const name = normaliseName(spec.name);
+  if (name === undefined) return itemError('account_name_invalid', 'name');
+  if (!isLedgerCode(spec.ledger)) return itemError('ledger_code_invalid', 'ledger');
+  if (spec.no_min_balance && spec.min_balance !== undefined) return itemError('limits_invalid', 'min_balance');
+  const scale = reader.ledger(spec.ledger)?.scale;
+  const min = spec.no_min_balance ? ({ kind: 'none' } as const) : limitSpec(spec.min_balance, 'min', scale);
+  if (min instanceof ItemError) return min;
+  const max = limitSpec(spec.max_balance, 'max', scale);
+  if (max instanceof ItemError) return max;
+  const importedTime = Number(spec.imported_time ?? '0');
+  if (!isPlausibleMicros(importedTime)) return itemError('time_invalid', 'imported_time');
+  if (spec.metadata.length > METADATA_MAX_BYTES) return itemError('metadata_too_large', 'metadata');
+  const { ledger, metadata } = spec;
+  const imported = importedTime === 0 ? {} : { importedTime };
+  return { kind: 'open_account', name, ledger, min, max, userData: BigInt(spec.user_data), metadata, ...imported };
+}
+
+export function updateAccountCommand(update: AccountUpdate, reader: LedgerReader): UpdateAccountCommand | ItemError {
+  const account = updatedAccount(update);
+  if (account instanceof ItemError) return account;
+  const view = 'name' in account ? reader.account(account.name) : reader.accountByHandle(account.handle);
+  const scale = view?.ledger.scale;
+  const refused = ({ info, field }: ItemError): ItemError =>
+    new ItemError(info, field, [{ operation: 'open', account }]);
+  const min = limitChange(update.min_change, update.min_balance, 'min', scale);
+  if (min instanceof ItemError) return refused(min);
+  const max = limitChange(update.max_change, update.max_balance, 'max', scale);
+  if (max instanceof ItemError) return refused(max);
+  const { closed } = update;
+  if (min === undefined && max === undefined && closed === undefined) return itemError('change_empty', 'closed');
+  return { kind: 'update_account', account, min, max, closed };
+}
+
+function updatedAccount({ account: text, handle }: AccountUpdate): AccountRef | ItemError {
+  const name = text === '' ? undefined : normaliseName(text);
+  if (text === '' && handle !== '0' && Number.isSafeInteger(Number(handle))) return { handle: Number(handle) };
+  return name === undefined || handle !== '0' ? itemError('account_name_invalid', 'account') : { name };
+}
+
+/** Returns undefined if the limit is to stay unchanged. */
+function limitChange(
+  change: number,
+  text: string,
+  side: 'min' | 'max',
+  scale: number | undefined,
+): LimitSpec | undefined | ItemError {
+  const isSet = change === LimitChange.SET;
+  if (isSet !== (text !== '') || change > LimitChange.LEDGER_DEFAULT)
+    return itemError('limits_invalid', `${side}_change`);
+  if (isSet) return limitSpec(text, side, scale);
+  if (change === LimitChange.KEEP) return undefined;
+  return { kind: change === LimitChange.NONE ? 'none' : 'default' };
+}
+
+/** @param scale the ledger's scale, if this node knows it. The state machine checks the limit either way. */
+function limitSpec(text: string | undefined, side: 'min' | 'max', scale: number | undefined): LimitSpec | ItemError {
+  if (text === undefined) return { kind: 'default' };
+  const normalised = normaliseLimit(text, side);
+  if (normalised === undefined) return itemError('limits_invalid', `${side}_balance`);
+  const minor = scale === undefined ? 0n : minorFromLimit(normalised, side, scale);
+  return typeof minor === 'string' ? itemError(minor, `${side}_balance`) : { kind: 'given', text: normalised };
+}
+
+export function createLedgerCommand(spec: LedgerSpec): CreateLedgerCommand | ItemError {
+  if (!isLedgerCode(spec.code)) return itemError('ledger_code_invalid', 'code');
+  if (spec.scale > MAX_SCALE) return itemError('scale_invalid', 'scale');
+  if (!ROUNDINGS.includes(spec.rounding)) return itemError('rounding_invalid', 'rounding');
+  const minText = spec.default_min_balance;
+  if (spec.default_no_min_balance && minText !== undefined) return itemError('limits_invalid', 'default_min_balance');
+  const min = minorFromLimit(minText ?? '0', 'min', spec.scale);
+  if (typeof min === 'string') return itemError(min, 'default_min_balance');
+  const maxText = spec.default_max_balance;
+  const max = maxText === undefined ? undefined : minorFromLimit(maxText, 'max', spec.scale);
+  if (typeof max === 'string') return itemError(max, 'default_max_balance');
+  return {
+    kind: 'create_ledger',
+    code: spec.code,
+    scale: spec.scale,
+    autoOpen: spec.auto_open,
+    rounding: spec.rounding,
+    defaultMinBalance: spec.default_no_min_balance ? undefined : min,
+    defaultMaxBalance: max,
+  };
+}

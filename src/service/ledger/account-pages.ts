@@ -1,0 +1,153 @@
+/** Lists accounts page by page, ordered by handle. */
+import { createHash } from 'node:crypto';
+import { type AccountView, type LedgerReader } from '../../ledger/reader';
+import { type Access } from '../../security/access';
+import { errorForResult, invalid, notFound, refusalInfo } from '../errors';
+import { isLedgerCode, NAME_MAX_BYTES } from '../../ledger/commands/identifiers';
+import { DEFAULT_PAGE_ITEMS, type Limits } from '../../group/limits';
+import { type AccountState, stateOf } from './reads';
+
+export interface PageRequest {
+  /** Page size; 0 selects the default. */
+  readonly size: number;
+  readonly token: string;
+  /** Only accounts of this ledger are listed. An empty string matches all ledgers. */
+  readonly ledger: string;
+  /** Only accounts whose name starts with this prefix are listed. An empty string matches all names. */
+  readonly prefix: string;
+}
+
+export interface AccountPage {
+  readonly accounts: readonly AccountState[];
+  /** Empty on the last page. */
+  readonly nextToken: string;
+}
+
+/** Maximum number of accounts scanned for one filtered page, and the number fetched per step of the scan. */
+const MAX_SCANNED_ACCOUNTS = 20_000;
+const SCAN_STEP = 1_000;
+/** Maximum length of a prefix before normalization, which can shorten it but takes quadratic time for some input. */
+const MAX_RAW_PREFIX_LENGTH = 4 * NAME_MAX_BYTES;
+
+/**
+ * Page token layout: u8 version, u64 first handle of the page, and 8 bytes of the SHA-256 of the filters. The digest
+ * prevents a token from being used with different filters, where it would skip accounts.
+ */
+const TOKEN_VERSION = 2;
+const TOKEN_BYTES = 17;
+const DIGEST_AT = 9;
+
+/** Validates a page request. Returns the first handle of the page and its size. */
+export function checkPage(page: PageRequest, limits: Limits): { from: number; size: number } {
+  if (page.size > limits.pageItems) {
+    const message = `A page has at most ${limits.pageItems} items, not ${page.size}.`;
+    throw invalid('page_size', 'PAGE_TOO_LARGE', message);
+  }
+  if (page.ledger !== '' && !isLedgerCode(page.ledger)) {
+    throw errorForResult(refusalInfo('ledger_code_invalid'), 'ledger');
+  }
+  if (page.prefix.length > MAX_RAW_PREFIX_LENGTH || Buffer.byteLength(prefixOf(page)) > NAME_MAX_BYTES) {
+    throw invalid('name_prefix', 'FILTER_INVALID', `A name prefix has at most ${NAME_MAX_BYTES} bytes.`);
+  }
+  return {
+    from: decodePageToken(page),
+    size: page.size === 0 ? Math.min(DEFAULT_PAGE_ITEMS, limits.pageItems) : page.size,
+  };
+}
+
+/** Shows only accounts that the caller may read. */
+export function accountPage(
+  reader: LedgerReader,
+  access: Access,
+  page: PageRequest,
+  from: number,
+  size: number,
+): AccountPage {
+  if (page.ledger !== '' && reader.ledger(page.ledger) === undefined) {
+    throw notFound('LEDGER_NOT_FOUND', `There is no ledger ${JSON.stringify(page.ledger)}.`);
+  }
+  const ledger = page.ledger === '' ? undefined : page.ledger;
+  const prefix = prefixOf(page);
+  // Always check the permission, because even an empty page must be authorized.
+  const canReadAll = access.grants.allowsAll('read');
+  const { found, next } =
+    prefix === '' && canReadAll
+      ? readAccounts(reader, from, size, ledger)
+      : scanAccounts(
+          reader,
+          from,
+          size,
+          ledger,
+          (account) => account.name.startsWith(prefix) && access.mayRead(account),
+        );
+  return {
+    accounts: found.map((account) => stateOf(reader, account)),
+    nextToken: next === undefined ? '' : encodePageToken(next, page),
+  };
+}
+
+/** Normalizes the prefix like a name, but keeps trailing whitespace: `Bob ` finds `Bob Smith` and not `Bobby`. */
+function prefixOf({ prefix }: PageRequest): string {
+  return prefix.normalize('NFC').trimStart();
+}
+
+interface AccountSlice {
+  readonly found: readonly AccountView[];
+  /** First handle of the next page; undefined if there are no more accounts. */
+  readonly next: number | undefined;
+}
+
+function readAccounts(reader: LedgerReader, from: number, size: number, ledger: string | undefined): AccountSlice {
+  const found = reader.accountsFrom(from, size + 1, ledger);
+  return { found: found.slice(0, size), next: found[size]?.handle };
+}
+
+/** Scans a bounded number of accounts, so that a rare match can't block the node. */
+function scanAccounts(
+  reader: LedgerReader,
+  from: number,
+  size: number,
+  ledger: string | undefined,
+  isWanted: (account: AccountView) => boolean,
+): AccountSlice {
+  const found: AccountView[] = [];
+  let next: number | undefined = from;
+  for (let scanned = 0; scanned < MAX_SCANNED_ACCOUNTS && next !== undefined; scanned += SCAN_STEP) {
+    const part: AccountSlice = readAccounts(reader, next, SCAN_STEP, ledger);
+    for (const account of part.found) {
+      if (!isWanted(account)) continue;
+      if (found.length === size) return { found, next: account.handle };
+      found.push(account);
+    }
+    ({ next } = part);
+  }
+  return { found, next };
+}
+
+function encodePageToken(handle: number, page: PageRequest): string {
+  const bytes = Buffer.alloc(TOKEN_BYTES);
+  bytes[0] = TOKEN_VERSION;
+  bytes.writeBigUInt64BE(BigInt(handle), 1);
+  digestOf(page).copy(bytes, DIGEST_AT);
+  return bytes.toString('base64url');
+}
+
+function decodePageToken(page: PageRequest): number {
+  const { token } = page;
+  if (token === '') return 1;
+  const bytes = token.length === Math.ceil((TOKEN_BYTES * 4) / 3) ? Buffer.from(token, 'base64url') : Buffer.alloc(0);
+  const handle = bytes.length === TOKEN_BYTES && bytes[0] === TOKEN_VERSION ? Number(bytes.readBigUInt64BE(1)) : 0;
+  if (handle < 1 || !Number.isSafeInteger(handle)) {
+    throw invalid('page_token', 'PAGE_TOKEN_INVALID', 'The page token is invalid. Use one from an earlier response.');
+  }
+  if (bytes.subarray(DIGEST_AT).equals(digestOf(page))) return handle;
+  const message = 'The page token belongs to a list with other filters; ask for its first page.';
+  throw invalid('page_token', 'PAGE_TOKEN_INVALID', message);
+}
+
+function digestOf({ ledger, prefix }: PageRequest): Buffer {
+  return createHash('sha256')
+    .update(JSON.stringify([ledger, prefix]))
+    .digest()
+    .subarray(0, 8);
+}

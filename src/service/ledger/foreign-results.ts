@@ -1,0 +1,162 @@
+/**
+ * Transfer ids are shared by all callers, so any caller can learn that an id is taken. Some results would also reveal
+ * what kind of transfer has the id. If that transfer is foreign, meaning that the caller has no access to its accounts,
+ * these results are replaced by one that only says that the accounts differ.
+ */
+import { NodeError, type NodePort } from '../../group/node-port';
+import { type Command } from '../../ledger/commands/commands';
+import { type TransferId } from '../../ledger/commands/identifiers';
+import {
+  PLAIN_OK_WORD,
+  OUTCOME_ROW_BYTES,
+  OUTCOME_ROW_WORDS,
+  type OutcomeRow,
+} from '../../ledger/commands/outcome-row';
+import { PACKED_ROW_BYTES, readPackedRow } from '../../ledger/commands/packed-rows';
+import { ResultCode, resultCodeByName, resultInfo } from '../../ledger/commands/result-codes';
+import { wordsOf } from '../../ledger/commands/words';
+import { type LedgerReader } from '../../ledger/reader';
+import { type Access } from '../../security/access';
+import { type CallContext } from '../call-context';
+import { ItemError } from './item-error';
+
+type Outcome = OutcomeRow | ItemError;
+
+/** Results that describe the existing transfer with the same id as the command. */
+const ABOUT_SAME_ID: ReadonlySet<ResultCode | undefined> = new Set([
+  ResultCode.EXISTS_WITH_DIFFERENT_FLAGS,
+  ResultCode.EXISTS_WITH_DIFFERENT_PENDING_ID,
+  ResultCode.EXISTS_WITH_DIFFERENT_REVERSES,
+]);
+/** Results about the transfer that the command refers to, each with its replacement. */
+const ABOUT_REFERENCE: ReadonlyMap<ResultCode | undefined, ResultCode> = new Map([
+  [ResultCode.PENDING_TRANSFER_NOT_PENDING, ResultCode.PENDING_TRANSFER_HAS_DIFFERENT_ACCOUNTS],
+  [ResultCode.REVERSED_TRANSFER_NOT_POSTED, ResultCode.REVERSED_TRANSFER_HAS_DIFFERENT_ACCOUNTS],
+]);
+
+/** A result that reveals information about the transfer with this id. */
+interface Disclosure {
+  /** Index of the item in the call. */
+  readonly at: number;
+  readonly id: TransferId;
+  readonly replacement: ResultCode;
+}
+
+/**
+ * Resolves to the outcomes as the caller may see them. Returns undefined if nothing has to be concealed.
+ * @param token the consistency token of the write
+ */
+export function concealOutcomes(
+  port: NodePort,
+  items: readonly (Command | ItemError)[],
+  outcomes: readonly Outcome[],
+  token: string,
+  context: CallContext,
+): Promise<readonly Outcome[]> | undefined {
+  const found = canSeeAllTransfers(context.access) ? [] : disclosuresIn(items, outcomes);
+  if (found.length === 0) return undefined;
+  return filterForeign(port, found, token, context).then((foreign) => withReplacements(outcomes, foreign));
+}
+
+/**
+ * Like `concealOutcomes`, for a dry run. A transfer that is missing from the state is an earlier item of the same dry
+ * run.
+ */
+export function concealDryRunOutcomes(
+  reader: LedgerReader,
+  access: Access,
+  items: readonly (Command | ItemError)[],
+  outcomes: readonly Outcome[],
+): readonly Outcome[] {
+  if (canSeeAllTransfers(access)) return outcomes;
+  const foreign = disclosuresIn(items, outcomes).filter(({ id }) => isOwn(reader, access, id) === false);
+  return withReplacements(outcomes, foreign);
+}
+
+/** Like `concealOutcomes`, for packed rows. The given outcomes are not changed, because the log may share them. */
+export function concealRows(
+  port: NodePort,
+  rows: Buffer,
+  outcomes: Buffer,
+  token: string,
+  context: CallContext,
+): Promise<Buffer> | undefined {
+  if (canSeeAllTransfers(context.access)) return undefined;
+  const words = wordsOf(outcomes, outcomes.length);
+  const found: Disclosure[] = [];
+  for (let at = 0; at < words.length / OUTCOME_ROW_WORDS; at++) {
+    if (words[at * OUTCOME_ROW_WORDS] === PLAIN_OK_WORD || !ABOUT_SAME_ID.has(outcomes[at * OUTCOME_ROW_BYTES]))
+      continue;
+    const id = { kind: 'uuid', bytes: Buffer.from(readPackedRow(rows, at * PACKED_ROW_BYTES).id) } as const;
+    found.push({ at, id, replacement: ResultCode.EXISTS_WITH_DIFFERENT_DEBIT_ACCOUNT });
+  }
+  if (found.length === 0) return undefined;
+  return filterForeign(port, found, token, context).then((foreign) => {
+    const copy = Buffer.alloc(outcomes.length, outcomes);
+    for (const { at, replacement } of foreign) copy[at * OUTCOME_ROW_BYTES] = replacement;
+    return copy;
+  });
+}
+
+function canSeeAllTransfers({ grants }: Access): boolean {
+  return grants.allowsAll('read') || grants.allowsAll('transfer');
+}
+
+function disclosuresIn(items: readonly (Command | ItemError)[], outcomes: readonly Outcome[]): Disclosure[] {
+  const found: Disclosure[] = [];
+  outcomes.forEach((outcome, at) => {
+    const result = outcome instanceof ItemError ? resultCodeByName(outcome.info.name) : outcome.result;
+    const item = items[at];
+    if (result === ResultCode.OK || item instanceof ItemError) return;
+    if (item?.kind !== 'transfer' && item?.kind !== 'refer') return;
+    const replacement = ABOUT_REFERENCE.get(result);
+    if (item.kind === 'refer' && replacement !== undefined) found.push({ at, id: item.to, replacement });
+    else if (ABOUT_SAME_ID.has(result)) {
+      found.push({ at, id: item.id, replacement: ResultCode.EXISTS_WITH_DIFFERENT_DEBIT_ACCOUNT });
+    }
+  });
+  return found;
+}
+
+async function filterForeign(
+  port: NodePort,
+  found: readonly Disclosure[],
+  token: string,
+  { access, budget }: CallContext,
+): Promise<readonly Disclosure[]> {
+  try {
+    await port.barrier({ level: 'AT_LEAST', token }, budget.workMs);
+  } catch (error) {
+    // The write is committed, so the call must not fail. Transfers that this node lacks count as foreign.
+    if (!(error instanceof NodeError)) throw error;
+  }
+  return found.filter(({ id }) => isOwn(port.ledger, access, id) !== true);
+}
+
+/** Whether the caller may read or debit an account of the transfer. Undefined if the reader has no such transfer. */
+function isOwn(reader: LedgerReader, access: Access, id: TransferId): boolean | undefined {
+  const { grants } = access;
+  try {
+    const view = reader.transferById(id);
+    if (!view) return undefined;
+    return [view.debitHandle, view.creditHandle].some((handle) => {
+      const account = reader.accountByHandle(handle);
+      return account !== undefined && (access.mayRead(account) || grants.allowsAccount('debit', account));
+    });
+  } catch (error) {
+    if (error instanceof NodeError && error.reason === 'ID_AMBIGUOUS') return false;
+    throw error;
+  }
+}
+
+function withReplacements(outcomes: readonly Outcome[], foreign: readonly Disclosure[]): readonly Outcome[] {
+  const shown = [...outcomes];
+  for (const { at, replacement } of foreign) {
+    const outcome = outcomes[at] as Outcome;
+    shown[at] =
+      outcome instanceof ItemError
+        ? new ItemError(resultInfo(replacement), outcome.field)
+        : { ...outcome, result: replacement };
+  }
+  return shown;
+}

@@ -1,0 +1,30 @@
+import { type OutcomeRow } from '../../ledger/commands/outcome-row';
+import { type ResultInfo, VALIDATION_ERRORS, type ValidationErrorName } from '../../ledger/commands/result-codes';
+import { type AccountUse } from '../../security/permissions/write-authorization';
+import { errorForResult } from '../errors';
+
+/** An invalid item of a batch, refused before it reaches the log. */
+export class ItemError {
+  constructor(
+    readonly info: ResultInfo,
+    /** The field of the item that is invalid. */
+    readonly field: string,
+    /**
+     * The accounts that were looked up to detect the error. The caller sees the error only if it may use these
+     * accounts.
+     */
+    readonly lookedUp: readonly AccountUse[] = [],
+  ) {}
+}
+
+/** Returns the outcome of a command that was submitted alone. Throws if it was refused before reaching the log. */
+export function singleOutcome([outcome]: readonly (OutcomeRow | ItemError)[]): OutcomeRow {
+  if (outcome === undefined) throw new Error('A command has no outcome.');
+  // A ledger with several partitions refuses some commands before they are written.
+  if (outcome instanceof ItemError) throw errorForResult(outcome.info, outcome.field);
+  return outcome;
+}
+
+export function itemError(error: ValidationErrorName, field: string, lookedUp?: readonly AccountUse[]): ItemError {
+  return new ItemError(VALIDATION_ERRORS[error], field, lookedUp);
+}

@@ -1,0 +1,95 @@
+/** Inclusion proofs for transfers, signed heads of the log, and consistency proofs between two heads. */
+import { formatId, normaliseId } from '../../ledger/commands/identifiers';
+import { type TransferView } from '../../ledger/reader';
+import { partitionOfAccount } from '../../partitions/account-placement';
+import { type SignedHead } from '../../proof/signed-head';
+import { type TransferProof } from '../../proof/transfer-proof';
+import { EVERYTHING } from '../../security/permissions/objects';
+import { type CallContext } from '../call-context';
+import { type Budget, withTimeout } from '../deadline';
+import { ApiError, errorForResult, invalid, refusalInfo } from '../errors';
+import { type Consistency, type NodePort, singlePartitionOnly } from '../../group/node-port';
+import { type Continuation } from '../../proof/consistency-proof';
+import { readableTransfer } from './readable';
+import { readAt } from './reads';
+
+/** Rejects if there is no such transfer or if the part of the log that the proof needs was dropped. */
+export async function proofOf(
+  port: NodePort,
+  text: string,
+  consistency: Consistency,
+  { access, budget }: CallContext,
+): Promise<TransferProof> {
+  const id = normaliseId(text);
+  if (id === undefined) throw errorForResult(refusalInfo('id_invalid'), 'id');
+  const { value } = await readAt(port, consistency, budget, (reader) =>
+    readableTransfer(reader, access, reader.transferById(id)),
+  );
+  const log = port.partitions ? port.group(partitionOf(value, port.partitions.count)) : port;
+  if (log.prove === undefined) throw proofsUnimplemented();
+  // A batch holds other callers' transfers and produced values, which only the permission to read the log covers.
+  const kind = access.grants.allows('consume', EVERYTHING) ? 'batch' : 'excerpt';
+  return withTimeout(log.prove(formatId(id), value.offset, kind), budget.timeoutMs, 'read');
+}
+
+/** Returns the partition whose log holds the transfer as a single record. Throws for a cross-partition transfer. */
+function partitionOf({ creditAccount, debitAccount }: TransferView, count: number): number {
+  const partition = partitionOfAccount(debitAccount, count);
+  if (partitionOfAccount(creditAccount, count) === partition) return partition;
+  throw singlePartitionOnly('Proofs of transfers between two partitions');
+}
+
+/**
+ * Returns the signed head of a partition. Each partition of the ledger has its own log and head.
+ * @throws NodeError if there is no such partition
+ */
+export function headOf(port: NodePort, partition: number): SignedHead {
+  const log = port.group(partition);
+  if (log.head === undefined) throw proofsUnimplemented();
+  return log.head();
+}
+
+export function checkpointOf(port: NodePort, partition: number): string {
+  const log = port.group(partition);
+  if (log.checkpoint === undefined) throw proofsUnimplemented();
+  return log.checkpoint();
+}
+
+export interface HeadSizes {
+  /** The partition that the two heads belong to. */
+  readonly partition: number;
+  readonly from: number;
+  /** Size of the newer head. If 0, a new head is signed. */
+  readonly to: number;
+  /** Name of the `from` field in the request, for error messages. */
+  readonly fromField: string;
+}
+
+/**
+ * Returns the consistency proof between two heads. Rejects if the log is shorter than they are, or if the part that the
+ * proof needs was dropped.
+ */
+export async function consistencyProofOf(
+  port: NodePort,
+  { from, to, fromField, partition }: HeadSizes,
+  consistency: Consistency,
+  budget: Budget,
+): Promise<Continuation> {
+  const log = port.group(partition);
+  if (log.continuation === undefined) throw proofsUnimplemented();
+  if (from < 1)
+    throw invalid(fromField, 'HEAD_SIZE_INVALID', 'The size of the older head is missing; it is at least 1.');
+  if (to !== 0 && to < from) {
+    throw invalid(
+      fromField,
+      'HEAD_SIZE_INVALID',
+      `The older head covers ${from} entries, and the newer one only ${to}.`,
+    );
+  }
+  await withTimeout(port.barrier(consistency, budget.workMs), budget.timeoutMs, 'read');
+  return withTimeout(log.continuation(from, to, budget.workMs), budget.timeoutMs, 'read');
+}
+
+function proofsUnimplemented(): ApiError {
+  return new ApiError('UNIMPLEMENTED', 'UNIMPLEMENTED', 'Proofs are not available in this version.');
+}

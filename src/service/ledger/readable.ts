@@ -1,0 +1,62 @@
+/** Checks which accounts and transfers the caller may read. Call these in the same event-loop turn as the lookup. */
+import { normaliseName } from '../../ledger/commands/identifiers';
+import { type LedgerReader, type LedgerView } from '../../ledger/reader';
+import { type Access } from '../../security/access';
+import { accountObject, objectInAnyLedger } from '../../security/permissions/objects';
+import { errorForResult, notFound, refusalInfo } from '../errors';
+import { type AccountState, stateOf } from './reads';
+
+/** Throws INVALID_ARGUMENT for an invalid name, PERMISSION_DENIED, and NOT_FOUND for an unknown account. */
+export function readableAccount(reader: LedgerReader, access: Access, name: string, field: string): AccountState {
+  const normalised = normaliseName(name);
+  if (normalised === undefined) throw errorForResult(refusalInfo('account_name_invalid'), field);
+  const state = findReadableAccount(reader, access, normalised);
+  if (state === undefined) throw notFound('ACCOUNT_NOT_FOUND', `There is no account ${JSON.stringify(normalised)}.`);
+  return state;
+}
+
+/**
+ * An account that the caller may not read gets the same response as one that does not exist: undefined if the caller
+ * could read such a name in some ledger, and otherwise PERMISSION_DENIED.
+ *
+ * @param name a normalised account name
+ */
+export function findReadableAccount(reader: LedgerReader, access: Access, name: string): AccountState | undefined {
+  const account = reader.account(name);
+  if (account && access.mayRead(account)) return stateOf(reader, account);
+  const { grants } = access;
+  const ledgers = reader.ledgers();
+  const isReadable = ({ code }: LedgerView): boolean => grants.allows('read', accountObject('read', code, name));
+  if (grants.allowsAll('read') || ledgers.some(isReadable)) return undefined;
+  throw access.refusal('read', objectInAnyLedger('read', ledgers, name));
+}
+
+/** Handles of the two accounts; 0 for one that did not exist. */
+interface TwoParties {
+  readonly debitHandle: number;
+  readonly creditHandle: number;
+}
+
+/** Both parties of a transfer may see it. */
+export function mayReadTransfer(
+  reader: LedgerReader,
+  access: Access,
+  { debitHandle, creditHandle }: TwoParties,
+): boolean {
+  if (access.grants.allowsAll('read')) return true;
+  return [debitHandle, creditHandle].some((handle) => {
+    const account = reader.accountByHandle(handle);
+    return account !== undefined && access.mayRead(account);
+  });
+}
+
+/** Throws NOT_FOUND for an unknown transfer, and the same for one that the caller may not read. */
+export function readableTransfer<T extends TwoParties>(
+  reader: LedgerReader,
+  access: Access,
+  transfer: T | undefined,
+): T {
+  if (transfer !== undefined && mayReadTransfer(reader, access, transfer)) return transfer;
+  const scope = access.grants.allowsAll('read') ? '' : ' on the accounts that you may read';
+  throw notFound('TRANSFER_NOT_FOUND', `No transfer with this id was completed or permanently refused${scope}.`);
+}

@@ -1,0 +1,60 @@
+/** Reads at a given consistency: waits until the state is recent enough, then reads it in one turn of the event loop. */
+import { type AccountView, type BalanceView, type LedgerReader } from '../../ledger/reader';
+import { type Budget, withTimeout } from '../deadline';
+import { invalid } from '../errors';
+import { type Consistency, type NodePort, type ReadPort } from '../../group/node-port';
+import { MAX_TOKEN_LENGTH } from '../../group/consistency-token';
+import { normaliseName } from '../../ledger/commands/identifiers';
+
+export interface ReadPosition {
+  readonly token: string;
+  readonly offset: number;
+}
+
+export interface Read<T> {
+  readonly value: T;
+  readonly position: ReadPosition;
+}
+
+/**
+ * Calls `read` once, in the same event-loop turn in which the position is taken, so that both describe the same state.
+ */
+export async function readAt<T>(
+  port: ReadPort,
+  consistency: Consistency,
+  budget: Budget,
+  read: (reader: LedgerReader) => T,
+): Promise<Read<T>> {
+  await withTimeout(port.barrier(consistency, budget.workMs), budget.timeoutMs, 'read');
+  const { token, offset } = port.position();
+  return { value: read(port.ledger), position: { token, offset } };
+}
+
+/** Returns the port for reading one account, which involves only that account's partition. */
+export function portOfAccount(port: NodePort, name: string): ReadPort {
+  return port.partitions?.ofAccounts([normaliseName(name) ?? name]) ?? port;
+}
+
+export function atLeast(token: string): Consistency {
+  if (token === '')
+    throw invalid(
+      'consistency.token',
+      'TOKEN_REQUIRED',
+      'AT_LEAST needs the consistency token of an earlier response.',
+    );
+  if (token.length > MAX_TOKEN_LENGTH)
+    throw invalid('consistency.token', 'TOKEN_INVALID', 'This is not a valid consistency token.');
+  return { level: 'AT_LEAST', token };
+}
+
+export interface AccountState {
+  readonly account: AccountView;
+  readonly balance: BalanceView;
+}
+
+export function stateOf(reader: LedgerReader, account: AccountView): AccountState {
+  const balance = reader.balance(account.handle);
+  if (balance === undefined)
+    throw new Error(`Account ${account.handle} has no balance: the ledger's state is corrupt.`);
+  return { account, balance };
+}

@@ -1,0 +1,83 @@
+/**
+ * Every refusal that uses up an id is stored permanently, so a caller that provokes refusals could fill the memory of
+ * every node. Each caller therefore has an hourly quota per node, implemented as a token bucket.
+ */
+import { type OutcomeRow } from '../../ledger/commands/outcome-row';
+import { burnsId } from '../../ledger/commands/result-codes';
+import { type Caller } from '../../security/caller';
+import { ApiError } from '../errors';
+import { ItemError } from './item-error';
+
+/** A refusal costs about 100 bytes, so this allows one caller 100 MB an hour. */
+export const DEFAULT_REFUSALS_PER_HOUR = 1_000_000;
+
+/** Maximum number of callers tracked. Beyond it, the caller whose last refusal is oldest is evicted. */
+const MAX_SUBJECTS = 4096;
+const HOUR_MS = 3_600_000;
+
+interface Bucket {
+  /** Refusals still allowed. It is negative if an admitted batch had more refusals than remained. */
+  remaining: number;
+  /** Time at which `remaining` was computed, in milliseconds. */
+  updatedAt: number;
+}
+
+export class RefusalQuota {
+  /** Buckets by caller, in the order in which they were last charged. */
+  private readonly buckets = new Map<string, Bucket>();
+
+  /**
+   * @param perHour refusals allowed per hour; Infinity disables the quota
+   * @param now returns monotonic time in milliseconds
+   */
+  constructor(
+    private readonly perHour = DEFAULT_REFUSALS_PER_HOUR,
+    private readonly now: () => number = () => performance.now(),
+  ) {}
+
+  /** Throws RESOURCE_EXHAUSTED, with a retry delay, if the caller has used up its quota. */
+  admit(subject: string): void {
+    const bucket = this.buckets.get(subject);
+    if (bucket === undefined) return;
+    const remaining = this.remainingIn(bucket);
+    if (remaining >= 1) return;
+    const retryAfterMs = Math.ceil(((1 - remaining) * HOUR_MS) / this.perHour);
+    const message =
+      `This caller has had ${this.perHour} transfers refused within an hour, each using up an id; ` +
+      'nothing was done. Check why they are being refused.';
+    throw new ApiError('RESOURCE_EXHAUSTED', 'REFUSAL_QUOTA', message, { retryAfterMs });
+  }
+
+  /** Charges new refusals that used up an id to the caller's quota. */
+  charge(subject: string, refusals: number): void {
+    if (refusals === 0 || this.perHour === Infinity) return;
+    const bucket = this.buckets.get(subject);
+    const remaining = (bucket === undefined ? this.perHour : this.remainingIn(bucket)) - refusals;
+    this.buckets.delete(subject);
+    this.buckets.set(subject, { remaining, updatedAt: this.now() });
+    if (this.buckets.size <= MAX_SUBJECTS) return;
+    for (const oldest of this.buckets.keys()) {
+      this.buckets.delete(oldest);
+      break;
+    }
+  }
+
+  private remainingIn({ remaining, updatedAt }: Bucket): number {
+    return Math.min(this.perHour, remaining + ((this.now() - updatedAt) * this.perHour) / HOUR_MS);
+  }
+}
+
+/** Counts the new refusals that used up an id. Replays of earlier refusals are free. */
+export function countIdConsumingRefusals(outcomes: readonly (OutcomeRow | ItemError)[]): number {
+  return outcomes.filter((outcome) => !(outcome instanceof ItemError) && !outcome.replayed && burnsId(outcome.result))
+    .length;
+}
+
+/**
+ * Returns the key of the quota that a call counts against: the caller's subject, or its address if it has no subject.
+ */
+export function quotaOwner({ subject }: Caller, address: string | undefined): string {
+  if (subject !== '') return subject;
+  if (address === undefined || address === '' || address === 'unknown') return 'nobody';
+  return address.replace(/^::ffff:/, '');
+}

@@ -1,0 +1,173 @@
+/** Lists cross-partition transfers, so that operators can see why one is taking long. */
+import { type Consistency, type NodePort } from '../../group/node-port';
+import { formatMinor } from '../../ledger/commands/amounts';
+import { type CrossTransferRequest } from '../../ledger/commands/commands';
+import { formatId, normaliseId, type TransferId } from '../../ledger/commands/identifiers';
+import { ResultCode, resultName } from '../../ledger/commands/result-codes';
+import { type IncomingTransferView, type CrossTransferView } from '../../ledger/cross-transfer-views';
+import { type LedgerReader, type CrossTransferLocation, type TransferView } from '../../ledger/reader';
+import { type Saga } from '../../proto/ledger-v1-sagas';
+import { type Budget } from '../deadline';
+import { invalid } from '../errors';
+import { type Read, readAt } from './reads';
+
+/** Maximum number of entries listed for each side, payer and payee. */
+const MAX_SAGAS = 1_000;
+
+interface SagaSelector {
+  /** Ignored if `id` is given. */
+  readonly partition: number;
+  /** Id of one transfer; empty for all transfers. */
+  readonly id: string;
+}
+
+/**
+ * Lists the cross-partition transfers in progress in one partition. With an id, it lists both sides of that transfer
+ * across all partitions, even after it has ended. Throws a NodeError if there is no such partition.
+ */
+export async function sagasOf(
+  port: NodePort,
+  { partition, id }: SagaSelector,
+  consistency: Consistency,
+  budget: Budget,
+): Promise<Read<Saga<number>[]>> {
+  if (id === '') {
+    const group = port.group(partition);
+    const reads = port.partitions?.readsOf(partition) ?? group;
+    return readAt(reads, consistency, budget, () =>
+      inProgress(group.ledger, partition).filter((saga) => saga.side === 'payer' || !hasEnded(port, saga)),
+    );
+  }
+  const transferId = normaliseId(id);
+  if (transferId === undefined) throw invalid('id', 'ID_INVALID', 'This is not a valid transfer id.');
+  const count = port.partitions?.count ?? 1;
+  return readAt(port, consistency, budget, () => {
+    const readers = Array.from({ length: count }, (_, number) => port.group(number).ledger);
+    return sidesOf(readers, transferId);
+  });
+}
+
+/**
+ * Whether a payee-side entry is obsolete. The payee's partition keeps an ended transfer until it learns that the
+ * payer's partition has dropped it, which happens only with the next transfer.
+ */
+function hasEnded(port: NodePort, { from, start, status }: Saga<number>): boolean {
+  if (!port.partitions || status === 'held') return false;
+  const payers = port.group(from).ledger;
+  return start < payers.nextOffset && payers.crossTransfer(start) === undefined;
+}
+
+function inProgress(reader: LedgerReader, partition: number): Saga<number>[] {
+  const payers = reader.crossTransfers().map((crossing) => payerSide(crossing, partition));
+  const payees = reader.incomingTransfers().map((arrival) => payeeSide(arrival, partition));
+  return [payers, payees].flatMap((side) => side.slice(0, MAX_SAGAS));
+}
+
+/** @param readers the readers of all partitions, indexed by partition number */
+function sidesOf(readers: readonly LedgerReader[], transferId: TransferId): Saga<number>[] {
+  const id = formatId(transferId);
+  const payers = readers.flatMap((reader, partition) => {
+    const open = inProgress(reader, partition).filter((saga) => saga.side === 'payer' && saga.id === id);
+    const ended = open.length === 0 ? reader.transferById(transferId) : undefined;
+    return ended?.crossTransfer ? [endedSide('payer', ended, partition, ended.crossTransfer)] : open;
+  });
+  const isOneOf = (sides: readonly Saga<number>[], { from, start }: Saga<number>): boolean =>
+    sides.some((side) => side.from === from && side.start === start);
+  const ended = payers.flatMap(({ from, start, to }) => {
+    const view = readers[to]?.incomingTransfer(from, start, id);
+    return view ? [endedSide('payee', view, to, { partition: from, start })] : [];
+  });
+  const payees = readers.flatMap((reader, partition) =>
+    inProgress(reader, partition).filter(
+      (saga) => saga.side === 'payee' && !isOneOf(ended, saga) && (saga.id === id || isOneOf(payers, saga)),
+    ),
+  );
+  return [...payers, ...payees, ...ended];
+}
+
+/** Describes a side that has finished. The transfer is kept for as long as its id is remembered. */
+function endedSide(
+  side: 'payer' | 'payee',
+  view: TransferView,
+  partition: number,
+  { partition: other, start }: CrossTransferLocation,
+): Saga<number> {
+  const { id, debitAccount, creditAccount, ledger, amount, timestamp, subject, result, hold } = view;
+  const [from, to] = side === 'payer' ? [partition, other] : [other, partition];
+  return {
+    side,
+    from,
+    start,
+    to,
+    started_at: timestamp,
+    subject,
+    out_of_order: false,
+    id,
+    status: result === ResultCode.OK ? statusOf(hold) : 'cancelled',
+    reason: reasonOf(result),
+    debit_account: debitAccount,
+    credit_account: creditAccount,
+    ledger: ledger?.code ?? '',
+    amount,
+  };
+}
+
+/** @param hold the hold that the transfer created, if any */
+function statusOf(hold: TransferView['hold']): string {
+  if (hold === undefined) return 'posted';
+  return hold.status === 'pending' ? 'held' : hold.status;
+}
+
+function payerSide(crossing: CrossTransferView, from: number): Saga<number> {
+  const { start, time, to, transfer, ledger, scale, amount, subject, decision } = crossing;
+  return {
+    side: 'payer',
+    from,
+    start,
+    to,
+    started_at: time,
+    subject,
+    out_of_order: false,
+    ...phaseOf(decision?.result),
+    ...contentOf(transfer),
+    ledger,
+    amount: formatMinor(amount, scale),
+  };
+}
+
+function phaseOf(decided: ResultCode | undefined): Pick<Saga, 'status' | 'reason'> {
+  if (decided === undefined) return { status: 'trying', reason: '' };
+  return { status: decided === ResultCode.OK ? 'posting' : 'cancelling', reason: reasonOf(decided) };
+}
+
+function payeeSide(arrival: IncomingTransferView, to: number): Saga<number> {
+  const { from, start, status, result, isOutOfOrder, transfer, ledger, scale, amount } = arrival;
+  return {
+    side: 'payee',
+    from,
+    start,
+    to,
+    started_at: 0,
+    subject: '',
+    out_of_order: isOutOfOrder,
+    status,
+    reason: reasonOf(result),
+    ...contentOf(transfer),
+    ledger,
+    amount: ledger === '' ? '' : formatMinor(amount, scale),
+  };
+}
+
+function reasonOf(result: ResultCode): string {
+  return result === ResultCode.OK ? '' : resultName(result);
+}
+
+function contentOf(transfer: CrossTransferRequest | undefined): Pick<Saga, 'id' | 'debit_account' | 'credit_account'> {
+  if (transfer === undefined) return { id: '', debit_account: '', credit_account: '' };
+  const { id, debit, credit } = transfer;
+  return {
+    id: formatId(id),
+    debit_account: 'name' in debit ? debit.name : '',
+    credit_account: 'name' in credit ? credit.name : '',
+  };
+}

@@ -1,0 +1,211 @@
+/** Turns a transfer of a request into a command, with every check that doesn't depend on balances. */
+import { METADATA_MAX_BYTES } from '../../ledger/rules/account-rules';
+import { minorFromText, normaliseAmount } from '../../ledger/commands/amounts';
+import {
+  type AccountRef,
+  type AmountSpec,
+  type ReferringCommand,
+  type TransferCommand,
+} from '../../ledger/commands/command-codec';
+import { isLedgerCode, normaliseId, normaliseName, type TransferId } from '../../ledger/commands/identifiers';
+import { hasTimestamp } from '../../ledger/commands/id-time';
+import { isPlausibleMicros } from '../../ledger/commands/time-numbers';
+import { type LedgerReader, type LedgerView } from '../../ledger/reader';
+import { TransferFlag } from '../../ledger/commands/transfer-fields';
+import { MAX_TIMEOUT_MS } from '../../ledger/rules/transfer-validator';
+import { type Transfer, TransferKind } from '../../proto/ledger-v1';
+import { type AccountUse } from '../../security/permissions/write-authorization';
+import { ItemError, itemError } from './item-error';
+
+/** A transfer command that is not yet linked into its transaction, because linking needs the whole batch. */
+export type TransferItem = TransferCommand | ReferringCommand;
+
+type Party = AccountRef | undefined;
+type NormalisedAmount = Extract<AmountSpec, { text: string }>;
+
+/**
+ * Returns the command, or the first validation error in the documented order: id, accounts, amount, flags, then the
+ * rest. Only immutable facts are read from the state (an account's ledger, a ledger's scale), so a lagging node skips
+ * the checks for which it lacks data, and the state machine decides.
+ */
+export function transferCommand(item: Transfer, reader: LedgerReader): TransferItem | ItemError {
+  const id = transferId(item.id, reader);
+  if (id instanceof ItemError) return id;
+  const kind = item.kind ?? TransferKind.PLAIN;
+  const refers = refersTo(item, kind);
+  const debit = accountRef(item.debit_account, item.debit_handle, 'debit_account', refers);
+  if (debit instanceof ItemError) return debit;
+  const credit = accountRef(item.credit_account, item.credit_handle, 'credit_account', refers);
+  if (credit instanceof ItemError) return credit;
+  const amount = amountOf(item.amount, kind, refers);
+  if (amount instanceof ItemError) return amount;
+  const command = commandFromParts(item, { id, debit, credit, amount });
+  if (command instanceof ItemError) return command;
+  const ledger = knownLedger(item.ledger, debit, credit, reader);
+  if (ledger !== undefined && amount !== undefined) {
+    const minor = minorFromText(amount.text, ledger.scale, ledger.rounding);
+    if ('error' in minor) return itemError(minor.error, 'amount', item.ledger === '' ? usesOf(debit, credit) : []);
+  }
+  return command;
+}
+
+/** The normalised parts of a transfer. A part is undefined if it is inherited from the referenced transfer. */
+export interface TransferParts {
+  readonly id: TransferId;
+  readonly debit: Party;
+  readonly credit: Party;
+  readonly amount: NormalisedAmount | undefined;
+}
+
+/** Builds the command from normalised parts, or returns the first validation error in the remaining fields. */
+export function commandFromParts(
+  item: Transfer,
+  { id, debit, credit, amount }: TransferParts,
+): TransferItem | ItemError {
+  const kind = item.kind ?? TransferKind.PLAIN;
+  const validationError =
+    validateKind(item, kind) ?? validateParties(debit, credit) ?? validateRemainingFields(item, kind);
+  if (validationError !== undefined) return validationError;
+  const { ledger: code, code: number, metadata } = item;
+  const userData = BigInt(item.user_data);
+  const effectiveTime = numberOf(item.effective_time);
+  const importedTime = numberOf(item.imported_time);
+  // Written out twice because spreading the common fields costs more than the rest of this function.
+  if (refersTo(item, kind)) {
+    return {
+      kind: 'refer',
+      action: actionOf(kind),
+      to: referencedId(item, kind),
+      id,
+      debit,
+      credit,
+      amount,
+      ledger: code,
+      code: number,
+      userData,
+      metadata,
+      effectiveTime,
+      importedTime,
+    };
+  }
+  if (debit === undefined || credit === undefined || amount === undefined) {
+    throw new Error('A transfer without a reference passed validation without accounts or an amount.');
+  }
+  return {
+    kind: 'transfer',
+    id,
+    debit,
+    credit,
+    amount,
+    ledger: code,
+    code: number,
+    userData,
+    metadata,
+    flags: (kind === TransferKind.PENDING ? TransferFlag.PENDING : 0) | (item.balancing ? TransferFlag.BALANCING : 0),
+    timeoutMs: numberOf(item.timeout_ms),
+    effectiveTime,
+    importedTime,
+  };
+}
+
+/** Normalises an id. With `--dedup-age`, ids that don't carry their time are invalid. */
+export function transferId(text: string, reader: LedgerReader, field = 'id'): TransferId | ItemError {
+  const id = normaliseId(text);
+  if (id === undefined) return itemError('id_invalid', field);
+  return reader.dedupAgeMs() > 0 && !hasTimestamp(id) ? itemError('id_must_carry_time', field) : id;
+}
+
+function refersTo(item: Transfer, kind: number): boolean {
+  return kind === TransferKind.POST || kind === TransferKind.VOID || (item.reverses ?? '') !== '';
+}
+
+function actionOf(kind: number): ReferringCommand['action'] {
+  if (kind === TransferKind.POST) return 'post';
+  return kind === TransferKind.VOID ? 'void' : 'reverse';
+}
+
+function referencedId(item: Transfer, kind: number): TransferId {
+  const to = normaliseId((kind === TransferKind.PLAIN ? item.reverses : item.pending_id) ?? '');
+  if (to === undefined) throw new Error('A post, void or reversal passed validation without a reference.');
+  return to;
+}
+
+/** @param refers whether the transfer refers to another one and may omit its accounts */
+function accountRef(
+  name: string,
+  handle: string,
+  side: 'debit_account' | 'credit_account',
+  refers: boolean,
+): Party | ItemError {
+  if (refers && name === '' && handle === '0') return undefined;
+  if ((name === '') === (handle === '0')) return itemError(`${side}_required`, side);
+  if (name === '') {
+    const number = Number(handle);
+    return Number.isSafeInteger(number) ? { handle: number } : itemError(`${side}_invalid`, side);
+  }
+  const normalised = normaliseName(name);
+  return normalised === undefined ? itemError(`${side}_invalid`, side) : { name: normalised };
+}
+
+function amountOf(text: string, kind: number, refers: boolean): NormalisedAmount | undefined | ItemError {
+  if (text === '' && refers) return undefined;
+  if (kind === TransferKind.VOID) return itemError('amount_not_allowed', 'amount');
+  const amount = normaliseAmount(text);
+  return 'error' in amount ? itemError(amount.error, 'amount') : amount;
+}
+
+function validateKind(item: Transfer, kind: number): ItemError | undefined {
+  const reverses = item.reverses ?? '';
+  if (kind > TransferKind.VOID) return itemError('flags_invalid', 'kind');
+  const isNew = kind === TransferKind.PLAIN || kind === TransferKind.PENDING;
+  if (item.balancing && !(isNew && reverses === '')) return itemError('balancing_not_allowed', 'balancing');
+  return undefined;
+}
+
+function validateParties(debit: Party, credit: Party): ItemError | undefined {
+  if (debit === undefined || credit === undefined) return undefined;
+  const isSame =
+    'name' in debit
+      ? 'name' in credit && debit.name === credit.name
+      : 'handle' in credit && debit.handle === credit.handle;
+  return isSame ? itemError('accounts_must_be_different', 'credit_account') : undefined;
+}
+
+/** Checks timeouts, references and the fields that the ledger only stores. */
+function validateRemainingFields(item: Transfer, kind: number): ItemError | undefined {
+  const { pending_id: pending = '', reverses = '', timeout_ms: timeout = '0', imported_time: imported = '0' } = item;
+  const resolves = kind === TransferKind.POST || kind === TransferKind.VOID;
+  // Timeouts count from the ledger's time, which means nothing for an imported hold.
+  const mayTimeOut = kind === TransferKind.PENDING && imported === '0' && Number(timeout) <= MAX_TIMEOUT_MS;
+  if (timeout !== '0' && !mayTimeOut) return itemError('timeout_invalid', 'timeout_ms');
+  if (resolves ? normaliseId(pending) === undefined : pending !== '')
+    return itemError('pending_id_invalid', 'pending_id');
+  if (reverses !== '' && (kind !== TransferKind.PLAIN || normaliseId(reverses) === undefined)) {
+    return itemError('reverses_invalid', 'reverses');
+  }
+  if (item.ledger !== '' && !isLedgerCode(item.ledger)) return itemError('ledger_code_invalid', 'ledger');
+  for (const field of ['effective_time', 'imported_time'] as const) {
+    if (!isPlausibleMicros(Number(item[field] ?? '0'))) return itemError('time_invalid', field);
+  }
+  return item.metadata.length > METADATA_MAX_BYTES ? itemError('metadata_too_large', 'metadata') : undefined;
+}
+
+function numberOf(text: string | undefined): number | undefined {
+  return text === undefined || text === '0' ? undefined : Number(text);
+}
+
+function usesOf(debit: Party, credit: Party): AccountUse[] {
+  const uses: AccountUse[] = debit ? [{ operation: 'debit', account: debit }] : [];
+  return credit ? [...uses, { operation: 'credit', account: credit }] : uses;
+}
+
+/** The ledger whose scale the amount must fit; undefined if this node doesn't know it. */
+function knownLedger(code: string, debit: Party, credit: Party, reader: LedgerReader): LedgerView | undefined {
+  if (code !== '') return reader.ledger(code);
+  for (const ref of [debit, credit]) {
+    if (ref === undefined) continue;
+    const account = 'name' in ref ? reader.account(ref.name) : reader.accountByHandle(ref.handle);
+    if (account !== undefined) return account.ledger;
+  }
+  return undefined;
+}

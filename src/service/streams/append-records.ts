@@ -1,0 +1,67 @@
+/** Appends the records that producers send. */
+import { appendOnce, type AppendedRecord } from '../../group/append-once';
+import { type Limits } from '../../group/limits';
+import { type GroupPort, NodeError, type NodePort } from '../../group/node-port';
+import { STREAMS_VERSION } from '../../ledger/tables/tables';
+import {
+  IDEMPOTENCY_KEY_MAX_BYTES,
+  hasKeyOrProducer,
+  type ProducedRecord,
+  RECORD_KEY_MAX_BYTES,
+} from '../../log/produced-record';
+import { type CallContext } from '../call-context';
+import { withTimeout } from '../deadline';
+import { ApiError, invalid } from '../errors';
+import { requireRulesVersion } from '../cluster/system-changes';
+
+/** Throws INVALID_ARGUMENT if the record exceeds the limits. */
+export function checkProduced({ value, key, idempotencyKey, producer }: ProducedRecord, limits: Limits): void {
+  if (value.length > limits.recordBytes) {
+    const message = `The value has ${value.length} bytes; at most ${limits.recordBytes} are allowed.`;
+    throw invalid('record.value', 'RECORD_TOO_LARGE', message);
+  }
+  if (key.length > RECORD_KEY_MAX_BYTES) {
+    const message = `The key has ${key.length} bytes; at most ${RECORD_KEY_MAX_BYTES} are allowed.`;
+    throw invalid('record.key', 'RECORD_KEY_TOO_LONG', message);
+  }
+  if (Buffer.byteLength(idempotencyKey) > IDEMPOTENCY_KEY_MAX_BYTES) {
+    const message = `An idempotency key has at most ${IDEMPOTENCY_KEY_MAX_BYTES} bytes.`;
+    throw invalid('idempotency_key', 'IDEMPOTENCY_KEY_TOO_LONG', message);
+  }
+  if (producer && idempotencyKey !== '') {
+    const message = 'A record has a producer id or an idempotency key, not both.';
+    throw invalid('idempotency_key', 'PRODUCER_INVALID', message);
+  }
+}
+
+/**
+ * Commits the records atomically, in order and contiguously. Duplicates are not appended again and keep their original
+ * offsets.
+ * @param to the partition to append to
+ */
+export async function appendRecords(
+  node: NodePort,
+  to: GroupPort,
+  records: readonly ProducedRecord[],
+  { access, caller, budget, trace }: Pick<CallContext, 'access' | 'caller' | 'budget' | 'trace'>,
+): Promise<readonly AppendedRecord[]> {
+  if (records.some(hasKeyOrProducer)) requireRulesVersion(node, STREAMS_VERSION, 'records with keys');
+  const deadline = performance.now() + budget.workMs;
+  const remainingMs = (): number => Math.max(1, deadline - performance.now());
+  const confirming = access.confirm(budget.workMs);
+  if (confirming) await confirming;
+  const port: Pick<GroupPort, 'submit'> = trace
+    ? { submit: (request, timeoutMs) => to.submit({ ...request, trace }, timeoutMs) }
+    : to;
+  return withTimeout(
+    appendOnce(port, records, caller.subject, remainingMs).catch(throwAsConflict),
+    budget.timeoutMs,
+    'write',
+  );
+}
+
+/** Callers get a reused idempotency key with the same status as a reused transfer id. */
+function throwAsConflict(error: unknown): never {
+  const isConflict = error instanceof NodeError && error.reason === 'IDEMPOTENCY_KEY_REUSED';
+  throw isConflict ? new ApiError('ALREADY_EXISTS', error.reason, error.message) : error;
+}

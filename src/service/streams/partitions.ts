@@ -1,0 +1,136 @@
+/** Resolves the stream partition that a call reads or writes. */
+import { type CatalogReader } from '../../ledger/reader';
+import { type CatalogStream } from '../../ledger/metadata/catalog-table';
+import { type GroupPort, type NodePort } from '../../group/node-port';
+import { partitionOfKey } from '../../partitions/key-partition';
+import { type Budget, withTimeout } from '../deadline';
+import { type ApiError, notFound } from '../errors';
+
+export interface StreamPartition {
+  readonly partition: number;
+  /** Number of the partition's Raft group. */
+  readonly group: number;
+  /** Access to the partition's log. */
+  readonly port: GroupPort;
+}
+
+/** The fields that determine which partition a record goes to. */
+export interface RecordDestination {
+  /** Empty for the default stream. */
+  readonly stream: string;
+  /** If undefined, the key selects the partition. */
+  readonly partition: number | undefined;
+  /** The record's key, or else its idempotency key. If empty, the partition is chosen round-robin. */
+  readonly key: Buffer;
+}
+
+/** Maximum number of streams for which a round-robin counter is kept. */
+const MAX_ROUND_ROBIN_STREAMS = 10_000;
+
+export class Partitions {
+  /** Round-robin counter of each stream. */
+  private readonly roundRobin = new Map<string, number>();
+  private cached = new Map<string, CatalogStream>();
+  private cachedCatalog: CatalogReader | undefined;
+  private cachedRevision = -1;
+
+  /**
+   * The only writable partition of the default stream. It is cached because thousands of records go there at a time.
+   */
+  private readonly defaultPartition: StreamPartition;
+
+  constructor(private readonly port: NodePort) {
+    this.defaultPartition = { partition: 0, group: 0, port };
+  }
+
+  /** Rejects with NOT_FOUND if there is no such stream or partition. */
+  async find(name: string, partition: number, budget: Budget): Promise<GroupPort> {
+    // Reading the default stream reads the logs of the ledger's partitions. Produced records go only to partition 0.
+    if (name === '' && partition > 0 && this.port.partitions) {
+      const { count } = this.port.partitions;
+      if (partition >= count) throw partitionNotFound(undefined, partition, count);
+      return this.port.group(partition);
+    }
+    return this.portOf(name === '' ? undefined : await this.stream(name, budget), partition);
+  }
+
+  /**
+   * Returns the partition for each record, in order. Records without a key or a partition all go to the same one,
+   * because a partition commits a hundred records as fast as one.
+   */
+  async choose(destinations: readonly RecordDestination[], budget: Budget): Promise<readonly StreamPartition[]> {
+    const streams = new Map<string, CatalogStream>();
+    for (const { stream } of destinations) {
+      if (stream !== '' && !streams.has(stream)) streams.set(stream, await this.stream(stream, budget));
+    }
+    const roundRobin = new Map<string, number>();
+    return destinations.map(({ stream: name, partition: wanted, key }) => {
+      const stream = streams.get(name);
+      if (!stream && (wanted ?? 0) === 0) return this.defaultPartition;
+      const partition =
+        wanted ??
+        (key.length > 0 ? partitionOfKey(key, countOf(stream)) : this.nextRoundRobinPartition(stream, roundRobin));
+      return { partition, group: stream?.partitions[partition]?.group ?? 0, port: this.portOf(stream, partition) };
+    });
+  }
+
+  /** Looks up a stream. Rejects with NOT_FOUND if it does not exist. */
+  async stream(name: string, { workMs, timeoutMs }: Budget): Promise<CatalogStream> {
+    const cached = this.lookUp(name);
+    if (cached) return cached;
+    // The stream may have just been created through another node.
+    await withTimeout(this.port.barrier({ level: 'LINEARIZABLE' }, workMs), timeoutMs, 'read');
+    const created = this.lookUp(name);
+    if (created) return created;
+    throw streamNotFound(name);
+  }
+
+  private lookUp(name: string): CatalogStream | undefined {
+    const { catalog } = this.port.ledger;
+    // A snapshot may have replaced the catalog.
+    if (this.cachedCatalog !== catalog || this.cachedRevision !== catalog.revision) {
+      this.cached = new Map();
+      this.cachedCatalog = catalog;
+      this.cachedRevision = catalog.revision;
+    }
+    const cached = this.cached.get(name) ?? catalog.stream(name);
+    if (cached) this.cached.set(name, cached);
+    return cached;
+  }
+
+  /** @param stream undefined for the default stream */
+  private portOf(stream: CatalogStream | undefined, partition: number): GroupPort {
+    if (partition >= countOf(stream)) throw partitionNotFound(stream, partition);
+    const group = stream?.partitions[partition]?.group;
+    return group === undefined ? this.port : this.port.group(group);
+  }
+
+  /** @param taken the round-robin counter values that this call has already used, by stream */
+  private nextRoundRobinPartition(stream: CatalogStream | undefined, taken: Map<string, number>): number {
+    if (!stream) return 0;
+    const { name } = stream;
+    let counter = taken.get(name);
+    if (counter === undefined) {
+      counter = this.roundRobin.get(name) ?? 0;
+      if (this.roundRobin.size >= MAX_ROUND_ROBIN_STREAMS) this.roundRobin.clear();
+      this.roundRobin.set(name, counter + 1);
+      taken.set(name, counter);
+    }
+    return counter % countOf(stream);
+  }
+}
+
+/** The default stream has one partition. */
+function countOf(stream: CatalogStream | undefined): number {
+  return stream?.partitions.length ?? 1;
+}
+
+export function streamNotFound(name: string): ApiError {
+  return notFound('STREAM_NOT_FOUND', `There is no stream ${JSON.stringify(name)}.`);
+}
+
+function partitionNotFound(stream: CatalogStream | undefined, partition: number, count = countOf(stream)): ApiError {
+  const which = stream ? `The stream "${stream.name}"` : 'The default stream';
+  const numbers = count === 1 ? 'only partition 0' : `the partitions 0 to ${count - 1}`;
+  return notFound('PARTITION_NOT_FOUND', `${which} has ${numbers}, and no partition ${partition}.`);
+}

@@ -1,0 +1,207 @@
+/** Creates, shows and deletes streams, for all APIs. */
+import { setTimeout as pause } from 'node:timers/promises';
+import { isStreamName } from '../../ledger/commands/identifiers';
+import { ResultCode } from '../../ledger/commands/result-codes';
+import { MAX_GROUPS, MAX_STREAM_PARTITIONS, MAX_STREAMS } from '../../ledger/metadata/catalog-rules';
+import { type CatalogPartition, type CatalogStream } from '../../ledger/metadata/catalog-table';
+import { STREAMS_VERSION } from '../../ledger/tables/tables';
+import { NodeError, type NodePort } from '../../group/node-port';
+import { type Access } from '../../security/access';
+import { type Action, streamObject } from '../../security/permissions/objects';
+import { type CallContext } from '../call-context';
+import { type Budget, withTimeout } from '../deadline';
+import { ApiError, invalid } from '../errors';
+import { type Partitions, streamNotFound } from './partitions';
+import { changeSystem, requireRulesVersion } from '../cluster/system-changes';
+
+/** Polling interval while a partition is not open yet, in milliseconds. */
+const READY_POLL_MS = 20;
+/** Maximum number of partitions that are queried concurrently. */
+const MAX_CONCURRENT_QUERIES = 32;
+
+export interface PartitionView {
+  readonly partition: number;
+  /** Number of the partition's Raft group. */
+  readonly group: number;
+  /** Name of the leading node; empty if this node doesn't know. */
+  readonly leader: string;
+  /** Names of the nodes that hold a replica of the partition. */
+  readonly members: readonly string[];
+  readonly firstOffset: number;
+  readonly nextOffset: number;
+}
+
+/** The position of a named consumer in one partition. */
+export interface ConsumerPosition {
+  readonly consumer: string;
+  readonly partition: number;
+  /** All records before this offset have been processed. */
+  readonly nextOffset: number;
+  /** Number of records that have not been processed yet. */
+  readonly lag: number;
+}
+
+export interface StreamView {
+  readonly stream: CatalogStream;
+  readonly partitions: readonly PartitionView[];
+  /** Sorted by consumer, then by partition. */
+  readonly positions: readonly ConsumerPosition[];
+}
+
+/** A caller with any of these permissions on a stream may see that the stream exists. */
+const VISIBILITY_ACTIONS: readonly Action[] = ['consume', 'produce', 'admin'];
+
+/**
+ * Creates a stream. Repeating the same request returns the same stream.
+ * @param partitions number of partitions; 0 means 1
+ */
+export async function createStream(
+  port: NodePort,
+  { name, partitions }: { readonly name: string; readonly partitions: number },
+  context: CallContext,
+): Promise<CatalogStream> {
+  const deadline = performance.now() + context.budget.workMs;
+  context.access.authorize('admin', streamObject(name));
+  checkName(name);
+  // HTTP clients remove `.` and `..` from URL paths, so such a stream could not be addressed.
+  if (name === '.' || name === '..') {
+    throw invalid(
+      'name',
+      'STREAM_NAME_INVALID',
+      `"${name}" can't be the name of a stream; use a letter or a digit, too.`,
+    );
+  }
+  if (partitions > MAX_STREAM_PARTITIONS) {
+    const message = `A stream has 1 to ${MAX_STREAM_PARTITIONS} partitions, not ${partitions}.`;
+    throw invalid('partitions', 'PARTITIONS_INVALID', message);
+  }
+  requireRulesVersion(port, STREAMS_VERSION, 'streams');
+  const { result } = await changeSystem(port, { kind: 'create_stream', name, partitions: partitions || 1 }, context);
+  if (result === ResultCode.EXISTS) {
+    const count = port.ledger.catalog.stream(name)?.partitions.length ?? 0;
+    const message = `There is a stream "${name}" with ${count} partitions. Their number never changes.`;
+    throw new ApiError('ALREADY_EXISTS', 'STREAM_EXISTS', message);
+  }
+  if (result === ResultCode.LIMIT_VIOLATED) {
+    const message = `A cluster has at most ${MAX_STREAMS} streams, and ${MAX_GROUPS} partitions in all.`;
+    throw new ApiError('FAILED_PRECONDITION', 'TOO_MANY_PARTITIONS', message);
+  }
+  const stream = port.ledger.catalog.stream(name);
+  // Another caller has deleted the stream in the meantime.
+  if (!stream) throw streamNotFound(name);
+  await waitUntilReady(port, stream, deadline);
+  return stream;
+}
+
+/**
+ * Waits until the stream's partitions accept records. Reaching the deadline is not an error, because the stream exists.
+ */
+async function waitUntilReady(port: NodePort, { partitions }: CatalogStream, deadline: number): Promise<void> {
+  for (const { group } of partitions) {
+    for (let remainingMs = deadline - performance.now(); remainingMs > 0; remainingMs = deadline - performance.now()) {
+      try {
+        await port.group(group).barrier({ level: 'LINEARIZABLE' }, remainingMs);
+        break;
+      } catch (error) {
+        if (!(error instanceof NodeError) || error.code === 'NOT_FOUND') throw error;
+        await pause(Math.min(READY_POLL_MS, remainingMs));
+      }
+    }
+  }
+}
+
+export async function deleteStream(port: NodePort, name: string, context: CallContext): Promise<void> {
+  context.access.authorize('admin', streamObject(name));
+  checkName(name);
+  requireRulesVersion(port, STREAMS_VERSION, 'streams');
+  const { result } = await changeSystem(port, { kind: 'delete_stream', name }, context);
+  if (result !== ResultCode.OK) throw streamNotFound(name);
+}
+
+/** Lists the streams on which the caller has a permission, sorted by name. */
+export async function listStreams(
+  port: NodePort,
+  { access, budget }: Pick<CallContext, 'access' | 'budget'>,
+): Promise<readonly CatalogStream[]> {
+  await withTimeout(port.barrier({ level: 'LINEARIZABLE' }, budget.workMs), budget.timeoutMs, 'read');
+  const { grants } = access;
+  return port.ledger.catalog
+    .streams()
+    .filter(({ name }) => VISIBILITY_ACTIONS.some((action) => grants.allows(action, streamObject(name))))
+    .sort((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+/** @param name empty for the default stream */
+export async function describeStream(
+  port: NodePort,
+  partitions: Partitions,
+  name: string,
+  { access, budget }: Pick<CallContext, 'access' | 'budget'>,
+): Promise<StreamView> {
+  requireVisible(access, name);
+  if (name !== '') checkName(name);
+  const stream = name === '' ? defaultStream(port) : await partitions.stream(name, budget);
+  const names = new Map(port.members().map((member) => [member.nodeId, member.name]));
+  const views: PartitionView[] = [];
+  for (let at = 0; at < stream.partitions.length; at += MAX_CONCURRENT_QUERIES) {
+    const batch = stream.partitions.slice(at, at + MAX_CONCURRENT_QUERIES);
+    views.push(...(await Promise.all(batch.map((partition) => describePartition(port, partition, names, budget)))));
+  }
+  return { stream, partitions: views, positions: consumerPositions(port, name, views) };
+}
+
+/** Describes the default stream, which consists of the ledger's logs and is replicated on every member. */
+function defaultStream(port: NodePort): CatalogStream {
+  const members = port.members().flatMap(({ nodeId, suffrage }) => (suffrage === 'none' ? [] : [nodeId]));
+  const partitions = Array.from({ length: port.partitions?.count ?? 1 }, (_, partition) => ({
+    group: partition,
+    stream: '',
+    partition,
+    members,
+    isBootstrap: false,
+  }));
+  return { name: '', partitions, createdAt: 0 };
+}
+
+function consumerPositions(port: NodePort, stream: string, partitions: readonly PartitionView[]): ConsumerPosition[] {
+  const consumers = [...port.ledger.catalog.consumers(stream)].sort((a, b) => (a.consumer < b.consumer ? -1 : 1));
+  return consumers.flatMap(({ consumer, offsets }) =>
+    partitions.map(({ partition, firstOffset, nextOffset: end }) => {
+      const nextOffset = offsets[partition] ?? 0;
+      return { consumer, partition, nextOffset, lag: Math.max(0, end - Math.max(nextOffset, firstOffset)) };
+    }),
+  );
+}
+
+/** @param names node names by node id */
+async function describePartition(
+  port: NodePort,
+  { partition, group, members }: CatalogPartition,
+  names: ReadonlyMap<string, string>,
+  { workMs, timeoutMs }: Budget,
+): Promise<PartitionView> {
+  const log = port.group(group);
+  const nextOffset = await withTimeout(log.leaderOffset(workMs), timeoutMs, 'read');
+  const { firstOffset } = await withTimeout(log.readRecords(nextOffset, 1, workMs), timeoutMs, 'read');
+  const nameOf = (id: string): string => names.get(id) ?? id;
+  return {
+    partition,
+    group,
+    leader: nameOf(log.leaderId()),
+    members: members.map(nameOf).sort(),
+    firstOffset,
+    nextOffset,
+  };
+}
+
+function requireVisible(access: Access, name: string): void {
+  const object = streamObject(name);
+  if (!VISIBILITY_ACTIONS.some((action) => access.grants.allows(action, object)))
+    throw access.refusal('consume', object);
+}
+
+function checkName(name: string): void {
+  if (isStreamName(name)) return;
+  const message = 'A stream has a name of 1 to 128 letters, digits, ".", "_" and "-".';
+  throw invalid('name', 'STREAM_NAME_INVALID', message);
+}

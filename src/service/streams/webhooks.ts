@@ -1,0 +1,224 @@
+/** Creates, lists, pauses and deletes webhooks, for all APIs. Delivery is implemented in src/webhooks. */
+import { randomBytes } from 'node:crypto';
+import { isIP } from 'node:net';
+import { type MessageTypeDefinition } from '@grpc/proto-loader';
+import { DEFAULT_LIMITS } from '../../group/limits';
+import { type NodePort } from '../../group/node-port';
+import { type Command } from '../../ledger/commands/commands';
+import { isStreamName } from '../../ledger/commands/identifiers';
+import { ResultCode } from '../../ledger/commands/result-codes';
+import {
+  consumerOfWebhook,
+  MAX_SECRET_OVERLAP_MS,
+  MAX_WEBHOOKS,
+  WEBHOOK_NAME_MAX,
+  WEBHOOK_SECRET_BYTES,
+  WEBHOOK_URL_MAX_BYTES,
+} from '../../ledger/metadata/webhook-rules';
+import { WEBHOOKS_VERSION, SECRET_ROTATION_VERSION } from '../../ledger/tables/tables';
+import { type Webhook, WebhookState } from '../../ledger/metadata/webhook-table';
+import { redactUrl } from '../../platform/redact';
+import { publishedPackage } from '../../proto/load';
+import { type RecordFilter as FilterMessage } from '../../proto/log-v1';
+import { AllowedTargets, NO_TARGETS } from '../../security/allowed-targets';
+import { type CallContext } from '../call-context';
+import { withTimeout } from '../deadline';
+import { ApiError, invalid, notFound } from '../errors';
+import { type FilterRequest, RecordFilter } from '../follow/record-filter';
+import { changeSystem, requireRulesVersion } from '../cluster/system-changes';
+
+export interface NewWebhook {
+  readonly name: string;
+  readonly url: string;
+  /** Undefined for all records. */
+  readonly filter: FilterRequest | undefined;
+  /**
+   * Offset of the first record to deliver in each partition of the ledger. If undefined, only new records are
+   * delivered.
+   */
+  readonly from: number | undefined;
+}
+
+export interface WebhookView {
+  readonly name: string;
+  readonly url: string;
+  readonly filter: FilterMessage | undefined;
+  readonly createdAt: number;
+  readonly createdBy: string;
+  readonly state: 'active' | 'failing' | 'paused';
+  readonly reason: string;
+  readonly since: number;
+  /** For each partition of the ledger, the offset before which all records have been processed. */
+  readonly nextOffsets: readonly number[];
+  /** Number of unprocessed records, whether or not they match the filter. */
+  readonly lag: number;
+}
+
+const STATES = {
+  [WebhookState.ACTIVE]: 'active',
+  [WebhookState.FAILING]: 'failing',
+  [WebhookState.PAUSED]: 'paused',
+} as const;
+const DEFAULT_OVERLAP_MS = 86_400_000;
+const PAUSED_BY_OPERATOR = 'Paused by an operator.';
+
+/** @returns the signing secret, which the API never shows again */
+export async function createWebhook(port: NodePort, spec: NewWebhook, context: CallContext): Promise<string> {
+  const { name, filter, from } = spec;
+  checkName(name);
+  const url = checkedUrl(port, spec.url);
+  if (filter) new RecordFilter(filter, DEFAULT_LIMITS);
+  const secret = randomBytes(WEBHOOK_SECRET_BYTES);
+  const { subject: createdBy } = context.caller;
+  const [, ...ends] = port.partitions ? await endOffsets(port, context) : [];
+  const others = ends.map((end) => Math.min(from ?? end, end));
+  const fields = {
+    name,
+    url,
+    secret,
+    filter: filter ? encodeFilter(filter) : Buffer.alloc(0),
+    from,
+    others,
+    createdBy,
+  };
+  const result = await submitChange(port, { kind: 'create_webhook', ...fields }, context);
+  if (result === ResultCode.OK) return secretText(secret);
+  if (result === ResultCode.LIMIT_VIOLATED) {
+    const message = `The cluster has reached the limit of ${MAX_WEBHOOKS} webhooks.`;
+    throw new ApiError('FAILED_PRECONDITION', 'TOO_MANY_WEBHOOKS', message);
+  }
+  const message = `There is a webhook "${name}". Delete it first, or choose another name.`;
+  throw new ApiError('ALREADY_EXISTS', 'WEBHOOK_EXISTS', message);
+}
+
+/**
+ * Gives the webhook a new secret and returns it.
+ * @param overlapMs how long requests are also signed with the earlier secrets; one day by default
+ */
+export async function rotateWebhookSecret(
+  port: NodePort,
+  { name, overlapMs = DEFAULT_OVERLAP_MS }: { readonly name: string; readonly overlapMs?: number | undefined },
+  context: CallContext,
+): Promise<string> {
+  checkName(name);
+  if (overlapMs > MAX_SECRET_OVERLAP_MS) {
+    throw invalid('overlap_ms', 'WEBHOOK_OVERLAP_INVALID', 'An old secret can stay in use for at most 30 days.');
+  }
+  requireRulesVersion(port, SECRET_ROTATION_VERSION, 'the rotation of secrets');
+  const secret = randomBytes(WEBHOOK_SECRET_BYTES);
+  requireFound(name, await submitChange(port, { kind: 'rotate_webhook_secret', name, secret, overlapMs }, context));
+  return secretText(secret);
+}
+
+function secretText(secret: Buffer): string {
+  return `whsec_${secret.toString('base64')}`;
+}
+
+export async function deleteWebhook(port: NodePort, name: string, context: CallContext): Promise<void> {
+  checkName(name);
+  requireFound(name, await submitChange(port, { kind: 'delete_webhook', name }, context));
+}
+
+export async function pauseWebhook(port: NodePort, name: string, context: CallContext): Promise<void> {
+  await setState(port, name, WebhookState.PAUSED, PAUSED_BY_OPERATOR, context);
+}
+
+/** Resumes delivery at the record where the webhook was paused. */
+export async function resumeWebhook(port: NodePort, name: string, context: CallContext): Promise<void> {
+  await setState(port, name, WebhookState.ACTIVE, '', context);
+}
+
+/**
+ * Lists the webhooks in order of creation.
+ * @param fullUrls whether to show the credentials that URLs may contain
+ */
+export async function listWebhooks(
+  port: NodePort,
+  { budget }: Pick<CallContext, 'budget'>,
+  fullUrls = false,
+): Promise<readonly WebhookView[]> {
+  await withTimeout(port.barrier({ level: 'LINEARIZABLE' }, budget.workMs), budget.timeoutMs, 'read');
+  const { catalog } = port.ledger;
+  const ends = await endOffsets(port, { budget });
+  return catalog.webhooks().map((webhook) => {
+    const offsets = catalog.consumer(consumerOfWebhook(webhook.name), '')?.offsets;
+    const nextOffsets = ends.map((_, partition) => offsets?.[partition] ?? 0);
+    const lag = ends.reduce((sum, end, partition) => sum + Math.max(0, end - (nextOffsets[partition] as number)), 0);
+    return viewOf(fullUrls ? webhook : { ...webhook, url: redactUrl(webhook.url) }, nextOffsets, lag);
+  });
+}
+
+/** Returns the next offset of each partition of the ledger. */
+function endOffsets(port: NodePort, { budget }: Pick<CallContext, 'budget'>): Promise<readonly number[]> {
+  const partitions = Array.from({ length: port.partitions?.count ?? 1 }, (_, partition) => port.group(partition));
+  const ends = partitions.map((partition) => partition.leaderOffset(budget.workMs));
+  return withTimeout(Promise.all(ends), budget.timeoutMs, 'read');
+}
+
+function viewOf(webhook: Webhook, nextOffsets: readonly number[], lag: number): WebhookView {
+  const { name, url, filter, createdAt, createdBy, state, reason, since } = webhook;
+  return {
+    name,
+    url,
+    createdAt,
+    createdBy,
+    reason,
+    since,
+    nextOffsets,
+    lag,
+    filter: filter.length === 0 ? undefined : decodeFilter(filter),
+    state: STATES[state],
+  };
+}
+
+async function setState(
+  port: NodePort,
+  name: string,
+  state: WebhookState,
+  reason: string,
+  context: CallContext,
+): Promise<void> {
+  checkName(name);
+  requireFound(name, await submitChange(port, { kind: 'report_webhook', name, state, reason }, context));
+}
+
+async function submitChange(port: NodePort, command: Command, context: CallContext): Promise<ResultCode> {
+  requireRulesVersion(port, WEBHOOKS_VERSION, 'webhooks');
+  return (await changeSystem(port, command, context)).result;
+}
+
+function requireFound(name: string, result: ResultCode): void {
+  if (result !== ResultCode.OK) throw notFound('WEBHOOK_NOT_FOUND', `There is no webhook "${name}".`);
+}
+
+function checkName(name: string): void {
+  if (isStreamName(name) && name.length <= WEBHOOK_NAME_MAX) return;
+  const message = `A webhook has a name of 1 to ${WEBHOOK_NAME_MAX} letters, digits, ".", "_" and "-".`;
+  throw invalid('name', 'WEBHOOK_NAME_INVALID', message);
+}
+
+function checkedUrl(port: NodePort, text: string): string {
+  const url = URL.canParse(text) ? new URL(text) : undefined;
+  const isUsable = url && /^https?:$/.test(url.protocol) && url.username === '' && url.password === '';
+  if (!isUsable || Buffer.byteLength(url.href) > WEBHOOK_URL_MAX_BYTES) {
+    const message = 'A webhook needs a URL that begins with https:// or http://, without a user name.';
+    throw invalid('url', 'WEBHOOK_URL_INVALID', message);
+  }
+  const host = url.hostname.replace(/^\[|\]$/g, '');
+  if (new AllowedTargets(port.webhookTargets ?? NO_TARGETS).mayAllow(host)) return url.href;
+  const what = isIP(host) === 0 ? 'name' : 'address';
+  const message = `The nodes send nothing to the ${what} ${host}. Allow it with --webhook-allow on every node.`;
+  throw new ApiError('FAILED_PRECONDITION', 'WEBHOOK_NOT_ALLOWED', message);
+}
+
+function encodeFilter(filter: FilterRequest): Buffer {
+  return filterType().serialize(filter);
+}
+
+function decodeFilter(bytes: Buffer): FilterMessage {
+  return filterType().deserialize(bytes);
+}
+
+function filterType(): MessageTypeDefinition<FilterRequest, FilterMessage> {
+  return publishedPackage()['log.v1.RecordFilter'] as unknown as MessageTypeDefinition<FilterRequest, FilterMessage>;
+}

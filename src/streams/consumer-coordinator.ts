@@ -1,0 +1,235 @@
+import { type ChangeSignal } from '../group/change-signal';
+import { type ConsumerChange, type ConsumerMembership, NodeError } from '../group/node-port';
+import {
+  type CallMember,
+  decodeJson,
+  encodeJson,
+  numberField,
+  PEER_CALLS,
+  PeerBodyError,
+  textField,
+} from '../group/peers/peer-calls';
+import { type PartitionPosition } from '../ledger/commands/commands';
+import { isStreamName } from '../ledger/commands/identifiers';
+import { type CatalogReader } from '../ledger/reader';
+import { type NodeId } from '../raft/core';
+import { ReplicaError } from '../raft/replica/errors';
+import { CallError } from '../raft/transport';
+import { ConsumerMember } from './consumer-member';
+import {
+  type HeartbeatResponse,
+  ConsumerSessions,
+  type GroupZeroReplica,
+  type KnownMembers,
+} from './consumer-sessions';
+import { type ConsumerHeartbeat } from './partition-assignor';
+
+export interface ConsumerCoordinatorOptions {
+  readonly replica: GroupZeroReplica;
+  readonly catalog: () => CatalogReader;
+  /** Calls another member of group 0. */
+  readonly call: CallMember;
+  /** Monotonic clock in milliseconds. */
+  readonly now: () => number;
+  /** Runs `task` once after `millis` milliseconds. */
+  readonly after: (millis: number, task: () => void) => void;
+  readonly signal: () => Pick<ChangeSignal, 'next' | 'notify'>;
+  /**
+   * Session timeout: a member that sends no heartbeat for this long is considered dead, and its partitions are
+   * reassigned. It must be the same on all nodes.
+   */
+  readonly sessionTimeoutMs: number;
+  /** Returns a unique random member name. */
+  readonly newName: () => string;
+  /** Number of ledger partitions, which is also that of the default stream. Defaults to 1. */
+  readonly ledgerPartitions?: number | undefined;
+  /** The other members of group 0. */
+  readonly others: () => readonly NodeId[];
+  /**
+   * Whether the process of the given node has certainly exited, which also ends the consumer members that it served.
+   */
+  readonly hasEnded: (node: NodeId) => boolean;
+}
+
+const QUERY_TIMEOUT_MS = 1_000;
+
+/**
+ * Joins this node's clients to named consumers. While this node leads group 0, it also handles the heartbeats of
+ * members on other nodes.
+ */
+export class ConsumerCoordinator {
+  private readonly sessions: ConsumerSessions;
+  /** The members whose clients are connected to this node. */
+  private readonly members = new Set<ConsumerMember>();
+
+  constructor(private readonly options: ConsumerCoordinatorOptions) {
+    this.sessions = new ConsumerSessions({ ...options, collectMembers: () => this.collectMembers() });
+  }
+
+  /** Adds a member to the consumer. Rejects with a NodeError. */
+  async join(consumer: string, stream: string, deadlineMs: number): Promise<ConsumerMembership> {
+    if (!isStreamName(consumer)) {
+      const message = 'The name of a consumer has 1 to 128 letters, digits, ".", "_" and "-".';
+      throw new NodeError('INVALID_ARGUMENT', 'CONSUMER_NAME_INVALID', message, { field: 'consumer' });
+    }
+    const { now, signal, newName, sessionTimeoutMs } = this.options;
+    const heartbeat = (request: ConsumerHeartbeat, millis: number): Promise<HeartbeatResponse> =>
+      this.heartbeat(request, millis);
+    const memberOptions = { consumer, stream, name: newName(), heartbeat, now, signal, sessionTimeoutMs };
+    const member = await ConsumerMember.join(memberOptions, deadlineMs);
+    this.localMemberReports();
+    this.members.add(member);
+    return member;
+  }
+
+  /** Serves PEER_CALLS.consumerMembers. */
+  serveMembers(): Buffer {
+    return encodeJson({ beats: this.localMemberReports() });
+  }
+
+  private localMemberReports(): readonly ConsumerHeartbeat[] {
+    for (const member of this.members) if (member.hasEnded) this.members.delete(member);
+    return [...this.members].map((member) => member.report());
+  }
+
+  /**
+   * Collects the members from all nodes, so that a new leader of group 0 need not wait for a session timeout to
+   * discover them.
+   */
+  private async collectMembers(): Promise<KnownMembers> {
+    const { others, call, hasEnded } = this.options;
+    const queryNode = async (node: NodeId): Promise<readonly ConsumerHeartbeat[] | undefined> => {
+      try {
+        const { beats } = decodeJson(await call(node, PEER_CALLS.consumerMembers, encodeJson({}), QUERY_TIMEOUT_MS));
+        return Array.isArray(beats) ? beats.map(parseHeartbeat) : undefined;
+      } catch (error) {
+        if (!(error instanceof CallError) && !(error instanceof PeerBodyError)) throw error;
+        return hasEnded(node) ? [] : undefined;
+      }
+    };
+    const responses = await Promise.all(others().map(queryNode));
+    const beats = [this.localMemberReports(), ...responses].flatMap((response) => response ?? []);
+    return { beats, isComplete: responses.every((response) => response !== undefined) };
+  }
+
+  /** Serves PEER_CALLS.consumerHeartbeat. */
+  async serve(body: Buffer): Promise<Buffer> {
+    return encodeJson(await this.sessions.heartbeat(decodeHeartbeat(body)).catch(throwAsCallError));
+  }
+
+  /** Serves PEER_CALLS.consumerChange. */
+  async serveChange(body: Buffer): Promise<Buffer> {
+    await this.sessions.change(decodeChange(body)).catch(throwAsCallError);
+    return encodeJson({});
+  }
+
+  /** Resets or deletes a consumer through the leader of group 0. Rejects with a NodeError. */
+  async change(change: ConsumerChange, deadlineMs: number): Promise<void> {
+    const { replica, call } = this.options;
+    const { leaderId } = replica;
+    if (leaderId === '') throw noLeader('no leader is known');
+    try {
+      if (leaderId === replica.id) await this.sessions.change(change);
+      else await call(leaderId, PEER_CALLS.consumerChange, encodeJson(change), deadlineMs);
+    } catch (error) {
+      throw nodeErrorOf(error);
+    }
+  }
+
+  private async heartbeat(heartbeat: ConsumerHeartbeat, deadlineMs: number): Promise<HeartbeatResponse> {
+    const { replica, call } = this.options;
+    const { leaderId } = replica;
+    try {
+      if (leaderId === replica.id) return await this.sessions.heartbeat(heartbeat);
+      if (leaderId !== '')
+        return decodeHeartbeatResponse(
+          await call(leaderId, PEER_CALLS.consumerHeartbeat, encodeJson(heartbeat), deadlineMs),
+        );
+    } catch (error) {
+      throw nodeErrorOf(error);
+    }
+    throw noLeader('no leader is known');
+  }
+}
+
+function throwAsCallError(error: unknown): never {
+  if (!(error instanceof NodeError) && !(error instanceof ReplicaError)) throw error;
+  const code = error instanceof NodeError ? error.code : 'UNAVAILABLE';
+  throw new CallError(code, error.reason, error.message, { sent: true });
+}
+
+/**
+ * Reasons for which the leader refuses a request outright, with their error codes. After any other error, the next
+ * heartbeat may succeed.
+ */
+const REFUSALS: ReadonlyMap<string, NodeError['code']> = new Map([
+  ['STREAM_NOT_FOUND', 'NOT_FOUND'],
+  ['CONSUMER_NOT_FOUND', 'NOT_FOUND'],
+  ['CONSUMER_ACTIVE', 'FAILED_PRECONDITION'],
+  ['TOO_MANY_CONSUMERS', 'RESOURCE_EXHAUSTED'],
+  ['RULES_TOO_OLD', 'FAILED_PRECONDITION'],
+]);
+
+function nodeErrorOf(error: unknown): unknown {
+  if (error instanceof ReplicaError) return noLeader(error.message);
+  if (!(error instanceof CallError)) return error;
+  const refusal = error.remote ? REFUSALS.get(error.reason) : undefined;
+  return refusal ? new NodeError(refusal, error.reason, error.message) : noLeader(error.message);
+}
+
+function noLeader(why: string): NodeError {
+  const message = `The leader of group 0, which coordinates consumers, did not answer (${why}).`;
+  return new NodeError('UNAVAILABLE', 'NO_LEADER', message, { retryAfterMs: 500 });
+}
+
+function decodeHeartbeat(body: Buffer): ConsumerHeartbeat {
+  return parseHeartbeat(decodeJson(body));
+}
+
+function parseHeartbeat(value: unknown): ConsumerHeartbeat {
+  const fields = (value ?? {}) as Readonly<Record<string, unknown>>;
+  return {
+    consumer: textField(fields, 'consumer'),
+    stream: textField(fields, 'stream'),
+    createdAt: numberField(fields, 'createdAt'),
+    member: textField(fields, 'member'),
+    round: numberField(fields, 'round'),
+    holds: positionsField(fields, 'holds'),
+    gaveBack: positionsField(fields, 'gaveBack'),
+    leaves: fields['leaves'] === true,
+  };
+}
+
+function decodeChange(body: Buffer): ConsumerChange {
+  const fields = decodeJson(body);
+  const to = fields['to'] === 'delete' ? 'delete' : listField(fields, 'to').map(parseOffset);
+  return { consumer: textField(fields, 'consumer'), stream: textField(fields, 'stream'), to };
+}
+
+function decodeHeartbeatResponse(body: Buffer): HeartbeatResponse {
+  const fields = decodeJson(body);
+  return {
+    createdAt: numberField(fields, 'createdAt'),
+    partitions: positionsField(fields, 'partitions'),
+    againMillis: numberField(fields, 'againMillis'),
+  };
+}
+
+type Fields = Readonly<Record<string, unknown>>;
+
+function positionsField(fields: Fields, name: string): readonly PartitionPosition[] {
+  return listField(fields, name).map((position) => ({
+    ...parseOffset(position),
+    epoch: numberField(position, 'epoch'),
+  }));
+}
+
+function parseOffset(position: Fields): Omit<PartitionPosition, 'epoch'> {
+  return { partition: numberField(position, 'partition'), nextOffset: numberField(position, 'nextOffset') };
+}
+
+function listField(fields: Fields, name: string): readonly Fields[] {
+  const list = fields[name];
+  if (!Array.isArray(list)) throw new PeerBodyError(`A peer sent a JSON body whose "${name}" is not a list.`);
+  return list.map((item: unknown) => (item ?? {}) as Fields);
+}

@@ -1,0 +1,197 @@
+import { type ChangeSignal } from '../group/change-signal';
+import { type AssignedPartition, type ConsumerMembership, NodeError } from '../group/node-port';
+import { type PartitionPosition } from '../ledger/commands/commands';
+import { type HeartbeatResponse } from './consumer-sessions';
+import { type ConsumerHeartbeat } from './partition-assignor';
+
+export interface ConsumerMemberOptions {
+  readonly consumer: string;
+  readonly stream: string;
+  /** A random name that is unique to this member. */
+  readonly name: string;
+  /** Sends a heartbeat to the leader of group 0. Rejects with a NodeError. */
+  readonly heartbeat: (heartbeat: ConsumerHeartbeat, deadlineMs: number) => Promise<HeartbeatResponse>;
+  /** Session timeout: if the leader gets no heartbeat for this long, it reassigns the member's partitions. */
+  readonly sessionTimeoutMs: number;
+  /** Monotonic clock in milliseconds. */
+  readonly now: () => number;
+  readonly signal: () => Pick<ChangeSignal, 'next' | 'notify'>;
+}
+
+const HEARTBEAT_DEADLINE_MS = 2_000;
+const RETRY_DELAY_MS = 200;
+const WAIT_SLICE_MS = 60_000;
+/** Error codes that are not retried, because the same heartbeat would fail again. */
+const NON_RETRYABLE_CODES: ReadonlySet<string> = new Set<NodeError['code']>([
+  'NOT_FOUND',
+  'RESOURCE_EXHAUSTED',
+  'FAILED_PRECONDITION',
+  'INVALID_ARGUMENT',
+]);
+
+/** A member of a named consumer, on the node that its client is connected to. It sends heartbeats until it leaves. */
+export class ConsumerMember implements ConsumerMembership {
+  private held: readonly AssignedPartition[] = [];
+  /** Partitions that this member has stopped reading, but has not yet reported to the leader as released. */
+  private gaveBack: readonly AssignedPartition[] = [];
+  /** For each assignment, the offset before which all records are processed. */
+  private readonly processedOffsets = new WeakMap<AssignedPartition, number>();
+  private round = 0;
+  private createdAt = 0;
+  private againMillis = 0;
+  /** When the last acknowledged heartbeat was sent. */
+  private lastAckedSentAt: number;
+  private endError: Error | undefined;
+  private isLeaving = false;
+  private heartbeatLoop: Promise<void> | undefined;
+  private readonly changes: Pick<ChangeSignal, 'next' | 'notify'>;
+  private readonly leaving: Pick<ChangeSignal, 'next' | 'notify'>;
+
+  private constructor(private readonly options: ConsumerMemberOptions) {
+    this.changes = options.signal();
+    this.leaving = options.signal();
+    this.lastAckedSentAt = options.now();
+  }
+
+  /** Rejects with a NodeError if the cluster does not accept the member before the deadline. */
+  static async join(options: ConsumerMemberOptions, deadlineMs: number): Promise<ConsumerMember> {
+    const member = new ConsumerMember(options);
+    const until = options.now() + deadlineMs;
+    for (;;) {
+      try {
+        await member.heartbeat(Math.min(HEARTBEAT_DEADLINE_MS, until - options.now()));
+        break;
+      } catch (error) {
+        if (isNonRetryable(error) || options.now() + RETRY_DELAY_MS >= until) throw error;
+        await member.leaving.next(RETRY_DELAY_MS);
+      }
+    }
+    member.heartbeatLoop = member.runHeartbeatLoop();
+    return member;
+  }
+
+  /** Whether the member has left, or was ended by an error. */
+  get hasEnded(): boolean {
+    return this.isLeaving || this.endError !== undefined;
+  }
+
+  /** Returns the member's state, for a new leader. */
+  report(): ConsumerHeartbeat {
+    const { consumer, stream, name: member } = this.options;
+    const holds = this.held.map((assigned) => ({ ...assigned, nextOffset: this.processedOffsetOf(assigned) }));
+    return {
+      consumer,
+      stream,
+      createdAt: this.createdAt,
+      member,
+      round: this.round,
+      holds,
+      gaveBack: [],
+      leaves: false,
+    };
+  }
+
+  async assigned(
+    known: readonly AssignedPartition[] | undefined,
+    signal: AbortSignal,
+  ): Promise<readonly AssignedPartition[]> {
+    while (this.held === known) {
+      signal.throwIfAborted();
+      if (this.endError !== undefined) throw this.endError;
+      await this.changes.next(WAIT_SLICE_MS, signal);
+    }
+    return this.held;
+  }
+
+  done(partition: number, nextOffset: number): void {
+    const assigned = [...this.held, ...this.gaveBack].find((assignment) => assignment.partition === partition);
+    if (assigned) this.processedOffsets.set(assigned, Math.max(this.processedOffsetOf(assigned), nextOffset));
+  }
+
+  async leave(): Promise<void> {
+    this.isLeaving = true;
+    this.leaving.notify();
+    await this.heartbeatLoop;
+    if (this.endError !== undefined) return;
+    this.releaseAll();
+    try {
+      await this.heartbeat(HEARTBEAT_DEADLINE_MS);
+    } catch (error) {
+      // If this heartbeat fails, the partitions are reassigned after the session timeout, and the new owners reprocess
+      // the uncommitted records.
+      if (!(error instanceof NodeError)) throw error;
+    }
+  }
+
+  /** Sends heartbeats until the member leaves or is ended by an error. */
+  private async runHeartbeatLoop(): Promise<void> {
+    while (!this.isLeaving && this.endError === undefined) {
+      await this.leaving.next(this.gaveBack.length > 0 ? RETRY_DELAY_MS : this.againMillis);
+      if (this.isLeaving) return;
+      const remainingMs = this.lastAckedSentAt + this.options.sessionTimeoutMs - this.options.now();
+      try {
+        await this.heartbeat(Math.max(1, Math.min(HEARTBEAT_DEADLINE_MS, remainingMs)));
+      } catch (error) {
+        this.againMillis = RETRY_DELAY_MS;
+        if (this.options.now() >= this.lastAckedSentAt + this.options.sessionTimeoutMs) this.releaseAll();
+        if (isNonRetryable(error)) this.end(error);
+      }
+    }
+  }
+
+  private async heartbeat(deadlineMs: number): Promise<void> {
+    const { consumer, stream, name: member, now } = this.options;
+    const { createdAt, isLeaving: leaves } = this;
+    const sentAt = now();
+    const round = (this.round += 1);
+    const position = (assigned: AssignedPartition): PartitionPosition => ({
+      ...assigned,
+      nextOffset: this.processedOffsetOf(assigned),
+    });
+    const [holds, gaveBack] = [this.held.map(position), this.gaveBack.map(position)];
+    const heartbeat = { consumer, stream, createdAt, member, round, holds, gaveBack, leaves };
+    const response = await this.options.heartbeat(heartbeat, deadlineMs);
+    this.lastAckedSentAt = sentAt;
+    this.createdAt = response.createdAt;
+    this.againMillis = response.againMillis;
+    this.gaveBack = [];
+    if (!leaves) this.applyAssignment(response.partitions);
+  }
+
+  private applyAssignment(partitions: readonly PartitionPosition[]): void {
+    const { held } = this;
+    const keeps = (assignment: AssignedPartition): boolean =>
+      partitions.some(({ partition, epoch }) => partition === assignment.partition && epoch === assignment.epoch);
+    const kept = held.filter(keeps);
+    if (kept.length === held.length && kept.length === partitions.length) return;
+    this.gaveBack = held.filter((assignment) => !keeps(assignment));
+    const added = partitions.filter(({ partition }) => kept.every((assignment) => assignment.partition !== partition));
+    this.setHeld([...kept, ...added]);
+  }
+
+  private processedOffsetOf(assigned: AssignedPartition): number {
+    return this.processedOffsets.get(assigned) ?? assigned.nextOffset;
+  }
+
+  /** Releases all partitions, because the leader may reassign them from now on. */
+  private releaseAll(): void {
+    this.gaveBack = [...this.gaveBack, ...this.held];
+    this.setHeld([]);
+  }
+
+  private setHeld(held: readonly AssignedPartition[]): void {
+    if (held.length === 0 && this.held.length === 0) return;
+    this.held = held;
+    this.changes.notify();
+  }
+
+  private end(error: unknown): void {
+    this.endError = error instanceof Error ? error : new Error(String(error));
+    this.setHeld([]);
+    this.changes.notify();
+  }
+}
+
+function isNonRetryable(error: unknown): boolean {
+  return !(error instanceof NodeError) || NON_RETRYABLE_CODES.has(error.code);
+}

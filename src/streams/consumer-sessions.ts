@@ -1,0 +1,273 @@
+import { type ConsumerChange, NodeError } from '../group/node-port';
+import { type PartitionPosition } from '../ledger/commands/commands';
+import { ResultCode } from '../ledger/commands/result-codes';
+import { type CatalogReader } from '../ledger/reader';
+import { MAX_POSITIONS } from '../ledger/metadata/position-rules';
+import { type CoreStatus } from '../raft/core';
+import { ReplicaError } from '../raft/replica/errors';
+import { type Replica } from '../raft/replica/replica';
+import { type ConsumerHeartbeat, MAX_CONSUMER_MEMBERS, PartitionAssignor } from './partition-assignor';
+import { PositionWriter } from './position-writer';
+
+/** The leader's response to a heartbeat, with the member's current assignment. */
+export interface HeartbeatResponse {
+  /** When the stream was created. */
+  readonly createdAt: number;
+  /** The assigned partitions. For a newly assigned one, `nextOffset` is where to start reading. */
+  readonly partitions: readonly PartitionPosition[];
+  /** Milliseconds until the next heartbeat is due. */
+  readonly againMillis: number;
+}
+
+/** The replica of group 0. */
+export interface GroupZeroReplica extends Pick<Replica, 'id' | 'isLeader' | 'leaderId' | 'linearizable' | 'submit'> {
+  status(): Pick<CoreStatus, 'term'>;
+}
+
+/** The consumer members that the nodes have reported. */
+export interface KnownMembers {
+  readonly beats: readonly ConsumerHeartbeat[];
+  /** True if the list is complete, because every node has responded or is known to have exited. */
+  readonly isComplete: boolean;
+}
+
+interface ConsumerSessionsOptions {
+  readonly replica: GroupZeroReplica;
+  readonly catalog: () => CatalogReader;
+  /** Monotonic clock in milliseconds. */
+  readonly now: () => number;
+  readonly after: (millis: number, task: () => void) => void;
+  /**
+   * Session timeout: a member that sends no heartbeat for this long is considered dead, and its partitions are
+   * reassigned.
+   */
+  readonly sessionTimeoutMs: number;
+  /** Number of ledger partitions, which is also that of the default stream. Defaults to 1. */
+  readonly ledgerPartitions?: number | undefined;
+  /** Collects the members from all nodes. Never rejects. */
+  readonly collectMembers: () => Promise<KnownMembers>;
+}
+
+const HEARTBEATS_PER_SESSION = 6;
+/** A member that is waiting for partitions sends heartbeats more often, so that rebalancing finishes quickly. */
+const REBALANCE_HEARTBEATS_PER_SESSION = 30;
+const CATCH_UP_TIMEOUT_MS = 2_000;
+
+interface Session {
+  /** When the stream was created. */
+  readonly createdAt: number;
+  /** The term in which this node, as leader, assigns the partitions. */
+  readonly term: number;
+  readonly assignor: PartitionAssignor;
+}
+
+/** Identifies a consumer. `createdAt` is the stream's creation time, or 0 to match any stream of that name. */
+type ConsumerName = Pick<ConsumerHeartbeat, 'consumer' | 'stream' | 'createdAt'>;
+
+interface StoredPositions {
+  readonly createdAt: number;
+  readonly epochs: readonly number[];
+  readonly offsets: readonly number[];
+}
+
+/**
+ * Tracks the members of named consumers on the leader of group 0, and assigns each partition of a stream to one member.
+ * Positions and epochs are stored in the log; membership is kept only in memory.
+ */
+export class ConsumerSessions {
+  private readonly writer: PositionWriter;
+  /** Keyed by stream and consumer. */
+  private readonly sessions = new Map<string, Session>();
+  /** The term that the sessions belong to. */
+  private term = 0;
+  private discoveryEndsAt = 0;
+  private discovery: { readonly term: number; readonly members: Promise<KnownMembers> } | undefined;
+
+  constructor(private readonly options: ConsumerSessionsOptions) {
+    this.writer = new PositionWriter(options);
+  }
+
+  /**
+   * Handles a member's heartbeat. Rejects with NodeError if the member can't continue, and with ReplicaError for
+   * replication errors, including when this node is not the leader.
+   */
+  async heartbeat(heartbeat: ConsumerHeartbeat): Promise<HeartbeatResponse> {
+    await this.ensureLeadership();
+    const session = this.sessionWithCapacity(heartbeat);
+    const { assignor } = session;
+    const { done, claims } = assignor.handleHeartbeat(heartbeat, this.options.now());
+    const { offsets } = this.stored(heartbeat);
+    const advanced = done.filter(({ partition, nextOffset }) => nextOffset > (offsets[partition] ?? 0));
+    if (advanced.length + claims.length > 0) await this.commit(heartbeat, session, advanced, claims);
+    this.dropIfIdle(heartbeat, session);
+    return this.buildResponse(heartbeat, assignor);
+  }
+
+  /** Resets or deletes a consumer that has no members. Rejects like `heartbeat`. */
+  async change({ consumer, stream, to }: ConsumerChange): Promise<void> {
+    await this.ensureLeadership();
+    const name = { consumer, stream, createdAt: 0 };
+    const session = this.sessionOf(name);
+    try {
+      if (session.assignor.mayHaveMembers(this.options.now()))
+        throw consumerActive(consumer, this.options.sessionTimeoutMs);
+      if (!this.options.catalog().consumer(consumer, stream)) throw consumerNotFound(consumer);
+      if (to === 'delete') {
+        const result = await this.writer.write({ kind: 'delete_consumer', consumer, stream }, session.term);
+        if (result === ResultCode.ACCOUNT_NOT_FOUND) throw consumerNotFound(consumer);
+        if (result !== ResultCode.OK) throw notCommitted(result, consumer, stream);
+      } else {
+        // Each position is committed twice: the first one raises the epoch, and the second one sets the offset.
+        const positions = session.assignor.fence(to);
+        await this.commit(name, session, positions, positions);
+      }
+    } finally {
+      this.dropIfIdle(name, session);
+    }
+  }
+
+  private dropIfIdle(name: ConsumerName, session: Session): void {
+    if (session.assignor.isIdle && this.sessions.get(keyOf(name)) === session) this.sessions.delete(keyOf(name));
+  }
+
+  /**
+   * Resolves when this node is the leader and has applied everything that earlier leaders committed. In a new term, it
+   * first rebuilds the sessions.
+   */
+  private async ensureLeadership(): Promise<void> {
+    const { replica, now, sessionTimeoutMs, collectMembers } = this.options;
+    const { term } = replica.status();
+    if (replica.isLeader && term === this.term) return;
+    await replica.linearizable(CATCH_UP_TIMEOUT_MS);
+    if (!replica.isLeader || replica.status().term !== term) {
+      throw new ReplicaError('NOT_LEADER', 'This node does not lead group 0.', replica.leaderId);
+    }
+    if (term === this.term) return;
+    if (this.discovery?.term !== term) this.discovery = { term, members: collectMembers() };
+    const { beats, isComplete } = await this.discovery.members;
+    // A concurrent heartbeat may have waited for the same responses and already rebuilt the sessions.
+    if (term === this.term || this.discovery?.term !== term) return;
+    this.discovery = undefined;
+    this.term = term;
+    this.sessions.clear();
+    // If a node did not respond, its members are unknown and keep their partitions for one session timeout.
+    this.discoveryEndsAt = isComplete ? 0 : now() + sessionTimeoutMs;
+    for (const heartbeat of beats) this.restoreMember(heartbeat);
+  }
+
+  private restoreMember(heartbeat: ConsumerHeartbeat): void {
+    try {
+      this.sessionWithCapacity(heartbeat).assignor.restoreMember(heartbeat, this.options.now());
+    } catch (error) {
+      // The member's stream was deleted. Its next heartbeat will get that error.
+      if (!(error instanceof NodeError)) throw error;
+    }
+  }
+
+  private sessionOf(name: ConsumerName): Session {
+    const { createdAt, epochs } = this.stored(name);
+    const known = this.sessions.get(keyOf(name));
+    const session =
+      known?.createdAt === createdAt ? known : { createdAt, term: this.term, assignor: this.createAssignor(epochs) };
+    this.sessions.set(keyOf(name), session);
+    return session;
+  }
+
+  private sessionWithCapacity(heartbeat: ConsumerHeartbeat): Session {
+    const session = this.sessionOf(heartbeat);
+    if (!session.assignor.hasCapacityFor(heartbeat.member)) {
+      const message = `"${heartbeat.consumer}" has ${MAX_CONSUMER_MEMBERS} members, which is the limit.`;
+      throw new NodeError('RESOURCE_EXHAUSTED', 'TOO_MANY_CONSUMERS', message);
+    }
+    return session;
+  }
+
+  private createAssignor(epochs: readonly number[]): PartitionAssignor {
+    return new PartitionAssignor(epochs, this.discoveryEndsAt, this.options.sessionTimeoutMs);
+  }
+
+  private async commit(
+    { consumer, stream }: ConsumerName,
+    { assignor, term }: Session,
+    done: readonly PartitionPosition[],
+    claims: readonly PartitionPosition[],
+  ): Promise<void> {
+    let result: ResultCode | undefined;
+    try {
+      const positions = [...done, ...claims];
+      result = await this.writer.write({ kind: 'commit_positions', consumer, stream, positions }, term);
+    } finally {
+      assignor.resolveClaims(claims, result === ResultCode.OK);
+    }
+    if (result === ResultCode.OK) return;
+    // This node's view of the epochs is stale. Resetting the term forces the sessions to be rebuilt.
+    if (result === ResultCode.EXISTS) this.term = 0;
+    throw notCommitted(result, consumer, stream);
+  }
+
+  /** Returns the consumer's committed epochs and offsets, which are zeros for a new consumer. */
+  private stored({ consumer, stream, createdAt }: ConsumerName): StoredPositions {
+    const catalog = this.options.catalog();
+    const { ledgerPartitions = 1 } = this.options;
+    const found =
+      stream === '' ? { createdAt: 0, partitions: Array(ledgerPartitions).fill(0) } : catalog.stream(stream);
+    if (!found || (createdAt !== 0 && createdAt !== found.createdAt)) throw streamNotFound(stream);
+    const zeros = found.partitions.map(() => 0);
+    const known = catalog.consumer(consumer, stream);
+    // The state lists only the ledger partitions that the consumer has started reading, so pad the rest with zeros.
+    const padded = (values: Iterable<number> = []): readonly number[] => Object.assign([...zeros], [...values]);
+    return { createdAt: found.createdAt, epochs: padded(known?.epochs), offsets: padded(known?.offsets) };
+  }
+
+  private buildResponse(heartbeat: ConsumerHeartbeat, assignor: PartitionAssignor): HeartbeatResponse {
+    const { createdAt, offsets } = this.stored(heartbeat);
+    const partitions = assignor
+      .heldBy(heartbeat.member)
+      .map((held) => ({ ...held, nextOffset: offsets[held.partition] ?? 0 }));
+    const { sessionTimeoutMs } = this.options;
+    const againMillis =
+      sessionTimeoutMs /
+      (assignor.isWaiting(heartbeat.member) ? REBALANCE_HEARTBEATS_PER_SESSION : HEARTBEATS_PER_SESSION);
+    return { createdAt, partitions, againMillis: Math.round(againMillis) };
+  }
+}
+
+function keyOf({ stream, consumer }: ConsumerName): string {
+  return `${stream}/${consumer}`;
+}
+
+function streamNotFound(stream: string): NodeError {
+  return new NodeError('NOT_FOUND', 'STREAM_NOT_FOUND', `There is no stream "${stream}", or it was deleted.`);
+}
+
+function consumerNotFound(consumer: string): NodeError {
+  return new NodeError('NOT_FOUND', 'CONSUMER_NOT_FOUND', `This stream has no consumer "${consumer}".`);
+}
+
+function consumerActive(consumer: string, sessionTimeoutMs: number): NodeError {
+  const message =
+    `The consumer "${consumer}" has members. Stop them, or pause its webhook, and try again. ` +
+    `A member that was killed still counts for ${sessionTimeoutMs / 1000} seconds.`;
+  return new NodeError('FAILED_PRECONDITION', 'CONSUMER_ACTIVE', message);
+}
+
+function notCommitted(result: ResultCode, consumer: string, stream: string): NodeError {
+  switch (result) {
+    case ResultCode.ACCOUNT_NOT_FOUND:
+      return streamNotFound(stream);
+    case ResultCode.LIMIT_VIOLATED:
+      return new NodeError(
+        'RESOURCE_EXHAUSTED',
+        'TOO_MANY_CONSUMERS',
+        `The cluster keeps ${MAX_POSITIONS} positions, one for each consumer and partition, which is the limit.`,
+      );
+    case ResultCode.MALFORMED_RECORD:
+      return new NodeError(
+        'FAILED_PRECONDITION',
+        'RULES_TOO_OLD',
+        'Not every node of the cluster runs a version that knows named consumers. Upgrade all of them, then try again.',
+      );
+    default:
+      return new NodeError('UNAVAILABLE', 'NO_LEADER', `The partitions of "${consumer}" were reassigned.`);
+  }
+}

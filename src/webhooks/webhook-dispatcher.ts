@@ -1,0 +1,139 @@
+import { type MessageTypeDefinition } from '@grpc/proto-loader';
+import { RecordFilter } from '../service/follow/record-filter';
+import { changeSystem } from '../service/cluster/system-changes';
+import { DEFAULT_LIMITS } from '../group/limits';
+import { NodeError, type NodePort } from '../group/node-port';
+import { WEBHOOK_REASON_MAX_BYTES } from '../ledger/metadata/webhook-rules';
+import { type Webhook, WebhookState } from '../ledger/metadata/webhook-table';
+import { type EventLog } from '../platform/environment';
+import { maintenanceTimers } from '../platform/maintenance-timers';
+import { publishedPackage } from '../proto/load';
+import { type RecordFilter as FilterMessage } from '../proto/log-v1';
+import { ANONYMOUS } from '../security/caller';
+import { AllowedTargets, type TargetRules } from '../security/allowed-targets';
+import { WebhookDelivery } from './webhook-delivery';
+import { WebhookPoster } from './webhook-post';
+
+const RECONCILE_INTERVAL_MS = 250;
+/** Delay before a delivery that failed with an error is restarted. */
+const RESTART_DELAY_MS = 1_000;
+const GIVE_UP_MS = 3 * 24 * 3_600_000;
+const BUDGET = { workMs: 5_000, timeoutMs: 6_000 };
+
+export interface WebhookDispatcherOptions {
+  readonly port: NodePort;
+  /** Whether this node leads group 0. */
+  readonly isLeader: () => boolean;
+  readonly targets: TargetRules;
+  readonly events: EventLog;
+  /** Returns the log time, in microseconds since the Unix epoch. */
+  readonly now: () => number;
+  /** How long a receiver may keep failing before its webhook is paused, in milliseconds. The default is three days. */
+  readonly giveUpMs?: number;
+}
+
+interface RunningDelivery {
+  readonly createdAt: number;
+  readonly stop: AbortController;
+  readonly ended: Promise<void>;
+}
+
+/** Numbers of successful and failed requests since this node started. */
+export interface PostCounts {
+  done: number;
+  failed: number;
+}
+
+/** Runs a delivery for every webhook that is not paused, as long as this node leads group 0. */
+export class WebhookDispatcher {
+  private readonly poster: WebhookPoster;
+  private readonly deliveries = new Map<string, RunningDelivery>();
+  private stopTimer: (() => void) | undefined;
+  /** Request counts, keyed by webhook name. */
+  readonly posts = new Map<string, PostCounts>();
+
+  constructor(private readonly options: WebhookDispatcherOptions) {
+    this.poster = new WebhookPoster(new AllowedTargets(options.targets));
+  }
+
+  start(): void {
+    this.stopTimer = maintenanceTimers.every(RECONCILE_INTERVAL_MS, () => this.reconcile());
+  }
+
+  /** Resolves when all deliveries have stopped. */
+  async stop(): Promise<void> {
+    this.stopTimer?.();
+    const all = [...this.deliveries.values()];
+    for (const { stop } of all) stop.abort();
+    await Promise.all(all.map(({ ended }) => ended));
+    this.poster.close();
+  }
+
+  private reconcile(): void {
+    const { isLeader, port } = this.options;
+    const { catalog } = port.ledger;
+    const due = isLeader() ? catalog.webhooks().filter(({ state }) => state !== WebhookState.PAUSED) : [];
+    const wanted = new Map(due.map((webhook) => [webhook.name, webhook]));
+    for (const [name, { createdAt, stop }] of this.deliveries) {
+      if (wanted.get(name)?.createdAt !== createdAt) stop.abort();
+    }
+    for (const [name, webhook] of wanted) {
+      if (!this.deliveries.has(name)) this.deliveries.set(name, this.startDelivery(webhook));
+    }
+    for (const name of this.posts.keys()) if (!catalog.webhook(name)) this.posts.delete(name);
+  }
+
+  private startDelivery(webhook: Webhook): RunningDelivery {
+    const stop = new AbortController();
+    const ended = this.deliver(webhook, stop.signal).finally(() => this.deliveries.delete(webhook.name));
+    return { createdAt: webhook.createdAt, stop, ended };
+  }
+
+  /** Never rejects. After an error, the next `reconcile` starts the delivery again. */
+  private async deliver(webhook: Webhook, signal: AbortSignal): Promise<void> {
+    const { port, events, now, giveUpMs = GIVE_UP_MS } = this.options;
+    const { name } = webhook;
+    const counts = this.posts.get(name) ?? { done: 0, failed: 0 };
+    this.posts.set(name, counts);
+    const delivery = new WebhookDelivery(webhook, {
+      port,
+      post: (post) => this.poster.post(post),
+      filter: () => filterOf(webhook),
+      giveUpMs,
+      now,
+      current: () => port.ledger.catalog.webhook(name),
+      report: (state, reason) => this.report(name, state, reason),
+      onPost: (isDone) => void (isDone ? (counts.done += 1) : (counts.failed += 1)),
+    });
+    try {
+      await delivery.run(signal);
+      events.warn({ webhook: name }, 'a webhook was paused');
+    } catch (error) {
+      if (signal.aborted) return;
+      const level = error instanceof NodeError ? 'debug' : 'error';
+      events[level]({ err: error, webhook: name }, 'a webhook is interrupted; trying again');
+      await new Promise<void>((resolve) => {
+        const timer = setTimeout(resolve, RESTART_DELAY_MS);
+        signal.addEventListener('abort', () => (clearTimeout(timer), resolve()), { once: true });
+      });
+    }
+  }
+
+  private async report(name: string, state: WebhookState, reason: string): Promise<void> {
+    const command = { kind: 'report_webhook', name, state, reason: truncateReason(reason) } as const;
+    await changeSystem(this.options.port, command, { caller: ANONYMOUS, budget: BUDGET });
+  }
+}
+
+/** Decodes the webhook's filter, which was validated when the webhook was created. */
+function filterOf({ filter }: Webhook): RecordFilter | undefined {
+  if (filter.length === 0) return undefined;
+  const type = publishedPackage()['log.v1.RecordFilter'] as unknown as MessageTypeDefinition<object, FilterMessage>;
+  return new RecordFilter(type.deserialize(filter), DEFAULT_LIMITS);
+}
+
+function truncateReason(text: string): string {
+  return Buffer.from(text)
+    .subarray(0, WEBHOOK_REASON_MAX_BYTES - 3)
+    .toString('utf8');
+}

@@ -1,0 +1,440 @@
+/**
+ * Tests what each call allows a caller with permissions on some accounts to do, both with those accounts and with
+ * others.
+ */
+import { type Client, Metadata, type MethodDefinition } from '@grpc/grpc-js';
+import { ResultCode } from '../../src/ledger/commands/result-codes';
+import { clientDefinition } from '../../src/proto/load';
+import { systemClock } from '../../src/platform/environment';
+import { Admission } from '../../src/security/admission';
+import { Authentication } from '../../src/security/authentication';
+import { Policy } from '../../src/security/permissions/policy';
+import { Permissions } from '../../src/security/permissions/permissions';
+import { encodePackedRows } from '../support/record-bytes';
+import { call, failureOf, GrpcDoor, HttpDoorUnderTest } from '../support/api-servers';
+import { SingleNodePort } from '../support/single-node-port';
+import { follow, openStream } from './grpc/streams';
+
+const POLICY = `
+p, shop, debit/USD/shop:*, transfer
+p, shop, credit/USD/*, transfer
+p, shop, account/USD/shop:*, read
+p, shop, account/USD/shop:*, open
+p, root, *, transfer
+p, root, *, read
+p, root, *, open
+p, root, *, consume
+`;
+const KEYS = new Map(['shop', 'root'].map((subject) => [subject, { subject, by: 'key' } as const]));
+const LEDGER = clientDefinition('ledger.v1.Ledger');
+
+let port: SingleNodePort;
+let rights: Permissions;
+let grpc: GrpcDoor;
+let http: HttpDoorUnderTest;
+const clients: Partial<Record<'shop' | 'root', Client>> = {};
+/** Account handles, in the order in which the accounts were opened. */
+const [SHOP_1, SHOP_2, BANK, ALICE] = [1, 2, 3, 4];
+
+beforeEach(async () => {
+  port = new SingleNodePort();
+  port.createUsd({ noMinimum: true });
+  rights = new Permissions(await Policy.read(POLICY));
+  const authentication = new Authentication({
+    tls: false,
+    isRequired: () => true,
+    keys: { find: (key) => KEYS.get(key) },
+  });
+  const admission = new Admission({
+    authentication,
+    policy: { permissions: () => rights, ensureCaughtUp: () => undefined },
+    hasExternalAuth: false,
+    clock: systemClock,
+    log: { warn: () => undefined },
+  });
+  grpc = await new GrpcDoor(port, { admission }).listen();
+  http = await new HttpDoorUnderTest(port, { admission }).listen();
+  for (const who of ['shop', 'root'] as const) clients[who] = as(who);
+  const accounts = ['shop:1', 'shop:2', 'bank', 'alice'].map((name) => ({ name, ledger: 'USD' }));
+  await root(LEDGER.OpenAccounts, { accounts });
+  await root(LEDGER.CreateTransfers, { transfers: [pay('t1', 'bank', 'shop:1'), pay('t2', 'bank', 'alice')] });
+});
+
+afterEach(async () => {
+  await Promise.all([grpc.close(), http.close()]);
+  expect(grpc.unforeseen.errors).toEqual([]);
+  expect(http.unforeseen.errors).toEqual([]);
+});
+
+/** A client that sends a key with every call. */
+function as(who: string): Client {
+  const client = grpc.client('ledger.v1.Ledger');
+  const withKey = (metadata: Metadata): Metadata => {
+    metadata.set('authorization', `Bearer ${who}`);
+    return metadata;
+  };
+  for (const method of ['makeUnaryRequest', 'makeServerStreamRequest', 'makeBidiStreamRequest'] as const) {
+    const make = client[method].bind(client) as (...args: unknown[]) => unknown;
+    client[method] = ((...args: unknown[]) =>
+      make(...args.map((arg) => (arg instanceof Metadata ? withKey(arg) : arg)))) as never;
+  }
+  return client;
+}
+
+const pay = (id: string, from: string, to: string, more: object = {}) => ({
+  id,
+  debit_account: from,
+  credit_account: to,
+  amount: '1.00',
+  ...more,
+});
+
+type AnyMethod = MethodDefinition<never, unknown>;
+
+async function ask(who: 'shop' | 'root', method: AnyMethod, request: object): Promise<any> {
+  return (await call(clients[who]!, method, request as never)).response;
+}
+
+const shop = (method: AnyMethod, request: object): Promise<any> => ask('shop', method, request);
+const root = (method: AnyMethod, request: object): Promise<any> => ask('root', method, request);
+
+/** Returns the error that the shop gets for a request that it may not make. */
+async function refusal(method: AnyMethod, request: object): Promise<string> {
+  const { code, message, reason } = await failureOf(shop(method, request));
+  expect([code, reason]).toEqual([7, 'NOT_PERMITTED']);
+  return message;
+}
+
+async function get(path: string, who = 'shop', init: RequestInit = {}): Promise<{ status: number; body: any }> {
+  const response = await fetch(`${http.url}/api/v1${path}`, { headers: { authorization: `Bearer ${who}` }, ...init });
+  return { status: response.status, body: await response.json() };
+}
+
+const post = (path: string, body: object): ReturnType<typeof get> =>
+  get(path, 'shop', {
+    method: 'POST',
+    headers: { authorization: 'Bearer shop' },
+    body: JSON.stringify(body),
+  });
+
+describe('transfers', () => {
+  test('need the payer and the payee, and nothing is done without them', async () => {
+    const done = await shop(LEDGER.CreateTransfers, { transfers: [pay('a', 'shop:1', 'bank')] });
+    expect(done.results[0].result.result).toBe('ok');
+    const written = port.submitted.length;
+    const both = [pay('b', 'shop:1', 'bank'), pay('c', 'bank', 'shop:1')];
+    expect(await refusal(LEDGER.CreateTransfers, { transfers: both })).toBe(
+      'shop not permitted to transfer to debit/USD/bank',
+    );
+    expect(port.submitted).toHaveLength(written);
+  });
+
+  test('carry the subject to the node', async () => {
+    await shop(LEDGER.CreateTransfers, { transfers: [pay('a', 'shop:1', 'bank')] });
+    expect(port.submitted.at(-1)?.subject).toBe('shop');
+  });
+
+  test('by handle are judged alike, without telling the name', async () => {
+    const by = (debit: number, credit: number) => ({
+      id: 'h',
+      amount: '1',
+      debit_handle: debit,
+      credit_handle: credit,
+    });
+    expect((await shop(LEDGER.CreateTransfers, { transfers: [by(SHOP_1, ALICE)] })).results[0].result.result).toBe(
+      'ok',
+    );
+    for (const handle of [BANK, 999]) {
+      expect(await refusal(LEDGER.CreateTransfers, { transfers: [by(handle, ALICE)] })).toBe(
+        `shop not permitted to transfer to debit/#${handle}`,
+      );
+    }
+  });
+
+  test('that refer to others have the accounts of those', async () => {
+    const hold = (id: string, from: string) => pay(id, from, 'bank', { kind: 1 });
+    await root(LEDGER.CreateTransfers, { transfers: [hold('mine', 'shop:1'), hold('theirs', 'alice')] });
+    const settle = (id: string, pending: string) => ({ transfers: [{ id, kind: 2, pending_id: pending }] });
+    expect((await shop(LEDGER.CreateTransfers, settle('p1', 'mine'))).results[0].result.result).toBe('ok');
+    const unknown = await refusal(LEDGER.CreateTransfers, settle('p3', 'nothing'));
+    expect(unknown).toContain('Name the accounts');
+    expect(await refusal(LEDGER.CreateTransfers, settle('p2', 'theirs'))).toBe(unknown);
+    // t1 paid the shop from the bank, so the shop may reverse it. The money of t2 belongs to Alice.
+    const reverse = (id: string, of: string) => ({ transfers: [{ id, reverses: of }] });
+    expect((await shop(LEDGER.CreateTransfers, reverse('r1', 't1'))).results[0].result.result).toBe('ok');
+    expect(await refusal(LEDGER.CreateTransfers, reverse('r2', 't2'))).toBe(unknown);
+    const atOnce = [hold('new', 'shop:2'), { id: 'p4', kind: 2, pending_id: 'new' }];
+    expect((await shop(LEDGER.CreateTransfers, { transfers: atOnce })).results[1].result.result).toBe('ok');
+  });
+
+  test('packed in batches are refused as a whole, and the stream goes on', async () => {
+    const stream = openStream(clients.shop!, LEDGER.SubmitBatches);
+    const row = (id: number, debitHandle: number) => ({
+      id: Buffer.alloc(16, id),
+      debitHandle,
+      creditHandle: ALICE,
+      amount: 1n,
+      userData: 0n,
+      code: 0,
+      flags: 0,
+    });
+    stream.call.write({ sequence: '1', rows: encodePackedRows([row(1, SHOP_1), row(2, BANK)]) });
+    stream.call.write({ sequence: '2', rows: encodePackedRows([row(1, SHOP_1), row(2, SHOP_2)]) });
+    const [refused, done] = (await stream.first(2)) as any[];
+    expect(refused.error).toMatchObject({ code: 7, reason: 'NOT_PERMITTED' });
+    expect(done).toMatchObject({ error: null, count: 2, refused: [] });
+    stream.call.end();
+    expect(await stream.ending()).toBe('OK');
+  });
+
+  test('over HTTP', async () => {
+    const body = (from: string) => ({
+      from,
+      to: 'bank',
+      amount: '0.5',
+      request_id: 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11',
+    });
+    expect((await post('/transfers', body('alice'))).status).toBe(403);
+    expect((await post('/transfers', body('shop:1'))).status).toBe(201);
+    expect((await post('/transactions', { id: 'g', transfers: [{ ...body('alice'), request_id: 'x' }] })).status).toBe(
+      403,
+    );
+  });
+});
+
+test('accounts are opened and changed only where that is permitted', async () => {
+  const open = (name: string) => ({ accounts: [{ name, ledger: 'USD' }] });
+  expect((await shop(LEDGER.OpenAccounts, open('shop:3'))).results[0].result.result).toBe('ok');
+  expect(await refusal(LEDGER.OpenAccounts, open('bank:2'))).toContain('open to account/USD/bank:2');
+  expect(await refusal(LEDGER.UpdateAccounts, { accounts: [{ account: 'bank', closed: true }] })).toContain('USD/bank');
+  const ledgers = [{ code: 'EUR', scale: 2 }];
+  expect(await refusal(LEDGER.CreateLedgers, { ledgers })).toContain('open to ledger/EUR');
+  expect((await post('/accounts', { name: 'bank:2' })).status).toBe(403);
+});
+
+describe('reads', () => {
+  test('of an account', async () => {
+    expect((await shop(LEDGER.GetBalance, { account: 'shop:1' })).balance.posted).toBe('1.00');
+    for (const method of [LEDGER.GetBalance, LEDGER.GetAccount, LEDGER.GetBalances, LEDGER.ListTransfers]) {
+      const request = { account: 'bank', name: 'bank', accounts: ['shop:1', 'bank'] };
+      const named = method === LEDGER.GetBalances ? { accounts: request.accounts } : request;
+      expect(await refusal(method, { ...named, ...(method === LEDGER.ListTransfers && { accounts: undefined }) })).toBe(
+        'shop not permitted to read to account/USD/bank',
+      );
+    }
+    for (const path of ['', '/balance', '/statement', '/events']) {
+      expect((await get(`/accounts/bank${path}`)).status).toBe(403);
+    }
+    expect((await get('/balances?account=shop:1&account=bank')).status).toBe(403);
+  });
+
+  test('tell that an account does not exist only where it could be read', async () => {
+    expect((await failureOf(shop(LEDGER.GetBalance, { account: 'shop:9' }))).reason).toBe('ACCOUNT_NOT_FOUND');
+    expect(await refusal(LEDGER.GetBalance, { account: 'carol' })).toContain('account/USD/carol');
+  });
+
+  test('list what may be read', async () => {
+    const { accounts } = await shop(LEDGER.ListAccounts, {});
+    expect(accounts.map(({ account }: any) => account.name)).toEqual(['shop:1', 'shop:2']);
+    const listed = await get('/accounts');
+    expect(listed.body.accounts.map(({ name }: any) => name)).toEqual(['shop:1', 'shop:2']);
+    expect((await get('/accounts', 'root')).body.accounts).toHaveLength(4);
+  });
+
+  test('of a transfer, by either party', async () => {
+    expect((await shop(LEDGER.GetTransfer, { id: 't1' })).transfer.debit_account).toBe('bank');
+    for (const method of [LEDGER.GetTransfer, LEDGER.GetProof]) {
+      const [foreign, unknown] = await Promise.all(['t2', 'none'].map((id) => failureOf(shop(method, { id }))));
+      expect([foreign!.reason, foreign!.message]).toEqual(['TRANSFER_NOT_FOUND', unknown!.message]);
+    }
+    expect(await get('/transfers/t2')).toEqual(await get('/transfers/none'));
+  });
+
+  test('a dry run shows no balance that could not be read', async () => {
+    const dryRun = (from: string, to: string) => ({ transfers: [pay('d', from, to)] });
+    expect((await shop(LEDGER.DryRun, dryRun('shop:1', 'shop:2'))).transfers[0].result.result).toBe('ok');
+    expect(await refusal(LEDGER.DryRun, dryRun('shop:1', 'bank'))).toContain('read to account/USD/bank');
+    expect(await refusal(LEDGER.DryRun, dryRun('bank', 'shop:1'))).toContain('transfer to debit/USD/bank');
+  });
+});
+
+const resultsOf = ({ results, transfers }: any): string[] =>
+  (results ?? transfers).map(({ result }: any) => result.result);
+
+describe('an id that a foreign transfer has', () => {
+  beforeEach(() => root(LEDGER.CreateTransfers, { transfers: [pay('held', 'alice', 'bank', { kind: 1 })] }));
+
+  test.each([
+    ['reverses', 't2', { reverses: 't2' }, 'reversed_transfer_has_different_accounts'],
+    ['posts', 'held', { kind: 2, pending_id: 'held' }, 'pending_transfer_has_different_accounts'],
+    ['voids', 'held', { kind: 3, pending_id: 'held' }, 'pending_transfer_has_different_accounts'],
+  ])('lends no permission to a later item that %s it', async (_, id, refers, result) => {
+    const request = { transfers: [pay(id, 'shop:1', 'shop:2'), { id: 'later', ...refers }] };
+    const expected = ['exists_with_different_debit_account', result];
+    expect(resultsOf(await shop(LEDGER.DryRun, request))).toEqual(expected);
+    expect(resultsOf(await shop(LEDGER.CreateTransfers, request))).toEqual(expected);
+    const { balance } = await root(LEDGER.GetBalance, { account: 'alice' });
+    expect([balance.posted, balance.debits_pending]).toEqual(['1.00', '1.00']);
+  });
+
+  test('does not tell which kind of transfer has it, unless that is readable', async () => {
+    const named = { debit_account: 'shop:1', credit_account: 'shop:2' };
+    const transfers = [
+      pay('t2', 'shop:1', 'shop:2', { kind: 1 }),
+      { id: 'p', kind: 2, pending_id: 't2', ...named },
+      { id: 'r', reverses: 'held', ...named },
+      pay('t1', 'shop:1', 'shop:2', { kind: 1 }),
+    ];
+    expect(resultsOf(await shop(LEDGER.CreateTransfers, { transfers }))).toEqual([
+      'exists_with_different_debit_account',
+      'pending_transfer_has_different_accounts',
+      'reversed_transfer_has_different_accounts',
+      'exists_with_different_flags',
+    ]);
+    expect(resultsOf(await root(LEDGER.CreateTransfers, { transfers }))[0]).toBe('exists_with_different_flags');
+  });
+
+  test('does not tell it in a packed row either', async () => {
+    const id = '11111111-1111-1111-1111-111111111111';
+    await root(LEDGER.CreateTransfers, { transfers: [pay(id, 'alice', 'bank', { kind: 1 })] });
+    const stream = openStream(clients.shop!, LEDGER.SubmitBatches);
+    const row = {
+      id: Buffer.alloc(16, 0x11),
+      debitHandle: SHOP_1,
+      creditHandle: SHOP_2,
+      amount: 1n,
+      userData: 0n,
+      code: 0,
+      flags: 0,
+    };
+    stream.call.end({ rows: encodePackedRows([row]) });
+    const [{ refused }] = (await stream.first(1)) as any[];
+    expect(refused).toMatchObject([{ result: ResultCode.EXISTS_WITH_DIFFERENT_DEBIT_ACCOUNT }]);
+  });
+});
+
+test('a transaction that refers to its own transfer gets the same results when it is repeated', async () => {
+  const posting = (group: string, amount: string) => [
+    pay(`${group}-hold`, 'shop:1', 'alice', { kind: 1 }),
+    { id: `${group}-post`, kind: 2, pending_id: `${group}-hold`, group },
+    pay(`${group}-fee`, 'shop:1', amount === '1' ? 'bank' : 'missing', { group }),
+  ];
+  for (const [transfers, last] of [
+    [posting('done', '1'), 'ok'],
+    [posting('refused', '0'), 'credit_account_not_found'],
+  ]) {
+    const first = resultsOf(await shop(LEDGER.CreateTransfers, { transfers }));
+    expect(first[2]).toBe(last);
+    expect(resultsOf(await shop(LEDGER.CreateTransfers, { transfers }))).toEqual(first);
+  }
+});
+
+describe('a foreign account looks like a missing one', () => {
+  const patch = (name: string) =>
+    get(`/accounts/${name}`, 'shop', { method: 'PATCH', body: JSON.stringify({ max_balance: '0.001' }) });
+  const asks: Record<string, (name: string) => Promise<unknown>> = {
+    'a balance': (account) => refusal(LEDGER.GetBalance, { account }),
+    'a payment': (name) => refusal(LEDGER.CreateTransfers, { transfers: [pay('x', name, 'shop:1')] }),
+    'a payment in a ledger': (name) =>
+      refusal(LEDGER.CreateTransfers, { transfers: [pay('x', name, 'shop:1', { ledger: 'USD' })] }),
+    'an amount with too many digits': (name) =>
+      refusal(LEDGER.CreateTransfers, { transfers: [pay('x', name, 'shop:1', { amount: '0.001' })] }),
+    'a refund with too many digits': (name) =>
+      post('/transfers', {
+        request_id: 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11',
+        reverses: 't1',
+        from: name,
+        amount: '0.001',
+      }),
+    'a limit with too many digits': patch,
+    'a dry run': (name) => refusal(LEDGER.DryRun, { transfers: [pay('x', 'shop:1', name, { ledger: 'USD' })] }),
+  };
+
+  test.each(Object.keys(asks))('in the refusal of %s', async (what) => {
+    const missing = await asks[what]!('carol');
+    await root(LEDGER.CreateLedgers, { ledgers: [{ code: 'EUR', scale: 2 }] });
+    const missingInTwo = await asks[what]!('dora');
+    await root(LEDGER.OpenAccounts, { accounts: [{ name: 'dora', ledger: 'EUR' }] });
+    // The shop may pay any account in USD, so it learns that the name is taken in another ledger.
+    if (what !== 'a dry run') expect(await asks[what]!('dora')).toEqual(missingInTwo);
+    expect(JSON.stringify(missing)).toContain('not permitted');
+  });
+
+  test('when its name would be readable in another ledger', async () => {
+    await root(LEDGER.CreateLedgers, { ledgers: [{ code: 'EUR', scale: 2 }] });
+    const missing = await get('/accounts/shop:9');
+    await root(LEDGER.OpenAccounts, { accounts: [{ name: 'shop:9', ledger: 'EUR' }] });
+    expect(await get('/accounts/shop:9')).toEqual(missing);
+  });
+
+  test('when a dry run gives its handle', async () => {
+    for (const handle of [ALICE, 999]) {
+      const transfers = [{ id: 'x', amount: '1', debit_handle: SHOP_1, credit_handle: handle }];
+      expect(await refusal(LEDGER.DryRun, { transfers })).toMatch(
+        new RegExp(`^shop not permitted to \\w+ to \\w+/#${handle}$`),
+      );
+    }
+  });
+});
+
+test('changing an account shows its balance only with the permission to read it', async () => {
+  const close = () => get('/accounts/alice', 'shop', { method: 'PATCH', body: '{"closed": false}' });
+  rights.change(await Policy.read('p, shop, *, open'));
+  expect((await close()).body).toEqual(expect.not.objectContaining({ balance: expect.anything() }));
+  rights.change(await Policy.read('p, shop, *, open\np, shop, *, read'));
+  expect((await close()).body.balance.posted).toBe('1.00');
+});
+
+test('a payment opens a new account unless the policy gives its name to another caller', async () => {
+  await root(LEDGER.CreateLedgers, {
+    ledgers: [{ code: 'PTS', scale: 0, auto_open: true, default_no_min_balance: true }],
+  });
+  rights.change(
+    await Policy.read(
+      `${POLICY}p, shop, debit/PTS/shop:*, transfer\np, shop, credit/PTS/*, transfer\np, other, account/USD/other:*, open`,
+    ),
+  );
+  const points = (to: string) => ({ transfers: [pay(`to ${to}`, 'shop:points', to, { ledger: 'PTS', amount: '1' })] });
+  expect(resultsOf(await shop(LEDGER.CreateTransfers, points('customer:1')))).toEqual(['ok']);
+  expect(await refusal(LEDGER.CreateTransfers, points('other:1'))).toContain(
+    'open to account/PTS/other:1. The payment would open',
+  );
+  await root(LEDGER.OpenAccounts, { accounts: [{ name: 'other:1', ledger: 'PTS' }] });
+  expect(resultsOf(await shop(LEDGER.CreateTransfers, points('other:1')))).toEqual(['ok']);
+});
+
+describe('a changed policy', () => {
+  test('ends a watch', async () => {
+    const stream = follow(clients.shop!, LEDGER.WatchBalances, { accounts: ['shop:1'] });
+    await stream.first(1);
+    rights.change(await Policy.read('p, root, *, transfer'));
+    await root(LEDGER.CreateTransfers, { transfers: [pay('later', 'bank', 'shop:1')] });
+    expect(await stream.ending()).toMatchObject({ code: 7, reason: 'NOT_PERMITTED' });
+    expect(stream.received).toHaveLength(1);
+  });
+
+  test('ends streams that have nothing to send', async () => {
+    const watch = follow(clients.shop!, LEDGER.WatchBalances, { accounts: ['shop:1'] });
+    const records = follow(clients.root!, clientDefinition('log.v1.Log').ConsumeStream, { offset: 0 });
+    const events = await fetch(`${http.url}/api/v1/records/events`, { headers: { authorization: 'Bearer root' } });
+    await Promise.all([watch.first(1), records.first(6)]);
+    rights.change(await Policy.read('p, shop, account/USD/shop:2, read\np, root, stream/orders, consume'));
+    for (const stream of [watch, records]) expect(await stream.ending()).toMatchObject({ reason: 'NOT_PERMITTED' });
+    expect(await events.text()).toContain('"code":"not_permitted"');
+  });
+
+  test('ends a stream of batches', async () => {
+    const stream = openStream(clients.shop!, LEDGER.SubmitBatches);
+    rights.change(await Policy.read('p, root, *, transfer'));
+    stream.call.write({ sequence: '1', rows: Buffer.alloc(64) });
+    expect(await stream.ending()).toMatchObject({ code: 7, reason: 'NOT_PERMITTED' });
+  });
+});
+
+test('a caller is told whether it may make a payment, by both of its sides', async () => {
+  const may = async (from: string, to: string, ledger = 'USD') =>
+    (await get(`/access?${new URLSearchParams({ ledger, from, to }).toString()}`)).body.transfer;
+  expect(await may('shop:1', 'alice')).toBe(true);
+  expect(await may('alice', 'shop:1')).toBe(false);
+  expect(await may('shop:1', 'alice', 'EUR')).toBe(false);
+});

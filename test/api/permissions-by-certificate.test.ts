@@ -1,0 +1,137 @@
+/** Every gRPC method and every HTTP route over TLS, called with certificates of every kind. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { request } from 'node:https';
+import { type AddressInfo, createServer, type Server } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Client, credentials, Metadata, type MethodDefinition, type ServiceError, status } from '@grpc/grpc-js';
+import { createGrpcServer, type GrpcServer } from '../../src/api/grpc/server';
+import { systemClock } from '../../src/platform/environment';
+import { publishedPackage } from '../../src/proto/load';
+import { Admission } from '../../src/security/admission';
+import { Authentication } from '../../src/security/authentication';
+import { Authority, type KeyPair } from '../../src/security/authority';
+import { LiveCertificates } from '../../src/security/live-certificates';
+import { CALL_PERMISSIONS } from '../../src/security/permissions/call-permissions';
+import { ACTIONS } from '../../src/security/permissions/objects';
+import { Policy } from '../../src/security/permissions/policy';
+import { Permissions } from '../../src/security/permissions/permissions';
+import { TlsAcceptor } from '../../src/security/tls-acceptor';
+import { HttpDoorUnderTest } from '../support/api-servers';
+import { SingleNodePort } from '../support/single-node-port';
+
+const METHODS = Object.values(publishedPackage())
+  .filter((definition) => !('format' in definition))
+  .flatMap((service) => Object.values(service as Record<string, MethodDefinition<object, object>>))
+  .map((method) => [method.path.slice(1), method] as const);
+const ROUTES = Object.keys(CALL_PERMISSIONS).filter((call) => call.includes(' /'));
+const DAY_MS = 86_400_000;
+const REFUSED: readonly number[] = [status.UNAUTHENTICATED, status.PERMISSION_DENIED, 401, 403];
+
+const folder = mkdtempSync(join(tmpdir(), 'certificates-'));
+const clients = new Map<string, Client>();
+/** The certificates that the same callers present over HTTPS. */
+const shown = new Map<string, { readonly ca: string } & Partial<KeyPair>>();
+let http: HttpDoorUnderTest;
+let grpc: GrpcServer;
+let listener: Server;
+
+beforeAll(async () => {
+  const authority = await Authority.create('clients', 30);
+  const other = await Authority.create('others', 30);
+  const client = (commonName: string) => ({ commonName, uses: ['clientAuth'], days: 10 }) as const;
+  const server = await authority.issue({ commonName: 'n1', uses: ['serverAuth'], hosts: ['localhost'], days: 10 });
+  const files = { cert: join(folder, 'cert'), key: join(folder, 'key'), ca: join(folder, 'ca') };
+  writeFileSync(files.cert, server.cert);
+  writeFileSync(files.key, server.key, { mode: 0o600 });
+  writeFileSync(files.ca, authority.pair.cert);
+  const events = { info: () => undefined, warn: () => undefined };
+  const certificates = await LiveCertificates.open({ use: 'server', files, nodeName: 'n1', events, now: Date.now });
+  const rights = new Permissions(await Policy.read(ACTIONS.map((action) => `p, root, *, ${action}`).join('\n')));
+  const admission = new Admission({
+    authentication: new Authentication({ tls: true, isRequired: () => true }),
+    policy: { permissions: () => rights, ensureCaughtUp: () => undefined },
+    hasExternalAuth: true,
+    clock: systemClock,
+    log: events,
+  });
+  const port = new SingleNodePort();
+  port.createUsd();
+  grpc = createGrpcServer(port, { admission, onUnexpectedError: () => undefined });
+  const onConnection = (socket: Parameters<GrpcServer['injectConnection']>[0]) => grpc.injectConnection(socket);
+  const acceptor = new TlsAcceptor({ certificates, protocols: ['h2'], onConnection });
+  listener = createServer((socket) => acceptor.accept(socket));
+  await new Promise<void>((resolve) => listener.listen(0, '127.0.0.1', resolve));
+  http = await new HttpDoorUnderTest(port, { admission, tls: certificates }).listen();
+  const connect = (who: string, pair?: KeyPair): void => {
+    shown.set(who, { ca: authority.pair.cert, ...pair });
+    const [key, cert] = pair ? [Buffer.from(pair.key), Buffer.from(pair.cert)] : [null, null];
+    const secure = credentials.createSsl(Buffer.from(authority.pair.cert), key, cert);
+    const options = { 'grpc.ssl_target_name_override': 'localhost', 'grpc.use_local_subchannel_pool': 1 };
+    clients.set(who, new Client(`127.0.0.1:${(listener.address() as AddressInfo).port}`, secure, options));
+  };
+  connect('root', await authority.issue(client('root')));
+  connect('nobody', await authority.issue(client('nobody')));
+  connect('expired', await authority.issue({ ...client('root'), from: Date.now() - 20 * DAY_MS }));
+  connect('of another authority', await other.issue(client('root')));
+  connect('without');
+});
+
+afterAll(async () => {
+  for (const client of clients.values()) client.close();
+  await Promise.all([grpc.close(1000), http.close()]);
+  await new Promise((resolve) => listener.close(resolve));
+  rmSync(folder, { recursive: true });
+});
+
+function statusOf(method: MethodDefinition<object, object>, client: Client): Promise<number> {
+  const { path, requestSerialize: encode, responseDeserialize: decode } = method;
+  return new Promise((resolve) => {
+    const stream = client.makeBidiStreamRequest(path, encode, decode, new Metadata(), {
+      deadline: Date.now() + 60_000,
+    });
+    stream.on('error', ({ code }: ServiceError) => resolve(code));
+    stream.on('data', () => undefined);
+    stream.on('metadata', () =>
+      setImmediate(() => {
+        resolve(status.OK);
+        stream.cancel();
+      }),
+    );
+    stream.write({});
+    stream.end();
+  });
+}
+
+/** Resolves as soon as the response headers arrive, because event streams never end. */
+function httpStatusOf(call: string, who: string): Promise<number> {
+  const [method, pattern = ''] = call.split(' ');
+  const path = pattern.replaceAll(/\{\w+\}/g, 'x');
+  const options = { host: '127.0.0.1', port: http.port, path, method, agent: false, servername: 'localhost' };
+  return new Promise((resolve, reject) => {
+    const sent = request({ ...options, ...shown.get(who) }, (response) => {
+      resolve(response.statusCode ?? 0);
+      response.destroy();
+    });
+    sent.on('error', reject);
+    sent.end(method === 'GET' || method === 'DELETE' ? undefined : '{}');
+  });
+}
+
+/** @param codes the expected codes for an unauthenticated caller and for one without the permission */
+function check(call: string, who: string, code: number, [unknown, denied]: readonly [number, number]): void {
+  const needs = CALL_PERMISSIONS[call]?.needs;
+  const isAllowed = needs === 'nothing' || who === 'root' || (who === 'nobody' && needs === 'credentials');
+  if (isAllowed) expect([who, REFUSED.includes(code)]).toEqual([who, false]);
+  else expect([who, code]).toEqual([who, who === 'nobody' ? denied : unknown]);
+}
+
+test.each(METHODS)('%s', async (call, method) => {
+  for (const [who, client] of clients) {
+    check(call, who, await statusOf(method, client), [status.UNAUTHENTICATED, status.PERMISSION_DENIED]);
+  }
+});
+
+test.each(ROUTES)('%s', async (call) => {
+  for (const who of shown.keys()) check(call, who, await httpStatusOf(call, who), [401, 403]);
+});

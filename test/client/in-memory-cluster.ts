@@ -1,0 +1,183 @@
+/**
+ * Several real gRPC servers that share one in-memory state. To a client, they look like a cluster whose nodes always
+ * agree. Tests change the leader, disconnect a server or make it reject calls, and observe how the client reacts.
+ */
+import { once } from 'node:events';
+import { createServer, type Server, type Socket } from 'node:net';
+import { createGrpcServer, type GrpcServer } from '../../src/api/grpc/server';
+import { freePorts } from '../../src/bench/free-ports';
+import { type ClientOptions, LedgerClient } from '../../src/client';
+import { NodeError, type NodePort, type ServerView } from '../../src/group/node-port';
+import { type Admission } from '../../src/security/admission';
+import { withoutAccessControl } from '../support/api-servers';
+import { SingleNodePort } from '../support/single-node-port';
+
+/**
+ * One server of the cluster. It has its own name and failure hooks, and takes everything else from the shared state.
+ */
+export class InMemoryServer {
+  /** Called before a write is accepted. Throw to reject the write, or return a promise to delay it. */
+  beforeWrite: () => Promise<void> | void = () => undefined;
+  /** Called after a write is in the log and before its response is sent. */
+  beforeAnswer: () => Promise<void> | void = () => undefined;
+  beforeRead: () => Promise<void> | void = () => undefined;
+  writes = 0;
+  reads = 0;
+  address = '';
+  private grpc: GrpcServer | undefined;
+  private listener: Server | undefined;
+  private readonly sockets = new Set<Socket>();
+
+  constructor(
+    readonly name: string,
+    private readonly cluster: InMemoryCluster,
+  ) {}
+
+  async listen(): Promise<void> {
+    this.grpc = createGrpcServer(this.port(), {
+      admission: this.cluster.admission,
+      onUnexpectedError: (error) => this.cluster.unforeseen.push(error),
+    });
+    const listener = createServer((socket) => {
+      this.sockets.add(socket);
+      socket.on('error', () => socket.destroy());
+      socket.once('close', () => this.sockets.delete(socket));
+      this.grpc?.injectConnection(socket);
+    });
+    // Use a port that the operating system will not give to another process while this server is down.
+    this.address ||= `127.0.0.1:${(await freePorts(1))[0]}`;
+    const port = Number(this.address.split(':')[1]);
+    await once(listener.listen(port, '127.0.0.1'), 'listening');
+    this.listener = listener;
+    this.grpc.setServing(true);
+  }
+
+  /** Simulates a crash: connections break without notice. `listen` restarts the server at the same address. */
+  async die(): Promise<void> {
+    for (const socket of this.sockets) socket.destroy();
+    await new Promise((resolve) => this.listener?.close(resolve));
+    await this.grpc?.close(0);
+  }
+
+  /** Shuts the server down gracefully. */
+  async stop(): Promise<void> {
+    await this.grpc?.close(1_000);
+    await this.die();
+  }
+
+  private port(): NodePort {
+    const { shared } = this.cluster;
+    return {
+      info: { ...shared.info, nodeName: this.name },
+      ledger: shared.ledger,
+      group: (number) => shared.group(number),
+      joinConsumer: (consumer, stream, deadlineMs) => shared.joinConsumer(consumer, stream, deadlineMs),
+      changeConsumer: (change, deadlineMs) => shared.changeConsumer(change, deadlineMs),
+      submit: async (request, deadlineMs) => {
+        this.writes += 1;
+        await this.beforeWrite();
+        const committed = await shared.submit(request, deadlineMs);
+        await this.beforeAnswer();
+        return committed;
+      },
+      dryRun: (chunk, look) => {
+        this.reads += 1;
+        return shared.dryRun(chunk, look);
+      },
+      beginDryRun: (request) => shared.beginDryRun(request),
+      barrier: async (consistency, deadlineMs) => {
+        this.reads += 1;
+        await this.beforeRead();
+        await shared.barrier(consistency, deadlineMs);
+      },
+      position: () => shared.position(),
+      tokenFor: (index) => shared.tokenFor(index),
+      readRecords: async (from, maxBytes, deadlineMs) => {
+        this.reads += 1;
+        await this.beforeRead();
+        return shared.readRecords(from, maxBytes, deadlineMs);
+      },
+      waitForOffset: (offset, signal) => shared.waitForOffset(offset, signal),
+      leaderId: () => shared.leaderId(),
+      leaderOffset: (deadlineMs) => shared.leaderOffset(deadlineMs),
+      servers: () => this.cluster.servers(),
+      members: () => shared.members(),
+      status: (options) => shared.status(options),
+      transferLeadership: async (name) => {
+        this.cluster.leader = name === '' ? 'node-2' : name;
+        return this.cluster.leader;
+      },
+      readiness: () => ({ ready: true, why: '' }),
+      leaderName: () => this.cluster.leader,
+      metricsText: () => shared.metricsText(),
+    };
+  }
+}
+
+export class InMemoryCluster {
+  readonly shared = new SingleNodePort();
+  readonly doors: InMemoryServer[] = [];
+  readonly unforeseen: unknown[] = [];
+  leader: string | undefined = 'node-1';
+  /**
+   * The address that the cluster advertises for a server, if it differs from the address that the server listens on.
+   */
+  readonly advertised = new Map<string, string>();
+  /** Names of the servers that the cluster omits from its server list. */
+  readonly hidden = new Set<string>();
+
+  /** Authenticates and authorizes every call on every server. */
+  admission: Admission = withoutAccessControl();
+
+  static async start(count: number, admissionTo?: (shared: SingleNodePort) => Admission): Promise<InMemoryCluster> {
+    const cluster = new InMemoryCluster();
+    if (admissionTo) cluster.admission = admissionTo(cluster.shared);
+    cluster.shared.createUsd({ autoOpen: true, noMinimum: true });
+    for (let i = 1; i <= count; i++) {
+      const door = new InMemoryServer(`node-${i}`, cluster);
+      cluster.doors.push(door);
+      await door.listen();
+    }
+    return cluster;
+  }
+
+  get addresses(): string[] {
+    return this.doors.map((door) => door.address);
+  }
+
+  door(i: number): InMemoryServer {
+    return this.doors[i]!;
+  }
+
+  /** Connects a client to all servers. The default timeouts are generous enough for a slow machine. */
+  connect(options: Partial<ClientOptions> = {}): Promise<LedgerClient> {
+    return LedgerClient.connect({ addresses: this.addresses, timeoutMs: 60_000, ...options });
+  }
+
+  servers(): ServerView[] {
+    return this.doors
+      .filter((door) => !this.hidden.has(door.name))
+      .map((door) => ({
+        id: door.name,
+        rpcAddr: this.advertised.get(door.name) ?? door.address,
+        isLeader: door.name === this.leader,
+      }));
+  }
+
+  async close(): Promise<void> {
+    await Promise.all(this.doors.map((door) => door.die()));
+  }
+}
+
+export function noLeader(): NodeError {
+  return new NodeError('UNAVAILABLE', 'NO_LEADER', 'No leader is known.', { retryAfterMs: 1_000 });
+}
+
+/** Polls until `condition` is true, and fails after the timeout. */
+export async function eventually(what: string, condition: () => boolean, timeoutMs = 100_000): Promise<void> {
+  const deadline = performance.now() + timeoutMs;
+  while (!condition()) {
+    if (performance.now() > deadline) throw new Error(`Waited ${timeoutMs} ms in vain for ${what}.`);
+    await new Promise((resolve) => setTimeout(resolve, 5));
+  }
+}

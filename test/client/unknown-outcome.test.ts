@@ -1,0 +1,206 @@
+/**
+ * Tests how the client reports writes that get no response: whether they may have been applied, and how to retry them.
+ */
+import { packTransfers } from '../../src/client';
+import { NodeError } from '../../src/group/node-port';
+import { InMemoryCluster, eventually } from './in-memory-cluster';
+
+const pay = { debitAccount: 'A', creditAccount: 'B', amount: '1', ledger: 'USD' };
+
+let cluster;
+let client;
+
+beforeEach(async () => {
+  cluster = await InMemoryCluster.start(2);
+  client = await cluster.connect({ refreshIntervalMs: 50 });
+});
+
+afterEach(async () => {
+  await client.close();
+  await cluster.close();
+  expect(cluster.unforeseen).toEqual([]);
+});
+
+const errorOf = (call) =>
+  call.then(
+    (answer) => {
+      throw new Error(`answered: ${JSON.stringify(answer)}`);
+    },
+    (error) => error,
+  );
+
+/**
+ * The leader applies the write and crashes before responding. The next leader rejects the retry with a permanent error.
+ */
+function loseAnswerAndRefuse() {
+  cluster.door(0).beforeAnswer = () => {
+    cluster.leader = 'node-2';
+    return cluster.door(0).die();
+  };
+  cluster.door(1).beforeWrite = () => {
+    throw new NodeError('FAILED_PRECONDITION', 'NOT_NOW', 'Refused.');
+  };
+}
+
+describe('a write whose first try is in doubt and whose second is refused stays in doubt', () => {
+  const inDoubt = { reason: 'OUTCOME_UNKNOWN', outcomeUnknown: true };
+
+  test('a transfer, with its id', async () => {
+    loseAnswerAndRefuse();
+    const error = await errorOf(client.transfer({ ...pay, id: 'rent' }));
+    expect(error).toMatchObject({ ...inDoubt, id: 'rent', cause: { reason: 'NOT_NOW' } });
+    expect(error.message).toContain('Send it again with the id rent');
+    expect(cluster.shared.posted('B')).toBe('1.00');
+  });
+
+  test('a transaction, with its id and those of its transfers', async () => {
+    loseAnswerAndRefuse();
+    const error = await errorOf(client.transaction({ transfers: [pay, { ...pay, id: 'mine' }] }));
+    expect(error).toMatchObject({ ...inDoubt, ids: [expect.stringMatching(/^[0-9a-f-]{36}$/), 'mine'] });
+    expect(cluster.shared.posted('B')).toBe('2.00');
+    cluster.door(1).beforeWrite = () => undefined;
+    const again = await client.transaction({ id: error.id, transfers: [pay, { ...pay, id: 'mine' }] });
+    expect(again).toMatchObject({ result: 'ok', replayed: true, transfers: error.ids.map((id) => ({ id })) });
+    expect(cluster.shared.posted('B')).toBe('2.00');
+  });
+
+  test.each([
+    [
+      'packed rows',
+      () => client.submitRows(packTransfers([{ debitHandle: 1, creditHandle: 2, amountMinor: 1n }])),
+      undefined,
+    ],
+    ['accounts', () => client.openAccounts([{ name: 'C', ledger: 'USD' }]), ['C']],
+    ['changes of accounts', () => client.updateAccounts([{ account: 'C', closed: true }]), ['C']],
+    ['ledgers', () => client.createLedgers([{ code: 'EUR', scale: 2 }]), ['EUR']],
+    ['a value', () => client.produce('x', { atLeastOnce: true }), undefined],
+  ])('%s', async (_, write, ids) => {
+    loseAnswerAndRefuse();
+    expect(await errorOf(write())).toMatchObject({ ...inDoubt, ids });
+  });
+});
+
+test('an answer that says that the server failed in the middle leaves the outcome unknown', async () => {
+  cluster.door(0).beforeAnswer = () => {
+    throw new Error('out of luck');
+  };
+  expect(await errorOf(client.transfer(pay))).toMatchObject({ outcomeUnknown: true });
+  expect(await errorOf(client.transaction({ transfers: [pay] }))).toMatchObject({ outcomeUnknown: true });
+  expect(cluster.shared.posted('B')).toBe('2.00');
+  expect(cluster.unforeseen.splice(0).length).toBeGreaterThan(0);
+});
+
+test('nothing happened: what nobody took, with the id to send it again', async () => {
+  for (const door of cluster.doors) {
+    door.beforeWrite = () => {
+      // The retry delay exceeds the caller's timeout, so the call times out between attempts rather than during one.
+      throw new NodeError('RESOURCE_EXHAUSTED', 'OVERLOADED', 'Too much waits.', { retryAfterMs: 60_000 });
+    };
+  }
+  const error = await errorOf(client.transfer(pay, { timeoutMs: 1_000 }));
+  expect(error).toMatchObject({ outcomeUnknown: false, id: expect.any(String) });
+});
+
+describe('a list', () => {
+  test('of which a part has no answer says what became of each, and can be sent again as it was', async () => {
+    const small = await cluster.connect({ transferBatchesInFlight: 1 });
+    let batches = 0;
+    cluster.door(0).beforeWrite = () => {
+      // Reject the second batch and all later ones.
+      if (++batches > 1) throw new NodeError('FAILED_PRECONDITION', 'NOT_NOW', 'Refused.');
+    };
+    const list = Array.from({ length: 10_000 }, () => pay);
+    const error = await errorOf(small.transfers(list));
+    expect(error).toMatchObject({ reason: 'OUTCOME_UNKNOWN', outcomeUnknown: true });
+    expect(error.message).toContain('8190 were answered, 0 may have been done, and 1810 were not done');
+    expect(error.outcomes[0]).toMatchObject({ result: 'ok', id: error.ids[0] });
+    expect(error.outcomes[9_999]).toMatchObject({ reason: 'NOT_NOW', outcomeUnknown: false, id: error.ids[9_999] });
+    cluster.door(0).beforeWrite = () => undefined;
+    const again = await small.transfers(list.map((transfer, i) => ({ ...transfer, id: error.ids[i] })));
+    expect(again.filter(({ replayed }) => replayed)).toHaveLength(8_190);
+    expect(cluster.shared.posted('B')).toBe('10000.00');
+    await small.close();
+  });
+
+  test('of which nothing was done says so', async () => {
+    cluster.door(0).beforeWrite = () => {
+      throw new NodeError('FAILED_PRECONDITION', 'NOT_NOW', 'Refused.');
+    };
+    const error = await errorOf(client.transfers([pay, pay]));
+    expect(error).toMatchObject({
+      reason: 'NOT_NOW',
+      outcomeUnknown: false,
+      ids: [expect.any(String), expect.any(String)],
+    });
+  });
+});
+
+describe('a signal', () => {
+  function holdUp() {
+    let release;
+    const released = new Promise((resolve) => (release = resolve));
+    cluster.door(0).beforeWrite = () => released;
+    return release;
+  }
+
+  test('that was aborted before the call: nothing is sent', async () => {
+    const signal = AbortSignal.abort();
+    for (const call of [
+      client.transfer(pay, { signal }),
+      client.transaction({ transfers: [pay] }, { signal }),
+      client.produce('x', { signal }),
+      client.balance('A', { signal }),
+    ]) {
+      expect(await errorOf(call)).toMatchObject({ reason: 'ABORTED', outcomeUnknown: false });
+    }
+    expect(cluster.doors.map((door) => door.writes)).toEqual([0, 0]);
+  });
+
+  test('that is aborted while a write is under way leaves its outcome unknown', async () => {
+    const release = holdUp();
+    const abort = new AbortController();
+    const { signal } = abort;
+    const calls = [client.transfers([pay, pay], { signal }), client.transaction({ transfers: [pay] }, { signal })];
+    await eventually('both to arrive', () => cluster.door(0).writes === 2);
+    abort.abort();
+    for (const call of calls) expect(await errorOf(call)).toMatchObject({ outcomeUnknown: true });
+    release();
+  });
+
+  test('that is aborted while a transfer waits for room: it is never sent', async () => {
+    const small = await cluster.connect({ transferBatchesInFlight: 1, maxQueuedTransfers: 1 });
+    const release = holdUp();
+    const first = small.transfer(pay);
+    await eventually('the first to arrive', () => cluster.door(0).writes === 1);
+    const second = small.transfer(pay);
+    const abort = new AbortController();
+    const third = small.transfer({ ...pay, id: 'third' }, { signal: abort.signal });
+    abort.abort();
+    expect(await errorOf(third)).toMatchObject({ reason: 'ABORTED', outcomeUnknown: false, id: 'third' });
+    release();
+    await Promise.all([first, second]);
+    await small.close();
+    expect(cluster.shared.posted('B')).toBe('2.00');
+  });
+});
+
+test('a transfer that waits for room is sent as it was when it was given', async () => {
+  const small = await cluster.connect({ maxQueuedTransfers: 1 });
+  const reused = { ...pay };
+  const sent = [1, 2, 3].map((amount) => {
+    reused.amount = String(amount);
+    return small.transfer(reused);
+  });
+  expect((await Promise.all(sent)).map(({ amountMoved }) => amountMoved)).toEqual(['1.00', '2.00', '3.00']);
+  await small.close();
+});
+
+test('a full disk is DISK_FULL for a list and a transaction, since nothing of them was done', async () => {
+  cluster.door(0).beforeWrite = () => {
+    throw new NodeError('RESOURCE_EXHAUSTED', 'DISK_FULL', 'The disk is full.', { retryAfterMs: 60_000 });
+  };
+  const options = { timeoutMs: 60_000 };
+  const refused = { reason: 'DISK_FULL', outcomeUnknown: false };
+  expect(await errorOf(client.transfers(Array(100).fill(pay), options))).toMatchObject(refused);
+  expect(await errorOf(client.transaction({ transfers: [pay] }, options))).toMatchObject(refused);
+});

@@ -1,0 +1,38 @@
+import { ClusterProcess, STEADY } from '../support/cluster-process';
+import { type TestPostgres, start } from '../support/postgres';
+import { ApiHistory } from './apis-against-model/history';
+import { expectEverywhere } from './apis-against-model/read-back';
+import { testSeed } from '../support/test-seed';
+
+/** Number of calls per history. Set DOORS_CALLS for a longer manual run. */
+const CALLS = Number(process.env['DOORS_CALLS'] ?? 250);
+const SEED = testSeed('DOORS_SEED');
+const REPEAT = `To repeat: DOORS_SEED=${SEED} DOORS_CALLS=${CALLS} npm test -- test/integration/apis-against-model`;
+
+let postgres: TestPostgres;
+let cluster: ClusterProcess;
+
+beforeAll(async () => {
+  postgres = await start();
+  cluster = await ClusterProcess.start({ nodes: 3, databases: [postgres.url, 'off', 'off'], flags: STEADY });
+});
+
+afterAll(async () => {
+  await cluster?.close();
+  await postgres?.stop();
+});
+
+test('random transfers through every door of three nodes are decided, and shown, as the model says', async () => {
+  const history = new ApiHistory(cluster, SEED);
+  try {
+    await history.run(CALLS);
+    await expectEverywhere(history);
+  } catch (error) {
+    throw new Error(`${error instanceof Error ? error.message : String(error)}\n${REPEAT}`, { cause: error });
+  } finally {
+    history.doors.close();
+  }
+  const doors = ['call', 'batch', 'rows', 'payment', 'transaction', 'command', 'account'];
+  const results = ['ok', 'replayed', 'insufficient_funds', 'linked_transfer_failed'];
+  expect([...doors, ...results].filter((what) => !history.tally.has(what))).toEqual([]);
+});

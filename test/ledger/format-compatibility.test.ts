@@ -1,0 +1,153 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { ResultCode } from '../../src/ledger/commands/result-codes';
+import { LedgerState } from '../../src/ledger/state';
+import { recordDigest } from '../../src/ledger/metadata/idempotency-key-table';
+import { Tables } from '../../src/ledger/tables/tables';
+import { encodeProducedRecord, NO_KEY } from '../../src/log/produced-record';
+
+/**
+ * A fixture written by an earlier version. Fixtures are never regenerated, because every later version must read them.
+ */
+interface FormatFixture {
+  /** The rules version under which the fixture was written. Defaults to 3. */
+  readonly rules?: number;
+  readonly batches: readonly {
+    readonly time: number;
+    readonly baseOffset: number;
+    readonly kind: 'records' | 'system';
+    readonly payload: string;
+    readonly outcomes: string;
+  }[];
+  readonly snapshot: string;
+  readonly hash: string;
+}
+
+const bytes = (base64: string): Buffer => Buffer.from(base64, 'base64');
+
+const SUBJECTS = { text: 'zoë ☃', hold: 'zoë ☃', nobody: '' };
+
+/** Assertions on the expected state of each fixture file. */
+const STATES: Readonly<Record<string, (state: LedgerState) => void>> = {
+  'rules-3': ({ reader }) => {
+    expect(reader.accessKeys()).toMatchObject([{ name: 'shop', hash: Buffer.alloc(32, 1), createdBy: 'root' }]);
+    expect(reader.accessPolicy()).toBe('p, root, *, admin\n');
+    for (const [text, subject] of Object.entries(SUBJECTS)) {
+      expect(reader.transferById({ kind: 'text', text })).toMatchObject({ subject, result: 0 });
+    }
+    const packed = Buffer.from('a0eebc999c0b4ef8bb6d000000000001', 'hex');
+    expect(reader.transferById({ kind: 'uuid', bytes: packed })?.subject).toBe('shop');
+  },
+  catalog: ({ reader: { catalog } }) => {
+    expect(catalog.streams()).toEqual([
+      {
+        name: 'mail',
+        createdAt: 1_002_000,
+        partitions: [{ group: 65_538, stream: 'mail', partition: 0, members: ['b', 'c'], isBootstrap: false }],
+      },
+    ]);
+    expect(catalog.group(1)).toMatchObject({ stream: '', partition: 1, members: ['a', 'b'], isBootstrap: true });
+  },
+  producers: ({ reader: { producers } }) => {
+    const runs = [
+      { sequence: 0, offset: 0, count: 2 },
+      { sequence: 2, offset: 4, count: 1 },
+    ];
+    expect(producers.find(2n ** 64n - 1n)).toEqual({ epoch: 3, next: 3, time: 1_003_000, runs });
+    expect(producers.keys.find('naïve 1', 1_003_000)).toBe(2);
+  },
+  positions: ({ reader: { catalog } }) => {
+    const positions = catalog.consumer('billing', 'orders');
+    expect([...(positions?.epochs ?? []), ...(positions?.offsets ?? [])]).toEqual([0, 4, 0, 70_000]);
+    expect(catalog.consumers('').map(({ consumer }) => consumer)).toEqual(['mail']);
+  },
+  webhooks: ({ reader: { catalog } }) => {
+    const parts = { secret: Buffer.alloc(32, 1), filter: Buffer.of(8, 1), createdBy: 'root', createdAt: 1_002_000 };
+    expect(catalog.webhook('shop')).toMatchObject({ ...parts, url: 'https://shop.example/in', state: 0, reason: '' });
+    const reason = 'The receiver answered 500.';
+    expect(catalog.webhook('mail')).toMatchObject({ ...parts, state: 2, reason, since: 1_003_000 });
+    expect(catalog.webhook('gone')).toBeUndefined();
+    expect(catalog.consumers('').map(({ consumer, offsets }) => [consumer, ...offsets])).toEqual([
+      ['webhook.shop', 1],
+      ['webhook.mail', 0],
+    ]);
+  },
+  'rules-4': ({ reader: { catalog, producers } }) => {
+    const oldSecrets = [{ secret: Buffer.alloc(32, 1), expiresAt: 61_003_000 }];
+    expect(catalog.webhook('shop')).toMatchObject({ secret: Buffer.alloc(32, 2), oldSecrets });
+    expect(catalog.consumers('').map(({ consumer }) => consumer)).toEqual(['webhook.shop']);
+    const record = { value: Buffer.from('paid'), key: NO_KEY, idempotencyKey: 'order-7' };
+    expect(producers.keys.digestOf('order-7')).toBe(recordDigest(encodeProducedRecord(record)));
+  },
+  'crossings-payers': ({ reader }) => {
+    expect(reader.crossTransfers().map(({ decision }) => decision?.result)).toEqual([0, 2, undefined]);
+    expect(reader.transferById({ kind: 'text', text: 'finished' })).toMatchObject({ creditAccount: 'bob', result: 0 });
+  },
+  'crossings-payees': ({ reader }) => {
+    expect(reader.incomingTransfers().map(({ status }) => status)).toEqual(['posted', 'refused', 'held', 'cancelled']);
+  },
+  'spread-groups-decider': ({ reader }) => {
+    const open = reader.crossTransferStarts().map((start) => reader.crossTransfer(start));
+    const proposals = open.filter((crossing) => crossing?.kind === 'proposal');
+    const failed = ResultCode.LINKED_TRANSFER_FAILED;
+    const results = [failed, ResultCode.INSUFFICIENT_FUNDS, 0, 0, undefined, undefined];
+    expect(proposals.map((proposal) => proposal?.decision?.result)).toEqual(results);
+    expect(reader.crossTransfers().map(({ decision }) => decision?.result)).toEqual([failed, 0, undefined]);
+    expect(reader.balance(1)).toMatchObject({ posted: -200n, debitsPending: 100n });
+  },
+  'spread-groups-payers': ({ reader }) => {
+    expect(reader.crossTransfers()).toMatchObject([
+      { amount: 200n, group: undefined, multiPayer: { id: 'decided', from: 1 }, decision: { result: 0 } },
+      { amount: 300n, group: undefined, multiPayer: { id: 'open', from: 1 }, decision: undefined },
+    ]);
+    expect(reader.transferById({ kind: 'text', text: 'done1' })).toMatchObject({ result: 0, subject: 'zoë' });
+  },
+  'crossing-holds-payers': (state) => {
+    expect(holdEnds(state)).toEqual([
+      [100n, 'pending', undefined],
+      [200n, 'posted', 'post'],
+      [400n, 'voided', 'void'],
+      [800n, 'expired', undefined],
+      [1_600n, 'posted', 'late'],
+    ]);
+    expect(state.reader.crossTransfers()).toMatchObject([{ kind: 'post', decision: { result: 0 }, amount: 1_600n }]);
+    expect(state.reader.balance(1)).toMatchObject({ posted: 8_250n, debitsPending: 100n });
+  },
+  'crossing-holds-payees': (state) => {
+    const holds = [1, 2, 3, 4, 5].map((number) => state.reader.hold(number));
+    expect(holds.map((hold) => hold?.status)).toEqual(['pending', 'posted', 'voided', 'expired', 'pending']);
+    expect(state.reader.balance(1)).toMatchObject({ posted: 150n, creditsPending: 1_700n });
+  },
+};
+
+/** Returns the status of each hold and the transfer that resolved it. */
+const holdEnds = ({ reader }: LedgerState): unknown[] =>
+  ['open', 'posted', 'voided', 'short', 'decided'].map((text) => {
+    const hold = reader.transferById({ kind: 'text', text })?.hold;
+    return [hold?.amount, hold?.status, hold?.resolvedBy];
+  });
+
+const readKept = (name: string): FormatFixture =>
+  JSON.parse(readFileSync(join(__dirname, 'kept-formats', `${name}.json`), 'utf8')) as FormatFixture;
+
+describe.each(Object.entries(STATES))('%s, as it was written', (name, expectState) => {
+  const kept = readKept(name);
+
+  test('batches are decided as they were then', () => {
+    const state = new LedgerState(new Tables(7));
+    state.switchRules(kept.rules ?? 3);
+    for (const { payload, outcomes, ...batch } of kept.batches) {
+      expect(state.apply(batch, bytes(payload)).equals(bytes(outcomes))).toBe(true);
+    }
+    expect(state.hash()).toBe(kept.hash);
+    expectState(state);
+    state.assertInvariants();
+  });
+
+  test('a snapshot is read', () => {
+    const state = LedgerState.restore([bytes(kept.snapshot)]);
+    expect(state.hash()).toBe(kept.hash);
+    expectState(state);
+    state.assertInvariants();
+  });
+});

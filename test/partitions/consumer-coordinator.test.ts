@@ -1,0 +1,333 @@
+import { ChangeSignal } from '../../src/group/change-signal';
+import { type AssignedPartition, type ConsumerChange, type ConsumerMembership } from '../../src/group/node-port';
+import { PEER_CALLS } from '../../src/group/peers/peer-calls';
+import { type Command, encodeCommand } from '../../src/ledger/commands/command-codec';
+import { encodeValues } from '../../src/log/chunk';
+import { ConsumerCoordinator } from '../../src/streams/consumer-coordinator';
+import { type GroupZeroReplica } from '../../src/streams/consumer-sessions';
+import { PartitionAssignor } from '../../src/streams/partition-assignor';
+import { EntryKind } from '../../src/raft/core';
+import { ReplicaError } from '../../src/raft/replica/errors';
+import { type Applied } from '../../src/raft/replica/proposal-queue';
+import { CallError } from '../../src/raft/transport';
+import { LedgerUnderTest } from '../ledger/ledger-under-test';
+import { MILLISECOND, SECOND, VirtualTime } from '../simulator/virtual-time';
+
+const PARTITIONS = 5;
+const { signal } = new AbortController();
+
+/** Nodes that share one log, with a leader that the test chooses. */
+class World {
+  readonly time = new VirtualTime();
+  readonly ledger = new LedgerUnderTest();
+  readonly desks = ['a', 'b'].map((id) => this.desk(id));
+  leader = 'a';
+  term = 1;
+  /** Nodes that are cut off from all others. */
+  readonly cut = new Set<string>();
+  /** Nodes whose processes are known to have exited. */
+  readonly ended = new Set<string>();
+  /** The delay of each node's timers, in milliseconds. */
+  readonly late = new Map<string, number>();
+  /** The nodes that ran a linearizable barrier, in order. */
+  readonly caughtUp: string[] = [];
+  private names = 0;
+
+  constructor() {
+    this.system({ kind: 'create_stream', name: 'orders', partitions: PARTITIONS });
+  }
+
+  system(command: Command): void {
+    this.ledger.apply(encodeValues(1, [encodeCommand(command)]), 'system');
+  }
+
+  join(at: number, stream = 'orders'): Promise<ConsumerMembership> {
+    return this.finish(this.desks[at]!.join('billing', stream, 2_000));
+  }
+
+  /** Advances the clock until `work` settles. */
+  async finish<T>(work: Promise<T>): Promise<T> {
+    let isDone = false;
+    const done = (): void => void (isDone = true);
+    work.then(done, done);
+    for (;;) {
+      // First let everything run that does not wait for a timer.
+      await new Promise((resolve) => setImmediate(resolve));
+      if (isDone) return work;
+      if (!(await this.time.step())) throw new Error('Nothing will ever happen again.');
+    }
+  }
+
+  async pass(seconds: number): Promise<void> {
+    await this.finish(this.time.sleep(seconds * SECOND));
+  }
+
+  /** Returns the partitions of each member. */
+  async shares(...members: ConsumerMembership[]): Promise<number[][]> {
+    const all = await Promise.all(members.map((member) => member.assigned(undefined, signal)));
+    return all.map((assigned) => assigned.map(({ partition }) => partition));
+  }
+
+  offsets(): number[] {
+    return [...(this.ledger.state.reader.catalog.consumer('billing', 'orders')?.offsets ?? [])];
+  }
+
+  private desk(id: string): ConsumerCoordinator {
+    return new ConsumerCoordinator({
+      replica: new OneReplica(this, id),
+      catalog: () => this.ledger.state.reader.catalog,
+      others: () => ['a', 'b'].filter((other) => other !== id),
+      hasEnded: (node) => this.ended.has(node),
+      call: async (to, method, body) => {
+        await this.time.sleep(MILLISECOND);
+        if (this.cut.has(id) || this.cut.has(to))
+          throw new CallError('UNAVAILABLE', 'NO_ANSWER', 'cut', { sent: true });
+        const desk = this.desks[to === 'a' ? 0 : 1]!;
+        if (method === PEER_CALLS.consumerMembers) return desk.serveMembers();
+        const served = method === PEER_CALLS.consumerChange ? desk.serveChange(body) : desk.serve(body);
+        return served.catch((error: CallError) => {
+          throw new CallError(error.code, error.reason, error.message, { sent: true, remote: true });
+        });
+      },
+      now: () => this.time.now / MILLISECOND,
+      after: (millis, task) => void this.time.after((millis + (this.late.get(id) ?? 0)) * MILLISECOND, task),
+      signal: () => new ChangeSignal((millis, task) => this.time.after(millis * MILLISECOND, task)),
+      sessionTimeoutMs: 6_000,
+      newName: () => `member ${(this.names += 1)}`,
+    });
+  }
+}
+
+class OneReplica implements GroupZeroReplica {
+  constructor(
+    private readonly world: World,
+    readonly id: string,
+  ) {}
+
+  get isLeader(): boolean {
+    return this.world.leader === this.id;
+  }
+
+  get leaderId(): string {
+    return this.world.leader;
+  }
+
+  status(): { readonly term: number } {
+    return this.world;
+  }
+
+  async linearizable(): Promise<void> {
+    this.world.caughtUp.push(this.id);
+    if (this.world.cut.has(this.id)) throw new ReplicaError('NO_LEADER', 'This node is cut off.');
+  }
+
+  async submit(kind: number, chunk: Buffer): Promise<Applied> {
+    const { world, id, isLeader } = this;
+    if (!isLeader || world.cut.has(id)) throw new ReplicaError('NOT_LEADER', 'This node does not lead.');
+    expect(kind).toBe(EntryKind.system);
+    world.ledger.apply(chunk, 'system');
+    const { outcomes, time, baseOffset } = world.ledger.batches.at(-1)!;
+    return { index: world.ledger.batches.length, term: world.term, baseOffset, time, outcomes };
+  }
+}
+
+test('members share the partitions, and go on where the others stopped', async () => {
+  const world = new World();
+  const first = await world.join(0);
+  expect(await world.shares(first)).toEqual([[0, 1, 2, 3, 4]]);
+  for (let partition = 0; partition < PARTITIONS; partition++) first.done(partition, 10 + partition);
+  const second = await world.join(1);
+  expect(await world.shares(second)).toEqual([[]]);
+  await world.pass(3);
+  expect(await world.shares(first, second)).toEqual([
+    [0, 1, 2],
+    [3, 4],
+  ]);
+  const [third] = await second.assigned(undefined, signal);
+  expect(third).toMatchObject({ partition: 3, nextOffset: 13, epoch: 2 });
+  second.done(4, 99);
+  first.done(4, 50);
+  await world.finish(first.leave());
+  await world.pass(3);
+  expect(await world.shares(second)).toEqual([[3, 4, 0, 1, 2]]);
+  expect(world.offsets()).toEqual([10, 11, 12, 13, 99]);
+});
+
+test('whoever waits for partitions is woken when they come', async () => {
+  const world = new World();
+  const first = await world.join(0);
+  const second = await world.join(0);
+  const known = await second.assigned(undefined, signal);
+  const assigned = await world.finish(second.assigned(known, signal));
+  expect(assigned.length).toBeGreaterThan(0);
+  const aborted = new AbortController();
+  const waiting = second.assigned(assigned, aborted.signal);
+  aborted.abort();
+  await expect(world.finish(waiting)).rejects.toThrow();
+  await world.finish(Promise.all([first.leave(), second.leave()]));
+});
+
+test('others take over from a member that is cut off, and its positions do not count any more', async () => {
+  const world = new World();
+  const [here, there] = [await world.join(0), await world.join(1)];
+  await world.pass(3);
+  const [[lost]] = (await world.shares(there)) as [[number]];
+  there.done(lost, 7);
+  await world.pass(2);
+  world.cut.add('b');
+  there.done(lost, 1_000);
+  await world.pass(9);
+  expect((await world.shares(here, there)).map((share) => share.length)).toEqual([PARTITIONS, 0]);
+  const taken = (await here.assigned(undefined, signal)).find(({ partition }) => partition === lost);
+  expect(taken).toMatchObject({ nextOffset: 7 });
+  world.cut.clear();
+  await world.pass(3);
+  expect((await world.shares(here, there)).map((share) => share.length)).toEqual([3, 2]);
+  expect(world.offsets()[lost]).toBe(7);
+});
+
+test('after a change of the leader everyone keeps what it has', async () => {
+  const world = new World();
+  const members = [await world.join(0), await world.join(1)];
+  await world.pass(3);
+  const epochs = async (): Promise<AssignedPartition[]> =>
+    (await Promise.all(members.map((member) => member.assigned(undefined, signal)))).flat();
+  const before = await epochs();
+  expect(before).toHaveLength(PARTITIONS);
+  world.leader = 'b';
+  world.term = 2;
+  const late = await world.join(0);
+  expect(world.caughtUp).toEqual(['a', 'b']);
+  expect(await epochs()).toEqual(before);
+  await world.pass(3);
+  expect((await world.shares(...members, late)).map((share) => share.length).sort()).toEqual([1, 2, 2]);
+});
+
+test('what a leader gave and had not written yet does not count after another one has led', async () => {
+  const world = new World();
+  world.late.set('a', 3_000);
+  const early = world.desks[0]!.join('billing', 'orders', 2_000);
+  early.catch(() => undefined);
+  await world.pass(0.1);
+  world.leader = 'b';
+  world.term = 2;
+  const member = await world.join(1);
+  const assigned = await member.assigned(undefined, signal);
+  expect(assigned).toHaveLength(PARTITIONS);
+  member.done(0, 7);
+  await world.pass(2);
+  expect(world.offsets()).toEqual([7, 0, 0, 0, 0]);
+  world.leader = 'a';
+  world.term = 3;
+  await expect(world.finish(early)).rejects.toMatchObject({ reason: 'NO_LEADER' });
+  expect(world.offsets()).toEqual([7, 0, 0, 0, 0]);
+  expect(await member.assigned(undefined, signal)).toEqual(assigned);
+});
+
+test('the members of a leader whose process has ended are not waited for', async () => {
+  const world = new World();
+  const members = [await world.join(0), await world.join(1)];
+  await world.pass(3);
+  world.cut.add('a');
+  world.ended.add('a');
+  world.leader = 'b';
+  world.term = 2;
+  await world.pass(1.5);
+  expect((await world.shares(members[1]!))[0]).toHaveLength(PARTITIONS);
+});
+
+test('members of a node that does not answer keep their partitions for a session', async () => {
+  const world = new World();
+  const members = [await world.join(0), await world.join(1)];
+  await world.pass(3);
+  world.cut.add('a');
+  world.leader = 'b';
+  world.term = 2;
+  const [before] = await world.shares(members[1]!);
+  await world.pass(5);
+  expect(await world.shares(members[1]!)).toEqual([before]);
+  await world.pass(4);
+  expect((await world.shares(members[1]!))[0]).toHaveLength(PARTITIONS);
+});
+
+test('a member ends when its stream is deleted, even if there is another one of that name', async () => {
+  const world = new World();
+  const member = await world.join(1);
+  const known = await member.assigned(undefined, signal);
+  world.system({ kind: 'delete_stream', name: 'orders' });
+  world.system({ kind: 'create_stream', name: 'orders', partitions: 2 });
+  expect(await world.finish(member.assigned(known, signal))).toEqual([]);
+  await expect(member.assigned([], signal)).resolves.toEqual([]);
+  await expect(world.finish(member.assigned(await member.assigned(undefined, signal), signal))).rejects.toMatchObject({
+    reason: 'STREAM_NOT_FOUND',
+  });
+  expect(await world.shares(await world.join(0))).toEqual([[0, 1]]);
+});
+
+test('the default stream has consumers too; unknown streams and odd names are refused', async () => {
+  const world = new World();
+  const member = await world.join(1, '');
+  expect(await member.assigned(undefined, signal)).toEqual([{ partition: 0, epoch: 1, nextOffset: 0 }]);
+  await expect(world.join(1, 'other')).rejects.toMatchObject({ reason: 'STREAM_NOT_FOUND' });
+  const odd = world.desks[0]!.join('a b', 'orders', 1_000);
+  await expect(odd).rejects.toMatchObject({ reason: 'CONSUMER_NAME_INVALID' });
+  world.leader = '';
+  await expect(world.join(0)).rejects.toMatchObject({ reason: 'NO_LEADER' });
+});
+
+test('what a member has claimed is remembered when it leaves at once, so that nobody claims the same epoch', () => {
+  const sharing = new PartitionAssignor([1, 1], 0, 6_000);
+  const of = { consumer: 'billing', stream: 'orders', createdAt: 1, member: 'first', holds: [], gaveBack: [] };
+  const { claims } = sharing.handleHeartbeat({ ...of, round: 1, leaves: false }, 1);
+  expect(claims.map(({ epoch }) => epoch)).toEqual([2, 2]);
+  sharing.handleHeartbeat({ ...of, round: 2, leaves: true }, 2);
+  expect(sharing.isIdle).toBe(false);
+  const next = sharing.handleHeartbeat({ ...of, member: 'second', round: 1, leaves: false }, 3);
+  expect(next.claims.map(({ epoch }) => epoch)).toEqual([3, 3]);
+  sharing.resolveClaims(claims, true);
+  sharing.resolveClaims(next.claims, true);
+  sharing.handleHeartbeat({ ...of, member: 'second', round: 2, leaves: true }, 4);
+  expect(sharing.isIdle).toBe(true);
+});
+
+test('a consumer is reset and deleted through a follower, but not while it has members', async () => {
+  const world = new World();
+  const change = (to: ConsumerChange['to']) =>
+    world.finish(world.desks[1]!.change({ consumer: 'billing', stream: 'orders', to }, 2_000));
+  await expect(change('delete')).rejects.toMatchObject({ code: 'NOT_FOUND', reason: 'CONSUMER_NOT_FOUND' });
+  const member = await world.join(0);
+  member.done(0, 7);
+  member.done(1, 9);
+  await expect(change('delete')).rejects.toMatchObject({ code: 'FAILED_PRECONDITION', reason: 'CONSUMER_ACTIVE' });
+  await world.finish(member.leave());
+  // A member that joins during the reset begins at the new position.
+  const reset = world.desks[0]!.change(
+    { consumer: 'billing', stream: 'orders', to: [{ partition: 1, nextOffset: 3 }] },
+    2_000,
+  );
+  const next = await world.join(0);
+  await reset;
+  expect((await next.assigned(undefined, signal)).map(({ nextOffset }) => nextOffset)).toEqual([7, 3, 0, 0, 0]);
+  await world.finish(next.leave());
+  await change([{ partition: 0, nextOffset: 20 }]);
+  expect(world.offsets()).toEqual([20, 3, 0, 0, 0]);
+  await change('delete');
+  expect(world.offsets()).toEqual([]);
+  expect(await world.shares(await world.join(1))).toEqual([[0, 1, 2, 3, 4]]);
+  expect(world.offsets()).toEqual([0, 0, 0, 0, 0]);
+});
+
+test('a member that was cut off does not undo a reset when it comes back', async () => {
+  const world = new World();
+  const member = await world.join(1);
+  world.cut.add('b');
+  member.done(0, 50);
+  await world.pass(8);
+  await world.finish(
+    world.desks[0]!.change({ consumer: 'billing', stream: 'orders', to: [{ partition: 0, nextOffset: 3 }] }, 2_000),
+  );
+  world.cut.clear();
+  await world.pass(3);
+  expect(world.offsets()[0]).toBe(3);
+  expect((await member.assigned(undefined, signal))[0]).toMatchObject({ partition: 0, nextOffset: 3 });
+});

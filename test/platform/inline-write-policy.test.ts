@@ -1,0 +1,51 @@
+import { InlineWritePolicy } from '../../src/platform/tuning/inline-write-policy';
+
+const SMALL = [Buffer.alloc(20_000), Buffer.alloc(12_000)];
+
+function make() {
+  let now = 0;
+  const writes = new InlineWritePolicy(() => now);
+  const wait = (millis: number) => void (now += millis);
+  const take = (millis: number) => writes.run(() => (wait(millis), 32_000));
+  return { writes, wait, take };
+}
+
+test('only small writes are done at once', () => {
+  const { writes } = make();
+  expect(writes.allows(SMALL)).toBe(true);
+  expect(writes.allows([...SMALL, Buffer.alloc(1_000)])).toBe(false);
+});
+
+test('when slow writes have taken too long, none is done at once for ten seconds', () => {
+  const { writes, wait, take } = make();
+  for (let i = 0; i < 1_000; i++) take(2);
+  take(50);
+  expect(writes.allows(SMALL)).toBe(true);
+  take(3);
+  expect(writes.allows(SMALL)).toBe(false);
+  wait(9_999);
+  expect(writes.allows(SMALL)).toBe(false);
+  wait(1);
+  expect(writes.allows(SMALL)).toBe(true);
+  take(50);
+  expect(writes.allows(SMALL)).toBe(true);
+});
+
+test('a slow write now and then changes nothing', () => {
+  const { writes, wait, take } = make();
+  for (let i = 0; i < 1_000; i++) {
+    take(4);
+    wait(400);
+    expect(writes.allows(SMALL)).toBe(true);
+  }
+});
+
+test('a write that fails slowly is slow, too', () => {
+  const { writes, wait } = make();
+  const fail = () => {
+    wait(100);
+    throw new Error('EIO');
+  };
+  expect(() => writes.run(fail)).toThrow('EIO');
+  expect(writes.allows(SMALL)).toBe(false);
+});

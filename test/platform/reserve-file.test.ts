@@ -1,0 +1,35 @@
+import { RESERVE_FILE_BYTES, deleteReserveFileIfDiskFull, ensureReserveFile } from '../../src/platform/reserve-file';
+import { FaultyFiles } from '../support/faulty-files';
+
+const DIRECTORY = '/data';
+
+async function withBallast(): Promise<FaultyFiles> {
+  const files = new FaultyFiles();
+  await files.makeDirectory(DIRECTORY);
+  await ensureReserveFile(files, DIRECTORY);
+  return files;
+}
+
+test('takes its room once, and closes what it opens', async () => {
+  const files = await withBallast();
+  await ensureReserveFile(files, DIRECTORY);
+  expect([files.usedBytes, files.openFiles]).toEqual([RESERVE_FILE_BYTES, 0]);
+});
+
+test('is given up on a full disk alone', async () => {
+  const files = await withBallast();
+  await deleteReserveFileIfDiskFull(files, DIRECTORY);
+  expect(files.usedBytes).toBe(RESERVE_FILE_BYTES);
+  files.capacityBytes = RESERVE_FILE_BYTES;
+  await deleteReserveFileIfDiskFull(files, DIRECTORY);
+  expect(files.usedBytes).toBe(0);
+});
+
+test('a full disk without one, and a directory that is not there yet, are no failure', async () => {
+  const files = new FaultyFiles();
+  files.capacityBytes = 0;
+  await deleteReserveFileIfDiskFull(files, DIRECTORY);
+  await files.makeDirectory(DIRECTORY);
+  await deleteReserveFileIfDiskFull(files, DIRECTORY);
+  expect(files.usedBytes).toBe(0);
+});

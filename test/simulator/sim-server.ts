@@ -1,0 +1,168 @@
+import { EventEmitter } from 'node:events';
+import type { Metadata, MethodDefinition, UntypedServiceImplementation } from '@grpc/grpc-js';
+import { budgetOf, type Budget } from '../../src/service/deadline';
+import { GrpcApi, LEADER_KEY, type CallFailure } from '../../src/api/grpc/grpc-api';
+import { ledgerService } from '../../src/api/grpc/ledger-service';
+import { logService } from '../../src/api/grpc/log-service';
+import { DEFAULT_LIMITS } from '../../src/group/limits';
+import type { NodePort } from '../../src/group/node-port';
+import type { FeedClock } from '../../src/service/follow/wait-for-record';
+import { systemClock } from '../../src/platform/environment';
+import { serverDefinition } from '../../src/proto/load';
+import { type Access, fullAccess } from '../../src/security/access';
+import { openAdmission } from '../../src/security/admission';
+
+/** A node's response: either an encoded message or the final status of the call. */
+export type Answer =
+  | { readonly kind: 'leader'; readonly name: string }
+  | { readonly kind: 'message'; readonly bytes: Buffer }
+  | { readonly kind: 'failed'; readonly failure: CallFailure }
+  | { readonly kind: 'ended' };
+
+type Method = MethodDefinition<object, object>;
+
+/** All clients in a simulation share one caller identity. */
+const CALLER = 'simulated';
+
+/**
+ * Runs the real gRPC services without a socket. Requests and responses still pass through the codecs of both sides as
+ * bytes.
+ */
+export class SimServer {
+  private readonly methods = new Map<string, { readonly definition: Method; readonly handler: unknown }>();
+
+  constructor(port: NodePort, time: FeedClock, unforeseen: (error: unknown) => void) {
+    const door = new VirtualTimeServer(port, time, unforeseen);
+    this.add('log.v1.Log', logService(door));
+    this.add('ledger.v1.Ledger', ledgerService(door));
+  }
+
+  unary(path: string, request: Buffer, timeoutMs: number, back: (answer: Answer) => void): void {
+    const { definition, handler } = this.methods.get(path)!;
+    const call = {
+      request: definition.requestDeserialize(request),
+      timeoutMs,
+      getPeer: () => CALLER,
+      sendMetadata: (metadata: Metadata) => tellLeader(metadata, back),
+    };
+    const answered = (failure: CallFailure | null, response?: object): void => {
+      if (failure) back({ kind: 'failed', failure });
+      else back({ kind: 'message', bytes: definition.responseSerialize(response!) });
+    };
+    (handler as (call: object, callback: typeof answered) => void)(call, answered);
+  }
+
+  /** @returns the server's side of a bidirectional stream */
+  duplex(path: string, back: (answer: Answer) => void): SimServerStream {
+    const { definition, handler } = this.methods.get(path)!;
+    const stream = new SimServerStream(definition, back);
+    (handler as (call: SimServerStream) => void)(stream);
+    return stream;
+  }
+
+  /** @returns the server's side of a server stream */
+  serverStream(path: string, request: Buffer, back: (answer: Answer) => void): SimServerStream {
+    const { definition, handler } = this.methods.get(path)!;
+    const stream = new SimServerStream(definition, back, definition.requestDeserialize(request));
+    (handler as (call: SimServerStream) => void)(stream);
+    return stream;
+  }
+
+  private add(name: 'log.v1.Log' | 'ledger.v1.Ledger', service: UntypedServiceImplementation): void {
+    const definitions = serverDefinition(name) as Readonly<Record<string, Method>>;
+    for (const [method, definition] of Object.entries(definitions)) {
+      this.methods.set(definition.path, { definition, handler: service[method] });
+    }
+  }
+}
+
+/** Implements the parts of ServerDuplexStream and ServerWritableStream that the services use. */
+export class SimServerStream extends EventEmitter {
+  readonly timeoutMs = Infinity;
+  cancelled = false;
+  destroyed = false;
+  private held: Buffer[] | undefined;
+
+  constructor(
+    private readonly definition: Method,
+    private readonly back: (answer: Answer) => void,
+    /** The single request of a server stream. */
+    readonly request?: object,
+  ) {
+    super();
+    this.on('error', (failure: CallFailure) => back({ kind: 'failed', failure }));
+  }
+
+  getPeer(): string {
+    return CALLER;
+  }
+
+  /** Delivers a message from the client. */
+  arrive(bytes: Buffer): void {
+    if (this.held) this.held.push(bytes);
+    else this.emit('data', this.definition.requestDeserialize(bytes));
+  }
+
+  /** Signals that the client has disconnected. */
+  abandon(): void {
+    this.cancelled = true;
+    this.emit('cancelled');
+  }
+
+  sendMetadata(metadata: Metadata): void {
+    tellLeader(metadata, this.back);
+  }
+
+  write(message: object): boolean {
+    this.back({ kind: 'message', bytes: this.definition.responseSerialize(message) });
+    return true;
+  }
+
+  end(): void {
+    this.destroyed = true;
+    this.back({ kind: 'ended' });
+  }
+
+  pause(): void {
+    this.held ??= [];
+  }
+
+  resume(): void {
+    const held = this.held ?? [];
+    this.held = undefined;
+    for (const bytes of held) this.arrive(bytes);
+  }
+}
+
+/**
+ * Measures deadlines in virtual time. The server's own timers would be real ones, and would keep a whole cluster in
+ * memory.
+ */
+class VirtualTimeServer extends GrpcApi {
+  constructor(
+    port: NodePort,
+    override readonly time: FeedClock,
+    unforeseen: (error: unknown) => void,
+  ) {
+    super(port, DEFAULT_LIMITS, unforeseen, openAdmission({ clock: systemClock, log: { warn: () => undefined } }));
+  }
+
+  /** Simulations have no access control. */
+  override accessOf(): Access {
+    return fullAccess();
+  }
+
+  override budget(call: object): Budget {
+    const { timeoutMs } = call as { readonly timeoutMs: number };
+    return { ...budgetOf(timeoutMs, this.limits.deadlineMs), timeoutMs: Infinity };
+  }
+
+  override stepBudget(call: object): Budget {
+    return this.budget(call);
+  }
+}
+
+function tellLeader(metadata: Metadata, back: (answer: Answer) => void): void {
+  const [name] = metadata.get(LEADER_KEY);
+  if (typeof name === 'string') back({ kind: 'leader', name });
+}

@@ -1,0 +1,221 @@
+import { createHmac } from 'node:crypto';
+import { createServer, type IncomingHttpHeaders } from 'node:http';
+import { type AddressInfo } from 'node:net';
+import { setTimeout as pause } from 'node:timers/promises';
+import { type CallContext } from '../../src/service/call-context';
+import {
+  createWebhook,
+  deleteWebhook,
+  listWebhooks,
+  pauseWebhook,
+  resumeWebhook,
+} from '../../src/service/streams/webhooks';
+import { encodeValues } from '../../src/log/chunk';
+import { type TargetRules } from '../../src/security/allowed-targets';
+import { WebhookDispatcher } from '../../src/webhooks/webhook-dispatcher';
+import { SingleNodePort } from '../support/single-node-port';
+
+const LOOPBACK: TargetRules = { names: [], networks: [{ address: '127.0.0.1', prefix: 32 }], isPublicAllowed: false };
+/** These calls are assumed to be authorized already. */
+const CONTEXT = {
+  caller: { subject: 'root', by: 'none' },
+  budget: { workMs: 5_000, timeoutMs: 6_000 },
+} as CallContext;
+
+interface Arrived {
+  readonly headers: IncomingHttpHeaders;
+  readonly body: string;
+}
+
+let port: SingleNodePort;
+let desk: WebhookDispatcher;
+let isLeader: boolean;
+/** Number of times that the dispatcher has checked which webhooks to run. */
+let looks = 0;
+/** Returns the status with which the receiver responds. */
+let answer: (value: unknown) => number;
+let answerHeaders: Record<string, string>;
+let arrived: Arrived[];
+const receiver = createServer((request, response) => {
+  let body = '';
+  request.on('data', (part: Buffer) => (body += part.toString()));
+  request.on('end', () => {
+    arrived.push({ headers: request.headers, body });
+    response.writeHead(answer((JSON.parse(body) as { value?: string }).value), answerHeaders).end('{}');
+  });
+});
+let url: string;
+
+beforeAll(async () => {
+  await new Promise<void>((resolve) => receiver.listen(0, '127.0.0.1', resolve));
+  url = `http://127.0.0.1:${(receiver.address() as AddressInfo).port}/in`;
+});
+afterAll(() => receiver.close());
+
+beforeEach(() => {
+  port = new SingleNodePort();
+  port.webhookTargets = LOOPBACK;
+  isLeader = true;
+  answer = () => 204;
+  answerHeaders = { location: '/elsewhere' };
+  arrived = [];
+  desk = start();
+});
+afterEach(() => desk.stop());
+
+function start(giveUpMillis?: number): WebhookDispatcher {
+  const events = { debug: ignore, info: ignore, warn: ignore, error: fail };
+  const one = new WebhookDispatcher({
+    port,
+    isLeader: () => (looks++, isLeader),
+    targets: LOOPBACK,
+    events,
+    now,
+    ...(giveUpMillis !== undefined && { giveUpMs: giveUpMillis }),
+  });
+  one.start();
+  return one;
+}
+
+/** Returns a time close to the node's log time, which is years away from the wall clock. */
+const now = (): number => 1_700_000_000_000_000 + performance.now() * 1000;
+const ignore = (): void => undefined;
+const fail = (details: object): void => {
+  throw new Error(`Nothing should be an error: ${JSON.stringify(details)}`);
+};
+
+async function produce(...values: string[]): Promise<void> {
+  const chunk = encodeValues(
+    0,
+    values.map((value) => Buffer.from(value)),
+  );
+  await port.submit({ type: 0, kind: 'records', chunk, count: values.length, subject: '' }, 1_000);
+}
+
+const create = (name = 'shop'): Promise<string> =>
+  createWebhook(port, { name, url, filter: undefined, from: undefined }, CONTEXT);
+const valuesOf = (all: readonly Arrived[]): unknown[] =>
+  all.map(({ body }) => (JSON.parse(body) as { value: unknown }).value);
+const state = async (): Promise<object | undefined> => (await listWebhooks(port, CONTEXT))[0];
+
+async function until(what: string, condition: () => Promise<boolean> | boolean): Promise<void> {
+  const end = performance.now() + 120_000;
+  while (!(await condition())) {
+    if (performance.now() > end) throw new Error(`Waited in vain for ${what}; there are ${valuesOf(arrived).join()}.`);
+    await pause(10);
+  }
+}
+
+test('records from the creation on arrive in order, signed', async () => {
+  await produce('before');
+  const secret = await create();
+  await produce('a', 'b', 'c');
+  await until('three records', () => arrived.length === 3);
+  expect(valuesOf(arrived)).toEqual(['a', 'b', 'c']);
+  const { headers, body } = arrived[0]!;
+  const id = String(headers['webhook-id']);
+  const key = Buffer.from(secret.replace('whsec_', ''), 'base64');
+  const signed = `${id}.${String(headers['webhook-timestamp'])}.${body}`;
+  expect(headers['webhook-signature']).toBe(`v1,${createHmac('sha256', key).update(signed).digest('base64')}`);
+  expect(Math.abs(Number(headers['webhook-timestamp']) - Date.now() / 1000)).toBeLessThan(60);
+  expect(new Set(arrived.map((one) => one.headers['webhook-id'])).size).toBe(3);
+  await until('the position', async () => (await listWebhooks(port, CONTEXT))[0]?.lag === 0);
+  expect(desk.posts.get('shop')).toEqual({ done: 3, failed: 0 });
+});
+
+test('what is refused comes again with the same id, before anything else', async () => {
+  let refusals = 4;
+  answer = (value) => (value === 'b' && refusals-- > 0 ? [500, 302, 404, 503][refusals]! : 200);
+  await create();
+  await produce('a', 'b', 'c');
+  await until('the state', async () => (await listWebhooks(port, CONTEXT))[0]?.state === 'failing');
+  expect(await state()).toMatchObject({ reason: expect.stringMatching(/^The receiver answered \d+\.$/) as string });
+  await until('all records', () => arrived.length === 7);
+  expect(valuesOf(arrived)).toEqual(['a', 'b', 'b', 'b', 'b', 'b', 'c']);
+  expect(new Set(arrived.slice(1, 6).map(({ headers }) => headers['webhook-id'])).size).toBe(1);
+  await until('the state', async () => (await listWebhooks(port, CONTEXT))[0]?.state === 'active');
+  await until('three posts', () => desk.posts.get('shop')?.done === 3);
+  expect(desk.posts.get('shop')).toEqual({ done: 3, failed: 4 });
+});
+
+test('a paused webhook goes on where it was', async () => {
+  await create();
+  await produce('a');
+  // A request that is in flight when the webhook is paused is sent again after it resumes.
+  await until('a record to be taken', () => desk.posts.get('shop')?.done === 1);
+  await pauseWebhook(port, 'shop', CONTEXT);
+  await until('it to be done', async () => (await listWebhooks(port, CONTEXT))[0]?.lag === 0);
+  await produce('b');
+  expect(await state()).toMatchObject({ state: 'paused', reason: 'Paused by an operator.', lag: 1 });
+  await resumeWebhook(port, 'shop', CONTEXT);
+  await until('the other record', () => arrived.length === 2);
+  expect(valuesOf(arrived)).toEqual(['a', 'b']);
+});
+
+test('it is paused when the receiver has failed for too long, and at once when that is gone', async () => {
+  await desk.stop();
+  desk = start(1);
+  answer = () => 500;
+  await create();
+  await produce('a');
+  await until('the pause', async () => (await listWebhooks(port, CONTEXT))[0]?.state === 'paused');
+  expect(await state()).toMatchObject({ reason: expect.stringContaining('The receiver answered 500.') as string });
+  await deleteWebhook(port, 'shop', CONTEXT);
+  answer = () => 410;
+  await create('other');
+  await produce('b');
+  await until('the pause', async () => (await listWebhooks(port, CONTEXT))[0]?.state === 'paused');
+  expect(valuesOf(arrived).filter((value) => value === 'b')).toEqual(['b']);
+});
+
+test('only the leader sends, and only what fits the filter', async () => {
+  isLeader = false;
+  const filter = { types: [0], commands: [], ledgers: [], accounts: [], handles: [], results: [] };
+  await createWebhook(port, { name: 'shop', url, filter, from: undefined }, CONTEXT);
+  await createWebhook(port, { name: 'none', url, filter: { ...filter, types: [1] }, from: 0 }, CONTEXT);
+  await produce('a');
+  const before = looks;
+  await until('the desk to look twice', () => looks >= before + 2);
+  expect(arrived).toEqual([]);
+  isLeader = true;
+  await until('both to be done', async () => (await listWebhooks(port, CONTEXT)).every(({ lag }) => lag === 0));
+  expect(valuesOf(arrived)).toEqual(['a']);
+});
+
+test('a URL that the nodes may not send to is refused', async () => {
+  const tried = (to: string) =>
+    createWebhook(port, { name: 'x', url: to, filter: undefined, from: undefined }, CONTEXT);
+  await expect(tried('http://127.0.0.2/')).rejects.toMatchObject({ reason: 'WEBHOOK_NOT_ALLOWED' });
+  for (const odd of ['', 'shop', 'ftp://127.0.0.1/', 'http://me:you@127.0.0.1/']) {
+    await expect(tried(odd)).rejects.toMatchObject({ reason: 'WEBHOOK_URL_INVALID' });
+  }
+  port.webhookTargets = undefined;
+  await expect(tried(url)).rejects.toMatchObject({ reason: 'WEBHOOK_NOT_ALLOWED' });
+});
+
+test('an address that is not allowed gets no request, although another node has taken the webhook', async () => {
+  port.webhookTargets = { ...LOOPBACK, isPublicAllowed: true, names: ['localhost'] };
+  const other = url.replace('127.0.0.1', 'localhost');
+  await desk.stop();
+  const none = { names: [], networks: [{ address: '127.0.0.3', prefix: 32 }], isPublicAllowed: false };
+  const events = { debug: ignore, info: ignore, warn: ignore, error: fail };
+  desk = new WebhookDispatcher({ port, isLeader: () => true, targets: none, events, now });
+  desk.start();
+  await createWebhook(port, { name: 'shop', url: other, filter: undefined, from: undefined }, CONTEXT);
+  await produce('a');
+  await until('the state', async () => (await listWebhooks(port, CONTEXT))[0]?.state === 'failing');
+  expect(await state()).toMatchObject({ reason: expect.stringContaining('--webhook-allow') as string });
+  expect(arrived).toEqual([]);
+});
+
+test('after a long Retry-After the webhook is failing, and waits', async () => {
+  answer = () => 429;
+  answerHeaders = { 'retry-after': '3600' };
+  await create();
+  await produce('a');
+  await until('the state', async () => (await listWebhooks(port, CONTEXT))[0]?.state === 'failing');
+  const before = looks;
+  // Without the header, a second attempt would be due after two of these steps.
+  await until('five steps', () => looks >= before + 5);
+  expect(arrived).toHaveLength(1);
+});
