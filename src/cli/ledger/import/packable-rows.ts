@@ -1,6 +1,6 @@
 import { type AccountHandle, type LedgerClient, type PackableTransfer, type TransferInput } from '../../../client';
 import { MAX_MINOR } from '../../../ledger/commands/amounts';
-import { normaliseId } from '../../../ledger/commands/identifiers';
+import { NAME_MAX_BYTES, normaliseId } from '../../../ledger/commands/identifiers';
 
 /** Maximum number of cached account handles, and the number of names per lookup call. */
 const MAX_NAMES = 200_000;
@@ -74,7 +74,9 @@ export class PackableRows {
 function fitsPackedRow(transfer: TransferInput): boolean {
   const { kind = 'plain', pendingId, timeoutMs, reverses, metadata, effectiveTime, importedTime } = transfer;
   const rest = pendingId ?? timeoutMs ?? reverses ?? metadata ?? effectiveTime ?? importedTime;
-  return rest === undefined && (kind === 'plain' || kind === 'pending');
+  // Looking up an oversized name would fail the whole import. As a message, only its own row is refused.
+  const hasShortNames = [transfer.debitAccount, transfer.creditAccount].every((name = '') => name.length <= NAME_MAX_BYTES);
+  return rest === undefined && hasShortNames && (kind === 'plain' || kind === 'pending');
 }
 
 /**
