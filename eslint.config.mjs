@@ -11,6 +11,7 @@ export default defineConfig([
     linterOptions: { noInlineConfig: true },
     plugins: { house: houseRules },
     rules: {
+      'house/no-packed-properties': 'error',
       'house/no-silenced-checks': 'error',
       'house/no-skipped-tests': 'error',
       'house/no-unfinished-work': 'error',

@@ -117,9 +117,25 @@ const noSkippedTests = {
   }),
 };
 
+/** @type {import('eslint').Rule.RuleModule} */
+const noPackedProperties = {
+  meta: {
+    type: 'suggestion',
+    schema: [],
+    messages: { packed: 'Spreading an object literal only saves lines. Write its properties directly.' },
+  },
+  create: (context) => ({
+    /** @param {RuleNode} node */
+    'ObjectExpression > SpreadElement > ObjectExpression'(node) {
+      context.report({ node, messageId: 'packed' });
+    },
+  }),
+};
+
 export const houseRules = {
   rules: {
     'max-lines-per-test-function': maxLinesPerTestFunction,
+    'no-packed-properties': noPackedProperties,
     'no-vague-file-names': noVagueFileNames,
     'no-unfinished-work': forbiddenInComments(/\b(TODO|FIXME|HACK|XXX)\b/, 'Finish the work or open an issue.'),
     'no-silenced-checks': forbiddenInComments(

@@ -1,5 +1,6 @@
 import { encodeProducedChunk, type ProducedRecord } from '../log/produced-record';
-import { type Committed, type GroupPort, NodeError } from './node-port';
+import { NodeError } from '../errors/node-error';
+import { type Committed, type GroupPort } from './node-port';
 
 /** Position of a producer's record in the log. */
 export interface AppendedRecord {

@@ -7,7 +7,8 @@
  * bytes of the cluster id, followed by a big-endian u16 partition and u48 index for each position, in ascending order
  * of partition.
  */
-import { type GroupPosition, NodeError } from './node-port';
+import { NodeError } from '../errors/node-error';
+import { type GroupPosition } from './node-port';
 
 const TOKEN_BYTES = 20;
 const TOKEN_VERSION = 1;

@@ -4,8 +4,8 @@ import type { SignedHead } from '../proof/signed-head';
 import type { ProofKind, TransferProof } from '../proof/transfer-proof';
 import type { ChangeSignal } from './change-signal';
 import type { GroupRuntime } from './group-runtime';
+import { NodeError } from '../errors/node-error';
 import {
-  NodeError,
   type Committed,
   type Consistency,
   type GroupPort,

@@ -1,4 +1,4 @@
-import { NodeError } from './node-port';
+import { NodeError } from '../errors/node-error';
 import type { Configuration, ConfigurationChange, ConfigurationRefusal, CoreStatus, NodeId } from '../raft/core';
 import type { Replica } from '../raft/replica/replica';
 import { CallError } from '../raft/transport';

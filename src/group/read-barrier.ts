@@ -1,4 +1,5 @@
-import { NodeError, type Consistency } from './node-port';
+import { NodeError } from '../errors/node-error';
+import { type Consistency } from './node-port';
 import { ReplicaError } from '../raft/replica/errors';
 import type { Replica } from '../raft/replica/replica';
 import { decodeToken, tokenInvalid } from './consistency-token';

@@ -1,4 +1,5 @@
-import { NodeError, type Committed, type SubmitRequest, type WriteTrace } from './node-port';
+import { NodeError } from '../errors/node-error';
+import { type Committed, type SubmitRequest, type WriteTrace } from './node-port';
 import { EntryKind, type NodeId } from '../raft/core';
 import { ReplicaError, type ReplicaErrorReason, WriteRefusedError } from '../raft/replica/errors';
 import type { Replica } from '../raft/replica/replica';

@@ -1,7 +1,6 @@
 import { DRY_RUN_PROGRAM } from '../api/grpc/dry-run-stream';
+import { groupNotFound, NodeError } from '../errors/node-error';
 import {
-  groupNotFound,
-  NodeError,
   type Committed,
   type Consistency,
   type ConsumerChange,

@@ -1,11 +1,6 @@
 import { join } from 'node:path';
-import {
-  type GroupPosition,
-  NodeError,
-  type NodeErrorCode,
-  type RowsResult,
-  type RowsRequest,
-} from '../group/node-port';
+import { NodeError, type NodeErrorCode } from '../errors/node-error';
+import { type GroupPosition, type RowsResult, type RowsRequest } from '../group/node-port';
 import type { HistoryResultOf, AsOf, HistoryQuery } from '../ledger/history';
 import { HistoryRefusal, type HistoryRefusalReason } from '../projection/history/history-service';
 import type { ProjectionTarget } from '../projection/database';

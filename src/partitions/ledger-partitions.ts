@@ -1,10 +1,10 @@
+import { NodeError } from '../errors/node-error';
 import {
   type Committed,
   type Consistency,
   type GroupPort,
   type GroupPosition,
   type LedgerPartitions,
-  NodeError,
   type NodePosition,
   type PackedResult,
   type PartitionedResult,

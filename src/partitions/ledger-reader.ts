@@ -1,4 +1,4 @@
-import { NodeError } from '../group/node-port';
+import { NodeError } from '../errors/node-error';
 import { formatId, type TransferId } from '../ledger/commands/identifiers';
 import {
   type AccountView,

@@ -1,6 +1,7 @@
 /** Tracing of calls whose caller sends a W3C Trace Context with the sampled flag set. */
 
-import { NodeError, type WriteTrace } from '../group/node-port';
+import { NodeError } from '../errors/node-error';
+import { type WriteTrace } from '../group/node-port';
 import { errorText } from '../platform/error-text';
 import { ApiError } from './errors';
 

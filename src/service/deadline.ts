@@ -1,5 +1,5 @@
 /** Time budgets: how long the server may work on a call, and which error it returns when time runs out. */
-import { NodeError } from '../group/node-port';
+import { NodeError } from '../errors/node-error';
 
 /** Fraction of the caller's deadline after which the node returns UNAVAILABLE instead of letting the call time out. */
 const WORK_FRACTION = 0.8;

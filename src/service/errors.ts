@@ -14,7 +14,7 @@ import {
   type ValidationErrorName,
 } from '../ledger/commands/result-codes';
 import { type FieldViolation } from '../proto/rpc-status';
-import { NodeError } from '../group/node-port';
+import { NodeError } from '../errors/node-error';
 import { RefusedError } from '../security/refused';
 
 /** Names of the canonical gRPC codes that the server returns deliberately. */

@@ -1,5 +1,6 @@
 import { type ChangeSignal } from '../group/change-signal';
-import { type ConsumerChange, type ConsumerMembership, NodeError } from '../group/node-port';
+import { NodeError } from '../errors/node-error';
+import { type ConsumerChange, type ConsumerMembership } from '../group/node-port';
 import {
   type CallMember,
   decodeJson,

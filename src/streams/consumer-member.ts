@@ -1,5 +1,6 @@
 import { type ChangeSignal } from '../group/change-signal';
-import { type AssignedPartition, type ConsumerMembership, NodeError } from '../group/node-port';
+import { NodeError } from '../errors/node-error';
+import { type AssignedPartition, type ConsumerMembership } from '../group/node-port';
 import { type PartitionPosition } from '../ledger/commands/commands';
 import { type HeartbeatResponse } from './consumer-sessions';
 import { type ConsumerHeartbeat } from './partition-assignor';

@@ -1,4 +1,5 @@
-import { type ConsumerChange, NodeError } from '../group/node-port';
+import { NodeError } from '../errors/node-error';
+import { type ConsumerChange } from '../group/node-port';
 import { type PartitionPosition } from '../ledger/commands/commands';
 import { ResultCode } from '../ledger/commands/result-codes';
 import { type CatalogReader } from '../ledger/reader';

@@ -1,6 +1,6 @@
 import { status } from '@grpc/grpc-js';
 import { ApiError, toApiError, errorForResult, HTTP_STATUS, invalid, refusalInfo } from '../../src/service/errors';
-import { NodeError, type NodeErrorCode } from '../../src/group/node-port';
+import { NodeError, type NodeErrorCode } from '../../src/errors/node-error';
 import {
   ResultCode,
   resultInfo,

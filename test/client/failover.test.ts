@@ -1,5 +1,5 @@
 import { type LedgerClient, type LedgerError } from '../../src/client';
-import { NodeError } from '../../src/group/node-port';
+import { NodeError } from '../../src/errors/node-error';
 import { InMemoryCluster, eventually, noLeader } from './in-memory-cluster';
 
 const TRANSFER = { debitAccount: 'A', creditAccount: 'B', amount: '1', ledger: 'USD' };

@@ -1,5 +1,5 @@
 import { type LedgerClient } from '../../src/client';
-import { NodeError } from '../../src/group/node-port';
+import { NodeError } from '../../src/errors/node-error';
 import { InMemoryCluster, eventually, noLeader } from './in-memory-cluster';
 
 let cluster: InMemoryCluster;

@@ -2,7 +2,7 @@
  * Tests how the client reports writes that get no response: whether they may have been applied, and how to retry them.
  */
 import { packTransfers } from '../../src/client';
-import { NodeError } from '../../src/group/node-port';
+import { NodeError } from '../../src/errors/node-error';
 import { InMemoryCluster, eventually } from './in-memory-cluster';
 
 const pay = { debitAccount: 'A', creditAccount: 'B', amount: '1', ledger: 'USD' };

@@ -1,5 +1,6 @@
 import { appendOnce } from '../../src/group/append-once';
-import { type Committed, NodeError, type SubmitRequest } from '../../src/group/node-port';
+import { NodeError } from '../../src/errors/node-error';
+import { type Committed, type SubmitRequest } from '../../src/group/node-port';
 import { iterateChunks } from '../../src/log/chunk';
 import { decodeProducedRecord, NO_KEY, type ProducedRecord } from '../../src/log/produced-record';
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { readHeader } from '../../src/log/batch';
 import { NodeFiles } from '../../src/platform/node-files';
 import { SegmentedLog } from '../../src/log/segmented-log';
-import { NodeError } from '../../src/group/node-port';
+import { NodeError } from '../../src/errors/node-error';
 import { GroupBackup, type GroupBackupOptions } from '../../src/group/storage/group-backup';
 import { OutcomeDamageError } from '../../src/group/storage/outcome-manager';
 import { BackupReader } from '../../src/raft/backup';

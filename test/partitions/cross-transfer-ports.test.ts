@@ -1,4 +1,5 @@
-import { type Committed, NodeError } from '../../src/group/node-port';
+import { NodeError } from '../../src/errors/node-error';
+import { type Committed } from '../../src/group/node-port';
 import { type Command, encodeCommand, type TransferCommand } from '../../src/ledger/commands/command-codec';
 import { resultName } from '../../src/ledger/commands/result-codes';
 import { encodeValues } from '../../src/log/chunk';

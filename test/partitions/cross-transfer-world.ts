@@ -1,4 +1,5 @@
-import { type Committed, NodeError } from '../../src/group/node-port';
+import { NodeError } from '../../src/errors/node-error';
+import { type Committed } from '../../src/group/node-port';
 import { type Command, decodeCommand, encodeCommand } from '../../src/ledger/commands/command-codec';
 import { SnapshotReader } from '../../src/ledger/snapshot/snapshot-reader';
 import { LedgerState } from '../../src/ledger/state';

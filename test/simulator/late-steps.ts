@@ -1,4 +1,5 @@
-import { type Committed, type GroupPort, NodeError, type SubmitRequest } from '../../src/group/node-port';
+import { NodeError } from '../../src/errors/node-error';
+import { type Committed, type GroupPort, type SubmitRequest } from '../../src/group/node-port';
 import { FaultInjector } from './fault-injector';
 import type { ProcessLife } from './process-life';
 import { MILLISECOND, SECOND } from './virtual-time';

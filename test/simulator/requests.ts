@@ -1,4 +1,4 @@
-import { NodeError } from '../../src/group/node-port';
+import { NodeError } from '../../src/errors/node-error';
 import type { SeededRandom } from '../support/seeded-random';
 import type { Running, SimNode } from './sim-node';
 import { MILLISECOND, type VirtualTime } from './virtual-time';

@@ -1,9 +1,5 @@
-import {
-  NodeError,
-  type AssignedPartition,
-  type ConsumerMembership,
-  type SubmitRequest,
-} from '../../src/group/node-port';
+import { NodeError } from '../../src/errors/node-error';
+import { type AssignedPartition, type ConsumerMembership, type SubmitRequest } from '../../src/group/node-port';
 import { encodeCommand } from '../../src/ledger/commands/command-codec';
 import { STREAMS_VERSION } from '../../src/ledger/tables/tables';
 import { encodeValues } from '../../src/log/chunk';

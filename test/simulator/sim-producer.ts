@@ -1,4 +1,4 @@
-import { NodeError } from '../../src/group/node-port';
+import { NodeError } from '../../src/errors/node-error';
 import { STREAMS_VERSION } from '../../src/ledger/tables/tables';
 import { encodeProducedChunk, NO_KEY, type ProducedRecord } from '../../src/log/produced-record';
 import type { SeededRandom } from '../support/seeded-random';

@@ -12,15 +12,14 @@ import { RULES_VERSIONS } from '../../src/ledger/rules-versions';
 import { LedgerState } from '../../src/ledger/state';
 import { encodeValues, iterateChunks, RecordType, withSubject } from '../../src/log/chunk';
 import { decodeProducedRecord } from '../../src/log/produced-record';
+import { groupNotFound, NodeError } from '../../src/errors/node-error';
 import {
   type Committed,
   type Consistency,
   type ConsumerChange,
   type ConsumerMembership,
-  groupNotFound,
   type LogRecordView,
   type MemberView,
-  NodeError,
   type NodePort,
   type NodePosition,
   type Readiness,

@@ -5,7 +5,8 @@
 import { join } from 'node:path';
 import { type ServerDuplexStream } from '@grpc/grpc-js';
 import { ApiError, shuttingDown } from '../../service/errors';
-import { type DryRun, singlePartitionOnly } from '../../group/node-port';
+import { singlePartitionOnly } from '../../errors/node-error';
+import { type DryRun } from '../../group/node-port';
 import { type GrpcApi, failStream } from './grpc-api';
 import { consistencyOfDryRun } from './dry-run-codec';
 import { decodeConsistency } from './ledger-codec';

@@ -1,4 +1,5 @@
-import { NodeError, type NodePosition, type DryRun, type DryRunStart } from '../node-port';
+import { NodeError } from '../../errors/node-error';
+import { type NodePosition, type DryRun, type DryRunStart } from '../node-port';
 import { dryRunEnded } from './dry-run-protocol';
 import { type DryRunSource, DryRunThread } from './dry-run-thread';
 

@@ -1,6 +1,6 @@
 /** Messages between a node and its dry-run worker thread, and the errors that both sides use. */
 import type { Limits } from '../limits';
-import { NodeError, type NodeErrorCode } from '../node-port';
+import { NodeError, type NodeErrorCode } from '../../errors/node-error';
 import type { FoundRows } from './found-rows';
 
 /** Parameters that the worker thread receives before the state. */

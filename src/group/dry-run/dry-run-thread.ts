@@ -1,5 +1,6 @@
 import { Worker } from 'node:worker_threads';
-import { NodeError, type DryRun } from '../node-port';
+import { NodeError } from '../../errors/node-error';
+import { type DryRun } from '../node-port';
 import type { ArchivedRow } from '../../ledger/tables/row-archive';
 import { transferListOf, packFound } from './found-rows';
 import { type FromDryRun, type DryRunSetup, dryRunEnded, tooLarge, type ToDryRun } from './dry-run-protocol';

@@ -2,7 +2,7 @@
 import { existsSync, readlinkSync } from 'node:fs';
 import { constants, setPriority } from 'node:os';
 import { parentPort, type MessagePort } from 'node:worker_threads';
-import { NodeError } from '../node-port';
+import { NodeError } from '../../errors/node-error';
 import { errorText } from '../../platform/error-text';
 import { invariant } from '../../ledger/invariant';
 import { type ArchivedRow } from '../../ledger/tables/row-archive';

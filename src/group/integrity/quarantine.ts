@@ -1,4 +1,4 @@
-import { NodeError } from '../node-port';
+import { NodeError } from '../../errors/node-error';
 import { CallError } from '../../raft/transport';
 
 /** Isolates a node whose state differs from that of its peers. The node refuses all calls until it is restarted. */

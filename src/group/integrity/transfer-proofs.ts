@@ -1,5 +1,5 @@
 import type { KeyObject } from 'node:crypto';
-import { NodeError, singlePartitionOnly } from '../node-port';
+import { NodeError, singlePartitionOnly } from '../../errors/node-error';
 import { readHeader } from '../../log/batch';
 import type { LogStore } from '../../log/log-store';
 import type { FetchedBatch } from '../../projection/source';

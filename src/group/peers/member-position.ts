@@ -7,7 +7,8 @@ import type { Replica } from '../../raft/replica/replica';
 import { CallError } from '../../raft/transport';
 import type { ChangeSignal } from '../change-signal';
 import type { LedgerMachine } from '../ledger-machine';
-import { NodeError, type Consistency } from '../node-port';
+import { NodeError } from '../../errors/node-error';
+import { type Consistency } from '../node-port';
 import { decodeJson, encodeJson, numberField, PeerBodyError, textField } from './peer-calls';
 import type { ReadBarrier } from '../read-barrier';
 

@@ -6,7 +6,8 @@ import type { Scheduler } from '../../platform/environment';
 import type { NodeId } from '../../raft/core';
 import { CallError } from '../../raft/transport';
 import type { GroupBackup } from '../storage/group-backup';
-import { NodeError, type RunningBackup } from '../node-port';
+import { NodeError } from '../../errors/node-error';
+import { type RunningBackup } from '../node-port';
 import { type CallMember, decodeJson, encodeJson, numberField, PEER_CALLS } from './peer-calls';
 
 /** A member aborts a backup if no piece was requested for this long. */

@@ -14,8 +14,8 @@ import {
   type MemberPosition,
   type PositionQuery,
 } from './member-position';
+import { NodeError } from '../../errors/node-error';
 import {
-  NodeError,
   type Committed,
   type Consistency,
   type GroupPort,

@@ -1,4 +1,5 @@
-import { NodeError, type RunningBackup } from '../node-port';
+import { NodeError } from '../../errors/node-error';
+import { type RunningBackup } from '../node-port';
 import { readHeader } from '../../log/batch';
 import { LogRangeError } from '../../log/log-errors';
 import type { LogBoundary } from '../../log/log-store';

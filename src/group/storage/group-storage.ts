@@ -12,7 +12,7 @@ import { UnreadLog } from '../../raft/replica/unread-log';
 import { SnapshotError, SnapshotStore } from '../../raft/snapshot';
 import { StableStoreError, retryOnFullDisk } from '../../raft/stable';
 import { GroupRecovery, type GroupRecoveryOptions } from './group-recovery';
-import { NodeError } from '../node-port';
+import { NodeError } from '../../errors/node-error';
 import type { IdFileDamageError } from '../../ids/run-format';
 import { IDS_DIRECTORY, IdStore, type IdStoreOptions } from '../../ids/id-store';
 import { firstRulesOf, LedgerMachine } from '../ledger-machine';

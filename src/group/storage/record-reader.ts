@@ -1,4 +1,5 @@
-import { NodeError, type LogRecordView, type RecordPage } from '../node-port';
+import { NodeError } from '../../errors/node-error';
+import { type LogRecordView, type RecordPage } from '../node-port';
 import { payloadOf, readHeader, type BatchHeader } from '../../log/batch';
 import { ChunkFormatError, RecordType, iterateChunks, type Chunk } from '../../log/chunk';
 import { decodeProducedRecord } from '../../log/produced-record';

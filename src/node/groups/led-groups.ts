@@ -1,7 +1,7 @@
 import { ChangeSignal } from '../../group/change-signal';
 import type { GroupEnvironment } from '../../group/group-environment';
 import type { GroupRuntime } from '../../group/group-runtime';
-import { NodeError } from '../../group/node-port';
+import { NodeError } from '../../errors/node-error';
 import type { CatalogReader } from '../../ledger/reader';
 import { FIRST_STREAM_GROUP } from '../../ledger/metadata/catalog-table';
 import { type MemberChange, nextMemberChange } from './group-members';

@@ -1,5 +1,6 @@
 import { type GroupRuntime } from '../../group/group-runtime';
-import { type GroupPort, NodeError } from '../../group/node-port';
+import { NodeError } from '../../errors/node-error';
+import { type GroupPort } from '../../group/node-port';
 import { type CrossTransferWrites } from '../../group/write-forwarding';
 import { type LedgerReader } from '../../ledger/reader';
 import { CrossTransferDriver } from '../../partitions/cross/cross-transfer-driver';

@@ -1,6 +1,7 @@
 import type { GroupRuntime } from '../../group/group-runtime';
 import type { PreparedBackup } from '../../group/storage/group-backup';
-import { NodeError, type RunningBackup } from '../../group/node-port';
+import { NodeError } from '../../errors/node-error';
+import { type RunningBackup } from '../../group/node-port';
 import { FIRST_STREAM_GROUP } from '../../ledger/metadata/catalog-table';
 import { consistentCut, dependentEntry, type DependentEntry, type PartitionEnd } from '../../partitions/consistent-cut';
 

@@ -4,7 +4,8 @@ import { type GroupEnvironment, systemEnvironment } from '../../group/group-envi
 import type { CatalogReader, LedgerReader } from '../../ledger/reader';
 import { ACCESS_CONTROL_VERSION } from '../../ledger/tables/tables';
 import { localPosition, type MemberPosition } from '../../group/peers/member-position';
-import { NodeError, type GroupPort, type RunningBackup } from '../../group/node-port';
+import { NodeError } from '../../errors/node-error';
+import { type GroupPort, type RunningBackup } from '../../group/node-port';
 import { backupFromMember } from '../../group/peers/peer-backup';
 import type { CallMember } from '../../group/peers/peer-calls';
 import type { EventLog } from '../../platform/environment';

@@ -1,4 +1,5 @@
-import { type Committed, type GroupPosition, NodeError, type WriteTrace } from '../../group/node-port';
+import { NodeError } from '../../errors/node-error';
+import { type Committed, type GroupPosition, type WriteTrace } from '../../group/node-port';
 import { type CrossTransferCommand } from '../../ledger/commands/commands';
 import { encodeCommand } from '../../ledger/commands/command-codec';
 import { decodeOutcomeRow, OUTCOME_ROW_BYTES, OutcomeFlag } from '../../ledger/commands/outcome-row';

@@ -3,7 +3,8 @@
  * what kind of transfer has the id. If that transfer is foreign, meaning that the caller has no access to its accounts,
  * these results are replaced by one that only says that the accounts differ.
  */
-import { NodeError, type NodePort } from '../../group/node-port';
+import { NodeError } from '../../errors/node-error';
+import { type NodePort } from '../../group/node-port';
 import { type Command } from '../../ledger/commands/commands';
 import { type TransferId } from '../../ledger/commands/identifiers';
 import {

@@ -1,7 +1,8 @@
 /** Appends the records that producers send. */
 import { appendOnce, type AppendedRecord } from '../../group/append-once';
 import { type Limits } from '../../group/limits';
-import { type GroupPort, NodeError, type NodePort } from '../../group/node-port';
+import { NodeError } from '../../errors/node-error';
+import { type GroupPort, type NodePort } from '../../group/node-port';
 import { STREAMS_VERSION } from '../../ledger/tables/tables';
 import {
   IDEMPOTENCY_KEY_MAX_BYTES,

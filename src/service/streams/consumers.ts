@@ -1,6 +1,7 @@
 /** Resets and deletes named consumers, for all APIs. */
 import { setTimeout as pause } from 'node:timers/promises';
-import { type ConsumerChange, NodeError, type NodePort } from '../../group/node-port';
+import { NodeError } from '../../errors/node-error';
+import { type ConsumerChange, type NodePort } from '../../group/node-port';
 import { isStreamName } from '../../ledger/commands/identifiers';
 import { consumerOfWebhook, isConsumerOfWebhook } from '../../ledger/metadata/webhook-rules';
 import { CONSUMER_ADMIN_VERSION } from '../../ledger/tables/tables';

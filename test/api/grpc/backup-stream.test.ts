@@ -1,5 +1,6 @@
 import { type Client, type ClientReadableStream, status } from '@grpc/grpc-js';
-import { NodeError, type RunningBackup } from '../../../src/group/node-port';
+import { NodeError } from '../../../src/errors/node-error';
+import { type RunningBackup } from '../../../src/group/node-port';
 import { type BackupChunk } from '../../../src/proto/cluster-v1';
 import { clientDefinition } from '../../../src/proto/load';
 import { GrpcDoor } from '../../support/api-servers';

@@ -1,5 +1,6 @@
 import { status, type Client } from '@grpc/grpc-js';
-import { NodeError, type Consistency } from '../../../src/group/node-port';
+import { NodeError } from '../../../src/errors/node-error';
+import { type Consistency } from '../../../src/group/node-port';
 import { clientDefinition } from '../../../src/proto/load';
 import { ConsistencyLevel } from '../../../src/proto/ledger-v1';
 import { call, failureOf, GrpcDoor } from '../../support/api-servers';

@@ -1,7 +1,7 @@
 import { status, type Client } from '@grpc/grpc-js';
 import { decodeLogRecord } from '../../../src/ledger/commands/record-value';
 import { clientDefinition } from '../../../src/proto/load';
-import { NodeError } from '../../../src/group/node-port';
+import { NodeError } from '../../../src/errors/node-error';
 import { call, failureOf, GrpcDoor } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 

@@ -1,5 +1,5 @@
 import { status, type Client } from '@grpc/grpc-js';
-import { NodeError } from '../../../src/group/node-port';
+import { NodeError } from '../../../src/errors/node-error';
 import { clientDefinition } from '../../../src/proto/load';
 import { GrpcDoor } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';

@@ -1,5 +1,5 @@
 import { status, type Client } from '@grpc/grpc-js';
-import { NodeError } from '../../../src/group/node-port';
+import { NodeError } from '../../../src/errors/node-error';
 import { partitionOfKey } from '../../../src/partitions/key-partition';
 import { clientDefinition } from '../../../src/proto/load';
 import { type ProduceRequestOut } from '../../../src/proto/log-v1';

@@ -1,5 +1,5 @@
 import { status, type Client } from '@grpc/grpc-js';
-import { NodeError } from '../../../src/group/node-port';
+import { NodeError } from '../../../src/errors/node-error';
 import { parseUuid } from '../../../src/ledger/commands/identifiers';
 import { type PackedTransfer } from '../../../src/ledger/commands/packed-rows';
 import { iterateChunks } from '../../../src/log/chunk';

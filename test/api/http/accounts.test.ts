@@ -1,4 +1,5 @@
-import { type Consistency, NodeError } from '../../../src/group/node-port';
+import { NodeError } from '../../../src/errors/node-error';
+import { type Consistency } from '../../../src/group/node-port';
 import { HttpDoorUnderTest } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 

@@ -1,4 +1,4 @@
-import { NodeError } from '../../../src/group/node-port';
+import { NodeError } from '../../../src/errors/node-error';
 import { HttpDoorUnderTest } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 

@@ -13,7 +13,7 @@ import { decodeRulesVersion, Rules } from '../../../src/ledger/rules-versions';
 import { LedgerState } from '../../../src/ledger/state';
 import { Tables } from '../../../src/ledger/tables/tables';
 import type { GroupRuntime } from '../../../src/group/group-runtime';
-import { NodeError } from '../../../src/group/node-port';
+import { NodeError } from '../../../src/errors/node-error';
 import { DamagedCluster, NODES, until } from '../../damage/damaged-cluster';
 import { start as startPostgres, type TestPostgres } from '../../support/postgres';
 import { ModelOfLog } from '../model/model-of-log';

@@ -1,5 +1,6 @@
 import type { LedgerNode } from '../../../src/node/ledger-node';
-import { type GroupPort, NodeError, type NodePort } from '../../../src/group/node-port';
+import { NodeError } from '../../../src/errors/node-error';
+import { type GroupPort, type NodePort } from '../../../src/group/node-port';
 import { type Command, encodeCommand } from '../../../src/ledger/commands/command-codec';
 import { decodeOutcomeRow } from '../../../src/ledger/commands/outcome-row';
 import { ResultCode } from '../../../src/ledger/commands/result-codes';

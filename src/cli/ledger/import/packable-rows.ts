@@ -75,7 +75,9 @@ function fitsPackedRow(transfer: TransferInput): boolean {
   const { kind = 'plain', pendingId, timeoutMs, reverses, metadata, effectiveTime, importedTime } = transfer;
   const rest = pendingId ?? timeoutMs ?? reverses ?? metadata ?? effectiveTime ?? importedTime;
   // Looking up an oversized name would fail the whole import. As a message, only its own row is refused.
-  const hasShortNames = [transfer.debitAccount, transfer.creditAccount].every((name = '') => name.length <= NAME_MAX_BYTES);
+  const hasShortNames = [transfer.debitAccount, transfer.creditAccount].every(
+    (name = '') => name.length <= NAME_MAX_BYTES,
+  );
   return rest === undefined && hasShortNames && (kind === 'plain' || kind === 'pending');
 }
 

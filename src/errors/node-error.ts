@@ -1,0 +1,52 @@
+export type NodeErrorCode =
+  | 'UNAVAILABLE'
+  | 'RESOURCE_EXHAUSTED'
+  | 'DEADLINE_EXCEEDED'
+  | 'FAILED_PRECONDITION'
+  | 'INVALID_ARGUMENT'
+  | 'OUT_OF_RANGE'
+  | 'NOT_FOUND';
+
+interface NodeErrorOptions {
+  /** How long the caller should wait before it tries again, if that makes sense. */
+  readonly retryAfterMs?: number;
+  /** Machine-readable details, such as `first_offset`. */
+  readonly details?: Readonly<Record<string, string>>;
+  /** Path of the invalid field in the request. */
+  readonly field?: string;
+  readonly cause?: unknown;
+}
+
+/** A failure of the node, such as a missing leader or overload. Refusals by the ledger are results, not errors. */
+export class NodeError extends Error {
+  readonly retryAfterMs: number | undefined;
+  readonly details: Readonly<Record<string, string>>;
+  readonly field: string | undefined;
+
+  /** @param reason a stable, machine-readable identifier such as `NO_LEADER`; see docs/errors.md */
+  constructor(
+    readonly code: NodeErrorCode,
+    readonly reason: string,
+    message: string,
+    options: NodeErrorOptions = {},
+  ) {
+    super(message, options.cause === undefined ? undefined : { cause: options.cause });
+    this.name = 'NodeError';
+    this.retryAfterMs = options.retryAfterMs;
+    this.details = options.details ?? {};
+    this.field = options.field;
+  }
+}
+
+/**
+ * Returns the error for a feature that requires a single-partition ledger.
+ * @param feature name of the feature, in the plural
+ */
+export function singlePartitionOnly(feature: string): NodeError {
+  const message = `${feature} are not available yet for a ledger with several partitions, which this cluster has.`;
+  return new NodeError('FAILED_PRECONDITION', 'LEDGER_PARTITIONED', message);
+}
+
+export function groupNotFound(group: number): NodeError {
+  return new NodeError('NOT_FOUND', 'GROUP_NOT_FOUND', `The cluster has no group ${group}.`);
+}
