@@ -1,8 +1,8 @@
-import { largeStateText } from '../../src/bench/large-state';
-import { medianRatio, runAlternating } from '../../src/bench/load/alternating-runs';
+import { largeStateText } from '../../bench/large-state';
+import { medianRatio, runAlternating } from '../../bench/load/alternating-runs';
 
 // Don't wait for a quiet machine, because other tests keep it busy.
-jest.mock('../../src/bench/load/quiet-machine', () => ({ untilQuiet: async () => undefined }));
+jest.mock('../../bench/load/quiet-machine', () => ({ untilQuiet: async () => undefined }));
 
 const result = (perSecond: number) => ({ items: 1, calls: 1, seconds: 1, perSecond, p50Ms: 2, p99Ms: 9 });
 

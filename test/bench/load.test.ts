@@ -4,7 +4,7 @@ import { runClosedLoop } from '../../src/bench/load/closed-loop';
 import { Latencies } from '../../src/bench/load/latencies';
 import { runSuite, STEP_NAMES } from '../../src/bench/load/suite';
 import { countersIn } from '../../src/bench/metrics-text';
-import { shareOfCeiling } from '../../src/bench/report';
+import { shareOfCeiling } from '../../bench/report';
 import { InMemoryCluster } from '../client/in-memory-cluster';
 import { testSeed } from '../support/test-seed';
 

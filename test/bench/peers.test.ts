@@ -1,6 +1,6 @@
-import { comparisonText } from '../../src/bench/peers/comparison';
-import { PeerProcess } from '../../src/bench/peers/peer-process';
-import { parseBenchmarkOutput } from '../../src/bench/peers/tigerbeetle';
+import { comparisonText } from '../../bench/peers/comparison';
+import { PeerProcess } from '../../bench/peers/peer-process';
+import { parseBenchmarkOutput } from '../../bench/peers/tigerbeetle';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-import { measureProjection, projectionText } from '../../../src/bench/projection/measure';
+import { measureProjection, projectionText } from '../../../bench/projection/measure';
 import { start, type TestPostgres } from '../../support/postgres';
 
 describe('the benchmark of the projection', () => {

@@ -1,9 +1,9 @@
 /** etcd: one `Put` for each transfer, sent to the leader. */
 import { join } from 'node:path';
 import { Client, credentials } from '@grpc/grpc-js';
-import { freePorts } from '../free-ports';
-import { httpGet } from '../http-get';
-import { type LoadResult, runClosedLoop } from '../load/closed-loop';
+import { freePorts } from '../../src/bench/free-ports';
+import { httpGet } from '../../src/bench/http-get';
+import { type LoadResult, runClosedLoop } from '../../src/bench/load/closed-loop';
 import { type Peer, type PeerCluster, type PeerOptions, SINGLE_STEPS, VALUE_BYTES } from './peer';
 import { PeerProcess } from './peer-process';
 

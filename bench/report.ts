@@ -3,7 +3,7 @@ import Table from 'cli-table3';
 import { type DiskCeiling } from './ceilings/disk';
 import { type GrpcCeiling } from './ceilings/grpc';
 import { type ClusterRun } from './cluster-run';
-import { type SuiteStep } from './load/suite';
+import { type SuiteStep } from '../src/bench/load/suite';
 
 const ROW_BYTES = 64;
 

@@ -2,7 +2,7 @@
 import { fork, type ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
 import { Client, credentials, Metadata } from '@grpc/grpc-js';
-import { runClosedLoop, type LoadResult } from '../load/closed-loop';
+import { runClosedLoop, type LoadResult } from '../../src/bench/load/closed-loop';
 import { ECHO } from './echo-methods';
 
 const IN_FLIGHT = 256;
@@ -20,7 +20,7 @@ export interface GrpcCeiling {
 }
 
 export async function measureGrpc(seconds: number, signal: AbortSignal): Promise<GrpcCeiling> {
-  const server = fork(join(__dirname, 'echo-server.js'));
+  const server = fork(join(__dirname, 'echo-server.ts'));
   try {
     const client = new Client(`127.0.0.1:${await portOf(server)}`, credentials.createInsecure(), {
       'grpc.enable_http_proxy': 0,

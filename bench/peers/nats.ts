@@ -3,8 +3,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { jetstream, type JetStreamClient, jetstreamManager, StorageType } from '@nats-io/jetstream';
 import { connect, type NatsConnection } from '@nats-io/transport-node';
-import { freePorts } from '../free-ports';
-import { type LoadResult, runClosedLoop } from '../load/closed-loop';
+import { freePorts } from '../../src/bench/free-ports';
+import { type LoadResult, runClosedLoop } from '../../src/bench/load/closed-loop';
 import { type Peer, type PeerCluster, type PeerOptions, SINGLE_STEPS, VALUE_BYTES } from './peer';
 import { PeerProcess } from './peer-process';
 

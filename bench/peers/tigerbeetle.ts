@@ -2,8 +2,8 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { freePorts } from '../free-ports';
-import { type LoadResult } from '../load/closed-loop';
+import { freePorts } from '../../src/bench/free-ports';
+import { type LoadResult } from '../../src/bench/load/closed-loop';
 import { type Peer, type PeerCluster, type PeerOptions } from './peer';
 import { PeerProcess } from './peer-process';
 

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
-import { LedgerClient } from '../../client';
-import { ClusterProcess } from '../cluster-process';
+import { LedgerClient } from '../../src/client';
+import { ClusterProcess } from '../../src/bench/cluster-process';
 import { memoryOf } from '../process-memory';
 
 const NODES = 3;

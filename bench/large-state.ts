@@ -3,12 +3,12 @@
  * are random.
  */
 import { existsSync, readFileSync } from 'node:fs';
-import { ClusterProcess } from './cluster-process';
+import { ClusterProcess } from '../src/bench/cluster-process';
 import { median, medianRatio, type Rounds, runAlternating } from './load/alternating-runs';
-import { type LoadResult } from './load/closed-loop';
+import { type LoadResult } from '../src/bench/load/closed-loop';
 import { untilQuiet } from './load/quiet-machine';
-import { runStep } from './load/suite';
-import { Workload } from './load/workload';
+import { runStep } from '../src/bench/load/suite';
+import { Workload } from '../src/bench/load/workload';
 
 /** With this many transfers, a node has started to move ids to disk. */
 const SMALL_STATE_TRANSFERS = 2_000_000;

@@ -1,9 +1,9 @@
-import { BatchKind, NO_HASH, payloadOf, readHeader, sealBatch } from '../../log/batch';
-import { encodeRows, encodeValues, RecordType } from '../../log/chunk';
-import { encodeCommand } from '../../ledger/commands/command-codec';
-import { type PackedTransfer, writePackedRow, PACKED_ROW_BYTES } from '../../ledger/commands/packed-rows';
-import { LedgerState } from '../../ledger/state';
-import { type FetchResult, type FetchedBatch, type ProjectionSource } from '../../projection/source';
+import { BatchKind, NO_HASH, payloadOf, readHeader, sealBatch } from '../../src/log/batch';
+import { encodeRows, encodeValues, RecordType } from '../../src/log/chunk';
+import { encodeCommand } from '../../src/ledger/commands/command-codec';
+import { type PackedTransfer, writePackedRow, PACKED_ROW_BYTES } from '../../src/ledger/commands/packed-rows';
+import { LedgerState } from '../../src/ledger/state';
+import { type FetchResult, type FetchedBatch, type ProjectionSource } from '../../src/projection/source';
 
 const ROWS_PER_BATCH = 8_190;
 const BATCH_MICROS = 40_000;

@@ -1,5 +1,5 @@
 import { loadavg } from 'node:os';
-import { ClusterProcess } from '../cluster-process';
+import { ClusterProcess } from '../../src/bench/cluster-process';
 import { SteadyWriter } from '../load/steady-writer';
 
 const NODES = 3;

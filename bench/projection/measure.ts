@@ -2,17 +2,17 @@
 import { loadavg, tmpdir } from 'node:os';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Database, type ProjectionTarget } from '../../projection/database';
-import { EmbeddedDatabase } from '../../projection/embedded-database';
-import { PostgresDatabase } from '../../projection/postgres-database';
-import { rebuild } from '../../projection/rebuild';
-import { queryBalance } from '../../projection/history/balance-query';
-import { type HistoryDatabase } from '../../projection/history/history-database';
-import { EmbeddedHistory } from '../../projection/history/embedded-history';
-import { ServerHistory } from '../../projection/history/server-history';
-import { Backoff } from '../../projection/pause';
-import { Projector } from '../../projection/projector';
-import { type ProjectionStatus } from '../../projection/source';
+import { type Database, type ProjectionTarget } from '../../src/projection/database';
+import { EmbeddedDatabase } from '../../src/projection/embedded-database';
+import { PostgresDatabase } from '../../src/projection/postgres-database';
+import { rebuild } from '../../src/projection/rebuild';
+import { queryBalance } from '../../src/projection/history/balance-query';
+import { type HistoryDatabase } from '../../src/projection/history/history-database';
+import { EmbeddedHistory } from '../../src/projection/history/embedded-history';
+import { ServerHistory } from '../../src/projection/history/server-history';
+import { Backoff } from '../../src/projection/pause';
+import { Projector } from '../../src/projection/projector';
+import { type ProjectionStatus } from '../../src/projection/source';
 import { accountName, GeneratedLog, GeneratedSource, type IdOrder } from './generated-log';
 
 interface ProjectionBench {

@@ -1,4 +1,4 @@
-import { type LoadResult } from '../load/closed-loop';
+import { type LoadResult } from '../../src/bench/load/closed-loop';
 
 export interface PeerOptions {
   readonly nodes: number;

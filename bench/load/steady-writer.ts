@@ -1,4 +1,4 @@
-import { LedgerClient, type LedgerError } from '../../client';
+import { LedgerClient, type LedgerError } from '../../src/client';
 
 const LEDGER = 'BENCH';
 const PAYER = 'bench:payer';

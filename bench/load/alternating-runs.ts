@@ -1,4 +1,4 @@
-import { type LoadResult } from './closed-loop';
+import { type LoadResult } from '../../src/bench/load/closed-loop';
 import { untilQuiet } from './quiet-machine';
 
 export interface Rounds {

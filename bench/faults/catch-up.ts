@@ -1,10 +1,10 @@
 import { randomBytes } from 'node:crypto';
 import { loadavg, setPriority } from 'node:os';
-import { LedgerClient } from '../../client';
-import { ClusterProcess } from '../cluster-process';
+import { LedgerClient } from '../../src/client';
+import { ClusterProcess } from '../../src/bench/cluster-process';
 import { SteadyWriter } from '../load/steady-writer';
-import { Workload } from '../load/workload';
-import { valueOf } from '../metrics-text';
+import { Workload } from '../../src/bench/load/workload';
+import { valueOf } from '../../src/bench/metrics-text';
 import { memoryOf, type ProcessMemory } from '../process-memory';
 
 const NODES = 3;

@@ -1,10 +1,10 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { loadavg, tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePorts } from '../free-ports';
-import { Workload } from '../load/workload';
-import { valueOf } from '../metrics-text';
-import { NodeProcess } from '../node-process';
+import { freePorts } from '../../src/bench/free-ports';
+import { Workload } from '../../src/bench/load/workload';
+import { valueOf } from '../../src/bench/metrics-text';
+import { NodeProcess } from '../../src/bench/node-process';
 import { memoryOf } from '../process-memory';
 
 const ROWS_PER_BATCH = 8_190;

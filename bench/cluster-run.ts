@@ -1,6 +1,6 @@
-import { ClusterProcess } from './cluster-process';
-import { runSuite, type SuiteStep } from './load/suite';
-import { countersIn } from './metrics-text';
+import { ClusterProcess } from '../src/bench/cluster-process';
+import { runSuite, type SuiteStep } from '../src/bench/load/suite';
+import { countersIn } from '../src/bench/metrics-text';
 
 interface ClusterRunOptions {
   readonly nodes: number;

@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto';
-import { LedgerClient, partitionOfKey } from '../client';
-import { ClusterProcess } from './cluster-process';
-import { runClosedLoop } from './load/closed-loop';
-import { Latencies } from './load/latencies';
+import { LedgerClient, partitionOfKey } from '../src/client';
+import { ClusterProcess } from '../src/bench/cluster-process';
+import { runClosedLoop } from '../src/bench/load/closed-loop';
+import { Latencies } from '../src/bench/load/latencies';
 
 interface PartitionRunOptions {
   readonly nodes: number;

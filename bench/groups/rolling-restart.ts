@@ -1,6 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import { LedgerClient, LedgerError, type LogStream } from '../../client';
-import { ClusterProcess } from '../cluster-process';
+import { LedgerClient, LedgerError, type LogStream } from '../../src/client';
+import { ClusterProcess } from '../../src/bench/cluster-process';
 
 const NODES = 3;
 const STREAM = 'rolling';
