@@ -52,7 +52,7 @@ interface Options {
 type ActionFactory = <T>(run: (options: T, signal: AbortSignal) => Promise<string>) => (options: T) => void;
 
 /** Parses the command line. Returns the measurement to run, which resolves to the text to print. */
-function parse(): (signal: AbortSignal) => Promise<string> {
+function parse(argv: readonly string[]): (signal: AbortSignal) => Promise<string> {
   let chosen: ((signal: AbortSignal) => Promise<string>) | undefined;
   const actionFor: ActionFactory = (run) => (options) => {
     chosen = (signal) => run(options, signal);
@@ -71,10 +71,12 @@ function parse(): (signal: AbortSignal) => Promise<string> {
     .option('--peer-command <program>', 'its server executable (default: found on PATH)')
     .option('--rounds <n>', `with --peer: number of rounds (default: ${DEFAULT_ROUNDS})`)
     .allowExcessArguments(false)
+    // Some subcommands have options with the same names as those above.
+    .enablePositionalOptions()
     .exitOverride()
     .action(actionFor(suite));
   addCommands(program, actionFor);
-  program.parse(process.argv);
+  program.parse(argv, { from: 'user' });
   if (!chosen) throw new CommanderError(EXIT_USAGE, 'bench', 'nothing to measure; see --help');
   return chosen;
 }
@@ -287,16 +289,17 @@ function onStep(name: string): void {
   process.stderr.write(`${name} …\n`);
 }
 
-async function main(): Promise<number> {
+/** @returns the exit status */
+export async function main(argv: readonly string[], print: (text: string) => void): Promise<number> {
   optimiseEarly();
   const interrupted = new AbortController();
   // Abort the current step and then stop the nodes, which also receive the terminal's signal directly.
   process.once('SIGINT', () => interrupted.abort());
   process.once('SIGTERM', () => interrupted.abort());
   try {
-    const text = await parse()(interrupted.signal);
+    const text = await parse(argv)(interrupted.signal);
     if (interrupted.signal.aborted) return EXIT_INTERRUPTED;
-    process.stdout.write(`${text}\n`);
+    print(`${text}\n`);
     return 0;
   } catch (error) {
     if (interrupted.signal.aborted) return EXIT_INTERRUPTED;
@@ -307,5 +310,3 @@ async function main(): Promise<number> {
     throw error;
   }
 }
-
-void main().then((status) => (process.exitCode = status));

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 
-/** The files outside src/ that affect the build output. The lock file covers the versions of the tools. */
+/** The files outside src/ and bench/ that affect the build output. The lock file covers the versions of the tools. */
 const BUILD_INPUTS = [
   'package.json',
   'package-lock.json',
@@ -19,7 +19,8 @@ export class BuildStamp {
     this.root = root;
     this.path = join(root, 'dist', '.build-stamp');
     // npm leaves the lock file out of some copies of a project.
-    const sources = [...BUILD_INPUTS.filter((name) => existsSync(join(root, name))), ...this.filesIn('src')];
+    const inputs = BUILD_INPUTS.filter((name) => existsSync(join(root, name)));
+    const sources = [...inputs, ...this.filesIn('src'), ...this.filesIn('bench')];
     // Hash contents rather than modification times, because git changes the times of files whose contents stay the
     // same.
     this.sources = this.hash(sources, (path) => createHash('sha256').update(readFileSync(path)).digest('hex'));

@@ -1,6 +1,7 @@
 /**
  * `npm run build`: compiles src/ to dist/, bundles the node and the console, removes files from dist/ whose source is
- * gone, and makes the commands executable. It does nothing if dist/ is up to date. dist/ is never emptied first, so a
+ * gone, and makes the commands executable. It also checks the types of bench/.
+ * It does nothing if dist/ is up to date. dist/ is never emptied first, so a
  * cluster that was started from it keeps running during a build. Messages go to stderr, because `npm pack --json` also
  * runs this script.
  *
@@ -66,7 +67,8 @@ async function buildAssets() {
 async function buildTypes() {
   return (
     (await run(TSC, '-p', 'tsconfig.json', '--emitDeclarationOnly', '--tsBuildInfoFile', TYPES_CACHE)) &&
-    (await run(TSC, '-p', 'src/console/tsconfig.json'))
+    (await run(TSC, '-p', 'src/console/tsconfig.json')) &&
+    (await run(TSC, '-p', 'bench/tsconfig.json'))
   );
 }
 

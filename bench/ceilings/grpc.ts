@@ -5,6 +5,7 @@ import { Client, credentials, Metadata } from '@grpc/grpc-js';
 import { runClosedLoop, type LoadResult } from '../../src/bench/load/closed-loop';
 import { ECHO } from './echo-methods';
 
+const TYPESCRIPT_LOADER = join(__dirname, '..', '..', 'scripts', 'load-typescript.cjs');
 const IN_FLIGHT = 256;
 const CALL_BYTES = 128;
 /** The size of a full batch of packed rows. */
@@ -20,7 +21,7 @@ export interface GrpcCeiling {
 }
 
 export async function measureGrpc(seconds: number, signal: AbortSignal): Promise<GrpcCeiling> {
-  const server = fork(join(__dirname, 'echo-server.ts'));
+  const server = fork(join(__dirname, 'echo-server.ts'), { execArgv: ['--require', TYPESCRIPT_LOADER] });
   try {
     const client = new Client(`127.0.0.1:${await portOf(server)}`, credentials.createInsecure(), {
       'grpc.enable_http_proxy': 0,

@@ -100,14 +100,7 @@ async function measureStarts(node: NodeProcess, snapshot: boolean, options: Rest
   return { snapshot, millis, cpuSeconds, steps, memoryMebibytes, load: loadavg()[0]! };
 }
 
-const STEPS: ReadonlySet<unknown> = new Set([
-  'starting',
-  'the log is open',
-  'the state is restored',
-  'the log above the snapshot is looked through',
-  'leader',
-  'serving',
-]);
+const STEPS: ReadonlySet<unknown> = new Set(['the log is open', 'the state is restored', 'leader', 'serving']);
 
 /** Returns the messages in the node's log that mark its startup progress. */
 function stepsSince(node: NodeProcess, started: number): RestartRun['steps'] {

@@ -158,6 +158,7 @@ export async function main() {
     await page.goto(`http://${node.addresses.http}/`);
     await page.getByText(/ leads; /).waitFor();
     print(await measure(node, page));
+    return 0;
   } finally {
     await browser?.close();
     await Promise.all([filling.kill9(), node.kill9()]);

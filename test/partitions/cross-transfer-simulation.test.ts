@@ -10,7 +10,7 @@ async function run(seed: number, killAt?: number): Promise<number> {
     return await runCrossTransfers({ seed, ...(killAt !== undefined && { killAt, transfers: 1 }) });
   } catch (error) {
     const at = killAt === undefined ? '' : ` --kill-at ${killAt}`;
-    throw new Error(`${(error as Error).message}\nTo repeat: ./scripts/crossings --seed ${seed}${at}`, {
+    throw new Error(`${(error as Error).message}\nTo repeat: ./scripts/cross-transfer-simulation --seed ${seed}${at}`, {
       cause: error,
     });
   }

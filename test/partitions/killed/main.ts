@@ -3,7 +3,7 @@ import { parseArgs } from 'node:util';
 import { KilledNodes } from './killed-nodes';
 import { MOMENTS, tableOf } from './moments';
 
-const USAGE = `usage: ./scripts/crossings-killed [--minutes M] [--seed N] [--step STEP]
+const USAGE = `usage: ./scripts/cross-transfer-crashes [--minutes M] [--seed N] [--step STEP]
 
 Kills real nodes with SIGKILL at every step of transfers between partitions, and checks every answer and every log.
   --minutes M   how long nodes are killed, 0.1 to 1440 (default 6)
@@ -32,7 +32,7 @@ function chosen(argv: readonly string[]): Choice {
   if (!Number.isSafeInteger(seed) || seed < 0) throw new RangeError('--seed is a whole number.');
   if (moments.length === 0) throw new RangeError(`There is no step ${values.step}.`);
   const only = values.step === undefined ? '' : ` --step ${values.step}`;
-  const command = `./scripts/crossings-killed --seed ${seed} --minutes ${minutes}${only}`;
+  const command = `./scripts/cross-transfer-crashes --seed ${seed} --minutes ${minutes}${only}`;
   return { minutes, seed, moments, command };
 }
 

@@ -10,7 +10,7 @@ const Module = require('node:module');
 const { dirname, join, resolve } = require('node:path');
 const { parseArgs } = require('node:util');
 
-const SCRIPT = require.resolve('./simulate.cjs');
+const SCRIPT = require.resolve('./bundled-simulator.cjs');
 const ROOT = resolve(SCRIPT, '..', '..');
 /** @typedef {(path: string, text: string) => string} Editor */
 
@@ -54,11 +54,12 @@ function loadMutations() {
   return /** @type {Promise<never>} */ (load('mutations/main.ts'));
 }
 
-/** @returns {Promise<number>} the exit status */
-async function run() {
-  const argv = process.argv.slice(2);
-  /** @param {string} text */
-  const print = (text) => process.stdout.write(text);
+/**
+ * @param {string[]} argv
+ * @param {(text: string) => void} print
+ * @returns {Promise<number>} the exit status
+ */
+async function main(argv, print) {
   const { values } = parseArgs({ args: argv, strict: false, options: { mutate: { type: 'string' } } });
   if (Object.keys(values).some((name) => name.includes('planted-bug') || name === 'list-mutations')) {
     return (await loadMutations()).main(argv, print, SCRIPT);
@@ -71,12 +72,9 @@ async function run() {
   return worker ? simulator.serveSeeds() : simulator.main(argv, print, SCRIPT);
 }
 
-run().then(
-  (status) => {
-    process.exitCode = status;
-  },
-  (error) => {
-    console.error(error);
-    process.exitCode = 1;
-  },
-);
+module.exports = { main };
+
+// The simulator's worker processes and its tests start this file directly.
+if (require.main === module) {
+  void main(process.argv.slice(2), (text) => process.stdout.write(text)).then((status) => (process.exitCode = status));
+}

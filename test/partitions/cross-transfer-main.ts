@@ -1,7 +1,7 @@
 import { parseArgs } from 'node:util';
 import { runCrossTransfers } from './cross-transfer-run';
 
-const USAGE = `usage: ./scripts/crossings [--seed N] [--seeds COUNT] [--kill-at MESSAGE]
+const USAGE = `usage: ./scripts/cross-transfer-simulation [--seed N] [--seeds COUNT] [--kill-at MESSAGE]
 
 Runs transfers between partitions whose leaders die, over a network that loses and repeats messages.
   --seed N           the first seed (default 1)
@@ -31,7 +31,7 @@ export async function main(argv: readonly string[], print: (text: string) => voi
       await runCrossTransfers({ seed, ...(killAt !== undefined && { killAt, transfers: 1 }) });
     } catch (error) {
       const at = killAt === undefined ? '' : ` --kill-at ${killAt}`;
-      print(`${(error as Error).stack}\nTo repeat: ./scripts/crossings --seed ${seed}${at}\n`);
+      print(`${(error as Error).stack}\nTo repeat: ./scripts/cross-transfer-simulation --seed ${seed}${at}\n`);
       return 1;
     }
     if ((seed - first + 1) % 1_000 === 0) print(`${seed - first + 1} runs, nothing found\n`);

@@ -1,14 +1,12 @@
-'use strict';
+/** The program of `./scripts/console-pictures`: takes the screenshots in docs/pictures. */
+import { mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
+import { ClusterProcess } from '../../src/bench/cluster-process';
+import { LedgerClient } from '../../src/client';
+import { openBrowser } from './browser';
 
-const { mkdirSync } = require('node:fs');
-const { join } = require('node:path');
-const { setTimeout: pause } = require('node:timers/promises');
-require('./load-typescript.cjs');
-const { ClusterProcess } = require('../src/bench/cluster-process.ts');
-const { LedgerClient } = require('../src/client/index.ts');
-const { openBrowser } = require('../test/console/browser.ts');
-
-const FOLDER = join(module.path, '..', 'docs', 'pictures');
+const FOLDER = join(__dirname, '..', '..', 'docs', 'pictures');
 const SIZE = { width: 1100, height: 700 };
 /** How long traffic runs to fill the overview's charts, in seconds. */
 const TRAFFIC_SECONDS = 20;
@@ -28,7 +26,7 @@ async function pay(client) {
   await move('shop:sales', 'wallets:alice', '8.75');
 }
 
-async function main() {
+export async function main() {
   mkdirSync(FOLDER, { recursive: true });
   const cluster = await ClusterProcess.start({ nodes: 3, database: 'embedded' });
   const browser = await openBrowser();
@@ -52,10 +50,9 @@ async function main() {
     }
     await page.screenshot({ path: join(FOLDER, 'overview.png') });
     await client.close();
+    return 0;
   } finally {
     await browser.close();
     await cluster.close();
   }
 }
-
-void main();
