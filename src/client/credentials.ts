@@ -7,6 +7,7 @@ import { insecureKeyMode } from '../security/key-file-mode';
 import { withTrustAnchors } from '../security/trust-anchors';
 import { invalidArgument } from './errors';
 import { type CredentialOptions } from './types';
+import { messageOf } from '../platform/error-text';
 
 const SYSTEM_CA = 'system';
 /** Sent as the TLS server name (SNI) when the host is an IP address, because SNI does not allow IP addresses. */
@@ -102,24 +103,27 @@ export class ClientCredentials {
 }
 
 function readTlsMaterial({ caFile = '', certFile, keyFile }: CredentialOptions): TlsMaterial {
-  const ca = caFile === SYSTEM_CA ? null : read('The authority', caFile);
-  if (certFile === undefined || keyFile === undefined) return validateTlsMaterial({ ca }, caFile);
-  const material = { ca, cert: read('The certificate', certFile), key: read('The key', keyFile) };
+  const ca = caFile === SYSTEM_CA ? null : readAuthority(caFile);
+  if (certFile === undefined || keyFile === undefined) return { ca };
+  const pair = { cert: read('The certificate', certFile), key: read('The key', keyFile) };
   requirePrivateKeyMode(keyFile);
-  return validateTlsMaterial(material, certFile);
+  try {
+    createSecureContext(pair);
+  } catch (error) {
+    throw invalidArgument(`${certFile} cannot be used: ${messageOf(error)}. Certificate and key must belong together.`);
+  }
+  return { ca, ...pair };
 }
 
-function validateTlsMaterial(material: TlsMaterial, file: string): TlsMaterial {
-  if (material.ca !== null && !material.ca.includes('-----BEGIN CERTIFICATE-----')) {
+function readAuthority(file: string): Buffer {
+  const pem = read('The authority', file);
+  if (!pem.includes('-----BEGIN CERTIFICATE-----')) {
     throw invalidArgument(`The authority has no certificate in PEM format: ${file}.`);
   }
   try {
-    createSecureContext({ ...material, ca: material.ca ?? undefined });
-    return { ...material, ca: material.ca && withTrustAnchors(material.ca) };
+    return withTrustAnchors(pem);
   } catch (error) {
-    throw invalidArgument(
-      `${file} cannot be used: ${(error as Error).message}. Certificate and key must belong together.`,
-    );
+    throw invalidArgument(`The authority has a damaged certificate: ${file} (${messageOf(error)}).`);
   }
 }
 

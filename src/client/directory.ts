@@ -8,6 +8,7 @@ import { type GetServersResponse } from '../proto/log-v1';
 import { type ClientEnvironment, type ServerConnection } from './environment';
 import { ClientReason, closedError, isAuthError, LedgerError } from './errors';
 import { type ServerView } from './types';
+import { messageOf } from '../platform/error-text';
 
 /** How long a failed server is avoided. The time doubles with each consecutive failure. */
 const MIN_AVOID_MS = 100;
@@ -334,8 +335,4 @@ function noClusterError(error: unknown): LedgerError {
   const reasons = errors.map(messageOf);
   const message = `No server of the cluster answered. ${reasons.join(' ')}`;
   return new LedgerError('UNAVAILABLE', ClientReason.NO_CLUSTER, message, { cause: error });
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

@@ -7,8 +7,7 @@ import { maintenanceTimers } from '../platform/maintenance-timers';
 import { DatagramGuard, type AcceptedDatagram } from './datagram-guard';
 import { DropCounter, type DropReason } from './drop-counter';
 import { EnvelopeSealer } from './envelope';
-import { messageOf } from './error-message';
-import { UserEvents } from './events';
+import { messageOf } from '../platform/error-text';
 import { HardenedSwim } from './hardened-swim';
 import { JoinAddresses, type AddressAnswer } from './join-addresses';
 import { isLive, mayGossip, type GossipMember, type MemberState, type Tags } from './member';
@@ -28,8 +27,6 @@ import { openUdpSocket, type DatagramSocket } from './udp-socket';
 interface GossipEvents {
   /** Emitted when another member appears or its tags or state change. `previousState` is undefined for a new member. */
   change: [member: GossipMember, previousState: MemberState | undefined];
-  /** A user event, delivered once on each node including its sender. `from` is the sender's gossip address. */
-  event: [name: string, payload: Buffer, from: string];
 }
 
 const DEPARTURE_NOTICES = 3;
@@ -52,7 +49,6 @@ export class Gossip extends EventEmitter<GossipEvents> {
   private readonly swim: HardenedSwim;
   private readonly table: MemberTable;
   private readonly suspicions: Suspicions;
-  private readonly events: UserEvents;
   private readonly contact: ClusterContact;
   private readonly addresses: JoinAddresses;
   /** Members of this cluster whose last datagram had no cluster name. Their version may not support names. */
@@ -117,15 +113,6 @@ export class Gossip extends EventEmitter<GossipEvents> {
       onOwnRecordChange: () => (this.ownRecordChanged = true),
       goneForMs: (host) => this.table.goneForMs(host),
     });
-    this.events = new UserEvents({
-      self: gossipAddr,
-      session: this.sealer.session,
-      originLimit: 2 * maxMembers,
-      mayRelay: () => this.swim.tags.clusterId !== '',
-      pick: (count) => this.pickLive(count),
-      send: (message, to) => this.send(message, to),
-      deliver: ({ name, payload, origin }) => this.emit('event', name, payload, origin),
-    });
     this.addresses = new JoinAddresses(options.joinAddrs, (number, to) => this.send(encodeProbe('ping', number), to));
     this.contact = new ClusterContact({
       ...this.intervals,
@@ -176,11 +163,6 @@ export class Gossip extends EventEmitter<GossipEvents> {
     );
   }
 
-  /** Finds a live member with this name but a different node id, which means that two nodes have the same name. */
-  duplicateOf(name: string, nodeId: string = this.swim.tags.nodeId): GossipMember | undefined {
-    return this.members().find(({ tags, state }) => tags.name === name && tags.nodeId !== nodeId && isLive(state));
-  }
-
   /** Number of dropped datagrams and messages by reason. */
   dropped(): ReadonlyMap<DropReason, number> {
     return this.drops.snapshot();
@@ -189,21 +171,13 @@ export class Gossip extends EventEmitter<GossipEvents> {
   /** Sets the tags, announces them, and forgets members of other clusters. Throws `RangeError` for invalid tags. */
   setTags(tags: Tags): void {
     checkTags(tags);
-    this.assertRunning('change its tags');
+    if (this.departure)
+      throw new Error(`Gossip of ${this.gossipAddr} has stopped; it cannot change its tags any more.`);
     this.swim.setTags(Object.freeze({ ...tags }));
     for (const member of this.table.members()) {
       if (!mayGossip(tags.clusterId, member.tags.clusterId)) this.forget(member.gossipAddr);
     }
     this.swim.announce(this.pickLive(ANNOUNCE_FANOUT));
-  }
-
-  /**
-   * Sends an event to all live members, including this node. The name has 1 to 64 letters, digits, ".", "_", ":" or "-",
-   * and the payload at most 512 bytes. Throws `RangeError` otherwise.
-   */
-  broadcast(name: string, payload: Buffer): void {
-    this.assertRunning('broadcast');
-    this.events.broadcast(name, payload, this.options.clock.monotonicMs());
   }
 
   /** Leaves the cluster permanently. The other members list this node as `left`. */
@@ -247,7 +221,6 @@ export class Gossip extends EventEmitter<GossipEvents> {
     if (lateMs > 2 * this.roundMs) this.suspicions.postpone(lateMs);
     for (const { host, incarnation } of this.suspicions.takeExpired(now)) this.swim.declareFailed(host, incarnation);
     this.contact.round(now);
-    this.events.round();
     if (this.ownRecordChanged) this.swim.announce(this.pickLive(ANNOUNCE_FANOUT));
     this.ownRecordChanged = false;
     for (const host of this.table.reapable()) this.forget(host);
@@ -287,10 +260,6 @@ export class Gossip extends EventEmitter<GossipEvents> {
 
   private pickLive(count: number): string[] {
     return pickAtRandom(this.table.hosts('alive', 'suspect'), count, this.options.random);
-  }
-
-  private assertRunning(action: string): void {
-    if (this.departure) throw new Error(`Gossip of ${this.gossipAddr} has stopped; it cannot ${action} any more.`);
   }
 
   private makeGuard(): DatagramGuard {
@@ -346,8 +315,6 @@ export class Gossip extends EventEmitter<GossipEvents> {
       case 'update':
         if (this.accepts(message.record, sender)) swim.handleUpdate(message.record);
         return;
-      case 'event':
-        return this.events.receive(message.event, this.options.clock.monotonicMs());
     }
   }
 

@@ -1,6 +1,6 @@
 import { createCipheriv, createDecipheriv } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
-import { messageOf } from './error-message';
+import { messageOf } from '../platform/error-text';
 
 const CIPHER = 'aes-256-gcm';
 const KEY_BYTES = 32;

@@ -1,10 +1,8 @@
 import { isReachable } from './address';
 import { tagsValidationError, type MemberState, type Tags } from './member';
-import { readUserEvent, USER_EVENT, type UserEvent } from './user-event';
 
 /*
- * The messages of the npm package swim 0.6.0. Each is a type byte followed by JSON. User events (./user-event.ts) are
- * our addition.
+ * The messages of the npm package swim 0.6.0. Each is a type byte followed by JSON.
  *
  *   0 compound: u16 number of messages, then each message preceded by its u16 length
  *  10 ping {seq}   11 ping-req {seq, destination}   13 ack {seq}   12 sync and 14 update: a member record
@@ -38,8 +36,7 @@ export interface MemberRecord {
 export type GossipMessage =
   | { readonly type: 'ping' | 'ack'; readonly seq: number }
   | { readonly type: 'pingReq'; readonly seq: number; readonly destination: string }
-  | { readonly type: 'sync' | 'update'; readonly record: MemberRecord }
-  | { readonly type: 'event'; readonly event: UserEvent };
+  | { readonly type: 'sync' | 'update'; readonly record: MemberRecord };
 
 export function encodeRecord(record: MemberRecord): Buffer {
   const { tags } = record;
@@ -94,10 +91,6 @@ export function parseMessages(bytes: Buffer): GossipMessage[] | undefined {
 function parseMessage(bytes: Buffer): GossipMessage | undefined {
   if (bytes.length === 0) return undefined;
   const type = bytes.readUInt8(0);
-  if (type === USER_EVENT) {
-    const event = readUserEvent(bytes);
-    return event && { type: 'event', event };
-  }
   const fields = parseObject(bytes.subarray(1));
   if (!fields) return undefined;
   switch (type) {

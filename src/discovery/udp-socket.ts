@@ -2,7 +2,7 @@ import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
 import { isIP, isIPv6 } from 'node:net';
 import { formatAddress, parseAddress, type Address } from './address';
-import { messageOf } from './error-message';
+import { messageOf } from '../platform/error-text';
 import { NameResolver } from './name-resolver';
 
 /** A socket for gossip datagrams. Sending never throws; a datagram that cannot be sent is simply lost. */

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { isMissing } from '../platform/files';
+import { unlinkIfExists } from '../platform/files';
 import type { EventLog } from '../platform/environment';
 import type { IdArchive } from './id-archive';
 import { FileIndex, indexInMemory, type IdIndex } from './id-index';
@@ -104,11 +104,7 @@ export class IndexManager {
   }
 
   private async remove(name: RunName): Promise<void> {
-    try {
-      await this.folder.files.unlink(join(this.folder.directory, indexFile(name)));
-    } catch (error) {
-      if (!isMissing(error)) throw error;
-    }
+    await unlinkIfExists(this.folder.files, join(this.folder.directory, indexFile(name)));
   }
 }
 

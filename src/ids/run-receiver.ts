@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { isMissing, type FileSystem } from '../platform/files';
+import { type FileSystem, unlinkIfExists } from '../platform/files';
 import { IncomingSnapshot } from '../raft/snapshot/incoming-snapshot';
 import { asSnapshotError } from '../raft/snapshot/snapshot-error';
 import { type Attachment, type AttachmentStore, SnapshotError } from '../raft/snapshot';
@@ -169,11 +169,7 @@ export class RunReceiver implements AttachmentStore {
   }
 
   private async removeIfExists(path: string): Promise<void> {
-    try {
-      await this.files.unlink(path);
-    } catch (error) {
-      if (!isMissing(error)) throw error;
-    }
+    await unlinkIfExists(this.files, path);
   }
 
   private pathOf(file: string): string {

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { isMissing, type FileSystem, type RandomAccessFile } from '../platform/files';
+import { type FileSystem, type RandomAccessFile, unlinkIfExists } from '../platform/files';
 import { CHAIN_ROWS, extendChain } from '../ledger/tables/row-chain';
 import { TRANSFER_WORDS } from '../ledger/tables/transfer-row';
 import { IdHashes } from './id-hashes';
@@ -128,10 +128,6 @@ function extrasWithChecksum(extras: Uint8Array, first: number): Buffer {
 
 /** Creates a file, first deleting any file that an earlier attempt left at that path. */
 export async function createOrReplace(files: FileSystem, path: string): Promise<RandomAccessFile> {
-  try {
-    await files.unlink(path);
-  } catch (error) {
-    if (!isMissing(error)) throw error;
-  }
+  await unlinkIfExists(files, path);
   return files.open(path, 'create');
 }

@@ -11,6 +11,7 @@ import { countZeroSectors, FLUSH_MARK_BYTES, writeFlushMark } from './flush-mark
 import { LogFailedError, LogRemovedError } from './log-errors';
 import { Segment } from './segment';
 import type { SegmentFiles } from './segment-files';
+import { messageOf } from '../platform/error-text';
 
 /** Maximum size of a flush, so that a small batch does not have to wait until a long queue has been written. */
 const MAX_FLUSH_BYTES = 8 * 1024 * 1024;
@@ -378,7 +379,7 @@ function afterQueuedTicks(): Promise<void> {
 }
 
 function writeFailed(cause: unknown): LogFailedError {
-  const causeMessage = cause instanceof Error ? cause.message : String(cause);
+  const causeMessage = messageOf(cause);
   return new LogFailedError(
     `The log could not be written: ${causeMessage} It is unknown what is on the disk now.` +
       ' Stop the process, check the disk and start it again. Opening the log recovers everything that is durable.',

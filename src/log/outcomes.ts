@@ -10,9 +10,7 @@ import { type FileSystem, isDiskFull, isMissing, type RandomAccessFile } from '.
 import { LogClosedError } from './log-errors';
 import type { Segment } from './segment';
 import { OUTCOMES_SUFFIX } from './segment-files';
-
-/** Size of one outcome. */
-const ROW_BYTES = 64;
+import { OUTCOME_ROW_BYTES } from './outcome-size';
 
 const MAX_OPEN_FILES = 4;
 
@@ -86,14 +84,14 @@ export class OutcomeStore {
    */
   write(offset: number, rows: Buffer): void {
     this.assertOpen('to write outcomes');
-    if (rows.length % ROW_BYTES !== 0) {
-      throw new RangeError(`Outcomes have ${ROW_BYTES} bytes each, but ${rows.length} bytes were given.`);
+    if (rows.length % OUTCOME_ROW_BYTES !== 0) {
+      throw new RangeError(`Outcomes have ${OUTCOME_ROW_BYTES} bytes each, but ${rows.length} bytes were given.`);
     }
     if (rows.length === 0 || offset < this.options.log.firstOffset) return;
     const segment = this.options.log.segmentOfOffset(offset);
-    if (!segment || offset + rows.length / ROW_BYTES > segment.nextOffset) {
+    if (!segment || offset + rows.length / OUTCOME_ROW_BYTES > segment.nextOffset) {
       throw new RangeError(
-        `The ${rows.length / ROW_BYTES} records from offset ${offset} on are not in one segment, so their outcomes cannot be written.`,
+        `The ${rows.length / OUTCOME_ROW_BYTES} records from offset ${offset} on are not in one segment, so their outcomes cannot be written.`,
       );
     }
     this.pending.push({ segment, offset, rows });
@@ -130,7 +128,7 @@ export class OutcomeStore {
   /** @returns `count` rows from `offset` on, with zeros for missing ones */
   async read(offset: number, count: number): Promise<Buffer> {
     this.assertOpen('to read outcomes');
-    const rows = Buffer.alloc(count * ROW_BYTES);
+    const rows = Buffer.alloc(count * OUTCOME_ROW_BYTES);
     // Copy the pending list before reading the files. Rows that are written in the meantime are identical in both
     // sources.
     const overlay = [...this.pending];
@@ -139,7 +137,11 @@ export class OutcomeStore {
       if (!segment) break;
       const end = Math.min(offset + count, segment.nextOffset);
       await this.enqueue(() =>
-        this.readFile(segment, at, rows.subarray((at - offset) * ROW_BYTES, (end - offset) * ROW_BYTES)),
+        this.readFile(
+          segment,
+          at,
+          rows.subarray((at - offset) * OUTCOME_ROW_BYTES, (end - offset) * OUTCOME_ROW_BYTES),
+        ),
       );
       at = end;
     }
@@ -150,7 +152,7 @@ export class OutcomeStore {
   /** Where the row of a record is stored, for error messages. Undefined if the log does not contain the record. */
   placeOf(offset: number): { readonly file: string; readonly position: number } | undefined {
     const at = this.options.log.segmentOfOffset(offset);
-    return at && { file: at.path + OUTCOMES_SUFFIX, position: (offset - at.before.nextOffset) * ROW_BYTES };
+    return at && { file: at.path + OUTCOMES_SUFFIX, position: (offset - at.before.nextOffset) * OUTCOME_ROW_BYTES };
   }
 
   /**
@@ -232,7 +234,10 @@ export class OutcomeStore {
     entry.dirty = true;
     const parts = run.map(({ rows }) => rows);
     // If the disk fills up, this write may be partial. It is then simply repeated.
-    await this.translateDiskFull(segment, entry.file.write(parts, (offset - segment.before.nextOffset) * ROW_BYTES));
+    await this.translateDiskFull(
+      segment,
+      entry.file.write(parts, (offset - segment.before.nextOffset) * OUTCOME_ROW_BYTES),
+    );
   }
 
   /**
@@ -257,7 +262,10 @@ export class OutcomeStore {
     const run: PendingRows[] = [];
     for (const next of this.pending) {
       const before = run.at(-1);
-      if (before && (next.segment !== before.segment || next.offset !== before.offset + before.rows.length / ROW_BYTES))
+      if (
+        before &&
+        (next.segment !== before.segment || next.offset !== before.offset + before.rows.length / OUTCOME_ROW_BYTES)
+      )
         break;
       run.push(next);
     }
@@ -266,7 +274,7 @@ export class OutcomeStore {
 
   private async readFile(segment: Segment, offset: number, into: Buffer): Promise<void> {
     const entry = await this.fileToRead(segment);
-    await entry?.file.read(into, (offset - segment.before.nextOffset) * ROW_BYTES);
+    await entry?.file.read(into, (offset - segment.before.nextOffset) * OUTCOME_ROW_BYTES);
   }
 
   private async fileToWrite(segment: Segment): Promise<OpenedOutcomes> {
@@ -327,12 +335,15 @@ export class OutcomeStore {
 /** Copies the rows that both buffers contain. `targetOffset` and `sourceOffset` are the offsets of their first rows. */
 function copyOverlap(target: Buffer, targetOffset: number, source: Buffer, sourceOffset: number): void {
   const from = Math.max(targetOffset, sourceOffset);
-  const to = Math.min(targetOffset + target.length / ROW_BYTES, sourceOffset + source.length / ROW_BYTES);
+  const to = Math.min(
+    targetOffset + target.length / OUTCOME_ROW_BYTES,
+    sourceOffset + source.length / OUTCOME_ROW_BYTES,
+  );
   if (from >= to) return;
   source.copy(
     target,
-    (from - targetOffset) * ROW_BYTES,
-    (from - sourceOffset) * ROW_BYTES,
-    (to - sourceOffset) * ROW_BYTES,
+    (from - targetOffset) * OUTCOME_ROW_BYTES,
+    (from - sourceOffset) * OUTCOME_ROW_BYTES,
+    (to - sourceOffset) * OUTCOME_ROW_BYTES,
   );
 }

@@ -16,8 +16,8 @@ import {
   type FileSystem,
   FileSystemError,
   isDiskFull,
-  isMissing,
   type RandomAccessFile,
+  unlinkIfExists,
 } from '../platform/files';
 import { SEGMENT_ID_BYTES } from './flush-mark';
 import { LogDamageError } from './log-errors';
@@ -308,9 +308,7 @@ export class SegmentFiles {
   private async createSpare(bytes: number, forLargeBatches = false): Promise<Spare> {
     this.spareCount += 1;
     const path = join(this.directory, `${this.spareCount}${SPARE_SUFFIX}`);
-    await this.files.unlink(path).catch((error: unknown) => {
-      if (!isMissing(error)) throw error;
-    });
+    await unlinkIfExists(this.files, path);
     const file = await this.files.open(path, 'create');
     return this.removeOnDiskFull(file, async () => {
       try {

@@ -34,13 +34,13 @@ const SYSTEM_CODES: Readonly<Record<string, string>> = {
 
 /** Returns only the reason, such as `permission denied`, for messages that already name the file. */
 export function reasonOf(error: unknown): string {
-  return codeText(error) ?? messageOf(error);
+  return codeText(error) ?? oneLine(error);
 }
 
 /** Returns a one-line message that includes the file or address of a system error: `backups/x: permission denied`. */
 export function errorText(error: unknown): string {
   const reason = codeText(error);
-  if (reason === undefined) return messageOf(error);
+  if (reason === undefined) return oneLine(error);
   const { path, address, port } = error as { path?: unknown; address?: unknown; port?: unknown };
   const location = typeof path === 'string' ? path : typeof address === 'string' ? `${address}:${String(port)}` : '';
   return location === '' ? reason : `${location}: ${reason}`;
@@ -52,7 +52,15 @@ export function codeText(error: unknown): string | undefined {
   return typeof code === 'string' && Object.hasOwn(SYSTEM_CODES, code) ? SYSTEM_CODES[code] : undefined;
 }
 
-function messageOf(error: unknown): string {
+/**
+ * Returns the message of any thrown value. Checks for a `message` property instead of using `instanceof Error`, because
+ * a system error may come from a different JavaScript realm.
+ */
+export function messageOf(error: unknown): string {
+  return typeof error === 'object' && error !== null && 'message' in error ? String(error.message) : String(error);
+}
+
+function oneLine(error: unknown): string {
   const text = types.isNativeError(error) ? error.message || error.name : String(error);
   return text.trim().replace(/\s*\n\s*/g, ' ');
 }

@@ -79,6 +79,15 @@ export function isMissing(error: unknown): boolean {
   return error instanceof FileSystemError && error.code === 'ENOENT';
 }
 
+/** Deletes a file unless it is already missing. */
+export async function unlinkIfExists(files: Pick<FileSystem, 'unlink'>, path: string): Promise<void> {
+  try {
+    await files.unlink(path);
+  } catch (error) {
+    if (!isMissing(error)) throw error;
+  }
+}
+
 /** The disk is full, or this user's quota is used up. */
 export function isDiskFull(error: unknown): boolean {
   return error instanceof FileSystemError && (error.code === 'ENOSPC' || error.code === 'EDQUOT');

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { allocate, type FileSystem, isMissing } from './files';
+import { allocate, type FileSystem, unlinkIfExists } from './files';
 
 /**
  * Name of a file that reserves disk space and is deleted when the disk is full. Without it, a node on a full disk could
@@ -28,9 +28,5 @@ export async function ensureReserveFile(files: FileSystem, dataDir: string): Pro
 /** Deletes the reserve file if the disk is full. Call this before anything else at startup. */
 export async function deleteReserveFileIfDiskFull(files: FileSystem, dataDir: string): Promise<void> {
   if (!(await files.exists(dataDir)) || (await files.freeBytes(dataDir)) >= MIN_STARTUP_FREE_BYTES) return;
-  try {
-    await files.unlink(join(dataDir, RESERVE_FILE_NAME));
-  } catch (error) {
-    if (!isMissing(error)) throw error;
-  }
+  await unlinkIfExists(files, join(dataDir, RESERVE_FILE_NAME));
 }

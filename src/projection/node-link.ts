@@ -5,6 +5,7 @@ import { HistoryRefusal } from './history/history-service';
 import { type FromChild, HEARTBEAT_INTERVAL_MS, type ProjectionConfig, type ToChild } from './protocol';
 import { type ReadResult, ReadRefusedError, type ReadRequest } from './read-rows';
 import { type FetchResult, type ProjectionSource, type ProjectionStatus } from './source';
+import { messageOf } from '../platform/error-text';
 
 /** Interval between progress reports. It is short because reads may be waiting. State changes are reported at once. */
 const REPORT_INTERVAL_MS = 25;
@@ -119,7 +120,7 @@ export class NodeLink implements ProjectionSource, StatementSupervisor {
       (rows) => this.send({ type: 'readDone', number, ...rows }),
       (error: unknown) => {
         const reason = error instanceof ReadRefusedError ? error.reason : 'unavailable';
-        const message = error instanceof Error ? error.message : String(error);
+        const message = messageOf(error);
         this.send({ type: 'readFailed', number, reason, message });
       },
     );
@@ -144,7 +145,7 @@ export class NodeLink implements ProjectionSource, StatementSupervisor {
       this.send({ type: 'answered', request, answer });
     } catch (error) {
       const reason = error instanceof HistoryRefusal ? error.reason : 'FAILED';
-      const message = error instanceof Error ? error.message : String(error);
+      const message = messageOf(error);
       this.send({ type: 'notAnswered', request, reason, message });
     }
   }

@@ -6,6 +6,7 @@ import { isIP } from 'node:net';
 import { Client } from 'pg';
 import { DatabaseLostError } from './database';
 import { parsePostgresUrl, type PostgresHost, type PostgresSettings, type SslMode } from './postgres-url';
+import { messageOf } from '../platform/error-text';
 
 interface ConnectOptions {
   /** The `application_name` that the server shows for the connection. */
@@ -66,7 +67,7 @@ export async function connectToPostgres(url: string, options: ConnectOptions): P
  */
 export function errorMessageOf(error: unknown): string {
   if (error instanceof AggregateError) return error.errors.map(errorMessageOf).join('; ');
-  return error instanceof Error ? error.message : String(error);
+  return messageOf(error);
 }
 
 async function connectToHost(

@@ -6,6 +6,7 @@ import { readFileSync } from 'node:fs';
 import { isIPv6 } from 'node:net';
 import { userInfo } from 'node:os';
 import { type ConnectionOptions } from 'node:tls';
+import { messageOf } from '../platform/error-text';
 
 export interface PostgresHost {
   /** A host name, an IP address, or the directory of a Unix socket. */
@@ -256,7 +257,7 @@ function readParameterFile(parameter: Parameter, path: string): string {
   try {
     return readFileSync(path, 'utf8');
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
+    const why = messageOf(error);
     throw new PostgresUrlError(`the file of ${parameter} cannot be read: ${why}`, { cause: error });
   }
 }

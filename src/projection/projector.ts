@@ -5,6 +5,7 @@ import { type Backoff, sleep } from './pause';
 import { type ChangeSetSupplier, type MigrationSteps, ProjectionSession } from './session';
 import { type FetchResult, type ProjectionSource, type ProjectionStatus, STANDING_BY } from './source';
 import { type ChangeSet } from './rows/change-set';
+import { messageOf } from '../platform/error-text';
 
 interface ProjectorOptions {
   readonly identity: ProjectorIdentity;
@@ -66,7 +67,7 @@ export class Projector {
         await this.runSession(signal);
       } catch (error) {
         if (error instanceof DatabaseBrokenError) throw error;
-        this.pause(error instanceof Error ? error.message : String(error));
+        this.pause(messageOf(error));
         await sleep(this.options.backoff.next(), signal);
       }
     }

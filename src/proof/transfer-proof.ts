@@ -1,6 +1,7 @@
 /** A proof that a transfer is in the log with a given outcome, and the JSON format of that proof. */
 import { isExcerpt } from './excerpt';
 import { type SignedHead } from './signed-head';
+import { messageOf } from '../platform/error-text';
 
 /** `batch` discloses all records that were written together with the transfer, `excerpt` only the transfer. */
 export type ProofKind = 'batch' | 'excerpt';
@@ -113,7 +114,7 @@ export function parseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch (error) {
-    throw new ProofError(`This is not JSON: ${error instanceof Error ? error.message : String(error)}`);
+    throw new ProofError(`This is not JSON: ${messageOf(error)}`);
   }
 }
 

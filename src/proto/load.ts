@@ -12,6 +12,7 @@ import { type LogDefinition } from './log-v1';
 import { Malformed } from './malformed';
 import { Oversized } from './oversized';
 import { checkWire, compileShape, type MessageType, withoutLists } from './wire-check';
+import { messageOf } from '../platform/error-text';
 
 const FILES = ['log/v1/log.proto', 'ledger/v1/ledger.proto', 'cluster/v1/cluster.proto'];
 
@@ -89,7 +90,7 @@ function strictDecoder(method: LoadedMethod, definitions: PackageDefinition): (b
     try {
       return method.requestDeserialize(bytes);
     } catch (error) {
-      return new Malformed(error instanceof Error ? error.message : String(error));
+      return new Malformed(messageOf(error));
     }
   };
   return decode;

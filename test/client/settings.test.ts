@@ -79,7 +79,9 @@ describe('where a client gets its cluster and credentials from', () => {
     expect(use({ keyFile: undefined })).toThrow('A certificate and its key belong together');
     expect(use({ caFile: undefined })).toThrow('TLS needs the authority of the servers');
     expect(use({ caFile: join(folder, 'none') })).toThrow('cannot be read');
-    expect(use({ caFile: good.keyFile })).toThrow('no certificate in PEM format');
+    expect(use({ caFile: good.keyFile })).toThrow(`no certificate in PEM format: ${good.keyFile}`);
+    const damaged = file('damaged', '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n');
+    expect(use({ caFile: damaged })).toThrow(`The authority has a damaged certificate: ${damaged}`);
     expect(use({ accessToken: 'two words' })).toThrow('The access token is empty, or contains invalid characters');
     chmodSync(good.keyFile, 0o640);
     expect(use({})).toThrow(`its mode is 0640). Run: chmod 600 ${good.keyFile}`);

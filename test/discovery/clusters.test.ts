@@ -23,9 +23,6 @@ test('a joiner that was given addresses of two clusters does not mix them, and b
     tags: { clusterId: '', role: 'joining' },
   });
   await eventually(() => allSee([joiner], 'alive', ['a', 'b', 'x', 'y']), 'it hears both');
-  const strayed: string[] = [];
-  a!.on('event', (name) => strayed.push(name));
-  x!.broadcast('of-the-other-cluster', Buffer.alloc(0));
   await eventually(
     () => (a!.dropped().get('foreign_record') ?? 0) > 0,
     'what it says about the other cluster is dropped',
@@ -36,5 +33,4 @@ test('a joiner that was given addresses of two clusters does not mix them, and b
   await eventually(() => stateOf(x!, 'j') === 'failed', 'the other cluster lost it');
   for (const node of [a, b, joiner]) expect(stateOf(node!, 'x')).toBeUndefined();
   expect(stateOf(x!, 'a')).toBeUndefined();
-  expect(strayed).toEqual([]);
 });

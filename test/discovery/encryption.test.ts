@@ -23,10 +23,7 @@ test('with a keyring nothing readable leaves a node, and it works as without', a
     openSocket: network.open,
     keyring: keys(K1),
   });
-  const heard: string[] = [];
-  for (const node of [a, b, c]) node!.on('event', (name, payload) => heard.push(`${name} ${payload.toString()}`));
-  a!.broadcast('secret-event', Buffer.from('secret-payload'));
-  await eventually(() => heard.length === 3, 'the event arrived');
+  await eventually(() => seen.length > 20, 'the nodes have exchanged datagrams');
   await c!.leave();
   await eventually(() => allSee([a!, b!], 'left', ['secret-c']), 'the leave arrived');
   expect(seen.length).toBeGreaterThan(20);
@@ -90,10 +87,7 @@ test('what was recorded and is sent again changes nothing', async () => {
   network.onArrival = ({ datagram, from, to }) => recorded.push({ datagram: Buffer.from(datagram), from, to });
   const options = { openSocket: network.open, keyring: keys(K1) };
   const [a, b, c] = await startCluster(['a', 'b', 'c'], options);
-  const heard: string[] = [];
-  a!.on('event', (name) => heard.push(name));
-  c!.broadcast('once', Buffer.from('x'));
-  await eventually(() => heard.length === 1 && recorded.length > 60, 'there is something to replay');
+  await eventually(() => recorded.length > 60, 'there is something to replay');
   await c!.leave();
   await eventually(() => allSee([a!, b!], 'left', ['c']), 'it left');
   const toA = recorded.filter(({ to }) => to === a!.gossipAddr);
@@ -103,7 +97,6 @@ test('what was recorded and is sent again changes nothing', async () => {
   expect(a!.dropped().get('repeated')).toBe(toA.length);
   await replay(network, fromA, a!);
   expect(a!.dropped().get('own_datagram')).toBe(fromA.length);
-  expect(heard).toEqual(['once']);
   expect(stateOf(a!, 'c')).toBe('left');
 
   const d = await startNode('d', { ...options, joinAddrs: [a!.gossipAddr] });

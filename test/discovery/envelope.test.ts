@@ -3,7 +3,6 @@ import { MAX_ADDRESS_BYTES } from '../../src/discovery/address';
 import { MAX_DATAGRAM_BYTES, openEnvelope, EnvelopeSealer } from '../../src/discovery/envelope';
 import { Keyring } from '../../src/discovery/keyring';
 import { encodeRecord } from '../../src/discovery/messages';
-import { writeUserEvent } from '../../src/discovery/user-event';
 import { clock, CLUSTER, tagsOf } from './nodes';
 
 const keyring = Keyring.parse(randomBytes(32).toString('base64'));
@@ -66,19 +65,11 @@ test('says why a datagram is not opened', () => {
   ).toBe('malformed');
 });
 
-test('the longest record and the longest event fit one datagram, from the longest address', () => {
+test('the longest record fits one datagram, from the longest address', () => {
   const sealer = new EnvelopeSealer(LONGEST, keyring, clock);
   const tags = tagsOf('n'.repeat(63), { rpcAddr: LONGEST, formatVersion: 65_535, partitions: 65_536, nonVoter: true });
   const record = encodeRecord({ gossipAddr: LONGEST, tags, state: 'left', incarnation: 2 ** 50, goneForMs: 2 ** 50 });
-  const event = writeUserEvent({
-    origin: LONGEST,
-    session: sealer.session,
-    number: 0xffff_ffff,
-    name: 'n'.repeat(64),
-    payload: Buffer.alloc(512),
-  });
   // swim prefixes a record with a type byte, and packs it into a compound message with a count and a length.
   expect(record.length + 1 + 5).toBeLessThan(sealer.maxMessageBytes);
-  expect(event.length).toBeLessThan(sealer.maxMessageBytes);
   expect(sealer.seal(CLUSTER, Buffer.alloc(sealer.maxMessageBytes)).length).toBe(MAX_DATAGRAM_BYTES);
 });

@@ -253,20 +253,21 @@ describe('going and coming back', () => {
       'its new address is the only one',
     );
     expect(seen(a!)).toHaveLength(1);
-    expect(a!.duplicateOf('c', tags.nodeId)).toBeUndefined();
   });
 });
 
 describe('names and bounds', () => {
   test('two live nodes with one name are exposed, on each of them too', async () => {
     const [a, b] = await startCluster(['a', 'b']);
-    expect(a!.duplicateOf('b')?.tags).toEqual(member(b!, 'b')?.tags);
-    expect(a!.duplicateOf('b', member(b!, 'b')?.tags.nodeId)).toBeUndefined();
-    expect(b!.duplicateOf('b')).toBeUndefined();
-    expect(b!.duplicateOf('b', '0'.repeat(16))?.gossipAddr).toBe(b!.gossipAddr);
+    const sees = (node: Gossip, other: Gossip): boolean =>
+      node
+        .members()
+        .some(
+          ({ gossipAddr, tags, state }) => gossipAddr === other.gossipAddr && tags.name === 'b' && state === 'alive',
+        );
     const twin = await startNode('b', { joinAddrs: [a!.gossipAddr] });
-    await eventually(() => b!.duplicateOf('b')?.gossipAddr === twin.gossipAddr, 'the first one sees the second');
-    await eventually(() => twin.duplicateOf('b')?.gossipAddr === b!.gossipAddr, 'the second one sees the first');
+    await eventually(() => sees(b!, twin), 'the first one sees the second');
+    await eventually(() => sees(twin, b!), 'the second one sees the first');
   });
 
   test('a node takes in no more members than its bound, and forgets one that is gone for one that is alive', async () => {

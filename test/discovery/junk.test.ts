@@ -67,7 +67,6 @@ describe.each([
     const captured: Buffer[] = [];
     network.onArrival = ({ datagram }) => captured.push(Buffer.from(datagram));
     const nodes = await startCluster(['a', 'b', 'c'], { openSocket: network.open, keyring });
-    nodes[1]!.broadcast('some-event', Buffer.from('with a payload'));
     await eventually(() => captured.length > 100, 'enough real datagrams to mutate');
     const junk = Array.from({ length: DATAGRAMS }, (_, at) =>
       at % 4 === 0 ? random.bytes(random.below(1_500)) : mutated(captured[random.below(captured.length)]!, random),

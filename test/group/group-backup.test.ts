@@ -72,6 +72,17 @@ describe('the backup of a running group', () => {
     return indexes;
   }
 
+  test('closing a backup again does not affect the next one', async () => {
+    const backups = backup();
+    const first = await backups.prepare();
+    await first.close();
+    const second = await backups.prepare();
+    await first.close();
+    expect([backups.isRunning, held]).toEqual([true, 1]);
+    await second.close();
+    expect([backups.isRunning, held]).toEqual([false, 0]);
+  });
+
   test('ends with what is applied, holds the log meanwhile, and lets go of it', async () => {
     const running = await backup().begin(1_000);
     expect(held).toBe(1);

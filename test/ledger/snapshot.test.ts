@@ -113,7 +113,7 @@ describe('what is not a snapshot is refused with a reason', () => {
   });
 
   test.each<[string, (bytes: Buffer) => unknown]>([
-    ['begin', (bytes) => bytes.writeUInt32LE(1, 8)],
+    ['header is missing', (bytes) => bytes.writeUInt32LE(1, 8)],
     ['version 5', (bytes) => bytes.writeUInt32LE(5, 12)],
     ['results', (bytes) => bytes.writeUInt32LE(9999, 64)],
     ['follow', (bytes) => bytes.writeUInt32LE(FrameKind.HOT, 0)],
@@ -143,6 +143,7 @@ describe('what is not a snapshot is refused with a reason', () => {
     ] as const) {
       expect(() => read(Buffer.concat([head as Buffer, frame(kind, length)]))).toThrow(SnapshotFormatError);
     }
+    expect(() => read(Buffer.concat([head as Buffer, frame(FrameKind.ARENA, 13)]))).toThrow('A page of 13 bytes');
   });
 });
 

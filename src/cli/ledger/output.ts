@@ -136,7 +136,8 @@ function trimmed(table: { toString(): string }): string {
   return table.toString().replace(/ +$/gm, '');
 }
 
-function json(value: object): string {
+/** Serializes a value as JSON, with bigints as decimal strings. */
+export function json(value: object): string {
   return JSON.stringify(value, (_, item: unknown) => (typeof item === 'bigint' ? item.toString() : item));
 }
 

@@ -4,6 +4,7 @@ import { type DryRun } from '../node-port';
 import type { ArchivedRow } from '../../ledger/tables/row-archive';
 import { transferListOf, packFound } from './found-rows';
 import { type FromDryRun, type DryRunSetup, dryRunEnded, tooLarge, type ToDryRun } from './dry-run-protocol';
+import { messageOf } from '../../platform/error-text';
 
 /** The state is copied in pieces of this size. Each piece blocks the main thread for about a millisecond. */
 const PIECE_BYTES = 512 << 10;
@@ -196,5 +197,5 @@ function toNodeError(error: unknown): NodeError {
 
 function lookUpFailed(error: unknown): NodeError {
   if (error instanceof NodeError) return error;
-  return dryRunEnded(error instanceof Error ? error.message : String(error), error);
+  return dryRunEnded(messageOf(error), error);
 }

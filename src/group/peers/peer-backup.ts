@@ -9,6 +9,7 @@ import type { GroupBackup } from '../storage/group-backup';
 import { NodeError } from '../../errors/node-error';
 import { type RunningBackup } from '../node-port';
 import { type CallMember, decodeJson, encodeJson, numberField, PEER_CALLS } from './peer-calls';
+import { messageOf } from '../../platform/error-text';
 
 /** A member aborts a backup if no piece was requested for this long. */
 const IDLE_TIMEOUT_MS = 60_000;
@@ -111,7 +112,7 @@ export async function backupFromMember(
       lastError = error;
     }
   }
-  throw backupInterrupted(lastError instanceof Error ? lastError.message : String(lastError), lastError);
+  throw backupInterrupted(messageOf(lastError), lastError);
 }
 
 async function* piecesFrom(next: () => Promise<Buffer>): AsyncGenerator<Buffer, void, undefined> {

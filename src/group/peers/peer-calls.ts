@@ -11,6 +11,7 @@ import {
   type RecordPage,
   type SubmitRequest,
 } from '../node-port';
+import { messageOf } from '../../platform/error-text';
 
 export const PEER_CALLS = {
   /** Asks for a node's identity and the rules version that it supports. Nodes without a cluster respond too. */
@@ -278,9 +279,7 @@ export function decodeJson(body: Buffer): Readonly<Record<string, unknown>> {
   try {
     value = JSON.parse(body.toString('utf8'));
   } catch (error) {
-    throw new PeerBodyError(
-      `A peer sent a body that is not JSON: ${error instanceof Error ? error.message : String(error)}`,
-    );
+    throw new PeerBodyError(`A peer sent a body that is not JSON: ${messageOf(error)}`);
   }
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {
     throw new PeerBodyError('A peer sent a JSON body that is not an object.');

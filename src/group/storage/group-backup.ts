@@ -89,7 +89,11 @@ export class GroupBackup {
     this.running = true;
     const release = this.options.snapshotter.holdLog();
     let reader: SnapshotReader | undefined;
+    let isClosed = false;
     const close = async (): Promise<void> => {
+      // By the time of a second call, `running` may belong to the next backup.
+      if (isClosed) return;
+      isClosed = true;
       release();
       this.running = false;
       await reader?.close();

@@ -25,9 +25,10 @@
 import { u128FromBytes } from './amounts';
 import { invariant } from '../invariant';
 import { ResultCode } from './result-codes';
-import { highWord, joinSigned, joinWords, lowWord } from './words';
+import { highWord, joinSigned, joinWords, lowWord, wordsOf } from './words';
+import { OUTCOME_ROW_BYTES } from '../../log/outcome-size';
 
-export const OUTCOME_ROW_BYTES = 64;
+export { OUTCOME_ROW_BYTES };
 export const OUTCOME_ROW_WORDS = 16;
 /** Multiplier for the upper 8 bits of the 32-bit hold number. The lower 24 bits are stored next to the scale. */
 const HOLD_UPPER_FACTOR = 1 << 24;
@@ -134,7 +135,7 @@ const CHECKSUM_INDEX = OUTCOME_ROW_WORDS - 1;
  */
 export function writeOutcomeChecksums(rows: Buffer, firstOffset: number): void {
   invariant(isAligned(rows), 'Outcome checksums are written in place, so the rows must be aligned to four bytes.');
-  const words = wordsOf(rows);
+  const words = wordsOf(rows, rows.length);
   for (let at = 0, offset = firstOffset; at < words.length; at += OUTCOME_ROW_WORDS, offset++) {
     if (words[at] !== 0) words[at + CHECKSUM_INDEX] = rowChecksum(words, at, offset);
   }
@@ -145,7 +146,7 @@ export function writeOutcomeChecksums(rows: Buffer, firstOffset: number): void {
  * as missing, not as corrupt.
  */
 export function firstCorruptOutcome(rows: Buffer, firstOffset: number): number {
-  const words = wordsOf(rows);
+  const words = wordsOf(rows, rows.length);
   for (let at = 0, offset = firstOffset; at < words.length; at += OUTCOME_ROW_WORDS, offset++) {
     if (words[at + CHECKSUM_INDEX] === rowChecksum(words, at, offset)) continue;
     for (let word = at; word < at + OUTCOME_ROW_WORDS; word++) {
@@ -167,12 +168,6 @@ function rowChecksum(words: Uint32Array, at: number, offset: number): number {
     mixed ^= mixed >>> 15;
   }
   return mixed >>> 0;
-}
-
-/** Returns the rows as 32-bit words: a view if they are aligned, and a copy otherwise. */
-function wordsOf(rows: Buffer): Uint32Array {
-  const { buffer, byteOffset, length } = isAligned(rows) ? rows : Uint8Array.from(rows);
-  return new Uint32Array(buffer, byteOffset, length / Uint32Array.BYTES_PER_ELEMENT);
 }
 
 function isAligned(rows: Buffer): boolean {

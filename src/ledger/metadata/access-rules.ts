@@ -26,30 +26,26 @@ export class AccessRules {
     const bytes = Buffer.byteLength(name);
     const isValid = bytes > 0 && bytes <= NAME_MAX_BYTES && hash.length === KEY_HASH_BYTES;
     const existing = access.findByName(name);
-    if (!isValid) writeResult(context, ResultCode.MALFORMED_RECORD);
-    else if (existing?.hash.equals(hash) === true) writeResult(context, ResultCode.OK, OutcomeFlag.REPLAYED);
-    else if (existing || access.findByHash(hash)) writeResult(context, ResultCode.EXISTS);
-    else if (access.count >= MAX_ACCESS_KEYS) writeResult(context, ResultCode.LIMIT_VIOLATED);
+    if (!isValid) context.writeResult(ResultCode.MALFORMED_RECORD);
+    else if (existing?.hash.equals(hash) === true) context.writeResult(ResultCode.OK, OutcomeFlag.REPLAYED);
+    else if (existing || access.findByHash(hash)) context.writeResult(ResultCode.EXISTS);
+    else if (access.count >= MAX_ACCESS_KEYS) context.writeResult(ResultCode.LIMIT_VIOLATED);
     else {
       access.add({ name, hash, createdBy, createdAt: context.time });
-      writeResult(context, ResultCode.OK);
+      context.writeResult(ResultCode.OK);
     }
   }
 
   revokeKey({ name }: RevokeAccessKeyCommand, context: ApplyContext): void {
     const key = this.access.findByName(name);
-    if (!key) return writeResult(context, ResultCode.ACCOUNT_NOT_FOUND);
+    if (!key) return context.writeResult(ResultCode.ACCOUNT_NOT_FOUND);
     this.access.remove(key);
-    writeResult(context, ResultCode.OK);
+    context.writeResult(ResultCode.OK);
   }
 
   setPolicy({ policy }: SetAccessPolicyCommand, context: ApplyContext): void {
-    if (Buffer.byteLength(policy) > POLICY_MAX_BYTES) return writeResult(context, ResultCode.MALFORMED_RECORD);
+    if (Buffer.byteLength(policy) > POLICY_MAX_BYTES) return context.writeResult(ResultCode.MALFORMED_RECORD);
     this.access.policy = policy;
-    writeResult(context, ResultCode.OK);
+    context.writeResult(ResultCode.OK);
   }
-}
-
-function writeResult(context: ApplyContext, result: ResultCode, flags = 0): void {
-  context.write(result, flags, 0, 0, undefined);
 }

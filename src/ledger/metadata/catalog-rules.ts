@@ -28,23 +28,23 @@ export class CatalogRules {
   createStream({ name, partitions }: CreateStreamCommand, context: ApplyContext): void {
     const { catalog } = this;
     if (!isStreamName(name) || !(partitions >= 1 && partitions <= MAX_STREAM_PARTITIONS)) {
-      return writeResult(context, ResultCode.MALFORMED_RECORD);
+      return context.writeResult(ResultCode.MALFORMED_RECORD);
     }
     const existing = catalog.stream(name);
-    if (existing?.partitions.length === partitions) return writeResult(context, ResultCode.OK, OutcomeFlag.REPLAYED);
-    if (existing) return writeResult(context, ResultCode.EXISTS);
+    if (existing?.partitions.length === partitions) return context.writeResult(ResultCode.OK, OutcomeFlag.REPLAYED);
+    if (existing) return context.writeResult(ResultCode.EXISTS);
     if (catalog.streamCount >= MAX_STREAMS || catalog.groupCount + partitions > MAX_GROUPS) {
-      return writeResult(context, ResultCode.LIMIT_VIOLATED);
+      return context.writeResult(ResultCode.LIMIT_VIOLATED);
     }
     catalog.create(name, partitions, context.time);
-    writeResult(context, ResultCode.OK);
+    context.writeResult(ResultCode.OK);
   }
 
   deleteStream({ name }: DeleteStreamCommand, context: ApplyContext): void {
-    if (!this.catalog.stream(name)) return writeResult(context, ResultCode.ACCOUNT_NOT_FOUND);
+    if (!this.catalog.stream(name)) return context.writeResult(ResultCode.ACCOUNT_NOT_FOUND);
     this.catalog.delete(name);
     this.positions.deleteStream(name);
-    writeResult(context, ResultCode.OK);
+    context.writeResult(ResultCode.OK);
   }
 
   /** A ledger partition is added to the catalog by its first placement. A stream's partition must already be there. */
@@ -53,22 +53,18 @@ export class CatalogRules {
     const sorted = [...new Set(members)].sort();
     const areValid = sorted.every((id) => id !== '' && Buffer.byteLength(id) <= NODE_ID_MAX_BYTES);
     if (group < 1 || sorted.length === 0 || sorted.length > MAX_GROUP_MEMBERS || !areValid) {
-      return writeResult(context, ResultCode.MALFORMED_RECORD);
+      return context.writeResult(ResultCode.MALFORMED_RECORD);
     }
     const existing = catalog.group(group);
-    if (!existing && group >= FIRST_STREAM_GROUP) return writeResult(context, ResultCode.ACCOUNT_NOT_FOUND);
-    if (!existing && catalog.groupCount >= MAX_GROUPS) return writeResult(context, ResultCode.LIMIT_VIOLATED);
+    if (!existing && group >= FIRST_STREAM_GROUP) return context.writeResult(ResultCode.ACCOUNT_NOT_FOUND);
+    if (!existing && catalog.groupCount >= MAX_GROUPS) return context.writeResult(ResultCode.LIMIT_VIOLATED);
     const placement = existing ?? { group, stream: '', partition: group, members: [] };
-    if (areEqualLists(placement.members, sorted)) return writeResult(context, ResultCode.OK, OutcomeFlag.REPLAYED);
+    if (areEqualLists(placement.members, sorted)) return context.writeResult(ResultCode.OK, OutcomeFlag.REPLAYED);
     catalog.setGroup({ ...placement, members: sorted, isBootstrap: placement.members.length === 0 });
-    writeResult(context, ResultCode.OK);
+    context.writeResult(ResultCode.OK);
   }
 }
 
 function areEqualLists(left: readonly string[], right: readonly string[]): boolean {
   return left.length === right.length && left.every((text, i) => text === right[i]);
-}
-
-function writeResult(context: ApplyContext, result: ResultCode, flags = 0): void {
-  context.write(result, flags, 0, 0, undefined);
 }

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { readInteger } from '../commands/int64';
 
 const PAGE_BYTES = 64 << 10;
 /** Size of an entry's header: u64 offset, u64 time, u8 length of the key. */
@@ -149,8 +150,4 @@ export class IdempotencyKeyTable {
  */
 function digestAt(at: number): number {
   return Math.floor(at / HEADER_BYTES) * DIGEST_BYTES;
-}
-
-function readInteger(bytes: Buffer, at: number): number {
-  return Number(bytes.readBigUInt64LE(at));
 }

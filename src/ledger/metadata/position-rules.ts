@@ -27,15 +27,15 @@ export class PositionRules {
 
   commit({ consumer, stream, positions }: CommitPositionsCommand, context: ApplyContext): void {
     const partitions = stream === '' ? ledgerPartitions(positions) : this.catalog.partitionsOf(stream);
-    if (!isStreamName(consumer)) return writeResult(context, ResultCode.MALFORMED_RECORD);
-    if (partitions === undefined) return writeResult(context, ResultCode.ACCOUNT_NOT_FOUND);
+    if (!isStreamName(consumer)) return context.writeResult(ResultCode.MALFORMED_RECORD);
+    if (partitions === undefined) return context.writeResult(ResultCode.ACCOUNT_NOT_FOUND);
     const isValid = ({ partition, epoch, nextOffset }: PartitionPosition): boolean =>
       partition < partitions && epoch <= MAX_EPOCH && Number.isSafeInteger(nextOffset);
-    if (!positions.every(isValid)) return writeResult(context, ResultCode.MALFORMED_RECORD);
+    if (!positions.every(isValid)) return context.writeResult(ResultCode.MALFORMED_RECORD);
     const known = this.table.find(consumer, stream);
     const addedPartitions = partitions - (known?.epochs.length ?? 0);
     if (addedPartitions > 0 && this.table.partitions + addedPartitions > MAX_POSITIONS) {
-      return writeResult(context, ResultCode.LIMIT_VIOLATED);
+      return context.writeResult(ResultCode.LIMIT_VIOLATED);
     }
     const { epochs, offsets } = known
       ? this.table.extend(known, partitions)
@@ -47,13 +47,13 @@ export class PositionRules {
       else if (epoch > current) epochs[partition] = epoch;
       else offsets[partition] = nextOffset;
     }
-    writeResult(context, result);
+    context.writeResult(result);
   }
 
   delete({ consumer, stream }: DeleteConsumerCommand, context: ApplyContext): void {
-    if (!this.table.find(consumer, stream)) return writeResult(context, ResultCode.ACCOUNT_NOT_FOUND);
+    if (!this.table.find(consumer, stream)) return context.writeResult(ResultCode.ACCOUNT_NOT_FOUND);
     this.table.delete(consumer, stream);
-    writeResult(context, ResultCode.OK);
+    context.writeResult(ResultCode.OK);
   }
 }
 
@@ -61,8 +61,4 @@ export class PositionRules {
 function ledgerPartitions(positions: readonly PartitionPosition[]): number {
   const required = Math.max(0, ...positions.map(({ partition }) => partition)) + 1;
   return Math.min(required, MAX_LEDGER_PARTITIONS);
-}
-
-function writeResult(context: ApplyContext, result: ResultCode): void {
-  context.write(result, 0, 0, 0, undefined);
 }

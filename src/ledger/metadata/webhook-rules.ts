@@ -53,14 +53,14 @@ export class WebhookRules {
   private create(command: CreateWebhookCommand, context: ApplyContext): void {
     const { webhooks, positions, nextOffset } = this.tables;
     const { name, url, secret, filter, from, others = [], createdBy } = command;
-    if (!isValid(command)) return writeResult(context, ResultCode.MALFORMED_RECORD);
+    if (!isValid(command)) return context.writeResult(ResultCode.MALFORMED_RECORD);
     const existing = webhooks.find(name);
     if (existing) {
       const isRepeat = existing.secret.equals(secret);
-      return writeResult(context, isRepeat ? ResultCode.OK : ResultCode.EXISTS, isRepeat ? OutcomeFlag.REPLAYED : 0);
+      return context.writeResult(isRepeat ? ResultCode.OK : ResultCode.EXISTS, isRepeat ? OutcomeFlag.REPLAYED : 0);
     }
     if (webhooks.count >= MAX_WEBHOOKS || positions.partitions + others.length >= MAX_POSITIONS) {
-      return writeResult(context, ResultCode.LIMIT_VIOLATED);
+      return context.writeResult(ResultCode.LIMIT_VIOLATED);
     }
     const { time } = context;
     webhooks.set({
@@ -84,43 +84,43 @@ export class WebhookRules {
     position.epochs.forEach(
       (previousEpoch, partition) => (position.epochs[partition] = Math.max(previousEpoch, epoch)),
     );
-    writeResult(context, ResultCode.OK);
+    context.writeResult(ResultCode.OK);
   }
 
   private delete({ name }: DeleteWebhookCommand, context: ApplyContext): void {
     const { webhooks, positions } = this.tables;
-    if (!webhooks.find(name)) return writeResult(context, ResultCode.ACCOUNT_NOT_FOUND);
+    if (!webhooks.find(name)) return context.writeResult(ResultCode.ACCOUNT_NOT_FOUND);
     webhooks.remove(name);
     positions.delete(consumerOfWebhook(name), '');
-    writeResult(context, ResultCode.OK);
+    context.writeResult(ResultCode.OK);
   }
 
   /** Keeps all unexpired secrets, because the receiver may never have received the latest one. */
   private rotate({ name, secret, overlapMs }: RotateWebhookSecretCommand, context: ApplyContext): void {
     if (secret.length !== WEBHOOK_SECRET_BYTES || overlapMs > MAX_SECRET_OVERLAP_MS) {
-      return writeResult(context, ResultCode.MALFORMED_RECORD);
+      return context.writeResult(ResultCode.MALFORMED_RECORD);
     }
     const webhook = this.tables.webhooks.find(name);
-    if (!webhook) return writeResult(context, ResultCode.ACCOUNT_NOT_FOUND);
-    if (webhook.secret.equals(secret)) return writeResult(context, ResultCode.OK, OutcomeFlag.REPLAYED);
+    if (!webhook) return context.writeResult(ResultCode.ACCOUNT_NOT_FOUND);
+    if (webhook.secret.equals(secret)) return context.writeResult(ResultCode.OK, OutcomeFlag.REPLAYED);
     const end = context.time + overlapMs * MICROS_PER_MS;
     const oldSecrets = [{ secret: webhook.secret, expiresAt: end }, ...webhook.oldSecrets]
       .map((old) => ({ ...old, expiresAt: Math.min(old.expiresAt, end) }))
       .filter(({ expiresAt }) => expiresAt > context.time)
       .slice(0, MAX_OLD_SECRETS);
     this.tables.webhooks.set({ ...webhook, secret, oldSecrets });
-    writeResult(context, ResultCode.OK);
+    context.writeResult(ResultCode.OK);
   }
 
   private report({ name, state, reason }: ReportWebhookCommand, context: ApplyContext): void {
     const webhook = this.tables.webhooks.find(name);
     if (!STATES.has(state) || Buffer.byteLength(reason) > WEBHOOK_REASON_MAX_BYTES) {
-      return writeResult(context, ResultCode.MALFORMED_RECORD);
+      return context.writeResult(ResultCode.MALFORMED_RECORD);
     }
-    if (!webhook) return writeResult(context, ResultCode.ACCOUNT_NOT_FOUND);
+    if (!webhook) return context.writeResult(ResultCode.ACCOUNT_NOT_FOUND);
     const since = webhook.state === state ? webhook.since : context.time;
     this.tables.webhooks.set({ ...webhook, state: state as Webhook['state'], reason, since });
-    writeResult(context, ResultCode.OK);
+    context.writeResult(ResultCode.OK);
   }
 }
 
@@ -134,8 +134,4 @@ function isValid({ name, url, secret, filter, others = [] }: CreateWebhookComman
     filter.length <= WEBHOOK_FILTER_MAX_BYTES &&
     others.length < MAX_LEDGER_PARTITIONS
   );
-}
-
-function writeResult(context: ApplyContext, result: ResultCode, flags = 0): void {
-  context.write(result, flags, 0, 0, undefined);
 }

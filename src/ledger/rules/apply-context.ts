@@ -57,6 +57,11 @@ export class ApplyContext {
     this.setOffsetAndTime(this.offset, this.time);
   }
 
+  /** Writes the outcome of a command that concerns no account and no ledger. */
+  writeResult(result: ResultCode, flags = 0): void {
+    this.write(result, flags, 0, 0, undefined);
+  }
+
   /** Sets the amount that was moved, held or released. The outcome's flags say which of these applies. */
   setAmount(words: Uint32Array, from: number): void {
     for (let i = 0; i < 4; i++) this.rows[this.at + 8 + i] = words[from + i] as number;

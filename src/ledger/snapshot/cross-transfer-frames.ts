@@ -14,6 +14,7 @@ import {
 } from '../tables/cross-transfer-table';
 import { type ProposalResponse } from '../tables/proposal-table';
 import { type Tables } from '../tables/tables';
+import { readInteger, writeInteger } from '../commands/int64';
 
 /**
  * Snapshot frames for the cross-partition transfers that are in progress:
@@ -226,12 +227,4 @@ function decodeIncoming(body: Buffer): IncomingCrossTransfer {
     result: body.readUInt8(41),
     transfer: Buffer.from(body.subarray(INCOMING_BYTES)),
   };
-}
-
-function writeInteger(bytes: Buffer, value: number, at: number): void {
-  bytes.writeBigInt64LE(BigInt(value), at);
-}
-
-function readInteger(bytes: Buffer, at: number): number {
-  return Number(bytes.readBigInt64LE(at));
 }

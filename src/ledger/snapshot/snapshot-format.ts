@@ -33,6 +33,7 @@ import { type LedgerEntry } from '../tables/ledger-table';
 import { type SubjectTable } from '../tables/subject-table';
 import { RESULT_CODE_COUNT } from '../commands/result-codes';
 import { type Tables } from '../tables/tables';
+import { readInteger, writeInteger } from '../commands/int64';
 
 export const FrameKind = {
   HEAD: 1,
@@ -256,12 +257,4 @@ export function decodeSubjects(bytes: Buffer, subjects: SubjectTable): void {
     }
     at = end;
   }
-}
-
-function writeInteger(bytes: Buffer, value: number, at: number): void {
-  bytes.writeBigInt64LE(BigInt(value), at);
-}
-
-function readInteger(bytes: Buffer, at: number): number {
-  return Number(bytes.readBigInt64LE(at));
 }

@@ -132,7 +132,7 @@ export class SnapshotReader {
       case FrameKind.COLD:
         return restoreRows(tables.accounts.cold, body);
       case FrameKind.ARENA:
-        if (!tables.arena.restorePage(body)) throw invalidPageError(kind);
+        if (!tables.arena.restorePage(body)) throw invalidPageError(body.length);
         return;
       case FrameKind.TRANSFERS:
         return restoreRows(tables.transfers.rows, body);

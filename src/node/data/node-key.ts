@@ -11,6 +11,7 @@ import { join } from 'node:path';
 import { rawPublicKey } from '../../proof/signed-head';
 import { NodeFiles } from '../../platform/node-files';
 import { StartupError } from '../../platform/startup-error';
+import { messageOf } from '../../platform/error-text';
 
 export const KEY_FILE = 'node.key';
 const OWNER_ONLY = 0o600;
@@ -71,7 +72,7 @@ async function readIfExists(path: string): Promise<string | undefined> {
     return await readFile(path, 'utf8');
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
-    throw new StartupError(`${path} cannot be read: ${error instanceof Error ? error.message : String(error)}`, 1);
+    throw new StartupError(`${path} cannot be read: ${messageOf(error)}`, 1);
   }
 }
 

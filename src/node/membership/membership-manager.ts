@@ -5,6 +5,7 @@ import type { Replica } from '../../raft/replica/replica';
 import { nextMembershipAction, type Candidate, type MembershipAction } from './membership-policy';
 import { newestMembers } from './newest-members';
 import { PEER_CALLS, decodeJson, encodeJson, rulesVersionField, textField } from '../../group/peers/peer-calls';
+import { messageOf } from '../../platform/error-text';
 
 export interface MembershipManagerOptions {
   readonly replica: Pick<Replica, 'id' | 'isLeader' | 'status' | 'changeConfiguration'>;
@@ -80,7 +81,7 @@ export class MembershipManager {
   }
 
   private logError(nodeId: string, error: unknown): void {
-    const text = error instanceof Error ? error.message : String(error);
+    const text = messageOf(error);
     if (this.lastErrors.get(nodeId) === text) return;
     if (this.lastErrors.size >= MAX_REMEMBERED) this.lastErrors.clear();
     this.lastErrors.set(nodeId, text);

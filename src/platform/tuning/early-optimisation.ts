@@ -6,6 +6,8 @@ const INTERRUPT_BUDGET = 20_000;
 /**
  * Makes V8 optimise functions sooner. By default, a node with a single caller needs several thousand transfers to reach
  * its lowest latency. Only the V8 version in Node.js 20 has this flag; later versions would print an error.
+ *
+ * Measured without this setting: the rate of a single caller kept rising for more than 20 seconds after a start.
  */
 export function optimiseEarly(): void {
   if (process.versions.node.startsWith('20.')) setFlagsFromString(`--interrupt-budget=${INTERRUPT_BUDGET}`);

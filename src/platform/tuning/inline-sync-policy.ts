@@ -21,6 +21,9 @@ const MAX_PAUSE_MS = 60_000;
  * no other sync is in flight, and the time budget that all groups of a node share is not used up. After a slow sync,
  * the next few go to the thread pool, or all syncs for up to a minute if it was very slow.
  *
+ * Measured with 256-byte writes on a virtual machine with two cores: a write and its sync took 27 to 57 µs of CPU time
+ * with the sync inline, and 57 to 85 µs with the sync in the thread pool.
+ *
  * If the disk hangs during an inline sync, the node is unresponsive until the disk recovers: the other nodes elect a
  * new leader, and callers move there. With the sync in the thread pool, the node could send heartbeats and would remain
  * leader, but it could not acknowledge writes either. A disk that often hangs for an election timeout thus blocks a

@@ -10,6 +10,9 @@ const PAUSE_MS = 10_000;
  * faster than handing it to the thread pool. But when the disk falls behind, the kernel blocks writers, and the main
  * thread must not block. A single slow write does not prove that the disk is behind, because the process may just have
  * been preempted, so inline writes are paused only when slow writes exceed a time budget.
+ *
+ * Measured with 256-byte writes on a virtual machine with two cores: the median was 1 µs inline, and 6 to 9 µs in the
+ * thread pool.
  */
 export class InlineWritePolicy {
   private pausedUntil = 0;

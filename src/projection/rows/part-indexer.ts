@@ -1,5 +1,6 @@
 import { type Database, DatabaseLostError } from '../database';
 import { createMissingIndexes, partsWithoutIndexes } from './transfer-parts';
+import { messageOf } from '../../platform/error-text';
 
 /**
  * Builds the large indexes of full table parts on a separate connection while the next part is being loaded, which
@@ -70,7 +71,7 @@ export class PartIndexer {
         await database.close();
       }
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = messageOf(error);
       this.failure = new Error(`The indexes of ledger.${part} could not be made: ${reason}`, { cause: error });
     }
   }

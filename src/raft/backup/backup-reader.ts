@@ -18,6 +18,7 @@ import {
   snapshotBytes,
 } from './backup-format';
 import type { BackedUpEntries, BackupSource } from './backup-source';
+import { OUTCOME_ROW_BYTES } from '../../log/outcome-size';
 
 interface Frame {
   readonly type: number;
@@ -25,8 +26,6 @@ interface Frame {
   /** Byte position of the start of the frame. */
   readonly position: number;
 }
-
-const OUTCOME_ROW_BYTES = 64;
 
 /**
  * Reads a backup and verifies every frame, every batch, the hash chain of the batches, and the END frame. After an

@@ -1,9 +1,7 @@
 import type { BatchHeader } from '../../log/batch';
 import { ReplicaError } from './errors';
 import { rejectProposal, type Proposal } from './proposal-queue';
-
-/** Bytes of one outcome row; see the ledger's outcome rows. */
-const OUTCOME_ROW_BYTES = 64;
+import { OUTCOME_ROW_BYTES } from '../../log/outcome-size';
 
 interface Waiting {
   readonly term: number;

@@ -1,5 +1,6 @@
 import { KeyValuesError, type Change, type KeyValues } from './key-values';
 import { StableStoreError } from './stable-store';
+import { messageOf } from '../../platform/error-text';
 
 type OpenKeyValues = () => Promise<KeyValues>;
 
@@ -91,7 +92,7 @@ export class StableDatabase {
 
 /** The error for a failed write or sync. */
 export function writeFailedError(cause: unknown): StableStoreError {
-  const message = cause instanceof Error ? cause.message : String(cause);
+  const message = messageOf(cause);
   return new StableStoreError('FAILED', `${message}. It is unknown what is on disk now: restart this process.`, {
     cause,
   });
@@ -108,7 +109,7 @@ function openFailedError(error: unknown): StableStoreError {
       cause: error,
     });
   }
-  const message = error instanceof Error ? error.message : String(error);
+  const message = messageOf(error);
   return new StableStoreError(
     'UNREADABLE',
     `${message}. Restore the data directory from a backup, or remove it; then this node returns as a new one.`,

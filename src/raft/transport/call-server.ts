@@ -5,6 +5,7 @@ import { FRAME_HEADER_BYTES, FrameType, type Frame } from './frame';
 import type { FrameConnection } from './frame-connection';
 import type { Hello, Identity } from './hello';
 import { WireFormatError } from './wire-format-error';
+import { messageOf } from '../../platform/error-text';
 
 export interface IncomingCall {
   /** Node id of the caller. */
@@ -95,7 +96,7 @@ export class CallServer {
     } catch (error) {
       if (error instanceof CallError) return error;
       this.environment.log.error({ peer: call.from, group: call.group, err: error }, 'a call from a peer failed');
-      const message = error instanceof Error ? error.message : String(error);
+      const message = messageOf(error);
       return new CallError('INTERNAL', 'HANDLER_FAILED', message, { sent: true });
     }
   }

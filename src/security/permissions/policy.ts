@@ -2,6 +2,7 @@
 import { type Assertion, Enforcer, Helper, type Model, newEnforcer, newModelFromString, Util } from 'casbin';
 import { accountObject, type Action, ACTIONS, EVERYTHING } from './objects';
 import { ReservedNames } from './reserved-names';
+import { messageOf } from '../../platform/error-text';
 
 /** The model that is used if the operator supplies none. It supports roles, and `*` at the end of an object. */
 export const BUILT_IN_MODEL = `
@@ -100,7 +101,7 @@ export class Policy {
       if (policy.isSimpleAllowList || policy.tokenRoles.size === 0) return policy;
       throw new Error(`${ROLE_PREFIX} needs a model that only allows, and matches subjects with == or g()`);
     } catch (error) {
-      throw new PolicyError(`The model cannot be used: ${messageOf(error)}.`, { cause: error });
+      throw new PolicyError(`The model cannot be used: ${clauseOf(error)}.`, { cause: error });
     }
   }
 
@@ -241,7 +242,7 @@ function parseModel(text: string): Model {
   try {
     model = newModelFromString(text);
   } catch (error) {
-    throw new PolicyError(`The model cannot be read: ${messageOf(error)}.`, { cause: error });
+    throw new PolicyError(`The model cannot be read: ${clauseOf(error)}.`, { cause: error });
   }
   const request = definition(model, 'r').tokens.join(', ');
   if (request !== 'r_sub, r_obj, r_act') {
@@ -270,7 +271,7 @@ function readLines(text: string, model: Model, isBuiltInModel: boolean): void {
     try {
       Helper.loadPolicyLine(line, model);
     } catch (error) {
-      throw new PolicyError(`${where}, cannot be read: ${messageOf(error)}.`, { cause: error });
+      throw new PolicyError(`${where}, cannot be read: ${clauseOf(error)}.`, { cause: error });
     }
     const [kind, assertion] = kinds.find(([, { policy }], i) => policy.length > (before[i] ?? 0)) ?? [];
     if (kind === undefined || !assertion) {
@@ -324,6 +325,6 @@ function conditionsOf(matcher: string): ReadonlySet<string> | undefined {
   return new Set(matcher.split('&&').map((condition) => condition.replace(/\s/g, '')));
 }
 
-function messageOf(error: unknown): string {
-  return (error instanceof Error ? error.message : String(error)).replace(/\.$/, '');
+function clauseOf(error: unknown): string {
+  return messageOf(error).replace(/\.$/, '');
 }

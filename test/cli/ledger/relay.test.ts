@@ -7,6 +7,7 @@ test.each([
   ['nats://[::1]:5', { kind: 'nats', servers: ['[::1]:5'] }],
   ['kafka://me:p%40ss%3A@a:1', { kind: 'kafka', servers: ['a:1'], user: 'me', password: 'p@ss:' }],
   ['nats://me:5%@a:1', { kind: 'nats', servers: ['a:1'], user: 'me', password: '5%' }],
+  ['nats://me:%ff@a:1', { kind: 'nats', servers: ['a:1'], user: 'me', password: '%ff' }],
   ...['', 'a:1', 'http://a', 'kafka://', 'kafka://a b', 'kafka://a:1,', 'nats://a/b'].map(
     (text) => [text, undefined] as const,
   ),

@@ -18,6 +18,7 @@ import { linesOf } from '../line-splitter';
 import { type Output } from '../output';
 import { type Session } from '../session';
 import { UsageError } from '../terminal';
+import { addFilterOptions, filterOf, type RecordFilterFlags } from '../record-filter';
 
 interface ProduceFlags {
   readonly stream?: string;
@@ -32,23 +33,13 @@ interface Placement {
   readonly idempotencyKey?: string | undefined;
 }
 
-interface ConsumeFlags {
+interface ConsumeFlags extends RecordFilterFlags {
   readonly stream?: string;
   readonly partition?: number;
   /** Name of the consumer to join. */
   readonly group?: string;
   readonly from?: number;
   readonly follow: boolean;
-  readonly account?: readonly string[];
-  readonly ledger?: readonly string[];
-  readonly result?: readonly string[];
-  readonly command?: readonly string[];
-  readonly type?: number;
-}
-
-/** Accumulates the values of a repeatable option. */
-function collectRepeated(value: string, before: readonly string[] = []): readonly string[] {
-  return [...before, value];
 }
 
 const parsePartition = wholeNumber('--partition', 0, 2 ** 32 - 1);
@@ -66,7 +57,7 @@ export function addRecordCommands(program: Command, session: () => Session): voi
     .option('--stream <name>', 'stream to append to (default: the ledger log)')
     .option('--partition <number>', 'partition to append to (default: chosen by key, or round-robin)', parsePartition)
     .action((value: string | undefined, options: ProduceFlags) => produce(session(), value, options));
-  program
+  const command = program
     .command('consume')
     .description('print records of the log; ledger records are printed as JSON')
     .option('--stream <name>', 'stream to read (default: the ledger log)')
@@ -80,11 +71,8 @@ export function addRecordCommands(program: Command, session: () => Session): voi
       'first offset (default: the oldest retained offset)',
       wholeNumber('--from', 0, 2 ** 53 - 1),
     )
-    .option('--follow', 'keep waiting for new records until Ctrl-C', false)
-    .option('--account <name>', 'only records about this account; can be repeated', collectRepeated)
-    .option('--ledger <code>', 'only records of this ledger; can be repeated', collectRepeated)
-    .option('--result <name>', 'only records with this result, such as ok; can be repeated', collectRepeated)
-    .option('--command <name>', 'only records with this command, such as transfer; can be repeated', collectRepeated)
+    .option('--follow', 'keep waiting for new records until Ctrl-C', false);
+  addFilterOptions(command)
     .option(
       '--type <number>',
       'only records of this type: 0 for values, 1 for ledger records',
@@ -253,18 +241,6 @@ function progressOptions(session: Session, from: number, options: ConsumeFlags):
 
 function missingStreamError(): UsageError {
   return new UsageError('--partition: name a --stream too; records go only to partition 0 of the default stream');
-}
-
-/** Returns undefined if no filter option was given. */
-function filterOf({ account, ledger, result, command, type }: ConsumeFlags): RecordFilter | undefined {
-  if ([account, ledger, result, command, type].every((given) => given === undefined)) return undefined;
-  return {
-    ...(account && { accounts: account }),
-    ...(ledger && { ledgers: ledger }),
-    ...(result && { results: result }),
-    ...(command && { commands: command }),
-    ...(type !== undefined && { types: [type] }),
-  };
 }
 
 /** Returns the range of offsets to read. With --follow, the end is Infinity. */

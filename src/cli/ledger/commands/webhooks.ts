@@ -1,20 +1,14 @@
 /** The `webhook` subcommands: create, list, describe, pause, resume, rotate-secret and delete. */
 import { type Command } from 'commander';
-import { type RecordFilter, type WebhookView } from '../../../client';
+import { type WebhookView } from '../../../client';
 import { durationMs, wholeNumber } from '../arguments';
 import { timeText } from '../output';
 import { type Session } from '../session';
 import { Refused } from '../terminal';
+import { addFilterOptions, filterOf, type RecordFilterFlags } from '../record-filter';
 
 interface CreateFlags extends RecordFilterFlags {
   readonly from?: number;
-}
-
-interface RecordFilterFlags {
-  readonly account?: readonly string[];
-  readonly ledger?: readonly string[];
-  readonly result?: readonly string[];
-  readonly command?: readonly string[];
 }
 
 interface ShowFlags {
@@ -23,22 +17,14 @@ interface ShowFlags {
 
 const FULL_URLS_HELP = 'also show the parts of URLs that may be credentials';
 
-/** Accumulates the values of a repeatable option. */
-function collectRepeated(value: string, before: readonly string[] = []): readonly string[] {
-  return [...before, value];
-}
-
 export function addWebhookCommands(program: Command, session: () => Session): void {
   const webhook = program.command('webhook').description('manage webhooks: URLs that new records are posted to');
-  webhook
+  const createCommand = webhook
     .command('create')
     .description('create a webhook and print its signing secret, which is shown only once')
     .argument('<name>', '1 to 100 letters, digits, ".", "_" and "-"')
-    .argument('<url>', 'URL to post records to; the nodes must allow it with --webhook-allow')
-    .option('--account <name>', 'only records about this account; can be repeated', collectRepeated)
-    .option('--ledger <code>', 'only records of this ledger; can be repeated', collectRepeated)
-    .option('--result <name>', 'only records with this result, such as ok; can be repeated', collectRepeated)
-    .option('--command <name>', 'only records with this command, such as transfer; can be repeated', collectRepeated)
+    .argument('<url>', 'URL to post records to; the nodes must allow it with --webhook-allow');
+  addFilterOptions(createCommand)
     .option(
       '--from <offset>',
       'offset of the first record to send (default: only new records)',
@@ -93,17 +79,6 @@ function printSecret(session: Session, name: string, secret: string): void {
   // The secret is the only output on stdout, so that it can be redirected to a file.
   session.output.line(secret);
   session.output.note('Save this secret now. It will not be shown again.');
-}
-
-/** Returns undefined if no filter option was given. */
-function filterOf({ account, ledger, result, command }: RecordFilterFlags): RecordFilter | undefined {
-  if ([account, ledger, result, command].every((given) => given === undefined)) return undefined;
-  return {
-    ...(account && { accounts: account }),
-    ...(ledger && { ledgers: ledger }),
-    ...(result && { results: result }),
-    ...(command && { commands: command }),
-  };
 }
 
 async function list(session: Session, { fullUrls }: ShowFlags): Promise<void> {

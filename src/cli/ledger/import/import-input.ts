@@ -17,6 +17,7 @@ import {
 import { tableOptions } from './formats/table-layout';
 import { type TableOptions } from './formats/table-options';
 import { detectEncoding, headOf, openAsUtf8 } from './formats/text-encoding';
+import { messageOf } from '../../../platform/error-text';
 
 export interface ImportInput {
   readonly stream: Readable;
@@ -130,7 +131,7 @@ function sizeOf(file: string): number {
     const stats = statSync(file);
     if (!stats.isDirectory()) return stats.size;
   } catch (error) {
-    throw new UsageError(`import: ${error instanceof Error ? error.message : String(error)}`);
+    throw new UsageError(`import: ${messageOf(error)}`);
   }
   throw new UsageError(`import: ${file} is a folder`);
 }

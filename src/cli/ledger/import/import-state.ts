@@ -41,9 +41,8 @@ export class ImportState {
     } catch {
       throw invalidStateError;
     }
-    const { format, ...progress } = value as ImportProgress & { readonly format: number };
-    const isValid = format === FORMAT && typeof progress.place.sha256 === 'string' && progress.refusedBytes >= 0;
-    if (!isValid) throw invalidStateError;
+    if (!isStateFile(value)) throw invalidStateError;
+    const { format: _format, ...progress } = value;
     return progress;
   }
 
@@ -56,4 +55,19 @@ export class ImportState {
   remove(): void {
     rmSync(this.path, { force: true });
   }
+}
+
+function isStateFile(value: unknown): value is ImportProgress & { readonly format: number } {
+  if (!isObject(value) || value['format'] !== FORMAT) return false;
+  const { clusterId, reading, place, results, repeats, refusedBytes } = value;
+  if (!isObject(place) || !isObject(results)) return false;
+  const counts = [place['bytes'], place['line'], repeats, refusedBytes, ...Object.values(results)];
+  return (
+    [clusterId, reading, place['sha256']].every((text) => typeof text === 'string') &&
+    counts.every((count) => typeof count === 'number' && count >= 0)
+  );
+}
+
+function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === 'object' && value !== null;
 }

@@ -58,6 +58,11 @@ export function parseBrokerAddress(text: string): BrokerAddress | undefined {
 }
 
 function percentDecode(text: string | undefined): string | undefined {
-  // Text with an invalid percent escape is taken literally.
-  return text !== undefined && /^(?:[^%]|%[0-9A-Fa-f]{2})*$/.test(text) ? decodeURIComponent(text) : text;
+  if (text === undefined) return undefined;
+  try {
+    return decodeURIComponent(text);
+  } catch {
+    // Text whose percent escapes are incomplete or are not UTF-8 is taken literally.
+    return text;
+  }
 }

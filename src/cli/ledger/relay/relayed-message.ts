@@ -1,5 +1,6 @@
 import { type ConsumedRecord, decodeLedgerRecord } from '../../../client';
 import { LEDGER_RECORD } from '../../record-json';
+import { json } from '../output';
 
 /** A record in the form in which it is sent to a broker. */
 export interface RelayedMessage {
@@ -23,7 +24,7 @@ export function messageOf(record: ConsumedRecord, stream: string): RelayedMessag
   return {
     id,
     key: key ?? Buffer.alloc(0),
-    value: isLedgerRecord ? Buffer.from(jsonOf(decodeLedgerRecord(value))) : value,
+    value: isLedgerRecord ? Buffer.from(json(decodeLedgerRecord(value))) : value,
     partition,
     headers: {
       'ledger-id': id,
@@ -33,8 +34,4 @@ export function messageOf(record: ConsumedRecord, stream: string): RelayedMessag
       ...(isLedgerRecord && { 'content-type': 'application/json' }),
     },
   };
-}
-
-function jsonOf(document: object): string {
-  return JSON.stringify(document, (_, item: unknown) => (typeof item === 'bigint' ? item.toString() : item));
 }

@@ -4,6 +4,7 @@ import { parse, stringify } from 'yaml';
 import { UsageError } from '../../terminal';
 import { BUILT_IN_PROFILES } from './built-in-profiles';
 import { type ImportProfile, PROFILE_SCHEMA } from './import-profile';
+import { messageOf } from '../../../../platform/error-text';
 
 /** @param name the name of a built-in profile, or the path of a profile file */
 export function loadProfile(name: string): ImportProfile {
@@ -18,9 +19,7 @@ export function loadProfile(name: string): ImportProfile {
     // The failsafe schema keeps every scalar as a string, so that 0012 is not converted to a number.
     value = parse(readFileSync(name, 'utf8'), { schema: 'failsafe' }) ?? {};
   } catch (error) {
-    throw new UsageError(
-      `--profile: ${name} is not valid YAML: ${error instanceof Error ? error.message : String(error)}`,
-    );
+    throw new UsageError(`--profile: ${name} is not valid YAML: ${messageOf(error)}`);
   }
   const read = PROFILE_SCHEMA.safeParse(value);
   if (read.success) return read.data;
