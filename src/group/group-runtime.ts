@@ -45,7 +45,8 @@ import { serveSnapshots, snapshotTransfer } from './peers/snapshot-calls';
 import { StateMonitor } from './integrity/state-monitor';
 import { StorageMaintenance } from './storage/storage-maintenance';
 import { TransferProofs } from './integrity/transfer-proofs';
-import { type CrossTransferWrites, WriteForwarding, type WriteTracing } from './write-forwarding';
+import { WriteForwarding } from './write-forwarding';
+import { type LeaderWrite, leaderWrite, type ResumeTraces } from './leader-write';
 
 export interface GroupOptions extends Omit<GroupStorageOptions, 'space'> {
   readonly config: GroupStorageOptions['config'] & {
@@ -66,10 +67,10 @@ export interface GroupOptions extends Omit<GroupStorageOptions, 'space'> {
   readonly livePeers: () => readonly NodeId[];
   /** The node's disk space monitor, if there is one already. Otherwise the group opens its own. */
   readonly disk?: WatchedDisk | undefined;
-  /** Hooks for cross-partition transfers. */
-  readonly crossTransfers?: CrossTransferWrites | undefined;
+  /** Wraps the write of the leader. A partition of the ledger completes its cross-partition transfers this way. */
+  readonly wrapWrite?: ((write: LeaderWrite) => LeaderWrite) | undefined;
   /** Resumes the traces of a forwarded write. Undefined if tracing is off. */
-  readonly resumeTraces?: WriteTracing['resume'] | undefined;
+  readonly resumeTraces?: ResumeTraces | undefined;
   /** The size limit that the proposal queues of several groups on this node share. */
   readonly sharedQueue?: SharedQueue | undefined;
   /** Schedules the replica's periodic work. Defaults to the environment's scheduler. */
@@ -111,6 +112,8 @@ export class GroupRuntime {
   readonly appliedSignal: ChangeSignal;
   /** Notified when the leader changes. */
   readonly leaderSignal: ChangeSignal;
+  /** Commits a write without forwarding it, so it fails unless this node is the leader. */
+  readonly write: LeaderWrite;
   readonly writes: WriteForwarding;
   readonly barrier: ReadBarrier;
   readonly records: RecordReader;
@@ -135,7 +138,7 @@ export class GroupRuntime {
     private readonly storage: GroupStorage,
     readonly space: WatchedDisk,
   ) {
-    const { group, data, transport, events, nameOf, livePeers, crossTransfers, resumeTraces: resume } = options;
+    const { group, data, transport, events, nameOf, livePeers, wrapWrite, resumeTraces } = options;
     const { log, machine, outcomes } = storage;
     const { environment = systemEnvironment } = options;
     this.environment = environment;
@@ -151,16 +154,11 @@ export class GroupRuntime {
     const now = (): number => this.now();
     const leaderChange = (millis: number): Promise<void> => this.leaderSignal.next(millis);
     const rulesVersion = (): number => machine.rulesVersion;
-    this.writes = new WriteForwarding({
-      replica,
-      call,
-      nameOf,
-      now,
-      rulesVersion,
-      leaderChange,
-      crossTransfers,
-      tracing: resume && { group, committedAt: () => replica.committedAt, resume },
-    });
+    const tracing = resumeTraces && { group, now, committedAt: () => replica.committedAt };
+    const plainWrite = leaderWrite({ replica, nameOf, tracing });
+    const write = wrapWrite?.(plainWrite) ?? plainWrite;
+    this.write = write;
+    this.writes = new WriteForwarding({ replica, write, call, nameOf, now, rulesVersion, leaderChange, resumeTraces });
     this.barrier = new ReadBarrier(replica, group, () => data.clusterId);
     this.leadership = new Leadership({ replica, call });
     this.memberChanges = this.makeMemberChanges(call);

@@ -133,12 +133,7 @@ export class LedgerMachine implements StateMachine {
     for (const part of rowsToStore(batch, rows)) this.outcomes.write(part.offset, part.rows);
   }
 
-  /** See LedgerState.dryRun. Nothing is written, and the state stays as it is. */
-  dryRun<T>(time: number, payload: Buffer, inspect: (outcomes: Buffer) => T): T {
-    return this.state.dryRun(time, payload, inspect);
-  }
-
-  /** Like `dryRun`, but for several chunks in sequence. Delegates to LedgerState. */
+  /** See LedgerState.dryRunSteps. Nothing is written, and the state stays as it is. */
   runDryRun<T>(time: number, work: (apply: (chunk: Buffer) => Buffer) => T): T {
     return this.state.dryRunSteps(time, work);
   }

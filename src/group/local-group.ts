@@ -42,17 +42,12 @@ const WAIT_SLICE_MS = 60_000;
 export class LocalGroup implements GroupPort {
   constructor(private readonly options: LocalGroupOptions) {}
 
-  get ledger(): LedgerReader {
+  get reader(): LedgerReader {
     return this.options.open()?.machine.reader ?? this.options.emptyReader;
   }
 
   submit(request: SubmitRequest, deadlineMs: number): Promise<Committed> {
     return this.options.running().writes.submit(request, deadlineMs);
-  }
-
-  dryRun<T>(chunk: Buffer, inspect: (outcomes: Buffer) => T): T {
-    const { machine, replica } = this.options.running();
-    return machine.dryRun(replica.logMicros(), chunk, inspect);
   }
 
   runDryRun<T>(work: (apply: (chunk: Buffer) => Buffer) => T): T {

@@ -1,20 +1,14 @@
 /**
- * The interface between the APIs (gRPC and HTTP) and the node. The APIs decode, call this, and encode. NodeService implements it.
+ * The interface of one Raft group, and the values that pass between the APIs and the node.
  *
  * Times are microseconds since the Unix epoch. `deadlineMs` is the time that is left, in milliseconds. A method that takes longer
  * rejects with a `NodeError`.
  */
-import { type Command } from '../ledger/commands/commands';
-import { type OutcomeRow } from '../ledger/commands/outcome-row';
-import { type ResultInfo } from '../ledger/commands/result-codes';
-import { type HistoryResultOf, type AsOf, type HistoryQuery } from '../ledger/history';
 import { type LedgerReader } from '../ledger/reader';
 import { type Continuation } from '../proof/consistency-proof';
 import { type SignedHead } from '../proof/signed-head';
 import { type ProofKind, type TransferProof } from '../proof/transfer-proof';
-import { type TargetRules } from '../security/allowed-targets';
 import { type Limits } from './limits';
-import { type WriteTimes } from './write-times';
 
 export interface NodeInfo {
   /** 32 hexadecimal digits. */
@@ -269,7 +263,7 @@ export interface DryRun {
 /** One Raft group, as callers see it: a partition of the ledger or of a stream. */
 export interface GroupPort {
   /** The applied state. It doesn't change during one turn of the event loop. */
-  readonly ledger: LedgerReader;
+  readonly reader: LedgerReader;
 
   /**
    * Commits one chunk. A follower forwards the chunk to the leader, but never resends it if the first attempt may have
@@ -277,20 +271,14 @@ export interface GroupPort {
    */
   submit(request: SubmitRequest, deadlineMs: number): Promise<Committed>;
   /**
-   * Temporarily applies a chunk of ledger records (transfers and new accounts) to this node's state, within one event
-   * loop turn. While `inspect` runs, `ledger` shows the resulting state. Afterwards the records are rolled back.
+   * Temporarily applies chunks of ledger records to this node's state, within one turn of the event loop. `apply`
+   * returns the outcomes of each chunk. While `work` runs, `reader` shows the resulting state. Afterwards the records
+   * are rolled back.
    */
-  dryRun?<T>(chunk: Buffer, inspect: (outcomes: Buffer) => T): T;
-  /** Like `dryRun`, but for several chunks in sequence. `apply` returns the outcomes of each chunk. */
   runDryRun?<T>(work: (apply: (chunk: Buffer) => Buffer) => T): T;
   /** Resolves when the applied state of this node is recent enough. */
   barrier(consistency: Consistency, deadlineMs: number): Promise<void>;
   position(): NodePosition;
-  /**
-   * Runs a history query against the projection, once the projection has reached `needs`. Rejects if there is no
-   * projection.
-   */
-  history?<Q extends HistoryQuery>(question: Q, needs: AsOf, deadlineMs: number): Promise<HistoryResultOf<Q>>;
   /** Returns a consistency token for `AT_LEAST` reads that must see everything up to `index`. */
   tokenFor(index: number): string;
 
@@ -317,71 +305,10 @@ export interface GroupPort {
 }
 
 /** The interface for reading from a group, or from a whole ledger. */
-export type ReadPort = Pick<GroupPort, 'ledger' | 'barrier' | 'position'>;
+export type ReadPort = Pick<GroupPort, 'reader' | 'barrier' | 'position'>;
 
 /** A ReadPort that can also wait for changes. */
 export type WatchPort = ReadPort & Pick<GroupPort, 'waitForOffset'>;
-
-/** Combined result of a write to several partitions. */
-export interface PartitionedResult {
-  /**
-   * One outcome per command, in order. A command that was refused before it reached a log has a ResultInfo with the
-   * reason.
-   */
-  readonly outcomes: readonly (OutcomeRow | ResultInfo)[];
-  readonly token: string;
-  /** Offset of the last command in its partition's log; -1 if it has none. */
-  readonly offset: number;
-  /** Offset of the first command if all commands went to one partition; otherwise -1. */
-  readonly baseOffset: number;
-  /** Time of the last batch; 0 if nothing reached a log. */
-  readonly time: number;
-}
-
-/** Result of submitting packed rows. */
-export interface PackedResult {
-  /** One outcome row per submitted row, in the same order. */
-  readonly outcomes: Buffer;
-  readonly token: string;
-  /** Offset of the first row if all rows went to one partition; otherwise -1. */
-  readonly baseOffset: number;
-  /** Time of the last batch. */
-  readonly time: number;
-}
-
-/** The ledger of a cluster with several partitions. Partition N is Raft group N. */
-export interface LedgerPartitions {
-  readonly count: number;
-  /**
-   * Returns a port for reading the given accounts. It waits only for their partitions, and reports positions only in
-   * those. Each watch needs its own port.
-   * @param names normalized account names, at least one
-   */
-  ofAccounts(names: readonly string[]): WatchPort;
-  /** Returns a port for reading one partition. It also accepts consistency tokens that cover other partitions. */
-  readsOf(partition: number): ReadPort;
-  /** Commits each command in its partition. Commands whose payers are in the same partition are applied in order. */
-  submit(
-    commands: readonly Command[],
-    subject: string,
-    deadlineMs: number,
-    trace?: WriteTrace,
-  ): Promise<PartitionedResult>;
-  /** Like `submit`, for packed rows whose format has already been validated. */
-  submitRows(rows: Buffer, subject: string, deadlineMs: number, trace?: WriteTrace): Promise<PackedResult>;
-  /**
-   * Like `GroupPort.dryRun`, including all steps of cross-partition transfers. Throws a NodeError if a partition is not
-   * open on this node.
-   */
-  dryRun<T>(commands: readonly Command[], inspect: (outcomes: PartitionedResult['outcomes']) => T): T;
-  /** Like `GroupPort.history`, for one partition. Account handles are local to that partition. */
-  history<Q extends HistoryQuery>(
-    partition: number,
-    question: Q,
-    needs: AsOf,
-    deadlineMs: number,
-  ): Promise<HistoryResultOf<Q>>;
-}
 
 /** A stream partition that is assigned to a member of a named consumer. */
 export interface AssignedPartition {
@@ -416,61 +343,4 @@ export interface ConsumerChange {
   readonly stream: string;
   /** The new positions in some partitions, or `delete`. */
   readonly to: readonly Omit<AssignedPartition, 'epoch'>[] | 'delete';
-}
-
-/** A node, which is also the port of its group 0. */
-export interface NodePort extends GroupPort {
-  readonly info: NodeInfo;
-  /**
-   * Undefined if the ledger has only one partition, group 0. Otherwise `ledger`, `barrier` and `position` cover all
-   * partitions.
-   */
-  readonly partitions?: LedgerPartitions | undefined;
-  /** Histogram of write latencies, which the APIs record. */
-  readonly writeTimes?: WriteTimes;
-  /** The destinations that webhooks may send to; undefined if none is allowed. */
-  readonly webhookTargets?: TargetRules | undefined;
-
-  /**
-   * Returns the group with this number, whether it is local or remote. Throws a NodeError (NOT_FOUND,
-   * `GROUP_NOT_FOUND`) if the cluster has no such group.
-   */
-  group(number: number): GroupPort;
-  /**
-   * Joins the named consumer as a new member.
-   * @param stream empty for the default stream
-   */
-  joinConsumer?(consumer: string, stream: string, deadlineMs: number): Promise<ConsumerMembership>;
-  /** Rejects with CONSUMER_ACTIVE while the consumer has members. */
-  changeConsumer(change: ConsumerChange, deadlineMs: number): Promise<void>;
-  /**
-   * Starts a dry run on a copy of the state, for more records than `dryRun` accepts. Rejects with RESOURCE_EXHAUSTED if
-   * one is already in progress.
-   */
-  beginDryRun?(request: DryRunStart): Promise<DryRun>;
-
-  servers(): readonly ServerView[];
-  members(): readonly MemberView[];
-  status(options?: StatusOptions): StatusView;
-  /** Resolves to the name of the new leader. With an empty name, the leader chooses one. */
-  transferLeadership(name: string, deadlineMs: number): Promise<string>;
-  addMember?(name: string, deadlineMs: number): Promise<void>;
-  removeMember?(name: string, deadlineMs: number): Promise<void>;
-  /** Resolves to the index of the snapshot. */
-  takeSnapshot?(deadlineMs: number): Promise<number>;
-  /** Begins a backup, which includes everything that was acknowledged before the call. */
-  backup?(deadlineMs: number): Promise<RunningBackup>;
-  /**
-   * Queries this node's projection, once it has reached the consistency token. With an empty token, the query does not
-   * wait.
-   */
-  readRows?(request: RowsRequest, token: string, deadlineMs: number): Promise<RowsResult>;
-  readiness(): Readiness;
-  /** The term in which this node leads group 0, or 0 if it does not. */
-  leaderTerm?(): number;
-  /** Whether this node has caught up with group 0 since it started, and since a snapshot last replaced its state. */
-  hasCaughtUp?(): boolean;
-  leaderName(): string | undefined;
-  /** Prometheus text exposition format 0.0.4. */
-  metricsText(): Promise<string>;
 }

@@ -1,6 +1,6 @@
 import { NodeError } from '../errors/node-error';
-import { type Committed, type SubmitRequest, type WriteTrace } from './node-port';
-import { EntryKind, type NodeId } from '../raft/core';
+import { type Committed, type SubmitRequest } from './node-port';
+import { type NodeId } from '../raft/core';
 import { ReplicaError, type ReplicaErrorReason, WriteRefusedError } from '../raft/replica/errors';
 import type { Replica } from '../raft/replica/replica';
 import { ACCESS_CONTROL_VERSION } from '../ledger/tables/tables';
@@ -18,36 +18,21 @@ import {
   encodeTraced,
   decodeTraced,
 } from './peers/peer-calls';
-
-/** Hooks through which the leader of a ledger partition handles cross-partition transfers. */
-export interface CrossTransferWrites {
-  /** Called before a chunk is written. Throws a NodeError if too many transfers are in flight. */
-  admit(chunk: Buffer): void;
-  /** Waits for the final outcomes of the transfers in a chunk. */
-  complete(committed: Committed, chunk: Buffer, deadlineMs: number, trace?: WriteTrace): Promise<Committed>;
-}
-
-/** Tracing hooks for writes. Present only if the node exports traces. */
-export interface WriteTracing {
-  readonly group: number;
-  /** Returns when the newest entry was committed, on the same clock as `WriteForwardingOptions.now`. */
-  readonly committedAt: () => number;
-  /** Resumes the traces of a write that another node has forwarded. Returns undefined if none of them is sampled. */
-  readonly resume: (parents: readonly string[]) => WriteTrace | undefined;
-}
+import { type LeaderWrite, type ResumeTraces } from './leader-write';
 
 interface WriteForwardingOptions {
-  readonly replica: Pick<Replica, 'id' | 'leaderId' | 'submit' | 'wake'>;
+  readonly replica: Pick<Replica, 'id' | 'leaderId' | 'wake'>;
+  /** Commits a write if this node is the leader. */
+  readonly write: LeaderWrite;
   readonly call: CallMember;
   readonly nameOf: (id: NodeId) => string;
   readonly now: () => number;
-  readonly tracing?: WriteTracing | undefined;
+  /** Present only if the node exports traces. */
+  readonly resumeTraces?: ResumeTraces | undefined;
   /** The version of the rules that this node has applied. */
   readonly rulesVersion: () => number;
   /** Resolves after `millis`, or as soon as the leader changes. */
   readonly leaderChange: (millis: number) => Promise<void>;
-  /** Present only if the ledger has several partitions. */
-  readonly crossTransfers?: CrossTransferWrites | undefined;
 }
 
 /** Maximum pause before the next attempt. It ends early when there is a new leader. */
@@ -120,14 +105,14 @@ export class WriteForwarding {
   serveTraced(body: Buffer, deadlineMs: number): Promise<Buffer> {
     const decode = (): SubmitRequest => {
       const { parents, submit } = decodeTraced(body);
-      return { ...decodeSubmit(submit), trace: this.options.tracing?.resume(parents) };
+      return { ...decodeSubmit(submit), trace: this.options.resumeTraces?.(parents) };
     };
     return this.reply(decode, deadlineMs);
   }
 
   private async reply(decode: () => SubmitRequest, deadlineMs: number): Promise<Buffer> {
     try {
-      return encodeCommitted(await this.writeLocally(decode(), deadlineMs));
+      return encodeCommitted(await this.options.write(decode(), deadlineMs));
     } catch (error) {
       if (error instanceof ReplicaError)
         throw new CallError('UNAVAILABLE', error.reason, error.message, { sent: true });
@@ -144,7 +129,7 @@ export class WriteForwarding {
   private async attempt(leader: NodeId, request: SubmitRequest, remaining: number): Promise<Committed | string> {
     if (leader === this.options.replica.id) {
       try {
-        return await this.writeLocally(request, remaining);
+        return await this.options.write(request, remaining);
       } catch (error) {
         if (error instanceof WriteRefusedError) throw new NodeError(error.code, error.reason, error.message);
         if (!(error instanceof ReplicaError)) throw error;
@@ -178,36 +163,6 @@ export class WriteForwarding {
       if (!(error instanceof CallError) || error.reason !== 'METHOD_UNKNOWN') throw error;
       return call(leader, PEER_CALLS.submit, body, Math.max(1, until - now()));
     }
-  }
-
-  private async writeLocally(request: SubmitRequest, deadlineMs: number): Promise<Committed> {
-    const { crossTransfers, now } = this.options;
-    if (crossTransfers === undefined) return this.write(request, deadlineMs);
-    const until = now() + deadlineMs;
-    crossTransfers.admit(request.chunk);
-    const committed = await this.write(request, deadlineMs);
-    return crossTransfers.complete(committed, request.chunk, until - now(), request.trace);
-  }
-
-  private async write(request: SubmitRequest, deadlineMs: number): Promise<Committed> {
-    const kind = request.kind === 'system' ? EntryKind.system : EntryKind.records;
-    const { now, tracing } = this.options;
-    const { trace } = request;
-    const from = trace ? now() : 0;
-    const applied = await this.options.replica.submit(kind, request.chunk, request.count, deadlineMs);
-    if (trace && tracing) {
-      const committed = Math.max(from, tracing.committedAt());
-      trace.onApplied(tracing.group, applied.index, { replicated: committed - from, applied: now() - committed });
-    }
-    return {
-      index: applied.index,
-      term: applied.term,
-      baseOffset: applied.baseOffset,
-      time: applied.time,
-      outcomes: request.type === 0 ? Buffer.alloc(0) : applied.outcomes,
-      leader: this.options.nameOf(this.options.replica.id),
-      ...(applied.replayed === true && { replayed: true }),
-    };
   }
 }
 

@@ -1,7 +1,7 @@
 import { systemClock, type EventLog } from '../platform/environment';
 import { maintenanceTimers } from '../platform/maintenance-timers';
 import { StartupError } from '../platform/startup-error';
-import type { NodePort } from '../group/node-port';
+import type { ServingState } from './backend/serving-state';
 import { type AccessKeys } from '../security/access-keys';
 import { Admission } from '../security/admission';
 import { Authentication } from '../security/authentication';
@@ -32,19 +32,20 @@ export interface NodeAdmission {
 export async function openNodeAdmission(
   config: NodeConfig,
   { server }: NodeCertificates,
-  port: NodePort,
+  node: ServingState,
   events: EventLog,
 ): Promise<NodeAdmission> {
   const files = config.policyFiles && (await PolicyFiles.open(config.policyFiles, events));
-  const policy = files ?? new ClusterPolicy(() => port.ledger.accessPolicy(), events);
+  const policy = files ?? new ClusterPolicy(() => node.reader(FIRST_GROUP).accessPolicy(), events);
   const tokens = config.issuer && (await openTokens(config.issuer, events));
   const knowsCallers = server?.material.ca !== undefined || tokens !== undefined;
-  const isRequired = (): boolean => knowsCallers || files !== undefined || port.ledger.accessPolicy() !== '';
-  const freshness = new PolicyFreshness(accessState(port, isRequired), () => systemClock.monotonicMs());
+  const isRequired = (): boolean =>
+    knowsCallers || files !== undefined || node.reader(FIRST_GROUP).accessPolicy() !== '';
+  const freshness = new PolicyFreshness(accessState(node, isRequired), () => systemClock.monotonicMs());
   const authentication = new Authentication({
     tls: server !== undefined,
     tokens,
-    keys: await openKeys(config, port, events),
+    keys: await openKeys(config, node, events),
     isRequired,
   });
   const admission = new Admission({
@@ -65,18 +66,22 @@ export async function openNodeAdmission(
 /**
  * The policy and the access keys are stored in the first group, so the other partitions do not need to have caught up.
  */
-function accessState(port: NodePort, needsCredentials: () => boolean): AccessState {
+function accessState(node: ServingState, needsCredentials: () => boolean): AccessState {
   return {
-    identity: () => port.group(FIRST_GROUP).ledger,
-    hasCaughtUp: () => port.hasCaughtUp?.() ?? false,
-    isSecured: () => needsCredentials() || port.ledger.accessKeys().length > 0,
-    leaderTerm: () => port.leaderTerm?.() ?? 0,
-    catchUp: (timeoutMs) => port.group(FIRST_GROUP).barrier({ level: 'LINEARIZABLE' }, timeoutMs),
+    identity: () => node.reader(FIRST_GROUP),
+    hasCaughtUp: () => node.hasCaughtUp(),
+    isSecured: () => needsCredentials() || node.reader(FIRST_GROUP).accessKeys().length > 0,
+    leaderTerm: () => node.leaderTerm(),
+    catchUp: (timeoutMs) => node.port(FIRST_GROUP).barrier({ level: 'LINEARIZABLE' }, timeoutMs),
   };
 }
 
-async function openKeys({ rescueKeyFile: file }: NodeConfig, port: NodePort, events: EventLog): Promise<AccessKeys> {
-  const issued = new IssuedKeys(() => port.ledger);
+async function openKeys(
+  { rescueKeyFile: file }: NodeConfig,
+  node: ServingState,
+  events: EventLog,
+): Promise<AccessKeys> {
+  const issued = new IssuedKeys(() => node.reader(FIRST_GROUP));
   if (file === undefined) return issued;
   const keys = await withRescueKey(issued, file);
   events.warn({ file }, 'the key in --rescue-key-file has the admin permission; remove the flag when you are done');

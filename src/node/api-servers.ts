@@ -2,7 +2,7 @@ import type { CallTracer } from '../service/call-trace';
 import { createGrpcServer, type GrpcServer } from '../api/grpc/server';
 import { createHttpServer, type HttpServer } from '../api/http/server';
 import { Limiter } from '../service/limits/limiter';
-import type { NodePort } from '../group/node-port';
+import type { NodeBackend } from './backend/node-backend';
 import { RefusalQuota } from '../service/ledger/refusal-quota';
 import type { EventLog } from '../platform/environment';
 import type { Admission } from '../security/admission';
@@ -17,7 +17,7 @@ export class ApiServers {
   private admission: Admission | undefined;
 
   constructor(
-    private readonly port: NodePort,
+    private readonly node: NodeBackend,
     private readonly config: NodeConfig,
     private readonly events: EventLog,
     private readonly tracer: CallTracer | undefined,
@@ -31,7 +31,7 @@ export class ApiServers {
    * @returns a function that stops watching the policy files
    */
   async openAdmission(certificates: NodeCertificates): Promise<() => void> {
-    const opened = await openNodeAdmission(this.config, certificates, this.port, this.events);
+    const opened = await openNodeAdmission(this.config, certificates, this.node.state, this.events);
     this.admission = opened.admission;
     return () => opened.stop();
   }
@@ -42,7 +42,7 @@ export class ApiServers {
   }
 
   grpc(): GrpcServer {
-    return createGrpcServer(this.port, {
+    return createGrpcServer(this.node, {
       admission: this.opened(),
       refusalQuota: this.quota,
       limiter: this.limiter,
@@ -52,7 +52,7 @@ export class ApiServers {
   }
 
   http(host: string, port: number, { server }: NodeCertificates): HttpServer {
-    return createHttpServer(this.port, {
+    return createHttpServer(this.node, {
       host,
       port,
       allowedHosts: [...advertisedHosts(this.config), ...this.config.httpAllowedHosts],

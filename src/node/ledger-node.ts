@@ -27,7 +27,8 @@ import { MembershipLoop } from './membership/membership-loop';
 import { loadNodeKey, type NodeKey, temporaryNodeKey } from './data/node-key';
 import { NodeMetrics } from './metrics';
 import { metricsSource } from './metrics-source';
-import { NodeService } from './node-service';
+import { NodeBackend } from './backend/node-backend';
+import type { MemberParts } from './backend/serving-state';
 import { ownPageUrl, PageUrls } from './peers/page-urls';
 import { PeerAddresses } from './peers/peer-addresses';
 import { expectProjection, type NodeProjection, startProjection } from './projection';
@@ -71,7 +72,7 @@ const wallMs = (): number => systemClock.wallMicros() / 1_000;
 export class LedgerNode {
   private readonly lifecycle: Lifecycle;
   private readonly apiServers: ApiServers;
-  private readonly service: NodeService;
+  private readonly backend: NodeBackend;
   private readonly rules: Rules;
   private readonly metrics: NodeMetrics;
   private data: DataDirectory | undefined;
@@ -81,6 +82,7 @@ export class LedgerNode {
   private entry: ClusterEntry | undefined;
   /** Members of other clusters that connected to this node before it had a cluster, one per cluster. */
   private readonly callers = new Map<string, Identity>();
+  private member: MemberParts | undefined;
   private group: GroupRuntime | undefined;
   private groups: NodeGroups | undefined;
   private projection: NodeProjection | undefined;
@@ -116,12 +118,13 @@ export class LedgerNode {
       gossip: () => this.gossip,
       certificateEnds: () => this.certificates?.ends() ?? [],
       callsRefused: () => this.apiServers.refused(),
-      writeTimes: () => this.service.writeTimes,
+      writeTimes: () => this.backend.ledger.writeTimes,
       webhookPosts: () => this.webhooks?.posts ?? new Map(),
       cluster: () => (this.data?.clusterId ? { id: this.data.clusterId, name: config.clusterName } : undefined),
     });
     this.metrics = new NodeMetrics(source);
-    this.service = new NodeService({
+    this.backend = new NodeBackend({
+      parts: () => this.member,
       info: () => ({
         clusterId: this.data?.clusterId ?? '',
         nodeName: config.nodeName,
@@ -133,13 +136,13 @@ export class LedgerNode {
       dryRuns: parts.dryRuns,
       webhookTargets: config.webhookTargets,
       metricsText: () => this.metrics.text(),
-      rows: () => this.projection,
-      projection: () =>
+      projection: () => this.projection,
+      projectionStatus: () =>
         this.projection?.view() ?? { state: config.database.kind === 'off' ? 'off' : 'starting', lagRecords: 0 },
     });
     this.spans = this.openExporter(parts.environment ?? {});
     this.tracer = this.spans && new NodeTracer((span) => this.spans?.add(span), wallMs);
-    this.apiServers = new ApiServers(this.service, config, events, this.tracer);
+    this.apiServers = new ApiServers(this.backend, config, events, this.tracer);
   }
 
   /** The addresses at which the node can be reached once it is serving. */
@@ -181,7 +184,7 @@ export class LedgerNode {
     const addresses = new PeerAddresses(data.nodeId, rpc.transport);
     const group = await this.unlessStopping(this.openGroup(data, rpc, gossip, addresses));
     await this.unlessStopping(this.makeFirstLedger(data, group, gossip, addresses));
-    this.service.startServing();
+    this.backend.state.startServing();
     grpc.setServing(true);
     group.quarantine.onEnter(() => grpc.setServing(false));
     this.startMembership(data, group, gossip, rpc, addresses);
@@ -224,7 +227,7 @@ export class LedgerNode {
       this.events.warn({ err: error }, 'leadership was not handed over; the others will elect a leader');
     }
     await others;
-    this.service.beginStop();
+    this.backend.beginStop();
     await this.lifecycle.stop();
     this.metrics.close();
   }
@@ -390,7 +393,7 @@ export class LedgerNode {
     const ledgerGroups = data.partitions > 1 ? this.ledgerGroups(data.partitions) : undefined;
     const optionsOf = (number: number): GroupOptions => ({
       group: number,
-      crossTransfers: ledgerGroups?.writes(number),
+      wrapWrite: ledgerGroups && ((write) => ledgerGroups.wrapWrite(number, write)),
       config: this.config,
       data,
       transport: rpc.transport,
@@ -426,7 +429,7 @@ export class LedgerNode {
       retentionBytes: this.config.retentionBytes,
       alive: () => cluster.alive().add(data.nodeId),
       mayHold: ({ name }) => !cluster.isNonVoter(name),
-      assertRunning: () => this.service.assertRunning(),
+      assertRunning: () => void this.backend.state.running(),
       emptyReader: this.emptyReader,
       onOpen: (opened) => {
         if (opened.id < data.partitions) expectProjection(this.config, opened);
@@ -435,13 +438,12 @@ export class LedgerNode {
     });
     this.groups.start();
     this.lifecycle.started('other Raft groups', () => this.groups?.stop());
-    this.service.attach(group, cluster, this.groups);
+    const consumers = openConsumerCoordinator(group, rpc.transport, data.partitions);
+    this.member = { first: group, others: this.groups, partitionCount: data.partitions, cluster, consumers };
     if (ledgerGroups) {
-      this.service.servePartitions(data.partitions);
       ledgerGroups.start();
       this.lifecycle.started('partitions of the ledger', () => ledgerGroups.stop());
     }
-    this.service.serveConsumers(openConsumerCoordinator(group, rpc.transport, data.partitions));
     return group;
   }
 
@@ -466,8 +468,8 @@ export class LedgerNode {
   private ledgerGroups(count: number): LedgerGroups {
     return new LedgerGroups({
       count,
-      group: (partition) => (partition === FIRST_GROUP ? this.group : this.groups?.get(partition)),
-      port: (partition) => this.service.partition(partition),
+      group: (partition) => this.backend.state.runtime(partition),
+      port: (partition) => this.backend.ledger.partition(partition),
       emptyReader: this.emptyReader,
       scheduler: systemScheduler,
       events: this.events,
@@ -527,7 +529,7 @@ export class LedgerNode {
 
   private startWebhooks(group: GroupRuntime): void {
     const desk = new WebhookDispatcher({
-      port: this.service,
+      node: this.backend,
       isLeader: () => group.replica.isLeader,
       now: () => group.replica.logMicros(),
       targets: this.config.webhookTargets,

@@ -13,6 +13,7 @@ const IN_TRANSIT = /^in-transit:(\d{1,4}):/;
 
 /** @param name a normalized account name */
 export function partitionOfAccount(name: string, count: number): number {
+  if (count === 1) return 0;
   const own = name.startsWith(RESERVED_PREFIX) ? Number(IN_TRANSIT.exec(name)?.[1] ?? count) : count;
   return own < count ? own : partitionOfKey(name, count);
 }

@@ -1,44 +1,39 @@
-import { type Consistency, type GroupPort, type NodePosition, type WatchPort } from '../group/node-port';
-import { encodePositions } from '../group/consistency-token';
+import { type Consistency, type NodePosition, type WatchPort } from '../group/node-port';
 import { type LedgerReader } from '../ledger/reader';
-
-interface AccountsPortOptions {
-  /** The partitions of the accounts, in ascending order; at least one. */
-  readonly partitions: readonly number[];
-  /** The state of the whole ledger. */
-  readonly ledger: LedgerReader;
-  readonly clusterId: () => string;
-  readonly port: (partition: number) => GroupPort;
-  /** Resolves when the state of a partition is recent enough. */
-  readonly waitForPartition: (partition: number, consistency: Consistency, deadlineMs: number) => Promise<void>;
-}
+import { type PartitionSet } from './partition-set';
 
 /** A port for reading specific accounts. It waits only for the partitions that contain them. */
 export class AccountsPort implements WatchPort {
-  readonly ledger: LedgerReader;
   /** The last offset in each partition, as of the most recent call of `position`. */
   private reportedOffsets: readonly number[] = [];
 
-  constructor(private readonly options: AccountsPortOptions) {
-    this.ledger = options.ledger;
+  /** @param partitions the partitions of the accounts, in ascending order; at least one */
+  constructor(
+    private readonly set: PartitionSet,
+    private readonly partitions: readonly number[],
+  ) {}
+
+  get reader(): LedgerReader {
+    return this.set.wholeReader;
   }
 
-  async barrier(consistency: Consistency, deadlineMs: number): Promise<void> {
-    const { partitions, waitForPartition } = this.options;
+  barrier(consistency: Consistency, deadlineMs: number): Promise<void> {
+    const { partitions } = this;
     // The policy that decides who may read these accounts is in partition 0.
     const needsPolicy =
-      consistency.level === 'LINEARIZABLE' && partitions[0] !== 0 && this.ledger.accessPolicy() !== '';
-    const required = needsPolicy ? [0, ...partitions] : partitions;
-    await Promise.all(required.map((partition) => waitForPartition(partition, consistency, deadlineMs)));
+      consistency.level === 'LINEARIZABLE' && partitions[0] !== 0 && this.reader.accessPolicy() !== '';
+    return this.set.barrier(needsPolicy ? [0, ...partitions] : partitions, consistency, deadlineMs);
   }
 
   /** The offset refers to the first of the partitions. The consistency token covers all of them. */
   position(): NodePosition {
-    const { partitions, port, clusterId } = this.options;
-    const positions = partitions.map((partition) => ({ group: partition, ...port(partition).position() }));
+    const { partitions, set } = this;
+    const positions = partitions.map((partition) => set.port(partition).position());
     this.reportedOffsets = positions.map(({ offset }) => offset);
-    const indexes = positions.map(({ group, appliedIndex: index }) => ({ group, index }));
-    return { ...(positions[0] as NodePosition), token: encodePositions(clusterId(), indexes) };
+    const first = positions[0] as NodePosition;
+    if (positions.length === 1) return first;
+    const indexes = partitions.map((group, i) => ({ group, index: positions[i]?.appliedIndex ?? 0 }));
+    return { ...first, token: set.tokenOf(indexes) };
   }
 
   /**
@@ -46,14 +41,13 @@ export class AccountsPort implements WatchPort {
    * argument is ignored.
    */
   async waitForOffset(_offset: number, signal: AbortSignal): Promise<void> {
-    const { partitions, port } = this.options;
     const controller = new AbortController();
     const onAbort = (): void => controller.abort(signal.reason);
     signal.addEventListener('abort', onAbort, { once: true });
     try {
       signal.throwIfAborted();
-      const waits = partitions.map((partition, i) =>
-        port(partition).waitForOffset((this.reportedOffsets[i] ?? -1) + 1, controller.signal),
+      const waits = this.partitions.map((partition, i) =>
+        this.set.port(partition).waitForOffset((this.reportedOffsets[i] ?? -1) + 1, controller.signal),
       );
       await Promise.race(waits);
     } finally {

@@ -18,11 +18,16 @@ import { localHandle, globalHandle, partitionOfAccount, partitionOfHandle } from
  * read from partition 0.
  */
 export class PartitionedReader implements LedgerReader {
-  /** @param at returns the state of a partition. Don't cache the result: a snapshot may replace it. */
-  constructor(
-    private readonly count: number,
-    private readonly at: (partition: number) => LedgerReader,
-  ) {}
+  constructor(private readonly source: { readonly partitionCount: number; reader(partition: number): LedgerReader }) {}
+
+  private get count(): number {
+    return this.source.partitionCount;
+  }
+
+  /** Returns the state of a partition. Don't cache the result: a snapshot may replace it. */
+  private at(partition: number): LedgerReader {
+    return this.source.reader(partition);
+  }
 
   get catalog(): CatalogReader {
     return this.at(0).catalog;

@@ -17,6 +17,7 @@ import { localHandle, isReservedName, globalHandle, partitionOfAccount, partitio
 import { type CrossTransferLocation, type TransferView } from '../ledger/reader';
 import { type PartitionedReader } from './ledger-reader';
 import { firstDifference } from './id-conflict';
+import { type OutcomeRow } from '../ledger/commands/outcome-row';
 
 export interface Route {
   readonly partition: number;
@@ -29,7 +30,7 @@ interface TransferRoute extends Route {
   readonly payee: number;
 }
 
-type Routed = Route | ResultInfo;
+export type Routed = Route | ResultInfo;
 
 /** A handle that matches no account in any partition. */
 const NO_SUCH_ACCOUNT: AccountRef = { handle: globalHandle(0xffff, 1) };
@@ -50,8 +51,12 @@ export class LedgerRoutes {
     private readonly reader: PartitionedReader,
   ) {}
 
-  /** Whether this node must catch up before it can route the command. */
-  needsCatchUp(command: Command): boolean {
+  /** Whether this node must catch up before it can route the commands. */
+  needsCatchUp(commands: readonly Command[]): boolean {
+    return this.count > 1 && commands.some((command) => this.isUnsure(command));
+  }
+
+  private isUnsure(command: Command): boolean {
     if (command.kind === 'refer') return this.reader.partitionsWith(command.to).length === 0;
     if (command.kind !== 'transfer') return false;
     const isUnknownHandle = (ref: AccountRef): boolean => 'handle' in ref && this.nameOf(ref) === undefined;
@@ -80,6 +85,7 @@ export class LedgerRoutes {
 
   /** Routes each command. A command that a partitioned ledger can't execute gets a refusal instead of a route. */
   routesOf(commands: readonly Command[]): readonly Routed[] {
+    if (this.count === 1) return commands.map((command) => ({ partition: 0, command }));
     const routes = commands.map((command) => this.routeOf(command));
     for (let at = 0; at < commands.length;) {
       const size = transactionSize(commands[at]);
@@ -91,6 +97,8 @@ export class LedgerRoutes {
 
   private routeOf(command: Command): Routed {
     switch (command.kind) {
+      case 'create_ledger':
+        return { partition: 0, command };
       case 'open_account':
         return isReservedName(command.name)
           ? VALIDATION_ERRORS.account_name_invalid
@@ -280,6 +288,26 @@ export class LedgerRoutes {
   private nameOf(ref: AccountRef): string | undefined {
     return 'name' in ref ? ref.name : this.reader.accountByHandle(ref.handle)?.name;
   }
+}
+
+/** Converts the partition-local handles of an outcome to global handles. */
+export function withGlobalHandles(
+  { partition, command }: Route,
+  row: OutcomeRow,
+  reader: PartitionedReader,
+): OutcomeRow {
+  if (command.kind !== 'start_crossing') {
+    if (partition === 0) return row;
+    const [debitHandle, creditHandle] = [
+      globalHandle(partition, row.debitHandle),
+      globalHandle(partition, row.creditHandle),
+    ];
+    return { ...row, debitHandle, creditHandle };
+  }
+  const { credit } = command.transfer;
+  const payee = row.creditHandle !== 0 && 'name' in credit ? reader.account(credit.name) : undefined;
+  // In a multi-payer transaction, the payer may be in a different partition than the one that responded.
+  return { ...row, debitHandle: globalHandle(command.from, row.debitHandle), creditHandle: payee?.handle ?? 0 };
 }
 
 /** Routes a multi-payer transaction to the first payer's partition, which decides it. */

@@ -21,10 +21,10 @@ export function lacksLedgers(partitionZero: LedgerReader, partition: LedgerReade
  */
 export async function copyLedgers(
   partitionZero: LedgerReader,
-  to: Pick<GroupPort, 'submit' | 'ledger'>,
+  to: Pick<GroupPort, 'submit' | 'reader'>,
   deadlineMs: number,
 ): Promise<Pick<GroupPosition, 'index'> | undefined> {
-  const missing = partitionZero.ledgers().slice(to.ledger.ledgers().length).slice(0, MAX_LEDGERS_PER_WRITE);
+  const missing = partitionZero.ledgers().slice(to.reader.ledgers().length).slice(0, MAX_LEDGERS_PER_WRITE);
   if (missing.length === 0) return undefined;
   const commands: Command[] = missing.map(creationOf);
   const ageMs = partitionZero.dedupAgeMs();

@@ -2,7 +2,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { type Budget } from '../service/deadline';
 import { recordFeed } from '../service/follow/record-feed';
 import { type RecordFilter } from '../service/follow/record-filter';
-import { type AssignedPartition, type ConsumerMembership, type NodePort } from '../group/node-port';
+import { type AssignedPartition, type ConsumerMembership } from '../group/node-port';
 import { consumerOfWebhook } from '../ledger/metadata/webhook-rules';
 import { type Webhook, WebhookState } from '../ledger/metadata/webhook-table';
 import { errorText } from '../platform/error-text';
@@ -10,6 +10,7 @@ import { backoffMs, retryAfterMs } from './retry-delay';
 import { signedHeaders } from './signature';
 import { eventOf, type WebhookEvent } from './webhook-event';
 import { type Post, type PostResponse } from './webhook-post';
+import { type Backend } from '../service/backend';
 
 /** Standard Webhooks recommends 15 to 30 seconds. */
 const RESPONSE_TIMEOUT_MS = 15_000;
@@ -24,7 +25,7 @@ const RETRY_AFTER_TO_REPORT_MS = 5_000;
 const GONE = 410;
 
 export interface DeliveryOptions {
-  readonly port: Pick<NodePort, 'joinConsumer' | 'group' | 'partitions' | 'info'>;
+  readonly node: Backend;
   readonly post: (post: Post) => Promise<PostResponse>;
   /** Creates a record filter. Each partition needs its own instance. */
   readonly filter: () => RecordFilter | undefined;
@@ -68,7 +69,11 @@ export class WebhookDelivery {
    * it only once.
    */
   async run(signal: AbortSignal): Promise<void> {
-    const member = await this.options.port.joinConsumer!(consumerOfWebhook(this.webhook.name), '', BUDGET.workMs);
+    const member = await this.options.node.streams.joinConsumer(
+      consumerOfWebhook(this.webhook.name),
+      '',
+      BUDGET.workMs,
+    );
     const end = (): void => this.stopAll.abort();
     signal.addEventListener('abort', end, { once: true });
     if (signal.aborted) end();
@@ -123,12 +128,17 @@ export class WebhookDelivery {
     { partition, nextOffset }: AssignedPartition,
     signal: AbortSignal,
   ): Promise<void> {
-    const port = this.options.port.group(partition);
-    const { firstOffset } = await port.readRecords(Number.MAX_SAFE_INTEGER, 1, BUDGET.workMs);
+    const log = this.options.node.streams.group(partition);
+    const { firstOffset } = await log.readRecords(Number.MAX_SAFE_INTEGER, 1, BUDGET.workMs);
     const filter = this.options.filter();
     const from = Math.max(nextOffset, firstOffset);
-    for await (const { record, nextOffset: next } of recordFeed(from, { port, filter, budget: () => BUDGET, signal })) {
-      const event = record && (await eventOf(this.options.port, partition, record));
+    for await (const { record, nextOffset: next } of recordFeed(from, {
+      port: log,
+      filter,
+      budget: () => BUDGET,
+      signal,
+    })) {
+      const event = record && (await eventOf(this.options.node.ledger, partition, record));
       if (event && (await this.deliver(partition, event, signal)) === 'paused') return;
       member.done(partition, next);
     }
@@ -159,12 +169,12 @@ export class WebhookDelivery {
 
   /** @returns a description of the failure, or undefined if the receiver has accepted the record */
   private async attempt({ id, body }: WebhookEvent, signal: AbortSignal): Promise<string | undefined> {
-    const { port, post } = this.options;
+    const { node, post } = this.options;
     // Use the wall clock, because receivers compare this timestamp with their own clocks. Log time can be ahead for
     // hours.
     const seconds = Math.floor(Date.now() / 1000);
     const headers = {
-      'user-agent': `ledger-node/${port.info.version}`,
+      'user-agent': `ledger-node/${node.cluster.info.version}`,
       ...signedHeaders(this.secrets(), { id, seconds, body }),
     };
     try {

@@ -3,7 +3,6 @@ import { RecordFilter } from '../service/follow/record-filter';
 import { changeSystem } from '../service/cluster/system-changes';
 import { DEFAULT_LIMITS } from '../group/limits';
 import { NodeError } from '../errors/node-error';
-import { type NodePort } from '../group/node-port';
 import { WEBHOOK_REASON_MAX_BYTES } from '../ledger/metadata/webhook-rules';
 import { type Webhook, WebhookState } from '../ledger/metadata/webhook-table';
 import { type EventLog } from '../platform/environment';
@@ -14,6 +13,7 @@ import { ANONYMOUS } from '../security/caller';
 import { AllowedTargets, type TargetRules } from '../security/allowed-targets';
 import { WebhookDelivery } from './webhook-delivery';
 import { WebhookPoster } from './webhook-post';
+import { type Backend } from '../service/backend';
 
 const RECONCILE_INTERVAL_MS = 250;
 /** Delay before a delivery that failed with an error is restarted. */
@@ -22,7 +22,7 @@ const GIVE_UP_MS = 3 * 24 * 3_600_000;
 const BUDGET = { workMs: 5_000, timeoutMs: 6_000 };
 
 export interface WebhookDispatcherOptions {
-  readonly port: NodePort;
+  readonly node: Backend;
   /** Whether this node leads group 0. */
   readonly isLeader: () => boolean;
   readonly targets: TargetRules;
@@ -71,8 +71,8 @@ export class WebhookDispatcher {
   }
 
   private reconcile(): void {
-    const { isLeader, port } = this.options;
-    const { catalog } = port.ledger;
+    const { isLeader, node } = this.options;
+    const { catalog } = node.ledger.reader;
     const due = isLeader() ? catalog.webhooks().filter(({ state }) => state !== WebhookState.PAUSED) : [];
     const wanted = new Map(due.map((webhook) => [webhook.name, webhook]));
     for (const [name, { createdAt, stop }] of this.deliveries) {
@@ -92,17 +92,17 @@ export class WebhookDispatcher {
 
   /** Never rejects. After an error, the next `reconcile` starts the delivery again. */
   private async deliver(webhook: Webhook, signal: AbortSignal): Promise<void> {
-    const { port, events, now, giveUpMs = GIVE_UP_MS } = this.options;
+    const { node, events, now, giveUpMs = GIVE_UP_MS } = this.options;
     const { name } = webhook;
     const counts = this.posts.get(name) ?? { done: 0, failed: 0 };
     this.posts.set(name, counts);
     const delivery = new WebhookDelivery(webhook, {
-      port,
+      node,
       post: (post) => this.poster.post(post),
       filter: () => filterOf(webhook),
       giveUpMs,
       now,
-      current: () => port.ledger.catalog.webhook(name),
+      current: () => node.ledger.reader.catalog.webhook(name),
       report: (state, reason) => this.report(name, state, reason),
       onPost: (isDone) => void (isDone ? (counts.done += 1) : (counts.failed += 1)),
     });
@@ -122,7 +122,7 @@ export class WebhookDispatcher {
 
   private async report(name: string, state: WebhookState, reason: string): Promise<void> {
     const command = { kind: 'report_webhook', name, state, reason: truncateReason(reason) } as const;
-    await changeSystem(this.options.port, command, { caller: ANONYMOUS, budget: BUDGET });
+    await changeSystem(this.options.node, command, { caller: ANONYMOUS, budget: BUDGET });
   }
 }
 

@@ -1,12 +1,11 @@
 /** Builds the event that a webhook posts for a log record. */
 import { recordJson } from '../api/http/record-json';
-import { type LogRecordView, type NodePort } from '../group/node-port';
+import { type LogRecordView } from '../group/node-port';
 import { decodeLogRecord, type LogRecord } from '../ledger/commands/record-value';
 import { RecordType } from '../log/chunk';
+import { type Ledger } from '../partitions/ledger';
 
 const READ_TIMEOUT_MS = 5_000;
-
-type Port = Pick<NodePort, 'group' | 'partitions'>;
 
 /** An event is identical in every delivery attempt. */
 export interface WebhookEvent {
@@ -19,11 +18,15 @@ export interface WebhookEvent {
  * Resolves to undefined for a replayed request, because it changed nothing and a receiver could mistake it for a second
  * payment.
  */
-export async function eventOf(port: Port, partition: number, record: LogRecordView): Promise<WebhookEvent | undefined> {
+export async function eventOf(
+  ledger: Ledger,
+  partition: number,
+  record: LogRecordView,
+): Promise<WebhookEvent | undefined> {
   const content = record.type === RecordType.Ledger ? decodeLogRecord(record.value) : undefined;
   if (content?.outcome?.replayed) return undefined;
-  const isPartitioned = port.partitions !== undefined;
-  const start = content && (await findStartRecord(port, partition, content));
+  const isPartitioned = ledger.partitionCount > 1;
+  const start = content && (await findStartRecord(ledger, partition, content));
   const position = isPartitioned ? `${partition}-${record.offset}` : record.offset;
   return {
     // The time is part of the id, because a cluster that was restored may have other records at later offsets.
@@ -37,14 +40,14 @@ export async function eventOf(port: Port, partition: number, record: LogRecordVi
  * its first record. Resolves to that record, or to undefined if retention has dropped it.
  */
 async function findStartRecord(
-  port: Port,
+  ledger: Ledger,
   partition: number,
   { command, outcome }: LogRecord,
 ): Promise<LogRecordView | undefined> {
   if (command?.kind !== 'decide_crossing' && command?.kind !== 'settle_crossing') return undefined;
   // The decision about a whole multi-payer transaction concerns no account, and must not look like a payment.
   if (!outcome?.debitHandle) return undefined;
-  const log = port.group(command.kind === 'settle_crossing' ? command.from : partition);
+  const log = ledger.partition(command.kind === 'settle_crossing' ? command.from : partition);
   const read = () => log.readRecords(command.start, 1, READ_TIMEOUT_MS);
   const page = await read();
   if (command.start < page.nextOffset) return page.records[0];

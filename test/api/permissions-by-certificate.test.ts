@@ -57,7 +57,7 @@ beforeAll(async () => {
   });
   const port = new SingleNodePort();
   port.createUsd();
-  grpc = createGrpcServer(port, { admission, onUnexpectedError: () => undefined });
+  grpc = createGrpcServer(port.backend, { admission, onUnexpectedError: () => undefined });
   const onConnection = (socket: Parameters<GrpcServer['injectConnection']>[0]) => grpc.injectConnection(socket);
   const acceptor = new TlsAcceptor({ certificates, protocols: ['h2'], onConnection });
   listener = createServer((socket) => acceptor.accept(socket));

@@ -8,10 +8,10 @@ import { createGrpcServer, type GrpcServer } from '../../src/api/grpc/server';
 import { freePorts } from '../../src/bench/free-ports';
 import { type ClientOptions, LedgerClient } from '../../src/client';
 import { NodeError } from '../../src/errors/node-error';
-import { type NodePort, type ServerView } from '../../src/group/node-port';
+import { type ServerView } from '../../src/group/node-port';
 import { type Admission } from '../../src/security/admission';
 import { withoutAccessControl } from '../support/api-servers';
-import { SingleNodePort } from '../support/single-node-port';
+import { SingleNodePort, backendOf } from '../support/single-node-port';
 
 /**
  * One server of the cluster. It has its own name and failure hooks, and takes everything else from the shared state.
@@ -35,7 +35,7 @@ export class InMemoryServer {
   ) {}
 
   async listen(): Promise<void> {
-    this.grpc = createGrpcServer(this.port(), {
+    this.grpc = createGrpcServer(backendOf(this.port()), {
       admission: this.cluster.admission,
       onUnexpectedError: (error) => this.cluster.unforeseen.push(error),
     });
@@ -66,14 +66,12 @@ export class InMemoryServer {
     await this.die();
   }
 
-  private port(): NodePort {
+  /** Returns this server's view of the shared node, which counts and delays its calls. */
+  private port(): SingleNodePort {
     const { shared } = this.cluster;
-    return {
+    const own: Partial<SingleNodePort> = {
       info: { ...shared.info, nodeName: this.name },
-      ledger: shared.ledger,
-      group: (number) => shared.group(number),
-      joinConsumer: (consumer, stream, deadlineMs) => shared.joinConsumer(consumer, stream, deadlineMs),
-      changeConsumer: (change, deadlineMs) => shared.changeConsumer(change, deadlineMs),
+      group: (number) => (number === 0 ? view : shared.group(number)),
       submit: async (request, deadlineMs) => {
         this.writes += 1;
         await this.beforeWrite();
@@ -81,37 +79,35 @@ export class InMemoryServer {
         await this.beforeAnswer();
         return committed;
       },
-      dryRun: (chunk, look) => {
+      runDryRun: (work) => {
         this.reads += 1;
-        return shared.dryRun(chunk, look);
+        return shared.runDryRun(work);
       },
-      beginDryRun: (request) => shared.beginDryRun(request),
       barrier: async (consistency, deadlineMs) => {
         this.reads += 1;
         await this.beforeRead();
         await shared.barrier(consistency, deadlineMs);
       },
-      position: () => shared.position(),
-      tokenFor: (index) => shared.tokenFor(index),
       readRecords: async (from, maxBytes, deadlineMs) => {
         this.reads += 1;
         await this.beforeRead();
         return shared.readRecords(from, maxBytes, deadlineMs);
       },
-      waitForOffset: (offset, signal) => shared.waitForOffset(offset, signal),
-      leaderId: () => shared.leaderId(),
-      leaderOffset: (deadlineMs) => shared.leaderOffset(deadlineMs),
       servers: () => this.cluster.servers(),
-      members: () => shared.members(),
-      status: (options) => shared.status(options),
       transferLeadership: async (name) => {
         this.cluster.leader = name === '' ? 'node-2' : name;
         return this.cluster.leader;
       },
       readiness: () => ({ ready: true, why: '' }),
       leaderName: () => this.cluster.leader,
-      metricsText: () => shared.metricsText(),
     };
+    const view = new Proxy(shared, {
+      get: (target, name): unknown => {
+        const value: unknown = Reflect.get(name in own ? own : target, name);
+        return typeof value === 'function' ? value.bind(target) : value;
+      },
+    });
+    return view;
   }
 }
 

@@ -2,7 +2,7 @@
 import { Hot } from '../../src/ledger/tables/account-table';
 import type { Tables } from '../../src/ledger/tables/tables';
 import { CHECK_EVERY } from '../../src/group/integrity/log-tree';
-import type { NodeService } from '../../src/node/node-service';
+import type { NodeBackend } from '../../src/node/backend/node-backend';
 import type { LedgerClient } from '../../src/client';
 import { rulesUpTo } from '../support/test-rules';
 import { NodesInProcess } from '../node/node-in-process';
@@ -13,7 +13,7 @@ const NAMES = ['a', 'b', 'c'];
 
 /** Private fields of a node. No API or flag exposes them, so the test accesses them directly. */
 interface NodeInternals {
-  readonly service: NodeService;
+  readonly backend: NodeBackend;
   readonly group: {
     readonly machine: { readonly state: { readonly tables: Tables } };
     readonly replica: { readonly isLeader: boolean };
@@ -76,46 +76,56 @@ test.each([
   async (_who, leads) => {
     await untilNextCheck();
     await eventually('all to have compared', async () => {
-      const texts = await Promise.all(NAMES.map((name) => insides(name).service.metricsText()));
+      const texts = await Promise.all(NAMES.map((name) => insides(name).backend.cluster.metricsText()));
       return texts.every(
         (text) => Number(/ledger_state_compared_index\{group="0"\} (\d+)/.exec(text)?.[1]) >= CHECK_EVERY,
       );
     });
-    for (const name of NAMES) expect(insides(name).service.readiness().ready).toBe(true);
+    for (const name of NAMES) expect(insides(name).backend.cluster.readiness().ready).toBe(true);
 
     await eventually('a leader', () => leader() !== '');
     const broken = NAMES.find((name) => (name === leader()) === leads)!;
     flipABit(broken);
     await untilNextCheck();
-    const { service, group } = insides(broken);
-    await eventually('it to be noticed', () => !service.readiness().ready);
-    expect(service.readiness().why).toMatch(/At entry \d+, the state of this node differs from that of the majority/);
+    const { backend, group } = insides(broken);
+    await eventually('it to be noticed', () => !backend.cluster.readiness().ready);
+    expect(backend.cluster.readiness().why).toMatch(
+      /At entry \d+, the state of this node differs from that of the majority/,
+    );
     expect(
       events
         .get(broken)!
         .of('error')
         .map(({ message }) => message),
     ).toContainEqual(expect.stringContaining('is wrong'));
-    expect(await service.metricsText()).toContain('ledger_state_diverged{group="0"} 1');
+    expect(await backend.cluster.metricsText()).toContain('ledger_state_diverged{group="0"} 1');
     const refused = { code: 'UNAVAILABLE', reason: 'STATE_DIVERGED' };
-    expect(() => service.barrier({ level: 'STALE', maxStalenessMs: 0 }, 1_000)).toThrow(
+    expect(() => backend.ledger.partition(0).barrier({ level: 'STALE', maxStalenessMs: 0 }, 1_000)).toThrow(
       expect.objectContaining(refused) as Error,
     );
-    expect(() => service.readRecords(0, 1, 1_000)).toThrow(expect.objectContaining(refused) as Error);
-    expect(() => service.dryRun(Buffer.alloc(0), () => undefined)).toThrow(expect.objectContaining(refused) as Error);
-    await expect(service.readRows({ sql: 'SELECT 1', maxRows: 1 }, '', 1_000)).rejects.toMatchObject(refused);
-    await expect(service.history({ kind: 'bearings' } as never, {} as never, 1_000)).rejects.toMatchObject(refused);
-    await expect(service.waitForOffset(0, new AbortController().signal)).rejects.toMatchObject(refused);
-    await expect(service.backup(1_000)).rejects.toMatchObject(refused);
-    expect(() => service.head()).toThrow(expect.objectContaining(refused) as Error);
-    await expect(service.takeSnapshot()).rejects.toMatchObject(refused);
+    expect(() => backend.ledger.partition(0).readRecords(0, 1, 1_000)).toThrow(
+      expect.objectContaining(refused) as Error,
+    );
+    expect(() => backend.ledger.partition(0).runDryRun!(() => undefined)).toThrow(
+      expect.objectContaining(refused) as Error,
+    );
+    await expect(backend.ledger.readRows({ sql: 'SELECT 1', maxRows: 1 }, '', 1_000)).rejects.toMatchObject(refused);
+    await expect(backend.ledger.history(0, { kind: 'bearings' } as never, {} as never, 1_000)).rejects.toMatchObject(
+      refused,
+    );
+    await expect(backend.ledger.partition(0).waitForOffset(0, new AbortController().signal)).rejects.toMatchObject(
+      refused,
+    );
+    await expect(backend.cluster.backup(1_000)).rejects.toMatchObject(refused);
+    expect(() => backend.ledger.partition(0).head!()).toThrow(expect.objectContaining(refused) as Error);
+    await expect(backend.cluster.takeSnapshot()).rejects.toMatchObject(refused);
     await expect(group.takeSnapshot()).rejects.toThrow('Snapshots are disabled');
 
     await eventually('another leader', () => leader() !== '' && leader() !== broken);
     await untilNextCheck();
     for (const name of NAMES.filter((other) => other !== broken)) {
-      expect(insides(name).service.readiness().ready).toBe(true);
-      expect(await insides(name).service.metricsText()).toContain('ledger_state_diverged{group="0"} 0');
+      expect(insides(name).backend.cluster.readiness().ready).toBe(true);
+      expect(await insides(name).backend.cluster.metricsText()).toContain('ledger_state_diverged{group="0"} 0');
     }
     const expected = (CHECK_EVERY * 3) / 100;
     expect((await client.balance('Bob', { timeoutMs: 60_000 })).posted).toBe(expected.toFixed(2));
@@ -125,10 +135,10 @@ test.each([
     await nodes.start(broken, rulesUpTo(1));
     await untilNextCheck();
     await eventually('it to be compared again', async () => {
-      const text = await insides(broken).service.metricsText();
+      const text = await insides(broken).backend.cluster.metricsText();
       return Number(/ledger_state_compared_index\{group="0"\} (\d+)/.exec(text)?.[1]) >= 4 * CHECK_EVERY;
     });
-    expect(insides(broken).service.readiness().ready).toBe(true);
+    expect(insides(broken).backend.cluster.readiness().ready).toBe(true);
   },
   PATIENCE,
 );

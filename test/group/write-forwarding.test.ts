@@ -13,6 +13,7 @@ import { ReplicaError, type ReplicaErrorReason } from '../../src/raft/replica/er
 import type { Applied } from '../../src/raft/replica/proposal-queue';
 import { CallError } from '../../src/raft/transport';
 import { idOf, nameOf } from '../node/membership/members';
+import { leaderWrite } from '../../src/group/leader-write';
 
 const REQUEST: SubmitRequest = {
   type: 1,
@@ -54,7 +55,12 @@ class World {
     nameOf: (id) => nameOf(Number.parseInt(id, 16)),
     now: () => this.now,
     rulesVersion: () => this.rulesVersion,
-    tracing: { group: 5, committedAt: () => this.now, resume: (parents) => this.traces.get(parents.join()) },
+    write: leaderWrite({
+      replica: this,
+      nameOf: (id) => nameOf(Number.parseInt(id, 16)),
+      tracing: { group: 5, now: () => this.now, committedAt: () => this.now },
+    }),
+    resumeTraces: (parents) => this.traces.get(parents.join()),
     leaderChange: async (millis) => {
       this.now += Math.min(millis, STEP_MS);
       this.onWait();

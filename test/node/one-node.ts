@@ -8,7 +8,7 @@ import { mergeSources } from '../../src/node/config/sources';
 import { DataDirectory, FIRST_GROUP } from '../../src/node/data/data-directory';
 import { GroupRuntime } from '../../src/group/group-runtime';
 import { openConsumerCoordinator } from '../../src/node/consumers';
-import { NodeService } from '../../src/node/node-service';
+import { NodeBackend } from '../../src/node/backend/node-backend';
 import { openRpcPort, type RpcPort } from '../../src/node/rpc-port';
 import { CLUSTER, gossiped, nameOf } from './membership/members';
 import { recordedEvents, type RecordedEvents } from './recorded-events';
@@ -20,7 +20,7 @@ import { recordedEvents, type RecordedEvents } from './recorded-events';
 export class OneNode {
   readonly events: RecordedEvents = recordedEvents();
   readonly failures: unknown[] = [];
-  readonly service: NodeService;
+  readonly service: NodeBackend;
 
   private constructor(
     readonly config: NodeConfig,
@@ -37,14 +37,14 @@ export class OneNode {
       gossip: () => [gossiped(1, { tags: { nodeId: data.nodeId } })],
       leaderId: () => group.replica.leaderId,
     });
-    this.service = new NodeService({
+    const consumers = openConsumerCoordinator(group, rpc.transport, 1);
+    this.service = new NodeBackend({
+      parts: () => ({ first: group, partitionCount: 1, cluster, consumers }),
       info: () => ({ clusterId: data.clusterId, nodeName: nameOf(1), nodeId: data.nodeId, version: '0.0.0' }),
       emptyReader: new LedgerState().reader,
       metricsText: async () => 'ledger_up 1\n',
-      projection: () => ({ state: 'off', lagRecords: 0 }),
+      projectionStatus: () => ({ state: 'off', lagRecords: 0 }),
     });
-    this.service.attach(group, cluster);
-    this.service.serveConsumers(openConsumerCoordinator(group, rpc.transport));
   }
 
   static folder(): string {

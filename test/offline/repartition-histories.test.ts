@@ -44,7 +44,10 @@ async function divide(history: readonly Command[][], count: number): Promise<boo
       const payload = encodeValues(RecordType.Ledger, commands.map(encodeCommand));
       await replay.replayBatch(chain.next({ payload, count: commands.length }));
     }
-    const now = new PartitionedReader(count, (number) => (partitions[number] as NewPartition).reader);
+    const now = new PartitionedReader({
+      partitionCount: count,
+      reader: (number) => (partitions[number] as NewPartition).reader,
+    });
     compareAccounts(old.reader, now);
     await expectNothingNew(history.flat(), old, partitions, now);
     return true;

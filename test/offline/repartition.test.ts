@@ -55,7 +55,7 @@ test('a ledger of the first release becomes one with several partitions, and nob
   expect(made.ledgers).toEqual([{ ledger: 'USD', accounts: 13, held: '78.00', pending: '0.00' }]);
   await divided.start('r', new Rules());
   const port = portOf(divided.node('r'));
-  await eventually('the partitions', () => port.readiness().ready);
+  await eventually('the partitions', () => port.cluster.readiness().ready);
   const there = await divided.client('r');
   expect(new Set(NAMES.map((name) => partitionOfKey(name, PARTITIONS))).size).toBe(PARTITIONS);
   for (const payment of payments) expect(await there.transfer(payment)).toMatchObject({ result: 'ok', replayed: true });

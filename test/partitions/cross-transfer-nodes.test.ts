@@ -21,11 +21,11 @@ const nodes = new NodesInProcess();
 const drivers = new Map<string, readonly CrossTransferDriver[]>();
 
 function groupOf(name: string, partition: number): GroupPort {
-  return portOf(nodes.node(name)).group(partition);
+  return portOf(nodes.node(name)).streams.group(partition);
 }
 
 function leads(name: string, partition: number): boolean {
-  const { groups } = portOf(nodes.node(name)).status({ allGroups: true });
+  const { groups } = portOf(nodes.node(name)).cluster.status({ allGroups: true });
   return groups.some(({ group, role }) => group === partition && role === 'leader');
 }
 
@@ -34,7 +34,7 @@ function drive(name: string): void {
     (partition) =>
       new CrossTransferDriver({
         partition,
-        ledger: () => groupOf(name, partition).ledger,
+        ledger: () => groupOf(name, partition).reader,
         partitionAt: (other) => partitionOf(groupOf(name, other)),
         isLeader: () => leads(name, partition),
         time: systemCrossTransferClock,
@@ -84,7 +84,7 @@ async function pay(from: number, n: number): Promise<ResultCode> {
 }
 
 function posted(partition: number, account: string): bigint {
-  const { ledger } = groupOf('a', partition);
+  const { reader: ledger } = groupOf('a', partition);
   return ledger.balance(ledger.account(account)?.handle ?? 0)?.posted ?? 0n;
 }
 
@@ -92,7 +92,7 @@ beforeAll(async () => {
   for (const name of NAMES) await nodes.start(name, new Rules());
   await nodes.untilVoters('a', NAMES.length);
   await nodes.untilAll('the newest rules', ({ rulesVersion }) => rulesVersion >= 3);
-  const members = NAMES.map((name) => portOf(nodes.node(name)).info.nodeId);
+  const members = NAMES.map((name) => portOf(nodes.node(name)).cluster.info.nodeId);
   await changeCatalog(portOf(nodes.node('a')), { kind: 'place_group', group: 1, members });
   await eventually('partition 1', () => write('a', 1, createLedger('USD')));
   for (const partition of PARTITIONS) {
@@ -136,7 +136,7 @@ test('payments between two partitions go on while each node stops and starts aga
       eventually(`${account} of partition ${partition}`, () => posted(partition, account) === balance);
     await holds(from, `payer ${from}`, -amount);
     await holds(1 - from, `payee ${1 - from}`, amount);
-    await eventually('the end of all', () => groupOf('a', from).ledger.crossTransferStarts().length === 0);
+    await eventually('the end of all', () => groupOf('a', from).reader.crossTransferStarts().length === 0);
   }
   // Each in-transit account has sent what the other partition's payers paid, and received what its own partition's
   // payers paid.

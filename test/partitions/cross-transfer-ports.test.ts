@@ -4,7 +4,7 @@ import { type Command, encodeCommand, type TransferCommand } from '../../src/led
 import { resultName } from '../../src/ledger/commands/result-codes';
 import { encodeValues } from '../../src/log/chunk';
 import { CrossTransferDriver, MAX_CROSS_TRANSFERS } from '../../src/partitions/cross/cross-transfer-driver';
-import { crossTransferWrites, partitionOf } from '../../src/partitions/cross/cross-transfer-ports';
+import { completingWrite, partitionOf } from '../../src/partitions/cross/cross-transfer-ports';
 import { systemCrossTransferClock } from '../../src/partitions/cross/cross-transfer-clock';
 import { transactionDigest } from '../../src/partitions/cross/transaction-digest';
 import { decodeRows, linked, openAccount, transfer, type TransferOptions } from '../ledger/ledger-under-test';
@@ -54,9 +54,13 @@ function submit(partition: number, ...commands: Command[]): Promise<Committed> {
 /** Writes commands the way the leader of the payers' partition does. */
 async function write(...commands: Command[]): Promise<{ results: string[]; index: number; others: unknown }> {
   const chunk = encodeValues(1, commands.map(encodeCommand));
-  const writes = crossTransferWrites(() => driver);
-  writes.admit(chunk);
-  const { outcomes, index, others } = await writes.complete(await submit(0, ...commands), chunk, 60_000);
+  const completing = completingWrite(
+    (request, deadlineMs) => at(0).submit(request, deadlineMs),
+    driver,
+    () => performance.now(),
+  );
+  const request = { type: 1, kind: 'records', chunk, count: commands.length, subject: '' } as const;
+  const { outcomes, index, others } = await completing(request, 60_000);
   return { results: decodeRows(outcomes).map(({ result }) => resultName(result)), index, others };
 }
 

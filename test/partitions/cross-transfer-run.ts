@@ -269,7 +269,7 @@ class CrossingRun {
     if (!isHold && !random.chance(command.kind === 'transfer' ? 0.4 : 0.2)) return [];
     const stateOf = (partition: number): LedgerReader => (this.partitions[partition] as SimPartition).state.reader;
     const { length } = this.partitions;
-    const routes = new LedgerRoutes(length, new PartitionedReader(length, stateOf));
+    const routes = new LedgerRoutes(length, new PartitionedReader({ partitionCount: length, reader: stateOf }));
     const commands = Array.from({ length: random.below(4) }, (_, i) =>
       this.drawReference(`${from}.${i}`, command, isHold),
     );

@@ -30,7 +30,7 @@ const states = [
   ),
   stateWith(createLedger('USD'), openAccount('other'), openAccount(c), openAccount(d)),
 ];
-const reader = new PartitionedReader(COUNT, (partition) => states[partition]!.reader);
+const reader = new PartitionedReader({ partitionCount: COUNT, reader: (partition) => states[partition]!.reader });
 const [handleOfB, handleOfC] = [b, c].map((name) => reader.account(name)!.handle) as [number, number];
 
 /** Returns `partition: command` for each route, or the reason for a refusal. */

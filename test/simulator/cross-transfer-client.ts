@@ -1,4 +1,4 @@
-import type { PartitionedResult } from '../../src/group/node-port';
+import type { CommandResults } from '../../src/partitions/ledger';
 import type { Command } from '../../src/ledger/commands/command-codec';
 import type { OutcomeRow } from '../../src/ledger/commands/outcome-row';
 import { ResultCode, resultName } from '../../src/ledger/commands/result-codes';
@@ -72,11 +72,11 @@ export class CrossTransferClient {
    * Submits commands once, to any node that is in service.
    * @returns undefined if there was no response
    */
-  async attempt(commands: readonly Command[]): Promise<PartitionedResult['outcomes'] | undefined> {
+  async attempt(commands: readonly Command[]): Promise<CommandResults['outcomes'] | undefined> {
     const node = this.pick(this.world.nodes.filter(({ duty }) => duty !== 'spare'));
     const deadlineMs = 20 + this.random.below(MAX_DEADLINE_MS);
     const attempt = await this.world.requests.attempt(node, deadlineMs + 50, ({ service }) =>
-      service.partitions!.submit(commands, '', deadlineMs),
+      service.ledger.submit(commands, { subject: '', deadlineMs }),
     );
     return attempt.kind === 'answer' ? attempt.value.outcomes : undefined;
   }
@@ -176,7 +176,7 @@ export class CrossTransferClient {
   }
 }
 
-type Outcome = PartitionedResult['outcomes'][number];
+type Outcome = CommandResults['outcomes'][number];
 
 export function isRow(outcome: Outcome): outcome is OutcomeRow {
   return 'result' in outcome;

@@ -10,7 +10,7 @@ const TIMEOUT_MICROS = 200 * MILLISECOND;
 const COPY_DEADLINE_MS = 1_000;
 const USUAL_CHANCES = [0, 0.05, 0.3] as const;
 
-export type StepPort = Pick<GroupPort, 'submit' | 'ledger'>;
+export type StepPort = Pick<GroupPort, 'submit' | 'reader'>;
 
 /**
  * Makes the steps of cross-partition transfers arrive late, twice and out of order. A slow link or a paused former leader does
@@ -51,7 +51,7 @@ export class LateSteps extends FaultInjector {
       await life.sleep(TIMEOUT_MICROS);
       throw new NodeError('UNAVAILABLE', 'OUTCOME_UNKNOWN', 'No answer came in time.');
     };
-    return { ledger: port.ledger, submit };
+    return { reader: port.reader, submit };
   }
 
   private deliver(partition: number, request: SubmitRequest): void {
@@ -59,7 +59,7 @@ export class LateSteps extends FaultInjector {
     if (!this.active || !node) return;
     this.targets.counts.add('steps of transfers late');
     void this.targets.requests.attempt(node, COPY_DEADLINE_MS, async ({ service }) =>
-      service.partition(partition).submit(request, COPY_DEADLINE_MS),
+      service.ledger.partition(partition).submit(request, COPY_DEADLINE_MS),
     );
   }
 }

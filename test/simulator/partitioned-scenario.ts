@@ -33,7 +33,10 @@ export class PartitionedScenario extends Scenario {
     super(sim);
     const { nodes, requests, trace, partitions, groups } = sim;
     const accounts = crossingAccounts(partitions);
-    const newest = new PartitionedReader(partitions, (partition) => groups[partition]!.committed.newestState());
+    const newest = new PartitionedReader({
+      partitionCount: partitions,
+      reader: (partition) => groups[partition]!.committed.newestState(),
+    });
     const names = accounts.flatMap(namesOf);
     for (const name of names) sim.history.apart.add(name);
     this.crossing = { nodes, requests, trace, accounts, history: new CrossTransferHistory(() => newest, names) };
@@ -89,7 +92,7 @@ export class PartitionedScenario extends Scenario {
     const readers = machines.map(({ reader }) => reader);
     for (const machine of machines) machine.assertInvariants();
     expectPartitionsAgree(readers, 'partition');
-    const ledger = judge.running!.service.ledger;
+    const ledger = judge.running!.service.ledger.reader;
     history.expectBalances(ledger);
     const report = sim.history.check(ledger);
     const logs = sim.groups.map(({ committed }) => committed.all());

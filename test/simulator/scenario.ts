@@ -140,7 +140,7 @@ export abstract class Scenario {
   }
 
   protected hasNoHoldToExpire(): boolean {
-    return this.serving.every(({ running }) => running?.service.ledger.nextExpiry() === undefined);
+    return this.serving.every(({ running }) => running?.service.ledger.reader.nextExpiry() === undefined);
   }
 
   private async expectOutcomes(): Promise<void> {

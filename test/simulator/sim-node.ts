@@ -7,7 +7,7 @@ import type { GroupRuntime } from '../../src/group/group-runtime';
 import { IdFileDamageError } from '../../src/ids/run-format';
 import type { ConsumerCoordinator } from '../../src/streams/consumer-coordinator';
 import type { NodeGroups } from '../../src/node/groups/node-groups';
-import type { NodeService } from '../../src/node/node-service';
+import type { NodeBackend } from '../../src/node/backend/node-backend';
 import { StartupError } from '../../src/platform/startup-error';
 import type { WriteForwarding } from '../../src/group/write-forwarding';
 import type { Configuration, Message, NodeId } from '../../src/raft/core';
@@ -55,7 +55,7 @@ export interface Running extends OpenGroup {
   /** Undefined if the ledger has one partition. */
   readonly others: NodeGroups | undefined;
   readonly writes: WriteForwarding;
-  readonly service: NodeService;
+  readonly service: NodeBackend;
   readonly door: SimServer;
   readonly consumers: ConsumerCoordinator;
 }

@@ -10,7 +10,7 @@ import { NodeGroups } from '../../src/node/groups/node-groups';
 import { ClusterView } from '../../src/node/membership/cluster-view';
 import { JoinService } from '../../src/node/membership/join-service';
 import { MembershipLoop } from '../../src/node/membership/membership-loop';
-import { NodeService } from '../../src/node/node-service';
+import { NodeBackend } from '../../src/node/backend/node-backend';
 import { PeerAddresses } from '../../src/node/peers/peer-addresses';
 import { repairPeers } from '../../src/node/peers/repair-peers';
 import type { EventLog } from '../../src/platform/environment';
@@ -29,6 +29,7 @@ import { SimTransport } from './sim-transport';
 import { expectNewer } from './snapshot-checks';
 import type { SimWorld } from './sim-world';
 import { MILLISECOND } from './virtual-time';
+import { type MemberParts } from '../../src/node/backend/serving-state';
 
 const DATA_DIR = '/node';
 /**
@@ -45,8 +46,9 @@ export class SimProcess {
   readonly transport: SimTransport;
   private readonly gossip: SimGossip;
   private readonly environment: GroupEnvironment;
-  private readonly service: NodeService;
+  private readonly service: NodeBackend;
   private readonly cluster: ClusterView;
+  private parts: MemberParts | undefined;
   private first: GroupRuntime | undefined;
   private others: NodeGroups | undefined;
 
@@ -65,11 +67,13 @@ export class SimProcess {
       gossip: () => this.gossip.members(),
       leaderId: () => this.first!.replica.leaderId,
     });
-    this.service = new NodeService({
+    this.service = new NodeBackend({
+      parts: () => this.parts,
+      time: timers,
       info: () => ({ clusterId: machine.clusterId, nodeId: machine.id, nodeName: machine.name, version: '0.0.0' }),
       emptyReader: EMPTY_READER,
       metricsText: () => Promise.resolve(''),
-      projection: () => ({ state: 'off', lagRecords: 0 }),
+      projectionStatus: () => ({ state: 'off', lagRecords: 0 }),
     });
   }
 
@@ -82,7 +86,7 @@ export class SimProcess {
     const ledgerGroups = data.partitions > 1 ? this.ledgerGroups(data.partitions) : undefined;
     const optionsOf = (group: number): GroupOptions => ({
       ...this.groupOptions(group, data, addresses),
-      crossTransfers: ledgerGroups?.writes(group),
+      wrapWrite: ledgerGroups && ((write) => ledgerGroups.wrapWrite(group, write)),
     });
     const first = await GroupRuntime.open(optionsOf(FIRST_GROUP));
     this.first = first;
@@ -90,12 +94,10 @@ export class SimProcess {
     const others = ledgerGroups && this.otherGroups(first, data, optionsOf);
     this.others = others;
     others?.start();
-    service.attach(first, this.cluster, others);
-    if (ledgerGroups) service.servePartitions(data.partitions, life.timers);
-    ledgerGroups?.start();
     const consumers = simConsumerCoordinator(first, machine, life, transport);
-    service.serveConsumers(consumers);
-    service.startServing();
+    this.parts = { first, others, partitionCount: data.partitions, cluster: this.cluster, consumers };
+    ledgerGroups?.start();
+    service.state.startServing();
     const door = new SimServer(service, life.timers, (error) => machine.unforeseen(error));
     const open = machine.members[FIRST_GROUP]!.running;
     if (!open || !life.isAlive) return;
@@ -208,7 +210,7 @@ export class SimProcess {
       retentionBytes: world.settings.storage.retentionBytes,
       alive: () => cluster.alive().add(data.nodeId),
       mayHold: () => true,
-      assertRunning: () => service.assertRunning(),
+      assertRunning: () => void service.state.running(),
       emptyReader: EMPTY_READER,
       onOpen: () => undefined,
       events: this.eventsReporting((error) => machine.groupFailed(this.life, error)),
@@ -221,7 +223,7 @@ export class SimProcess {
     return new LedgerGroups({
       count,
       group: (partition) => (partition === FIRST_GROUP ? this.first : this.others?.get(partition)),
-      port: (partition) => world.lateSteps.around(service.partition(partition), partition, life),
+      port: (partition) => world.lateSteps.around(service.ledger.partition(partition), partition, life),
       emptyReader: EMPTY_READER,
       scheduler: life.scheduler,
       events: this.eventsReporting((error) => machine.unforeseen(error)),

@@ -5,12 +5,12 @@ import { GrpcApi, LEADER_KEY, type CallFailure } from '../../src/api/grpc/grpc-a
 import { ledgerService } from '../../src/api/grpc/ledger-service';
 import { logService } from '../../src/api/grpc/log-service';
 import { DEFAULT_LIMITS } from '../../src/group/limits';
-import type { NodePort } from '../../src/group/node-port';
 import type { FeedClock } from '../../src/service/follow/wait-for-record';
 import { systemClock } from '../../src/platform/environment';
 import { serverDefinition } from '../../src/proto/load';
 import { type Access, fullAccess } from '../../src/security/access';
 import { openAdmission } from '../../src/security/admission';
+import { type Backend } from '../../src/service/backend';
 
 /** A node's response: either an encoded message or the final status of the call. */
 export type Answer =
@@ -31,8 +31,8 @@ const CALLER = 'simulated';
 export class SimServer {
   private readonly methods = new Map<string, { readonly definition: Method; readonly handler: unknown }>();
 
-  constructor(port: NodePort, time: FeedClock, unforeseen: (error: unknown) => void) {
-    const door = new VirtualTimeServer(port, time, unforeseen);
+  constructor(node: Backend, time: FeedClock, unforeseen: (error: unknown) => void) {
+    const door = new VirtualTimeServer(node, time, unforeseen);
     this.add('log.v1.Log', logService(door));
     this.add('ledger.v1.Ledger', ledgerService(door));
   }
@@ -140,11 +140,11 @@ export class SimServerStream extends EventEmitter {
  */
 class VirtualTimeServer extends GrpcApi {
   constructor(
-    port: NodePort,
+    node: Backend,
     override readonly time: FeedClock,
     unforeseen: (error: unknown) => void,
   ) {
-    super(port, DEFAULT_LIMITS, unforeseen, openAdmission({ clock: systemClock, log: { warn: () => undefined } }));
+    super(node, DEFAULT_LIMITS, unforeseen, openAdmission({ clock: systemClock, log: { warn: () => undefined } }));
   }
 
   /** Simulations have no access control. */

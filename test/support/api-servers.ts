@@ -12,9 +12,9 @@ import { createGrpcServer, type GrpcServer, type GrpcServerOptions } from '../..
 import { createHttpServer, type HttpServer, type HttpServerOptions } from '../../src/api/http/server';
 import { systemClock } from '../../src/platform/environment';
 import { type Admission, openAdmission } from '../../src/security/admission';
-import { type NodePort } from '../../src/group/node-port';
 import { clientDefinition, type ServiceName } from '../../src/proto/load';
 import { statusOf } from '../../src/proto/rpc-status';
+import { type SingleNodePort } from './single-node-port';
 
 /** Returns an Admission that gives every caller all permissions. */
 export function withoutAccessControl(): Admission {
@@ -37,8 +37,8 @@ export class GrpcDoor {
   private readonly clients: Client[] = [];
   address = '';
 
-  constructor(port: NodePort, options: Partial<GrpcServerOptions> = {}) {
-    this.grpc = createGrpcServer(port, {
+  constructor(node: SingleNodePort, options: Partial<GrpcServerOptions> = {}) {
+    this.grpc = createGrpcServer(node.backend, {
       admission: withoutAccessControl(),
       onUnexpectedError: this.unforeseen.note,
       ...options,
@@ -156,8 +156,8 @@ export class HttpDoorUnderTest {
   readonly http: HttpServer;
   port = 0;
 
-  constructor(port: NodePort, options: Partial<HttpServerOptions> = {}) {
-    this.http = createHttpServer(port, {
+  constructor(node: SingleNodePort, options: Partial<HttpServerOptions> = {}) {
+    this.http = createHttpServer(node.backend, {
       host: '127.0.0.1',
       port: 0,
       admission: withoutAccessControl(),

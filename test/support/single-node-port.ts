@@ -20,7 +20,6 @@ import {
   type ConsumerMembership,
   type LogRecordView,
   type MemberView,
-  type NodePort,
   type NodePosition,
   type Readiness,
   type RecordPage,
@@ -29,12 +28,15 @@ import {
   type ServerView,
   type StatusView,
   type SubmitRequest,
+  type GroupPort,
+  type RunningBackup,
 } from '../../src/group/node-port';
 import { type TargetRules } from '../../src/security/allowed-targets';
 import { ConsumerCoordinator } from '../../src/streams/consumer-coordinator';
 import { ChangeSignal } from '../../src/group/change-signal';
-import { WriteTimes } from '../../src/group/write-times';
 import { DryRunManager, type DryRunOptions } from '../../src/group/dry-run/dry-run-manager';
+import { PartitionedLedger } from '../../src/partitions/ledger-partitions';
+import { type Backend, type Cluster, type Streams } from '../../src/service/backend';
 
 /** The compiled program of the dry run thread, which is needed because worker threads cannot load TypeScript. */
 export const DRY_RUN_PROGRAM = resolve(__dirname, '../../dist/api/grpc/dry-run-program.js');
@@ -44,19 +46,38 @@ const RPC_ADDR = '127.0.0.1:8300';
 const GOSSIP_ADDR = '127.0.0.1:8301';
 const NODE_ID = '00000000000000a1';
 
-export class SingleNodePort implements NodePort {
+/** Puts the real ledger of one partition on top of an in-memory node. */
+export function backendOf(port: SingleNodePort): Backend {
+  const noProjection = (): Promise<never> =>
+    Promise.reject(new NodeError('UNAVAILABLE', 'NO_PROJECTION', 'This node keeps no history; ask another one.'));
+  const ledger = new PartitionedLedger({
+    source: {
+      partitionCount: 1,
+      clusterId: port.info.clusterId,
+      port: (number) => (number === 0 ? port : port.group(number)),
+      reader: () => port.reader,
+    },
+    history: noProjection,
+    readRows: noProjection,
+    beginDryRun: (request) => port.beginDryRun(request),
+  });
+  return { ledger, streams: port, cluster: port };
+}
+
+export class SingleNodePort implements GroupPort, Streams, Cluster {
   readonly info = { clusterId: '0'.repeat(31) + '1', nodeName: 'node-1', nodeId: NODE_ID, version: '0.0.0-test' };
   /** Awaited before a chunk is committed. Throw to reject the chunk, or return a promise to delay it. */
   beforeCommit: (request: SubmitRequest) => Promise<void> | void = () => undefined;
   /** Awaited before a read. */
   beforeRead: (consistency: Consistency) => Promise<void> | void = () => undefined;
-  readonly writeTimes = new WriteTimes();
   /** Chunks that were submitted, in order. */
   readonly submitted: SubmitRequest[] = [];
   leader: string | undefined = 'node-1';
   ready: Readiness = { ready: true, why: '' };
   firstOffset = 0;
   webhookTargets: TargetRules | undefined;
+
+  readonly backend = backendOf(this);
 
   /** Milliseconds by which the consumer coordinator's clock is ahead. */
   ahead = 0;
@@ -114,6 +135,10 @@ export class SingleNodePort implements NodePort {
     return this.state.reader;
   }
 
+  get reader(): LedgerState['reader'] {
+    return this.ledger;
+  }
+
   /** Creates the `USD` ledger as a bootstrap does: with a system record, which occupies no offset. */
   createUsd(options: { autoOpen?: boolean; halfUp?: boolean; noMinimum?: boolean; dedupAgeMs?: number } = {}): void {
     const { autoOpen = false, halfUp = false, noMinimum = false, dedupAgeMs } = options;
@@ -139,8 +164,8 @@ export class SingleNodePort implements NodePort {
     return this.commit(subject === '' ? request : { ...request, chunk: withSubject(chunk, subject) });
   }
 
-  dryRun<T>(chunk: Buffer, look: (outcomes: Buffer) => T): T {
-    return this.state.dryRun(this.time + 1000, chunk, look);
+  runDryRun<T>(work: (apply: (chunk: Buffer) => Buffer) => T): T {
+    return this.state.dryRunSteps(this.time + 1000, work);
   }
 
   /** Changes the limits for dry runs. */
@@ -276,6 +301,27 @@ export class SingleNodePort implements NodePort {
   async transferLeadership(name: string, _deadlineMs: number): Promise<string> {
     if (name === '' || name === 'node-1') return 'node-1';
     throw new NodeError('NOT_FOUND', 'MEMBER_NOT_FOUND', `The cluster has no voter named ${JSON.stringify(name)}.`);
+  }
+
+  async addMember(name: string): Promise<void> {
+    throw new NodeError('NOT_FOUND', 'MEMBER_NOT_FOUND', `No node named ${JSON.stringify(name)} is waiting to join.`);
+  }
+
+  async removeMember(name: string): Promise<void> {
+    throw new NodeError(
+      'NOT_FOUND',
+      'MEMBER_NOT_FOUND',
+      `The cluster has no other member named ${JSON.stringify(name)}.`,
+    );
+  }
+
+  /** Returns the index that a snapshot would have. Nothing is stored, because this node has no disk. */
+  async takeSnapshot(): Promise<number> {
+    return this.index;
+  }
+
+  backup(_deadlineMs: number): Promise<RunningBackup> {
+    return Promise.reject(new NodeError('FAILED_PRECONDITION', 'NOT_READY', 'This node has no files to back up.'));
   }
 
   readiness(): Readiness {

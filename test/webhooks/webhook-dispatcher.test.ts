@@ -66,7 +66,7 @@ afterEach(() => desk.stop());
 function start(giveUpMillis?: number): WebhookDispatcher {
   const events = { debug: ignore, info: ignore, warn: ignore, error: fail };
   const one = new WebhookDispatcher({
-    port,
+    node: port.backend,
     isLeader: () => (looks++, isLeader),
     targets: LOOPBACK,
     events,
@@ -93,10 +93,10 @@ async function produce(...values: string[]): Promise<void> {
 }
 
 const create = (name = 'shop'): Promise<string> =>
-  createWebhook(port, { name, url, filter: undefined, from: undefined }, CONTEXT);
+  createWebhook(port.backend, { name, url, filter: undefined, from: undefined }, CONTEXT);
 const valuesOf = (all: readonly Arrived[]): unknown[] =>
   all.map(({ body }) => (JSON.parse(body) as { value: unknown }).value);
-const state = async (): Promise<object | undefined> => (await listWebhooks(port, CONTEXT))[0];
+const state = async (): Promise<object | undefined> => (await listWebhooks(port.backend, CONTEXT))[0];
 
 async function until(what: string, condition: () => Promise<boolean> | boolean): Promise<void> {
   const end = performance.now() + 120_000;
@@ -119,7 +119,7 @@ test('records from the creation on arrive in order, signed', async () => {
   expect(headers['webhook-signature']).toBe(`v1,${createHmac('sha256', key).update(signed).digest('base64')}`);
   expect(Math.abs(Number(headers['webhook-timestamp']) - Date.now() / 1000)).toBeLessThan(60);
   expect(new Set(arrived.map((one) => one.headers['webhook-id'])).size).toBe(3);
-  await until('the position', async () => (await listWebhooks(port, CONTEXT))[0]?.lag === 0);
+  await until('the position', async () => (await listWebhooks(port.backend, CONTEXT))[0]?.lag === 0);
   expect(desk.posts.get('shop')).toEqual({ done: 3, failed: 0 });
 });
 
@@ -128,12 +128,12 @@ test('what is refused comes again with the same id, before anything else', async
   answer = (value) => (value === 'b' && refusals-- > 0 ? [500, 302, 404, 503][refusals]! : 200);
   await create();
   await produce('a', 'b', 'c');
-  await until('the state', async () => (await listWebhooks(port, CONTEXT))[0]?.state === 'failing');
+  await until('the state', async () => (await listWebhooks(port.backend, CONTEXT))[0]?.state === 'failing');
   expect(await state()).toMatchObject({ reason: expect.stringMatching(/^The receiver answered \d+\.$/) as string });
   await until('all records', () => arrived.length === 7);
   expect(valuesOf(arrived)).toEqual(['a', 'b', 'b', 'b', 'b', 'b', 'c']);
   expect(new Set(arrived.slice(1, 6).map(({ headers }) => headers['webhook-id'])).size).toBe(1);
-  await until('the state', async () => (await listWebhooks(port, CONTEXT))[0]?.state === 'active');
+  await until('the state', async () => (await listWebhooks(port.backend, CONTEXT))[0]?.state === 'active');
   await until('three posts', () => desk.posts.get('shop')?.done === 3);
   expect(desk.posts.get('shop')).toEqual({ done: 3, failed: 4 });
 });
@@ -143,11 +143,11 @@ test('a paused webhook goes on where it was', async () => {
   await produce('a');
   // A request that is in flight when the webhook is paused is sent again after it resumes.
   await until('a record to be taken', () => desk.posts.get('shop')?.done === 1);
-  await pauseWebhook(port, 'shop', CONTEXT);
-  await until('it to be done', async () => (await listWebhooks(port, CONTEXT))[0]?.lag === 0);
+  await pauseWebhook(port.backend, 'shop', CONTEXT);
+  await until('it to be done', async () => (await listWebhooks(port.backend, CONTEXT))[0]?.lag === 0);
   await produce('b');
   expect(await state()).toMatchObject({ state: 'paused', reason: 'Paused by an operator.', lag: 1 });
-  await resumeWebhook(port, 'shop', CONTEXT);
+  await resumeWebhook(port.backend, 'shop', CONTEXT);
   await until('the other record', () => arrived.length === 2);
   expect(valuesOf(arrived)).toEqual(['a', 'b']);
 });
@@ -158,33 +158,33 @@ test('it is paused when the receiver has failed for too long, and at once when t
   answer = () => 500;
   await create();
   await produce('a');
-  await until('the pause', async () => (await listWebhooks(port, CONTEXT))[0]?.state === 'paused');
+  await until('the pause', async () => (await listWebhooks(port.backend, CONTEXT))[0]?.state === 'paused');
   expect(await state()).toMatchObject({ reason: expect.stringContaining('The receiver answered 500.') as string });
-  await deleteWebhook(port, 'shop', CONTEXT);
+  await deleteWebhook(port.backend, 'shop', CONTEXT);
   answer = () => 410;
   await create('other');
   await produce('b');
-  await until('the pause', async () => (await listWebhooks(port, CONTEXT))[0]?.state === 'paused');
+  await until('the pause', async () => (await listWebhooks(port.backend, CONTEXT))[0]?.state === 'paused');
   expect(valuesOf(arrived).filter((value) => value === 'b')).toEqual(['b']);
 });
 
 test('only the leader sends, and only what fits the filter', async () => {
   isLeader = false;
   const filter = { types: [0], commands: [], ledgers: [], accounts: [], handles: [], results: [] };
-  await createWebhook(port, { name: 'shop', url, filter, from: undefined }, CONTEXT);
-  await createWebhook(port, { name: 'none', url, filter: { ...filter, types: [1] }, from: 0 }, CONTEXT);
+  await createWebhook(port.backend, { name: 'shop', url, filter, from: undefined }, CONTEXT);
+  await createWebhook(port.backend, { name: 'none', url, filter: { ...filter, types: [1] }, from: 0 }, CONTEXT);
   await produce('a');
   const before = looks;
   await until('the desk to look twice', () => looks >= before + 2);
   expect(arrived).toEqual([]);
   isLeader = true;
-  await until('both to be done', async () => (await listWebhooks(port, CONTEXT)).every(({ lag }) => lag === 0));
+  await until('both to be done', async () => (await listWebhooks(port.backend, CONTEXT)).every(({ lag }) => lag === 0));
   expect(valuesOf(arrived)).toEqual(['a']);
 });
 
 test('a URL that the nodes may not send to is refused', async () => {
   const tried = (to: string) =>
-    createWebhook(port, { name: 'x', url: to, filter: undefined, from: undefined }, CONTEXT);
+    createWebhook(port.backend, { name: 'x', url: to, filter: undefined, from: undefined }, CONTEXT);
   await expect(tried('http://127.0.0.2/')).rejects.toMatchObject({ reason: 'WEBHOOK_NOT_ALLOWED' });
   for (const odd of ['', 'shop', 'ftp://127.0.0.1/', 'http://me:you@127.0.0.1/']) {
     await expect(tried(odd)).rejects.toMatchObject({ reason: 'WEBHOOK_URL_INVALID' });
@@ -199,11 +199,11 @@ test('an address that is not allowed gets no request, although another node has 
   await desk.stop();
   const none = { names: [], networks: [{ address: '127.0.0.3', prefix: 32 }], isPublicAllowed: false };
   const events = { debug: ignore, info: ignore, warn: ignore, error: fail };
-  desk = new WebhookDispatcher({ port, isLeader: () => true, targets: none, events, now });
+  desk = new WebhookDispatcher({ node: port.backend, isLeader: () => true, targets: none, events, now });
   desk.start();
-  await createWebhook(port, { name: 'shop', url: other, filter: undefined, from: undefined }, CONTEXT);
+  await createWebhook(port.backend, { name: 'shop', url: other, filter: undefined, from: undefined }, CONTEXT);
   await produce('a');
-  await until('the state', async () => (await listWebhooks(port, CONTEXT))[0]?.state === 'failing');
+  await until('the state', async () => (await listWebhooks(port.backend, CONTEXT))[0]?.state === 'failing');
   expect(await state()).toMatchObject({ reason: expect.stringContaining('--webhook-allow') as string });
   expect(arrived).toEqual([]);
 });
@@ -213,7 +213,7 @@ test('after a long Retry-After the webhook is failing, and waits', async () => {
   answerHeaders = { 'retry-after': '3600' };
   await create();
   await produce('a');
-  await until('the state', async () => (await listWebhooks(port, CONTEXT))[0]?.state === 'failing');
+  await until('the state', async () => (await listWebhooks(port.backend, CONTEXT))[0]?.state === 'failing');
   const before = looks;
   // Without the header, a second attempt would be due after two of these steps.
   await until('five steps', () => looks >= before + 5);

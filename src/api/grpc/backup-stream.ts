@@ -3,7 +3,7 @@ import { type ServerWritableStream } from '@grpc/grpc-js';
 import { type BackupChunkOut } from '../../proto/cluster-v1';
 import { withTimeout } from '../../service/deadline';
 import { shuttingDown } from '../../service/errors';
-import { requireDecoded, type GrpcApi, failStream, unimplemented } from './grpc-api';
+import { requireDecoded, type GrpcApi, failStream } from './grpc-api';
 import { drained, lifetimeOf, StreamEnded } from './calls/stream-writer';
 
 type Call = ServerWritableStream<object, BackupChunkOut>;
@@ -30,9 +30,8 @@ export function backupStream(api: GrpcApi): (call: Call) => void {
 
 async function send(api: GrpcApi, call: Call, signal: AbortSignal): Promise<void> {
   requireDecoded(call.request);
-  if (api.port.backup === undefined) throw unimplemented('Backup');
   const budget = api.stepBudget(call);
-  const backup = await withTimeout(api.port.backup(budget.workMs), budget.timeoutMs, 'read');
+  const backup = await withTimeout(api.node.cluster.backup(budget.workMs), budget.timeoutMs, 'read');
   try {
     call.sendMetadata(api.leaderMetadata());
     let expected = backup.expectedBytes;

@@ -28,7 +28,7 @@ import { type Budget, withTimeout } from '../../service/deadline';
 import { invalid } from '../../service/errors';
 import { type GroupStatusView, type MemberView } from '../../group/node-port';
 import { backupStream } from './backup-stream';
-import { type GrpcApi, unimplemented } from './grpc-api';
+import { type GrpcApi } from './grpc-api';
 
 const DEFAULT_SQL_ROWS = 1_000;
 const MAX_SQL_ROWS = 10_000;
@@ -37,32 +37,32 @@ const MAX_SQL_PARAMETERS = 1_000;
 export function clusterService(api: GrpcApi): UntypedServiceImplementation {
   return {
     Status: api.unary('Status', (request: StatusRequest, { access }) => status(api, request, access)),
-    Members: api.unary('Members', (): MembersResponse => ({ members: api.port.members().map(memberOut) })),
+    Members: api.unary('Members', (): MembersResponse => ({ members: api.node.cluster.members().map(memberOut) })),
     TransferLeadership: api.unary(
       'TransferLeadership',
       async (request: NodeNameRequest, { budget }): Promise<TransferLeadershipResponse> => ({
-        leader: await changeLeader(api.port, request.node_name, budget),
+        leader: await changeLeader(api.node.cluster, request.node_name, budget),
       }),
     ),
     AddMember: api.unary('AddMember', (request: NodeNameRequest, context) => addMember(api, request, context)),
     RemoveMember: api.unary('RemoveMember', (request: NodeNameRequest, context) => removeMember(api, request, context)),
     TakeSnapshot: api.unary('TakeSnapshot', async (_request: object, { budget }): Promise<TakeSnapshotResponseOut> => ({
-      index: await snapshotNow(api.port, budget),
+      index: await snapshotNow(api.node.cluster, budget),
     })),
     Backup: backupStream(api),
     CreateAccessKey: api.unary('CreateAccessKey', async ({ name }: AccessKeyRequest, context) => ({
-      key: await createAccessKey(api.port, name, context),
+      key: await createAccessKey(api.node, name, context),
     })),
     ListAccessKeys: api.unary('ListAccessKeys', (_request: object, { budget }) => listAccessKeys(api, budget)),
     RevokeAccessKey: api.unary('RevokeAccessKey', async ({ name }: AccessKeyRequest, context) => {
-      await revokeAccessKey(api.port, api.admission, name, context);
+      await revokeAccessKey(api.node, api.admission, name, context);
       return {};
     }),
     GetPolicy: api.unary('GetPolicy', async (_request: object, { budget }) => ({
-      policy: await accessPolicy(api.port, budget),
+      policy: await accessPolicy(api.node, budget),
     })),
     SetPolicy: api.unary('SetPolicy', async ({ policy }: PolicyMessage, context) => {
-      await setAccessPolicy(api.port, api.admission, policy, context);
+      await setAccessPolicy(api.node, api.admission, policy, context);
       return {};
     }),
     Sql: cancellableSql(api),
@@ -72,8 +72,8 @@ export function clusterService(api: GrpcApi): UntypedServiceImplementation {
 function status(api: GrpcApi, request: StatusRequest, access: Access): StatusResponseOut {
   // Hashing reads the whole state and blocks the node meanwhile, so only admins may request it.
   if (request.state_hash) access.authorize('admin');
-  const { info } = api.port;
-  const view = api.port.status({ stateHash: request.state_hash, allGroups: true });
+  const { info } = api.node.cluster;
+  const view = api.node.cluster.status({ stateHash: request.state_hash, allGroups: true });
   return {
     cluster_id: info.clusterId,
     node_name: info.nodeName,
@@ -119,17 +119,19 @@ function memberOut(view: MemberView): MembersResponse['members'][number] {
 }
 
 async function addMember(api: GrpcApi, request: NodeNameRequest, { access, budget }: CallContext): Promise<object> {
-  if (api.port.addMember === undefined) throw unimplemented('AddMember');
   await access.confirm(budget.workMs);
-  await withTimeout(api.port.addMember(requireNodeName(request.node_name), budget.workMs), budget.timeoutMs, 'write');
+  await withTimeout(
+    api.node.cluster.addMember(requireNodeName(request.node_name), budget.workMs),
+    budget.timeoutMs,
+    'write',
+  );
   return {};
 }
 
 async function removeMember(api: GrpcApi, request: NodeNameRequest, { access, budget }: CallContext): Promise<object> {
-  if (api.port.removeMember === undefined) throw unimplemented('RemoveMember');
   await access.confirm(budget.workMs);
   await withTimeout(
-    api.port.removeMember(requireNodeName(request.node_name), budget.workMs),
+    api.node.cluster.removeMember(requireNodeName(request.node_name), budget.workMs),
     budget.timeoutMs,
     'write',
   );
@@ -150,7 +152,6 @@ function cancellableSql(api: GrpcApi): handleUnaryCall<SqlRequest, SqlResponseOu
 }
 
 async function sql(api: GrpcApi, request: SqlRequest, budget: Budget, signal: AbortSignal): Promise<SqlResponseOut> {
-  if (api.port.readRows === undefined) throw unimplemented('Sql');
   const { statement, token } = request;
   const maxRows = request.max_rows === 0 ? DEFAULT_SQL_ROWS : request.max_rows;
   if (statement.trim() === '') throw invalid('statement', 'SQL_REFUSED', 'The SQL statement is empty.');
@@ -163,7 +164,7 @@ async function sql(api: GrpcApi, request: SqlRequest, budget: Budget, signal: Ab
   if (statement.includes('\0'))
     throw invalid('statement', 'SQL_REFUSED', 'A statement cannot contain a NUL character.');
   const parameters = request.parameters.map(({ is_null: isNull, text }) => (isNull ? null : text));
-  const work = api.port.readRows({ sql: statement, parameters, maxRows, signal }, token, budget.workMs);
+  const work = api.node.ledger.readRows({ sql: statement, parameters, maxRows, signal }, token, budget.workMs);
   const { columns, isCut, offset, offsets, rows } = await withTimeout(work, budget.timeoutMs, 'read');
   return {
     columns: [...columns],
@@ -175,7 +176,7 @@ async function sql(api: GrpcApi, request: SqlRequest, budget: Budget, signal: Ab
 }
 
 async function listAccessKeys(api: GrpcApi, budget: Budget): Promise<ListAccessKeysResponse<Int64>> {
-  const keys = await accessKeys(api.port, budget);
+  const keys = await accessKeys(api.node, budget);
   return {
     keys: keys.map(({ name, createdAt, createdBy }) => ({ name, created_at: createdAt, created_by: createdBy })),
   };

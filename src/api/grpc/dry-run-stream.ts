@@ -5,7 +5,6 @@
 import { join } from 'node:path';
 import { type ServerDuplexStream } from '@grpc/grpc-js';
 import { ApiError, shuttingDown } from '../../service/errors';
-import { singlePartitionOnly } from '../../errors/node-error';
 import { type DryRun } from '../../group/node-port';
 import { type GrpcApi, failStream } from './grpc-api';
 import { consistencyOfDryRun } from './dry-run-codec';
@@ -83,17 +82,13 @@ class DryRunSession {
 
   private async runDryRun(first: Buffer): Promise<void> {
     const { api, call, ending } = this;
-    const { port, limits } = api;
-    if (port.partitions) throw singlePartitionOnly('Dry runs');
-    if (!port.beginDryRun) {
-      throw new ApiError('UNIMPLEMENTED', 'UNIMPLEMENTED', 'DryRunStream is not available on this node.');
-    }
+    const { node, limits } = api;
     const consistency = decodeConsistency(consistencyOfDryRun(first));
     const { signal } = ending;
     const deadlineMs = api.stepBudget(call).workMs;
     const lifetimeTimer = setTimeout(() => ending.abort(tooLongError(limits.dryRunLifeMs)), limits.dryRunLifeMs);
     try {
-      const dryRun = await port.beginDryRun({ consistency, deadlineMs, limits, signal });
+      const dryRun = await node.ledger.beginDryRun({ consistency, deadlineMs, limits, signal });
       await this.answerAll(dryRun, first).finally(() => dryRun.close());
     } finally {
       clearTimeout(lifetimeTimer);

@@ -20,12 +20,12 @@ import { ApiError, toApiError, type OnUnexpectedError, shuttingDown } from '../.
 import { type FeedClock, systemFeedClock } from '../../service/follow/wait-for-record';
 import { type Lease } from '../../service/limits/lease';
 import { type Limits } from '../../group/limits';
-import { type NodePort } from '../../group/node-port';
 import { Partitions } from '../../service/streams/partitions';
 import { quotaOwner, RefusalQuota } from '../../service/ledger/refusal-quota';
 import { TransferWrites } from '../../service/ledger/transfer-writes';
 import { InFlightCalls } from './calls/in-flight-calls';
 import { undecodedRequestError } from './calls/undecoded-request';
+import { type Backend } from '../../service/backend';
 
 /** `domain` of every google.rpc.ErrorInfo. */
 export const ERROR_DOMAIN = 'ledger-node';
@@ -56,7 +56,7 @@ export class GrpcApi {
   readonly admitted = new WeakMap<Metadata, { readonly access: Access; readonly lease: Lease }>();
 
   constructor(
-    readonly port: NodePort,
+    readonly node: Backend,
     readonly limits: Limits,
     readonly onUnexpectedError: OnUnexpectedError,
     readonly admission: Admission,
@@ -64,8 +64,8 @@ export class GrpcApi {
     /** Undefined if the node sends no traces. */
     readonly tracer?: CallTracer,
   ) {
-    this.transfers = new TransferWrites(port, limits, quota);
-    this.partitions = new Partitions(port);
+    this.transfers = new TransferWrites(node.ledger, limits, quota);
+    this.partitions = new Partitions(node);
   }
 
   /**
@@ -163,7 +163,7 @@ export class GrpcApi {
 
   leaderMetadata(): Metadata {
     const metadata = new Metadata();
-    const leader = this.port.leaderName();
+    const leader = this.node.cluster.leaderName();
     if (leader !== undefined) metadata.set(LEADER_KEY, printable(leader));
     return metadata;
   }
@@ -173,10 +173,6 @@ export class GrpcApi {
 export function requireDecoded<T>(request: T): T {
   if (request instanceof Malformed) throw undecodedRequestError(request);
   return request;
-}
-
-export function unimplemented(call: string): ApiError {
-  return new ApiError('UNIMPLEMENTED', 'UNIMPLEMENTED', `${call} is not available in this version.`);
 }
 
 /** Ends a stream with an error status once everything written before is sent. */

@@ -32,7 +32,7 @@ export async function getPastBalance(
   at: PointInTime,
   { access, budget }: CallContext,
 ): Promise<GetBalanceResponse<Int64>> {
-  const { port } = api;
+  const { node } = api;
   const moment = momentOf(
     parseOffset(at.offset, 'at.offset'),
     parseTimestamp(at.time, 'at.time'),
@@ -40,7 +40,7 @@ export async function getPastBalance(
   );
   let account: AccountState | undefined;
   const { answer, positionAt } = await readHistory(
-    port,
+    node.ledger,
     decodeConsistency(request.consistency),
     { access, budget },
     (reader): PastBalanceQuery => {
@@ -58,13 +58,13 @@ export async function listTransfers(
   request: ListTransfersRequest,
   { access, budget }: CallContext,
 ): Promise<ListTransfersResponse<Int64>> {
-  const { port } = api;
+  const { node } = api;
   const checked = checkTransferQuery(parseListRequest(request), api.limits);
   const consistency = checked.isFirstPage
     ? decodeConsistency(request.consistency)
     : ({ level: 'STALE', maxStalenessMs: 0 } as const);
   let account: AccountState | undefined;
-  const { answer, positionAt } = await readHistory(port, consistency, { access, budget }, (reader) => {
+  const { answer, positionAt } = await readHistory(node.ledger, consistency, { access, budget }, (reader) => {
     const resolved = checked.question(reader, access);
     account = resolved.account;
     return resolved.question;
@@ -73,7 +73,7 @@ export async function listTransfers(
   const bounds = account && opening && closing && { account, opening, closing };
   return {
     transfers: transfers.map((past): ListedTransfer<Int64> => {
-      const transfer = transferOut(transferViewOf(past, port.ledger));
+      const transfer = transferOut(transferViewOf(past, node.ledger.reader));
       return { transfer, entry: past.entry ? entryOut(past.entry) : null };
     }),
     next_page_token: checked.nextToken(asOf, next),

@@ -9,7 +9,7 @@ import { streamObject } from '../../security/permissions/objects';
 import { type AssignedPartition, type ConsumerMembership } from '../../group/node-port';
 import { invalid, shuttingDown } from '../../service/errors';
 import { recordFeed } from '../../service/follow/record-feed';
-import { requireDecoded, type GrpcApi, failStream, unimplemented } from './grpc-api';
+import { requireDecoded, type GrpcApi, failStream } from './grpc-api';
 import { offsetOf, recordOut } from './record-codec';
 import { drained, lifetimeOf, StreamEnded } from './calls/stream-writer';
 
@@ -84,8 +84,7 @@ class ConsumerCall {
           'Names that begin with "webhook." are reserved for webhooks.',
         );
       }
-      if (!api.port.joinConsumer) throw unimplemented('JoinConsumer');
-      this.member = await api.port.joinConsumer(consumer, stream, api.stepBudget(call).workMs);
+      this.member = await api.node.streams.joinConsumer(consumer, stream, api.stepBudget(call).workMs);
       call.sendMetadata(api.leaderMetadata());
       call.resume();
       await this.follow(this.member);

@@ -88,7 +88,12 @@ export function ledgerService(api: GrpcApi): UntypedServiceImplementation {
 }
 
 async function listSagas(api: GrpcApi, request: ListSagasRequest, budget: Budget): Promise<ListSagasResponse<Int64>> {
-  const { value: sagas, position } = await sagasOf(api.port, request, decodeConsistency(request.consistency), budget);
+  const { value: sagas, position } = await sagasOf(
+    api.node.ledger,
+    request,
+    decodeConsistency(request.consistency),
+    budget,
+  );
   return { sagas, position };
 }
 
@@ -99,7 +104,7 @@ async function createLedgers(
 ): Promise<CreateLedgersResponse<Int64>> {
   checkCount(request.ledgers.length, api.limits, 'ledgers');
   const commands = request.ledgers.map(createLedgerCommand);
-  const { outcomes, position } = await submitItems(api.port, api.limits, commands, 'ledgers', context);
+  const { outcomes, position } = await submitItems(api.node.ledger, api.limits, commands, 'ledgers', context);
   return { results: outcomes.map(itemResult), position };
 }
 
@@ -109,8 +114,8 @@ async function openAccounts(
   context: CallContext,
 ): Promise<OpenAccountsResponse<Int64>> {
   checkCount(request.accounts.length, api.limits, 'accounts');
-  const commands = request.accounts.map((spec) => openAccountCommand(spec, api.port.ledger));
-  const { outcomes, position } = await submitItems(api.port, api.limits, commands, 'accounts', context);
+  const commands = request.accounts.map((spec) => openAccountCommand(spec, api.node.ledger.reader));
+  const { outcomes, position } = await submitItems(api.node.ledger, api.limits, commands, 'accounts', context);
   return { results: outcomes.map(openAccountResult), position };
 }
 
@@ -120,8 +125,8 @@ async function updateAccounts(
   context: CallContext,
 ): Promise<UpdateAccountsResponse<Int64>> {
   checkCount(request.accounts.length, api.limits, 'accounts');
-  const commands = request.accounts.map((update) => updateAccountCommand(update, api.port.ledger));
-  const { outcomes, position } = await submitItems(api.port, api.limits, commands, 'accounts', context);
+  const commands = request.accounts.map((update) => updateAccountCommand(update, api.node.ledger.reader));
+  const { outcomes, position } = await submitItems(api.node.ledger, api.limits, commands, 'accounts', context);
   return { results: outcomes.map(itemResult), position };
 }
 
@@ -131,14 +136,14 @@ async function createTransfers(
   context: CallContext,
 ): Promise<CreateTransfersResponse<Int64>> {
   checkCount(request.transfers.length, api.limits, 'transfers');
-  const { commands, groups } = transferBatch(request.transfers, api.port.ledger);
+  const { commands, groups } = transferBatch(request.transfers, api.node.ledger.reader);
   const { outcomes, position } = await api.transfers.submit(commands, 'transfers', context);
   const results = outcomes.map(transferResult);
   return { results, position, groups: groups.map((group) => transactionResult(group, outcomes)) };
 }
 
 async function dryRunItems(api: GrpcApi, request: DryRunRequest, context: CallContext): Promise<DryRunResponse<Int64>> {
-  return dryRunOut(await dryRun(api.port, api.limits, request, decodeConsistency(request.consistency), context));
+  return dryRunOut(await dryRun(api.node.ledger, api.limits, request, decodeConsistency(request.consistency), context));
 }
 
 async function getAccount(
@@ -146,8 +151,8 @@ async function getAccount(
   request: GetAccountRequest,
   context: CallContext,
 ): Promise<GetAccountResponse<Int64>> {
-  const port = portOfAccount(api.port, request.name);
-  const { value, position } = await readAt(port, decodeConsistency(request.consistency), context.budget, (reader) =>
+  const node = portOfAccount(api.node.ledger, request.name);
+  const { value, position } = await readAt(node, decodeConsistency(request.consistency), context.budget, (reader) =>
     readableAccount(reader, context.access, request.name, 'name'),
   );
   return { account: accountOut(value), balance: balanceOut(value), position };
@@ -159,8 +164,8 @@ async function getBalance(
   context: CallContext,
 ): Promise<GetBalanceResponse<Int64>> {
   if (request.at !== null) return getPastBalance(api, request, request.at, context);
-  const port = portOfAccount(api.port, request.account);
-  const { value, position } = await readAt(port, decodeConsistency(request.consistency), context.budget, (reader) =>
+  const node = portOfAccount(api.node.ledger, request.account);
+  const { value, position } = await readAt(node, decodeConsistency(request.consistency), context.budget, (reader) =>
     readableAccount(reader, context.access, request.account, 'account'),
   );
   return { balance: balanceOut(value), position };
@@ -177,11 +182,15 @@ async function getBalances(
     const message = `At most ${api.limits.pageItems} accounts can be requested at once, not ${names.length}.`;
     throw invalid('accounts', 'PAGE_TOO_LARGE', message);
   }
-  const { value, position } = await readAt(api.port, decodeConsistency(request.consistency), context.budget, (reader) =>
-    names.map((name) => {
-      const state = findReadableAccount(reader, context.access, normaliseName(name) ?? '');
-      return state === undefined ? noBalance(name) : balanceOut(state);
-    }),
+  const { value, position } = await readAt(
+    api.node.ledger,
+    decodeConsistency(request.consistency),
+    context.budget,
+    (reader) =>
+      names.map((name) => {
+        const state = findReadableAccount(reader, context.access, normaliseName(name) ?? '');
+        return state === undefined ? noBalance(name) : balanceOut(state);
+      }),
   );
   return { balances: value, position };
 }
@@ -193,8 +202,11 @@ async function getTransfer(
 ): Promise<GetTransferResponse<Int64>> {
   const id = normaliseId(request.id);
   if (id === undefined) throw errorForResult(refusalInfo('id_invalid'), 'id');
-  const { value, position } = await readAt(api.port, decodeConsistency(request.consistency), context.budget, (reader) =>
-    readableTransfer(reader, context.access, reader.transferById(id)),
+  const { value, position } = await readAt(
+    api.node.ledger,
+    decodeConsistency(request.consistency),
+    context.budget,
+    (reader) => readableTransfer(reader, context.access, reader.transferById(id)),
   );
   return { transfer: transferOut(value), position };
 }
@@ -211,8 +223,11 @@ async function listAccounts(
     prefix: request.name_prefix,
   };
   const { from, size } = checkPage(page, api.limits);
-  const { value, position } = await readAt(api.port, decodeConsistency(request.consistency), context.budget, (reader) =>
-    accountPage(reader, context.access, page, from, size),
+  const { value, position } = await readAt(
+    api.node.ledger,
+    decodeConsistency(request.consistency),
+    context.budget,
+    (reader) => accountPage(reader, context.access, page, from, size),
   );
   const accounts = value.accounts.map((state) => ({
     account: accountOut(state),

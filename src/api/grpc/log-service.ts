@@ -40,7 +40,7 @@ async function produce(api: GrpcApi, request: ProduceRequest, context: CallConte
   const record = producedRecord(request, api.limits);
   const [chosen] = await api.partitions.choose([destinationOf(request, record)], context.budget);
   const { partition, port } = chosen!;
-  const [place] = await appendRecords(api.port, port, [record], context);
+  const [place] = await appendRecords(api.node, port, [record], context);
   return produceResponse(place!, partition);
 }
 
@@ -72,6 +72,6 @@ async function consumeOne(api: GrpcApi, log: GroupPort, offset: number, workMs: 
 }
 
 function getServers(api: GrpcApi): GetServersResponse {
-  const servers = api.port.servers();
+  const servers = api.node.cluster.servers();
   return { servers: servers.map(({ id, rpcAddr, isLeader }) => ({ id, rpc_addr: rpcAddr, is_leader: isLeader })) };
 }

@@ -107,7 +107,7 @@ class ProduceSession extends DuplexSession<ProduceRequest, ProduceResponseOut> {
 
   private async append(chunk: Chunk, context: CallContext): Promise<void> {
     try {
-      chunk.places = await appendRecords(this.api.port, chunk.port, chunk.records, context);
+      chunk.places = await appendRecords(this.api.node, chunk.port, chunk.records, context);
     } catch (error) {
       chunk.places = error instanceof Error ? error : new Error(String(error));
     }

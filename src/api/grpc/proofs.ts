@@ -21,17 +21,17 @@ export async function getProof(
   request: GetProofRequest,
   context: CallContext,
 ): Promise<GetProofResponse<Int64>> {
-  const proof = await proofOf(api.port, request.id, decodeConsistency(request.consistency), context);
+  const proof = await proofOf(api.node.ledger, request.id, decodeConsistency(request.consistency), context);
   const { id, batch, record, outcomes, path, head } = proof;
   return { id, batch, record, outcomes, path: [...path], head: headOut(head) };
 }
 
 export function getHead(api: GrpcApi, { partition }: GetHeadRequest): HeadMessage<Int64> {
-  return headOut(headOf(api.port, partition));
+  return headOut(headOf(api.node.ledger, partition));
 }
 
 export function getCheckpoint(api: GrpcApi, { partition }: GetHeadRequest): GetCheckpointResponse {
-  return { checkpoint: checkpointOf(api.port, partition) };
+  return { checkpoint: checkpointOf(api.node.ledger, partition) };
 }
 
 export async function getConsistencyProof(
@@ -41,7 +41,12 @@ export async function getConsistencyProof(
 ): Promise<GetConsistencyProofResponse<Int64>> {
   const { partition } = request;
   const sizes = { partition, from: Number(request.from_size), to: Number(request.to_size), fromField: 'from_size' };
-  const { path, newer } = await consistencyProofOf(api.port, sizes, decodeConsistency(request.consistency), budget);
+  const { path, newer } = await consistencyProofOf(
+    api.node.ledger,
+    sizes,
+    decodeConsistency(request.consistency),
+    budget,
+  );
   return { path: [...path], head: newer ? headOut(newer) : null };
 }
 

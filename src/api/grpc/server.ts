@@ -9,7 +9,6 @@ import { type Admission } from '../../security/admission';
 import { type CallTracer } from '../../service/call-trace';
 import { type OnUnexpectedError } from '../../service/errors';
 import { DEFAULT_LIMITS, type Limits } from '../../group/limits';
-import { type NodePort } from '../../group/node-port';
 import { Limiter } from '../../service/limits/limiter';
 import { type RefusalQuota } from '../../service/ledger/refusal-quota';
 import { AdmittedServices } from './calls/admitted-services';
@@ -21,6 +20,7 @@ import { Health } from './health';
 import { ledgerService } from './ledger-service';
 import { logService } from './log-service';
 import { addReflection } from './reflection';
+import { type Backend } from '../../service/backend';
 
 /** Concurrent calls per connection; the client queues the rest. */
 const MAX_CONCURRENT_STREAMS = 1024;
@@ -56,12 +56,12 @@ export interface GrpcServer {
   close(graceMs: number): Promise<void>;
 }
 
-export function createGrpcServer(port: NodePort, options: GrpcServerOptions): GrpcServer {
+export function createGrpcServer(node: Backend, options: GrpcServerOptions): GrpcServer {
   const limits = { ...DEFAULT_LIMITS, ...options.limits };
   // grpc-js logs a line to stderr for every odd header a client sends. GRPC_VERBOSITY turns that back on.
   if (process.env['GRPC_VERBOSITY'] === undefined) setLogVerbosity(logVerbosity.NONE);
   const { onUnexpectedError, admission, refusalQuota, tracer, limiter = new Limiter() } = options;
-  const api = new GrpcApi(port, limits, onUnexpectedError, admission, refusalQuota, tracer);
+  const api = new GrpcApi(node, limits, onUnexpectedError, admission, refusalQuota, tracer);
   const connections = new ConnectionCallers();
   const environment = { api, limiter, connections };
   const services = new AdmittedServices(serverOptions(options.keepaliveMs ?? KEEPALIVE_MS), environment);

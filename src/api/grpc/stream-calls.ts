@@ -27,32 +27,32 @@ import { type GrpcApi } from './grpc-api';
 import { offsetOf } from './record-codec';
 
 export function streamCalls(api: GrpcApi): UntypedServiceImplementation {
-  const { port, partitions } = api;
+  const { node, partitions } = api;
   return {
     CreateStream: api.unary<CreateStreamRequest, CreateStreamResponse<Int64>>(
       'CreateStream',
-      async (request, context) => ({ stream: streamOut(await createStream(port, request, context)) }),
+      async (request, context) => ({ stream: streamOut(await createStream(node, request, context)) }),
     ),
     ListStreams: api.unary<object, ListStreamsResponse<Int64>>('ListStreams', async (_request, context) => ({
-      streams: (await listStreams(port, context)).map(streamOut),
+      streams: (await listStreams(node, context)).map(streamOut),
     })),
     DescribeStream: api.unary<StreamRequest, DescribeStreamResponse<Int64>>(
       'DescribeStream',
-      async ({ name }, context) => describeStreamResponse(await describeStream(port, partitions, name, context)),
+      async ({ name }, context) => describeStreamResponse(await describeStream(node, partitions, name, context)),
     ),
     DeleteStream: api.unary<StreamRequest, object>('DeleteStream', async ({ name }, context) => {
-      await deleteStream(port, name, context);
+      await deleteStream(node, name, context);
       return {};
     }),
     ResetConsumer: api.unary<ResetConsumerRequest, ResetConsumerResponse<Int64>>(
       'ResetConsumer',
       async ({ consumer, stream, partition, to, offset }, context) => {
         const reset = { consumer, stream, partition, to, offset: offset === undefined ? undefined : offsetOf(offset) };
-        return { positions: (await resetConsumer(port, partitions, reset, context)).map(positionOut) };
+        return { positions: (await resetConsumer(node, partitions, reset, context)).map(positionOut) };
       },
     ),
     DeleteConsumer: api.unary<ConsumerRequest, object>('DeleteConsumer', async (request, context) => {
-      await deleteConsumer(port, request, context);
+      await deleteConsumer(node, request, context);
       return {};
     }),
   };

@@ -86,11 +86,11 @@ async function submitBatch(api: GrpcApi, request: SubmitBatchRequest, context: C
 }
 
 async function submitMessages(api: GrpcApi, request: SubmitBatchRequest, context: CallContext): Promise<Response> {
-  const { port, limits } = api;
+  const { node, limits } = api;
   const count = request.transfers.length;
   if (count > limits.batchItems)
     throw invalid('transfers', 'BATCH_TOO_LARGE', tooManyItemsMessage(count, limits.batchItems));
-  const { commands } = transferBatch(request.transfers, port.ledger);
+  const { commands } = transferBatch(request.transfers, node.ledger.reader);
   const { outcomes, committed, position } = await api.transfers.submit(commands, 'transfers', context);
   return {
     sequence: request.sequence,
@@ -111,14 +111,15 @@ async function submitRows(api: GrpcApi, request: SubmitBatchRequest, context: Ca
   const count = rows.length / PACKED_ROW_BYTES;
   if (count > api.limits.batchItems)
     throw invalid('rows', 'BATCH_TOO_LARGE', tooManyItemsMessage(count, api.limits.batchItems));
-  const failure = validateRows(rows) ?? (api.port.ledger.dedupAgeMs() > 0 ? findRowWithoutTimestamp(rows) : undefined);
+  const failure =
+    validateRows(rows) ?? (api.node.ledger.reader.dedupAgeMs() > 0 ? findRowWithoutTimestamp(rows) : undefined);
   if (failure !== undefined) {
     const info = refusalInfo(failure.error);
     const where = failure.row === undefined ? '' : `Row ${failure.row}: `;
     throw errorForResult(info, failure.row === undefined ? 'rows' : `rows[${failure.row}]`, where + info.message);
   }
   checkBytes(rows.length, api.limits, 'rows');
-  const committed = await api.transfers.submitRows(rows, count, context);
+  const committed = await api.transfers.submitRows(rows, context);
   return {
     ...EMPTY,
     ...classifyRows(committed.outcomes),

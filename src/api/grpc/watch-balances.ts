@@ -16,7 +16,7 @@ export function watchBalancesStream(
     const consistency = decodeConsistency(request.consistency);
     call.sendMetadata(api.leaderMetadata());
     const { access, budget } = api.contextOf(call, api.stepBudget(call));
-    const options = { port: api.port, access, consistency, budget, signal };
+    const options = { ledger: api.node.ledger, access, consistency, budget, signal };
     for await (const changes of watchBalances(names, options)) await writeAndFlush(call, toResponse(changes), signal);
   });
 }

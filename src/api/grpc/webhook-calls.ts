@@ -22,10 +22,10 @@ import { type GrpcApi } from './grpc-api';
 import { offsetOf } from './record-codec';
 
 export function webhookCalls(api: GrpcApi): UntypedServiceImplementation {
-  const { port } = api;
+  const { node } = api;
   const change = (name: string, work: typeof deleteWebhook) =>
     api.unary<WebhookRequest, object>(name, async (request, context: CallContext) => {
-      await work(port, request.name, context);
+      await work(node, request.name, context);
       return {};
     });
   return {
@@ -33,13 +33,13 @@ export function webhookCalls(api: GrpcApi): UntypedServiceImplementation {
       'CreateWebhook',
       async ({ name, url, filter, from }, context) => {
         const spec = { name, url, filter: filter ?? undefined, from: from === undefined ? undefined : offsetOf(from) };
-        return { secret: await createWebhook(port, spec, context) };
+        return { secret: await createWebhook(node, spec, context) };
       },
     ),
     ListWebhooks: api.unary<ListWebhooksRequest, ListWebhooksResponse<Int64>>(
       'ListWebhooks',
       async (request, context) => ({
-        webhooks: (await listWebhooks(port, context, request.full_urls)).map(
+        webhooks: (await listWebhooks(node, context, request.full_urls)).map(
           ({ filter, createdAt, createdBy, nextOffsets, ...webhook }) => ({
             ...webhook,
             filter: filter ?? null,
@@ -58,7 +58,7 @@ export function webhookCalls(api: GrpcApi): UntypedServiceImplementation {
       'RotateWebhookSecret',
       async ({ name, overlap_ms }, context) => {
         const overlapMs = overlap_ms === undefined ? undefined : Number(overlap_ms);
-        return { secret: await rotateWebhookSecret(port, { name, overlapMs }, context) };
+        return { secret: await rotateWebhookSecret(node, { name, overlapMs }, context) };
       },
     ),
   };

@@ -5,19 +5,19 @@
  */
 import { isIP } from 'node:net';
 import { type IncomingMessage } from 'node:http';
-import { type NodePort } from '../../group/node-port';
 import { type Reply, text } from './reply';
+import { type Cluster } from '../../service/backend';
 
 const READ_METHODS = new Set(['GET', 'HEAD', 'OPTIONS']);
 /** How long a browser may cache a preflight response, in seconds. */
 const PREFLIGHT_MAX_AGE = '600';
 
 export class ConsoleCors {
-  constructor(private readonly port: Pick<NodePort, 'members'>) {}
+  constructor(private readonly cluster: Pick<Cluster, 'members'>) {}
 
   /** Returns the console URLs of the Raft members. Nodes that are known only through gossip do not count. */
   urls(): string[] {
-    const members = this.port.members().filter(({ suffrage }) => suffrage !== 'none');
+    const members = this.cluster.members().filter(({ suffrage }) => suffrage !== 'none');
     return members.flatMap(({ pageUrl }) => pageUrl ?? []);
   }
 

@@ -1,9 +1,9 @@
 /** Chooses the ledger for a payment that does not specify one. */
-import { type NodePort } from '../../group/node-port';
 import { normaliseName } from '../../ledger/commands/identifiers';
 import { type Transfer } from '../../proto/ledger-v1';
 import { type CallContext } from '../../service/call-context';
 import { withTimeout } from '../../service/deadline';
+import { type Backend } from '../../service/backend';
 
 /** The ledger for requests that do not specify one, unless it can be inferred from their accounts. */
 export const DEFAULT_LEDGER = 'USD';
@@ -12,13 +12,13 @@ export const DEFAULT_LEDGER = 'USD';
  * Returns the ledger that both accounts belong to, or otherwise the default. An account that the caller may not use in
  * this payment counts as missing, so that no error about the amount reveals its existence or its ledger.
  */
-export async function ledgerOfAccounts(port: NodePort, item: Transfer, context: CallContext): Promise<string> {
+export async function ledgerOfAccounts(node: Backend, item: Transfer, context: CallContext): Promise<string> {
   const { access, budget } = context;
   const from = normaliseName(item.debit_account);
   const to = normaliseName(item.credit_account);
   if (from === undefined || to === undefined) return DEFAULT_LEDGER;
   const ledgerOf = (side: 'debit' | 'credit', name: string): string | undefined => {
-    const account = port.ledger.account(name);
+    const account = node.ledger.reader.account(name);
     return account && access.grants.allowsAccount(side, account) ? account.ledger.code : undefined;
   };
   // An account never changes its ledger, so a local match is final. Undefined means that this node may lack an account.
@@ -30,6 +30,6 @@ export async function ledgerOfAccounts(port: NodePort, item: Transfer, context: 
   };
   const known = decide();
   if (known !== undefined) return known;
-  await withTimeout(port.barrier({ level: 'LINEARIZABLE' }, budget.workMs), budget.timeoutMs, 'read');
+  await withTimeout(node.ledger.barrier({ level: 'LINEARIZABLE' }, budget.workMs), budget.timeoutMs, 'read');
   return decide() ?? DEFAULT_LEDGER;
 }

@@ -14,7 +14,6 @@ import { type ApiError, toApiError, type OnUnexpectedError, shuttingDown } from 
 import { type Lease } from '../../service/limits/lease';
 import { Limiter } from '../../service/limits/limiter';
 import { DEFAULT_LIMITS, type Limits } from '../../group/limits';
-import { type NodePort } from '../../group/node-port';
 import { Partitions } from '../../service/streams/partitions';
 import { quotaOwner, RefusalQuota } from '../../service/ledger/refusal-quota';
 import { TransferWrites } from '../../service/ledger/transfer-writes';
@@ -44,6 +43,7 @@ import { transactionRoutes } from './routes/transactions';
 import { addTls } from './tls';
 import { transferRoutes } from './routes/transfers';
 import { webhookRoutes } from './routes/webhooks';
+import { type Backend } from '../../service/backend';
 
 /** How long a caller may take to send its headers, and to send its whole request. */
 const HEADERS_TIMEOUT_MS = 10_000;
@@ -96,9 +96,9 @@ export interface HttpServer {
   close(graceMs: number): Promise<void>;
 }
 
-export function createHttpServer(port: NodePort, options: HttpServerOptions): HttpServer {
+export function createHttpServer(node: Backend, options: HttpServerOptions): HttpServer {
   const limits = { ...DEFAULT_LIMITS, ...options.limits };
-  const api = new HttpApi(port, limits, options);
+  const api = new HttpApi(node, limits, options);
   const server = createServer(
     {
       headersTimeout: options.headersTimeoutMs ?? HEADERS_TIMEOUT_MS,
@@ -135,7 +135,7 @@ class HttpApi {
   private readonly router: Router;
 
   constructor(
-    port: NodePort,
+    node: Backend,
     private readonly limits: Limits,
     private readonly options: HttpServerOptions,
   ) {
@@ -143,25 +143,25 @@ class HttpApi {
     setMaxListeners(0, this.stop.signal);
     this.limiter = options.limiter ?? new Limiter();
     this.sockets = new ClientSockets(this.limiter);
-    this.cors = new ConsoleCors(port);
+    this.cors = new ConsoleCors(node.cluster);
     this.guard = new RequestGuard(this.cors, options.host, options.allowedHosts ?? []);
-    const partitions = new Partitions(port);
-    const transfers = new TransferWrites(port, limits, options.refusalQuota ?? new RefusalQuota());
+    const partitions = new Partitions(node);
+    const transfers = new TransferWrites(node.ledger, limits, options.refusalQuota ?? new RefusalQuota());
     this.router = new Router({
-      ...transferRoutes(port, limits, transfers),
-      ...proofRoutes(port),
-      ...sagaRoutes(port),
-      ...transactionRoutes(port, limits, transfers),
-      ...ledgerRoutes(port, limits),
-      ...balanceRoutes(port, limits),
-      ...accountRoutes(port, limits),
-      ...eventRoutes(port, limits, partitions),
-      ...streamRoutes(port, partitions),
-      ...produceRoutes(port, limits, partitions),
-      ...clusterRoutes(port),
-      ...webhookRoutes(port),
-      ...operationRoutes(port, () => this.stopping),
-      ...openApiRoutes(port.info.version),
+      ...transferRoutes(node, limits, transfers),
+      ...proofRoutes(node),
+      ...sagaRoutes(node),
+      ...transactionRoutes(node, limits, transfers),
+      ...ledgerRoutes(node, limits),
+      ...balanceRoutes(node, limits),
+      ...accountRoutes(node, limits),
+      ...eventRoutes(node, limits, partitions),
+      ...streamRoutes(node, partitions),
+      ...produceRoutes(node, limits, partitions),
+      ...clusterRoutes(node),
+      ...webhookRoutes(node),
+      ...operationRoutes(node, () => this.stopping),
+      ...openApiRoutes(node.cluster.info.version),
       ...consoleRoutes(this.cors),
     });
   }

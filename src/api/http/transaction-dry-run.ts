@@ -6,11 +6,11 @@ import { type CallContext } from '../../service/call-context';
 import { dryRun } from '../../service/ledger/dry-run';
 import { ItemError } from '../../service/ledger/item-error';
 import { type Limits } from '../../group/limits';
-import { type NodePort } from '../../group/node-port';
 import { decidingMember } from '../../service/ledger/transfer-batch';
 import { namedBalanceJson } from './account-json';
 import { ok, type Reply } from './reply';
 import { infoOf } from './transfer-json';
+import { type Backend } from '../../service/backend';
 
 /**
  * Returns status 200 even if the transaction would be refused; the field `result` has its would-be result.
@@ -18,13 +18,13 @@ import { infoOf } from './transfer-json';
  * @param items the transfers of one transaction
  */
 export async function dryRunTransaction(
-  port: NodePort,
+  node: Backend,
   limits: Limits,
   items: readonly Transfer[],
   context: CallContext,
 ): Promise<Reply> {
   const dryRunItems = { accounts: [], transfers: items };
-  const answer = await dryRun(port, limits, dryRunItems, { level: 'LINEARIZABLE' }, context);
+  const answer = await dryRun(node.ledger, limits, dryRunItems, { level: 'LINEARIZABLE' }, context);
   const [transaction] = answer.groups;
   const deciding = transaction && answer.transfers[decidingMember(transaction, answer.transfers)];
   if (transaction === undefined || deciding === undefined) throw new Error('The transfers do not form a transaction.');

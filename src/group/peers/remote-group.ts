@@ -93,8 +93,8 @@ export class RemoteGroup implements GroupPort {
           return leaderId();
         },
         wake: () => undefined,
-        submit: (...write) => local()?.replica.submit(...write) ?? rejectNotOpen(),
       },
+      write: (request, deadlineMs) => local()?.write(request, deadlineMs) ?? rejectNotOpen(),
       call,
       nameOf,
       now,
@@ -105,7 +105,7 @@ export class RemoteGroup implements GroupPort {
     this.records = new PeerRecords({ peers: members, call, events, now });
   }
 
-  get ledger(): LedgerReader {
+  get reader(): LedgerReader {
     return this.options.local()?.machine.reader ?? this.options.emptyReader;
   }
 

@@ -1,13 +1,13 @@
 import { type GroupRuntime } from '../../group/group-runtime';
 import { NodeError } from '../../errors/node-error';
 import { type GroupPort } from '../../group/node-port';
-import { type CrossTransferWrites } from '../../group/write-forwarding';
 import { type LedgerReader } from '../../ledger/reader';
 import { CrossTransferDriver } from '../../partitions/cross/cross-transfer-driver';
-import { crossTransferWrites, partitionOf } from '../../partitions/cross/cross-transfer-ports';
+import { completingWrite, partitionOf } from '../../partitions/cross/cross-transfer-ports';
 import { type CrossTransferClock, systemCrossTransferClock } from '../../partitions/cross/cross-transfer-clock';
 import { copyLedgers, lacksLedgers } from '../../partitions/ledger-setup';
 import { type EventLog, type Scheduler } from '../../platform/environment';
+import { type LeaderWrite } from '../../group/leader-write';
 
 interface LedgerGroupsOptions {
   /** Number of partitions of the ledger. */
@@ -15,7 +15,7 @@ interface LedgerGroupsOptions {
   /** Undefined if the partition is not open on this node. */
   readonly group: (partition: number) => GroupRuntime | undefined;
   /** Throws a NodeError if the node is not currently serving calls. */
-  readonly port: (partition: number) => Pick<GroupPort, 'submit' | 'ledger'>;
+  readonly port: (partition: number) => Pick<GroupPort, 'submit' | 'reader'>;
   readonly emptyReader: LedgerReader;
   readonly scheduler: Scheduler;
   readonly events: EventLog;
@@ -54,10 +54,11 @@ export class LedgerGroups {
     );
   }
 
-  /** Returns the handler of cross-partition writes for a ledger partition, or undefined for any other group. */
-  writes(group: number): CrossTransferWrites | undefined {
+  /** Makes the leader's write complete cross-partition transfers, if the group is a partition of the ledger. */
+  wrapWrite(group: number, write: LeaderWrite): LeaderWrite {
+    const { time = systemCrossTransferClock } = this.options;
     const driver = this.drivers[group];
-    return driver && crossTransferWrites(() => driver);
+    return driver ? completingWrite(write, driver, () => time.now()) : write;
   }
 
   start(): void {

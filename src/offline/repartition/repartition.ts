@@ -71,7 +71,10 @@ async function replay(
       }
       onProgress(bytes, expectedBytes, 'replaying');
     }
-    const newReader = new PartitionedReader(partitions.length, (number) => (partitions[number] as NewPartition).reader);
+    const newReader = new PartitionedReader({
+      partitionCount: partitions.length,
+      reader: (number) => (partitions[number] as NewPartition).reader,
+    });
     return {
       ledgers: compareAccounts(oldMachine.reader, newReader),
       changedRefusals: ledger.transfers.changedRefusals,

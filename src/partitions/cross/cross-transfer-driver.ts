@@ -8,12 +8,7 @@ import { ResultCode } from '../../ledger/commands/result-codes';
 import { type CrossTransferView } from '../../ledger/cross-transfer-views';
 import { type LedgerReader } from '../../ledger/reader';
 import { type EventLog } from '../../platform/environment';
-import {
-  type CommittedCrossTransfers,
-  type CrossTransferCompleter,
-  type CrossTransferPartition,
-  type TransactionRange,
-} from './cross-transfer';
+import { type CommittedCrossTransfers, type CrossTransferPartition, type TransactionRange } from './cross-transfer';
 import { type AppliedRecord, CrossTransferBatcher, type SeenPartitions } from './cross-transfer-batcher';
 import {
   AMOUNT_AT,
@@ -73,7 +68,7 @@ export const MAX_CROSS_TRANSFERS = 50_000;
  * cross-transfer.ts). All it needs is in the partition's state, and every step is idempotent, so any node can resume
  * where another one stopped.
  */
-export class CrossTransferDriver implements CrossTransferCompleter, SeenPartitions {
+export class CrossTransferDriver implements SeenPartitions {
   private readonly batchers = new Map<number, CrossTransferBatcher>();
   /** The next offset of each other partition, as of its latest response. */
   private readonly seenOffsets = new Map<number, number>();

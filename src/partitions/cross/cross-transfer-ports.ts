@@ -1,11 +1,11 @@
-import { type Committed, type GroupPort, type WriteTrace } from '../../group/node-port';
-import { type CrossTransferWrites } from '../../group/write-forwarding';
+import { type GroupPort } from '../../group/node-port';
 import { decodeCommand, LogRecordField } from '../../ledger/commands/command-codec';
 import { type Command } from '../../ledger/commands/commands';
 import { WireType } from '../../ledger/commands/wire';
 import { encodeValues, iterateChunks, RecordType } from '../../log/chunk';
 import { type CrossTransferPartition, type TransactionRange } from './cross-transfer';
 import { type CrossTransferDriver } from './cross-transfer-driver';
+import { type LeaderWrite } from '../../group/leader-write';
 
 /** Adapts a ledger partition's port to the interface that the driver needs. */
 export function partitionOf(port: Pick<GroupPort, 'submit'>): CrossTransferPartition {
@@ -21,20 +21,22 @@ export function partitionOf(port: Pick<GroupPort, 'submit'>): CrossTransferParti
 const TAG = LogRecordField.START_CROSSING * 8 + WireType.BYTES;
 const FIRST_BYTES = [(TAG & 0x7f) | 0x80, TAG >> 7] as const;
 
-/** Connects a driver to the write path of its partition's leader, so that writes return the final outcomes. */
-export function crossTransferWrites(driver: () => CrossTransferDriver): CrossTransferWrites {
-  return {
-    admit(chunk: Buffer): void {
-      const starts = findStartRecords(chunk);
-      if (starts.length > 0) driver().assertCapacity(starts.length);
-    },
-    async complete(committed: Committed, chunk: Buffer, deadlineMs: number, trace?: WriteTrace): Promise<Committed> {
-      const starts = findStartRecords(chunk).map(({ at, record }) => ({ at, command: decodeCommand(record) }));
-      // Skip transfers that another partition proposed. That partition waits for them and reports the result of the
-      // whole transaction.
-      const own = starts.filter(({ command }) => command?.kind === 'start_crossing' && !command.multiPayer?.proposal);
-      return own.length === 0 ? committed : driver().complete(committed, deadlineMs, transactionRanges(own), trace);
-    },
+/** Wraps the write of a partition's leader, so that it returns the final outcomes of cross-partition transfers. */
+export function completingWrite(write: LeaderWrite, driver: CrossTransferDriver, now: () => number): LeaderWrite {
+  return async (request, deadlineMs) => {
+    const starts = findStartRecords(request.chunk);
+    if (starts.length === 0) return write(request, deadlineMs);
+    const until = now() + deadlineMs;
+    driver.assertCapacity(starts.length);
+    const committed = await write(request, deadlineMs);
+    // Skip transfers that another partition proposed. That partition waits for them and reports the result of the
+    // whole transaction.
+    const own = starts
+      .map(({ at, record }) => ({ at, command: decodeCommand(record) }))
+      .filter(({ command }) => command?.kind === 'start_crossing' && !command.multiPayer?.proposal);
+    return own.length === 0
+      ? committed
+      : driver.complete(committed, until - now(), transactionRanges(own), request.trace);
   };
 }
 

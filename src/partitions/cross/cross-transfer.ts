@@ -82,17 +82,3 @@ export interface TransactionRange {
   readonly first: number;
   readonly size: number;
 }
-
-/**
- * Replaces the provisional outcomes of cross-partition transfers with their final ones. Runs on the leader of the
- * payer's partition.
- */
-export interface CrossTransferCompleter {
-  /** @param committed the chunk as it was applied; its outcome rows show which transfers have only started */
-  complete(
-    committed: Committed,
-    deadlineMs: number,
-    transactions?: readonly TransactionRange[],
-    trace?: WriteTrace,
-  ): Promise<CommittedCrossTransfers>;
-}

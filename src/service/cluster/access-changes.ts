@@ -5,7 +5,6 @@ import { ResultCode } from '../../ledger/commands/result-codes';
 import { MAX_ACCESS_KEYS, POLICY_MAX_BYTES } from '../../ledger/metadata/access-rules';
 import { type AccessKey } from '../../ledger/metadata/access-table';
 import { ACCESS_CONTROL_VERSION } from '../../ledger/tables/tables';
-import { type NodePort } from '../../group/node-port';
 import { type Admission } from '../../security/admission';
 import { accessKeyHash, newAccessKey } from '../../security/issued-keys';
 import { RESCUE_CALLER } from '../../security/rescue-key';
@@ -14,14 +13,15 @@ import { type CallContext } from '../call-context';
 import { type Budget, withTimeout } from '../deadline';
 import { ApiError, invalid, notFound } from '../errors';
 import { changeSystem, requireRulesVersion } from './system-changes';
+import { type Backend } from '../backend';
 
 /** @returns the new key. Only its hash is stored, so the key cannot be retrieved later. */
-export async function createAccessKey(port: NodePort, text: string, context: CallContext): Promise<string> {
+export async function createAccessKey(node: Backend, text: string, context: CallContext): Promise<string> {
   const name = keyName(text);
   const key = newAccessKey();
   const { subject: createdBy } = context.caller;
   const result = await submitChange(
-    port,
+    node,
     { kind: 'create_access_key', name, hash: accessKeyHash(key), createdBy },
     context,
   );
@@ -36,21 +36,21 @@ export async function createAccessKey(port: NodePort, text: string, context: Cal
 
 /** Refuses to revoke the last key with which an admin can authenticate. */
 export async function revokeAccessKey(
-  port: NodePort,
+  node: Backend,
   admission: Pick<Admission, 'hasAdmin'>,
   text: string,
   context: CallContext,
 ): Promise<void> {
   const name = keyName(text);
-  const key = (await accessKeys(port, context.budget)).find((one) => one.name === name);
+  const key = (await accessKeys(node, context.budget)).find((one) => one.name === name);
   const hasAdmin = (without?: string): boolean =>
-    context.caller === RESCUE_CALLER || admission.hasAdmin(keyNames(port).filter((other) => other !== without));
+    context.caller === RESCUE_CALLER || admission.hasAdmin(keyNames(node).filter((other) => other !== without));
   if (key && !hasAdmin(name)) throw lastAdminKeyError(name);
-  const result = await submitChange(port, { kind: 'revoke_access_key', name }, context);
+  const result = await submitChange(node, { kind: 'revoke_access_key', name }, context);
   if (result !== ResultCode.OK) throw notFound('ACCESS_KEY_NOT_FOUND', `There is no access key "${name}".`);
   if (!key || hasAdmin()) return;
   // A concurrent change to the keys or the policy made this the last admin key, so restore it.
-  await undo(port, { kind: 'create_access_key', name, hash: key.hash, createdBy: key.createdBy }, context);
+  await undo(node, { kind: 'create_access_key', name, hash: key.hash, createdBy: key.createdBy }, context);
   throw lastAdminKeyError(name);
 }
 
@@ -61,14 +61,14 @@ function lastAdminKeyError(name: string): ApiError {
   return new ApiError('FAILED_PRECONDITION', 'LAST_ADMIN_KEY', message);
 }
 
-export async function accessKeys(port: NodePort, budget: Budget): Promise<readonly AccessKey[]> {
-  await linearizableBarrier(port, budget);
-  return port.ledger.accessKeys();
+export async function accessKeys(node: Backend, budget: Budget): Promise<readonly AccessKey[]> {
+  await linearizableBarrier(node, budget);
+  return node.ledger.reader.accessKeys();
 }
 
 /** Refuses an invalid policy, and a policy that would leave the cluster without an admin. */
 export async function setAccessPolicy(
-  port: NodePort,
+  node: Backend,
   admission: Pick<Admission, 'checkPolicy' | 'hasAdmin'>,
   policy: string,
   context: CallContext,
@@ -76,37 +76,37 @@ export async function setAccessPolicy(
   if (Buffer.byteLength(policy) > POLICY_MAX_BYTES) {
     throw invalid('policy', 'POLICY_TOO_LARGE', `A policy has at most ${POLICY_MAX_BYTES} bytes.`);
   }
-  const before = await accessPolicy(port, context.budget);
+  const before = await accessPolicy(node, context.budget);
   try {
-    admission.checkPolicy(policy, (name) => keyNames(port).includes(name));
+    admission.checkPolicy(policy, (name) => keyNames(node).includes(name));
   } catch (error) {
     if (error instanceof PolicyError) throw invalid('policy', 'POLICY_INVALID', error.message);
     throw error;
   }
-  await submitChange(port, { kind: 'set_access_policy', policy }, context);
-  if (admission.hasAdmin(keyNames(port))) return;
-  await undo(port, { kind: 'set_access_policy', policy: before }, context);
+  await submitChange(node, { kind: 'set_access_policy', policy }, context);
+  if (admission.hasAdmin(keyNames(node))) return;
+  await undo(node, { kind: 'set_access_policy', policy: before }, context);
   const message = 'The last admin key of the new policy was revoked concurrently, so the old policy stays in force.';
   throw invalid('policy', 'POLICY_INVALID', message);
 }
 
-function keyNames(port: NodePort): string[] {
-  return port.ledger.accessKeys().map(({ name }) => name);
+function keyNames(node: Backend): string[] {
+  return node.ledger.reader.accessKeys().map(({ name }) => name);
 }
 
 /** Reverts a change. The change may have removed the caller's own permissions, so they are not checked again. */
-async function undo(port: NodePort, command: Command, { caller, budget }: CallContext): Promise<void> {
-  await changeSystem(port, command, { caller, budget });
+async function undo(node: Backend, command: Command, { caller, budget }: CallContext): Promise<void> {
+  await changeSystem(node, command, { caller, budget });
 }
 
 /** Resolves to an empty string if no policy is set. */
-export async function accessPolicy(port: NodePort, budget: Budget): Promise<string> {
-  await linearizableBarrier(port, budget);
-  return port.ledger.accessPolicy();
+export async function accessPolicy(node: Backend, budget: Budget): Promise<string> {
+  await linearizableBarrier(node, budget);
+  return node.ledger.reader.accessPolicy();
 }
 
-function linearizableBarrier(port: NodePort, { workMs, timeoutMs }: Budget): Promise<void> {
-  return withTimeout(port.barrier({ level: 'LINEARIZABLE' }, workMs), timeoutMs, 'read');
+function linearizableBarrier(node: Backend, { workMs, timeoutMs }: Budget): Promise<void> {
+  return withTimeout(node.ledger.barrier({ level: 'LINEARIZABLE' }, workMs), timeoutMs, 'read');
 }
 
 function keyName(text: string): string {
@@ -115,7 +115,7 @@ function keyName(text: string): string {
   throw invalid('name', 'ACCESS_KEY_NAME_INVALID', 'An access key name must have 1 to 128 bytes.');
 }
 
-async function submitChange(port: NodePort, command: Command, context: CallContext): Promise<ResultCode> {
-  requireRulesVersion(port, ACCESS_CONTROL_VERSION, 'access keys');
-  return (await changeSystem(port, command, context)).result;
+async function submitChange(node: Backend, command: Command, context: CallContext): Promise<ResultCode> {
+  requireRulesVersion(node, ACCESS_CONTROL_VERSION, 'access keys');
+  return (await changeSystem(node, command, context)).result;
 }

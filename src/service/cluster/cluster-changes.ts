@@ -1,21 +1,19 @@
 /** Cluster operations for operators, shared by the gRPC and HTTP APIs. */
-import { type NodePort } from '../../group/node-port';
 import { type Budget, withTimeout } from '../deadline';
-import { ApiError, invalid } from '../errors';
+import { invalid } from '../errors';
+import { type Cluster } from '../backend';
 
 /** Maximum length of a node name in a request, in bytes. It is limited because error messages quote the name. */
 const MAX_NODE_NAME = 255;
 
 /** Resolves to the name of the new leader. If `name` is empty, the current leader chooses its successor. */
-export function changeLeader(port: NodePort, name: string, budget: Budget): Promise<string> {
-  return withTimeout(port.transferLeadership(checkNodeName(name), budget.workMs), budget.timeoutMs, 'write');
+export function changeLeader(cluster: Cluster, name: string, budget: Budget): Promise<string> {
+  return withTimeout(cluster.transferLeadership(checkNodeName(name), budget.workMs), budget.timeoutMs, 'write');
 }
 
 /** Resolves to the index of the snapshot. */
-export function snapshotNow(port: NodePort, budget: Budget): Promise<number> {
-  if (port.takeSnapshot === undefined)
-    throw new ApiError('UNIMPLEMENTED', 'UNIMPLEMENTED', 'TakeSnapshot is not available in this version.');
-  return withTimeout(port.takeSnapshot(budget.workMs), budget.timeoutMs, 'write');
+export function snapshotNow(cluster: Cluster, budget: Budget): Promise<number> {
+  return withTimeout(cluster.takeSnapshot(), budget.timeoutMs, 'write');
 }
 
 export function checkNodeName(name: string): string {

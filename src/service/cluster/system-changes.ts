@@ -2,24 +2,25 @@
 import { type Command, encodeCommand } from '../../ledger/commands/command-codec';
 import { decodeOutcomeRow, type OutcomeRow } from '../../ledger/commands/outcome-row';
 import { encodeValues, RecordType } from '../../log/chunk';
-import { type NodePort } from '../../group/node-port';
 import { type CallContext } from '../call-context';
 import { withTimeout } from '../deadline';
 import { ApiError } from '../errors';
+import { type Backend } from '../backend';
 
 /**
  * Resolves when the change has also been applied on this node. Changes that the node itself initiates have no `access`.
  */
 export async function changeSystem(
-  port: NodePort,
+  node: Backend,
   command: Command,
   { access, caller, budget }: Pick<CallContext, 'caller' | 'budget'> & Partial<Pick<CallContext, 'access'>>,
 ): Promise<OutcomeRow> {
   await access?.confirm(budget.workMs);
   const chunk = encodeValues(RecordType.Ledger, [encodeCommand(command)]);
   const request = { type: 1, kind: 'system', chunk, count: 1, subject: caller.subject } as const;
-  const { index, outcomes } = await withTimeout(port.submit(request, budget.workMs), budget.timeoutMs, 'write');
-  const applied = port.barrier({ level: 'AT_LEAST', token: port.tokenFor(index) }, budget.workMs);
+  const first = node.ledger.partition(0);
+  const { index, outcomes } = await withTimeout(first.submit(request, budget.workMs), budget.timeoutMs, 'write');
+  const applied = first.barrier({ level: 'AT_LEAST', token: first.tokenFor(index) }, budget.workMs);
   await withTimeout(applied, budget.timeoutMs, 'write');
   return decodeOutcomeRow(outcomes, 0);
 }
@@ -28,8 +29,8 @@ export async function changeSystem(
  * Refuses a feature until its rules version is active, because older nodes would treat its records as malformed.
  * @param feature name for the error message, such as `access keys`
  */
-export function requireRulesVersion(port: NodePort, version: number, feature: string): void {
-  if ((port.status().groups[0]?.rulesVersion ?? 0) >= version) return;
+export function requireRulesVersion(node: Backend, version: number, feature: string): void {
+  if ((node.cluster.status().groups[0]?.rulesVersion ?? 0) >= version) return;
   throw new ApiError(
     'FAILED_PRECONDITION',
     'RULES_TOO_OLD',

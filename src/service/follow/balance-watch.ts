@@ -9,10 +9,11 @@ import { type Access } from '../../security/access';
 import { type Budget } from '../deadline';
 import { errorForResult, invalid, refusalInfo } from '../errors';
 import { type Limits } from '../../group/limits';
-import { type Consistency, type NodePort } from '../../group/node-port';
+import { type Consistency } from '../../group/node-port';
 import { findReadableAccount } from '../ledger/readable';
 import { type AccountState, readAt, type ReadPosition } from '../ledger/reads';
 import { waitForRecord } from './wait-for-record';
+import { type Ledger } from '../../partitions/ledger';
 
 /** Minimum time between two checks of one watch, in milliseconds, so that a busy ledger doesn't trigger one per change. */
 const CHECK_INTERVAL_MS = 10;
@@ -35,7 +36,7 @@ export interface BalanceChanges {
 }
 
 export interface WatchOptions {
-  readonly port: NodePort;
+  readonly ledger: Ledger;
   /** The reader's permissions, which may be revoked during the watch. */
   readonly access: Access;
   /** Consistency level of the first update. */
@@ -62,19 +63,19 @@ export function watchedNames(names: readonly string[], limits: Limits): readonly
 /** Yields balance updates indefinitely; it ends only by throwing. */
 export async function* watchBalances(
   names: readonly string[],
-  { port: node, access, consistency, budget, signal }: WatchOptions,
+  { ledger, access, consistency, budget, signal }: WatchOptions,
 ): AsyncGenerator<BalanceChanges, never, undefined> {
-  const port = node.partitions?.ofAccounts(names) ?? node;
+  const port = ledger.ofAccounts(names);
   const seen = new Map<string, string>();
   let latest = await readAt(port, consistency, budget, (reader) => changesSince(seen, names, reader, access));
-  access.require('balances', () => names.forEach((name) => findReadableAccount(port.ledger, access, name)));
+  access.require('balances', () => names.forEach((name) => findReadableAccount(port.reader, access, name)));
   yield { balances: latest.value, position: latest.position };
   let lastSentAt = performance.now();
   for (;;) {
     const timeoutMs = Math.max(1, lastSentAt + HEARTBEAT_MS - performance.now());
     const hasAdvanced = await waitForRecord(port, latest.position.offset + 1, timeoutMs, signal);
     const { token, offset } = port.position();
-    latest = { value: changesSince(seen, names, port.ledger, access), position: { token, offset } };
+    latest = { value: changesSince(seen, names, port.reader, access), position: { token, offset } };
     if (latest.value.length > 0 || !hasAdvanced) {
       yield { balances: latest.value, position: latest.position };
       lastSentAt = performance.now();

@@ -57,7 +57,7 @@ export async function* recordFeed(from: number, options: FeedOptions): AsyncGene
     for (const record of page.records) {
       signal.throwIfAborted();
       next = record.offset + 1;
-      if (filter && !filter.matches(record, port.ledger)) continue;
+      if (filter && !filter.matches(record, port.reader)) continue;
       yield { record, nextOffset: progress.report(next).nextOffset };
     }
     if (progress.isDue(next)) yield progress.report(next);

@@ -10,12 +10,13 @@ import { type LedgerReader } from '../../ledger/reader';
 import { type CallContext } from '../call-context';
 import { type Budget, withTimeout } from '../deadline';
 import { ApiError } from '../errors';
-import { type Consistency, type GroupPort, type LedgerPartitions, type NodePort } from '../../group/node-port';
+import { type Consistency, type GroupPort } from '../../group/node-port';
 import { localHandle, partitionOfHandle } from '../../partitions/account-placement';
 import { mergedTransfers } from './merged-transfers';
 import { mayReadTransfer } from '../ledger/readable';
 import { readableTransfers, type TransferWindow } from './readable-transfers';
 import { type ReadPosition } from '../ledger/reads';
+import { type Ledger } from '../../partitions/ledger';
 
 /** A minimum position that every state of the projection satisfies. */
 const ANY_POSITION: AsOf = { index: 0, offset: -1 };
@@ -30,7 +31,7 @@ export interface HistoryRead<Q extends HistoryQuery> {
 
 /** @param buildQuery called once this node's state is recent enough */
 export async function readHistory<Q extends HistoryQuery>(
-  port: NodePort,
+  ledger: Ledger,
   consistency: Consistency,
   { access, budget }: Pick<CallContext, 'access' | 'budget'>,
   buildQuery: (reader: LedgerReader) => Q,
@@ -41,29 +42,26 @@ export async function readHistory<Q extends HistoryQuery>(
     workMs: remainingMs(budget.workMs),
     timeoutMs: remainingMs(budget.timeoutMs),
   });
-  await withTimeout(port.barrier(consistency, budget.workMs), budget.timeoutMs, 'read');
-  const question = buildQuery(port.ledger);
+  await withTimeout(ledger.barrier(consistency, budget.workMs), budget.timeoutMs, 'read');
+  const question = buildQuery(ledger.reader);
   if (question.kind !== 'transfers' || question.account !== undefined) {
-    const source = port.partitions
-      ? partitionSource(port, port.partitions, question)
-      : singlePartitionSource(port, question);
-    return readFrom(source, consistency, remainingBudget());
+    return readFrom(partitionSource(ledger, question), consistency, remainingBudget());
   }
-  const { offset, token } = port.position();
+  const { offset, token } = ledger.position();
   const read = (request: PastTransfersQuery): Promise<TransferWindow> =>
-    port.partitions
-      ? readAllPartitions(port, port.partitions, request, remainingBudget().workMs)
-      : readSinglePartition(port, request, consistency, remainingBudget());
+    ledger.partitionCount > 1
+      ? readAllPartitions(ledger, request, remainingBudget().workMs)
+      : readSinglePartition(ledger, request, consistency, remainingBudget());
   const answer = access.grants.allowsAll('read')
     ? (await read(question)).answer
     : await readableTransfers(question, {
         read,
-        mayRead: (transfer) => mayReadTransfer(port.ledger, access, transfer),
+        mayRead: (transfer) => mayReadTransfer(ledger.reader, access, transfer),
         isLate: () => remainingBudget().workMs < budget.workMs / 2,
       });
   // With several partitions, report the combined position of all partitions from before the query ran.
   const positionAt = (index: number, at: number): ReadPosition =>
-    port.partitions ? { token, offset } : { token: port.tokenFor(index), offset: at };
+    ledger.partitionCount > 1 ? { token, offset } : { token: ledger.partition(0).tokenFor(index), offset: at };
   // TypeScript does not narrow Q from the check of `question.kind`.
   return { answer: answer as HistoryResultOf<Q>, positionAt };
 }
@@ -80,12 +78,12 @@ async function readFrom<Q extends HistoryQuery>(
 
 /** Lists transfers of all accounts in a ledger with one partition. */
 async function readSinglePartition(
-  port: NodePort,
+  ledger: Ledger,
   question: PastTransfersQuery,
   consistency: Consistency,
   budget: Budget,
 ): Promise<TransferWindow> {
-  const { answer } = await readFrom(singlePartitionSource(port, question), consistency, budget);
+  const { answer } = await readFrom(partitionSource(ledger, question), consistency, budget);
   const placeAfter: TransferWindow['placeAfter'] = (index) => {
     const { effectiveTime, timestamp, offset } = answer.transfers[index] as PastTransfer;
     return { asOf: answer.asOf, place: { time: question.by === 'posting' ? 0 : (effectiveTime ?? timestamp), offset } };
@@ -100,51 +98,31 @@ interface HistorySource<Q extends HistoryQuery> {
   ask(minPosition: AsOf, deadlineMs: number): Promise<HistoryResultOf<Q>>;
 }
 
-function singlePartitionSource<Q extends HistoryQuery>(port: NodePort, question: Q): HistorySource<Q> {
-  return {
-    log: port,
-    question,
-    ask: async (minPosition, deadlineMs) => {
-      if (port.history) return port.history(question, minPosition, deadlineMs);
-      throw new ApiError('UNAVAILABLE', 'NO_PROJECTION', 'This node keeps no history; ask another one.');
-    },
-  };
-}
-
 /** Lists transfers of all accounts, merged from all partitions. */
-function readAllPartitions(
-  port: NodePort,
-  partitions: LedgerPartitions,
-  question: PastTransfersQuery,
-  deadlineMs: number,
-): Promise<TransferWindow> {
+function readAllPartitions(ledger: Ledger, question: PastTransfersQuery, deadlineMs: number): Promise<TransferWindow> {
   const deadline = performance.now() + deadlineMs;
-  const minPosition = Array.from({ length: partitions.count }, (_, partition): AsOf => {
-    return question.after ? ANY_POSITION : { index: port.group(partition).position().appliedIndex, offset: -1 };
+  const minPosition = Array.from({ length: ledger.partitionCount }, (_, partition): AsOf => {
+    return question.after ? ANY_POSITION : { index: ledger.partition(partition).position().appliedIndex, offset: -1 };
   });
-  return mergedTransfers(question, partitions.count, async (partition, request) => {
+  return mergedTransfers(question, ledger.partitionCount, async (partition, request) => {
     const time = Math.max(MIN_QUERY_MS, deadline - performance.now());
-    const found = await partitions.history(partition, request, minPosition[partition] ?? ANY_POSITION, time);
-    return { ...found, transfers: found.transfers.map((past) => withGlobalHandles(port.ledger, past)) };
+    const found = await ledger.history(partition, request, minPosition[partition] ?? ANY_POSITION, time);
+    return { ...found, transfers: found.transfers.map((past) => withGlobalHandles(ledger.reader, past)) };
   });
 }
 
 /** Routes a query about one account to that account's partition, which has its whole history. */
-function partitionSource<Q extends HistoryQuery>(
-  port: NodePort,
-  partitions: LedgerPartitions,
-  request: Q,
-): HistorySource<Q> {
+function partitionSource<Q extends HistoryQuery>(ledger: Ledger, request: Q): HistorySource<Q> {
   const { account = 0 } = request;
   const partition = partitionOfHandle(account);
-  const question = { ...request, account: localHandle(account) };
+  const question = partition === 0 ? request : { ...request, account: localHandle(account) };
   return {
-    log: port.group(partition),
+    log: ledger.partition(partition),
     question,
     ask: async (minPosition, deadlineMs) => {
-      const answer = await partitions.history(partition, question, minPosition, deadlineMs);
-      if (!('transfers' in answer)) return answer;
-      return { ...answer, transfers: answer.transfers.map((past) => withGlobalHandles(port.ledger, past)) };
+      const answer = await ledger.history(partition, question, minPosition, deadlineMs);
+      if (ledger.partitionCount === 1 || !('transfers' in answer)) return answer;
+      return { ...answer, transfers: answer.transfers.map((past) => withGlobalHandles(ledger.reader, past)) };
     },
   };
 }

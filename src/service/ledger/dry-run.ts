@@ -1,10 +1,6 @@
 /** Evaluates account openings and transfers against this node's state without committing them. */
-import { encodeCommand } from '../../ledger/commands/command-codec';
 import { type Command } from '../../ledger/commands/commands';
-import { type OutcomeRow } from '../../ledger/commands/outcome-row';
-import { type ResultInfo } from '../../ledger/commands/result-codes';
 import { type LedgerReader } from '../../ledger/reader';
-import { encodeValues, RecordType } from '../../log/chunk';
 import { localHandle, partitionOfHandle } from '../../partitions/account-placement';
 import { type Access } from '../../security/access';
 import { accountObject, EVERYTHING } from '../../security/permissions/objects';
@@ -13,45 +9,42 @@ import { type CallContext } from '../call-context';
 import {
   balancesOf,
   type DryRunResult,
-  type DryRunBatch,
   dryRunBatch,
   type DryRunItems,
   handlesIn,
-  outcomesOf,
   splitOutcomes,
   stateBefore,
   type StateBefore,
-  type DryRunOutcome,
 } from './dry-run-batch';
-import { ApiError } from '../errors';
 import { concealDryRunOutcomes } from './foreign-results';
 import { ItemError } from './item-error';
 import { type Limits } from '../../group/limits';
-import { type Consistency, type GroupPort, type NodePort } from '../../group/node-port';
+import { type Consistency } from '../../group/node-port';
 import { readAt } from './reads';
-import { checkCount, writesIn } from './submit-items';
+import { checkCount, writesIn, mergeOutcomes } from './submit-items';
+import { type Ledger } from '../../partitions/ledger';
 
 /**
  * Evaluates at most one batch of items. This blocks the event loop no longer than applying a batch does, so it is safe
  * on the main thread. DryRunCopy handles larger dry runs.
  */
 export async function dryRun(
-  port: NodePort,
+  ledger: Ledger,
   limits: Limits,
   items: DryRunItems,
   consistency: Consistency,
   { access, budget }: CallContext,
 ): Promise<DryRunResult> {
   checkCount(items.accounts.length + items.transfers.length, limits, 'transfers');
-  const { value, position } = await readAt(port, consistency, budget, (reader) =>
-    evaluate(port, limits, items, reader, access),
+  const { value, position } = await readAt(ledger, consistency, budget, (reader) =>
+    evaluate(ledger, limits, items, reader, access),
   );
   return { ...value, position };
 }
 
 /** Runs in one turn of the event loop, so that the state matches the position. */
 function evaluate(
-  port: NodePort,
+  ledger: Ledger,
   limits: Limits,
   items: DryRunItems,
   reader: LedgerReader,
@@ -60,13 +53,11 @@ function evaluate(
   const batch = dryRunBatch(items, reader, limits);
   const candidates: readonly (Command | ItemError)[] = [...batch.openings, ...batch.commands];
   const commands = authorizeDryRun(access, writesIn(candidates), reader);
-  const before = port.partitions ? partitionedStateBefore(port, port.partitions.count) : groupStateBefore(port);
-  // All items are invalid, so there is nothing to apply.
-  if (!batch.chunk) return { ...splitOutcomes(batch, outcomesOf(batch, NO_ROWS), before), balances: [] };
-  const { outcomes, balances } = applyTemporarily(port, batch, commands, (decided) => ({
-    outcomes: decided,
-    balances: balancesOf(new Set(handlesIn(decided)), reader, before),
-  }));
+  const before = currentState(ledger);
+  const { outcomes, balances } = ledger.dryRun(commands, (results) => {
+    const decided = mergeOutcomes(candidates, results, 'transfers');
+    return { outcomes: decided, balances: balancesOf(new Set(handlesIn(decided)), reader, before) };
+  });
   // A replayed or refused item can involve accounts that the request does not name, so the error must not reveal them.
   const { grants } = access;
   if (
@@ -77,36 +68,11 @@ function evaluate(
   return { ...splitOutcomes(batch, concealDryRunOutcomes(reader, access, candidates, outcomes), before), balances };
 }
 
-/** While `inspect` runs, the reader shows the state after the batch. */
-function applyTemporarily<T>(
-  port: NodePort,
-  batch: DryRunBatch,
-  commands: readonly Command[],
-  inspect: (outcomes: readonly DryRunOutcome[]) => T,
-): T {
-  if (port.partitions) {
-    return port.partitions.dryRun(commands, (answers) => {
-      let next = 0;
-      const outcomes = [...batch.openings, ...batch.commands].map((item) => {
-        if (item instanceof ItemError) return item;
-        const answer = answers[next++] as OutcomeRow | ResultInfo;
-        return 'result' in answer ? answer : new ItemError(answer, 'transfers');
-      });
-      return inspect(outcomes);
-    });
-  }
-  if (!port.dryRun) throw new ApiError('UNIMPLEMENTED', 'UNIMPLEMENTED', 'DryRun is not available on this node.');
-  return port.dryRun(encodeValues(RecordType.Ledger, commands.map(encodeCommand)), (rows) =>
-    inspect(outcomesOf(batch, rows)),
-  );
-}
-
-function groupStateBefore(port: Pick<GroupPort, 'ledger' | 'position'>): StateBefore {
-  return stateBefore(port.position().offset + 1, port.ledger.counts().accounts);
-}
-
-function partitionedStateBefore(port: NodePort, count: number): StateBefore {
-  const states = Array.from({ length: count }, (_, partition) => groupStateBefore(port.group(partition)));
+function currentState(ledger: Ledger): StateBefore {
+  const states = Array.from({ length: ledger.partitionCount }, (_, partition) => {
+    const group = ledger.partition(partition);
+    return stateBefore(group.position().offset + 1, group.reader.counts().accounts);
+  });
   const stateFor = (handle: number): StateBefore | undefined => states[partitionOfHandle(handle)];
   return {
     hadAccount: (handle) => stateFor(handle)?.hadAccount(localHandle(handle)) ?? false,
@@ -114,5 +80,3 @@ function partitionedStateBefore(port: NodePort, count: number): StateBefore {
     hadRecord: (outcome) => stateFor(outcome.debitHandle || outcome.creditHandle)?.hadRecord(outcome) ?? false,
   };
 }
-
-const NO_ROWS = Buffer.alloc(0);

@@ -4,7 +4,6 @@
  * these results are replaced by one that only says that the accounts differ.
  */
 import { NodeError } from '../../errors/node-error';
-import { type NodePort } from '../../group/node-port';
 import { type Command } from '../../ledger/commands/commands';
 import { type TransferId } from '../../ledger/commands/identifiers';
 import {
@@ -20,6 +19,7 @@ import { type LedgerReader } from '../../ledger/reader';
 import { type Access } from '../../security/access';
 import { type CallContext } from '../call-context';
 import { ItemError } from './item-error';
+import { type Ledger } from '../../partitions/ledger';
 
 type Outcome = OutcomeRow | ItemError;
 
@@ -48,7 +48,7 @@ interface Disclosure {
  * @param token the consistency token of the write
  */
 export function concealOutcomes(
-  port: NodePort,
+  ledger: Ledger,
   items: readonly (Command | ItemError)[],
   outcomes: readonly Outcome[],
   token: string,
@@ -56,7 +56,7 @@ export function concealOutcomes(
 ): Promise<readonly Outcome[]> | undefined {
   const found = canSeeAllTransfers(context.access) ? [] : disclosuresIn(items, outcomes);
   if (found.length === 0) return undefined;
-  return filterForeign(port, found, token, context).then((foreign) => withReplacements(outcomes, foreign));
+  return filterForeign(ledger, found, token, context).then((foreign) => withReplacements(outcomes, foreign));
 }
 
 /**
@@ -76,7 +76,7 @@ export function concealDryRunOutcomes(
 
 /** Like `concealOutcomes`, for packed rows. The given outcomes are not changed, because the log may share them. */
 export function concealRows(
-  port: NodePort,
+  ledger: Ledger,
   rows: Buffer,
   outcomes: Buffer,
   token: string,
@@ -92,7 +92,7 @@ export function concealRows(
     found.push({ at, id, replacement: ResultCode.EXISTS_WITH_DIFFERENT_DEBIT_ACCOUNT });
   }
   if (found.length === 0) return undefined;
-  return filterForeign(port, found, token, context).then((foreign) => {
+  return filterForeign(ledger, found, token, context).then((foreign) => {
     const copy = Buffer.alloc(outcomes.length, outcomes);
     for (const { at, replacement } of foreign) copy[at * OUTCOME_ROW_BYTES] = replacement;
     return copy;
@@ -120,18 +120,18 @@ function disclosuresIn(items: readonly (Command | ItemError)[], outcomes: readon
 }
 
 async function filterForeign(
-  port: NodePort,
+  ledger: Ledger,
   found: readonly Disclosure[],
   token: string,
   { access, budget }: CallContext,
 ): Promise<readonly Disclosure[]> {
   try {
-    await port.barrier({ level: 'AT_LEAST', token }, budget.workMs);
+    await ledger.barrier({ level: 'AT_LEAST', token }, budget.workMs);
   } catch (error) {
     // The write is committed, so the call must not fail. Transfers that this node lacks count as foreign.
     if (!(error instanceof NodeError)) throw error;
   }
-  return found.filter(({ id }) => isOwn(port.ledger, access, id) !== true);
+  return found.filter(({ id }) => isOwn(ledger.reader, access, id) !== true);
 }
 
 /** Whether the caller may read or debit an account of the transfer. Undefined if the reader has no such transfer. */

@@ -9,24 +9,25 @@ import { type CallContext } from '../call-context';
 import { type Budget, withTimeout } from '../deadline';
 import { ApiError, errorForResult, invalid, refusalInfo } from '../errors';
 import { singlePartitionOnly } from '../../errors/node-error';
-import { type Consistency, type NodePort } from '../../group/node-port';
+import { type Consistency } from '../../group/node-port';
 import { type Continuation } from '../../proof/consistency-proof';
 import { readableTransfer } from './readable';
 import { readAt } from './reads';
+import { type Ledger } from '../../partitions/ledger';
 
 /** Rejects if there is no such transfer or if the part of the log that the proof needs was dropped. */
 export async function proofOf(
-  port: NodePort,
+  ledger: Ledger,
   text: string,
   consistency: Consistency,
   { access, budget }: CallContext,
 ): Promise<TransferProof> {
   const id = normaliseId(text);
   if (id === undefined) throw errorForResult(refusalInfo('id_invalid'), 'id');
-  const { value } = await readAt(port, consistency, budget, (reader) =>
+  const { value } = await readAt(ledger, consistency, budget, (reader) =>
     readableTransfer(reader, access, reader.transferById(id)),
   );
-  const log = port.partitions ? port.group(partitionOf(value, port.partitions.count)) : port;
+  const log = ledger.partition(partitionOf(value, ledger.partitionCount));
   if (log.prove === undefined) throw proofsUnimplemented();
   // A batch holds other callers' transfers and produced values, which only the permission to read the log covers.
   const kind = access.grants.allows('consume', EVERYTHING) ? 'batch' : 'excerpt';
@@ -44,14 +45,14 @@ function partitionOf({ creditAccount, debitAccount }: TransferView, count: numbe
  * Returns the signed head of a partition. Each partition of the ledger has its own log and head.
  * @throws NodeError if there is no such partition
  */
-export function headOf(port: NodePort, partition: number): SignedHead {
-  const log = port.group(partition);
+export function headOf(ledger: Ledger, partition: number): SignedHead {
+  const log = ledger.partition(partition);
   if (log.head === undefined) throw proofsUnimplemented();
   return log.head();
 }
 
-export function checkpointOf(port: NodePort, partition: number): string {
-  const log = port.group(partition);
+export function checkpointOf(ledger: Ledger, partition: number): string {
+  const log = ledger.partition(partition);
   if (log.checkpoint === undefined) throw proofsUnimplemented();
   return log.checkpoint();
 }
@@ -71,12 +72,12 @@ export interface HeadSizes {
  * proof needs was dropped.
  */
 export async function consistencyProofOf(
-  port: NodePort,
+  ledger: Ledger,
   { from, to, fromField, partition }: HeadSizes,
   consistency: Consistency,
   budget: Budget,
 ): Promise<Continuation> {
-  const log = port.group(partition);
+  const log = ledger.partition(partition);
   if (log.continuation === undefined) throw proofsUnimplemented();
   if (from < 1)
     throw invalid(fromField, 'HEAD_SIZE_INVALID', 'The size of the older head is missing; it is at least 1.');
@@ -87,7 +88,7 @@ export async function consistencyProofOf(
       `The older head covers ${from} entries, and the newer one only ${to}.`,
     );
   }
-  await withTimeout(port.barrier(consistency, budget.workMs), budget.timeoutMs, 'read');
+  await withTimeout(ledger.barrier(consistency, budget.workMs), budget.timeoutMs, 'read');
   return withTimeout(log.continuation(from, to, budget.workMs), budget.timeoutMs, 'read');
 }
 

@@ -2,9 +2,10 @@
 import { type AccountView, type BalanceView, type LedgerReader } from '../../ledger/reader';
 import { type Budget, withTimeout } from '../deadline';
 import { invalid } from '../errors';
-import { type Consistency, type NodePort, type ReadPort } from '../../group/node-port';
+import { type Consistency, type ReadPort } from '../../group/node-port';
 import { MAX_TOKEN_LENGTH } from '../../group/consistency-token';
 import { normaliseName } from '../../ledger/commands/identifiers';
+import { type Ledger } from '../../partitions/ledger';
 
 export interface ReadPosition {
   readonly token: string;
@@ -27,12 +28,12 @@ export async function readAt<T>(
 ): Promise<Read<T>> {
   await withTimeout(port.barrier(consistency, budget.workMs), budget.timeoutMs, 'read');
   const { token, offset } = port.position();
-  return { value: read(port.ledger), position: { token, offset } };
+  return { value: read(port.reader), position: { token, offset } };
 }
 
 /** Returns the port for reading one account, which involves only that account's partition. */
-export function portOfAccount(port: NodePort, name: string): ReadPort {
-  return port.partitions?.ofAccounts([normaliseName(name) ?? name]) ?? port;
+export function portOfAccount(ledger: Ledger, name: string): ReadPort {
+  return ledger.ofAccounts([normaliseName(name) ?? name]);
 }
 
 export function atLeast(token: string): Consistency {

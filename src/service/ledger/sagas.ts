@@ -1,5 +1,5 @@
 /** Lists cross-partition transfers, so that operators can see why one is taking long. */
-import { type Consistency, type NodePort } from '../../group/node-port';
+import { type Consistency } from '../../group/node-port';
 import { formatMinor } from '../../ledger/commands/amounts';
 import { type CrossTransferRequest } from '../../ledger/commands/commands';
 import { formatId, normaliseId, type TransferId } from '../../ledger/commands/identifiers';
@@ -10,6 +10,7 @@ import { type Saga } from '../../proto/ledger-v1-sagas';
 import { type Budget } from '../deadline';
 import { invalid } from '../errors';
 import { type Read, readAt } from './reads';
+import { type Ledger } from '../../partitions/ledger';
 
 /** Maximum number of entries listed for each side, payer and payee. */
 const MAX_SAGAS = 1_000;
@@ -26,23 +27,23 @@ interface SagaSelector {
  * across all partitions, even after it has ended. Throws a NodeError if there is no such partition.
  */
 export async function sagasOf(
-  port: NodePort,
+  ledger: Ledger,
   { partition, id }: SagaSelector,
   consistency: Consistency,
   budget: Budget,
 ): Promise<Read<Saga<number>[]>> {
   if (id === '') {
-    const group = port.group(partition);
-    const reads = port.partitions?.readsOf(partition) ?? group;
+    const group = ledger.partition(partition);
+    const reads = ledger.readsOf(partition);
     return readAt(reads, consistency, budget, () =>
-      inProgress(group.ledger, partition).filter((saga) => saga.side === 'payer' || !hasEnded(port, saga)),
+      inProgress(group.reader, partition).filter((saga) => saga.side === 'payer' || !hasEnded(ledger, saga)),
     );
   }
   const transferId = normaliseId(id);
   if (transferId === undefined) throw invalid('id', 'ID_INVALID', 'This is not a valid transfer id.');
-  const count = port.partitions?.count ?? 1;
-  return readAt(port, consistency, budget, () => {
-    const readers = Array.from({ length: count }, (_, number) => port.group(number).ledger);
+  const count = ledger.partitionCount;
+  return readAt(ledger, consistency, budget, () => {
+    const readers = Array.from({ length: count }, (_, number) => ledger.partition(number).reader);
     return sidesOf(readers, transferId);
   });
 }
@@ -51,9 +52,9 @@ export async function sagasOf(
  * Whether a payee-side entry is obsolete. The payee's partition keeps an ended transfer until it learns that the
  * payer's partition has dropped it, which happens only with the next transfer.
  */
-function hasEnded(port: NodePort, { from, start, status }: Saga<number>): boolean {
-  if (!port.partitions || status === 'held') return false;
-  const payers = port.group(from).ledger;
+function hasEnded(ledger: Ledger, { from, start, status }: Saga<number>): boolean {
+  if (status === 'held') return false;
+  const payers = ledger.partition(from).reader;
   return start < payers.nextOffset && payers.crossTransfer(start) === undefined;
 }
 

@@ -1,14 +1,14 @@
-/** Submits the valid items of a batch as one chunk and returns a result for every item. */
-import { encodeValues, RecordType } from '../../log/chunk';
-import { type Command, encodeCommand } from '../../ledger/commands/command-codec';
-import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../../ledger/commands/outcome-row';
+/** Submits the valid items of a batch to the ledger and returns a result for every item. */
+import { type Command } from '../../ledger/commands/command-codec';
+import { type OutcomeRow } from '../../ledger/commands/outcome-row';
 import { type CallContext } from '../call-context';
 import { type Budget, withTimeout } from '../deadline';
 import { errorForResult, invalid } from '../errors';
 import { ItemError } from './item-error';
 import { type Limits } from '../../group/limits';
-import { type Committed, type LedgerPartitions, type NodePort } from '../../group/node-port';
+import { type Committed } from '../../group/node-port';
 import { authorizeWrites, type LedgerState, type Writes } from '../../security/permissions/write-authorization';
+import { type Outcome, type WriteOptions, type Ledger } from '../../partitions/ledger';
 
 /** The position of a write in the log, which a later read can wait for. */
 export interface WritePosition {
@@ -27,7 +27,7 @@ export interface SubmittedItems {
 
 /** @param field name of the repeated field, for errors that concern the whole batch */
 export async function submitItems(
-  port: NodePort,
+  ledger: Ledger,
   limits: Limits,
   items: readonly (Command | ItemError)[],
   field: string,
@@ -37,54 +37,45 @@ export async function submitItems(
   const writes = writesIn(items);
   const confirming = writes.commands.length > 0 ? context.access.confirm(context.budget.workMs) : undefined;
   if (confirming) await confirming;
-  const commands = await authorizeWrites(context.access, writes, knownState(port, context.budget));
-  const records = commands.map(encodeCommand);
-  if (records.length === 0) {
-    return { outcomes: items as readonly ItemError[], committed: undefined, position: port.position() };
+  const commands = await authorizeWrites(context.access, writes, knownState(ledger, context.budget));
+  if (commands.length === 0) {
+    return { outcomes: items as readonly ItemError[], committed: undefined, position: ledger.position() };
   }
-  const chunk = encodeValues(RecordType.Ledger, records);
-  checkBytes(chunk.length, limits, field);
-  if (port.partitions) return submitToPartitions(port.partitions, items, commands, field, context);
-  const committed = await submitChunk(port, chunk, records.length, context);
-  let row = 0;
-  const outcomes = items.map((item) =>
-    item instanceof ItemError ? item : decodeOutcomeRow(committed.outcomes, OUTCOME_ROW_BYTES * row++),
-  );
-  return { outcomes, committed, position: positionOf(port, committed, records.length) };
+  const checkSize = (bytes: number): void => checkBytes(bytes, limits, field);
+  const submitted = ledger.submit(commands, { ...writeOptions(context), checkSize });
+  const { outcomes, token, offset, baseOffset, time } = await withTimeout(submitted, context.budget.timeoutMs, 'write');
+  return {
+    outcomes: mergeOutcomes(items, outcomes, field),
+    committed: { baseOffset, time },
+    position: { token, offset },
+  };
 }
 
-async function submitToPartitions(
-  partitions: LedgerPartitions,
+export function writeOptions({ caller, budget, trace }: CallContext): WriteOptions {
+  return { subject: caller.subject, deadlineMs: budget.workMs, trace };
+}
+
+/** Returns the outcome of every item, given the outcomes of those that passed validation. */
+export function mergeOutcomes(
   items: readonly (Command | ItemError)[],
-  commands: readonly Command[],
+  outcomes: readonly Outcome[],
   field: string,
-  { caller, budget, trace }: CallContext,
-): Promise<SubmittedItems> {
-  const submitted = partitions.submit(commands, caller.subject, budget.workMs, trace);
-  const {
-    outcomes: answers,
-    token,
-    offset,
-    baseOffset,
-    time,
-  } = await withTimeout(submitted, budget.timeoutMs, 'write');
+): readonly (OutcomeRow | ItemError)[] {
   let next = 0;
-  const outcomes = items.map((item) => {
+  return items.map((item) => {
     if (item instanceof ItemError) return item;
-    const answer = answers[next++];
-    if (answer === undefined) throw new Error(`The node answered ${answers.length} of ${commands.length} commands.`);
-    return 'result' in answer ? answer : new ItemError(answer, field);
+    const outcome = outcomes[next++] as Outcome;
+    return 'result' in outcome ? outcome : new ItemError(outcome, field);
   });
-  return { outcomes, committed: { baseOffset, time }, position: { token, offset } };
 }
 
 /** Rejects with the error of an invalid item, or with PERMISSION_DENIED if that error would reveal a foreign account. */
 export async function refuseItem(
-  port: NodePort,
+  ledger: Ledger,
   invalidItem: ItemError,
   { access, budget }: CallContext,
 ): Promise<never> {
-  await authorizeWrites(access, writesIn([invalidItem]), knownState(port, budget));
+  await authorizeWrites(access, writesIn([invalidItem]), knownState(ledger, budget));
   throw errorForResult(invalidItem.info, invalidItem.field);
 }
 
@@ -97,31 +88,11 @@ export function writesIn(items: readonly (Command | ItemError)[]): Writes {
 }
 
 /** Returns the state in which authorization looks up the accounts of a write. */
-export function knownState(port: NodePort, { workMs, timeoutMs }: Budget): LedgerState {
+export function knownState(ledger: Ledger, { workMs, timeoutMs }: Budget): LedgerState {
   return {
-    reader: port.ledger,
-    catchUp: () => withTimeout(port.barrier({ level: 'LINEARIZABLE' }, workMs), timeoutMs, 'read'),
+    reader: ledger.reader,
+    catchUp: () => withTimeout(ledger.barrier({ level: 'LINEARIZABLE' }, workMs), timeoutMs, 'read'),
   };
-}
-
-/** Commits one chunk of ledger records and checks that each has an outcome. */
-export async function submitChunk(
-  port: NodePort,
-  chunk: Buffer,
-  count: number,
-  { caller, budget, trace }: CallContext,
-): Promise<Committed> {
-  const request = { type: 1, kind: 'records', chunk, count, subject: caller.subject } as const;
-  const submitted = port.submit(trace ? { ...request, trace } : request, budget.workMs);
-  const committed = await withTimeout(submitted, budget.timeoutMs, 'write');
-  if (committed.outcomes.length !== count * OUTCOME_ROW_BYTES) {
-    throw new Error(`The node answered ${committed.outcomes.length} bytes of outcomes for ${count} records.`);
-  }
-  return committed;
-}
-
-export function positionOf(port: NodePort, committed: Committed, count: number): WritePosition {
-  return { token: port.tokenFor(committed.index), offset: committed.baseOffset + count - 1 };
 }
 
 export function checkCount(count: number, limits: Limits, field: string): void {

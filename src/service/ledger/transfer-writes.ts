@@ -1,4 +1,3 @@
-import { encodeRows } from '../../log/chunk';
 import { type Command } from '../../ledger/commands/command-codec';
 import { PLAIN_OK_WORD, OUTCOME_ROW_BYTES, OUTCOME_ROW_WORDS, OutcomeFlag } from '../../ledger/commands/outcome-row';
 import { burnsId, ResultCode } from '../../ledger/commands/result-codes';
@@ -8,54 +7,44 @@ import { withTimeout } from '../deadline';
 import { concealOutcomes, concealRows } from './foreign-results';
 import { type ItemError } from './item-error';
 import { type Limits } from '../../group/limits';
-import { type NodePort, type PackedResult } from '../../group/node-port';
 import { authorizeRows } from '../../security/permissions/write-authorization';
 import { countIdConsumingRefusals, type RefusalQuota } from './refusal-quota';
-import { knownState, submitChunk, type SubmittedItems, submitItems } from './submit-items';
+import { knownState, type SubmittedItems, submitItems, writeOptions } from './submit-items';
+import { type PackedResult, type Ledger } from '../../partitions/ledger';
 
 /** Submits transfers for every API, within the caller's refusal quota. */
 export class TransferWrites {
   constructor(
-    private readonly port: NodePort,
+    private readonly ledger: Ledger,
     private readonly limits: Limits,
     private readonly quota: RefusalQuota,
   ) {}
 
   async submit(items: readonly (Command | ItemError)[], field: string, context: CallContext): Promise<SubmittedItems> {
     this.quota.admit(context.quotaOwner);
-    const submitted = await submitItems(this.port, this.limits, items, field, context);
+    const submitted = await submitItems(this.ledger, this.limits, items, field, context);
     this.recordLatency(context);
     this.quota.charge(context.quotaOwner, countIdConsumingRefusals(submitted.outcomes));
-    const concealing = concealOutcomes(this.port, items, submitted.outcomes, submitted.position.token, context);
+    const concealing = concealOutcomes(this.ledger, items, submitted.outcomes, submitted.position.token, context);
     return concealing ? { ...submitted, outcomes: await concealing } : submitted;
   }
 
   /** @param rows packed rows that have already been validated */
-  async submitRows(rows: Buffer, count: number, context: CallContext): Promise<PackedResult> {
+  async submitRows(rows: Buffer, context: CallContext): Promise<PackedResult> {
     this.quota.admit(context.quotaOwner);
     const confirming = context.access.confirm(context.budget.workMs);
     if (confirming) await confirming;
-    await authorizeRows(context.access, rows, knownState(this.port, context.budget));
-    const answer = await this.writeRows(rows, count, context);
+    await authorizeRows(context.access, rows, knownState(this.ledger, context.budget));
+    const submitted = this.ledger.submitRows(rows, writeOptions(context));
+    const answer = await withTimeout(submitted, context.budget.timeoutMs, 'write');
     this.recordLatency(context);
     this.quota.charge(context.quotaOwner, countIdConsumingRows(answer.outcomes));
-    const concealing = concealRows(this.port, rows, answer.outcomes, answer.token, context);
+    const concealing = concealRows(this.ledger, rows, answer.outcomes, answer.token, context);
     return concealing ? { ...answer, outcomes: await concealing } : answer;
   }
 
-  private async writeRows(rows: Buffer, count: number, context: CallContext): Promise<PackedResult> {
-    const { port } = this;
-    const { caller, budget, trace } = context;
-    if (port.partitions) {
-      const submitted = port.partitions.submitRows(rows, caller.subject, budget.workMs, trace);
-      return withTimeout(submitted, budget.timeoutMs, 'write');
-    }
-    const { outcomes, baseOffset, time, index } = await submitChunk(port, encodeRows(rows), count, context);
-    return { outcomes, baseOffset, time, token: port.tokenFor(index) };
-  }
-
   private recordLatency({ receivedAt }: CallContext): void {
-    this.port.writeTimes?.add((performance.now() - receivedAt) / 1_000);
+    this.ledger.writeTimes.add((performance.now() - receivedAt) / 1_000);
   }
 }
 

@@ -2,7 +2,7 @@
 import { appendOnce, type AppendedRecord } from '../../group/append-once';
 import { type Limits } from '../../group/limits';
 import { NodeError } from '../../errors/node-error';
-import { type GroupPort, type NodePort } from '../../group/node-port';
+import { type GroupPort } from '../../group/node-port';
 import { STREAMS_VERSION } from '../../ledger/tables/tables';
 import {
   IDEMPOTENCY_KEY_MAX_BYTES,
@@ -14,6 +14,7 @@ import { type CallContext } from '../call-context';
 import { withTimeout } from '../deadline';
 import { ApiError, invalid } from '../errors';
 import { requireRulesVersion } from '../cluster/system-changes';
+import { type Backend } from '../backend';
 
 /** Throws INVALID_ARGUMENT if the record exceeds the limits. */
 export function checkProduced({ value, key, idempotencyKey, producer }: ProducedRecord, limits: Limits): void {
@@ -41,7 +42,7 @@ export function checkProduced({ value, key, idempotencyKey, producer }: Produced
  * @param to the partition to append to
  */
 export async function appendRecords(
-  node: NodePort,
+  node: Backend,
   to: GroupPort,
   records: readonly ProducedRecord[],
   { access, caller, budget, trace }: Pick<CallContext, 'access' | 'caller' | 'budget' | 'trace'>,

@@ -1,7 +1,7 @@
 /** Resets and deletes named consumers, for all APIs. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { NodeError } from '../../errors/node-error';
-import { type ConsumerChange, type NodePort } from '../../group/node-port';
+import { type ConsumerChange } from '../../group/node-port';
 import { isStreamName } from '../../ledger/commands/identifiers';
 import { consumerOfWebhook, isConsumerOfWebhook } from '../../ledger/metadata/webhook-rules';
 import { CONSUMER_ADMIN_VERSION } from '../../ledger/tables/tables';
@@ -14,6 +14,7 @@ import { offsetOutOfRange } from './log-range';
 import { type Partitions } from './partitions';
 import { type ConsumerPosition, describeStream, type PartitionView } from './streams';
 import { requireRulesVersion } from '../cluster/system-changes';
+import { type Backend } from '../backend';
 
 const WEBHOOK_STOP_POLL_MS = 100;
 
@@ -33,7 +34,7 @@ export interface ConsumerReset extends ConsumerName {
 
 /** Resolves to the new positions. */
 export async function resetConsumer(
-  port: NodePort,
+  node: Backend,
   partitions: Partitions,
   reset: ConsumerReset,
   context: CallContext,
@@ -43,18 +44,18 @@ export async function resetConsumer(
   if (offset === undefined ? to !== 'earliest' && to !== 'latest' : to !== '') {
     throw invalid('to', 'RESET_INVALID', 'Give either "to", which is earliest or latest, or an offset.');
   }
-  const { partitions: all } = await describeStream(port, partitions, stream, context);
+  const { partitions: all } = await describeStream(node, partitions, stream, context);
   const positions = partitionsToReset(all, reset).map((view) => {
     const nextOffset = offset ?? (to === 'earliest' ? view.firstOffset : view.nextOffset);
     if (nextOffset < view.firstOffset || nextOffset > view.nextOffset) throw offsetOutOfRange(nextOffset, view);
     return { consumer, partition: view.partition, nextOffset, lag: view.nextOffset - nextOffset };
   });
   const offsets = positions.map(({ partition, nextOffset }) => ({ partition, nextOffset }));
-  await submitChange(port, { consumer, stream, to: offsets }, context);
+  await submitChange(node, { consumer, stream, to: offsets }, context);
   return positions;
 }
 
-export async function deleteConsumer(port: NodePort, name: ConsumerName, context: CallContext): Promise<void> {
+export async function deleteConsumer(node: Backend, name: ConsumerName, context: CallContext): Promise<void> {
   const { consumer, stream } = name;
   await checkRequest(name, context);
   if (isConsumerOfWebhook(consumer)) {
@@ -64,7 +65,7 @@ export async function deleteConsumer(port: NodePort, name: ConsumerName, context
       'This consumer belongs to a webhook. Delete the webhook instead.',
     );
   }
-  await submitChange(port, { consumer, stream, to: 'delete' }, context);
+  await submitChange(node, { consumer, stream, to: 'delete' }, context);
 }
 
 async function checkRequest({ consumer, stream }: ConsumerName, { access, budget }: CallContext): Promise<void> {
@@ -90,24 +91,24 @@ function partitionsToReset(
 }
 
 /** A webhook that was paused a moment ago is still a member of its consumer, so this waits until it has left. */
-async function submitChange(port: NodePort, request: ConsumerChange, { budget }: CallContext): Promise<void> {
+async function submitChange(node: Backend, request: ConsumerChange, { budget }: CallContext): Promise<void> {
   const deadline = performance.now() + budget.workMs;
   const remainingMs = (): number => Math.max(1, deadline - performance.now());
   // Without the barrier, this node may not yet know that new rules are active or that the webhook is paused.
-  await withTimeout(port.barrier({ level: 'LINEARIZABLE' }, remainingMs()), budget.timeoutMs, 'read');
-  requireRulesVersion(port, CONSUMER_ADMIN_VERSION, 'how to reset and delete consumers');
+  await withTimeout(node.ledger.barrier({ level: 'LINEARIZABLE' }, remainingMs()), budget.timeoutMs, 'read');
+  requireRulesVersion(node, CONSUMER_ADMIN_VERSION, 'how to reset and delete consumers');
   for (;;) {
     try {
-      return await withTimeout(port.changeConsumer(request, remainingMs()), budget.timeoutMs, 'write');
+      return await withTimeout(node.streams.changeConsumer(request, remainingMs()), budget.timeoutMs, 'write');
     } catch (error) {
       const isActive = error instanceof NodeError && error.reason === 'CONSUMER_ACTIVE';
-      if (!isActive || !isPausedWebhook(port, request) || remainingMs() < 5 * WEBHOOK_STOP_POLL_MS) throw error;
+      if (!isActive || !isPausedWebhook(node, request) || remainingMs() < 5 * WEBHOOK_STOP_POLL_MS) throw error;
       await pause(WEBHOOK_STOP_POLL_MS);
     }
   }
 }
 
-function isPausedWebhook(port: NodePort, { consumer }: ConsumerName): boolean {
-  const webhooks = port.ledger.catalog.webhooks();
+function isPausedWebhook(node: Backend, { consumer }: ConsumerName): boolean {
+  const webhooks = node.ledger.reader.catalog.webhooks();
   return webhooks.some(({ name, state }) => state === WebhookState.PAUSED && consumerOfWebhook(name) === consumer);
 }

@@ -1,10 +1,11 @@
 /** Resolves the stream partition that a call reads or writes. */
 import { type CatalogReader } from '../../ledger/reader';
 import { type CatalogStream } from '../../ledger/metadata/catalog-table';
-import { type GroupPort, type NodePort } from '../../group/node-port';
+import { type GroupPort } from '../../group/node-port';
 import { partitionOfKey } from '../../partitions/key-partition';
 import { type Budget, withTimeout } from '../deadline';
 import { type ApiError, notFound } from '../errors';
+import { type Backend } from '../backend';
 
 export interface StreamPartition {
   readonly partition: number;
@@ -39,17 +40,17 @@ export class Partitions {
    */
   private readonly defaultPartition: StreamPartition;
 
-  constructor(private readonly port: NodePort) {
-    this.defaultPartition = { partition: 0, group: 0, port };
+  constructor(private readonly node: Backend) {
+    this.defaultPartition = { partition: 0, group: 0, port: node.streams.group(0) };
   }
 
   /** Rejects with NOT_FOUND if there is no such stream or partition. */
   async find(name: string, partition: number, budget: Budget): Promise<GroupPort> {
     // Reading the default stream reads the logs of the ledger's partitions. Produced records go only to partition 0.
-    if (name === '' && partition > 0 && this.port.partitions) {
-      const { count } = this.port.partitions;
+    if (name === '' && partition > 0) {
+      const count = this.node.ledger.partitionCount;
       if (partition >= count) throw partitionNotFound(undefined, partition, count);
-      return this.port.group(partition);
+      return this.node.streams.group(partition);
     }
     return this.portOf(name === '' ? undefined : await this.stream(name, budget), partition);
   }
@@ -79,14 +80,14 @@ export class Partitions {
     const cached = this.lookUp(name);
     if (cached) return cached;
     // The stream may have just been created through another node.
-    await withTimeout(this.port.barrier({ level: 'LINEARIZABLE' }, workMs), timeoutMs, 'read');
+    await withTimeout(this.node.ledger.barrier({ level: 'LINEARIZABLE' }, workMs), timeoutMs, 'read');
     const created = this.lookUp(name);
     if (created) return created;
     throw streamNotFound(name);
   }
 
   private lookUp(name: string): CatalogStream | undefined {
-    const { catalog } = this.port.ledger;
+    const { catalog } = this.node.ledger.reader;
     // A snapshot may have replaced the catalog.
     if (this.cachedCatalog !== catalog || this.cachedRevision !== catalog.revision) {
       this.cached = new Map();
@@ -102,7 +103,7 @@ export class Partitions {
   private portOf(stream: CatalogStream | undefined, partition: number): GroupPort {
     if (partition >= countOf(stream)) throw partitionNotFound(stream, partition);
     const group = stream?.partitions[partition]?.group;
-    return group === undefined ? this.port : this.port.group(group);
+    return this.node.streams.group(group ?? 0);
   }
 
   /** @param taken the round-robin counter values that this call has already used, by stream */

@@ -6,7 +6,6 @@ import { MAX_GROUPS, MAX_STREAM_PARTITIONS, MAX_STREAMS } from '../../ledger/met
 import { type CatalogPartition, type CatalogStream } from '../../ledger/metadata/catalog-table';
 import { STREAMS_VERSION } from '../../ledger/tables/tables';
 import { NodeError } from '../../errors/node-error';
-import { type NodePort } from '../../group/node-port';
 import { type Access } from '../../security/access';
 import { type Action, streamObject } from '../../security/permissions/objects';
 import { type CallContext } from '../call-context';
@@ -14,6 +13,7 @@ import { type Budget, withTimeout } from '../deadline';
 import { ApiError, invalid } from '../errors';
 import { type Partitions, streamNotFound } from './partitions';
 import { changeSystem, requireRulesVersion } from '../cluster/system-changes';
+import { type Backend } from '../backend';
 
 /** Polling interval while a partition is not open yet, in milliseconds. */
 const READY_POLL_MS = 20;
@@ -57,7 +57,7 @@ const VISIBILITY_ACTIONS: readonly Action[] = ['consume', 'produce', 'admin'];
  * @param partitions number of partitions; 0 means 1
  */
 export async function createStream(
-  port: NodePort,
+  node: Backend,
   { name, partitions }: { readonly name: string; readonly partitions: number },
   context: CallContext,
 ): Promise<CatalogStream> {
@@ -76,10 +76,10 @@ export async function createStream(
     const message = `A stream has 1 to ${MAX_STREAM_PARTITIONS} partitions, not ${partitions}.`;
     throw invalid('partitions', 'PARTITIONS_INVALID', message);
   }
-  requireRulesVersion(port, STREAMS_VERSION, 'streams');
-  const { result } = await changeSystem(port, { kind: 'create_stream', name, partitions: partitions || 1 }, context);
+  requireRulesVersion(node, STREAMS_VERSION, 'streams');
+  const { result } = await changeSystem(node, { kind: 'create_stream', name, partitions: partitions || 1 }, context);
   if (result === ResultCode.EXISTS) {
-    const count = port.ledger.catalog.stream(name)?.partitions.length ?? 0;
+    const count = node.ledger.reader.catalog.stream(name)?.partitions.length ?? 0;
     const message = `There is a stream "${name}" with ${count} partitions. Their number never changes.`;
     throw new ApiError('ALREADY_EXISTS', 'STREAM_EXISTS', message);
   }
@@ -87,21 +87,21 @@ export async function createStream(
     const message = `A cluster has at most ${MAX_STREAMS} streams, and ${MAX_GROUPS} partitions in all.`;
     throw new ApiError('FAILED_PRECONDITION', 'TOO_MANY_PARTITIONS', message);
   }
-  const stream = port.ledger.catalog.stream(name);
+  const stream = node.ledger.reader.catalog.stream(name);
   // Another caller has deleted the stream in the meantime.
   if (!stream) throw streamNotFound(name);
-  await waitUntilReady(port, stream, deadline);
+  await waitUntilReady(node, stream, deadline);
   return stream;
 }
 
 /**
  * Waits until the stream's partitions accept records. Reaching the deadline is not an error, because the stream exists.
  */
-async function waitUntilReady(port: NodePort, { partitions }: CatalogStream, deadline: number): Promise<void> {
+async function waitUntilReady(node: Backend, { partitions }: CatalogStream, deadline: number): Promise<void> {
   for (const { group } of partitions) {
     for (let remainingMs = deadline - performance.now(); remainingMs > 0; remainingMs = deadline - performance.now()) {
       try {
-        await port.group(group).barrier({ level: 'LINEARIZABLE' }, remainingMs);
+        await node.streams.group(group).barrier({ level: 'LINEARIZABLE' }, remainingMs);
         break;
       } catch (error) {
         if (!(error instanceof NodeError) || error.code === 'NOT_FOUND') throw error;
@@ -111,22 +111,22 @@ async function waitUntilReady(port: NodePort, { partitions }: CatalogStream, dea
   }
 }
 
-export async function deleteStream(port: NodePort, name: string, context: CallContext): Promise<void> {
+export async function deleteStream(node: Backend, name: string, context: CallContext): Promise<void> {
   context.access.authorize('admin', streamObject(name));
   checkName(name);
-  requireRulesVersion(port, STREAMS_VERSION, 'streams');
-  const { result } = await changeSystem(port, { kind: 'delete_stream', name }, context);
+  requireRulesVersion(node, STREAMS_VERSION, 'streams');
+  const { result } = await changeSystem(node, { kind: 'delete_stream', name }, context);
   if (result !== ResultCode.OK) throw streamNotFound(name);
 }
 
 /** Lists the streams on which the caller has a permission, sorted by name. */
 export async function listStreams(
-  port: NodePort,
+  node: Backend,
   { access, budget }: Pick<CallContext, 'access' | 'budget'>,
 ): Promise<readonly CatalogStream[]> {
-  await withTimeout(port.barrier({ level: 'LINEARIZABLE' }, budget.workMs), budget.timeoutMs, 'read');
+  await withTimeout(node.ledger.barrier({ level: 'LINEARIZABLE' }, budget.workMs), budget.timeoutMs, 'read');
   const { grants } = access;
-  return port.ledger.catalog
+  return node.ledger.reader.catalog
     .streams()
     .filter(({ name }) => VISIBILITY_ACTIONS.some((action) => grants.allows(action, streamObject(name))))
     .sort((a, b) => (a.name < b.name ? -1 : 1));
@@ -134,27 +134,27 @@ export async function listStreams(
 
 /** @param name empty for the default stream */
 export async function describeStream(
-  port: NodePort,
+  node: Backend,
   partitions: Partitions,
   name: string,
   { access, budget }: Pick<CallContext, 'access' | 'budget'>,
 ): Promise<StreamView> {
   requireVisible(access, name);
   if (name !== '') checkName(name);
-  const stream = name === '' ? defaultStream(port) : await partitions.stream(name, budget);
-  const names = new Map(port.members().map((member) => [member.nodeId, member.name]));
+  const stream = name === '' ? defaultStream(node) : await partitions.stream(name, budget);
+  const names = new Map(node.cluster.members().map((member) => [member.nodeId, member.name]));
   const views: PartitionView[] = [];
   for (let at = 0; at < stream.partitions.length; at += MAX_CONCURRENT_QUERIES) {
     const batch = stream.partitions.slice(at, at + MAX_CONCURRENT_QUERIES);
-    views.push(...(await Promise.all(batch.map((partition) => describePartition(port, partition, names, budget)))));
+    views.push(...(await Promise.all(batch.map((partition) => describePartition(node, partition, names, budget)))));
   }
-  return { stream, partitions: views, positions: consumerPositions(port, name, views) };
+  return { stream, partitions: views, positions: consumerPositions(node, name, views) };
 }
 
 /** Describes the default stream, which consists of the ledger's logs and is replicated on every member. */
-function defaultStream(port: NodePort): CatalogStream {
-  const members = port.members().flatMap(({ nodeId, suffrage }) => (suffrage === 'none' ? [] : [nodeId]));
-  const partitions = Array.from({ length: port.partitions?.count ?? 1 }, (_, partition) => ({
+function defaultStream(node: Backend): CatalogStream {
+  const members = node.cluster.members().flatMap(({ nodeId, suffrage }) => (suffrage === 'none' ? [] : [nodeId]));
+  const partitions = Array.from({ length: node.ledger.partitionCount }, (_, partition) => ({
     group: partition,
     stream: '',
     partition,
@@ -164,8 +164,10 @@ function defaultStream(port: NodePort): CatalogStream {
   return { name: '', partitions, createdAt: 0 };
 }
 
-function consumerPositions(port: NodePort, stream: string, partitions: readonly PartitionView[]): ConsumerPosition[] {
-  const consumers = [...port.ledger.catalog.consumers(stream)].sort((a, b) => (a.consumer < b.consumer ? -1 : 1));
+function consumerPositions(node: Backend, stream: string, partitions: readonly PartitionView[]): ConsumerPosition[] {
+  const consumers = [...node.ledger.reader.catalog.consumers(stream)].sort((a, b) =>
+    a.consumer < b.consumer ? -1 : 1,
+  );
   return consumers.flatMap(({ consumer, offsets }) =>
     partitions.map(({ partition, firstOffset, nextOffset: end }) => {
       const nextOffset = offsets[partition] ?? 0;
@@ -176,12 +178,12 @@ function consumerPositions(port: NodePort, stream: string, partitions: readonly 
 
 /** @param names node names by node id */
 async function describePartition(
-  port: NodePort,
+  node: Backend,
   { partition, group, members }: CatalogPartition,
   names: ReadonlyMap<string, string>,
   { workMs, timeoutMs }: Budget,
 ): Promise<PartitionView> {
-  const log = port.group(group);
+  const log = node.streams.group(group);
   const nextOffset = await withTimeout(log.leaderOffset(workMs), timeoutMs, 'read');
   const { firstOffset } = await withTimeout(log.readRecords(nextOffset, 1, workMs), timeoutMs, 'read');
   const nameOf = (id: string): string => names.get(id) ?? id;

@@ -3,7 +3,6 @@ import { randomBytes } from 'node:crypto';
 import { isIP } from 'node:net';
 import { type MessageTypeDefinition } from '@grpc/proto-loader';
 import { DEFAULT_LIMITS } from '../../group/limits';
-import { type NodePort } from '../../group/node-port';
 import { type Command } from '../../ledger/commands/commands';
 import { isStreamName } from '../../ledger/commands/identifiers';
 import { ResultCode } from '../../ledger/commands/result-codes';
@@ -26,6 +25,7 @@ import { withTimeout } from '../deadline';
 import { ApiError, invalid, notFound } from '../errors';
 import { type FilterRequest, RecordFilter } from '../follow/record-filter';
 import { changeSystem, requireRulesVersion } from '../cluster/system-changes';
+import { type Backend } from '../backend';
 
 export interface NewWebhook {
   readonly name: string;
@@ -63,14 +63,14 @@ const DEFAULT_OVERLAP_MS = 86_400_000;
 const PAUSED_BY_OPERATOR = 'Paused by an operator.';
 
 /** @returns the signing secret, which the API never shows again */
-export async function createWebhook(port: NodePort, spec: NewWebhook, context: CallContext): Promise<string> {
+export async function createWebhook(node: Backend, spec: NewWebhook, context: CallContext): Promise<string> {
   const { name, filter, from } = spec;
   checkName(name);
-  const url = checkedUrl(port, spec.url);
+  const url = checkedUrl(node, spec.url);
   if (filter) new RecordFilter(filter, DEFAULT_LIMITS);
   const secret = randomBytes(WEBHOOK_SECRET_BYTES);
   const { subject: createdBy } = context.caller;
-  const [, ...ends] = port.partitions ? await endOffsets(port, context) : [];
+  const [, ...ends] = node.ledger.partitionCount > 1 ? await endOffsets(node, context) : [];
   const others = ends.map((end) => Math.min(from ?? end, end));
   const fields = {
     name,
@@ -81,7 +81,7 @@ export async function createWebhook(port: NodePort, spec: NewWebhook, context: C
     others,
     createdBy,
   };
-  const result = await submitChange(port, { kind: 'create_webhook', ...fields }, context);
+  const result = await submitChange(node, { kind: 'create_webhook', ...fields }, context);
   if (result === ResultCode.OK) return secretText(secret);
   if (result === ResultCode.LIMIT_VIOLATED) {
     const message = `The cluster has reached the limit of ${MAX_WEBHOOKS} webhooks.`;
@@ -96,7 +96,7 @@ export async function createWebhook(port: NodePort, spec: NewWebhook, context: C
  * @param overlapMs how long requests are also signed with the earlier secrets; one day by default
  */
 export async function rotateWebhookSecret(
-  port: NodePort,
+  node: Backend,
   { name, overlapMs = DEFAULT_OVERLAP_MS }: { readonly name: string; readonly overlapMs?: number | undefined },
   context: CallContext,
 ): Promise<string> {
@@ -104,9 +104,9 @@ export async function rotateWebhookSecret(
   if (overlapMs > MAX_SECRET_OVERLAP_MS) {
     throw invalid('overlap_ms', 'WEBHOOK_OVERLAP_INVALID', 'An old secret can stay in use for at most 30 days.');
   }
-  requireRulesVersion(port, SECRET_ROTATION_VERSION, 'the rotation of secrets');
+  requireRulesVersion(node, SECRET_ROTATION_VERSION, 'the rotation of secrets');
   const secret = randomBytes(WEBHOOK_SECRET_BYTES);
-  requireFound(name, await submitChange(port, { kind: 'rotate_webhook_secret', name, secret, overlapMs }, context));
+  requireFound(name, await submitChange(node, { kind: 'rotate_webhook_secret', name, secret, overlapMs }, context));
   return secretText(secret);
 }
 
@@ -114,18 +114,18 @@ function secretText(secret: Buffer): string {
   return `whsec_${secret.toString('base64')}`;
 }
 
-export async function deleteWebhook(port: NodePort, name: string, context: CallContext): Promise<void> {
+export async function deleteWebhook(node: Backend, name: string, context: CallContext): Promise<void> {
   checkName(name);
-  requireFound(name, await submitChange(port, { kind: 'delete_webhook', name }, context));
+  requireFound(name, await submitChange(node, { kind: 'delete_webhook', name }, context));
 }
 
-export async function pauseWebhook(port: NodePort, name: string, context: CallContext): Promise<void> {
-  await setState(port, name, WebhookState.PAUSED, PAUSED_BY_OPERATOR, context);
+export async function pauseWebhook(node: Backend, name: string, context: CallContext): Promise<void> {
+  await setState(node, name, WebhookState.PAUSED, PAUSED_BY_OPERATOR, context);
 }
 
 /** Resumes delivery at the record where the webhook was paused. */
-export async function resumeWebhook(port: NodePort, name: string, context: CallContext): Promise<void> {
-  await setState(port, name, WebhookState.ACTIVE, '', context);
+export async function resumeWebhook(node: Backend, name: string, context: CallContext): Promise<void> {
+  await setState(node, name, WebhookState.ACTIVE, '', context);
 }
 
 /**
@@ -133,13 +133,13 @@ export async function resumeWebhook(port: NodePort, name: string, context: CallC
  * @param fullUrls whether to show the credentials that URLs may contain
  */
 export async function listWebhooks(
-  port: NodePort,
+  node: Backend,
   { budget }: Pick<CallContext, 'budget'>,
   fullUrls = false,
 ): Promise<readonly WebhookView[]> {
-  await withTimeout(port.barrier({ level: 'LINEARIZABLE' }, budget.workMs), budget.timeoutMs, 'read');
-  const { catalog } = port.ledger;
-  const ends = await endOffsets(port, { budget });
+  await withTimeout(node.ledger.barrier({ level: 'LINEARIZABLE' }, budget.workMs), budget.timeoutMs, 'read');
+  const { catalog } = node.ledger.reader;
+  const ends = await endOffsets(node, { budget });
   return catalog.webhooks().map((webhook) => {
     const offsets = catalog.consumer(consumerOfWebhook(webhook.name), '')?.offsets;
     const nextOffsets = ends.map((_, partition) => offsets?.[partition] ?? 0);
@@ -149,8 +149,10 @@ export async function listWebhooks(
 }
 
 /** Returns the next offset of each partition of the ledger. */
-function endOffsets(port: NodePort, { budget }: Pick<CallContext, 'budget'>): Promise<readonly number[]> {
-  const partitions = Array.from({ length: port.partitions?.count ?? 1 }, (_, partition) => port.group(partition));
+function endOffsets(node: Backend, { budget }: Pick<CallContext, 'budget'>): Promise<readonly number[]> {
+  const partitions = Array.from({ length: node.ledger.partitionCount }, (_, partition) =>
+    node.streams.group(partition),
+  );
   const ends = partitions.map((partition) => partition.leaderOffset(budget.workMs));
   return withTimeout(Promise.all(ends), budget.timeoutMs, 'read');
 }
@@ -172,19 +174,19 @@ function viewOf(webhook: Webhook, nextOffsets: readonly number[], lag: number): 
 }
 
 async function setState(
-  port: NodePort,
+  node: Backend,
   name: string,
   state: WebhookState,
   reason: string,
   context: CallContext,
 ): Promise<void> {
   checkName(name);
-  requireFound(name, await submitChange(port, { kind: 'report_webhook', name, state, reason }, context));
+  requireFound(name, await submitChange(node, { kind: 'report_webhook', name, state, reason }, context));
 }
 
-async function submitChange(port: NodePort, command: Command, context: CallContext): Promise<ResultCode> {
-  requireRulesVersion(port, WEBHOOKS_VERSION, 'webhooks');
-  return (await changeSystem(port, command, context)).result;
+async function submitChange(node: Backend, command: Command, context: CallContext): Promise<ResultCode> {
+  requireRulesVersion(node, WEBHOOKS_VERSION, 'webhooks');
+  return (await changeSystem(node, command, context)).result;
 }
 
 function requireFound(name: string, result: ResultCode): void {
@@ -197,7 +199,7 @@ function checkName(name: string): void {
   throw invalid('name', 'WEBHOOK_NAME_INVALID', message);
 }
 
-function checkedUrl(port: NodePort, text: string): string {
+function checkedUrl(node: Backend, text: string): string {
   const url = URL.canParse(text) ? new URL(text) : undefined;
   const isUsable = url && /^https?:$/.test(url.protocol) && url.username === '' && url.password === '';
   if (!isUsable || Buffer.byteLength(url.href) > WEBHOOK_URL_MAX_BYTES) {
@@ -205,7 +207,7 @@ function checkedUrl(port: NodePort, text: string): string {
     throw invalid('url', 'WEBHOOK_URL_INVALID', message);
   }
   const host = url.hostname.replace(/^\[|\]$/g, '');
-  if (new AllowedTargets(port.webhookTargets ?? NO_TARGETS).mayAllow(host)) return url.href;
+  if (new AllowedTargets(node.streams.webhookTargets ?? NO_TARGETS).mayAllow(host)) return url.href;
   const what = isIP(host) === 0 ? 'name' : 'address';
   const message = `The nodes send nothing to the ${what} ${host}. Allow it with --webhook-allow on every node.`;
   throw new ApiError('FAILED_PRECONDITION', 'WEBHOOK_NOT_ALLOWED', message);

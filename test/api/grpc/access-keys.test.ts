@@ -57,11 +57,11 @@ test('the policy is kept as it was given', async () => {
   const budget = { workMs: 1000, timeoutMs: 1000 };
   const context = { caller: ANONYMOUS, quotaOwner: '', budget };
   const admission = withoutAccessControl();
-  await createAccessKey(port, 'root', context);
-  expect(await accessPolicy(port, budget)).toBe('');
-  await setAccessPolicy(port, admission, 'p, root, *, admin\n', context);
-  expect(await accessPolicy(port, budget)).toBe('p, root, *, admin\n');
-  await expect(setAccessPolicy(port, admission, 'x'.repeat(262_145), context)).rejects.toMatchObject({
+  await createAccessKey(port.backend, 'root', context);
+  expect(await accessPolicy(port.backend, budget)).toBe('');
+  await setAccessPolicy(port.backend, admission, 'p, root, *, admin\n', context);
+  expect(await accessPolicy(port.backend, budget)).toBe('p, root, *, admin\n');
+  await expect(setAccessPolicy(port.backend, admission, 'x'.repeat(262_145), context)).rejects.toMatchObject({
     reason: 'POLICY_TOO_LARGE',
   });
 });

@@ -1,6 +1,5 @@
 import { type Client, type ClientReadableStream, status } from '@grpc/grpc-js';
 import { NodeError } from '../../../src/errors/node-error';
-import { type RunningBackup } from '../../../src/group/node-port';
 import { type BackupChunk } from '../../../src/proto/cluster-v1';
 import { clientDefinition } from '../../../src/proto/load';
 import { GrpcDoor } from '../../support/api-servers';
@@ -9,7 +8,7 @@ import { SingleNodePort } from '../../support/single-node-port';
 const { Backup } = clientDefinition('cluster.v1.Cluster');
 const PIECE_BYTES = 3 * 1024 * 1024;
 
-let port: SingleNodePort & { backup?: () => Promise<RunningBackup> };
+let port: SingleNodePort;
 let door: GrpcDoor;
 let cluster: Client;
 
@@ -39,10 +38,6 @@ async function failureOfStream(stream: ClientReadableStream<BackupChunk>): Promi
 }
 
 describe('Backup', () => {
-  test('a node that does not offer it says so', async () => {
-    expect(await failureOfStream(begin())).toMatchObject({ code: status.UNIMPLEMENTED });
-  });
-
   test('gives all bytes in order, in messages that every client takes, and closes what it read', async () => {
     const pieces = [Buffer.alloc(PIECE_BYTES, 1), Buffer.alloc(5, 2), Buffer.alloc(PIECE_BYTES, 3)];
     let closed = 0;

@@ -64,14 +64,7 @@ describe('the operators’ calls', () => {
     expect(long).toMatchObject({ code: status.INVALID_ARGUMENT, reason: 'NODE_NAME_INVALID' });
   });
 
-  test('what the node does not offer is UNIMPLEMENTED', async () => {
-    for (const method of [AddMember, RemoveMember, TakeSnapshot]) {
-      const failure = await failureOf(call(cluster, method as typeof AddMember, { node_name: 'node-2' }));
-      expect(failure).toMatchObject({ code: status.UNIMPLEMENTED, reason: 'UNIMPLEMENTED', domain: 'ledger-node' });
-    }
-  });
-
-  test('what the node does offer is done', async () => {
+  test('changes of membership and snapshots are passed to the node', async () => {
     const done: string[] = [];
     const able = Object.assign(port, {
       addMember: async (name: string) => void done.push(`add ${name}`),

@@ -24,8 +24,7 @@ describe('the cluster over HTTP', () => {
     expect(await ask('cluster/leader', { node: 'n'.repeat(256) })).toMatchObject([400, { code: 'node_name_invalid' }]);
   });
 
-  test('a snapshot is taken where that is possible', async () => {
-    expect(await ask('cluster/snapshots', {})).toMatchObject([501, { code: 'unimplemented' }]);
+  test('a snapshot is taken', async () => {
     Object.assign(port, { takeSnapshot: async () => 41 });
     expect(await ask('cluster/snapshots', {})).toEqual([201, { index: 41 }]);
   });

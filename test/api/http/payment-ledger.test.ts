@@ -1,9 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import { type LedgerClient } from '../../../src/client';
-import { type NodePort } from '../../../src/group/node-port';
 import { guardedCluster, type GuardedCluster } from '../../client/guarded-cluster';
 import { HttpDoorUnderTest } from '../../support/api-servers';
-import { SingleNodePort } from '../../support/single-node-port';
+import { SingleNodePort, backendOf } from '../../support/single-node-port';
 
 /** A shop that may pay from its own accounts to those of its customers. */
 const POLICY = ['p, nobody, debit/BTC/shop:*, transfer', 'p, nobody, credit/BTC/customer:*, transfer'];
@@ -24,9 +23,10 @@ beforeAll(async () => {
   const earlier = new SingleNodePort();
   earlier.createUsd();
   shared.beforeRead = () => void (isLagging = false);
-  const follower = new Proxy<NodePort>(shared, {
+  const follower: SingleNodePort = new Proxy(shared, {
     get: (target, name): unknown => {
-      const value: unknown = Reflect.get(name === 'ledger' && isLagging ? earlier : target, name);
+      if (name === 'backend') return backendOf(follower);
+      const value: unknown = Reflect.get(name === 'reader' && isLagging ? earlier : target, name);
       return typeof value === 'function' ? value.bind(target) : value;
     },
   });

@@ -17,7 +17,7 @@ describe('a backup of a node with streams', () => {
   const files = new NodeFiles();
   const quiet = { files, onProgress: () => undefined, expectedBytes: 0 };
   const partitions = (name: string, of = nodes) =>
-    portOf(of.node(name)).ledger.catalog.stream('orders')?.partitions ?? [];
+    portOf(of.node(name)).ledger.reader.catalog.stream('orders')?.partitions ?? [];
   let online: Buffer;
 
   beforeAll(async () => {
@@ -26,10 +26,10 @@ describe('a backup of a node with streams', () => {
     const port = portOf(nodes.node('a'));
     for (const name of ['gone', 'orders']) await changeCatalog(port, { kind: 'create_stream', name, partitions: 2 });
     for (const { group } of partitions('a')) {
-      for (let i = 0; i < RECORDS; i++) await produce(port.group(group), `${group}: ${i}`);
+      for (let i = 0; i < RECORDS; i++) await produce(port.streams.group(group), `${group}: ${i}`);
     }
     await changeCatalog(port, { kind: 'delete_stream', name: 'gone' });
-    const backup = await port.backup?.(60_000);
+    const backup = await port.cluster.backup(60_000);
     const pieces: Buffer[] = [];
     for await (const piece of backup?.bytes ?? []) pieces.push(piece);
     await backup?.close();
@@ -47,9 +47,9 @@ describe('a backup of a node with streams', () => {
       const port = portOf(others.node('r'));
       expect(partitions('r', others)).toHaveLength(2);
       for (const { group } of partitions('r', others)) {
-        const values = await eventually(`group ${group}`, () => valuesIn(port.group(group)));
+        const values = await eventually(`group ${group}`, () => valuesIn(port.streams.group(group)));
         expect(values).toEqual(Array.from({ length: RECORDS }, (_, i) => `${group}: ${i}`));
-        expect(await produce(port.group(group), 'more')).toBe(RECORDS);
+        expect(await produce(port.streams.group(group), 'more')).toBe(RECORDS);
       }
       return restored;
     } finally {

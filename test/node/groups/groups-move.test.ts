@@ -12,19 +12,19 @@ const TIMEOUT_MS = 300_000;
 describe('the groups of a stream, when nodes come and go', () => {
   const nodes = new NodesInProcess();
   const port = (name: string) => portOf(nodes.node(name));
-  const partitions = (name: string) => port(name).ledger.catalog.stream('orders')?.partitions ?? [];
-  const idOf = (name: string) => port(name).info.nodeId;
+  const partitions = (name: string) => port(name).ledger.reader.catalog.stream('orders')?.partitions ?? [];
+  const idOf = (name: string) => port(name).cluster.info.nodeId;
   const has = (name: string, group: number) => existsSync(join(nodes.folder, name, 'groups', String(group), 'log'));
   let written = 0;
 
   /** Writes to each partition through each node, and reads everything back through the next node. */
   async function writeAndRead(names: readonly string[]): Promise<void> {
     for (const { group } of partitions('a')) {
-      for (const name of names) await produceOnce(port(name).group(group), `${written++}`);
+      for (const name of names) await produceOnce(port(name).streams.group(group), `${written++}`);
     }
     for (const [i, { group }] of partitions('a').entries()) {
       const reader = names[i % names.length] as string;
-      const values = (await valuesIn(port(reader).group(group))).map(Number);
+      const values = (await valuesIn(port(reader).streams.group(group))).map(Number);
       expect(values).toEqual([...values].sort((x, y) => x - y));
       expect(values.at(-1)).toBe(written - 1 - (PARTITIONS - 1 - i) * names.length);
     }
@@ -70,7 +70,7 @@ describe('the groups of a stream, when nodes come and go', () => {
     await changeCatalog(port('a'), { kind: 'create_stream', name: 'gone', partitions: 3 });
     const wanted = partitions('a').map(({ group }) => group);
     expect(wanted.some((group) => !has('a', group))).toBe(true);
-    const backup = await port('a').backup?.(TIMEOUT_MS);
+    const backup = await port('a').cluster.backup(TIMEOUT_MS);
     async function* bytes(): AsyncGenerator<Buffer, void, undefined> {
       let isFirst = true;
       for await (const piece of backup?.bytes ?? []) {
@@ -92,7 +92,7 @@ describe('the groups of a stream, when nodes come and go', () => {
   }, 600_000);
 
   test('go to the others when a node is removed', async () => {
-    await port('a').removeMember?.('d', 60_000);
+    await port('a').cluster.removeMember('d', 60_000);
     await nodes.stop('d');
     expect(await spread(['a', 'b', 'c'])).toEqual([PARTITIONS, PARTITIONS, PARTITIONS]);
     await writeAndRead(['a', 'b', 'c']);
@@ -102,7 +102,7 @@ describe('the groups of a stream, when nodes come and go', () => {
     await nodes.start('e', new Rules());
     const isGiven = () => partitions('a').some(({ members }) => members.includes(idOf('e')));
     await eventually('the first group to be given to the new node', isGiven, TIMEOUT_MS);
-    await port('a').removeMember?.('e', 60_000);
+    await port('a').cluster.removeMember('e', 60_000);
     await nodes.stop('e');
     expect(await spread(['a', 'b', 'c'])).toEqual([PARTITIONS, PARTITIONS, PARTITIONS]);
     await writeAndRead(['a', 'b', 'c']);

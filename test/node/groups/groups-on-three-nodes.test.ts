@@ -25,12 +25,12 @@ describe('the groups of a stream', () => {
     await changeCatalog(port('b'), { kind: 'create_stream', name: 'orders', partitions: PARTITIONS });
     for (const group of GROUPS) {
       for (const name of NAMES) {
-        const written = () => produceOnce(port(name).group(group), `${group} by ${name}`);
+        const written = () => produceOnce(port(name).streams.group(group), `${group} by ${name}`);
         expect(await eventually(`group ${group} on ${name}`, written)).toBe(NAMES.indexOf(name));
       }
     }
-    expect(port('a').ledger.catalog.stream('orders')?.partitions).toHaveLength(PARTITIONS);
-    expect(() => port('a').group(FIRST_STREAM_GROUP + PARTITIONS)).toThrow(/has no group/);
+    expect(port('a').ledger.reader.catalog.stream('orders')?.partitions).toHaveLength(PARTITIONS);
+    expect(() => port('a').streams.group(FIRST_STREAM_GROUP + PARTITIONS)).toThrow(/has no group/);
   }, 600_000);
 
   test('are there after a restart, with everything that was acknowledged', async () => {
@@ -38,7 +38,7 @@ describe('the groups of a stream', () => {
       await nodes.stop(name);
       await nodes.start(name, new Rules());
       for (const group of GROUPS) {
-        const values = await eventually(`group ${group} on ${name}`, () => valuesIn(port(name).group(group)));
+        const values = await eventually(`group ${group} on ${name}`, () => valuesIn(port(name).streams.group(group)));
         expect(values).toEqual(NAMES.map((writer) => `${group} by ${writer}`));
       }
     }
@@ -49,7 +49,7 @@ describe('the groups of a stream', () => {
     await changeCatalog(port('a'), { kind: 'delete_stream', name: 'orders' });
     await eventually('the folders to go', () => folders('a').length === 1 && folders('b').length === 1);
     expect(folders('c')).toHaveLength(1 + PARTITIONS);
-    expect(() => port('a').group(FIRST_STREAM_GROUP)).toThrow(/has no group/);
+    expect(() => port('a').streams.group(FIRST_STREAM_GROUP)).toThrow(/has no group/);
     await nodes.start('c', new Rules());
     await eventually('the folders to go on the node that was down', () => folders('c').length === 1);
     expect(existsSync(join(nodes.folder, 'c', 'groups', '0'))).toBe(true);
@@ -58,8 +58,8 @@ describe('the groups of a stream', () => {
   test('have new numbers when the name is used again', async () => {
     await changeCatalog(port('a'), { kind: 'create_stream', name: 'orders', partitions: 1 });
     const group = FIRST_STREAM_GROUP + PARTITIONS;
-    expect(port('a').ledger.catalog.stream('orders')?.partitions).toMatchObject([{ group }]);
-    await eventually('the new group', async () => (await produce(port('a').group(group), 'new')) === 0);
-    expect(await valuesIn(port('a').group(group))).toEqual(['new']);
+    expect(port('a').ledger.reader.catalog.stream('orders')?.partitions).toMatchObject([{ group }]);
+    await eventually('the new group', async () => (await produce(port('a').streams.group(group), 'new')) === 0);
+    expect(await valuesIn(port('a').streams.group(group))).toEqual(['new']);
   }, 600_000);
 });

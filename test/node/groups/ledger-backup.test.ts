@@ -43,7 +43,7 @@ describe('a backup of a ledger with several partitions', () => {
   beforeAll(async () => {
     await nodes.start('a', new Rules());
     client = await nodes.client('a');
-    await eventually('the partitions', () => portOf(nodes.node('a')).readiness().ready);
+    await eventually('the partitions', () => portOf(nodes.node('a')).cluster.readiness().ready);
     const accounts = PAIRS.flat().map((name, i) => ({ name, ledger: 'USD', ...(i % 2 === 0 && { minBalance: null }) }));
     for (const { result } of await client.openAccounts(accounts)) expect(result).toBe('ok');
   }, 600_000);
@@ -62,9 +62,9 @@ describe('a backup of a ledger with several partitions', () => {
       await restore({ ...quiet, source, dataDir: join(restored.folder, 'r'), nodeName: 'r' });
       await restored.start('r', new Rules());
       const port = portOf(restored.node('r'));
-      await eventually('the partitions', () => port.readiness().ready);
+      await eventually('the partitions', () => port.cluster.readiness().ready);
       await eventually('the end of what was under way', () =>
-        PAIRS.every((_, partition) => port.group(partition).ledger.crossTransferStarts().length === 0),
+        PAIRS.every((_, partition) => port.streams.group(partition).reader.crossTransferStarts().length === 0),
       );
       const there = await restored.client('r');
       const moved = await total(there, 1);
@@ -97,7 +97,7 @@ describe('a backup of a ledger with several partitions', () => {
     for (let i = 1; i <= 5; i++) {
       await eventually('more transfers', () => done.length >= 60 * i);
       const acknowledged = [...done];
-      const backup = await portOf(nodes.node('a')).backup?.(60_000);
+      const backup = await portOf(nodes.node('a')).cluster.backup(60_000);
       const pieces: Buffer[] = [];
       for await (const piece of backup?.bytes ?? []) pieces.push(piece);
       await backup?.close();

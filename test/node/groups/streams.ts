@@ -1,26 +1,29 @@
 import type { LedgerNode } from '../../../src/node/ledger-node';
 import { NodeError } from '../../../src/errors/node-error';
-import { type GroupPort, type NodePort } from '../../../src/group/node-port';
+import { type GroupPort } from '../../../src/group/node-port';
 import { type Command, encodeCommand } from '../../../src/ledger/commands/command-codec';
 import { decodeOutcomeRow } from '../../../src/ledger/commands/outcome-row';
 import { ResultCode } from '../../../src/ledger/commands/result-codes';
 import { encodeValues, RecordType } from '../../../src/log/chunk';
+import { type Backend } from '../../../src/service/backend';
 
 /** Generous, because a busy machine can be many times slower than an idle one. */
 const TIMEOUT_MS = 100_000;
 const POLL = 10;
 
 /** Returns the service that the node's API servers call. */
-export function portOf(node: LedgerNode): NodePort {
-  return (node as unknown as { readonly service: NodePort }).service;
+export function portOf(node: LedgerNode): Backend {
+  return (node as unknown as { readonly backend: Backend }).backend;
 }
 
 /** Commits a catalog command, and waits until this node has applied it. */
-export async function changeCatalog(port: NodePort, command: Command): Promise<void> {
+export async function changeCatalog(port: Backend, command: Command): Promise<void> {
   const chunk = encodeValues(RecordType.Ledger, [encodeCommand(command)]);
-  const { index, outcomes } = await port.submit({ type: 1, kind: 'system', chunk, count: 1, subject: '' }, TIMEOUT_MS);
+  const { index, outcomes } = await port.ledger
+    .partition(0)
+    .submit({ type: 1, kind: 'system', chunk, count: 1, subject: '' }, TIMEOUT_MS);
   expect(decodeOutcomeRow(outcomes, 0).result).toBe(ResultCode.OK);
-  await port.barrier({ level: 'AT_LEAST', token: port.tokenFor(index) }, TIMEOUT_MS);
+  await port.ledger.barrier({ level: 'AT_LEAST', token: port.ledger.partition(0).tokenFor(index) }, TIMEOUT_MS);
 }
 
 export async function produce(group: GroupPort, ...values: string[]): Promise<number> {

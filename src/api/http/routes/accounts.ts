@@ -10,7 +10,6 @@ import { type CallContext } from '../../../service/call-context';
 import { errorForResult, invalid, notFound } from '../../../service/errors';
 import { singleOutcome, ItemError } from '../../../service/ledger/item-error';
 import { type Limits } from '../../../group/limits';
-import { type NodePort } from '../../../group/node-port';
 import { readableAccount } from '../../../service/ledger/readable';
 import { type AccountState, portOfAccount, readAt, stateOf } from '../../../service/ledger/reads';
 import { refuseItem, submitItems } from '../../../service/ledger/submit-items';
@@ -33,6 +32,7 @@ import { CONSISTENCY, CONSISTENCY_ONLY, consistencyOf, NO_PARAMETERS, type Query
 import { ok, type Reply } from '../reply';
 import { endpoint, type HttpRequest, type Methods } from '../router';
 import { DEFAULT_LEDGER } from '../payment-ledger';
+import { type Backend } from '../../../service/backend';
 
 const PAGE_PARAMETERS: QueryNames = { once: ['page_size', 'page_token', 'ledger', 'prefix', ...CONSISTENCY] };
 const OPENING_FIELDS = [
@@ -40,54 +40,54 @@ const OPENING_FIELDS = [
 ];
 const CHANGE_FIELDS = ['closed', 'min_balance', 'max_balance'];
 
-export function accountRoutes(port: NodePort, limits: Limits): Record<string, Methods> {
+export function accountRoutes(node: Backend, limits: Limits): Record<string, Methods> {
   return {
     '/api/v1/accounts': {
-      GET: endpoint(PAGE_PARAMETERS, (request) => listAccounts(port, limits, request)),
-      POST: endpoint(NO_PARAMETERS, (request) => openAccount(port, limits, request)),
+      GET: endpoint(PAGE_PARAMETERS, (request) => listAccounts(node, limits, request)),
+      POST: endpoint(NO_PARAMETERS, (request) => openAccount(node, limits, request)),
     },
     '/api/v1/accounts/{name}': {
-      GET: endpoint(CONSISTENCY_ONLY, (request) => getAccount(port, request)),
-      PATCH: endpoint(NO_PARAMETERS, (request) => updateAccount(port, limits, request)),
+      GET: endpoint(CONSISTENCY_ONLY, (request) => getAccount(node, request)),
+      PATCH: endpoint(NO_PARAMETERS, (request) => updateAccount(node, limits, request)),
     },
-    '/api/v1/accounts/{name}/balance': { GET: endpoint(BALANCE_PARAMETERS, (request) => getBalance(port, request)) },
+    '/api/v1/accounts/{name}/balance': { GET: endpoint(BALANCE_PARAMETERS, (request) => getBalance(node, request)) },
     '/api/v1/accounts/{name}/statement': {
-      GET: endpoint(STATEMENT_PARAMETERS, (request) => getStatement(port, limits, request)),
+      GET: endpoint(STATEMENT_PARAMETERS, (request) => getStatement(node, limits, request)),
     },
   };
 }
 
-async function openAccount(port: NodePort, limits: Limits, request: HttpRequest): Promise<Reply> {
+async function openAccount(node: Backend, limits: Limits, request: HttpRequest): Promise<Reply> {
   const body = parseObject(request.body);
-  const opening = openAccountCommand(parseAccountSpec(body), port.ledger);
+  const opening = openAccountCommand(parseAccountSpec(body), node.ledger.reader);
   if (opening instanceof ItemError) throw errorForResult(opening.info, opening.field);
   const command = isNull(body, 'max_balance') ? { ...opening, max: { kind: 'none' } as const } : opening;
-  return writeAccount(port, limits, request, command, command.name);
+  return writeAccount(node, limits, request, command, command.name);
 }
 
-async function updateAccount(port: NodePort, limits: Limits, request: HttpRequest): Promise<Reply> {
+async function updateAccount(node: Backend, limits: Limits, request: HttpRequest): Promise<Reply> {
   const command = updateAccountCommand(
     parseAccountUpdate(parseObject(request.body), request.params['name'] ?? ''),
-    port.ledger,
+    node.ledger.reader,
   );
-  if (command instanceof ItemError) return refuseItem(port, command, request);
-  return writeAccount(port, limits, request, command, request.params['name'] ?? '');
+  if (command instanceof ItemError) return refuseItem(node.ledger, command, request);
+  return writeAccount(node, limits, request, command, request.params['name'] ?? '');
 }
 
 /** Opens or updates an account and returns it, with status 201 for an opening and 200 for an update. */
 async function writeAccount(
-  port: NodePort,
+  node: Backend,
   limits: Limits,
   context: CallContext,
   command: OpenAccountCommand | UpdateAccountCommand,
   name: string,
 ): Promise<Reply> {
-  const { outcomes, position } = await submitItems(port, limits, [command], 'account', context);
+  const { outcomes, position } = await submitItems(node.ledger, limits, [command], 'account', context);
   const outcome = singleOutcome(outcomes);
   if (outcome.result !== ResultCode.OK) throw errorForResult(resultInfo(outcome.result));
   // The leader has applied the write; wait until this node has applied it too.
   const { value, position: at } = await readAt(
-    port,
+    node.ledger,
     { level: 'AT_LEAST', token: position.token },
     context.budget,
     (reader) => accountStateByName(reader, name),
@@ -154,7 +154,7 @@ function parseAccountSpec(body: JsonObject): AccountSpec {
   return spec;
 }
 
-async function listAccounts(port: NodePort, limits: Limits, request: HttpRequest): Promise<Reply> {
+async function listAccounts(node: Backend, limits: Limits, request: HttpRequest): Promise<Reply> {
   const { query, budget } = request;
   const page = {
     size: wholeNumber(query, 'page_size'),
@@ -163,30 +163,30 @@ async function listAccounts(port: NodePort, limits: Limits, request: HttpRequest
     prefix: query.get('prefix') ?? '',
   };
   const { from, size } = checkPage(page, limits);
-  const { value, position } = await readAt(port, consistencyOf(query), budget, (reader) =>
+  const { value, position } = await readAt(node.ledger, consistencyOf(query), budget, (reader) =>
     accountPage(reader, request.access, page, from, size),
   );
   return ok({ accounts: value.accounts.map(accountJson), next_page_token: value.nextToken, ...position });
 }
 
-async function getAccount(port: NodePort, request: HttpRequest): Promise<Reply> {
-  const { value, position } = await readAccount(port, request);
+async function getAccount(node: Backend, request: HttpRequest): Promise<Reply> {
+  const { value, position } = await readAccount(node, request);
   return ok({ ...accountJson(value), ...position });
 }
 
-async function getBalance(port: NodePort, request: HttpRequest): Promise<Reply> {
+async function getBalance(node: Backend, request: HttpRequest): Promise<Reply> {
   const at = parseMoment(request.query);
-  if (at !== undefined) return getPastBalance(port, request, at);
-  const { value, position } = await readAccount(port, request);
+  if (at !== undefined) return getPastBalance(node, request, at);
+  const { value, position } = await readAccount(node, request);
   const { posted, available } = balanceJson(value);
   const { account } = value;
   const { offset, token } = position;
   return ok({ account: account.name, ledger: account.ledger.code, posted, available, offset, token });
 }
 
-function readAccount(port: NodePort, request: HttpRequest): ReturnType<typeof readAt<AccountState>> {
+function readAccount(node: Backend, request: HttpRequest): ReturnType<typeof readAt<AccountState>> {
   const name = request.params['name'] ?? '';
-  return readAt(portOfAccount(port, name), consistencyOf(request.query), request.budget, (reader) =>
+  return readAt(portOfAccount(node.ledger, name), consistencyOf(request.query), request.budget, (reader) =>
     readableAccount(reader, request.access, name, 'name'),
   );
 }

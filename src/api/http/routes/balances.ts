@@ -2,22 +2,22 @@
 import { normaliseName } from '../../../ledger/commands/identifiers';
 import { errorForResult, invalid, refusalInfo } from '../../../service/errors';
 import { type Limits } from '../../../group/limits';
-import { type NodePort } from '../../../group/node-port';
 import { findReadableAccount } from '../../../service/ledger/readable';
 import { readAt } from '../../../service/ledger/reads';
 import { namedBalanceJson } from '../account-json';
 import { CONSISTENCY, consistencyOf } from '../query';
 import { ok, type Reply } from '../reply';
 import { endpoint, type HttpRequest, type Methods } from '../router';
+import { type Backend } from '../../../service/backend';
 
-export function balanceRoutes(port: NodePort, limits: Limits): Record<string, Methods> {
+export function balanceRoutes(node: Backend, limits: Limits): Record<string, Methods> {
   const parameters = { once: CONSISTENCY, lists: ['account'] };
-  return { '/api/v1/balances': { GET: endpoint(parameters, (request) => getBalances(port, limits, request)) } };
+  return { '/api/v1/balances': { GET: endpoint(parameters, (request) => getBalances(node, limits, request)) } };
 }
 
-async function getBalances(port: NodePort, limits: Limits, { access, query, budget }: HttpRequest): Promise<Reply> {
+async function getBalances(node: Backend, limits: Limits, { access, query, budget }: HttpRequest): Promise<Reply> {
   const names = parseAccountNames(query, limits);
-  const { value, position } = await readAt(port, consistencyOf(query), budget, (reader) =>
+  const { value, position } = await readAt(node.ledger, consistencyOf(query), budget, (reader) =>
     names.map((name) => {
       const state = findReadableAccount(reader, access, name);
       return state === undefined ? { account: name, ...NO_BALANCE } : namedBalanceJson(state);

@@ -1,5 +1,4 @@
 /** `/api/v1/cluster` and `/api/v1/access`: cluster status, cluster operations, and the caller's permissions. */
-import { type NodePort } from '../../../group/node-port';
 import { type WriteTimes } from '../../../group/write-times';
 import { type Access } from '../../../security/access';
 import { accountObject, ACTIONS } from '../../../security/permissions/objects';
@@ -8,25 +7,26 @@ import { optionalText, parseObject, refuseUnknownFields } from '../body';
 import { NO_PARAMETERS } from '../query';
 import { ok } from '../reply';
 import { endpoint, type Methods } from '../router';
+import { type Backend } from '../../../service/backend';
 
 const PAYMENT_PARAMETERS = { once: ['ledger', 'from', 'to'] } as const;
 
-export function clusterRoutes(port: NodePort): Record<string, Methods> {
+export function clusterRoutes(node: Backend): Record<string, Methods> {
   return {
-    '/api/v1/cluster': { GET: endpoint(NO_PARAMETERS, () => ok(clusterJson(port))) },
+    '/api/v1/cluster': { GET: endpoint(NO_PARAMETERS, () => ok(clusterJson(node))) },
     '/api/v1/cluster/leader': {
       POST: endpoint(NO_PARAMETERS, async ({ body, budget }) => {
         const input = parseObject(body);
         const name = optionalText(input, 'node') ?? '';
         refuseUnknownFields(input, ['node']);
-        return ok({ leader: await changeLeader(port, name, budget) });
+        return ok({ leader: await changeLeader(node.cluster, name, budget) });
       }),
     },
     '/api/v1/cluster/snapshots': {
       POST: endpoint(NO_PARAMETERS, async ({ body, budget }) => {
         refuseUnknownFields(parseObject(body), []);
         // No timeout here: a snapshot of a large state outlasts the usual one, and the caller can always disconnect.
-        return ok({ index: await snapshotNow(port, { ...budget, timeoutMs: Infinity }) }, 201);
+        return ok({ index: await snapshotNow(node.cluster, { ...budget, timeoutMs: Infinity }) }, 201);
       }),
     },
     '/api/v1/access': { GET: endpoint(PAYMENT_PARAMETERS, ({ access, query }) => ok(accessJson(access, query))) },
@@ -50,14 +50,14 @@ function accessJson({ caller, grants }: Access, query: URLSearchParams): object 
   };
 }
 
-function clusterJson(port: NodePort): object {
-  const { clusterId, nodeName, nodeId, version, publicKey } = port.info;
-  const { groups, projection, projectionLagRecords, disk } = port.status({ allGroups: true });
+function clusterJson(node: Backend): object {
+  const { clusterId, nodeName, nodeId, version, publicKey } = node.cluster.info;
+  const { groups, projection, projectionLagRecords, disk } = node.cluster.status({ allGroups: true });
   return {
     cluster_id: clusterId,
     node: { name: nodeName, id: nodeId, version, public_key: publicKey?.toString('base64') ?? null },
-    leader: port.leaderName() ?? null,
-    members: port.members().map((member) => ({
+    leader: node.cluster.leaderName() ?? null,
+    members: node.cluster.members().map((member) => ({
       name: member.name,
       node_id: member.nodeId,
       rpc_addr: member.rpcAddr,
@@ -83,7 +83,7 @@ function clusterJson(port: NodePort): object {
       rules_known: group.rulesKnown,
     })),
     projection: { state: projection, lag_records: projectionLagRecords },
-    ...(port.writeTimes && { write_seconds: timesJson(port.writeTimes) }),
+    ...(node.ledger.writeTimes && { write_seconds: timesJson(node.ledger.writeTimes) }),
     ...(disk && { disk: { full: disk.full, free_bytes: disk.freeBytes } }),
   };
 }

@@ -6,7 +6,7 @@ import { RecordFilter } from '../../../service/follow/record-filter';
 import { streamObject } from '../../../security/permissions/objects';
 import { offsetOutOfRange } from '../../../service/streams/log-range';
 import { type Limits } from '../../../group/limits';
-import { type Consistency, type GroupPort, type NodePort } from '../../../group/node-port';
+import { type Consistency, type GroupPort } from '../../../group/node-port';
 import { type Partitions } from '../../../service/streams/partitions';
 import { readableAccount } from '../../../service/ledger/readable';
 import { atLeast, portOfAccount, readAt } from '../../../service/ledger/reads';
@@ -15,13 +15,14 @@ import { type EventReply, type EventStream } from '../event-stream';
 import { CONSISTENCY_ONLY, consistencyOf, type QueryNames, wholeNumber } from '../query';
 import { recordJson } from '../record-json';
 import { endpoint, type HttpRequest, type Methods } from '../router';
+import { type Backend } from '../../../service/backend';
 
 const RECORD_PARAMETERS: QueryNames = {
   once: ['from', 'stream', 'partition'],
   lists: ['type', 'command', 'ledger', 'account', 'handle', 'result'],
 };
 
-export function eventRoutes(port: NodePort, limits: Limits, partitions: Partitions): Record<string, Methods> {
+export function eventRoutes(node: Backend, limits: Limits, partitions: Partitions): Record<string, Methods> {
   const streamingEndpoint = (
     parameters: QueryNames,
     handler: (request: HttpRequest) => Promise<EventReply>,
@@ -33,7 +34,7 @@ export function eventRoutes(port: NodePort, limits: Limits, partitions: Partitio
   });
   return {
     '/api/v1/accounts/{name}/events': streamingEndpoint(CONSISTENCY_ONLY, (request) =>
-      balanceEvents(port, limits, request),
+      balanceEvents(node, limits, request),
     ),
     '/api/v1/records/events': streamingEndpoint(RECORD_PARAMETERS, (request) =>
       recordEvents(partitions, limits, request),
@@ -41,16 +42,22 @@ export function eventRoutes(port: NodePort, limits: Limits, partitions: Partitio
   };
 }
 
-async function balanceEvents(port: NodePort, limits: Limits, request: HttpRequest): Promise<EventReply> {
+async function balanceEvents(node: Backend, limits: Limits, request: HttpRequest): Promise<EventReply> {
   const { access, query, params, lastEventId, budget } = request;
   const consistency: Consistency = lastEventId === undefined ? consistencyOf(query) : atLeast(lastEventId);
   const names = watchedNames([params['name'] ?? ''], limits);
   // Refuse before the stream begins, while an HTTP status can still be sent.
-  const { position } = await readAt(portOfAccount(port, names[0]!), consistency, budget, (reader) =>
+  const { position } = await readAt(portOfAccount(node.ledger, names[0]!), consistency, budget, (reader) =>
     readableAccount(reader, access, names[0]!, 'name'),
   );
   const follow = async (stream: EventStream): Promise<void> => {
-    const options = { port, access, consistency: atLeast(position.token), budget, signal: stream.signal };
+    const options = {
+      ledger: node.ledger,
+      access,
+      consistency: atLeast(position.token),
+      budget,
+      signal: stream.signal,
+    };
     for await (const changes of watchBalances(names, options)) await stream.send(balanceEvent(changes));
   };
   return { follow };

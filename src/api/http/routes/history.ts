@@ -8,7 +8,6 @@ import {
 } from '../../../ledger/history';
 import { csvBalance, csvEntry, csvHeader } from '../../../service/history/statement-csv';
 import { type Limits } from '../../../group/limits';
-import { type NodePort } from '../../../group/node-port';
 import { invalid } from '../../../service/errors';
 import { accountNotYetOpen } from '../../../service/history/history-balance';
 import { checkTransferQuery } from '../../../service/history/history-queries';
@@ -21,15 +20,16 @@ import { consistencyOf } from '../query';
 import { ok, type Reply, text } from '../reply';
 import { type HttpRequest } from '../router';
 import { viewJson } from '../transfer-json';
+import { type Backend } from '../../../service/backend';
 
 /** Row limit of a CSV response, which is built in memory on the main thread. */
 const MAX_CSV_ROWS = 10_000;
 
-export async function getPastBalance(port: NodePort, request: HttpRequest, at: HistoryPoint): Promise<Reply> {
+export async function getPastBalance(node: Backend, request: HttpRequest, at: HistoryPoint): Promise<Reply> {
   const name = request.params['name'] ?? '';
   let account: AccountState | undefined;
   const { answer, positionAt } = await readHistory(
-    port,
+    node.ledger,
     consistencyOf(request.query),
     request,
     (reader): PastBalanceQuery => {
@@ -49,12 +49,12 @@ interface TransferPage {
   readonly position: ReadPosition;
 }
 
-async function readPage(port: NodePort, limits: Limits, request: HttpRequest, name?: string): Promise<TransferPage> {
+async function readPage(node: Backend, limits: Limits, request: HttpRequest, name?: string): Promise<TransferPage> {
   const { access, query } = request;
   const checked = checkTransferQuery(parseListRequest(query, name), limits);
   const consistency = checked.isFirstPage ? consistencyOf(query) : ({ level: 'STALE', maxStalenessMs: 0 } as const);
   let account: AccountState | undefined;
-  const { answer, positionAt } = await readHistory(port, consistency, request, (reader) => {
+  const { answer, positionAt } = await readHistory(node.ledger, consistency, request, (reader) => {
     const resolved = checked.question(reader, access);
     account = resolved.account;
     return resolved.question;
@@ -68,32 +68,32 @@ async function readPage(port: NodePort, limits: Limits, request: HttpRequest, na
 /**
  * Combines all pages into one, for a CSV file. If the row or time limit is reached, the result has a next page token.
  */
-async function readAllPages(port: NodePort, limits: Limits, request: HttpRequest, name: string): Promise<TransferPage> {
+async function readAllPages(node: Backend, limits: Limits, request: HttpRequest, name: string): Promise<TransferPage> {
   const query = new URLSearchParams(request.query);
   query.set('page_size', String(limits.pageItems));
-  const first = await readPage(port, limits, { ...request, query }, name);
+  const first = await readPage(node, limits, { ...request, query }, name);
   const transfers = [...first.answer.transfers];
   const deadline = request.receivedAt + request.budget.workMs;
   let { nextPageToken } = first;
   while (nextPageToken !== '' && transfers.length < MAX_CSV_ROWS && performance.now() < deadline) {
     query.set('page_token', nextPageToken);
-    const page = await readPage(port, limits, { ...request, query }, name);
+    const page = await readPage(node, limits, { ...request, query }, name);
     transfers.push(...page.answer.transfers);
     ({ nextPageToken } = page);
   }
   return { ...first, answer: { ...first.answer, transfers }, nextPageToken };
 }
 
-export async function listTransfers(port: NodePort, limits: Limits, request: HttpRequest): Promise<Reply> {
-  const { answer, nextPageToken, position } = await readPage(port, limits, request);
+export async function listTransfers(node: Backend, limits: Limits, request: HttpRequest): Promise<Reply> {
+  const { answer, nextPageToken, position } = await readPage(node, limits, request);
   const transfers = answer.transfers.map((past) => ({
-    ...viewJson(transferViewOf(past, port.ledger)),
+    ...viewJson(transferViewOf(past, node.ledger.reader)),
     ...(past.entry && { entry: entryJson(past) }),
   }));
   return ok({ transfers, ...openingAndClosingJson(answer), next_page_token: nextPageToken, ...position });
 }
 
-export async function getStatement(port: NodePort, limits: Limits, request: HttpRequest): Promise<Reply> {
+export async function getStatement(node: Backend, limits: Limits, request: HttpRequest): Promise<Reply> {
   const { params, query } = request;
   const format = query.get('format') ?? 'json';
   if (format !== 'json' && format !== 'csv') {
@@ -101,7 +101,7 @@ export async function getStatement(port: NodePort, limits: Limits, request: Http
   }
   const wantsAllPages = format === 'csv' && !query.has('page_size') && !query.has('page_token');
   const list = wantsAllPages ? readAllPages : readPage;
-  const { account, answer, nextPageToken, position } = await list(port, limits, request, params['name'] ?? '');
+  const { account, answer, nextPageToken, position } = await list(node, limits, request, params['name'] ?? '');
   if (!account) throw new Error('A statement has no account.');
   if (format === 'csv') return csvReply(answer, query, nextPageToken, position);
   const entries = answer.transfers.map((past) => ({

@@ -7,7 +7,6 @@ import { createLedgerCommand } from '../../../service/ledger/account-item';
 import { errorForResult, refusalInfo } from '../../../service/errors';
 import { singleOutcome, ItemError } from '../../../service/ledger/item-error';
 import { type Limits } from '../../../group/limits';
-import { type NodePort } from '../../../group/node-port';
 import { readAt } from '../../../service/ledger/reads';
 import { submitItems } from '../../../service/ledger/submit-items';
 import {
@@ -23,6 +22,7 @@ import { ok, type Reply } from '../reply';
 import { NO_PARAMETERS } from '../query';
 import { endpoint, type HttpRequest, type Methods } from '../router';
 import { REPLAYED } from './transfers';
+import { type Backend } from '../../../service/backend';
 
 /** Rounding modes, indexed by their number in ledger.proto. */
 const ROUNDINGS = ['reject', 'half_up'] as const;
@@ -31,20 +31,20 @@ const FIELDS = [
   ...['default_min_balance', 'default_no_min_balance', 'default_max_balance'],
 ];
 
-export function ledgerRoutes(port: NodePort, limits: Limits): Record<string, Methods> {
-  return { '/api/v1/ledgers': { POST: endpoint(NO_PARAMETERS, (request) => createLedger(port, limits, request)) } };
+export function ledgerRoutes(node: Backend, limits: Limits): Record<string, Methods> {
+  return { '/api/v1/ledgers': { POST: endpoint(NO_PARAMETERS, (request) => createLedger(node, limits, request)) } };
 }
 
 /** Returns 201 with the ledger, also when the same request created it before. */
-async function createLedger(port: NodePort, limits: Limits, request: HttpRequest): Promise<Reply> {
+async function createLedger(node: Backend, limits: Limits, request: HttpRequest): Promise<Reply> {
   const command = createLedgerCommand(parseLedgerSpec(parseObject(request.body)));
   if (command instanceof ItemError) throw errorForResult(command.info, command.field);
-  const { outcomes, position } = await submitItems(port, limits, [command], 'ledger', request);
+  const { outcomes, position } = await submitItems(node.ledger, limits, [command], 'ledger', request);
   const outcome = singleOutcome(outcomes);
   if (outcome.result !== ResultCode.OK) throw errorForResult(resultInfo(outcome.result));
   // The leader has applied the write; wait until this node has applied it too.
   const { value, position: at } = await readAt(
-    port,
+    node.ledger,
     { level: 'AT_LEAST', token: position.token },
     request.budget,
     (reader) => reader.ledger(command.code),

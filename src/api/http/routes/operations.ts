@@ -1,25 +1,26 @@
 /** Health, readiness and metrics. */
-import { type NodePort, type Readiness } from '../../../group/node-port';
+import { type Readiness } from '../../../group/node-port';
 import { ok, type Reply, text } from '../reply';
 import { ANY_PARAMETERS } from '../query';
 import { endpoint, type Methods } from '../router';
+import { type Backend } from '../../../service/backend';
 
-export function operationRoutes(port: NodePort, isStopping: () => boolean): Record<string, Methods> {
+export function operationRoutes(node: Backend, isStopping: () => boolean): Record<string, Methods> {
   return {
     '/healthz': { GET: endpoint(ANY_PARAMETERS, () => ok({ status: 'ok' })) },
-    '/readyz': { GET: endpoint(ANY_PARAMETERS, () => readiness(port, isStopping())) },
-    '/metrics': { GET: endpoint(ANY_PARAMETERS, () => metrics(port)) },
+    '/readyz': { GET: endpoint(ANY_PARAMETERS, () => readiness(node, isStopping())) },
+    '/metrics': { GET: endpoint(ANY_PARAMETERS, () => metrics(node)) },
   };
 }
 
-async function metrics(port: NodePort): Promise<Reply> {
-  return text(await port.metricsText(), 'text/plain; version=0.0.4; charset=utf-8');
+async function metrics(node: Backend): Promise<Reply> {
+  return text(await node.cluster.metricsText(), 'text/plain; version=0.0.4; charset=utf-8');
 }
 
-function readiness(port: NodePort, stopping: boolean): Reply {
+function readiness(node: Backend, stopping: boolean): Reply {
   const { ready, why, warning }: Readiness = stopping
     ? { ready: false, why: 'The node is stopping.' }
-    : port.readiness();
+    : node.cluster.readiness();
   if (ready) return ok({ status: 'ok', ...(warning !== undefined && { warning }) });
   return ok({ status: 'unavailable', message: why, code: 'not_ready' }, 503, RETRY_HEADERS);
 }

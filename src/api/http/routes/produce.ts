@@ -1,7 +1,6 @@
 /** `POST /api/v1/records` and `/api/v1/streams/{name}/records`: appends application-defined records. */
 import { type AppendedRecord } from '../../../group/append-once';
 import { type Limits } from '../../../group/limits';
-import { type NodePort } from '../../../group/node-port';
 import { type ProducedRecord } from '../../../log/produced-record';
 import { streamObject } from '../../../security/permissions/objects';
 import { appendRecords, checkProduced } from '../../../service/streams/append-records';
@@ -22,22 +21,23 @@ import { NO_PARAMETERS } from '../query';
 import { ok, type Reply } from '../reply';
 import { endpoint, type HttpRequest, type Methods } from '../router';
 import { REPLAYED } from './transfers';
+import { type Backend } from '../../../service/backend';
 
 const FIELDS = ['value', 'value_base64', 'key', 'key_base64', 'partition', 'idempotency_key'];
 /** Maximum number of records per request. A body of 1 MiB cannot hold this many unless they are empty. */
 const MAX_RECORDS = 80_000;
 
-export function produceRoutes(port: NodePort, limits: Limits, partitions: Partitions): Record<string, Methods> {
+export function produceRoutes(node: Backend, limits: Limits, partitions: Partitions): Record<string, Methods> {
   const methods: Methods = {
     POST: {
-      ...endpoint(NO_PARAMETERS, (request) => produce(port, limits, partitions, request)),
+      ...endpoint(NO_PARAMETERS, (request) => produce(node, limits, partitions, request)),
       maxItems: MAX_RECORDS,
     },
   };
   return { '/api/v1/records': methods, '/api/v1/streams/{name}/records': methods };
 }
 
-async function produce(port: NodePort, limits: Limits, partitions: Partitions, request: HttpRequest): Promise<Reply> {
+async function produce(node: Backend, limits: Limits, partitions: Partitions, request: HttpRequest): Promise<Reply> {
   const stream = request.params['name'] ?? '';
   request.access.authorize('produce', streamObject(stream));
   const body = parseObject(request.body);
@@ -74,7 +74,7 @@ async function produce(port: NodePort, limits: Limits, partitions: Partitions, r
     [...groups.values()].map(async (indexes) => {
       const { port: to, partition } = chosen[indexes[0]!]!;
       const batch = indexes.map((i) => records[i]!);
-      const done = await appendRecords(port, to, batch, request);
+      const done = await appendRecords(node, to, batch, request);
       for (const [n, i] of indexes.entries()) appended[i] = appendedJson(done[n]!, partition);
     }),
   );

@@ -1,6 +1,5 @@
 /** `/api/v1/streams`: creates, shows and deletes streams, and resets and deletes their consumers. */
 import { type CatalogStream } from '../../../ledger/metadata/catalog-table';
-import { type NodePort } from '../../../group/node-port';
 import { type ConsumerName, deleteConsumer, resetConsumer } from '../../../service/streams/consumers';
 import { type Partitions } from '../../../service/streams/partitions';
 import {
@@ -14,16 +13,17 @@ import { optionalInteger, optionalText, parseObject, refuseUnknownFields } from 
 import { NO_PARAMETERS } from '../query';
 import { ok, type Reply } from '../reply';
 import { endpoint, type HttpRequest, type Methods } from '../router';
+import { type Backend } from '../../../service/backend';
 
-export function streamRoutes(port: NodePort, partitions: Partitions): Record<string, Methods> {
+export function streamRoutes(node: Backend, partitions: Partitions): Record<string, Methods> {
   const consumer: Methods = {
     DELETE: endpoint(NO_PARAMETERS, async (request) => {
       const name = consumerNameOf(request);
-      await deleteConsumer(port, name, request);
+      await deleteConsumer(node, name, request);
       return ok({ deleted: name.consumer });
     }),
   };
-  const consumerReset: Methods = { POST: endpoint(NO_PARAMETERS, (request) => reset(port, partitions, request)) };
+  const consumerReset: Methods = { POST: endpoint(NO_PARAMETERS, (request) => reset(node, partitions, request)) };
   return {
     '/api/v1/consumers/{consumer}': consumer,
     '/api/v1/consumers/{consumer}/reset': consumerReset,
@@ -31,35 +31,35 @@ export function streamRoutes(port: NodePort, partitions: Partitions): Record<str
     '/api/v1/streams/{name}/consumers/{consumer}/reset': consumerReset,
     '/api/v1/streams': {
       GET: endpoint(NO_PARAMETERS, async (request) =>
-        ok({ streams: (await listStreams(port, request)).map(streamJson) }),
+        ok({ streams: (await listStreams(node, request)).map(streamJson) }),
       ),
-      POST: endpoint(NO_PARAMETERS, (request) => create(port, request)),
+      POST: endpoint(NO_PARAMETERS, (request) => create(node, request)),
     },
     '/api/v1/streams/{name}': {
-      GET: endpoint(NO_PARAMETERS, (request) => describe(port, partitions, request)),
+      GET: endpoint(NO_PARAMETERS, (request) => describe(node, partitions, request)),
       DELETE: endpoint(NO_PARAMETERS, async (request) => {
         const name = streamNameOf(request);
-        await deleteStream(port, name, request);
+        await deleteStream(node, name, request);
         return ok({ deleted: name });
       }),
     },
   };
 }
 
-async function create(port: NodePort, request: HttpRequest): Promise<Reply> {
+async function create(node: Backend, request: HttpRequest): Promise<Reply> {
   const body = parseObject(request.body);
   const name = optionalText(body, 'name') ?? '';
   const partitions = optionalInteger(body, 'partitions') ?? 1;
   refuseUnknownFields(body, ['name', 'partitions']);
-  return ok(streamJson(await createStream(port, { name, partitions }, request)), 201);
+  return ok(streamJson(await createStream(node, { name, partitions }, request)), 201);
 }
 
-async function describe(port: NodePort, partitions: Partitions, request: HttpRequest): Promise<Reply> {
+async function describe(node: Backend, partitions: Partitions, request: HttpRequest): Promise<Reply> {
   const {
     stream,
     partitions: views,
     positions,
-  } = await describeStream(port, partitions, streamNameOf(request), request);
+  } = await describeStream(node, partitions, streamNameOf(request), request);
   return ok({
     ...streamJson(stream),
     partitions: views.map(({ partition, group, leader, members, firstOffset, nextOffset }) => ({
@@ -74,14 +74,14 @@ async function describe(port: NodePort, partitions: Partitions, request: HttpReq
   });
 }
 
-async function reset(port: NodePort, partitions: Partitions, request: HttpRequest): Promise<Reply> {
+async function reset(node: Backend, partitions: Partitions, request: HttpRequest): Promise<Reply> {
   const body = parseObject(request.body);
   const to = optionalText(body, 'to') ?? '';
   const offset = optionalInteger(body, 'offset');
   const partition = optionalInteger(body, 'partition');
   refuseUnknownFields(body, ['to', 'offset', 'partition']);
   const positions = await resetConsumer(
-    port,
+    node,
     partitions,
     { ...consumerNameOf(request), to, offset, partition },
     request,

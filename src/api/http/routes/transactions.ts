@@ -6,7 +6,6 @@ import { truncateEcho } from '../../../service/text/echoed-text';
 import { ApiError, errorForResult, refusalInfo } from '../../../service/errors';
 import { ItemError } from '../../../service/ledger/item-error';
 import { type Limits } from '../../../group/limits';
-import { type NodePort } from '../../../group/node-port';
 import { readAt } from '../../../service/ledger/reads';
 import { checkCount } from '../../../service/ledger/submit-items';
 import { decidingMember, type TransactionSpan, transferBatch } from '../../../service/ledger/transfer-batch';
@@ -28,19 +27,20 @@ import { endpoint, type HttpRequest, type Methods } from '../router';
 import { dryRunTransaction } from '../transaction-dry-run';
 import { completedTransferJson, infoOf, TRANSFER_FIELDS, parseTransfer } from '../transfer-json';
 import { REPLAYED } from './transfers';
+import { type Backend } from '../../../service/backend';
 
 const FIELDS = ['id', 'transfers', 'dry_run'];
 
-export function transactionRoutes(port: NodePort, limits: Limits, transfers: TransferWrites): Record<string, Methods> {
+export function transactionRoutes(node: Backend, limits: Limits, transfers: TransferWrites): Record<string, Methods> {
   return {
     '/api/v1/transactions': {
-      POST: endpoint(NO_PARAMETERS, (request) => createTransaction(port, limits, transfers, request)),
+      POST: endpoint(NO_PARAMETERS, (request) => createTransaction(node, limits, transfers, request)),
     },
   };
 }
 
 async function createTransaction(
-  port: NodePort,
+  node: Backend,
   limits: Limits,
   transfers: TransferWrites,
   request: HttpRequest,
@@ -49,8 +49,8 @@ async function createTransaction(
   const isDryRun = optionalFlag(body, 'dry_run');
   const items = parseTransfers(body);
   checkCount(items.length, limits, 'transfers');
-  if (isDryRun) return dryRunTransaction(port, limits, items, request);
-  const { commands, groups } = transferBatch(items, port.ledger);
+  if (isDryRun) return dryRunTransaction(node, limits, items, request);
+  const { commands, groups } = transferBatch(items, node.ledger.reader);
   const group = groups[0];
   if (group === undefined) throw new Error('The transfers do not form a transaction.');
   const { outcomes, position } = await transfers.submit(commands, 'transfers', request);
@@ -61,7 +61,7 @@ async function createTransaction(
   if (info.name !== 'ok') return refusalReply(group, items, outcomes, info, replayed);
   // The leader has applied the write; wait until this node has too, so that it can look up the account names.
   const at = { level: 'AT_LEAST', token: position.token } as const;
-  const { value } = await readAt(port, at, request.budget, (reader) =>
+  const { value } = await readAt(node.ledger, at, request.budget, (reader) =>
     outcomes.map((outcome, i) => completedTransferJson(commands[i] as TransferItem, outcome as OutcomeRow, reader)),
   );
   const { offset, token } = position;

@@ -17,7 +17,6 @@ import { type Budget, withTimeout } from '../../../service/deadline';
 import { type ApiError, errorForResult, refusalInfo } from '../../../service/errors';
 import { singleOutcome, ItemError } from '../../../service/ledger/item-error';
 import { type Limits } from '../../../group/limits';
-import { type NodePort } from '../../../group/node-port';
 import { readableTransfer } from '../../../service/ledger/readable';
 import { readAt } from '../../../service/ledger/reads';
 import { refuseItem, type SubmittedItems } from '../../../service/ledger/submit-items';
@@ -39,37 +38,38 @@ import {
   parseTransfer,
   viewJson,
 } from '../transfer-json';
+import { type Backend } from '../../../service/backend';
 
 /** Header that marks the response to a repeated request. */
 export const REPLAYED = { 'Idempotency-Replayed': 'true' };
 
-export function transferRoutes(port: NodePort, limits: Limits, transfers: TransferWrites): Record<string, Methods> {
+export function transferRoutes(node: Backend, limits: Limits, transfers: TransferWrites): Record<string, Methods> {
   const followUpEndpoint = (action: FollowUpAction): Methods => ({
-    POST: endpoint(NO_PARAMETERS, (request) => submitFollowUp(port, transfers, request, action)),
+    POST: endpoint(NO_PARAMETERS, (request) => submitFollowUp(node, transfers, request, action)),
   });
   return {
     '/api/v1/transfers': {
-      GET: endpoint(LIST_PARAMETERS, (request) => listTransfers(port, limits, request)),
-      POST: endpoint(NO_PARAMETERS, (request) => createTransfer(port, transfers, request)),
+      GET: endpoint(LIST_PARAMETERS, (request) => listTransfers(node, limits, request)),
+      POST: endpoint(NO_PARAMETERS, (request) => createTransfer(node, transfers, request)),
     },
-    '/api/v1/transfers/{request_id}': { GET: endpoint(CONSISTENCY_ONLY, (request) => getTransfer(port, request)) },
+    '/api/v1/transfers/{request_id}': { GET: endpoint(CONSISTENCY_ONLY, (request) => getTransfer(node, request)) },
     '/api/v1/transfers/{request_id}/post': followUpEndpoint('post'),
     '/api/v1/transfers/{request_id}/void': followUpEndpoint('void'),
     '/api/v1/transfers/{request_id}/reverse': followUpEndpoint('reverse'),
   };
 }
 
-async function createTransfer(port: NodePort, transfers: TransferWrites, request: HttpRequest): Promise<Reply> {
+async function createTransfer(node: Backend, transfers: TransferWrites, request: HttpRequest): Promise<Reply> {
   const body = withIdempotencyKey(parseObject(request.body), 'request_id', request.idempotencyKey);
   // A field of the wrong type counts as invalid JSON, which is reported first.
   const item = parseTransfer(body);
   // The id is checked first for all kinds of transfers.
   const id = normaliseId(item.id);
   if (id?.kind !== 'uuid') throw errorForResult(refusalInfo('request_id_invalid'), 'request_id');
-  if (refersToAnother(item)) return submitOne(port, transfers, request, transferCommand(item, port.ledger));
+  if (refersToAnother(item)) return submitOne(node, transfers, request, transferCommand(item, node.ledger.reader));
   const explicitLedger = optionalText(body, 'ledger');
-  const ledger = explicitLedger ?? (await ledgerOfAccounts(port, item, request));
-  const command = await readPayment(port, id, { ...item, ledger }, request.budget);
+  const ledger = explicitLedger ?? (await ledgerOfAccounts(node, item, request));
+  const command = await readPayment(node, id, { ...item, ledger }, request.budget);
   let submitted = await transfers.submit([command], 'transfer', request);
   const isInferred = explicitLedger === undefined && ledger !== DEFAULT_LEDGER;
   if (isInferred && singleOutcome(submitted.outcomes).result === ResultCode.EXISTS_WITH_DIFFERENT_LEDGER) {
@@ -77,7 +77,7 @@ async function createTransfer(port: NodePort, transfers: TransferWrites, request
     // ledger to get its result. The id is already taken, so no money can move.
     submitted = await transfers.submit([{ ...command, ledger: DEFAULT_LEDGER }], 'transfer', request);
   }
-  if (hasExtendedFields(body)) return detailedReply(port, request, command, submitted);
+  if (hasExtendedFields(body)) return detailedReply(node, request, command, submitted);
   const outcome = singleOutcome(submitted.outcomes);
   const replayed = outcome.replayed ? REPLAYED : {};
   if (outcome.result !== ResultCode.OK) return errorReply(errorForResult(resultInfo(outcome.result)), replayed);
@@ -95,7 +95,7 @@ type FollowUpAction = 'post' | 'void' | 'reverse';
 
 /** Posts, voids or reverses the transfer that the path names. */
 async function submitFollowUp(
-  port: NodePort,
+  node: Backend,
   transfers: TransferWrites,
   request: HttpRequest,
   action: FollowUpAction,
@@ -106,21 +106,21 @@ async function submitFollowUp(
   const pending = action === 'reverse' ? '' : to;
   const kind = { post: TransferKind.POST, void: TransferKind.VOID, reverse: TransferKind.PLAIN }[action];
   const item = { ...parseTransfer(body, FOLLOW_UP_FIELDS), kind, pending_id: pending, reverses };
-  return submitOne(port, transfers, request, transferCommand(item, port.ledger));
+  return submitOne(node, transfers, request, transferCommand(item, node.ledger.reader));
 }
 
 async function submitOne(
-  port: NodePort,
+  node: Backend,
   transfers: TransferWrites,
   context: CallContext,
   command: TransferItem | ItemError,
 ): Promise<Reply> {
-  if (command instanceof ItemError) return refuseItem(port, command, context);
-  return detailedReply(port, context, command, await transfers.submit([command], 'transfer', context));
+  if (command instanceof ItemError) return refuseItem(node.ledger, command, context);
+  return detailedReply(node, context, command, await transfers.submit([command], 'transfer', context));
 }
 
 async function detailedReply(
-  port: NodePort,
+  node: Backend,
   context: CallContext,
   command: TransferItem,
   { outcomes, position }: SubmittedItems,
@@ -129,7 +129,7 @@ async function detailedReply(
   const replayed = outcome.replayed ? REPLAYED : {};
   if (outcome.result !== ResultCode.OK) return errorReply(errorForResult(resultInfo(outcome.result)), replayed);
   // The leader has applied the write; wait until this node has too, so that it can look up the account names.
-  const { value } = await readAt(port, { level: 'AT_LEAST', token: position.token }, context.budget, (reader) =>
+  const { value } = await readAt(node.ledger, { level: 'AT_LEAST', token: position.token }, context.budget, (reader) =>
     completedTransferJson(command, outcome, reader),
   );
   return ok({ ...value, token: position.token }, 201, replayed);
@@ -141,12 +141,12 @@ interface NamedTransfer extends TransferCommand {
 }
 
 /** Validates a payment. Clients rely on which error is reported first, so the order of the checks is fixed. */
-async function readPayment(port: NodePort, id: TransferId, item: Transfer, budget: Budget): Promise<NamedTransfer> {
+async function readPayment(node: Backend, id: TransferId, item: Transfer, budget: Budget): Promise<NamedTransfer> {
   const from = item.debit_account.trim();
   const to = item.credit_account.trim();
   const { ledger: code } = item;
   if (from === '') throw errorForResult(refusalInfo('from_required'), 'from');
-  const ledger = isLedgerCode(code) ? await findLedger(port, code, budget) : undefined;
+  const ledger = isLedgerCode(code) ? await findLedger(node, code, budget) : undefined;
   const amount = minorFromRest(item.amount, ledger?.scale ?? MAX_SCALE, ledger?.rounding ?? 'half_up');
   if ('error' in amount) throw amountError(amount.error, ledger);
   if (to === '') throw errorForResult(refusalInfo('to_required'), 'to');
@@ -157,7 +157,8 @@ async function readPayment(port: NodePort, id: TransferId, item: Transfer, budge
   if (debit === credit) throw errorForResult(refusalInfo('accounts_must_be_different'), 'to');
   if (!isLedgerCode(code)) throw errorForResult(refusalInfo('ledger_code_invalid'), 'ledger');
   if (ledger === undefined) throw errorForResult(resultInfo(ResultCode.LEDGER_NOT_FOUND), 'ledger');
-  if (port.ledger.dedupAgeMs() > 0 && !hasTimestamp(id)) throw errorForResult(refusalInfo('id_must_carry_time'), 'id');
+  if (node.ledger.reader.dedupAgeMs() > 0 && !hasTimestamp(id))
+    throw errorForResult(refusalInfo('id_must_carry_time'), 'id');
   const normalised = normaliseAmount(amount.text);
   if ('error' in normalised) throw amountError(normalised.error, ledger);
   const parts = { id, debit: { name: debit }, credit: { name: credit }, amount: normalised };
@@ -168,11 +169,11 @@ async function readPayment(port: NodePort, id: TransferId, item: Transfer, budge
 }
 
 /** Ledgers never change, so we ask the leader only for those that this node doesn't know. */
-async function findLedger(port: NodePort, code: string, budget: Budget): Promise<LedgerView | undefined> {
-  const known = port.ledger.ledger(code);
+async function findLedger(node: Backend, code: string, budget: Budget): Promise<LedgerView | undefined> {
+  const known = node.ledger.reader.ledger(code);
   if (known !== undefined) return known;
-  await withTimeout(port.barrier({ level: 'LINEARIZABLE' }, budget.workMs), budget.timeoutMs, 'read');
-  return port.ledger.ledger(code);
+  await withTimeout(node.ledger.barrier({ level: 'LINEARIZABLE' }, budget.workMs), budget.timeoutMs, 'read');
+  return node.ledger.reader.ledger(code);
 }
 
 function amountError(error: Parameters<typeof refusalInfo>[0], ledger: LedgerView | undefined): ApiError {
@@ -182,10 +183,10 @@ function amountError(error: Parameters<typeof refusalInfo>[0], ledger: LedgerVie
   return errorForResult(info, 'amount', `ensure this value is greater than ${unit}`);
 }
 
-async function getTransfer(port: NodePort, request: HttpRequest): Promise<Reply> {
+async function getTransfer(node: Backend, request: HttpRequest): Promise<Reply> {
   const id = normaliseId(request.params['request_id'] ?? '');
   if (id === undefined) throw errorForResult(refusalInfo('id_invalid'), 'request_id');
-  const { value, position } = await readAt(port, consistencyOf(request.query), request.budget, (reader) =>
+  const { value, position } = await readAt(node.ledger, consistencyOf(request.query), request.budget, (reader) =>
     readableTransfer(reader, request.access, reader.transferById(id)),
   );
   return ok({ ...viewJson(value), as_of: position });

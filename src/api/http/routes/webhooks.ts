@@ -1,5 +1,4 @@
 /** `/api/v1/webhooks`: creates, shows, pauses and deletes webhooks. */
-import { type NodePort } from '../../../group/node-port';
 import { invalid } from '../../../service/errors';
 import { type FilterRequest } from '../../../service/follow/record-filter';
 import {
@@ -23,36 +22,37 @@ import {
 import { NO_PARAMETERS } from '../query';
 import { ok, type Reply } from '../reply';
 import { endpoint, type HttpRequest, type Methods } from '../router';
+import { type Backend } from '../../../service/backend';
 
 const FILTERS = ['types', 'commands', 'ledgers', 'accounts', 'handles', 'results'] as const;
 
-export function webhookRoutes(port: NodePort): Record<string, Methods> {
+export function webhookRoutes(node: Backend): Record<string, Methods> {
   const change = (work: typeof deleteWebhook, done: string) =>
     endpoint(NO_PARAMETERS, async (request) => {
       const name = request.params['name'] ?? '';
-      await work(port, name, request);
+      await work(node, name, request);
       return ok({ [done]: name });
     });
   return {
     '/api/v1/webhooks': {
-      GET: endpoint({ once: ['full_urls'] }, (request) => list(port, request)),
-      POST: endpoint(NO_PARAMETERS, (request) => create(port, request)),
+      GET: endpoint({ once: ['full_urls'] }, (request) => list(node, request)),
+      POST: endpoint(NO_PARAMETERS, (request) => create(node, request)),
     },
     '/api/v1/webhooks/{name}': { DELETE: change(deleteWebhook, 'deleted') },
     '/api/v1/webhooks/{name}/pause': { POST: change(pauseWebhook, 'paused') },
     '/api/v1/webhooks/{name}/resume': { POST: change(resumeWebhook, 'resumed') },
-    '/api/v1/webhooks/{name}/rotate-secret': { POST: endpoint(NO_PARAMETERS, (request) => rotate(port, request)) },
+    '/api/v1/webhooks/{name}/rotate-secret': { POST: endpoint(NO_PARAMETERS, (request) => rotate(node, request)) },
   };
 }
 
-async function list(port: NodePort, request: HttpRequest): Promise<Reply> {
+async function list(node: Backend, request: HttpRequest): Promise<Reply> {
   const full = request.query.get('full_urls') ?? 'false';
   if (full !== 'true' && full !== 'false')
     throw invalid('full_urls', 'QUERY_INVALID', 'full_urls must be true or false.');
-  return ok({ webhooks: (await listWebhooks(port, request, full === 'true')).map(viewJson) });
+  return ok({ webhooks: (await listWebhooks(node, request, full === 'true')).map(viewJson) });
 }
 
-async function create(port: NodePort, request: HttpRequest): Promise<Reply> {
+async function create(node: Backend, request: HttpRequest): Promise<Reply> {
   const body = parseObject(request.body);
   const name = optionalText(body, 'name') ?? '';
   const url = optionalText(body, 'url') ?? '';
@@ -60,15 +60,15 @@ async function create(port: NodePort, request: HttpRequest): Promise<Reply> {
   const given = body['filter'] ?? undefined;
   refuseUnknownFields(body, ['name', 'url', 'filter', 'from']);
   const filter = given === undefined ? undefined : filterOf(asObject(given));
-  return ok({ name, secret: await createWebhook(port, { name, url, filter, from }, request) }, 201);
+  return ok({ name, secret: await createWebhook(node, { name, url, filter, from }, request) }, 201);
 }
 
-async function rotate(port: NodePort, request: HttpRequest): Promise<Reply> {
+async function rotate(node: Backend, request: HttpRequest): Promise<Reply> {
   const body = request.body.length === 0 ? {} : parseObject(request.body);
   const overlapMs = optionalInteger(body, 'overlap_ms');
   refuseUnknownFields(body, ['overlap_ms']);
   const name = request.params['name'] ?? '';
-  return ok({ name, secret: await rotateWebhookSecret(port, { name, overlapMs }, request) });
+  return ok({ name, secret: await rotateWebhookSecret(node, { name, overlapMs }, request) });
 }
 
 function filterOf(object: JsonObject): FilterRequest {

@@ -1,17 +1,18 @@
-import type { Committed, NodePort } from '../../src/group/node-port';
+import type { Committed } from '../../src/group/node-port';
 import { encodeCommand } from '../../src/ledger/commands/command-codec';
 import { encodeValues } from '../../src/log/chunk';
 import { createFirstLedger, needsFirstLedger } from '../../src/group/first-ledger';
-import { NodeService } from '../../src/node/node-service';
+import { NodeBackend } from '../../src/node/backend/node-backend';
 import { LedgerState } from '../../src/ledger/state';
 import { nameOf } from './membership/members';
 import { OneNode } from './one-node';
+import { type Backend } from '../../src/service/backend';
 
 /** A generous timeout for results that are immediate unless the machine is busy. */
 const TIMEOUT_MS = 60_000;
 
-const produce = (port: NodePort, ...values: string[]): Promise<Committed> =>
-  port.submit(
+const produce = (port: Backend, ...values: string[]): Promise<Committed> =>
+  port.ledger.partition(0).submit(
     {
       type: 0,
       kind: 'records',
@@ -34,29 +35,34 @@ const until = async (what: string, look: () => boolean): Promise<void> => {
 };
 
 describe('a node without a cluster', () => {
-  const service = new NodeService({
+  const service = new NodeBackend({
+    parts: () => undefined,
     info: () => ({ clusterId: '', nodeName: 'n', nodeId: '', version: '0' }),
     emptyReader: new LedgerState().reader,
     metricsText: async () => '',
-    projection: () => ({ state: 'starting', lagRecords: 0 }),
+    projectionStatus: () => ({ state: 'starting', lagRecords: 0 }),
   });
 
   test('answers what it can, and refuses the rest with a reason', () => {
-    expect(service.readiness()).toEqual({ ready: false, why: 'the node does not belong to a cluster yet' });
-    expect([service.servers(), service.members(), service.leaderName()]).toEqual([[], [], undefined]);
-    expect(service.status()).toEqual({ groups: [], projectionLagRecords: 0, projection: 'starting' });
-    expect(service.position()).toMatchObject({ appliedIndex: 0, offset: -1 });
-    expect(service.ledger.ledgers()).toEqual([]);
+    expect(service.cluster.readiness()).toEqual({ ready: false, why: 'the node does not belong to a cluster yet' });
+    expect([service.cluster.servers(), service.cluster.members(), service.cluster.leaderName()]).toEqual([
+      [],
+      [],
+      undefined,
+    ]);
+    expect(service.cluster.status()).toEqual({ groups: [], projectionLagRecords: 0, projection: 'starting' });
+    expect(service.ledger.position()).toMatchObject({ appliedIndex: 0, offset: -1 });
+    expect(service.ledger.reader.ledgers()).toEqual([]);
   });
 
   test.each<[string, () => Promise<unknown>]>([
     ['a write', () => produce(service, 'a')],
-    ['a read', async () => service.barrier({ level: 'STALE', maxStalenessMs: 0 }, TIMEOUT_MS)],
-    ['records', async () => service.readRecords(0, 1_000, TIMEOUT_MS)],
-    ['the end of the log', () => service.leaderOffset(TIMEOUT_MS)],
-    ['a wait', () => service.waitForOffset(0, new AbortController().signal)],
-    ['a transfer', () => service.transferLeadership('', 1_000)],
-    ['a snapshot', () => service.takeSnapshot()],
+    ['a read', async () => service.ledger.barrier({ level: 'STALE', maxStalenessMs: 0 }, TIMEOUT_MS)],
+    ['records', async () => service.ledger.partition(0).readRecords(0, 1_000, TIMEOUT_MS)],
+    ['the end of the log', () => service.ledger.partition(0).leaderOffset(TIMEOUT_MS)],
+    ['a wait', () => service.ledger.partition(0).waitForOffset(0, new AbortController().signal)],
+    ['a transfer', () => service.cluster.transferLeadership('', 1_000)],
+    ['a snapshot', () => service.cluster.takeSnapshot()],
   ])('%s is UNAVAILABLE, NOT_READY', async (_what, call) => {
     await expect(Promise.resolve().then(call)).rejects.toMatchObject({
       code: 'UNAVAILABLE',
@@ -69,7 +75,7 @@ describe('a node without a cluster', () => {
 describe('a cluster of one', () => {
   const folder = OneNode.folder();
   let node: OneNode;
-  let port: NodePort;
+  let port: Backend;
 
   beforeAll(async () => {
     node = await OneNode.open(folder);
@@ -81,7 +87,7 @@ describe('a cluster of one', () => {
   });
 
   test('takes nothing before its doors are open', async () => {
-    expect(port.readiness()).toEqual({ ready: false, why: 'the node is starting' });
+    expect(port.cluster.readiness()).toEqual({ ready: false, why: 'the node is starting' });
     await expect(Promise.resolve().then(() => produce(port, 'early'))).rejects.toMatchObject({ reason: 'NOT_READY' });
   });
 
@@ -92,108 +98,117 @@ describe('a cluster of one', () => {
     await createFirstLedger(node.group, { dev: false, dedupAge: undefined }, node.events);
     expect(node.group.replica.appliedIndex).toBe(appliedIndex);
     expect(needsFirstLedger(node.group)).toBe(false);
-    expect(port.ledger.ledger('USD')).toMatchObject({ code: 'USD', scale: 2, autoOpen: false });
-    expect(port.position().offset).toBe(-1);
+    expect(port.ledger.reader.ledger('USD')).toMatchObject({ code: 'USD', scale: 2, autoOpen: false });
+    expect(port.ledger.position().offset).toBe(-1);
   });
 
   test('makes a bound on the memory of ids with it, where it was told one', async () => {
     const other = OneNode.folder();
     const bounded = await OneNode.open(other);
     await createFirstLedger(bounded.group, { dev: false, dedupAge: 60_000 }, bounded.events);
-    expect(bounded.service.ledger.dedupAgeMs()).toBe(60_000);
-    expect(bounded.service.position().offset).toBe(-1);
+    expect(bounded.service.ledger.reader.dedupAgeMs()).toBe(60_000);
+    expect(bounded.service.ledger.position().offset).toBe(-1);
     // A node that restarts before it has read its log may submit the setting again, with a different value. That must
     // have no effect.
-    bounded.service.startServing();
+    bounded.service.state.startServing();
     const chunk = encodeValues(1, [encodeCommand({ kind: 'set_dedup_age', ageMs: 5_000 })]);
-    await bounded.service.submit({ type: 1, kind: 'system', subject: '', count: 1, chunk }, TIMEOUT_MS);
-    expect(bounded.service.ledger.dedupAgeMs()).toBe(60_000);
+    await bounded.service.ledger
+      .partition(0)
+      .submit({ type: 1, kind: 'system', subject: '', count: 1, chunk }, TIMEOUT_MS);
+    expect(bounded.service.ledger.reader.dedupAgeMs()).toBe(60_000);
     await bounded.close();
     OneNode.remove(other);
   });
 
   test('is ready once what was committed at the start is applied', async () => {
-    node.service.startServing();
-    await until('the node to be ready', () => port.readiness().ready);
-    expect(port.leaderName()).toBe(nameOf(1));
-    expect(port.servers()).toEqual([{ id: nameOf(1), rpcAddr: '127.0.0.1:8301', isLeader: true }]);
-    expect(port.members()).toMatchObject([{ name: nameOf(1), suffrage: 'voter', liveness: 'alive', isLeader: true }]);
+    node.service.state.startServing();
+    await until('the node to be ready', () => port.cluster.readiness().ready);
+    expect(port.cluster.leaderName()).toBe(nameOf(1));
+    expect(port.cluster.servers()).toEqual([{ id: nameOf(1), rpcAddr: '127.0.0.1:8301', isLeader: true }]);
+    expect(port.cluster.members()).toMatchObject([
+      { name: nameOf(1), suffrage: 'voter', liveness: 'alive', isLeader: true },
+    ]);
   });
 
-  test('is the port of group 0, and knows no other', () => {
-    expect(port.group(0)).toBe(port);
-    expect(() => port.group(1)).toThrow(expect.objectContaining({ code: 'NOT_FOUND', reason: 'GROUP_NOT_FOUND' }));
+  test('has group 0, which is the only partition of the ledger, and no other group', () => {
+    expect(port.streams.group(0)).toBe(port.ledger.partition(0));
+    expect(() => port.streams.group(1)).toThrow(
+      expect.objectContaining({ code: 'NOT_FOUND', reason: 'GROUP_NOT_FOUND' }),
+    );
   });
 
   test('commits, reads back, and hands out tokens that it understands', async () => {
     const first = await produce(port, 'a', 'b');
     expect(first).toMatchObject({ baseOffset: 0, leader: nameOf(1) });
-    const { records, nextOffset } = await port.readRecords(0, 1_000, TIMEOUT_MS);
+    const { records, nextOffset } = await port.ledger.partition(0).readRecords(0, 1_000, TIMEOUT_MS);
     expect(records.map(({ value }) => value.toString())).toEqual(['a', 'b']);
     expect(nextOffset).toBe(2);
-    expect(await port.leaderOffset(TIMEOUT_MS)).toBe(2);
-    expect(port.position()).toMatchObject({ appliedIndex: first.index, offset: 1 });
-    await port.barrier({ level: 'AT_LEAST', token: port.tokenFor(first.index) }, TIMEOUT_MS);
-    await port.barrier({ level: 'LINEARIZABLE' }, TIMEOUT_MS);
-    await port.barrier({ level: 'STALE', maxStalenessMs: TIMEOUT_MS }, TIMEOUT_MS);
-    const ahead = port.barrier({ level: 'AT_LEAST', token: port.tokenFor(first.index + 100) }, 60);
+    expect(await port.ledger.partition(0).leaderOffset(TIMEOUT_MS)).toBe(2);
+    expect(port.ledger.position()).toMatchObject({ appliedIndex: first.index, offset: 1 });
+    await port.ledger.barrier({ level: 'AT_LEAST', token: port.ledger.partition(0).tokenFor(first.index) }, TIMEOUT_MS);
+    await port.ledger.barrier({ level: 'LINEARIZABLE' }, TIMEOUT_MS);
+    await port.ledger.barrier({ level: 'STALE', maxStalenessMs: TIMEOUT_MS }, TIMEOUT_MS);
+    const ahead = port.ledger.barrier(
+      { level: 'AT_LEAST', token: port.ledger.partition(0).tokenFor(first.index + 100) },
+      60,
+    );
     await expect(ahead).rejects.toMatchObject({ code: 'UNAVAILABLE', reason: 'STALE_READ' });
   });
 
   test('who waits for an offset is woken by it, or by giving up', async () => {
-    const { nextOffset } = await port.readRecords(0, 1, TIMEOUT_MS);
-    const woken = port.waitForOffset(nextOffset, new AbortController().signal);
+    const { nextOffset } = await port.ledger.partition(0).readRecords(0, 1, TIMEOUT_MS);
+    const woken = port.ledger.partition(0).waitForOffset(nextOffset, new AbortController().signal);
     await produce(port, 'c');
     await woken;
     const abort = new AbortController();
-    const waiting = port.waitForOffset(nextOffset + 1, abort.signal);
+    const waiting = port.ledger.partition(0).waitForOffset(nextOffset + 1, abort.signal);
     abort.abort();
     await expect(waiting).rejects.toThrow();
   });
 
   test('says where it stands', () => {
-    const { groups } = port.status({ stateHash: true });
+    const { groups } = port.cluster.status({ stateHash: true });
     expect(groups).toHaveLength(1);
     expect(groups[0]).toMatchObject({
       group: 0,
       role: 'leader',
       leader: nameOf(1),
-      nextOffset: port.position().offset + 1,
+      nextOffset: port.ledger.position().offset + 1,
     });
     expect(groups[0]?.stateHash).toMatch(/^[0-9a-f]{64}$/);
-    expect(port.status().groups[0]).not.toHaveProperty('stateHash');
+    expect(port.cluster.status().groups[0]).not.toHaveProperty('stateHash');
   });
 
   test('leads already where it is asked to lead, by its name or its id, and has nobody else to hand over to', async () => {
-    expect(await port.transferLeadership(nameOf(1), 1_000)).toBe(nameOf(1));
-    expect(await port.transferLeadership(node.data.nodeId, 1_000)).toBe(nameOf(1));
-    await expect(port.transferLeadership('', 1_000)).rejects.toMatchObject({ code: 'FAILED_PRECONDITION' });
-    await expect(port.transferLeadership('node-7', 1_000)).rejects.toMatchObject({ reason: 'NOT_A_VOTER' });
+    expect(await port.cluster.transferLeadership(nameOf(1), 1_000)).toBe(nameOf(1));
+    expect(await port.cluster.transferLeadership(node.data.nodeId, 1_000)).toBe(nameOf(1));
+    await expect(port.cluster.transferLeadership('', 1_000)).rejects.toMatchObject({ code: 'FAILED_PRECONDITION' });
+    await expect(port.cluster.transferLeadership('node-7', 1_000)).rejects.toMatchObject({ reason: 'NOT_A_VOTER' });
   });
 
   test('after a snapshot and a restart everything is there, and goes on', async () => {
-    const index = await node.service.takeSnapshot();
+    const index = await node.service.cluster.takeSnapshot();
     expect(index).toBe(node.group.replica.appliedIndex);
     await produce(port, 'd');
-    const before = port.status({ stateHash: true }).groups[0]?.stateHash;
+    const before = port.cluster.status({ stateHash: true }).groups[0]?.stateHash;
     await node.close();
     node = await OneNode.open(folder);
     port = node.service;
     expect(needsFirstLedger(node.group)).toBe(false);
     expect(node.group.snapshotIndex).toBe(index);
-    node.service.startServing();
-    await until('the node to be ready', () => port.readiness().ready);
-    expect(port.status({ stateHash: true }).groups[0]?.stateHash).toBe(before);
-    const { records } = await port.readRecords(0, 1_000, TIMEOUT_MS);
+    node.service.state.startServing();
+    await until('the node to be ready', () => port.cluster.readiness().ready);
+    expect(port.cluster.status({ stateHash: true }).groups[0]?.stateHash).toBe(before);
+    const { records } = await port.ledger.partition(0).readRecords(0, 1_000, TIMEOUT_MS);
     expect(records.map(({ value }) => value.toString())).toEqual(['a', 'b', 'c', 'd']);
     expect(await produce(port, 'e')).toMatchObject({ baseOffset: 4 });
   });
 
   test('refuses everything new once it stops, and wakes who waits', async () => {
-    const waiting = port.waitForOffset(99, new AbortController().signal);
+    const waiting = port.ledger.partition(0).waitForOffset(99, new AbortController().signal);
     node.service.beginStop();
     await expect(waiting).rejects.toMatchObject({ code: 'UNAVAILABLE', reason: 'STOPPING' });
-    expect(port.readiness()).toEqual({ ready: false, why: 'the node is stopping' });
+    expect(port.cluster.readiness()).toEqual({ ready: false, why: 'the node is stopping' });
     await expect(Promise.resolve().then(() => produce(port, 'late'))).rejects.toMatchObject({ reason: 'STOPPING' });
   });
 });

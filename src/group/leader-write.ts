@@ -1,0 +1,50 @@
+import { EntryKind, type NodeId } from '../raft/core';
+import type { Replica } from '../raft/replica/replica';
+import { type Committed, type SubmitRequest, type WriteTrace } from './node-port';
+
+/** Commits a chunk on this node. Rejects with a ReplicaError if this node does not lead the group. */
+export type LeaderWrite = (request: SubmitRequest, deadlineMs: number) => Promise<Committed>;
+
+/** Resumes the traces of a write that another node has forwarded. Returns undefined if none of them is sampled. */
+export type ResumeTraces = (parents: readonly string[]) => WriteTrace | undefined;
+
+interface LeaderWriteOptions {
+  readonly replica: Pick<Replica, 'id' | 'submit'>;
+  readonly nameOf: (id: NodeId) => string;
+  /** Present only if the node exports traces. */
+  readonly tracing?: WriteTracing | undefined;
+}
+
+interface WriteTracing {
+  readonly group: number;
+  readonly now: () => number;
+  /** Returns when the newest entry was committed, on the same clock as `now`. */
+  readonly committedAt: () => number;
+}
+
+const NO_OUTCOMES = Buffer.alloc(0);
+
+/** Returns the write that proposes a chunk to the replica and waits until it is applied. */
+export function leaderWrite({ replica, nameOf, tracing }: LeaderWriteOptions): LeaderWrite {
+  return async ({ type, kind, chunk, count, trace }, deadlineMs) => {
+    const from = trace && tracing ? tracing.now() : 0;
+    const entryKind = kind === 'system' ? EntryKind.system : EntryKind.records;
+    const applied = await replica.submit(entryKind, chunk, count, deadlineMs);
+    if (trace && tracing) {
+      const committed = Math.max(from, tracing.committedAt());
+      trace.onApplied(tracing.group, applied.index, {
+        replicated: committed - from,
+        applied: tracing.now() - committed,
+      });
+    }
+    return {
+      index: applied.index,
+      term: applied.term,
+      baseOffset: applied.baseOffset,
+      time: applied.time,
+      outcomes: type === 0 ? NO_OUTCOMES : applied.outcomes,
+      leader: nameOf(replica.id),
+      ...(applied.replayed === true && { replayed: true }),
+    };
+  };
+}

@@ -1,0 +1,86 @@
+import { DRY_RUN_PROGRAM } from '../../api/grpc/dry-run-stream';
+import { NodeError } from '../../errors/node-error';
+import { decodePositions, tokenInvalid } from '../../group/consistency-token';
+import { DryRunManager, type DryRunOptions } from '../../group/dry-run/dry-run-manager';
+import type { CrossTransferClock } from '../../partitions/cross/cross-transfer-clock';
+import type { Ledger } from '../../partitions/ledger';
+import { PartitionedLedger } from '../../partitions/ledger-partitions';
+import type { TargetRules } from '../../security/allowed-targets';
+import type { Backend, Cluster, Streams } from '../../service/backend';
+import { type NodeProjection, readProjection } from '../projection';
+import { NodeCluster, type NodeClusterOptions } from './node-cluster';
+import { ServingState, type ServingStateOptions, stoppingError } from './serving-state';
+
+interface NodeBackendOptions extends ServingStateOptions, NodeClusterOptions {
+  /** Returns undefined if there is no projection. */
+  readonly projection?: () => NodeProjection | undefined;
+  readonly dryRuns?: Partial<DryRunOptions> | undefined;
+  readonly webhookTargets?: TargetRules;
+  /** Defaults to the system's clock and timers. */
+  readonly time?: CrossTransferClock;
+}
+
+/** Composes the three interfaces that the APIs call. Until the node is serving, they refuse calls with the reason. */
+export class NodeBackend implements Backend {
+  readonly state: ServingState;
+  readonly ledger: Ledger;
+  readonly streams: Streams;
+  readonly cluster: Cluster;
+  private readonly dryRuns: DryRunManager;
+
+  constructor(options: NodeBackendOptions) {
+    const state = new ServingState(options);
+    this.state = state;
+    this.dryRuns = new DryRunManager({ program: DRY_RUN_PROGRAM, ...options.dryRuns });
+    this.cluster = new NodeCluster(state, options);
+    this.streams = {
+      webhookTargets: options.webhookTargets,
+      group: (number) => state.port(number),
+      joinConsumer: async (...member) => state.running().consumers.join(...member),
+      changeConsumer: async (...change) => state.running().consumers.change(...change),
+    };
+    this.ledger = new PartitionedLedger({
+      source: state,
+      time: options.time,
+      ...projectionReads(state, () => options.projection?.()),
+      beginDryRun: (request) =>
+        this.dryRuns.begin(request, {
+          barrier: () => this.ledger.barrier(request.consistency, request.deadlineMs),
+          source: () => state.running().first.machine.dryRunSource(),
+          position: () => this.ledger.position(),
+        }),
+    });
+  }
+
+  /** Starts rejecting new calls. Pending calls are completed by the parts as they stop. */
+  beginStop(): void {
+    this.state.beginStop();
+    this.dryRuns.stop(stoppingError());
+  }
+}
+
+function projectionReads(
+  state: ServingState,
+  projection: () => NodeProjection | undefined,
+): Pick<Ledger, 'history' | 'readRows'> {
+  return {
+    async history(partition, question, needs, deadlineMs) {
+      state.running();
+      const rows = projection();
+      if (rows) return rows.ask(question, needs, deadlineMs, partition);
+      const message = 'This node keeps no history (--database-url off), or has just started; ask another one.';
+      throw new NodeError('UNAVAILABLE', 'NO_PROJECTION', message);
+    },
+    async readRows(request, token, deadlineMs) {
+      const { partitionCount } = state.running();
+      const positions = token === '' ? [] : decodePositions(state.clusterId, token);
+      if (typeof positions === 'string') throw tokenInvalid('token', positions);
+      const foreign = positions.find(({ group }) => group >= partitionCount);
+      if (foreign) {
+        const message = `The token belongs to group ${foreign.group}, which is no partition of the ledger: it has no rows.`;
+        throw tokenInvalid('token', message);
+      }
+      return readProjection(projection(), request, positions, deadlineMs);
+    },
+  };
+}

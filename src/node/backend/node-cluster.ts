@@ -1,0 +1,145 @@
+import { groupNotFound, NodeError } from '../../errors/node-error';
+import type { GroupRuntime } from '../../group/group-runtime';
+import type {
+  GroupStatusView,
+  MemberView,
+  NodeInfo,
+  Readiness,
+  RunningBackup,
+  ServerView,
+  StatusOptions,
+  StatusView,
+} from '../../group/node-port';
+import type { Cluster } from '../../service/backend';
+import { backupOfNode } from '../groups/node-backup';
+import type { ServingState } from './serving-state';
+
+export interface NodeClusterOptions {
+  readonly metricsText: () => Promise<string>;
+  readonly projectionStatus: () => { readonly state: string; readonly lagRecords: number };
+}
+
+const LEADER_POLL_INTERVAL_MS = 20;
+
+/** Answers questions about the cluster, and carries out the operations of an operator. */
+export class NodeCluster implements Cluster {
+  constructor(
+    private readonly state: ServingState,
+    private readonly options: NodeClusterOptions,
+  ) {}
+
+  get info(): NodeInfo {
+    return this.state.info;
+  }
+
+  servers(): readonly ServerView[] {
+    return this.state.parts?.cluster.servers() ?? [];
+  }
+
+  members(): readonly MemberView[] {
+    return this.state.parts?.cluster.members() ?? [];
+  }
+
+  leaderName(): string | undefined {
+    return this.state.parts?.cluster.leaderName();
+  }
+
+  readiness(): Readiness {
+    return this.state.readiness();
+  }
+
+  metricsText(): Promise<string> {
+    return this.options.metricsText();
+  }
+
+  status(options: StatusOptions = {}): StatusView {
+    const projection = this.options.projectionStatus();
+    const { parts } = this.state;
+    if (!parts) return { groups: [], projectionLagRecords: 0, projection: projection.state };
+    const { first } = parts;
+    const others = options.allGroups === true ? [...(parts.others?.all() ?? [])].sort((a, b) => a.id - b.id) : [];
+    return {
+      groups: [first, ...others].map((group) => this.statusOf(group, options)),
+      projectionLagRecords: projection.lagRecords,
+      projection: projection.state,
+      disk: { full: first.space.full, freeBytes: first.space.freeBytes },
+    };
+  }
+
+  /** A follower forwards the call to the leader. */
+  async transferLeadership(name: string, deadlineMs: number): Promise<string> {
+    const { first: group } = this.state.running();
+    const deadline = performance.now() + deadlineMs;
+    const before = group.replica.leaderId;
+    await group.leadership.handOver(name, deadlineMs);
+    for (;;) {
+      const { leaderId } = group.replica;
+      const isTargetLeader = leaderId === name || this.leaderName() === name;
+      if (leaderId !== '' && (leaderId !== before || isTargetLeader)) return this.leaderName() ?? leaderId;
+      if (performance.now() >= deadline) {
+        const message = 'No other node took leadership over in time; try again.';
+        throw new NodeError('UNAVAILABLE', 'TRANSFER_NOT_DONE', message);
+      }
+      await group.leaderSignal.next(LEADER_POLL_INTERVAL_MS);
+    }
+  }
+
+  async addMember(name: string, deadlineMs: number): Promise<void> {
+    if (this.state.parts?.cluster.isNonVoter(name) === true) {
+      const message = `"${name}" was started with --non-voter: it stays a learner. Start it again without that flag.`;
+      throw new NodeError('FAILED_PRECONDITION', 'NON_VOTER', message);
+    }
+    await this.state.running().first.memberChanges.make('add', name, deadlineMs);
+  }
+
+  async removeMember(name: string, deadlineMs: number): Promise<void> {
+    await this.state.running().first.memberChanges.make('remove', name, deadlineMs);
+  }
+
+  async takeSnapshot(): Promise<number> {
+    const [first, ...others] = this.ledgerGroups();
+    const index = await first.takeSnapshot();
+    // Take the snapshots one at a time, so that the disk can still keep up with the log.
+    for (const group of others) await group.takeSnapshot();
+    return index;
+  }
+
+  async backup(deadlineMs: number): Promise<RunningBackup> {
+    const { others } = this.state.running();
+    return backupOfNode(
+      {
+        ledger: this.ledgerGroups(),
+        get: (group) => others?.get(group),
+        elsewhere: (group, timeoutMs) =>
+          others?.backupElsewhere(group, timeoutMs) ?? Promise.reject(groupNotFound(group)),
+      },
+      deadlineMs,
+    );
+  }
+
+  private ledgerGroups(): readonly [GroupRuntime, ...GroupRuntime[]] {
+    const { first, partitionCount } = this.state.running();
+    return [first, ...Array.from({ length: partitionCount - 1 }, (_, i) => this.state.openPartition(i + 1))];
+  }
+
+  private statusOf(group: GroupRuntime, { stateHash }: StatusOptions): GroupStatusView {
+    const { replica, machine, snapshot, snapshotIndex } = group;
+    const core = replica.status();
+    return {
+      group: group.id,
+      role: core.role === 'preCandidate' ? 'candidate' : core.role,
+      term: core.term,
+      leader: replica.leaderId === '' ? '' : (this.state.parts?.cluster.nameOf(replica.leaderId) ?? ''),
+      firstIndex: core.firstIndex,
+      lastIndex: core.lastIndex,
+      commitIndex: core.commit,
+      appliedIndex: replica.appliedIndex,
+      snapshotIndex,
+      snapshot,
+      nextOffset: machine.nextOffset,
+      rulesVersion: machine.rulesVersion,
+      rulesKnown: machine.rules.newest,
+      ...(stateHash === true && { stateHash: machine.hash() }),
+    };
+  }
+}

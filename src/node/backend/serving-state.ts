@@ -1,0 +1,200 @@
+import { groupNotFound, NodeError } from '../../errors/node-error';
+import type { ChangeSignal } from '../../group/change-signal';
+import type { GroupRuntime } from '../../group/group-runtime';
+import { LocalGroup, type ServingGroup } from '../../group/local-group';
+import type { GroupPort, NodeInfo, Readiness } from '../../group/node-port';
+import type { LedgerReader } from '../../ledger/reader';
+import type { PartitionSource } from '../../partitions/partition-set';
+import type { ConsumerCoordinator } from '../../streams/consumer-coordinator';
+import { FIRST_GROUP } from '../data/data-directory';
+import type { NodeGroups } from '../groups/node-groups';
+import type { ClusterView } from '../membership/cluster-view';
+
+/** The parts that a node has once it belongs to a cluster and has opened group 0. */
+export interface MemberParts {
+  readonly first: GroupRuntime;
+  /** The groups other than group 0. */
+  readonly others?: Pick<NodeGroups, 'all' | 'get' | 'elsewhere' | 'backupElsewhere' | 'wake'> | undefined;
+  readonly partitionCount: number;
+  readonly cluster: ClusterView;
+  readonly consumers: Pick<ConsumerCoordinator, 'join' | 'change'>;
+}
+
+export interface ServingStateOptions {
+  readonly info: () => NodeInfo;
+  /** Returns undefined until the node belongs to a cluster. The APIs listen before that, and explain why they refuse. */
+  readonly parts: () => MemberParts | undefined;
+  /** The state that readers see before a group is open. */
+  readonly emptyReader: LedgerReader;
+}
+
+const LEADER_POLL_INTERVAL_MS = 20;
+const LEARN_COMMIT_TIMEOUT_MS = 2_000;
+
+/** Knows whether the node is starting, serving or stopping, and hands out its groups only while it is serving. */
+export class ServingState implements PartitionSource {
+  private readonly localPorts = new Map<number, LocalGroup>();
+  private isOpen = false;
+  private isStopping = false;
+  /**
+   * The state in which this node first applied everything that was committed. The reference is weak, because a snapshot
+   * may replace the state.
+   */
+  private caughtUpState: WeakRef<LedgerReader> | undefined;
+
+  constructor(private readonly options: ServingStateOptions) {}
+
+  get parts(): MemberParts | undefined {
+    return this.options.parts();
+  }
+
+  get info(): NodeInfo {
+    return this.options.info();
+  }
+
+  get clusterId(): string {
+    return this.info.clusterId;
+  }
+
+  get partitionCount(): number {
+    return this.parts?.partitionCount ?? 1;
+  }
+
+  /** Starts accepting reads and writes. */
+  startServing(): void {
+    this.isOpen = true;
+    void this.catchUp(this.running().first.leaderSignal);
+  }
+
+  /** Starts rejecting new calls. Pending calls are completed by the parts as they stop. */
+  beginStop(): void {
+    this.isStopping = true;
+    this.parts?.first.appliedSignal.notify();
+    this.parts?.others?.wake();
+  }
+
+  /** Returns the parts of the node. Throws a NodeError if the node is not currently serving calls. */
+  running(): MemberParts {
+    if (this.isStopping) throw stoppingError();
+    const { parts } = this;
+    if (!parts || !this.isOpen) {
+      const why = parts ? 'is starting' : 'does not belong to a cluster yet';
+      throw notReadyError(`This node ${why}; ask another one, or try again.`);
+    }
+    parts.first.quarantine.assertNotQuarantined();
+    return parts;
+  }
+
+  /** Returns a group if it is open on this node. */
+  runtime(group: number): GroupRuntime | undefined {
+    return group === FIRST_GROUP ? this.parts?.first : this.parts?.others?.get(group);
+  }
+
+  /** Like `runtime`, but throws a NodeError unless the node is serving and the partition is open. */
+  openPartition(partition: number): GroupRuntime {
+    this.running();
+    const group = this.runtime(partition);
+    if (group) return group;
+    throw notReadyError(
+      `Partition ${partition} of the ledger is not open on this node yet; try again, or ask another one.`,
+    );
+  }
+
+  reader(group: number): LedgerReader {
+    return this.runtime(group)?.machine.reader ?? this.options.emptyReader;
+  }
+
+  /** Returns a partition of the ledger or of a stream. Throws a NodeError if it does not exist or is not available. */
+  port(group: number): GroupPort {
+    if (group === FIRST_GROUP) return this.partitionPort(group);
+    const { first, others, partitionCount } = this.running();
+    // A partition of the ledger exists even if this node has not replayed the catalog that far.
+    if (group < partitionCount) return this.partitionPort(this.openPartition(group).id);
+    if (!others || !first.machine.reader.catalog.group(group)) throw groupNotFound(group);
+    return others.get(group) ? this.localPort(group) : others.elsewhere(group);
+  }
+
+  /** Whether this node has caught up with group 0 since it started, and since a snapshot last replaced its state. */
+  hasCaughtUp(): boolean {
+    return this.caughtUpState?.deref() === this.reader(FIRST_GROUP);
+  }
+
+  /** The term in which this node leads group 0, or 0 if it does not. */
+  leaderTerm(): number {
+    const replica = this.parts?.first.replica;
+    return replica?.isLeader === true ? replica.term : 0;
+  }
+
+  /** Returns whether the node can serve calls, with the reason. */
+  readiness(): Readiness {
+    const obstacle = this.obstacle();
+    if (obstacle !== undefined) return { ready: false, why: obstacle };
+    return {
+      ready: true,
+      why: 'a leader is known and what was committed at the start is applied',
+      ...(this.parts?.first.space.full && { warning: 'the disk is full: this node takes no writes while it leads' }),
+    };
+  }
+
+  private obstacle(): string | undefined {
+    const { parts } = this;
+    if (this.isStopping) return 'the node is stopping';
+    if (!parts) return 'the node does not belong to a cluster yet';
+    if (!this.isOpen) return 'the node is starting';
+    const { quarantine, replica } = parts.first;
+    if (quarantine.reason !== undefined) return quarantine.reason;
+    if (replica.leaderId === '') return 'no leader is known';
+    if (this.caughtUpState === undefined) return 'it is not known yet what is committed';
+    for (let partition = 1; partition < parts.partitionCount; partition++) {
+      const hasLeader = (this.runtime(partition)?.replica.leaderId ?? '') !== '';
+      const hasLedgers = [FIRST_GROUP, partition].every((group) => this.reader(group).ledgers().length > 0);
+      if (!hasLeader || !hasLedgers) return `partition ${partition} of the ledger is not open yet`;
+    }
+    return undefined;
+  }
+
+  private partitionPort(partition: number): LocalGroup {
+    let port = this.localPorts.get(partition);
+    if (!port) this.localPorts.set(partition, (port = this.localPort(partition)));
+    return port;
+  }
+
+  private localPort(group: number): LocalGroup {
+    const running = (): ServingGroup => {
+      this.running();
+      const runtime = this.runtime(group);
+      if (!runtime) throw notReadyError(`Group ${group} is no longer open on this node; try again.`);
+      runtime.quarantine.assertNotQuarantined();
+      return runtime;
+    };
+    const { emptyReader } = this.options;
+    return new LocalGroup({
+      group,
+      clusterId: () => this.clusterId,
+      running,
+      open: () => this.runtime(group),
+      emptyReader,
+    });
+  }
+
+  /** Makes a linearizable read, which reflects at least everything that was committed when the node started. */
+  private async catchUp(leaderSignal: Pick<ChangeSignal, 'next'>): Promise<void> {
+    while (!this.isStopping && this.caughtUpState === undefined) {
+      try {
+        await this.running().first.replica.linearizable(LEARN_COMMIT_TIMEOUT_MS);
+        this.caughtUpState = new WeakRef(this.reader(FIRST_GROUP));
+      } catch {
+        // There is no leader yet, which /readyz reports. Wait briefly to avoid a busy loop.
+        await leaderSignal.next(LEADER_POLL_INTERVAL_MS);
+      }
+    }
+  }
+}
+
+export function stoppingError(): NodeError {
+  return new NodeError('UNAVAILABLE', 'STOPPING', 'This node is stopping; ask another one.', { retryAfterMs: 1_000 });
+}
+
+function notReadyError(message: string): NodeError {
+  return new NodeError('UNAVAILABLE', 'NOT_READY', message, { retryAfterMs: 1_000 });
+}

@@ -1,0 +1,98 @@
+/**
+ * The ledger as the service layer sees it, however many partitions it has. Partition N is Raft group N.
+ *
+ * `deadlineMs` is the time that is left, in milliseconds. A method that takes longer rejects with a `NodeError`.
+ */
+import {
+  type DryRun,
+  type DryRunStart,
+  type GroupPort,
+  type ReadPort,
+  type RowsRequest,
+  type RowsResult,
+  type WatchPort,
+  type WriteTrace,
+} from '../group/node-port';
+import { type WriteTimes } from '../group/write-times';
+import { type Command } from '../ledger/commands/commands';
+import { type OutcomeRow } from '../ledger/commands/outcome-row';
+import { type ResultInfo } from '../ledger/commands/result-codes';
+import { type AsOf, type HistoryQuery, type HistoryResultOf } from '../ledger/history';
+
+export interface WriteOptions {
+  /** The authenticated subject of the caller; empty without authentication. */
+  readonly subject: string;
+  readonly deadlineMs: number;
+  readonly trace?: WriteTrace | undefined;
+  /** Called with the size of each encoded chunk before anything is written. It throws to refuse the write. */
+  readonly checkSize?: (bytes: number) => void;
+}
+
+/** The outcome of a command, or the reason why it was refused before it reached a log. */
+export type Outcome = OutcomeRow | ResultInfo;
+
+/** Result of submitting commands. */
+export interface CommandResults {
+  /** One outcome per command, in order. */
+  readonly outcomes: readonly Outcome[];
+  readonly token: string;
+  /** Offset of the last command in its partition's log; -1 if it has none. */
+  readonly offset: number;
+  /** Offset of the first command if all commands went to one partition; otherwise -1. */
+  readonly baseOffset: number;
+  /** Time of the last batch; 0 if nothing reached a log. */
+  readonly time: number;
+}
+
+/** Result of submitting packed rows. */
+export interface PackedResult extends Pick<CommandResults, 'token' | 'baseOffset' | 'time'> {
+  /** One outcome row per submitted row, in the same order. */
+  readonly outcomes: Buffer;
+}
+
+/** `reader`, `barrier` and `position` cover all partitions. The offset of a position refers to partition 0. */
+export interface Ledger extends ReadPort {
+  readonly partitionCount: number;
+  /** Histogram of write latencies, which the service layer records. */
+  readonly writeTimes: WriteTimes;
+
+  /** Returns the log and state of one partition. Throws a NodeError if it does not exist or is not available yet. */
+  partition(number: number): GroupPort;
+  /**
+   * Returns a port for reading the given accounts. It waits only for their partitions, and reports positions only in
+   * those. Each watch needs its own port.
+   * @param names normalized account names, at least one
+   */
+  ofAccounts(names: readonly string[]): WatchPort;
+  /** Returns a port for reading one partition. It also accepts consistency tokens that cover other partitions. */
+  readsOf(partition: number): ReadPort;
+
+  /** Commits each command in its partition. Commands whose payers are in the same partition are applied in order. */
+  submit(commands: readonly Command[], options: WriteOptions): Promise<CommandResults>;
+  /** Like `submit`, for packed rows whose format has already been validated. */
+  submitRows(rows: Buffer, options: WriteOptions): Promise<PackedResult>;
+
+  /**
+   * Temporarily applies transfers and new accounts to this node's state, within one turn of the event loop. While
+   * `inspect` runs, `reader` shows the resulting state. Afterwards the commands are rolled back.
+   */
+  dryRun<T>(commands: readonly Command[], inspect: (outcomes: readonly Outcome[]) => T): T;
+  /**
+   * Starts a dry run on a copy of the state, for more commands than `dryRun` accepts. Rejects with RESOURCE_EXHAUSTED
+   * if one is already in progress.
+   */
+  beginDryRun(request: DryRunStart): Promise<DryRun>;
+
+  /**
+   * Runs a history query against the projection of one partition, once that has reached `needs`. Account handles are
+   * local to the partition. Rejects if there is no projection.
+   */
+  history<Q extends HistoryQuery>(
+    partition: number,
+    question: Q,
+    needs: AsOf,
+    deadlineMs: number,
+  ): Promise<HistoryResultOf<Q>>;
+  /** Queries the projection, once it has reached the consistency token. With an empty token, it does not wait. */
+  readRows(request: RowsRequest, token: string, deadlineMs: number): Promise<RowsResult>;
+}

@@ -1,0 +1,96 @@
+import { decodePositions, encodePositions, tokenInvalid } from '../group/consistency-token';
+import { type Consistency, type GroupPort, type GroupPosition } from '../group/node-port';
+import { type LedgerReader } from '../ledger/reader';
+import { PartitionedReader } from './ledger-reader';
+
+/** How a node reaches the partitions of the ledger. */
+export interface PartitionSource {
+  /** The number of partitions. It is 1 until the node belongs to a cluster. */
+  readonly partitionCount: number;
+  readonly clusterId: string;
+  /** Returns a partition, which need not be on this node. Throws a NodeError if it is not available. */
+  port(partition: number): GroupPort;
+  /** Returns this node's applied state of a partition, or an empty state if the partition is not open here. */
+  reader(partition: number): LedgerReader;
+}
+
+/** The partitions of a ledger, with the positions and consistency tokens that span them. */
+export class PartitionSet {
+  /** A view of all partitions in which account handles are global. */
+  readonly combinedReader: PartitionedReader;
+
+  constructor(private readonly source: PartitionSource) {
+    this.combinedReader = new PartitionedReader(source);
+  }
+
+  get count(): number {
+    return this.source.partitionCount;
+  }
+
+  get all(): readonly number[] {
+    return Array.from({ length: this.count }, (_, partition) => partition);
+  }
+
+  /** The state of the whole ledger. A single partition is read directly, because its handles are already global. */
+  get wholeReader(): LedgerReader {
+    return this.count === 1 ? this.source.reader(0) : this.combinedReader;
+  }
+
+  port(partition: number): GroupPort {
+    return this.source.port(partition);
+  }
+
+  reader(partition: number): LedgerReader {
+    return this.source.reader(partition);
+  }
+
+  appliedPositions(): readonly GroupPosition[] {
+    return this.all.map((group) => ({ group, index: this.port(group).position().appliedIndex }));
+  }
+
+  /** Returns a consistency token that covers all the positions, of which there is at least one. */
+  tokenOf(positions: readonly GroupPosition[]): string {
+    const [first] = positions;
+    if (first && positions.length === 1) return this.port(first.group).tokenFor(first.index);
+    const newest = new Map<number, number>();
+    for (const { group, index } of positions) newest.set(group, Math.max(index, newest.get(group) ?? 0));
+    const merged = Array.from(newest, ([group, index]) => ({ group, index }));
+    return encodePositions(this.source.clusterId, merged);
+  }
+
+  /** Waits until these partitions are recent enough. A token imposes no wait on a partition that it does not cover. */
+  async barrier(partitions: readonly number[], consistency: Consistency, deadlineMs: number): Promise<void> {
+    if (this.count === 1) return this.port(0).barrier(consistency, deadlineMs);
+    const ports = partitions.map((partition) => this.port(partition));
+    if (consistency.level === 'AT_LEAST') {
+      const positions = this.positionsIn(consistency.token).filter(({ group }) => partitions.includes(group));
+      return this.reach(positions, deadlineMs);
+    }
+    await Promise.all(ports.map((port) => port.barrier(consistency, deadlineMs)));
+  }
+
+  /** Waits until this node has applied everything that any partition has committed. */
+  catchUp(deadlineMs: number): Promise<void> {
+    return this.barrier(this.all, { level: 'LINEARIZABLE' }, deadlineMs);
+  }
+
+  /** Waits until this node has applied the logs up to these positions. */
+  async reach(positions: readonly GroupPosition[], deadlineMs: number): Promise<void> {
+    const waits = positions.map(async ({ group, index }) => {
+      const port = this.port(group);
+      await port.barrier({ level: 'AT_LEAST', token: port.tokenFor(index) }, deadlineMs);
+    });
+    await Promise.all(waits);
+  }
+
+  private positionsIn(token: string): readonly GroupPosition[] {
+    const positions = decodePositions(this.source.clusterId, token);
+    if (typeof positions === 'string') {
+      throw tokenInvalid('consistency.token', `The AT_LEAST read is impossible: ${positions}.`);
+    }
+    const foreign = positions.find(({ group }) => group >= this.count);
+    if (!foreign) return positions;
+    const message = `The token belongs to group ${foreign.group}, which is not a partition of the ledger.`;
+    throw tokenInvalid('consistency.token', message);
+  }
+}

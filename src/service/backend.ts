@@ -1,0 +1,66 @@
+/**
+ * What the service layer and the APIs need from a node. `src/node/backend` implements it.
+ *
+ * `deadlineMs` is the time that is left, in milliseconds. A method that takes longer rejects with a `NodeError`.
+ */
+import {
+  type ConsumerChange,
+  type ConsumerMembership,
+  type GroupPort,
+  type MemberView,
+  type NodeInfo,
+  type Readiness,
+  type RunningBackup,
+  type ServerView,
+  type StatusOptions,
+  type StatusView,
+} from '../group/node-port';
+import { type Ledger } from '../partitions/ledger';
+import { type TargetRules } from '../security/allowed-targets';
+
+/** The logs of streams and their named consumers. */
+export interface Streams {
+  /** The destinations that webhooks may send to; undefined if none is allowed. */
+  readonly webhookTargets: TargetRules | undefined;
+
+  /**
+   * Returns the group with this number, whether it is local or remote. Throws a NodeError (NOT_FOUND,
+   * `GROUP_NOT_FOUND`) if the cluster has no such group.
+   */
+  group(number: number): GroupPort;
+  /**
+   * Joins the named consumer as a new member.
+   * @param stream empty for the default stream
+   */
+  joinConsumer(consumer: string, stream: string, deadlineMs: number): Promise<ConsumerMembership>;
+  /** Rejects with CONSUMER_ACTIVE while the consumer has members. */
+  changeConsumer(change: ConsumerChange, deadlineMs: number): Promise<void>;
+}
+
+/** The members of the cluster, the condition of this node, and the operations of an operator. */
+export interface Cluster {
+  readonly info: NodeInfo;
+
+  servers(): readonly ServerView[];
+  members(): readonly MemberView[];
+  leaderName(): string | undefined;
+  status(options?: StatusOptions): StatusView;
+  readiness(): Readiness;
+  /** Prometheus text exposition format 0.0.4. */
+  metricsText(): Promise<string>;
+
+  /** Resolves to the name of the new leader. With an empty name, the leader chooses one. */
+  transferLeadership(name: string, deadlineMs: number): Promise<string>;
+  addMember(name: string, deadlineMs: number): Promise<void>;
+  removeMember(name: string, deadlineMs: number): Promise<void>;
+  /** Takes a snapshot of every partition of the ledger. Resolves to the index of the one of partition 0. */
+  takeSnapshot(): Promise<number>;
+  /** Begins a backup, which includes everything that was acknowledged before the call. */
+  backup(deadlineMs: number): Promise<RunningBackup>;
+}
+
+export interface Backend {
+  readonly ledger: Ledger;
+  readonly streams: Streams;
+  readonly cluster: Cluster;
+}
