@@ -38,6 +38,7 @@ import {
   type Value,
 } from './types';
 import { type ListWebhooksOptions, type RotateSecretOptions, type WebhookOptions } from './streams/webhook-calls';
+import { attributesByKey } from '../ledger/commands/transfer-attributes';
 
 const MAX_U64 = 0xffff_ffff_ffff_ffffn;
 const MAX_U128 = 1n << 128n;
@@ -151,8 +152,7 @@ const TRANSFER_FIELDS: Fields<TransferInput> = {
   timeoutMs: wholeNumber,
   balancing: flag,
   reverses: shortText,
-  effectiveTime: time,
-  importedTime: time,
+  ...attributesByKey(() => time),
 };
 const TRANSFER_SHAPE_OPTIONS = {
   hints: TRANSFER_FIELD_HINTS,

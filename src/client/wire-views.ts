@@ -26,6 +26,7 @@ import {
   type TransferPage,
   type TransferView,
 } from './types';
+import { attributesByKey, attributesByName } from '../ledger/commands/transfer-attributes';
 
 export type ConsistencyOut = Partial<wire.Consistency<Int64>>;
 
@@ -118,8 +119,7 @@ export function transferOut(id: string, transfer: TransferInput, group: string):
     timeout_ms: String(transfer.timeoutMs ?? 0),
     balancing: transfer.balancing ?? false,
     reverses: transfer.reverses ?? '',
-    effective_time: String(transfer.effectiveTime ?? 0),
-    imported_time: String(transfer.importedTime ?? 0),
+    ...attributesByName(({ key }) => String(transfer[key] ?? 0)),
   };
 }
 
@@ -221,8 +221,7 @@ export function transferView(transfer: wire.TransferView | null): TransferView {
     reversedBy: t.reversed_by,
     timeoutMs: Number(t.timeout_ms),
     transaction: t.group,
-    effectiveTime: Number(t.effective_time),
-    importedTime: Number(t.imported_time),
+    ...attributesByKey(({ name }) => Number(t[name])),
     hold: t.hold === null ? undefined : holdView(t.hold),
     ...(t.subject !== '' && { subject: t.subject }),
   };

@@ -22,6 +22,7 @@ import { ItemError } from '../../service/ledger/item-error';
 import { type Consistency } from '../../group/node-port';
 import { atLeast, type AccountState } from '../../service/ledger/reads';
 import { decidingMember, type TransactionSpan } from '../../service/ledger/transfer-batch';
+import { attributesByName } from '../../ledger/commands/transfer-attributes';
 
 export function decodeConsistency(message: ConsistencyMessage | null): Consistency {
   const level = message?.level ?? ConsistencyLevel.LINEARIZABLE;
@@ -151,8 +152,7 @@ export function transferOut(view: TransferView): TransferMessage<Int64> {
     pending_id: kind === 'reversal' ? '' : refersTo,
     reverses: kind === 'reversal' ? refersTo : '',
     timeout_ms: view.timeoutMs,
-    effective_time: view.effectiveTime ?? 0,
-    imported_time: view.importedTime ?? 0,
+    ...attributesByName(({ key }) => view[key] ?? 0),
     group: view.group ?? '',
     hold: hold === undefined ? null : holdOut(hold, ledger),
     reversed_by: [...view.reversedBy],

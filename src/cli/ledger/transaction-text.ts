@@ -5,6 +5,7 @@
 import { type TransactionInput, type TransferInput } from '../../client';
 import { parseJsonText } from '../../service/text/json-text';
 import { UsageError } from './terminal';
+import { attributesByName } from '../../ledger/commands/transfer-attributes';
 
 type JsonObject = Readonly<Record<string, unknown>>;
 
@@ -21,8 +22,7 @@ const STRING_FIELDS = {
 const NUMBER_FIELDS = {
   code: 'code',
   timeout_ms: 'timeoutMs',
-  effective_time: 'effectiveTime',
-  imported_time: 'importedTime',
+  ...attributesByName(({ key }) => key),
 } as const;
 const TRANSACTION_FIELDS: readonly string[] = ['id', 'transfers', 'dry_run'];
 const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;

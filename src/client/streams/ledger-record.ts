@@ -7,6 +7,7 @@ import { formatMinor, u128FromBytes } from '../../ledger/commands/amounts';
 import { formatUuid } from '../../ledger/commands/identifiers';
 import { resultName } from '../../ledger/commands/result-codes';
 import { publishedPackage } from '../../proto/load';
+import { TRANSFER_ATTRIBUTES } from '../../ledger/commands/transfer-attributes';
 
 type WireFields = Readonly<Record<string, unknown>>;
 
@@ -76,7 +77,8 @@ export interface LedgerRecord {
 
 /** Fields that are empty for a plain transfer, and are omitted when empty. */
 const OMITTED_WHEN_EMPTY = new Set([
-  ...['timeout_ms', 'pending_id', 'pending_text_id', 'reverses', 'reverses_text_id', 'effective_time', 'imported_time'],
+  ...['timeout_ms', 'pending_id', 'pending_text_id', 'reverses', 'reverses_text_id'],
+  ...TRANSFER_ATTRIBUTES.map(({ name }) => name),
   ...['group_id', 'group_text_id', 'group_index', 'group_size'],
 ]);
 const ID_FIELDS = new Set(['id', 'pending_id', 'reverses', 'group_id']);

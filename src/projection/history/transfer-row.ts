@@ -6,6 +6,7 @@ import { subjectOf } from '../schema/callers';
 import { remoteAccountNameSql } from '../schema/cross-transfers';
 import { formatAtScale, parseMinorUnits, parseSafeInteger } from './number-parsing';
 import { microsSql } from './sql-fragments';
+import { TRANSFER_ATTRIBUTES, withAttributes } from '../../ledger/commands/transfer-attributes';
 
 const MICROS_PER_MILLI = 1000;
 
@@ -16,10 +17,12 @@ function kindOf(row: string): string {
 
 export const KIND = kindOf('t');
 
+const ATTRIBUTE_COLUMNS = TRANSFER_ATTRIBUTES.map(({ name }) => `${microsSql(`t.${name}`)} AS ${name}`);
+
 /** The columns selected from `t` and {@link JOINS}. Anything after offset $6 is treated as if it had not happened. */
 export const COLUMNS = `
-       t.log_offset::text AS log_offset, ${microsSql('t.time')} AS time, ${microsSql('t.effective_time')} AS effective_time,
-       ${microsSql('t.imported_time')} AS imported_time, ${microsSql('t.expires_at')} AS expires_at, t.id, ${KIND} AS kind, t.result,
+       t.log_offset::text AS log_offset, ${microsSql('t.time')} AS time, ${ATTRIBUTE_COLUMNS.join(', ')},
+       ${microsSql('t.expires_at')} AS expires_at, t.id, ${KIND} AS kind, t.result,
        t.debit_account::text AS debit_handle, t.credit_account::text AS credit_handle,
        coalesce(${remoteAccountNameSql('t', 'debit')}, d.name) AS debit_account,
        coalesce(${remoteAccountNameSql('t', 'credit')}, c.name) AS credit_account,
@@ -55,9 +58,7 @@ export function transferOf(row: TextRow): PastTransfer {
   const timestamp = parseSafeInteger(row['time']);
   const scale = row['scale'] === null ? 0 : parseSafeInteger(row['scale']);
   const expiresAt = optionalInteger(row['expires_at']);
-  const effectiveTime = optionalInteger(row['effective_time']);
-  const importedTime = optionalInteger(row['imported_time']);
-  return {
+  const transfer: PastTransfer = {
     offset: parseSafeInteger(row['log_offset']),
     timestamp,
     id: text('id'),
@@ -76,13 +77,12 @@ export function transferOf(row: TextRow): PastTransfer {
     balancing: row['balancing'] === 'true',
     timeoutMs: expiresAt === undefined ? 0 : (expiresAt - timestamp) / MICROS_PER_MILLI,
     ...(row['refers_to'] !== null && { refersTo: text('refers_to') }),
-    ...(effectiveTime !== undefined && { effectiveTime }),
-    ...(importedTime !== undefined && { importedTime }),
     ...(row['group_id'] !== null && { group: text('group_id') }),
     ...(row['hold_number'] !== null && { hold: holdOf(row, scale) }),
     subject: text('subject'),
     reversedBy: row['reversed_by'] === null ? [] : (JSON.parse(text('reversed_by')) as string[]),
   };
+  return withAttributes(transfer, ({ name }) => optionalInteger(row[name]));
 }
 
 function holdOf(row: TextRow, scale: number): PastHold {

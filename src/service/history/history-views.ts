@@ -2,9 +2,10 @@
 import { type PastTransfer } from '../../ledger/history';
 import { type LedgerReader, type TransferView } from '../../ledger/reader';
 import { resultCodeByName } from '../../ledger/commands/result-codes';
+import { attributesByKey } from '../../ledger/commands/transfer-attributes';
 
 export function transferViewOf(past: PastTransfer, reader: LedgerReader): TransferView {
-  const { hold, ledger, metadata, moved, result, refersTo, effectiveTime, importedTime, group } = past;
+  const { hold, ledger, metadata, moved, result, refersTo, group } = past;
   const code = resultCodeByName(result);
   if (code === undefined) throw new Error(`The projection has a transfer with the unknown result "${result}".`);
   return {
@@ -15,8 +16,7 @@ export function transferViewOf(past: PastTransfer, reader: LedgerReader): Transf
     userData: BigInt(past.userData),
     metadata: Buffer.from(metadata, 'hex'),
     refersTo,
-    effectiveTime,
-    importedTime,
+    ...attributesByKey(({ key }) => past[key]),
     group,
     hold: hold && {
       number: hold.number,

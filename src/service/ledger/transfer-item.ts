@@ -16,6 +16,7 @@ import { MAX_TIMEOUT_MS } from '../../ledger/rules/transfer-validator';
 import { type Transfer, TransferKind } from '../../proto/ledger-v1';
 import { type AccountUse } from '../../security/permissions/write-authorization';
 import { ItemError, itemError } from './item-error';
+import { TRANSFER_ATTRIBUTES, withAttributes } from '../../ledger/commands/transfer-attributes';
 
 /** A transfer command that is not yet linked into its transaction, because linking needs the whole batch. */
 export type TransferItem = TransferCommand | ReferringCommand;
@@ -58,18 +59,16 @@ export interface TransferParts {
 }
 
 /** Builds the command from normalised parts, or returns the first validation error in the remaining fields. */
-export function commandFromParts(
-  item: Transfer,
-  { id, debit, credit, amount }: TransferParts,
-): TransferItem | ItemError {
+export function commandFromParts(item: Transfer, parts: TransferParts): TransferItem | ItemError {
   const kind = item.kind ?? TransferKind.PLAIN;
   const validationError =
-    validateKind(item, kind) ?? validateParties(debit, credit) ?? validateRemainingFields(item, kind);
-  if (validationError !== undefined) return validationError;
+    validateKind(item, kind) ?? validateParties(parts.debit, parts.credit) ?? validateRemainingFields(item, kind);
+  return validationError ?? withAttributes(validCommand(item, parts, kind), ({ name }) => numberOf(item[name]));
+}
+
+function validCommand(item: Transfer, { id, debit, credit, amount }: TransferParts, kind: number): TransferItem {
   const { ledger: code, code: number, metadata } = item;
   const userData = BigInt(item.user_data);
-  const effectiveTime = numberOf(item.effective_time);
-  const importedTime = numberOf(item.imported_time);
   // Written out twice because spreading the common fields costs more than the rest of this function.
   if (refersTo(item, kind)) {
     return {
@@ -84,8 +83,6 @@ export function commandFromParts(
       code: number,
       userData,
       metadata,
-      effectiveTime,
-      importedTime,
     };
   }
   if (debit === undefined || credit === undefined || amount === undefined) {
@@ -103,8 +100,6 @@ export function commandFromParts(
     metadata,
     flags: (kind === TransferKind.PENDING ? TransferFlag.PENDING : 0) | (item.balancing ? TransferFlag.BALANCING : 0),
     timeoutMs: numberOf(item.timeout_ms),
-    effectiveTime,
-    importedTime,
   };
 }
 
@@ -184,8 +179,8 @@ function validateRemainingFields(item: Transfer, kind: number): ItemError | unde
     return itemError('reverses_invalid', 'reverses');
   }
   if (item.ledger !== '' && !isLedgerCode(item.ledger)) return itemError('ledger_code_invalid', 'ledger');
-  for (const field of ['effective_time', 'imported_time'] as const) {
-    if (!isPlausibleMicros(Number(item[field] ?? '0'))) return itemError('time_invalid', field);
+  for (const { name } of TRANSFER_ATTRIBUTES) {
+    if (!isPlausibleMicros(Number(item[name] ?? '0'))) return itemError('time_invalid', name);
   }
   return item.metadata.length > METADATA_MAX_BYTES ? itemError('metadata_too_large', 'metadata') : undefined;
 }

@@ -16,6 +16,7 @@ import {
   transferInput,
   type TransferOptions,
 } from './transfers';
+import { TRANSFER_ATTRIBUTES } from '../../../ledger/commands/transfer-attributes';
 
 /**
  * An `--expires-in` value below this requires a unit, because a hold of less than a second is almost certainly a
@@ -142,8 +143,11 @@ function transferRows(transfer: TransferView): [string, Cell][] {
     ['metadata', transfer.metadata.toString('utf8')],
     ['offset', transfer.offset],
     ['time', timeText(transfer.timestamp)],
-    ['effective at', timeText(transfer.effectiveTime), transfer.effectiveTime !== 0],
-    ['imported time', timeText(transfer.importedTime), transfer.importedTime !== 0],
+    ...TRANSFER_ATTRIBUTES.map(({ label, key }): [string, Cell, boolean] => [
+      label,
+      timeText(transfer[key]),
+      transfer[key] !== 0,
+    ]),
   ];
   return rows.filter(([, , isShown = true]) => isShown).map(([name, value]) => [name, value]);
 }

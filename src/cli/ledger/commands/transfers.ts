@@ -15,17 +15,20 @@ import { type Cell, timeText } from '../output';
 import { oneOf, type Session } from '../session';
 import { Refused, UsageError } from '../terminal';
 import { balanceJson, balanceRows } from './accounts';
+import {
+  TRANSFER_ATTRIBUTES,
+  type TransferAttributes,
+  withAttributes,
+} from '../../../ledger/commands/transfer-attributes';
 
 export const TIME_BASES = ['posting', 'effective'] as const;
 
 /** Options shared by all kinds of transfers. */
-export interface CommonOptions {
+export interface CommonOptions extends TransferAttributes {
   readonly id?: string;
   readonly code?: number;
   readonly userData?: bigint;
   readonly metadata?: string;
-  readonly effectiveTime?: number;
-  readonly importedTime?: number;
   readonly dryRun?: boolean;
 }
 
@@ -63,21 +66,19 @@ export function basisOf(by: string): (typeof TIME_BASES)[number] {
 }
 
 export function addCommonOptions(command: Command): Command {
-  return command
+  command
     .option(
       '--id <id>',
       'a UUID, or another text of 1 to 64 bytes; each id moves money only once (default: a new UUID)',
     )
     .option('--code <number>', 'any 32-bit number', wholeNumber('--code', 0, 2 ** 32 - 1))
     .option('--user-data <number>', 'any 64-bit number', uint64('--user-data'))
-    .option('--metadata <text>', 'any text of at most 1,024 bytes')
-    .option('--effective-time <time>', 'when the transfer takes effect (default: now)', timeMicros('--effective-time'))
-    .option(
-      '--imported-time <time>',
-      'for imported history: when the transfer happened in the previous system',
-      timeMicros('--imported-time'),
-    )
-    .option('--dry-run', 'show the result and the resulting balances without changing anything', false);
+    .option('--metadata <text>', 'any text of at most 1,024 bytes');
+  for (const { name, help } of TRANSFER_ATTRIBUTES) {
+    const option = `--${name.replaceAll('_', '-')}`;
+    command.option(`${option} <time>`, help, timeMicros(option));
+  }
+  return command.option('--dry-run', 'show the result and the resulting balances without changing anything', false);
 }
 
 export function addTransferOptions(command: Command): Command {
@@ -87,15 +88,14 @@ export function addTransferOptions(command: Command): Command {
 }
 
 export function commonInput(options: CommonOptions): FollowingInput {
-  const { id, code, userData, metadata, effectiveTime, importedTime } = options;
-  return {
+  const { id, code, userData, metadata } = options;
+  const input = {
     ...(id === undefined ? {} : { id }),
     ...(code === undefined ? {} : { code }),
     ...(userData === undefined ? {} : { userData }),
     ...(metadata === undefined ? {} : { metadata: Buffer.from(metadata, 'utf8') }),
-    ...(effectiveTime === undefined ? {} : { effectiveTime }),
-    ...(importedTime === undefined ? {} : { importedTime }),
   };
+  return withAttributes(input, ({ key }) => options[key]);
 }
 
 export function transferInput(from: string, to: string, amount: string, options: TransferOptions): TransferInput {

@@ -1,6 +1,7 @@
 import { type AccountHandle, type LedgerClient, type PackableTransfer, type TransferInput } from '../../../client';
 import { MAX_MINOR } from '../../../ledger/commands/amounts';
 import { NAME_MAX_BYTES, normaliseId } from '../../../ledger/commands/identifiers';
+import { TRANSFER_ATTRIBUTES } from '../../../ledger/commands/transfer-attributes';
 
 /** Maximum number of cached account handles, and the number of names per lookup call. */
 const MAX_NAMES = 200_000;
@@ -72,8 +73,9 @@ export class PackableRows {
 
 /** Returns whether the transfer uses only fields that a packed row can hold. */
 function fitsPackedRow(transfer: TransferInput): boolean {
-  const { kind = 'plain', pendingId, timeoutMs, reverses, metadata, effectiveTime, importedTime } = transfer;
-  const rest = pendingId ?? timeoutMs ?? reverses ?? metadata ?? effectiveTime ?? importedTime;
+  const { kind = 'plain', pendingId, timeoutMs, reverses, metadata } = transfer;
+  const rest = pendingId ?? timeoutMs ?? reverses ?? metadata;
+  if (TRANSFER_ATTRIBUTES.some(({ key }) => transfer[key] !== undefined)) return false;
   // Looking up an oversized name would fail the whole import. As a message, only its own row is refused.
   const hasShortNames = [transfer.debitAccount, transfer.creditAccount].every(
     (name = '') => name.length <= NAME_MAX_BYTES,

@@ -2,6 +2,7 @@
 import { readTime } from '../../../service/text/time-text';
 import { type Columns, RowError, text, type ValueReader, trimmedText } from './row-values';
 import { type TableOptions } from './formats/table-options';
+import { TRANSFER_ATTRIBUTES } from '../../../ledger/commands/transfer-attributes';
 
 export type ImportKind = 'accounts' | 'transfers';
 
@@ -69,7 +70,6 @@ const SHARED_COLUMNS = [
   ['user_data', ['userData', uint64]],
   ['metadata', ['metadata', base64]],
   ['metadata_text', ['metadata', (value: unknown) => Buffer.from(text(value), 'utf8')]],
-  ['imported_time', ['importedTime', time]],
 ] as const;
 
 export const TRANSFER_COLUMNS: Columns = new Map<string, readonly [string, ValueReader]>([
@@ -87,8 +87,8 @@ export const TRANSFER_COLUMNS: Columns = new Map<string, readonly [string, Value
   ['reverses', ['reverses', trimmedText]],
   ['transaction', ['transaction', trimmedText]],
   ['code', ['code', code]],
-  ['effective_time', ['effectiveTime', time]],
   ...SHARED_COLUMNS,
+  ...TRANSFER_ATTRIBUTES.map(({ name, key }) => [name, [key, time]] as const),
 ]);
 
 export const ACCOUNT_COLUMNS: Columns = new Map<string, readonly [string, ValueReader]>([
@@ -98,6 +98,7 @@ export const ACCOUNT_COLUMNS: Columns = new Map<string, readonly [string, ValueR
   // An empty value already means that there is no upper limit, so `none` needs no special handling.
   ['max_balance', ['maxBalance', text]],
   ...SHARED_COLUMNS,
+  ['imported_time', ['importedTime', time]],
 ]);
 
 /**

@@ -1,0 +1,64 @@
+/**
+ * The attributes of a transfer: optional values that the ledger stores and returns unchanged. Each is a time in
+ * microseconds since the Unix epoch, where 0 means that it is absent. The code that validates, copies, imports and
+ * prints transfers loops over this list instead of naming the attributes. Packed rows cannot have attributes.
+ */
+export const TRANSFER_ATTRIBUTES = [
+  {
+    key: 'effectiveTime',
+    name: 'effective_time',
+    label: 'effective at',
+    help: 'when the transfer takes effect (default: now)',
+  },
+  {
+    key: 'importedTime',
+    name: 'imported_time',
+    label: 'imported time',
+    help: 'for imported history: when the transfer happened in the previous system',
+  },
+] as const satisfies readonly AttributeDefinition[];
+
+interface AttributeDefinition {
+  /** The name in TypeScript objects. */
+  readonly key: string;
+  /** The name in protos, JSON, CSV and SQL. With hyphens, it is also the option of the `ledger` command. */
+  readonly name: string;
+  /** The row's title in `ledger lookup`. */
+  readonly label: string;
+  /** The description of the option in `--help`. */
+  readonly help: string;
+}
+
+export type TransferAttribute = (typeof TRANSFER_ATTRIBUTES)[number];
+export type AttributeKey = TransferAttribute['key'];
+export type AttributeName = TransferAttribute['name'];
+
+/** The attributes that a transfer has. */
+export type TransferAttributes = { readonly [Key in AttributeKey]?: number };
+
+/** Returns an object with a value for each attribute, under its TypeScript name. */
+export function attributesByKey<V>(valueOf: (attribute: TransferAttribute) => V): Record<AttributeKey, V> {
+  const values = {} as Record<AttributeKey, V>;
+  for (const attribute of TRANSFER_ATTRIBUTES) values[attribute.key] = valueOf(attribute);
+  return values;
+}
+
+/** Returns an object with a value for each attribute, under its name in protos, JSON, CSV and SQL. */
+export function attributesByName<V>(valueOf: (attribute: TransferAttribute) => V): Record<AttributeName, V> {
+  const values = {} as Record<AttributeName, V>;
+  for (const attribute of TRANSFER_ATTRIBUTES) values[attribute.name] = valueOf(attribute);
+  return values;
+}
+
+/** Sets the attributes whose value is neither undefined nor 0 on `target`, and returns `target`. */
+export function withAttributes<T extends object>(
+  target: T,
+  valueOf: (attribute: TransferAttribute) => number | undefined,
+): T & TransferAttributes {
+  const values: { [Key in AttributeKey]?: number } = target;
+  for (const attribute of TRANSFER_ATTRIBUTES) {
+    const value = valueOf(attribute);
+    if (value !== undefined && value !== 0) values[attribute.key] = value;
+  }
+  return target;
+}
