@@ -1,12 +1,80 @@
-/** The messages of proto/cluster/v1/cluster.proto as proto-loader decodes them. See log-v1.ts for 64-bit integers. */
-import { type MethodDefinition, type ServiceDefinition } from '@grpc/grpc-js';
-import { type Int64 } from './log-v1';
+// Generated from proto/cluster/v1 by `npm run generate`. Do not edit.
+//
+// `X` is a received message, in which every field has a value, except that an absent `optional` field is undefined and
+// an absent message is null. `X<Int64>` is such a complete message to send. `XOut` is a message to send in which any
+// field may be omitted.
+import type { MethodDefinition, ServiceDefinition } from '@grpc/grpc-js';
+import type { MessageTypeDefinition } from '@grpc/proto-loader';
 
-export interface StatusRequest {
-  state_hash: boolean;
+/** A 64-bit integer in a message to send. It is received as a decimal string. */
+export type Int64 = string | number;
+
+export interface AccessKey<N = string> {
+  name: string;
+  created_at: N;
+  created_by: string;
 }
 
-/** `N` is the type of 64-bit integers: `string` in received messages, and `Int64` in messages to send. */
+export interface AccessKeyOut {
+  name?: string;
+  created_at?: Int64;
+  created_by?: string;
+}
+
+export interface AddMemberRequest {
+  node_name: string;
+}
+
+export interface AddMemberRequestOut {
+  node_name?: string;
+}
+
+export type AddMemberResponse = object;
+
+export type AddMemberResponseOut = object;
+
+export interface BackupChunk<N = string> {
+  data: Buffer;
+  expected_bytes: N;
+}
+
+export interface BackupChunkOut {
+  data?: Buffer;
+  expected_bytes?: Int64;
+}
+
+export type BackupRequest = object;
+
+export type BackupRequestOut = object;
+
+export interface CreateAccessKeyRequest {
+  name: string;
+}
+
+export interface CreateAccessKeyRequestOut {
+  name?: string;
+}
+
+export interface CreateAccessKeyResponse {
+  key: string;
+}
+
+export interface CreateAccessKeyResponseOut {
+  key?: string;
+}
+
+export type GetPolicyRequest = object;
+
+export type GetPolicyRequestOut = object;
+
+export interface GetPolicyResponse {
+  policy: string;
+}
+
+export interface GetPolicyResponseOut {
+  policy?: string;
+}
+
 export interface GroupStatus<N = string> {
   group: number;
   role: string;
@@ -23,6 +91,158 @@ export interface GroupStatus<N = string> {
   rules_known: number;
 }
 
+export interface GroupStatusOut {
+  group?: number;
+  role?: string;
+  term?: Int64;
+  leader?: string;
+  first_index?: Int64;
+  last_index?: Int64;
+  commit_index?: Int64;
+  applied_index?: Int64;
+  snapshot_index?: Int64;
+  next_offset?: Int64;
+  state_hash?: string;
+  rules_version?: number;
+  rules_known?: number;
+}
+
+export type ListAccessKeysRequest = object;
+
+export type ListAccessKeysRequestOut = object;
+
+export interface ListAccessKeysResponse<N = string> {
+  keys: AccessKey<N>[];
+}
+
+export interface ListAccessKeysResponseOut {
+  keys?: AccessKeyOut[];
+}
+
+export interface Member {
+  name: string;
+  node_id: string;
+  rpc_addr: string;
+  gossip_addr: string;
+  suffrage: string;
+  liveness: string;
+  is_leader: boolean;
+}
+
+export interface MemberOut {
+  name?: string;
+  node_id?: string;
+  rpc_addr?: string;
+  gossip_addr?: string;
+  suffrage?: string;
+  liveness?: string;
+  is_leader?: boolean;
+}
+
+export type MembersRequest = object;
+
+export type MembersRequestOut = object;
+
+export interface MembersResponse {
+  members: Member[];
+}
+
+export interface MembersResponseOut {
+  members?: MemberOut[];
+}
+
+export interface RemoveMemberRequest {
+  node_name: string;
+}
+
+export interface RemoveMemberRequestOut {
+  node_name?: string;
+}
+
+export type RemoveMemberResponse = object;
+
+export type RemoveMemberResponseOut = object;
+
+export interface RevokeAccessKeyRequest {
+  name: string;
+}
+
+export interface RevokeAccessKeyRequestOut {
+  name?: string;
+}
+
+export type RevokeAccessKeyResponse = object;
+
+export type RevokeAccessKeyResponseOut = object;
+
+export interface SetPolicyRequest {
+  policy: string;
+}
+
+export interface SetPolicyRequestOut {
+  policy?: string;
+}
+
+export type SetPolicyResponse = object;
+
+export type SetPolicyResponseOut = object;
+
+export interface SqlRequest {
+  statement: string;
+  max_rows: number;
+  token: string;
+  parameters: SqlValue[];
+}
+
+export interface SqlRequestOut {
+  statement?: string;
+  max_rows?: number;
+  token?: string;
+  parameters?: SqlValueOut[];
+}
+
+export interface SqlResponse<N = string> {
+  columns: string[];
+  rows: SqlRow[];
+  truncated: boolean;
+  offset: N;
+  offsets: N[];
+}
+
+export interface SqlResponseOut {
+  columns?: string[];
+  rows?: SqlRowOut[];
+  truncated?: boolean;
+  offset?: Int64;
+  offsets?: Int64[];
+}
+
+export interface SqlRow {
+  values: SqlValue[];
+}
+
+export interface SqlRowOut {
+  values?: SqlValueOut[];
+}
+
+export interface SqlValue {
+  is_null: boolean;
+  text: string;
+}
+
+export interface SqlValueOut {
+  is_null?: boolean;
+  text?: string;
+}
+
+export interface StatusRequest {
+  state_hash: boolean;
+}
+
+export interface StatusRequestOut {
+  state_hash?: boolean;
+}
+
 export interface StatusResponse<N = string> {
   cluster_id: string;
   node_name: string;
@@ -36,92 +256,93 @@ export interface StatusResponse<N = string> {
   public_key: Buffer;
 }
 
-export interface Member {
-  name: string;
-  node_id: string;
-  rpc_addr: string;
-  gossip_addr: string;
-  suffrage: string;
-  liveness: string;
-  is_leader: boolean;
+export interface StatusResponseOut {
+  cluster_id?: string;
+  node_name?: string;
+  node_id?: string;
+  version?: string;
+  groups?: GroupStatusOut[];
+  projection_lag_records?: Int64;
+  projection?: string;
+  disk_full?: boolean;
+  disk_free_bytes?: Int64;
+  public_key?: Buffer;
 }
 
-export interface MembersResponse {
-  members: Member[];
+export type TakeSnapshotRequest = object;
+
+export type TakeSnapshotRequestOut = object;
+
+export interface TakeSnapshotResponse<N = string> {
+  index: N;
 }
 
-/** The request of TransferLeadership, AddMember and RemoveMember. */
-export interface NodeNameRequest {
+export interface TakeSnapshotResponseOut {
+  index?: Int64;
+}
+
+export interface TransferLeadershipRequest {
   node_name: string;
+}
+
+export interface TransferLeadershipRequestOut {
+  node_name?: string;
 }
 
 export interface TransferLeadershipResponse {
   leader: string;
 }
 
-export interface TakeSnapshotResponse<N = string> {
-  index: N;
+export interface TransferLeadershipResponseOut {
+  leader?: string;
 }
 
-export interface BackupChunk<N = string> {
-  data: Buffer;
-  expected_bytes: N;
-}
-
-export interface SqlRequest {
-  statement: string;
-  max_rows: number;
-  token: string;
-  parameters: SqlValue[];
-}
-
-export interface SqlValue {
-  is_null: boolean;
-  text: string;
-}
-
-export interface SqlResponse<N = string> {
-  columns: string[];
-  rows: { values: SqlValue[] }[];
-  truncated: boolean;
-  offset: N;
-  offsets: N[];
-}
-
-export interface AccessKeyRequest {
-  name: string;
-}
-
-export interface CreateAccessKeyResponse {
-  key: string;
-}
-
-export interface ListAccessKeysResponse<N = string> {
-  keys: { name: string; created_at: N; created_by: string }[];
-}
-
-export interface PolicyMessage {
-  policy: string;
-}
-
-/** The service from the client's point of view, with the request and response type of each method. */
 export interface ClusterDefinition extends ServiceDefinition {
-  Status: MethodDefinition<Partial<StatusRequest>, StatusResponse>;
-  Members: MethodDefinition<object, MembersResponse>;
-  TransferLeadership: MethodDefinition<NodeNameRequest, TransferLeadershipResponse>;
-  AddMember: MethodDefinition<NodeNameRequest, object>;
-  RemoveMember: MethodDefinition<NodeNameRequest, object>;
-  TakeSnapshot: MethodDefinition<object, TakeSnapshotResponse>;
-  Backup: MethodDefinition<object, BackupChunk>;
-  Sql: MethodDefinition<SqlRequest, SqlResponse>;
-  CreateAccessKey: MethodDefinition<AccessKeyRequest, CreateAccessKeyResponse>;
-  ListAccessKeys: MethodDefinition<object, ListAccessKeysResponse>;
-  RevokeAccessKey: MethodDefinition<AccessKeyRequest, object>;
-  GetPolicy: MethodDefinition<object, PolicyMessage>;
-  SetPolicy: MethodDefinition<PolicyMessage, object>;
+  AddMember: MethodDefinition<AddMemberRequestOut, AddMemberResponse>;
+  Backup: MethodDefinition<BackupRequestOut, BackupChunk>;
+  CreateAccessKey: MethodDefinition<CreateAccessKeyRequestOut, CreateAccessKeyResponse>;
+  GetPolicy: MethodDefinition<GetPolicyRequestOut, GetPolicyResponse>;
+  ListAccessKeys: MethodDefinition<ListAccessKeysRequestOut, ListAccessKeysResponse>;
+  Members: MethodDefinition<MembersRequestOut, MembersResponse>;
+  RemoveMember: MethodDefinition<RemoveMemberRequestOut, RemoveMemberResponse>;
+  RevokeAccessKey: MethodDefinition<RevokeAccessKeyRequestOut, RevokeAccessKeyResponse>;
+  SetPolicy: MethodDefinition<SetPolicyRequestOut, SetPolicyResponse>;
+  Sql: MethodDefinition<SqlRequestOut, SqlResponse>;
+  Status: MethodDefinition<StatusRequestOut, StatusResponse>;
+  TakeSnapshot: MethodDefinition<TakeSnapshotRequestOut, TakeSnapshotResponse>;
+  TransferLeadership: MethodDefinition<TransferLeadershipRequestOut, TransferLeadershipResponse>;
 }
 
-export type StatusResponseOut = StatusResponse<Int64>;
-export type TakeSnapshotResponseOut = TakeSnapshotResponse<Int64>;
-export type SqlResponseOut = SqlResponse<Int64>;
-export type BackupChunkOut = BackupChunk<Int64>;
+export interface Messages {
+  'cluster.v1.AccessKey': MessageTypeDefinition<AccessKeyOut, AccessKey>;
+  'cluster.v1.AddMemberRequest': MessageTypeDefinition<AddMemberRequestOut, AddMemberRequest>;
+  'cluster.v1.AddMemberResponse': MessageTypeDefinition<AddMemberResponseOut, AddMemberResponse>;
+  'cluster.v1.BackupChunk': MessageTypeDefinition<BackupChunkOut, BackupChunk>;
+  'cluster.v1.BackupRequest': MessageTypeDefinition<BackupRequestOut, BackupRequest>;
+  'cluster.v1.CreateAccessKeyRequest': MessageTypeDefinition<CreateAccessKeyRequestOut, CreateAccessKeyRequest>;
+  'cluster.v1.CreateAccessKeyResponse': MessageTypeDefinition<CreateAccessKeyResponseOut, CreateAccessKeyResponse>;
+  'cluster.v1.GetPolicyRequest': MessageTypeDefinition<GetPolicyRequestOut, GetPolicyRequest>;
+  'cluster.v1.GetPolicyResponse': MessageTypeDefinition<GetPolicyResponseOut, GetPolicyResponse>;
+  'cluster.v1.GroupStatus': MessageTypeDefinition<GroupStatusOut, GroupStatus>;
+  'cluster.v1.ListAccessKeysRequest': MessageTypeDefinition<ListAccessKeysRequestOut, ListAccessKeysRequest>;
+  'cluster.v1.ListAccessKeysResponse': MessageTypeDefinition<ListAccessKeysResponseOut, ListAccessKeysResponse>;
+  'cluster.v1.Member': MessageTypeDefinition<MemberOut, Member>;
+  'cluster.v1.MembersRequest': MessageTypeDefinition<MembersRequestOut, MembersRequest>;
+  'cluster.v1.MembersResponse': MessageTypeDefinition<MembersResponseOut, MembersResponse>;
+  'cluster.v1.RemoveMemberRequest': MessageTypeDefinition<RemoveMemberRequestOut, RemoveMemberRequest>;
+  'cluster.v1.RemoveMemberResponse': MessageTypeDefinition<RemoveMemberResponseOut, RemoveMemberResponse>;
+  'cluster.v1.RevokeAccessKeyRequest': MessageTypeDefinition<RevokeAccessKeyRequestOut, RevokeAccessKeyRequest>;
+  'cluster.v1.RevokeAccessKeyResponse': MessageTypeDefinition<RevokeAccessKeyResponseOut, RevokeAccessKeyResponse>;
+  'cluster.v1.SetPolicyRequest': MessageTypeDefinition<SetPolicyRequestOut, SetPolicyRequest>;
+  'cluster.v1.SetPolicyResponse': MessageTypeDefinition<SetPolicyResponseOut, SetPolicyResponse>;
+  'cluster.v1.SqlRequest': MessageTypeDefinition<SqlRequestOut, SqlRequest>;
+  'cluster.v1.SqlResponse': MessageTypeDefinition<SqlResponseOut, SqlResponse>;
+  'cluster.v1.SqlRow': MessageTypeDefinition<SqlRowOut, SqlRow>;
+  'cluster.v1.SqlValue': MessageTypeDefinition<SqlValueOut, SqlValue>;
+  'cluster.v1.StatusRequest': MessageTypeDefinition<StatusRequestOut, StatusRequest>;
+  'cluster.v1.StatusResponse': MessageTypeDefinition<StatusResponseOut, StatusResponse>;
+  'cluster.v1.TakeSnapshotRequest': MessageTypeDefinition<TakeSnapshotRequestOut, TakeSnapshotRequest>;
+  'cluster.v1.TakeSnapshotResponse': MessageTypeDefinition<TakeSnapshotResponseOut, TakeSnapshotResponse>;
+  'cluster.v1.TransferLeadershipRequest': MessageTypeDefinition<TransferLeadershipRequestOut, TransferLeadershipRequest>;
+  'cluster.v1.TransferLeadershipResponse': MessageTypeDefinition<TransferLeadershipResponseOut, TransferLeadershipResponse>;
+}

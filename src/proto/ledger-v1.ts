@@ -1,102 +1,112 @@
-/**
- * The messages of proto/ledger/v1/ledger.proto as proto-loader decodes them. In generic messages, `N` is the type of
- * 64-bit integers: `string` in received messages, and `Int64` in messages to send. An absent `optional` field is
- * undefined, and an absent message is null.
- */
-import { type MethodDefinition, type ServiceDefinition } from '@grpc/grpc-js';
-import { type Balance, type Consistency, type ItemResult, type ReadPosition } from './ledger-v1-responses';
-import {
-  type BatchError,
-  type CreateTransfersResponse,
-  type GroupResult,
-  type GetTransferRequest,
-  type GetTransferResponse,
-  type SubmitBatchResponse,
-  type Transfer,
-  type TransferResult,
-} from './ledger-v1-transfers';
-import {
-  type GetCheckpointResponse,
-  type GetConsistencyProofRequest,
-  type GetConsistencyProofResponse,
-  type GetHeadRequest,
-  type GetProofRequest,
-  type GetProofResponse,
-  type SignedHead,
-} from './ledger-v1-proofs';
-import { type ListSagasRequest, type ListSagasResponse } from './ledger-v1-sagas';
-import { type ListTransfersRequest, type ListTransfersResponse, type PointInTime } from './ledger-v1-history';
-import { type Int64 } from './log-v1';
+// Generated from proto/ledger/v1 by `npm run generate`. Do not edit.
+//
+// `X` is a received message, in which every field has a value, except that an absent `optional` field is undefined and
+// an absent message is null. `X<Int64>` is such a complete message to send. `XOut` is a message to send in which any
+// field may be omitted.
+import type { MethodDefinition, ServiceDefinition } from '@grpc/grpc-js';
+import type { MessageTypeDefinition } from '@grpc/proto-loader';
 
-export * from './ledger-v1-responses';
-export * from './ledger-v1-proofs';
-export * from './ledger-v1-history';
-export * from './ledger-v1-transfers';
+/** A 64-bit integer in a message to send. It is received as a decimal string. */
+export type Int64 = string | number;
 
-/** `LimitChange` of ledger.proto. */
-export const LimitChange = { KEEP: 0, NONE: 1, SET: 2, LEDGER_DEFAULT: 3 } as const;
-export interface LedgerSpec {
-  code: string;
-  scale: number;
-  auto_open: boolean;
-  rounding: number;
-  default_min_balance?: string;
-  default_no_min_balance: boolean;
-  default_max_balance?: string;
-}
+export const ConsistencyLevel = {
+  LINEARIZABLE: 0,
+  AT_LEAST: 1,
+  STALE: 2,
+} as const;
 
-export interface CreateLedgersRequest {
-  ledgers: LedgerSpec[];
-}
+export const HoldStatus = {
+  PENDING: 0,
+  POSTED: 1,
+  VOIDED: 2,
+  EXPIRED: 3,
+} as const;
 
-export interface CreateLedgersResponse<N = string> {
-  results: ItemResult<N>[];
-  position: ReadPosition<N> | null;
-}
+export const LimitChange = {
+  KEEP: 0,
+  NONE: 1,
+  SET: 2,
+  LEDGER_DEFAULT: 3,
+} as const;
 
-export interface AccountSpec<N = string> {
-  name: string;
-  ledger: string;
-  min_balance?: string;
-  no_min_balance: boolean;
-  max_balance?: string;
-  user_data: N;
-  metadata: Buffer;
-  imported_time?: N;
-}
+export const ResultCode = {
+  OK: 0,
+  DEBIT_ACCOUNT_NOT_FOUND: 1,
+  CREDIT_ACCOUNT_NOT_FOUND: 2,
+  ACCOUNTS_MUST_HAVE_THE_SAME_LEDGER: 3,
+  DEBIT_ACCOUNT_CLOSED: 4,
+  CREDIT_ACCOUNT_CLOSED: 5,
+  INSUFFICIENT_FUNDS: 6,
+  EXCEEDS_MAX_BALANCE: 7,
+  OVERFLOW: 8,
+  EXISTS_WITH_DIFFERENT_DEBIT_ACCOUNT: 9,
+  EXISTS_WITH_DIFFERENT_CREDIT_ACCOUNT: 10,
+  EXISTS_WITH_DIFFERENT_AMOUNT: 11,
+  EXISTS_WITH_DIFFERENT_CODE: 12,
+  EXISTS_WITH_DIFFERENT_USER_DATA: 13,
+  EXISTS_WITH_DIFFERENT_METADATA: 14,
+  EXISTS_WITH_DIFFERENT_FLAGS: 15,
+  LEDGER_NOT_FOUND: 16,
+  EXISTS_WITH_DIFFERENT_LEDGER: 17,
+  EXISTS_WITH_DIFFERENT_LIMITS: 18,
+  EXISTS_WITH_DIFFERENT_SCALE: 19,
+  EXISTS_WITH_DIFFERENT_OPTIONS: 20,
+  MALFORMED_RECORD: 21,
+  AMOUNT_PRECISION: 22,
+  AMOUNT_MUST_NOT_BE_ZERO: 23,
+  AMOUNT_TOO_LARGE: 24,
+  ACCOUNTS_MUST_BE_DIFFERENT: 25,
+  PENDING_TRANSFER_NOT_FOUND: 26,
+  PENDING_TRANSFER_NOT_PENDING: 27,
+  PENDING_TRANSFER_HAS_DIFFERENT_ACCOUNTS: 28,
+  PENDING_TRANSFER_AMOUNT_EXCEEDED: 29,
+  PENDING_TRANSFER_ALREADY_POSTED: 30,
+  PENDING_TRANSFER_ALREADY_VOIDED: 31,
+  PENDING_TRANSFER_EXPIRED: 32,
+  LINKED_TRANSFER_FAILED: 33,
+  LIMIT_VIOLATED: 34,
+  ID_EXPIRED: 35,
+  ACCOUNT_NOT_FOUND: 36,
+  REVERSED_TRANSFER_NOT_FOUND: 37,
+  REVERSED_TRANSFER_NOT_POSTED: 38,
+  REVERSED_TRANSFER_HAS_DIFFERENT_ACCOUNTS: 39,
+  REVERSED_TRANSFER_AMOUNT_EXCEEDED: 40,
+  EXISTS: 41,
+  EXISTS_WITH_DIFFERENT_PENDING_ID: 42,
+  EXISTS_WITH_DIFFERENT_REVERSES: 43,
+  EXISTS_WITH_DIFFERENT_TIMEOUT: 44,
+  EXISTS_WITH_DIFFERENT_EFFECTIVE_TIME: 45,
+  EXISTS_WITH_DIFFERENT_IMPORTED_TIME: 46,
+  EXISTS_WITH_DIFFERENT_TRANSFERS: 47,
+  ID_MUST_CARRY_TIME: 48,
+  IMPORTED_TIME_IN_FUTURE: 49,
+  TRANSFER_UNDER_WAY: 50,
+  PARTITION_UNAVAILABLE: 51,
+} as const;
 
-export interface OpenAccountsRequest {
-  accounts: AccountSpec[];
-}
+export const Rounding = {
+  REJECT: 0,
+  HALF_UP: 1,
+} as const;
 
-export interface OpenAccountResult<N = string> {
-  result: ItemResult<N> | null;
-  handle: N;
-}
+export const Side = {
+  ANY: 0,
+  DEBIT: 1,
+  CREDIT: 2,
+} as const;
 
-export interface OpenAccountsResponse<N = string> {
-  results: OpenAccountResult<N>[];
-  position: ReadPosition<N> | null;
-}
+export const TimeBasis = {
+  BY_POSTING: 0,
+  BY_EFFECT: 1,
+} as const;
 
-export interface AccountUpdate<N = string> {
-  account: string;
-  handle: N;
-  min_change: number;
-  min_balance: string;
-  max_change: number;
-  max_balance: string;
-  closed?: boolean;
-}
-
-export interface UpdateAccountsRequest {
-  accounts: AccountUpdate[];
-}
-
-export interface UpdateAccountsResponse<N = string> {
-  results: ItemResult<N>[];
-  position: ReadPosition<N> | null;
-}
+export const TransferKind = {
+  PLAIN: 0,
+  PENDING: 1,
+  POST: 2,
+  VOID: 3,
+  EXPIRY: 4,
+} as const;
 
 export interface Account<N = string> {
   name: string;
@@ -111,10 +121,283 @@ export interface Account<N = string> {
   imported_time: N;
 }
 
-export interface DryRunRequest {
-  accounts: AccountSpec[];
-  transfers: Transfer[];
-  consistency: Consistency | null;
+export interface AccountOut {
+  name?: string;
+  handle?: Int64;
+  ledger?: string;
+  min_balance?: string;
+  max_balance?: string;
+  closed?: boolean;
+  user_data?: Int64;
+  metadata?: Buffer;
+  opened_at?: Int64;
+  imported_time?: Int64;
+}
+
+export interface AccountSpec<N = string> {
+  name: string;
+  ledger: string;
+  min_balance?: string;
+  no_min_balance: boolean;
+  max_balance?: string;
+  user_data: N;
+  metadata: Buffer;
+  imported_time: N;
+}
+
+export interface AccountSpecOut {
+  name?: string;
+  ledger?: string;
+  min_balance?: string;
+  no_min_balance?: boolean;
+  max_balance?: string;
+  user_data?: Int64;
+  metadata?: Buffer;
+  imported_time?: Int64;
+}
+
+export interface AccountUpdate<N = string> {
+  account: string;
+  handle: N;
+  min_change: number;
+  min_balance: string;
+  max_change: number;
+  max_balance: string;
+  closed?: boolean;
+}
+
+export interface AccountUpdateOut {
+  account?: string;
+  handle?: Int64;
+  min_change?: number;
+  min_balance?: string;
+  max_change?: number;
+  max_balance?: string;
+  closed?: boolean;
+}
+
+export interface Balance<N = string> {
+  account: string;
+  ledger: string;
+  debits_posted: string;
+  credits_posted: string;
+  debits_pending: string;
+  credits_pending: string;
+  posted: string;
+  available?: string;
+  version: N;
+  handle: N;
+}
+
+export interface BalanceOut {
+  account?: string;
+  ledger?: string;
+  debits_posted?: string;
+  credits_posted?: string;
+  debits_pending?: string;
+  credits_pending?: string;
+  posted?: string;
+  available?: string;
+  version?: Int64;
+  handle?: Int64;
+}
+
+export interface BatchError {
+  code: number;
+  reason: string;
+  message: string;
+  retry_after_ms: number;
+}
+
+export interface BatchErrorOut {
+  code?: number;
+  reason?: string;
+  message?: string;
+  retry_after_ms?: number;
+}
+
+export interface CommitPositions<N = string> {
+  consumer: string;
+  stream: string;
+  positions: ConsumerPosition<N>[];
+}
+
+export interface CommitPositionsOut {
+  consumer?: string;
+  stream?: string;
+  positions?: ConsumerPositionOut[];
+}
+
+export interface Consistency<N = string> {
+  level: number;
+  token: string;
+  max_staleness_ms: N;
+}
+
+export interface ConsistencyOut {
+  level?: number;
+  token?: string;
+  max_staleness_ms?: Int64;
+}
+
+export interface ConsumerPosition<N = string> {
+  partition: number;
+  epoch: number;
+  next_offset: N;
+}
+
+export interface ConsumerPositionOut {
+  partition?: number;
+  epoch?: number;
+  next_offset?: Int64;
+}
+
+export interface CreateAccessKey {
+  name: string;
+  hash: Buffer;
+  created_by: string;
+}
+
+export interface CreateAccessKeyOut {
+  name?: string;
+  hash?: Buffer;
+  created_by?: string;
+}
+
+export interface CreateLedger {
+  code: string;
+  scale: number;
+  auto_open: boolean;
+  rounding: number;
+  default_min_balance: Buffer;
+  default_max_balance: Buffer;
+}
+
+export interface CreateLedgerOut {
+  code?: string;
+  scale?: number;
+  auto_open?: boolean;
+  rounding?: number;
+  default_min_balance?: Buffer;
+  default_max_balance?: Buffer;
+}
+
+export interface CreateLedgersRequest {
+  ledgers: LedgerSpec[];
+}
+
+export interface CreateLedgersRequestOut {
+  ledgers?: LedgerSpecOut[];
+}
+
+export interface CreateLedgersResponse<N = string> {
+  results: ItemResult<N>[];
+  position: ReadPosition<N> | null;
+}
+
+export interface CreateLedgersResponseOut {
+  results?: ItemResultOut[];
+  position?: ReadPositionOut | null;
+}
+
+export interface CreateStream {
+  name: string;
+  partitions: number;
+}
+
+export interface CreateStreamOut {
+  name?: string;
+  partitions?: number;
+}
+
+export interface CreateTransfersRequest<N = string> {
+  transfers: Transfer<N>[];
+}
+
+export interface CreateTransfersRequestOut {
+  transfers?: TransferOut[];
+}
+
+export interface CreateTransfersResponse<N = string> {
+  results: TransferResult<N>[];
+  position: ReadPosition<N> | null;
+  groups: GroupResult<N>[];
+}
+
+export interface CreateTransfersResponseOut {
+  results?: TransferResultOut[];
+  position?: ReadPositionOut | null;
+  groups?: GroupResultOut[];
+}
+
+export interface CreateWebhook<N = string> {
+  name: string;
+  url: string;
+  secret: Buffer;
+  filter: Buffer;
+  from: N;
+  created_by: string;
+  others: N[];
+}
+
+export interface CreateWebhookOut {
+  name?: string;
+  url?: string;
+  secret?: Buffer;
+  filter?: Buffer;
+  from?: Int64;
+  created_by?: string;
+  others?: Int64[];
+}
+
+export interface DecideCrossing<N = string> {
+  start: N;
+  result: number;
+  finishes: boolean;
+}
+
+export interface DecideCrossingOut {
+  start?: Int64;
+  result?: number;
+  finishes?: boolean;
+}
+
+export interface DeleteConsumer {
+  consumer: string;
+  stream: string;
+}
+
+export interface DeleteConsumerOut {
+  consumer?: string;
+  stream?: string;
+}
+
+export interface DeleteStream {
+  name: string;
+}
+
+export interface DeleteStreamOut {
+  name?: string;
+}
+
+export interface DeleteWebhook {
+  name: string;
+}
+
+export interface DeleteWebhookOut {
+  name?: string;
+}
+
+export interface DryRunRequest<N = string> {
+  accounts: AccountSpec<N>[];
+  transfers: Transfer<N>[];
+  consistency: Consistency<N> | null;
+}
+
+export interface DryRunRequestOut {
+  accounts?: AccountSpecOut[];
+  transfers?: TransferOut[];
+  consistency?: ConsistencyOut | null;
 }
 
 export interface DryRunResponse<N = string> {
@@ -126,9 +409,35 @@ export interface DryRunResponse<N = string> {
   error: BatchError | null;
 }
 
-export interface GetAccountRequest {
+export interface DryRunResponseOut {
+  accounts?: OpenAccountResultOut[];
+  transfers?: TransferResultOut[];
+  groups?: GroupResultOut[];
+  balances?: BalanceOut[];
+  position?: ReadPositionOut | null;
+  error?: BatchErrorOut | null;
+}
+
+export type ExpireHold = object;
+
+export type ExpireHoldOut = object;
+
+export interface FinishCrossings<N = string> {
+  starts: N[];
+}
+
+export interface FinishCrossingsOut {
+  starts?: Int64[];
+}
+
+export interface GetAccountRequest<N = string> {
   name: string;
-  consistency: Consistency | null;
+  consistency: Consistency<N> | null;
+}
+
+export interface GetAccountRequestOut {
+  name?: string;
+  consistency?: ConsistencyOut | null;
 }
 
 export interface GetAccountResponse<N = string> {
@@ -137,10 +446,22 @@ export interface GetAccountResponse<N = string> {
   position: ReadPosition<N> | null;
 }
 
-export interface GetBalanceRequest {
+export interface GetAccountResponseOut {
+  account?: AccountOut | null;
+  balance?: BalanceOut | null;
+  position?: ReadPositionOut | null;
+}
+
+export interface GetBalanceRequest<N = string> {
   account: string;
-  consistency: Consistency | null;
-  at: PointInTime | null;
+  consistency: Consistency<N> | null;
+  at: PointInTime<N> | null;
+}
+
+export interface GetBalanceRequestOut {
+  account?: string;
+  consistency?: ConsistencyOut | null;
+  at?: PointInTimeOut | null;
 }
 
 export interface GetBalanceResponse<N = string> {
@@ -148,9 +469,19 @@ export interface GetBalanceResponse<N = string> {
   position: ReadPosition<N> | null;
 }
 
-export interface GetBalancesRequest {
+export interface GetBalanceResponseOut {
+  balance?: BalanceOut | null;
+  position?: ReadPositionOut | null;
+}
+
+export interface GetBalancesRequest<N = string> {
   accounts: string[];
-  consistency: Consistency | null;
+  consistency: Consistency<N> | null;
+}
+
+export interface GetBalancesRequestOut {
+  accounts?: string[];
+  consistency?: ConsistencyOut | null;
 }
 
 export interface GetBalancesResponse<N = string> {
@@ -158,22 +489,189 @@ export interface GetBalancesResponse<N = string> {
   position: ReadPosition<N> | null;
 }
 
-export interface WatchBalancesRequest {
-  accounts: string[];
-  consistency: Consistency | null;
+export interface GetBalancesResponseOut {
+  balances?: BalanceOut[];
+  position?: ReadPositionOut | null;
 }
 
-export interface WatchBalancesResponse<N = string> {
-  balances: Balance<N>[];
+export interface GetCheckpointRequest {
+  partition: number;
+}
+
+export interface GetCheckpointRequestOut {
+  partition?: number;
+}
+
+export interface GetCheckpointResponse {
+  checkpoint: string;
+}
+
+export interface GetCheckpointResponseOut {
+  checkpoint?: string;
+}
+
+export interface GetConsistencyProofRequest<N = string> {
+  from_size: N;
+  to_size: N;
+  consistency: Consistency<N> | null;
+  partition: number;
+}
+
+export interface GetConsistencyProofRequestOut {
+  from_size?: Int64;
+  to_size?: Int64;
+  consistency?: ConsistencyOut | null;
+  partition?: number;
+}
+
+export interface GetConsistencyProofResponse<N = string> {
+  path: Buffer[];
+  head: SignedHead<N> | null;
+}
+
+export interface GetConsistencyProofResponseOut {
+  path?: Buffer[];
+  head?: SignedHeadOut | null;
+}
+
+export interface GetHeadRequest {
+  partition: number;
+}
+
+export interface GetHeadRequestOut {
+  partition?: number;
+}
+
+export interface GetProofRequest<N = string> {
+  id: string;
+  consistency: Consistency<N> | null;
+}
+
+export interface GetProofRequestOut {
+  id?: string;
+  consistency?: ConsistencyOut | null;
+}
+
+export interface GetProofResponse<N = string> {
+  id: string;
+  batch: Buffer;
+  record: number;
+  outcomes: Buffer;
+  path: Buffer[];
+  head: SignedHead<N> | null;
+}
+
+export interface GetProofResponseOut {
+  id?: string;
+  batch?: Buffer;
+  record?: number;
+  outcomes?: Buffer;
+  path?: Buffer[];
+  head?: SignedHeadOut | null;
+}
+
+export interface GetTransferRequest<N = string> {
+  id: string;
+  consistency: Consistency<N> | null;
+}
+
+export interface GetTransferRequestOut {
+  id?: string;
+  consistency?: ConsistencyOut | null;
+}
+
+export interface GetTransferResponse<N = string> {
+  transfer: TransferView<N> | null;
   position: ReadPosition<N> | null;
 }
 
-export interface ListAccountsRequest {
+export interface GetTransferResponseOut {
+  transfer?: TransferViewOut | null;
+  position?: ReadPositionOut | null;
+}
+
+export interface GroupResult<N = string> {
+  group: string;
+  result: ItemResult<N> | null;
+  first: number;
+  count: number;
+  failed: number;
+}
+
+export interface GroupResultOut {
+  group?: string;
+  result?: ItemResultOut | null;
+  first?: number;
+  count?: number;
+  failed?: number;
+}
+
+export interface Hold<N = string> {
+  number: N;
+  amount: string;
+  status: number;
+  expires_at: N;
+  resolved_by: string;
+}
+
+export interface HoldOut {
+  number?: Int64;
+  amount?: string;
+  status?: number;
+  expires_at?: Int64;
+  resolved_by?: string;
+}
+
+export interface ItemResult<N = string> {
+  result: string;
+  message: string;
+  offset: N;
+  timestamp: N;
+  replayed: boolean;
+}
+
+export interface ItemResultOut {
+  result?: string;
+  message?: string;
+  offset?: Int64;
+  timestamp?: Int64;
+  replayed?: boolean;
+}
+
+export interface LedgerSpec {
+  code: string;
+  scale: number;
+  auto_open: boolean;
+  rounding: number;
+  default_min_balance?: string;
+  default_no_min_balance: boolean;
+  default_max_balance?: string;
+}
+
+export interface LedgerSpecOut {
+  code?: string;
+  scale?: number;
+  auto_open?: boolean;
+  rounding?: number;
+  default_min_balance?: string;
+  default_no_min_balance?: boolean;
+  default_max_balance?: string;
+}
+
+export interface ListAccountsRequest<N = string> {
   page_size: number;
   page_token: string;
   ledger: string;
-  consistency: Consistency | null;
+  consistency: Consistency<N> | null;
   name_prefix: string;
+}
+
+export interface ListAccountsRequestOut {
+  page_size?: number;
+  page_token?: string;
+  ledger?: string;
+  consistency?: ConsistencyOut | null;
+  name_prefix?: string;
 }
 
 export interface ListAccountsResponse<N = string> {
@@ -182,50 +680,899 @@ export interface ListAccountsResponse<N = string> {
   position: ReadPosition<N> | null;
 }
 
-type ConsistencyOut = Partial<Consistency<Int64>>;
-type WithConsistency<T> = Partial<Omit<T, 'consistency'>> & { consistency?: ConsistencyOut };
+export interface ListAccountsResponseOut {
+  accounts?: GetAccountResponseOut[];
+  next_page_token?: string;
+  position?: ReadPositionOut | null;
+}
 
-export type TransferOut = Partial<Transfer<Int64>>;
-export type AccountSpecOut = Partial<AccountSpec<Int64>>;
-export type AccountUpdateOut = Partial<AccountUpdate<Int64>>;
+export interface ListSagasRequest<N = string> {
+  partition: number;
+  id: string;
+  consistency: Consistency<N> | null;
+}
+
+export interface ListSagasRequestOut {
+  partition?: number;
+  id?: string;
+  consistency?: ConsistencyOut | null;
+}
+
+export interface ListSagasResponse<N = string> {
+  sagas: Saga<N>[];
+  position: ReadPosition<N> | null;
+}
+
+export interface ListSagasResponseOut {
+  sagas?: SagaOut[];
+  position?: ReadPositionOut | null;
+}
+
+export interface ListTransfersRequest<N = string> {
+  account: string;
+  side: number;
+  ids: string[];
+  ledger: string;
+  kinds: string[];
+  results: string[];
+  codes: number[];
+  min_amount: string;
+  max_amount: string;
+  by: number;
+  from_offset?: N;
+  to_offset?: N;
+  from_time?: N;
+  to_time?: N;
+  page_size: number;
+  page_token: string;
+  consistency: Consistency<N> | null;
+  newest_first: boolean;
+}
+
+export interface ListTransfersRequestOut {
+  account?: string;
+  side?: number;
+  ids?: string[];
+  ledger?: string;
+  kinds?: string[];
+  results?: string[];
+  codes?: number[];
+  min_amount?: string;
+  max_amount?: string;
+  by?: number;
+  from_offset?: Int64;
+  to_offset?: Int64;
+  from_time?: Int64;
+  to_time?: Int64;
+  page_size?: number;
+  page_token?: string;
+  consistency?: ConsistencyOut | null;
+  newest_first?: boolean;
+}
+
+export interface ListTransfersResponse<N = string> {
+  transfers: ListedTransfer<N>[];
+  next_page_token: string;
+  position: ReadPosition<N> | null;
+  opening: Balance<N> | null;
+  closing: Balance<N> | null;
+}
+
+export interface ListTransfersResponseOut {
+  transfers?: ListedTransferOut[];
+  next_page_token?: string;
+  position?: ReadPositionOut | null;
+  opening?: BalanceOut | null;
+  closing?: BalanceOut | null;
+}
+
+export interface ListedTransfer<N = string> {
+  transfer: TransferView<N> | null;
+  entry: StatementEntry | null;
+}
+
+export interface ListedTransferOut {
+  transfer?: TransferViewOut | null;
+  entry?: StatementEntryOut | null;
+}
+
+export interface LogRecord<N = string> {
+  create_ledger?: CreateLedger | null;
+  open_account?: OpenAccount<N> | null;
+  transfer?: TransferCommand<N> | null;
+  undecodable?: Buffer;
+  expire_hold?: ExpireHold | null;
+  update_account?: UpdateAccount<N> | null;
+  set_dedup_age?: SetDedupAge<N> | null;
+  create_access_key?: CreateAccessKey | null;
+  revoke_access_key?: RevokeAccessKey | null;
+  set_access_policy?: SetAccessPolicy | null;
+  outcome: Outcome<N> | null;
+  seen: SeenOffset<N>[];
+  create_stream?: CreateStream | null;
+  delete_stream?: DeleteStream | null;
+  place_group?: PlaceGroup | null;
+  commit_positions?: CommitPositions<N> | null;
+  create_webhook?: CreateWebhook<N> | null;
+  delete_webhook?: DeleteWebhook | null;
+  report_webhook?: ReportWebhook | null;
+  rotate_webhook_secret?: RotateWebhookSecret<N> | null;
+  delete_consumer?: DeleteConsumer | null;
+  start_crossing?: StartCrossing<N> | null;
+  reserve_crossing?: ReserveCrossing<N> | null;
+  decide_crossing?: DecideCrossing<N> | null;
+  settle_crossing?: SettleCrossing<N> | null;
+  finish_crossings?: FinishCrossings<N> | null;
+  resolve_crossing?: ResolveCrossing<N> | null;
+}
+
+export interface LogRecordOut {
+  create_ledger?: CreateLedgerOut | null;
+  open_account?: OpenAccountOut | null;
+  transfer?: TransferCommandOut | null;
+  undecodable?: Buffer;
+  expire_hold?: ExpireHoldOut | null;
+  update_account?: UpdateAccountOut | null;
+  set_dedup_age?: SetDedupAgeOut | null;
+  create_access_key?: CreateAccessKeyOut | null;
+  revoke_access_key?: RevokeAccessKeyOut | null;
+  set_access_policy?: SetAccessPolicyOut | null;
+  outcome?: OutcomeOut | null;
+  seen?: SeenOffsetOut[];
+  create_stream?: CreateStreamOut | null;
+  delete_stream?: DeleteStreamOut | null;
+  place_group?: PlaceGroupOut | null;
+  commit_positions?: CommitPositionsOut | null;
+  create_webhook?: CreateWebhookOut | null;
+  delete_webhook?: DeleteWebhookOut | null;
+  report_webhook?: ReportWebhookOut | null;
+  rotate_webhook_secret?: RotateWebhookSecretOut | null;
+  delete_consumer?: DeleteConsumerOut | null;
+  start_crossing?: StartCrossingOut | null;
+  reserve_crossing?: ReserveCrossingOut | null;
+  decide_crossing?: DecideCrossingOut | null;
+  settle_crossing?: SettleCrossingOut | null;
+  finish_crossings?: FinishCrossingsOut | null;
+  resolve_crossing?: ResolveCrossingOut | null;
+}
+
+export interface OpenAccount<N = string> {
+  name: string;
+  ledger: string;
+  min_kind: number;
+  max_kind: number;
+  min_balance: string;
+  max_balance: string;
+  user_data: N;
+  metadata: Buffer;
+  imported_time: N;
+}
+
+export interface OpenAccountOut {
+  name?: string;
+  ledger?: string;
+  min_kind?: number;
+  max_kind?: number;
+  min_balance?: string;
+  max_balance?: string;
+  user_data?: Int64;
+  metadata?: Buffer;
+  imported_time?: Int64;
+}
+
+export interface OpenAccountResult<N = string> {
+  result: ItemResult<N> | null;
+  handle: N;
+}
+
+export interface OpenAccountResultOut {
+  result?: ItemResultOut | null;
+  handle?: Int64;
+}
+
+export interface OpenAccountsRequest<N = string> {
+  accounts: AccountSpec<N>[];
+}
+
+export interface OpenAccountsRequestOut {
+  accounts?: AccountSpecOut[];
+}
+
+export interface OpenAccountsResponse<N = string> {
+  results: OpenAccountResult<N>[];
+  position: ReadPosition<N> | null;
+}
+
+export interface OpenAccountsResponseOut {
+  results?: OpenAccountResultOut[];
+  position?: ReadPositionOut | null;
+}
+
+export interface Outcome<N = string> {
+  result: number;
+  replayed: boolean;
+  debit_handle: N;
+  credit_handle: N;
+  amount_moved: Buffer;
+  ledger: string;
+  scale: number;
+  offset: N;
+  timestamp: N;
+  opened_debit: boolean;
+  opened_credit: boolean;
+  amount_held: Buffer;
+  amount_released: Buffer;
+  hold: N;
+  hold_id: Buffer;
+  hold_text_id: string;
+  debit_account: string;
+  credit_account: string;
+}
+
+export interface OutcomeOut {
+  result?: number;
+  replayed?: boolean;
+  debit_handle?: Int64;
+  credit_handle?: Int64;
+  amount_moved?: Buffer;
+  ledger?: string;
+  scale?: number;
+  offset?: Int64;
+  timestamp?: Int64;
+  opened_debit?: boolean;
+  opened_credit?: boolean;
+  amount_held?: Buffer;
+  amount_released?: Buffer;
+  hold?: Int64;
+  hold_id?: Buffer;
+  hold_text_id?: string;
+  debit_account?: string;
+  credit_account?: string;
+}
+
+export interface PlaceGroup {
+  group: number;
+  members: string[];
+}
+
+export interface PlaceGroupOut {
+  group?: number;
+  members?: string[];
+}
+
+export interface PointInTime<N = string> {
+  offset?: N;
+  time?: N;
+  by: number;
+}
+
+export interface PointInTimeOut {
+  offset?: Int64;
+  time?: Int64;
+  by?: number;
+}
+
+export interface Proposal<N = string> {
+  partition: number;
+  start: N;
+  oldest: N;
+  subject: string;
+}
+
+export interface ProposalOut {
+  partition?: number;
+  start?: Int64;
+  oldest?: Int64;
+  subject?: string;
+}
+
+export interface ReadPosition<N = string> {
+  token: string;
+  offset: N;
+}
+
+export interface ReadPositionOut {
+  token?: string;
+  offset?: Int64;
+}
+
+export interface ReportWebhook {
+  name: string;
+  state: number;
+  reason: string;
+}
+
+export interface ReportWebhookOut {
+  name?: string;
+  state?: number;
+  reason?: string;
+}
+
+export interface ReserveCrossing<N = string> {
+  from: number;
+  start: N;
+  oldest: N;
+  to: number;
+  transfer: TransferCommand<N> | null;
+  ledger: string;
+  scale: number;
+  amount_minor: Buffer;
+  subject: string;
+  settles: boolean;
+}
+
+export interface ReserveCrossingOut {
+  from?: number;
+  start?: Int64;
+  oldest?: Int64;
+  to?: number;
+  transfer?: TransferCommandOut | null;
+  ledger?: string;
+  scale?: number;
+  amount_minor?: Buffer;
+  subject?: string;
+  settles?: boolean;
+}
+
+export interface ResolveCrossing<N = string> {
+  from: number;
+  start: N;
+  oldest: N;
+  hold: N;
+  amount_minor: Buffer;
+  transfer: TransferCommand<N> | null;
+  subject: string;
+}
+
+export interface ResolveCrossingOut {
+  from?: number;
+  start?: Int64;
+  oldest?: Int64;
+  hold?: Int64;
+  amount_minor?: Buffer;
+  transfer?: TransferCommandOut | null;
+  subject?: string;
+}
+
+export interface RevokeAccessKey {
+  name: string;
+}
+
+export interface RevokeAccessKeyOut {
+  name?: string;
+}
+
+export interface RotateWebhookSecret<N = string> {
+  name: string;
+  secret: Buffer;
+  overlap_ms: N;
+}
+
+export interface RotateWebhookSecretOut {
+  name?: string;
+  secret?: Buffer;
+  overlap_ms?: Int64;
+}
+
+export interface RowAmount {
+  row: number;
+  amount: Buffer;
+}
+
+export interface RowAmountOut {
+  row?: number;
+  amount?: Buffer;
+}
+
+export interface RowResult<N = string> {
+  row: number;
+  result: number;
+  replayed: boolean;
+  offset: N;
+}
+
+export interface RowResultOut {
+  row?: number;
+  result?: number;
+  replayed?: boolean;
+  offset?: Int64;
+}
+
+export interface Saga<N = string> {
+  side: string;
+  from: number;
+  start: N;
+  status: string;
+  reason: string;
+  out_of_order: boolean;
+  id: string;
+  debit_account: string;
+  credit_account: string;
+  ledger: string;
+  amount: string;
+  to: number;
+  started_at: N;
+  subject: string;
+}
+
+export interface SagaOut {
+  side?: string;
+  from?: number;
+  start?: Int64;
+  status?: string;
+  reason?: string;
+  out_of_order?: boolean;
+  id?: string;
+  debit_account?: string;
+  credit_account?: string;
+  ledger?: string;
+  amount?: string;
+  to?: number;
+  started_at?: Int64;
+  subject?: string;
+}
+
+export interface SeenOffset<N = string> {
+  partition: number;
+  next_offset: N;
+}
+
+export interface SeenOffsetOut {
+  partition?: number;
+  next_offset?: Int64;
+}
+
+export interface SetAccessPolicy {
+  policy: string;
+}
+
+export interface SetAccessPolicyOut {
+  policy?: string;
+}
+
+export interface SetDedupAge<N = string> {
+  age_ms: N;
+}
+
+export interface SetDedupAgeOut {
+  age_ms?: Int64;
+}
+
+export interface SettleCrossing<N = string> {
+  from: number;
+  start: N;
+  oldest: N;
+  posts: boolean;
+}
+
+export interface SettleCrossingOut {
+  from?: number;
+  start?: Int64;
+  oldest?: Int64;
+  posts?: boolean;
+}
+
+export interface SignedHead<N = string> {
+  cluster_id: string;
+  node_id: string;
+  group: number;
+  size: N;
+  root: Buffer;
+  next_offset: N;
+  time: N;
+  public_key: Buffer;
+  signature: Buffer;
+}
+
+export interface SignedHeadOut {
+  cluster_id?: string;
+  node_id?: string;
+  group?: number;
+  size?: Int64;
+  root?: Buffer;
+  next_offset?: Int64;
+  time?: Int64;
+  public_key?: Buffer;
+  signature?: Buffer;
+}
+
+export interface StartCrossing<N = string> {
+  transfer: TransferCommand<N> | null;
+  from: number;
+  to: number;
+  reversed: N;
+  group_digest: Buffer;
+  proposal: Proposal<N> | null;
+}
+
+export interface StartCrossingOut {
+  transfer?: TransferCommandOut | null;
+  from?: number;
+  to?: number;
+  reversed?: Int64;
+  group_digest?: Buffer;
+  proposal?: ProposalOut | null;
+}
+
+export interface StatementEntry {
+  side: number;
+  change: string;
+  pending_change: string;
+  balance?: string;
+}
+
+export interface StatementEntryOut {
+  side?: number;
+  change?: string;
+  pending_change?: string;
+  balance?: string;
+}
+
+export interface SubmitBatchRequest<N = string> {
+  sequence: N;
+  rows: Buffer;
+  transfers: Transfer<N>[];
+  traceparents: string[];
+}
 
 export interface SubmitBatchRequestOut {
-  sequence: Int64;
+  sequence?: Int64;
   rows?: Buffer;
   transfers?: TransferOut[];
+  traceparents?: string[];
 }
 
-export interface DryRunRequestOut {
-  accounts?: AccountSpecOut[];
-  transfers?: TransferOut[];
-  consistency?: ConsistencyOut;
+export interface SubmitBatchResponse<N = string> {
+  sequence: N;
+  refused: RowResult<N>[];
+  count: number;
+  base_offset: N;
+  timestamp: N;
+  results: TransferResult<N>[];
+  token: string;
+  error: BatchError | null;
+  repeats: RowResult<N>[];
+  amounts: RowAmount[];
 }
 
-/** The service from the client's point of view, with the request and response type of each method. */
+export interface SubmitBatchResponseOut {
+  sequence?: Int64;
+  refused?: RowResultOut[];
+  count?: number;
+  base_offset?: Int64;
+  timestamp?: Int64;
+  results?: TransferResultOut[];
+  token?: string;
+  error?: BatchErrorOut | null;
+  repeats?: RowResultOut[];
+  amounts?: RowAmountOut[];
+}
+
+export interface Transfer<N = string> {
+  id: string;
+  debit_account: string;
+  credit_account: string;
+  amount: string;
+  ledger: string;
+  code: number;
+  user_data: N;
+  metadata: Buffer;
+  debit_handle: N;
+  credit_handle: N;
+  kind: number;
+  pending_id: string;
+  timeout_ms: N;
+  balancing: boolean;
+  reverses: string;
+  effective_time: N;
+  imported_time: N;
+  group: string;
+}
+
+export interface TransferOut {
+  id?: string;
+  debit_account?: string;
+  credit_account?: string;
+  amount?: string;
+  ledger?: string;
+  code?: number;
+  user_data?: Int64;
+  metadata?: Buffer;
+  debit_handle?: Int64;
+  credit_handle?: Int64;
+  kind?: number;
+  pending_id?: string;
+  timeout_ms?: Int64;
+  balancing?: boolean;
+  reverses?: string;
+  effective_time?: Int64;
+  imported_time?: Int64;
+  group?: string;
+}
+
+export interface TransferCommand<N = string> {
+  id: Buffer;
+  text_id: string;
+  debit_account: string;
+  credit_account: string;
+  debit_handle: N;
+  credit_handle: N;
+  amount: string;
+  amount_minor: Buffer;
+  ledger: string;
+  code: number;
+  user_data: N;
+  metadata: Buffer;
+  flags: number;
+  timeout_ms: N;
+  pending_id: Buffer;
+  pending_text_id: string;
+  reverses: Buffer;
+  reverses_text_id: string;
+  effective_time: N;
+  imported_time: N;
+  group_id: Buffer;
+  group_text_id: string;
+  group_index: number;
+  group_size: number;
+}
+
+export interface TransferCommandOut {
+  id?: Buffer;
+  text_id?: string;
+  debit_account?: string;
+  credit_account?: string;
+  debit_handle?: Int64;
+  credit_handle?: Int64;
+  amount?: string;
+  amount_minor?: Buffer;
+  ledger?: string;
+  code?: number;
+  user_data?: Int64;
+  metadata?: Buffer;
+  flags?: number;
+  timeout_ms?: Int64;
+  pending_id?: Buffer;
+  pending_text_id?: string;
+  reverses?: Buffer;
+  reverses_text_id?: string;
+  effective_time?: Int64;
+  imported_time?: Int64;
+  group_id?: Buffer;
+  group_text_id?: string;
+  group_index?: number;
+  group_size?: number;
+}
+
+export interface TransferResult<N = string> {
+  result: ItemResult<N> | null;
+  amount_moved: string;
+  amount_held: string;
+}
+
+export interface TransferResultOut {
+  result?: ItemResultOut | null;
+  amount_moved?: string;
+  amount_held?: string;
+}
+
+export interface TransferView<N = string> {
+  id: string;
+  debit_account: string;
+  credit_account: string;
+  ledger: string;
+  amount: string;
+  amount_moved: string;
+  code: number;
+  user_data: N;
+  metadata: Buffer;
+  offset: N;
+  timestamp: N;
+  result: string;
+  kind: number;
+  balancing: boolean;
+  pending_id: string;
+  reverses: string;
+  timeout_ms: N;
+  effective_time: N;
+  imported_time: N;
+  group: string;
+  hold: Hold<N> | null;
+  reversed_by: string[];
+  subject: string;
+}
+
+export interface TransferViewOut {
+  id?: string;
+  debit_account?: string;
+  credit_account?: string;
+  ledger?: string;
+  amount?: string;
+  amount_moved?: string;
+  code?: number;
+  user_data?: Int64;
+  metadata?: Buffer;
+  offset?: Int64;
+  timestamp?: Int64;
+  result?: string;
+  kind?: number;
+  balancing?: boolean;
+  pending_id?: string;
+  reverses?: string;
+  timeout_ms?: Int64;
+  effective_time?: Int64;
+  imported_time?: Int64;
+  group?: string;
+  hold?: HoldOut | null;
+  reversed_by?: string[];
+  subject?: string;
+}
+
+export interface UpdateAccount<N = string> {
+  account: string;
+  handle: N;
+  min_kind: number;
+  max_kind: number;
+  min_balance: string;
+  max_balance: string;
+  closed: number;
+}
+
+export interface UpdateAccountOut {
+  account?: string;
+  handle?: Int64;
+  min_kind?: number;
+  max_kind?: number;
+  min_balance?: string;
+  max_balance?: string;
+  closed?: number;
+}
+
+export interface UpdateAccountsRequest<N = string> {
+  accounts: AccountUpdate<N>[];
+}
+
+export interface UpdateAccountsRequestOut {
+  accounts?: AccountUpdateOut[];
+}
+
+export interface UpdateAccountsResponse<N = string> {
+  results: ItemResult<N>[];
+  position: ReadPosition<N> | null;
+}
+
+export interface UpdateAccountsResponseOut {
+  results?: ItemResultOut[];
+  position?: ReadPositionOut | null;
+}
+
+export interface WatchBalancesRequest<N = string> {
+  accounts: string[];
+  consistency: Consistency<N> | null;
+}
+
+export interface WatchBalancesRequestOut {
+  accounts?: string[];
+  consistency?: ConsistencyOut | null;
+}
+
+export interface WatchBalancesResponse<N = string> {
+  balances: Balance<N>[];
+  position: ReadPosition<N> | null;
+}
+
+export interface WatchBalancesResponseOut {
+  balances?: BalanceOut[];
+  position?: ReadPositionOut | null;
+}
+
 export interface LedgerDefinition extends ServiceDefinition {
-  CreateLedgers: MethodDefinition<{ ledgers: Partial<LedgerSpec>[] }, CreateLedgersResponse>;
-  OpenAccounts: MethodDefinition<{ accounts: AccountSpecOut[] }, OpenAccountsResponse>;
-  UpdateAccounts: MethodDefinition<{ accounts: AccountUpdateOut[] }, UpdateAccountsResponse>;
-  CreateTransfers: MethodDefinition<{ transfers: TransferOut[] }, CreateTransfersResponse>;
+  CreateLedgers: MethodDefinition<CreateLedgersRequestOut, CreateLedgersResponse>;
+  CreateTransfers: MethodDefinition<CreateTransfersRequestOut, CreateTransfersResponse>;
   DryRun: MethodDefinition<DryRunRequestOut, DryRunResponse>;
   DryRunStream: MethodDefinition<DryRunRequestOut, DryRunResponse>;
-  GetAccount: MethodDefinition<WithConsistency<GetAccountRequest>, GetAccountResponse>;
-  GetBalance: MethodDefinition<
-    WithConsistency<Omit<GetBalanceRequest, 'at'>> & { at?: Partial<PointInTime<Int64>> },
-    GetBalanceResponse
-  >;
-  GetBalances: MethodDefinition<WithConsistency<GetBalancesRequest>, GetBalancesResponse>;
-  GetTransfer: MethodDefinition<WithConsistency<GetTransferRequest>, GetTransferResponse>;
-  ListAccounts: MethodDefinition<WithConsistency<ListAccountsRequest>, ListAccountsResponse>;
-  GetProof: MethodDefinition<WithConsistency<GetProofRequest>, GetProofResponse>;
-  GetHead: MethodDefinition<GetHeadRequest, SignedHead>;
-  GetCheckpoint: MethodDefinition<GetHeadRequest, GetCheckpointResponse>;
-  GetConsistencyProof: MethodDefinition<
-    WithConsistency<GetConsistencyProofRequest<Int64>>,
-    GetConsistencyProofResponse
-  >;
-  WatchBalances: MethodDefinition<WithConsistency<WatchBalancesRequest>, WatchBalancesResponse>;
-  ListTransfers: MethodDefinition<WithConsistency<ListTransfersRequest<Int64>>, ListTransfersResponse>;
-  ListSagas: MethodDefinition<WithConsistency<ListSagasRequest>, ListSagasResponse>;
+  GetAccount: MethodDefinition<GetAccountRequestOut, GetAccountResponse>;
+  GetBalance: MethodDefinition<GetBalanceRequestOut, GetBalanceResponse>;
+  GetBalances: MethodDefinition<GetBalancesRequestOut, GetBalancesResponse>;
+  GetCheckpoint: MethodDefinition<GetCheckpointRequestOut, GetCheckpointResponse>;
+  GetConsistencyProof: MethodDefinition<GetConsistencyProofRequestOut, GetConsistencyProofResponse>;
+  GetHead: MethodDefinition<GetHeadRequestOut, SignedHead>;
+  GetProof: MethodDefinition<GetProofRequestOut, GetProofResponse>;
+  GetTransfer: MethodDefinition<GetTransferRequestOut, GetTransferResponse>;
+  ListAccounts: MethodDefinition<ListAccountsRequestOut, ListAccountsResponse>;
+  ListSagas: MethodDefinition<ListSagasRequestOut, ListSagasResponse>;
+  ListTransfers: MethodDefinition<ListTransfersRequestOut, ListTransfersResponse>;
+  OpenAccounts: MethodDefinition<OpenAccountsRequestOut, OpenAccountsResponse>;
   SubmitBatches: MethodDefinition<SubmitBatchRequestOut, SubmitBatchResponse>;
+  UpdateAccounts: MethodDefinition<UpdateAccountsRequestOut, UpdateAccountsResponse>;
+  WatchBalances: MethodDefinition<WatchBalancesRequestOut, WatchBalancesResponse>;
+}
+
+export interface Messages {
+  'ledger.v1.Account': MessageTypeDefinition<AccountOut, Account>;
+  'ledger.v1.AccountSpec': MessageTypeDefinition<AccountSpecOut, AccountSpec>;
+  'ledger.v1.AccountUpdate': MessageTypeDefinition<AccountUpdateOut, AccountUpdate>;
+  'ledger.v1.Balance': MessageTypeDefinition<BalanceOut, Balance>;
+  'ledger.v1.BatchError': MessageTypeDefinition<BatchErrorOut, BatchError>;
+  'ledger.v1.CommitPositions': MessageTypeDefinition<CommitPositionsOut, CommitPositions>;
+  'ledger.v1.Consistency': MessageTypeDefinition<ConsistencyOut, Consistency>;
+  'ledger.v1.ConsumerPosition': MessageTypeDefinition<ConsumerPositionOut, ConsumerPosition>;
+  'ledger.v1.CreateAccessKey': MessageTypeDefinition<CreateAccessKeyOut, CreateAccessKey>;
+  'ledger.v1.CreateLedger': MessageTypeDefinition<CreateLedgerOut, CreateLedger>;
+  'ledger.v1.CreateLedgersRequest': MessageTypeDefinition<CreateLedgersRequestOut, CreateLedgersRequest>;
+  'ledger.v1.CreateLedgersResponse': MessageTypeDefinition<CreateLedgersResponseOut, CreateLedgersResponse>;
+  'ledger.v1.CreateStream': MessageTypeDefinition<CreateStreamOut, CreateStream>;
+  'ledger.v1.CreateTransfersRequest': MessageTypeDefinition<CreateTransfersRequestOut, CreateTransfersRequest>;
+  'ledger.v1.CreateTransfersResponse': MessageTypeDefinition<CreateTransfersResponseOut, CreateTransfersResponse>;
+  'ledger.v1.CreateWebhook': MessageTypeDefinition<CreateWebhookOut, CreateWebhook>;
+  'ledger.v1.DecideCrossing': MessageTypeDefinition<DecideCrossingOut, DecideCrossing>;
+  'ledger.v1.DeleteConsumer': MessageTypeDefinition<DeleteConsumerOut, DeleteConsumer>;
+  'ledger.v1.DeleteStream': MessageTypeDefinition<DeleteStreamOut, DeleteStream>;
+  'ledger.v1.DeleteWebhook': MessageTypeDefinition<DeleteWebhookOut, DeleteWebhook>;
+  'ledger.v1.DryRunRequest': MessageTypeDefinition<DryRunRequestOut, DryRunRequest>;
+  'ledger.v1.DryRunResponse': MessageTypeDefinition<DryRunResponseOut, DryRunResponse>;
+  'ledger.v1.ExpireHold': MessageTypeDefinition<ExpireHoldOut, ExpireHold>;
+  'ledger.v1.FinishCrossings': MessageTypeDefinition<FinishCrossingsOut, FinishCrossings>;
+  'ledger.v1.GetAccountRequest': MessageTypeDefinition<GetAccountRequestOut, GetAccountRequest>;
+  'ledger.v1.GetAccountResponse': MessageTypeDefinition<GetAccountResponseOut, GetAccountResponse>;
+  'ledger.v1.GetBalanceRequest': MessageTypeDefinition<GetBalanceRequestOut, GetBalanceRequest>;
+  'ledger.v1.GetBalanceResponse': MessageTypeDefinition<GetBalanceResponseOut, GetBalanceResponse>;
+  'ledger.v1.GetBalancesRequest': MessageTypeDefinition<GetBalancesRequestOut, GetBalancesRequest>;
+  'ledger.v1.GetBalancesResponse': MessageTypeDefinition<GetBalancesResponseOut, GetBalancesResponse>;
+  'ledger.v1.GetCheckpointRequest': MessageTypeDefinition<GetCheckpointRequestOut, GetCheckpointRequest>;
+  'ledger.v1.GetCheckpointResponse': MessageTypeDefinition<GetCheckpointResponseOut, GetCheckpointResponse>;
+  'ledger.v1.GetConsistencyProofRequest': MessageTypeDefinition<GetConsistencyProofRequestOut, GetConsistencyProofRequest>;
+  'ledger.v1.GetConsistencyProofResponse': MessageTypeDefinition<GetConsistencyProofResponseOut, GetConsistencyProofResponse>;
+  'ledger.v1.GetHeadRequest': MessageTypeDefinition<GetHeadRequestOut, GetHeadRequest>;
+  'ledger.v1.GetProofRequest': MessageTypeDefinition<GetProofRequestOut, GetProofRequest>;
+  'ledger.v1.GetProofResponse': MessageTypeDefinition<GetProofResponseOut, GetProofResponse>;
+  'ledger.v1.GetTransferRequest': MessageTypeDefinition<GetTransferRequestOut, GetTransferRequest>;
+  'ledger.v1.GetTransferResponse': MessageTypeDefinition<GetTransferResponseOut, GetTransferResponse>;
+  'ledger.v1.GroupResult': MessageTypeDefinition<GroupResultOut, GroupResult>;
+  'ledger.v1.Hold': MessageTypeDefinition<HoldOut, Hold>;
+  'ledger.v1.ItemResult': MessageTypeDefinition<ItemResultOut, ItemResult>;
+  'ledger.v1.LedgerSpec': MessageTypeDefinition<LedgerSpecOut, LedgerSpec>;
+  'ledger.v1.ListAccountsRequest': MessageTypeDefinition<ListAccountsRequestOut, ListAccountsRequest>;
+  'ledger.v1.ListAccountsResponse': MessageTypeDefinition<ListAccountsResponseOut, ListAccountsResponse>;
+  'ledger.v1.ListSagasRequest': MessageTypeDefinition<ListSagasRequestOut, ListSagasRequest>;
+  'ledger.v1.ListSagasResponse': MessageTypeDefinition<ListSagasResponseOut, ListSagasResponse>;
+  'ledger.v1.ListTransfersRequest': MessageTypeDefinition<ListTransfersRequestOut, ListTransfersRequest>;
+  'ledger.v1.ListTransfersResponse': MessageTypeDefinition<ListTransfersResponseOut, ListTransfersResponse>;
+  'ledger.v1.ListedTransfer': MessageTypeDefinition<ListedTransferOut, ListedTransfer>;
+  'ledger.v1.LogRecord': MessageTypeDefinition<LogRecordOut, LogRecord>;
+  'ledger.v1.OpenAccount': MessageTypeDefinition<OpenAccountOut, OpenAccount>;
+  'ledger.v1.OpenAccountResult': MessageTypeDefinition<OpenAccountResultOut, OpenAccountResult>;
+  'ledger.v1.OpenAccountsRequest': MessageTypeDefinition<OpenAccountsRequestOut, OpenAccountsRequest>;
+  'ledger.v1.OpenAccountsResponse': MessageTypeDefinition<OpenAccountsResponseOut, OpenAccountsResponse>;
+  'ledger.v1.Outcome': MessageTypeDefinition<OutcomeOut, Outcome>;
+  'ledger.v1.PlaceGroup': MessageTypeDefinition<PlaceGroupOut, PlaceGroup>;
+  'ledger.v1.PointInTime': MessageTypeDefinition<PointInTimeOut, PointInTime>;
+  'ledger.v1.Proposal': MessageTypeDefinition<ProposalOut, Proposal>;
+  'ledger.v1.ReadPosition': MessageTypeDefinition<ReadPositionOut, ReadPosition>;
+  'ledger.v1.ReportWebhook': MessageTypeDefinition<ReportWebhookOut, ReportWebhook>;
+  'ledger.v1.ReserveCrossing': MessageTypeDefinition<ReserveCrossingOut, ReserveCrossing>;
+  'ledger.v1.ResolveCrossing': MessageTypeDefinition<ResolveCrossingOut, ResolveCrossing>;
+  'ledger.v1.RevokeAccessKey': MessageTypeDefinition<RevokeAccessKeyOut, RevokeAccessKey>;
+  'ledger.v1.RotateWebhookSecret': MessageTypeDefinition<RotateWebhookSecretOut, RotateWebhookSecret>;
+  'ledger.v1.RowAmount': MessageTypeDefinition<RowAmountOut, RowAmount>;
+  'ledger.v1.RowResult': MessageTypeDefinition<RowResultOut, RowResult>;
+  'ledger.v1.Saga': MessageTypeDefinition<SagaOut, Saga>;
+  'ledger.v1.SeenOffset': MessageTypeDefinition<SeenOffsetOut, SeenOffset>;
+  'ledger.v1.SetAccessPolicy': MessageTypeDefinition<SetAccessPolicyOut, SetAccessPolicy>;
+  'ledger.v1.SetDedupAge': MessageTypeDefinition<SetDedupAgeOut, SetDedupAge>;
+  'ledger.v1.SettleCrossing': MessageTypeDefinition<SettleCrossingOut, SettleCrossing>;
+  'ledger.v1.SignedHead': MessageTypeDefinition<SignedHeadOut, SignedHead>;
+  'ledger.v1.StartCrossing': MessageTypeDefinition<StartCrossingOut, StartCrossing>;
+  'ledger.v1.StatementEntry': MessageTypeDefinition<StatementEntryOut, StatementEntry>;
+  'ledger.v1.SubmitBatchRequest': MessageTypeDefinition<SubmitBatchRequestOut, SubmitBatchRequest>;
+  'ledger.v1.SubmitBatchResponse': MessageTypeDefinition<SubmitBatchResponseOut, SubmitBatchResponse>;
+  'ledger.v1.Transfer': MessageTypeDefinition<TransferOut, Transfer>;
+  'ledger.v1.TransferCommand': MessageTypeDefinition<TransferCommandOut, TransferCommand>;
+  'ledger.v1.TransferResult': MessageTypeDefinition<TransferResultOut, TransferResult>;
+  'ledger.v1.TransferView': MessageTypeDefinition<TransferViewOut, TransferView>;
+  'ledger.v1.UpdateAccount': MessageTypeDefinition<UpdateAccountOut, UpdateAccount>;
+  'ledger.v1.UpdateAccountsRequest': MessageTypeDefinition<UpdateAccountsRequestOut, UpdateAccountsRequest>;
+  'ledger.v1.UpdateAccountsResponse': MessageTypeDefinition<UpdateAccountsResponseOut, UpdateAccountsResponse>;
+  'ledger.v1.WatchBalancesRequest': MessageTypeDefinition<WatchBalancesRequestOut, WatchBalancesRequest>;
+  'ledger.v1.WatchBalancesResponse': MessageTypeDefinition<WatchBalancesResponseOut, WatchBalancesResponse>;
 }

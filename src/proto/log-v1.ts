@@ -1,47 +1,248 @@
-/**
- * The messages of proto/log/v1/log.proto as proto-loader decodes them. 64-bit integers are received as decimal strings,
- * and may also be sent as safe integers. Types with the suffix `Out` describe messages to send, and the others describe
- * received messages.
- */
-import { type MethodDefinition, type ServiceDefinition } from '@grpc/grpc-js';
+// Generated from proto/log/v1 by `npm run generate`. Do not edit.
+//
+// `X` is a received message, in which every field has a value, except that an absent `optional` field is undefined and
+// an absent message is null. `X<Int64>` is such a complete message to send. `XOut` is a message to send in which any
+// field may be omitted.
+import type { MethodDefinition, ServiceDefinition } from '@grpc/grpc-js';
+import type { MessageTypeDefinition } from '@grpc/proto-loader';
 
-/** A 64-bit integer in a message to send. */
+/** A 64-bit integer in a message to send. It is received as a decimal string. */
 export type Int64 = string | number;
 
-export interface Record {
-  value: Buffer;
-  offset: string;
-  term: string;
-  type: number;
-  timestamp: string;
-  subject: string;
-  /** Empty if the record has no key. */
-  key: Buffer;
+export interface ConsumeRequest<N = string> {
+  offset: N;
+  filter: RecordFilter<N> | null;
+  stream: string;
+  partition: number;
 }
 
-export interface RecordOut {
-  value: Buffer;
+export interface ConsumeRequestOut {
   offset?: Int64;
-  term?: Int64;
-  type?: number;
-  timestamp?: Int64;
-  subject?: string;
-  key?: Buffer;
+  filter?: RecordFilterOut | null;
+  stream?: string;
+  partition?: number;
 }
 
-export interface ProduceRequest {
-  record: Record | null;
-  /** Empty for the default stream. */
+export interface ConsumeResponse<N = string> {
+  record: Record<N> | null;
+  next_offset: N;
+}
+
+export interface ConsumeResponseOut {
+  record?: RecordOut | null;
+  next_offset?: Int64;
+}
+
+export interface ConsumerPosition<N = string> {
+  consumer: string;
+  partition: number;
+  next_offset: N;
+  lag: N;
+}
+
+export interface ConsumerPositionOut {
+  consumer?: string;
+  partition?: number;
+  next_offset?: Int64;
+  lag?: Int64;
+}
+
+export interface CreateStreamRequest {
+  name: string;
+  partitions: number;
+}
+
+export interface CreateStreamRequestOut {
+  name?: string;
+  partitions?: number;
+}
+
+export interface CreateStreamResponse<N = string> {
+  stream: Stream<N> | null;
+}
+
+export interface CreateStreamResponseOut {
+  stream?: StreamOut | null;
+}
+
+export interface CreateWebhookRequest<N = string> {
+  name: string;
+  url: string;
+  filter: RecordFilter<N> | null;
+  from?: N;
+}
+
+export interface CreateWebhookRequestOut {
+  name?: string;
+  url?: string;
+  filter?: RecordFilterOut | null;
+  from?: Int64;
+}
+
+export interface CreateWebhookResponse {
+  secret: string;
+}
+
+export interface CreateWebhookResponseOut {
+  secret?: string;
+}
+
+export interface DeleteConsumerRequest {
+  consumer: string;
+  stream: string;
+}
+
+export interface DeleteConsumerRequestOut {
+  consumer?: string;
+  stream?: string;
+}
+
+export type DeleteConsumerResponse = object;
+
+export type DeleteConsumerResponseOut = object;
+
+export interface DeleteStreamRequest {
+  name: string;
+}
+
+export interface DeleteStreamRequestOut {
+  name?: string;
+}
+
+export type DeleteStreamResponse = object;
+
+export type DeleteStreamResponseOut = object;
+
+export interface DeleteWebhookRequest {
+  name: string;
+}
+
+export interface DeleteWebhookRequestOut {
+  name?: string;
+}
+
+export type DeleteWebhookResponse = object;
+
+export type DeleteWebhookResponseOut = object;
+
+export interface DescribeStreamRequest {
+  name: string;
+}
+
+export interface DescribeStreamRequestOut {
+  name?: string;
+}
+
+export interface DescribeStreamResponse<N = string> {
+  stream: Stream<N> | null;
+  partitions: StreamPartition<N>[];
+  positions: ConsumerPosition<N>[];
+}
+
+export interface DescribeStreamResponseOut {
+  stream?: StreamOut | null;
+  partitions?: StreamPartitionOut[];
+  positions?: ConsumerPositionOut[];
+}
+
+export type GetServersRequest = object;
+
+export type GetServersRequestOut = object;
+
+export interface GetServersResponse {
+  servers: Server[];
+}
+
+export interface GetServersResponseOut {
+  servers?: ServerOut[];
+}
+
+export interface JoinConsumerRequest<N = string> {
+  consumer: string;
+  stream: string;
+  done: PartitionPosition<N>[];
+}
+
+export interface JoinConsumerRequestOut {
+  consumer?: string;
+  stream?: string;
+  done?: PartitionPositionOut[];
+}
+
+export interface JoinConsumerResponse<N = string> {
+  record: Record<N> | null;
+  partition: number;
+  assigned: PartitionPosition<N>[];
+}
+
+export interface JoinConsumerResponseOut {
+  record?: RecordOut | null;
+  partition?: number;
+  assigned?: PartitionPositionOut[];
+}
+
+export type ListStreamsRequest = object;
+
+export type ListStreamsRequestOut = object;
+
+export interface ListStreamsResponse<N = string> {
+  streams: Stream<N>[];
+}
+
+export interface ListStreamsResponseOut {
+  streams?: StreamOut[];
+}
+
+export interface ListWebhooksRequest {
+  full_urls: boolean;
+}
+
+export interface ListWebhooksRequestOut {
+  full_urls?: boolean;
+}
+
+export interface ListWebhooksResponse<N = string> {
+  webhooks: Webhook<N>[];
+}
+
+export interface ListWebhooksResponseOut {
+  webhooks?: WebhookOut[];
+}
+
+export interface PartitionPosition<N = string> {
+  partition: number;
+  next_offset: N;
+}
+
+export interface PartitionPositionOut {
+  partition?: number;
+  next_offset?: Int64;
+}
+
+export interface PauseWebhookRequest {
+  name: string;
+}
+
+export interface PauseWebhookRequestOut {
+  name?: string;
+}
+
+export type PauseWebhookResponse = object;
+
+export type PauseWebhookResponseOut = object;
+
+export interface ProduceRequest<N = string> {
+  record: Record<N> | null;
   stream: string;
   partition?: number;
-  producer_id: string;
+  producer_id: N;
   producer_epoch: number;
-  sequence: string;
+  sequence: N;
   idempotency_key: string;
 }
 
 export interface ProduceRequestOut {
-  record: RecordOut;
+  record?: RecordOut | null;
   stream?: string;
   partition?: number;
   producer_id?: Int64;
@@ -50,16 +251,36 @@ export interface ProduceRequestOut {
   idempotency_key?: string;
 }
 
-export interface ProduceResponse {
-  offset: string;
+export interface ProduceResponse<N = string> {
+  offset: N;
   partition: number;
   replayed: boolean;
 }
 
 export interface ProduceResponseOut {
-  offset: Int64;
+  offset?: Int64;
   partition?: number;
   replayed?: boolean;
+}
+
+export interface Record<N = string> {
+  value: Buffer;
+  offset: N;
+  term: N;
+  type: number;
+  timestamp: N;
+  subject: string;
+  key: Buffer;
+}
+
+export interface RecordOut {
+  value?: Buffer;
+  offset?: Int64;
+  term?: Int64;
+  type?: number;
+  timestamp?: Int64;
+  subject?: string;
+  key?: Buffer;
 }
 
 export interface RecordFilter<N = string> {
@@ -71,29 +292,67 @@ export interface RecordFilter<N = string> {
   results: string[];
 }
 
-export interface ConsumeRequest {
-  offset: string;
-  filter: RecordFilter | null;
-  /** Empty for the default stream. */
-  stream: string;
-  partition: number;
+export interface RecordFilterOut {
+  types?: number[];
+  commands?: string[];
+  ledgers?: string[];
+  accounts?: string[];
+  handles?: Int64[];
+  results?: string[];
 }
 
-export interface ConsumeRequestOut {
-  offset: Int64;
-  filter?: Partial<RecordFilter<Int64>>;
+export interface ResetConsumerRequest<N = string> {
+  consumer: string;
+  stream: string;
+  partition?: number;
+  to: string;
+  offset?: N;
+}
+
+export interface ResetConsumerRequestOut {
+  consumer?: string;
   stream?: string;
   partition?: number;
+  to?: string;
+  offset?: Int64;
 }
 
-export interface ConsumeResponse {
-  record: Record | null;
-  next_offset: string;
+export interface ResetConsumerResponse<N = string> {
+  positions: ConsumerPosition<N>[];
 }
 
-export interface ConsumeResponseOut {
-  record?: RecordOut;
-  next_offset?: Int64;
+export interface ResetConsumerResponseOut {
+  positions?: ConsumerPositionOut[];
+}
+
+export interface ResumeWebhookRequest {
+  name: string;
+}
+
+export interface ResumeWebhookRequestOut {
+  name?: string;
+}
+
+export type ResumeWebhookResponse = object;
+
+export type ResumeWebhookResponseOut = object;
+
+export interface RotateWebhookSecretRequest<N = string> {
+  name: string;
+  overlap_ms?: N;
+}
+
+export interface RotateWebhookSecretRequestOut {
+  name?: string;
+  overlap_ms?: Int64;
+}
+
+export interface RotateWebhookSecretResponse {
+  secret: string;
+}
+
+export interface RotateWebhookSecretResponseOut {
+  secret?: string;
 }
 
 export interface Server {
@@ -102,8 +361,10 @@ export interface Server {
   is_leader: boolean;
 }
 
-export interface GetServersResponse {
-  servers: Server[];
+export interface ServerOut {
+  id?: string;
+  rpc_addr?: string;
+  is_leader?: boolean;
 }
 
 export interface Stream<N = string> {
@@ -112,22 +373,10 @@ export interface Stream<N = string> {
   created_at: N;
 }
 
-export interface CreateStreamRequest {
-  name: string;
-  /** Number of partitions, where 0 means 1. */
-  partitions: number;
-}
-
-export interface CreateStreamResponse<N = string> {
-  stream: Stream<N> | null;
-}
-
-export interface ListStreamsResponse<N = string> {
-  streams: Stream<N>[];
-}
-
-export interface StreamRequest {
-  name: string;
+export interface StreamOut {
+  name?: string;
+  partitions?: number;
+  created_at?: Int64;
 }
 
 export interface StreamPartition<N = string> {
@@ -139,73 +388,13 @@ export interface StreamPartition<N = string> {
   next_offset: N;
 }
 
-export interface ConsumerPosition<N = string> {
-  consumer: string;
-  partition: number;
-  next_offset: N;
-  lag: N;
-}
-
-export interface DescribeStreamResponse<N = string> {
-  stream: Stream<N> | null;
-  partitions: StreamPartition<N>[];
-  positions: ConsumerPosition<N>[];
-}
-
-export interface PartitionPosition<N = string> {
-  partition: number;
-  next_offset: N;
-}
-
-export interface JoinConsumerRequest<N = string> {
-  consumer: string;
-  stream: string;
-  done: PartitionPosition<N>[];
-}
-
-export interface JoinConsumerResponse {
-  record: Record | null;
-  partition: number;
-  assigned: PartitionPosition[];
-}
-
-export interface JoinConsumerResponseOut {
-  record?: RecordOut;
+export interface StreamPartitionOut {
   partition?: number;
-  assigned?: PartitionPosition<Int64>[];
-}
-
-export interface ConsumerRequest {
-  consumer: string;
-  stream: string;
-}
-
-export interface ResetConsumerRequest<N = string> extends ConsumerRequest {
-  partition?: number;
-  to: string;
-  offset?: N;
-}
-
-export interface ResetConsumerResponse<N = string> {
-  positions: ConsumerPosition<N>[];
-}
-
-export interface CreateWebhookRequest {
-  name: string;
-  url: string;
-  filter: RecordFilter | null;
-  from?: string;
-}
-
-export interface CreateWebhookRequestOut {
-  name: string;
-  url: string;
-  filter?: Partial<RecordFilter<Int64>>;
-  from?: Int64;
-}
-
-export interface CreateWebhookResponse {
-  secret: string;
+  group?: number;
+  leader?: string;
+  members?: string[];
+  first_offset?: Int64;
+  next_offset?: Int64;
 }
 
 export interface Webhook<N = string> {
@@ -222,41 +411,80 @@ export interface Webhook<N = string> {
   next_offsets: N[];
 }
 
-export interface ListWebhooksRequest {
-  full_urls: boolean;
+export interface WebhookOut {
+  name?: string;
+  url?: string;
+  filter?: RecordFilterOut | null;
+  state?: string;
+  reason?: string;
+  since?: Int64;
+  next_offset?: Int64;
+  lag?: Int64;
+  created_at?: Int64;
+  created_by?: string;
+  next_offsets?: Int64[];
 }
 
-export interface ListWebhooksResponse<N = string> {
-  webhooks: Webhook<N>[];
-}
-
-export interface WebhookRequest {
-  name: string;
-}
-
-export interface RotateWebhookSecretRequest<N = string> {
-  name: string;
-  overlap_ms?: N;
-}
-
-/** The service from the client's point of view, with the request and response type of each method. */
 export interface LogDefinition extends ServiceDefinition {
-  Produce: MethodDefinition<ProduceRequestOut, ProduceResponse>;
   Consume: MethodDefinition<ConsumeRequestOut, ConsumeResponse>;
-  ProduceStream: MethodDefinition<ProduceRequestOut, ProduceResponse>;
   ConsumeStream: MethodDefinition<ConsumeRequestOut, ConsumeResponse>;
-  GetServers: MethodDefinition<object, GetServersResponse>;
-  CreateStream: MethodDefinition<Partial<CreateStreamRequest>, CreateStreamResponse>;
-  ListStreams: MethodDefinition<object, ListStreamsResponse>;
-  DescribeStream: MethodDefinition<StreamRequest, DescribeStreamResponse>;
-  DeleteStream: MethodDefinition<StreamRequest, object>;
-  JoinConsumer: MethodDefinition<Partial<JoinConsumerRequest<Int64>>, JoinConsumerResponse>;
-  ResetConsumer: MethodDefinition<Partial<ResetConsumerRequest<Int64>>, ResetConsumerResponse>;
-  DeleteConsumer: MethodDefinition<ConsumerRequest, object>;
+  CreateStream: MethodDefinition<CreateStreamRequestOut, CreateStreamResponse>;
   CreateWebhook: MethodDefinition<CreateWebhookRequestOut, CreateWebhookResponse>;
-  ListWebhooks: MethodDefinition<Partial<ListWebhooksRequest>, ListWebhooksResponse>;
-  DeleteWebhook: MethodDefinition<WebhookRequest, object>;
-  PauseWebhook: MethodDefinition<WebhookRequest, object>;
-  ResumeWebhook: MethodDefinition<WebhookRequest, object>;
-  RotateWebhookSecret: MethodDefinition<RotateWebhookSecretRequest<Int64>, CreateWebhookResponse>;
+  DeleteConsumer: MethodDefinition<DeleteConsumerRequestOut, DeleteConsumerResponse>;
+  DeleteStream: MethodDefinition<DeleteStreamRequestOut, DeleteStreamResponse>;
+  DeleteWebhook: MethodDefinition<DeleteWebhookRequestOut, DeleteWebhookResponse>;
+  DescribeStream: MethodDefinition<DescribeStreamRequestOut, DescribeStreamResponse>;
+  GetServers: MethodDefinition<GetServersRequestOut, GetServersResponse>;
+  JoinConsumer: MethodDefinition<JoinConsumerRequestOut, JoinConsumerResponse>;
+  ListStreams: MethodDefinition<ListStreamsRequestOut, ListStreamsResponse>;
+  ListWebhooks: MethodDefinition<ListWebhooksRequestOut, ListWebhooksResponse>;
+  PauseWebhook: MethodDefinition<PauseWebhookRequestOut, PauseWebhookResponse>;
+  Produce: MethodDefinition<ProduceRequestOut, ProduceResponse>;
+  ProduceStream: MethodDefinition<ProduceRequestOut, ProduceResponse>;
+  ResetConsumer: MethodDefinition<ResetConsumerRequestOut, ResetConsumerResponse>;
+  ResumeWebhook: MethodDefinition<ResumeWebhookRequestOut, ResumeWebhookResponse>;
+  RotateWebhookSecret: MethodDefinition<RotateWebhookSecretRequestOut, RotateWebhookSecretResponse>;
+}
+
+export interface Messages {
+  'log.v1.ConsumeRequest': MessageTypeDefinition<ConsumeRequestOut, ConsumeRequest>;
+  'log.v1.ConsumeResponse': MessageTypeDefinition<ConsumeResponseOut, ConsumeResponse>;
+  'log.v1.ConsumerPosition': MessageTypeDefinition<ConsumerPositionOut, ConsumerPosition>;
+  'log.v1.CreateStreamRequest': MessageTypeDefinition<CreateStreamRequestOut, CreateStreamRequest>;
+  'log.v1.CreateStreamResponse': MessageTypeDefinition<CreateStreamResponseOut, CreateStreamResponse>;
+  'log.v1.CreateWebhookRequest': MessageTypeDefinition<CreateWebhookRequestOut, CreateWebhookRequest>;
+  'log.v1.CreateWebhookResponse': MessageTypeDefinition<CreateWebhookResponseOut, CreateWebhookResponse>;
+  'log.v1.DeleteConsumerRequest': MessageTypeDefinition<DeleteConsumerRequestOut, DeleteConsumerRequest>;
+  'log.v1.DeleteConsumerResponse': MessageTypeDefinition<DeleteConsumerResponseOut, DeleteConsumerResponse>;
+  'log.v1.DeleteStreamRequest': MessageTypeDefinition<DeleteStreamRequestOut, DeleteStreamRequest>;
+  'log.v1.DeleteStreamResponse': MessageTypeDefinition<DeleteStreamResponseOut, DeleteStreamResponse>;
+  'log.v1.DeleteWebhookRequest': MessageTypeDefinition<DeleteWebhookRequestOut, DeleteWebhookRequest>;
+  'log.v1.DeleteWebhookResponse': MessageTypeDefinition<DeleteWebhookResponseOut, DeleteWebhookResponse>;
+  'log.v1.DescribeStreamRequest': MessageTypeDefinition<DescribeStreamRequestOut, DescribeStreamRequest>;
+  'log.v1.DescribeStreamResponse': MessageTypeDefinition<DescribeStreamResponseOut, DescribeStreamResponse>;
+  'log.v1.GetServersRequest': MessageTypeDefinition<GetServersRequestOut, GetServersRequest>;
+  'log.v1.GetServersResponse': MessageTypeDefinition<GetServersResponseOut, GetServersResponse>;
+  'log.v1.JoinConsumerRequest': MessageTypeDefinition<JoinConsumerRequestOut, JoinConsumerRequest>;
+  'log.v1.JoinConsumerResponse': MessageTypeDefinition<JoinConsumerResponseOut, JoinConsumerResponse>;
+  'log.v1.ListStreamsRequest': MessageTypeDefinition<ListStreamsRequestOut, ListStreamsRequest>;
+  'log.v1.ListStreamsResponse': MessageTypeDefinition<ListStreamsResponseOut, ListStreamsResponse>;
+  'log.v1.ListWebhooksRequest': MessageTypeDefinition<ListWebhooksRequestOut, ListWebhooksRequest>;
+  'log.v1.ListWebhooksResponse': MessageTypeDefinition<ListWebhooksResponseOut, ListWebhooksResponse>;
+  'log.v1.PartitionPosition': MessageTypeDefinition<PartitionPositionOut, PartitionPosition>;
+  'log.v1.PauseWebhookRequest': MessageTypeDefinition<PauseWebhookRequestOut, PauseWebhookRequest>;
+  'log.v1.PauseWebhookResponse': MessageTypeDefinition<PauseWebhookResponseOut, PauseWebhookResponse>;
+  'log.v1.ProduceRequest': MessageTypeDefinition<ProduceRequestOut, ProduceRequest>;
+  'log.v1.ProduceResponse': MessageTypeDefinition<ProduceResponseOut, ProduceResponse>;
+  'log.v1.Record': MessageTypeDefinition<RecordOut, Record>;
+  'log.v1.RecordFilter': MessageTypeDefinition<RecordFilterOut, RecordFilter>;
+  'log.v1.ResetConsumerRequest': MessageTypeDefinition<ResetConsumerRequestOut, ResetConsumerRequest>;
+  'log.v1.ResetConsumerResponse': MessageTypeDefinition<ResetConsumerResponseOut, ResetConsumerResponse>;
+  'log.v1.ResumeWebhookRequest': MessageTypeDefinition<ResumeWebhookRequestOut, ResumeWebhookRequest>;
+  'log.v1.ResumeWebhookResponse': MessageTypeDefinition<ResumeWebhookResponseOut, ResumeWebhookResponse>;
+  'log.v1.RotateWebhookSecretRequest': MessageTypeDefinition<RotateWebhookSecretRequestOut, RotateWebhookSecretRequest>;
+  'log.v1.RotateWebhookSecretResponse': MessageTypeDefinition<RotateWebhookSecretResponseOut, RotateWebhookSecretResponse>;
+  'log.v1.Server': MessageTypeDefinition<ServerOut, Server>;
+  'log.v1.Stream': MessageTypeDefinition<StreamOut, Stream>;
+  'log.v1.StreamPartition': MessageTypeDefinition<StreamPartitionOut, StreamPartition>;
+  'log.v1.Webhook': MessageTypeDefinition<WebhookOut, Webhook>;
 }

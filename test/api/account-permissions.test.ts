@@ -89,10 +89,10 @@ const pay = (id: string, from: string, to: string, more: object = {}) => ({
   ...more,
 });
 
-type AnyMethod = MethodDefinition<never, unknown>;
+type AnyMethod = MethodDefinition<any, any>;
 
 async function ask(who: 'shop' | 'root', method: AnyMethod, request: object): Promise<any> {
-  return (await call(clients[who]!, method, request as never)).response;
+  return (await call(clients[who]!, method, request)).response;
 }
 
 const shop = (method: AnyMethod, request: object): Promise<any> => ask('shop', method, request);

@@ -17,7 +17,11 @@ describe('the published protos', () => {
 
   test('carry 64-bit integers without loss', () => {
     const { Produce } = clientDefinition('log.v1.Log');
-    expect(Produce.responseDeserialize(Produce.responseSerialize({ offset: '18446744073709551615' }))).toMatchObject({
+    expect(
+      Produce.responseDeserialize(
+        Produce.responseSerialize({ offset: '18446744073709551615', partition: 0, replayed: false }),
+      ),
+    ).toMatchObject({
       offset: '18446744073709551615',
     });
   });

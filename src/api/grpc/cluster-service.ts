@@ -1,17 +1,21 @@
 /** `cluster.v1.Cluster`: the service for operators. */
 import { type handleUnaryCall, type UntypedServiceImplementation } from '@grpc/grpc-js';
 import {
-  type AccessKeyRequest,
   type ListAccessKeysResponse,
   type MembersResponse,
-  type PolicyMessage,
-  type NodeNameRequest,
   type SqlRequest,
-  type SqlResponseOut,
+  type SqlResponse,
   type StatusRequest,
-  type StatusResponseOut,
-  type TakeSnapshotResponseOut,
+  type StatusResponse,
+  type TakeSnapshotResponse,
   type TransferLeadershipResponse,
+  type AddMemberRequest,
+  type CreateAccessKeyRequest,
+  type GroupStatus,
+  type RemoveMemberRequest,
+  type RevokeAccessKeyRequest,
+  type SetPolicyRequest,
+  type TransferLeadershipRequest,
 } from '../../proto/cluster-v1';
 import { type Int64 } from '../../proto/log-v1';
 import {
@@ -40,28 +44,33 @@ export function clusterService(api: GrpcApi): UntypedServiceImplementation {
     Members: api.unary('Members', (): MembersResponse => ({ members: api.node.cluster.members().map(memberOut) })),
     TransferLeadership: api.unary(
       'TransferLeadership',
-      async (request: NodeNameRequest, { budget }): Promise<TransferLeadershipResponse> => ({
+      async (request: TransferLeadershipRequest, { budget }): Promise<TransferLeadershipResponse> => ({
         leader: await changeLeader(api.node.cluster, request.node_name, budget),
       }),
     ),
-    AddMember: api.unary('AddMember', (request: NodeNameRequest, context) => addMember(api, request, context)),
-    RemoveMember: api.unary('RemoveMember', (request: NodeNameRequest, context) => removeMember(api, request, context)),
-    TakeSnapshot: api.unary('TakeSnapshot', async (_request: object, { budget }): Promise<TakeSnapshotResponseOut> => ({
-      index: await snapshotNow(api.node.cluster, budget),
-    })),
+    AddMember: api.unary('AddMember', (request: AddMemberRequest, context) => addMember(api, request, context)),
+    RemoveMember: api.unary('RemoveMember', (request: RemoveMemberRequest, context) =>
+      removeMember(api, request, context),
+    ),
+    TakeSnapshot: api.unary(
+      'TakeSnapshot',
+      async (_request: object, { budget }): Promise<TakeSnapshotResponse<Int64>> => ({
+        index: await snapshotNow(api.node.cluster, budget),
+      }),
+    ),
     Backup: backupStream(api),
-    CreateAccessKey: api.unary('CreateAccessKey', async ({ name }: AccessKeyRequest, context) => ({
+    CreateAccessKey: api.unary('CreateAccessKey', async ({ name }: CreateAccessKeyRequest, context) => ({
       key: await createAccessKey(api.node, name, context),
     })),
     ListAccessKeys: api.unary('ListAccessKeys', (_request: object, { budget }) => listAccessKeys(api, budget)),
-    RevokeAccessKey: api.unary('RevokeAccessKey', async ({ name }: AccessKeyRequest, context) => {
+    RevokeAccessKey: api.unary('RevokeAccessKey', async ({ name }: RevokeAccessKeyRequest, context) => {
       await revokeAccessKey(api.node, api.admission, name, context);
       return {};
     }),
     GetPolicy: api.unary('GetPolicy', async (_request: object, { budget }) => ({
       policy: await accessPolicy(api.node, budget),
     })),
-    SetPolicy: api.unary('SetPolicy', async ({ policy }: PolicyMessage, context) => {
+    SetPolicy: api.unary('SetPolicy', async ({ policy }: SetPolicyRequest, context) => {
       await setAccessPolicy(api.node, api.admission, policy, context);
       return {};
     }),
@@ -69,7 +78,7 @@ export function clusterService(api: GrpcApi): UntypedServiceImplementation {
   };
 }
 
-function status(api: GrpcApi, request: StatusRequest, access: Access): StatusResponseOut {
+function status(api: GrpcApi, request: StatusRequest, access: Access): StatusResponse<Int64> {
   // Hashing reads the whole state and blocks the node meanwhile, so only admins may request it.
   if (request.state_hash) access.authorize('admin');
   const { info } = api.node.cluster;
@@ -88,7 +97,7 @@ function status(api: GrpcApi, request: StatusRequest, access: Access): StatusRes
   };
 }
 
-function groupOut(view: GroupStatusView): StatusResponseOut['groups'][number] {
+function groupOut(view: GroupStatusView): GroupStatus<Int64> {
   return {
     group: view.group,
     role: view.role,
@@ -118,7 +127,7 @@ function memberOut(view: MemberView): MembersResponse['members'][number] {
   };
 }
 
-async function addMember(api: GrpcApi, request: NodeNameRequest, { access, budget }: CallContext): Promise<object> {
+async function addMember(api: GrpcApi, request: AddMemberRequest, { access, budget }: CallContext): Promise<object> {
   await access.confirm(budget.workMs);
   await withTimeout(
     api.node.cluster.addMember(requireNodeName(request.node_name), budget.workMs),
@@ -128,7 +137,11 @@ async function addMember(api: GrpcApi, request: NodeNameRequest, { access, budge
   return {};
 }
 
-async function removeMember(api: GrpcApi, request: NodeNameRequest, { access, budget }: CallContext): Promise<object> {
+async function removeMember(
+  api: GrpcApi,
+  request: RemoveMemberRequest,
+  { access, budget }: CallContext,
+): Promise<object> {
   await access.confirm(budget.workMs);
   await withTimeout(
     api.node.cluster.removeMember(requireNodeName(request.node_name), budget.workMs),
@@ -142,7 +155,7 @@ const CALL_STATEMENT = /^\s*call\b/i;
 const CALL_REFUSED_MESSAGE =
   'CALL statements are not allowed. To wait for a write, pass its consistency token with the query (ledger sql --token).';
 
-function cancellableSql(api: GrpcApi): handleUnaryCall<SqlRequest, SqlResponseOut> {
+function cancellableSql(api: GrpcApi): handleUnaryCall<SqlRequest, SqlResponse<Int64>> {
   return (call, callback) => {
     const cancelled = new AbortController();
     if (call.cancelled) cancelled.abort();
@@ -151,7 +164,12 @@ function cancellableSql(api: GrpcApi): handleUnaryCall<SqlRequest, SqlResponseOu
   };
 }
 
-async function sql(api: GrpcApi, request: SqlRequest, budget: Budget, signal: AbortSignal): Promise<SqlResponseOut> {
+async function sql(
+  api: GrpcApi,
+  request: SqlRequest,
+  budget: Budget,
+  signal: AbortSignal,
+): Promise<SqlResponse<Int64>> {
   const { statement, token } = request;
   const maxRows = request.max_rows === 0 ? DEFAULT_SQL_ROWS : request.max_rows;
   if (statement.trim() === '') throw invalid('statement', 'SQL_REFUSED', 'The SQL statement is empty.');

@@ -86,6 +86,7 @@ export async function listTransfers(
 function pastBalanceOut({ account }: AccountState, balance: PastBalance): Balance<Int64> {
   return {
     account: account.name,
+    handle: 0,
     ledger: account.ledger.code,
     debits_posted: balance.debitsPosted,
     credits_posted: balance.creditsPosted,

@@ -113,7 +113,7 @@ export function balanceOut({ account, balance }: AccountState): Balance<Int64> {
 /** Placeholder for an account that does not exist. */
 export function noBalance(name: string): Balance<Int64> {
   const none = { debits_posted: '', credits_posted: '', debits_pending: '', credits_pending: '', posted: '' };
-  return { account: name, ledger: '', ...none, version: 0 };
+  return { account: name, ledger: '', ...none, version: 0, handle: 0 };
 }
 
 const KINDS: Record<TransferView['kind'], number> = {

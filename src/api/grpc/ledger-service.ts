@@ -26,8 +26,9 @@ import {
   type OpenAccountsResponse,
   type UpdateAccountsRequest,
   type UpdateAccountsResponse,
+  type ListSagasRequest,
+  type ListSagasResponse,
 } from '../../proto/ledger-v1';
-import { type ListSagasRequest, type ListSagasResponse } from '../../proto/ledger-v1-sagas';
 import { type Int64 } from '../../proto/log-v1';
 import { createLedgerCommand, openAccountCommand, updateAccountCommand } from '../../service/ledger/account-item';
 import { accountPage, checkPage } from '../../service/ledger/account-pages';

@@ -3,7 +3,8 @@ import { type UntypedServiceImplementation } from '@grpc/grpc-js';
 import { type CatalogStream } from '../../ledger/metadata/catalog-table';
 import {
   type ConsumerPosition as PositionMessage,
-  type ConsumerRequest,
+  type DeleteConsumerRequest,
+  type DeleteStreamRequest,
   type CreateStreamRequest,
   type CreateStreamResponse,
   type DescribeStreamResponse,
@@ -12,7 +13,7 @@ import {
   type ResetConsumerRequest,
   type ResetConsumerResponse,
   type Stream,
-  type StreamRequest,
+  type DescribeStreamRequest,
 } from '../../proto/log-v1';
 import { deleteConsumer, resetConsumer } from '../../service/streams/consumers';
 import {
@@ -36,11 +37,11 @@ export function streamCalls(api: GrpcApi): UntypedServiceImplementation {
     ListStreams: api.unary<object, ListStreamsResponse<Int64>>('ListStreams', async (_request, context) => ({
       streams: (await listStreams(node, context)).map(streamOut),
     })),
-    DescribeStream: api.unary<StreamRequest, DescribeStreamResponse<Int64>>(
+    DescribeStream: api.unary<DescribeStreamRequest, DescribeStreamResponse<Int64>>(
       'DescribeStream',
       async ({ name }, context) => describeStreamResponse(await describeStream(node, partitions, name, context)),
     ),
-    DeleteStream: api.unary<StreamRequest, object>('DeleteStream', async ({ name }, context) => {
+    DeleteStream: api.unary<DeleteStreamRequest, object>('DeleteStream', async ({ name }, context) => {
       await deleteStream(node, name, context);
       return {};
     }),
@@ -51,7 +52,7 @@ export function streamCalls(api: GrpcApi): UntypedServiceImplementation {
         return { positions: (await resetConsumer(node, partitions, reset, context)).map(positionOut) };
       },
     ),
-    DeleteConsumer: api.unary<ConsumerRequest, object>('DeleteConsumer', async (request, context) => {
+    DeleteConsumer: api.unary<DeleteConsumerRequest, object>('DeleteConsumer', async (request, context) => {
       await deleteConsumer(node, request, context);
       return {};
     }),

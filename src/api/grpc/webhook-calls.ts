@@ -7,7 +7,9 @@ import {
   type ListWebhooksRequest,
   type ListWebhooksResponse,
   type RotateWebhookSecretRequest,
-  type WebhookRequest,
+  type DeleteWebhookRequest,
+  type PauseWebhookRequest,
+  type ResumeWebhookRequest,
 } from '../../proto/log-v1';
 import { type CallContext } from '../../service/call-context';
 import {
@@ -24,10 +26,13 @@ import { offsetOf } from './record-codec';
 export function webhookCalls(api: GrpcApi): UntypedServiceImplementation {
   const { node } = api;
   const change = (name: string, work: typeof deleteWebhook) =>
-    api.unary<WebhookRequest, object>(name, async (request, context: CallContext) => {
-      await work(node, request.name, context);
-      return {};
-    });
+    api.unary<DeleteWebhookRequest | PauseWebhookRequest | ResumeWebhookRequest, object>(
+      name,
+      async (request, context: CallContext) => {
+        await work(node, request.name, context);
+        return {};
+      },
+    );
   return {
     CreateWebhook: api.unary<CreateWebhookRequest, CreateWebhookResponse>(
       'CreateWebhook',

@@ -82,6 +82,7 @@ function parseFields(body: JsonObject): Transfer {
     reverses: text('reverses'),
     effective_time: number('effective_time'),
     imported_time: number('imported_time'),
+    group: '',
   };
 }
 

@@ -8,6 +8,7 @@ import { formatUuid } from '../../ledger/commands/identifiers';
 import { resultName } from '../../ledger/commands/result-codes';
 import { publishedPackage } from '../../proto/load';
 import { TRANSFER_ATTRIBUTES } from '../../ledger/commands/transfer-attributes';
+import { type Outcome } from '../../proto/ledger-v1';
 
 type WireFields = Readonly<Record<string, unknown>>;
 
@@ -40,29 +41,8 @@ const COMMANDS = [
 
 type WireRecord = { readonly [Name in (typeof COMMANDS)[number]]?: WireFields | null } & {
   readonly undecodable?: Buffer | null;
-  readonly outcome: WireOutcome | null;
+  readonly outcome: Outcome | null;
 };
-
-interface WireOutcome {
-  readonly result: number;
-  readonly replayed: boolean;
-  readonly debit_handle: string;
-  readonly credit_handle: string;
-  readonly amount_moved: Buffer;
-  readonly ledger: string;
-  readonly scale: number;
-  readonly offset: string;
-  readonly timestamp: string;
-  readonly opened_debit: boolean;
-  readonly opened_credit: boolean;
-  readonly amount_held: Buffer;
-  readonly amount_released: Buffer;
-  readonly hold: string;
-  readonly hold_id: Buffer;
-  readonly hold_text_id: string;
-  readonly debit_account: string;
-  readonly credit_account: string;
-}
 
 type PlainFields = Record<string, string | number | boolean>;
 
@@ -129,7 +109,7 @@ function formatBytesField(name: string, value: Buffer): string {
   return value.toString('base64');
 }
 
-function outcomeFields({ debit_account, credit_account, ...outcome }: WireOutcome): PlainFields {
+function outcomeFields({ debit_account, credit_account, ...outcome }: Outcome): PlainFields {
   const { amount_moved, amount_held, amount_released, hold, hold_id, hold_text_id, result, ...rest } = outcome;
   const amount = (bytes: Buffer): string => formatMinor(bytes.length === 16 ? u128FromBytes(bytes) : 0n, outcome.scale);
   return {

@@ -6,11 +6,11 @@ import { formatId, normaliseId, type TransferId } from '../../ledger/commands/id
 import { ResultCode, resultName } from '../../ledger/commands/result-codes';
 import { type IncomingTransferView, type CrossTransferView } from '../../ledger/cross-transfer-views';
 import { type LedgerReader, type CrossTransferLocation, type TransferView } from '../../ledger/reader';
-import { type Saga } from '../../proto/ledger-v1-sagas';
 import { type Budget } from '../deadline';
 import { invalid } from '../errors';
 import { type Read, readAt } from './reads';
 import { type Ledger } from '../../partitions/ledger';
+import { type Saga } from '../../proto/ledger-v1';
 
 /** Maximum number of entries listed for each side, payer and payee. */
 const MAX_SAGAS = 1_000;
