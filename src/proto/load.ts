@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { loadSync, type MessageTypeDefinition, type PackageDefinition } from '@grpc/proto-loader';
 import { type MethodDefinition, type ServiceDefinition } from '@grpc/grpc-js';
 import { type ClusterDefinition } from './cluster-v1';
+import { withCompiledCodecs } from './codec/service-codecs';
 import { type LedgerDefinition } from './ledger-v1';
 import { type LogDefinition } from './log-v1';
 import { Malformed } from './malformed';
@@ -40,7 +41,9 @@ let loaded: PackageDefinition | undefined;
  * strings, so no precision is lost. Enums are numbers, and field names are spelled as in the files.
  */
 export function publishedPackage(): PackageDefinition {
-  loaded ??= loadSync(FILES, { includeDirs: [protoFolder()], keepCase: true, longs: String, defaults: true });
+  loaded ??= withCompiledCodecs(
+    loadSync(FILES, { includeDirs: [protoFolder()], keepCase: true, longs: String, defaults: true }),
+  );
   return loaded;
 }
 

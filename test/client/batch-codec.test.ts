@@ -6,7 +6,7 @@ import {
   decodeBatchResponse,
   encodeRowsBatch,
 } from '../../src/client/batching/batch-codec';
-import { ProtobufWriter } from '../../src/client/batching/protobuf-writer';
+import { ProtobufWriter } from '../../src/proto/codec/protobuf-writer';
 import { u128ToBytes } from '../../src/ledger/commands/amounts';
 import { publishedPackage } from '../../src/proto/load';
 import { isPlausibleMicros } from '../../src/ledger/commands/time-numbers';

@@ -25,6 +25,9 @@ export async function expectRestorable(logs: readonly (readonly Buffer[])[], ran
   const partitions = logs.map(
     (batches, number) => new RestoredPartition(number, batches.slice(0, ends[number]!.lastIndex)),
   );
+  // Partition 0 may be cut before it switched to rules that have cross-partition transfers. Its leader then does that.
+  const first = partitions[0]!.state;
+  if (first.rulesVersion < firstRulesOf(1)) first.switchRules(firstRulesOf(1));
   const readers = partitions.map(({ state }) => state.reader);
   const time = new VirtualTime();
   const errors: unknown[] = [];

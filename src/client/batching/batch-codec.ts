@@ -3,8 +3,8 @@
  * messages carry thousands of transfers, and allocating an object for each would take longer than the ledger needs to
  * apply them.
  */
-import { ProtobufFormatError, ProtobufReader } from './protobuf-reader';
-import { ProtobufWriter } from './protobuf-writer';
+import { ProtobufFormatError, ProtobufReader } from '../../proto/codec/protobuf-reader';
+import { ProtobufWriter } from '../../proto/codec/protobuf-writer';
 import { requestedAmount } from '../returned-fields';
 import { u128FromBytes } from '../../ledger/commands/amounts';
 import { TransferKind } from '../../proto/ledger-v1';
@@ -119,7 +119,7 @@ export function decodeBatchResponse(bytes: Buffer): BatchResponse {
     else if (reader.field === 4) response.baseOffset = reader.int();
     else if (reader.field === 5) response.timestamp = reader.uint();
     else if (reader.field === 6) response.items.push(readTransferResult(reader));
-    else if (reader.field === 7) response.token = reader.ascii();
+    else if (reader.field === 7) response.token = reader.text();
     else if (reader.field === 8) response.error = readFailure(reader);
     else if (reader.field === 9) response.repeats.push(readRow(reader));
     else if (reader.field === 10) response.amounts.push(readAmount(reader));
@@ -172,8 +172,8 @@ function readTransferResult(reader: ProtobufReader): BatchItem {
   const outer = reader.enter();
   while (reader.next()) {
     if (reader.field === 1) readItemResult(reader, item);
-    else if (reader.field === 2) item.amountMoved = reader.ascii();
-    else if (reader.field === 3) item.amountHeld = reader.ascii();
+    else if (reader.field === 2) item.amountMoved = reader.text();
+    else if (reader.field === 3) item.amountHeld = reader.text();
     else reader.skip();
   }
   reader.leave(outer);
@@ -183,7 +183,7 @@ function readTransferResult(reader: ProtobufReader): BatchItem {
 function readItemResult(reader: ProtobufReader, item: BatchItem): void {
   const outer = reader.enter();
   while (reader.next()) {
-    if (reader.field === 1) item.result = reader.isOk() ? 'ok' : reader.ascii();
+    if (reader.field === 1) item.result = reader.isOk() ? 'ok' : reader.text();
     else if (reader.field === 2) item.message = reader.text();
     else if (reader.field === 3) item.offset = reader.int();
     else if (reader.field === 4) item.timestamp = reader.uint();

@@ -18,7 +18,7 @@ import {
   retryWithId,
   unknownOutcome,
 } from '../errors';
-import { ProtobufWriter } from './protobuf-writer';
+import { ProtobufWriter } from '../../proto/codec/protobuf-writer';
 import { fieldsOf } from '../shape';
 import { uuidV7 } from '../uuid-v7';
 import { WaitQueue } from './wait-queue';

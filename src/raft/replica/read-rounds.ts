@@ -27,21 +27,26 @@ export function randomReadContext(random: Random): number {
 }
 
 /**
- * Batches linearizable reads (Raft dissertation, section 6.4). Reads that arrive during a round join the next one, so
- * that the leader confirms its leadership once for many readers. A lost or refused round is retried until its readers'
- * deadlines. The retry starts as soon as it can succeed, so that an election delays reads no longer than writes.
+ * Batches linearizable reads (Raft dissertation, section 6.4). Reads that arrive in one event loop iteration share
+ * a round, and reads that arrive during a round share the next one, so that the leader confirms its leadership once for
+ * many readers. A lost or refused round is retried until its readers' deadlines. The retry starts as soon as it can
+ * succeed, so that an election delays reads no longer than writes.
  */
 export class ReadRounds {
   private waiting: Reader[] = [];
   private round: Round | undefined;
 
-  /** @param lastContext the first round gets the number after this one; see randomReadContext */
+  /**
+   * @param lastContext the first round gets the number after this one; see randomReadContext
+   * @param defer runs a task at the end of the event loop iteration
+   */
   constructor(
     private lastContext: number,
     private readonly start: (context: number) => void,
     private readonly now: () => number,
     private readonly retryMs: number,
     private readonly maxReaders: number,
+    private readonly defer: (task: () => void) => void,
   ) {}
 
   get isIdle(): boolean {
@@ -61,7 +66,7 @@ export class ReadRounds {
         return;
       }
       this.waiting.push({ deadlineAt, resolve, reject });
-      if (!this.round) this.begin();
+      if (!this.round && this.waiting.length === 1) this.defer(() => this.beginUnlessRunning());
     });
   }
 
@@ -117,6 +122,10 @@ export class ReadRounds {
       this.waiting = [...readers, ...this.waiting];
     }
     if (this.waiting.length > 0) this.begin();
+  }
+
+  private beginUnlessRunning(): void {
+    if (!this.round && this.waiting.length > 0) this.begin();
   }
 
   private begin(): void {

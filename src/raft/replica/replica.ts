@@ -119,6 +119,7 @@ export class Replica {
       () => clock.monotonicMs(),
       timing.tickMs * timing.heartbeatTicks * 2,
       limits.waitingReads,
+      (task) => options.scheduler.defer(task),
     );
   }
 

@@ -7,6 +7,8 @@ const MAX_READERS = 4;
 
 type Ending = number | string | undefined;
 
+const atOnce = (task: () => void): void => task();
+
 class World {
   now = 0;
   readonly started: number[] = [];
@@ -16,6 +18,7 @@ class World {
     () => this.now,
     RETRY_MS,
     MAX_READERS,
+    atOnce,
   );
 
   /** Requests a read, and returns an object through which the test can inspect its result. */
@@ -136,6 +139,7 @@ describe('ReadRounds', () => {
         () => 0,
         RETRY_MS,
         MAX_READERS,
+        atOnce,
       );
       const read = rounds.request(1);
       for (const old of begun) rounds.confirmed(old, 10);
@@ -146,6 +150,26 @@ describe('ReadRounds', () => {
     }
   });
 
+  test('reads of one event loop iteration share a round, which begins after the last of them', async () => {
+    const started: number[] = [];
+    const deferred: (() => void)[] = [];
+    const start = (context: number) => started.push(context);
+    const rounds = new ReadRounds(
+      0,
+      start,
+      () => 0,
+      RETRY_MS,
+      MAX_READERS,
+      (task) => deferred.push(task),
+    );
+    const reads = [rounds.request(1), rounds.request(1)];
+    expect(started).toEqual([]);
+    for (const task of deferred) task();
+    rounds.confirmed(1, 7);
+    expect(await Promise.all(reads)).toEqual([7, 7]);
+    expect(started).toEqual([1]);
+  });
+
   test('a leader that confirms at once serves one reader after the other', async () => {
     const answered: number[] = [];
     const eager: ReadRounds = new ReadRounds(
@@ -154,6 +178,7 @@ describe('ReadRounds', () => {
       () => 0,
       RETRY_MS,
       MAX_READERS,
+      atOnce,
     );
     for (let reader = 0; reader < 10; reader += 1) answered.push(await eager.request(1));
     expect(answered).toEqual([10, 20, 30, 40, 50, 60, 70, 80, 90, 100]);

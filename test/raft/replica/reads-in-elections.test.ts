@@ -40,6 +40,7 @@ describe('a linearizable read during an election', () => {
   test('does not wait for a leader that was replaced', async () => {
     hear(B, 2);
     read();
+    await node.settle();
     hear(C, 3);
     expect(asked()).toEqual([B, C]);
     answer(C, 3, '');
@@ -50,6 +51,7 @@ describe('a linearizable read during an election', () => {
   test('is repeated when the leader that refused it has committed an entry', async () => {
     hear(B, 2);
     read();
+    await node.settle();
     answer(B, 2, 'not_committed_in_term');
     await node.settle();
     expect(asked()).toEqual([B]);

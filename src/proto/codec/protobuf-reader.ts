@@ -3,11 +3,16 @@
  * Buffers encoding guide.
  */
 const TWO_32 = 0x1_0000_0000;
+/** The upper half of an integer below this value leaves it within 2^53, where a number is exact. */
+const SAFE_HIGH = 0x20_0000;
+/** Strings up to this length are built in JavaScript, which is faster than a call into C++. */
+const SHORT_TEXT = 12;
+const lastLarge = { value: 0, text: '0' };
 
-/** Thrown when the bytes are not the expected message, which means that the server uses a different protocol. */
+/** Thrown when the bytes are not the expected message, which means that the other side uses a different protocol. */
 export class ProtobufFormatError extends Error {
   constructor(problem: string) {
-    super(`The server's answer cannot be decoded: ${problem}.`);
+    super(`The message cannot be decoded: ${problem}.`);
     this.name = 'ProtobufFormatError';
   }
 }
@@ -22,9 +27,21 @@ export class ProtobufReader {
   private wireType = 0;
   private position = 0;
   private end: number;
+  /** The halves of the integer that `read64` has read. */
+  private low = 0;
+  private high = 0;
 
   constructor(private readonly bytes: Buffer) {
     this.end = bytes.length;
+  }
+
+  /** Whether the current message or packed list has unread bytes. */
+  get hasMore(): boolean {
+    return this.position < this.end;
+  }
+
+  get isLengthDelimited(): boolean {
+    return this.wireType === 2;
   }
 
   /** Moves to the next field. Returns false at the end of the message. */
@@ -34,16 +51,19 @@ export class ProtobufReader {
       return false;
     }
     const tag = this.uint();
-    this.field = Math.floor(tag / 8);
-    this.wireType = tag % 8;
+    if (tag >= TWO_32) throw new ProtobufFormatError('a field number is out of range');
+    this.field = tag >>> 3;
+    this.wireType = tag & 7;
     return true;
   }
 
   /** Reads an unsigned integer, which is exact up to 2^53. */
   uint(): number {
-    let value = 0;
-    let factor = 1;
-    for (let count = 0; count < 10; count++) {
+    let value = this.byte();
+    if (value < 0x80) return value;
+    value &= 0x7f;
+    let factor = 0x80;
+    for (let count = 1; count < 10; count++) {
       const byte = this.byte();
       value += (byte & 0x7f) * factor;
       if (byte < 0x80) return value;
@@ -54,34 +74,55 @@ export class ProtobufReader {
 
   /** Reads a signed 64-bit integer without zigzag encoding, which is exact within ±2^53. */
   int(): number {
-    let low = 0;
-    let high = 0;
-    for (let shift = 0; shift < 70; shift += 7) {
-      const byte = this.byte();
-      const bits = byte & 0x7f;
-      if (shift < 28) low |= bits << shift;
-      else if (shift === 28) {
-        low |= bits << 28;
-        high |= bits >>> 4;
-      } else high |= bits << (shift - 32);
-      if (byte < 0x80) return (high | 0) * TWO_32 + (low >>> 0);
+    this.read64();
+    return this.high * TWO_32 + (this.low >>> 0);
+  }
+
+  /** Reads the lower 32 bits of an integer, as a signed number. */
+  int32(): number {
+    this.read64();
+    return this.low;
+  }
+
+  /** Reads a 64-bit integer as decimal text, which is always exact. */
+  int64Text(isSigned: boolean): string {
+    this.read64();
+    const high = isSigned ? this.high : this.high >>> 0;
+    const low = this.low >>> 0;
+    if (high === 0) return String(low);
+    if (Math.abs(high) >= SAFE_HIGH) return String((BigInt(high) << 32n) + BigInt(low));
+    // Converting a large number is slow, and the items of a batch often have the same timestamp.
+    const value = high * TWO_32 + low;
+    if (value !== lastLarge.value) {
+      lastLarge.value = value;
+      lastLarge.text = String(value);
     }
-    throw new ProtobufFormatError('a number has more than ten bytes');
+    return lastLarge.text;
   }
 
   bool(): boolean {
     return this.uint() !== 0;
   }
 
-  /** Reads a string that is known to be ASCII, such as a result name, an amount or a consistency token. */
-  ascii(): string {
-    const start = this.lengthDelimited();
-    return this.bytes.toString('latin1', start, this.position);
-  }
-
   text(): string {
     const start = this.lengthDelimited();
-    return this.bytes.toString('utf8', start, this.position);
+    const { bytes, position: end } = this;
+    if (end - start > SHORT_TEXT) return bytes.toString(undefined, start, end);
+    let text = '';
+    let at = start;
+    for (; at + 4 <= end; at += 4) {
+      const a = bytes[at]!;
+      const b = bytes[at + 1]!;
+      const c = bytes[at + 2]!;
+      const d = bytes[at + 3]!;
+      if ((a | b | c | d) >= 0x80) return bytes.toString(undefined, start, end);
+      text += String.fromCharCode(a, b, c, d);
+    }
+    for (; at < end; at++) {
+      if (bytes[at]! >= 0x80) return bytes.toString(undefined, start, end);
+      text += String.fromCharCode(bytes[at]!);
+    }
+    return text;
   }
 
   /** Reads a bytes field as a view into the message, without copying. */
@@ -99,6 +140,14 @@ export class ProtobufReader {
     if (bytes[position] !== 2 || bytes[position + 1] !== 0x6f || bytes[position + 2] !== 0x6b) return false;
     this.position = position + 3;
     return true;
+  }
+
+  /** Reads a nested message with `decode`. */
+  message<T>(decode: (reader: ProtobufReader) => T): T {
+    const outer = this.enter();
+    const message = decode(this);
+    this.leave(outer);
+    return message;
   }
 
   /** Enters a nested message. Pass the returned value to `leave`. */
@@ -122,6 +171,25 @@ export class ProtobufReader {
     else if (this.wireType === 2) this.lengthDelimited();
     else if (this.wireType === 5) this.position += 4;
     else throw new ProtobufFormatError(`field ${this.field} has wire type ${this.wireType}`);
+  }
+
+  private read64(): void {
+    let low = 0;
+    let high = 0;
+    for (let shift = 0; shift < 70; shift += 7) {
+      const byte = this.byte();
+      const bits = byte & 0x7f;
+      if (shift < 28) low |= bits << shift;
+      else if (shift === 28) {
+        low |= bits << 28;
+        high |= bits >>> 4;
+      } else high |= bits << (shift - 32);
+      if (byte >= 0x80) continue;
+      this.low = low;
+      this.high = high;
+      return;
+    }
+    throw new ProtobufFormatError('a number has more than ten bytes');
   }
 
   private lengthDelimited(): number {

@@ -1,6 +1,6 @@
 /**
- * Writes Protocol Buffers into a reusable buffer without allocating objects. It is used for SubmitBatchRequest, which
- * is on the hot path of every transfer. Follows the Protocol Buffers encoding guide.
+ * Writes Protocol Buffers into a reusable buffer without allocating objects. Follows the Protocol Buffers encoding
+ * guide.
  */
 const VARINT = 0;
 const LENGTH_DELIMITED = 2;
@@ -10,6 +10,9 @@ const MAX_VARINT_BYTES = 10;
  * of a call into C++.
  */
 const SHORT_TEXT = 64;
+/** A decimal of up to this many digits is below 2^53, where a number is exact. */
+const SAFE_DIGITS = 15;
+const TWO_28 = 0x1000_0000;
 
 export class ProtobufWriter {
   private bytes: Buffer;
@@ -30,7 +33,11 @@ export class ProtobufWriter {
 
   /** Returns a copy of the written bytes. */
   copy(): Buffer {
-    return Buffer.from(this.bytes.subarray(0, this.position));
+    const { bytes, position } = this;
+    const copy = Buffer.allocUnsafe(position);
+    if (position > SHORT_TEXT) bytes.copy(copy, 0, 0, position);
+    else for (let i = 0; i < position; i++) copy[i] = bytes[i]!;
+    return copy;
   }
 
   /** Returns the written bytes without copying them. Use it only if the writer will not be reused. */
@@ -41,37 +48,62 @@ export class ProtobufWriter {
   /** Writes an unsigned integer field. A value of 0 is omitted, as in proto3. */
   uintField(number: number, value: number | bigint): void {
     if (value === 0 || value === 0n) return;
-    this.reserve(2 * MAX_VARINT_BYTES);
-    this.varint(number * 8 + VARINT);
-    if (typeof value === 'bigint' && value > Number.MAX_SAFE_INTEGER) this.bigVarint(value);
-    else this.varint(Number(value));
+    this.tag(number * 8 + VARINT);
+    this.integer(value);
+  }
+
+  textField(number: number, text: string): void {
+    if (text.length === 0) return;
+    this.tag(number * 8 + LENGTH_DELIMITED);
+    this.text(text);
+  }
+
+  bytesField(number: number, value: Uint8Array): void {
+    if (value.length === 0) return;
+    this.tag(number * 8 + LENGTH_DELIMITED);
+    this.blob(value);
+  }
+
+  /** Starts a nested message. Pass the returned value to `endMessage`, which fills in the length. */
+  beginMessage(number: number): number {
+    this.tag(number * 8 + LENGTH_DELIMITED);
+    return this.beginLength();
+  }
+
+  /** Writes the field number and wire type that precede a value. */
+  tag(tag: number): void {
+    this.reserve(MAX_VARINT_BYTES);
+    this.varint(tag);
+  }
+
+  /** Writes an integer of up to 64 bits, which may be given as decimal text. A negative one takes ten bytes. */
+  integer(value: number | bigint | string): void {
+    this.reserve(MAX_VARINT_BYTES);
+    const number = typeof value === 'string' && value.length > SAFE_DIGITS ? -1 : Math.trunc(Number(value));
+    if (number >= 0 && number <= Number.MAX_SAFE_INTEGER) this.varint(number);
+    else this.bigVarint(BigInt.asUintN(64, BigInt(value)));
   }
 
   /** @param text must not contain unpaired surrogates, which cannot be encoded in UTF-8 */
-  textField(number: number, text: string): void {
-    if (text.length === 0) return;
+  text(text: string): void {
     // A UTF-16 unit takes at most three bytes in UTF-8.
-    this.reserve(2 * MAX_VARINT_BYTES + text.length * 3);
-    this.varint(number * 8 + LENGTH_DELIMITED);
+    this.reserve(MAX_VARINT_BYTES + text.length * 3);
     if (text.length <= SHORT_TEXT && this.asciiText(text)) return;
     this.varint(Buffer.byteLength(text, 'utf8'));
     this.position += this.bytes.write(text, this.position, 'utf8');
   }
 
-  bytesField(number: number, value: Uint8Array): void {
-    if (value.length === 0) return;
-    this.reserve(2 * MAX_VARINT_BYTES + value.length);
-    this.varint(number * 8 + LENGTH_DELIMITED);
+  blob(value: Uint8Array): void {
+    this.reserve(MAX_VARINT_BYTES + value.length);
     this.varint(value.length);
     this.bytes.set(value, this.position);
     this.position += value.length;
   }
 
-  /** Starts a nested message. Pass the returned value to `endMessage`, which fills in the length. */
-  beginMessage(number: number): number {
-    this.reserve(2 * MAX_VARINT_BYTES);
-    this.varint(number * 8 + LENGTH_DELIMITED);
-    // Reserve one byte for the length. In the rare case that it needs more, `endMessage` moves the message.
+  /** Like `beginMessage`, after the tag has been written. */
+  beginLength(): number {
+    this.reserve(1);
+    // Reserve one byte for the length. If it needs more, `endMessage` moves the message.
     return ++this.position;
   }
 
@@ -104,12 +136,17 @@ export class ProtobufWriter {
   }
 
   private varint(value: number): void {
+    const { bytes } = this;
     let rest = value;
-    while (rest >= 0x80) {
-      this.bytes[this.position++] = (rest % 0x80) | 0x80;
-      rest = Math.floor(rest / 0x80);
+    // Bit operations work on 32 bits, so the lower 28 bits of a larger number are written first.
+    if (rest >= TWO_28) {
+      const high = Math.floor(rest / TWO_28);
+      const low = rest - high * TWO_28;
+      for (let shift = 0; shift < 28; shift += 7) bytes[this.position++] = (low >>> shift) | 0x80;
+      rest = high;
     }
-    this.bytes[this.position++] = rest;
+    for (; rest >= 0x80; rest >>>= 7) bytes[this.position++] = rest | 0x80;
+    bytes[this.position++] = rest;
   }
 
   private bigVarint(value: bigint): void {
