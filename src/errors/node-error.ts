@@ -1,13 +1,9 @@
-export type NodeErrorCode =
-  | 'UNAVAILABLE'
-  | 'RESOURCE_EXHAUSTED'
-  | 'DEADLINE_EXCEEDED'
-  | 'FAILED_PRECONDITION'
-  | 'INVALID_ARGUMENT'
-  | 'OUT_OF_RANGE'
-  | 'NOT_FOUND';
+import { codeOf, type Reason } from './catalogue';
+import type { ErrorCode } from './reason-table';
 
 interface NodeErrorOptions {
+  /** Overrides the code that the catalogue has for the reason. */
+  readonly code?: ErrorCode;
   /** How long the caller should wait before it tries again, if that makes sense. */
   readonly retryAfterMs?: number;
   /** Machine-readable details, such as `first_offset`. */
@@ -19,19 +15,19 @@ interface NodeErrorOptions {
 
 /** A failure of the node, such as a missing leader or overload. Refusals by the ledger are results, not errors. */
 export class NodeError extends Error {
+  readonly code: ErrorCode;
   readonly retryAfterMs: number | undefined;
   readonly details: Readonly<Record<string, string>>;
   readonly field: string | undefined;
 
-  /** @param reason a stable, machine-readable identifier such as `NO_LEADER`; see docs/errors.md */
   constructor(
-    readonly code: NodeErrorCode,
-    readonly reason: string,
+    readonly reason: Reason,
     message: string,
     options: NodeErrorOptions = {},
   ) {
     super(message, options.cause === undefined ? undefined : { cause: options.cause });
     this.name = 'NodeError';
+    this.code = options.code ?? codeOf(reason);
     this.retryAfterMs = options.retryAfterMs;
     this.details = options.details ?? {};
     this.field = options.field;
@@ -44,9 +40,9 @@ export class NodeError extends Error {
  */
 export function singlePartitionOnly(feature: string): NodeError {
   const message = `${feature} are not available yet for a ledger with several partitions, which this cluster has.`;
-  return new NodeError('FAILED_PRECONDITION', 'LEDGER_PARTITIONED', message);
+  return new NodeError('LEDGER_PARTITIONED', message);
 }
 
 export function groupNotFound(group: number): NodeError {
-  return new NodeError('NOT_FOUND', 'GROUP_NOT_FOUND', `The cluster has no group ${group}.`);
+  return new NodeError('GROUP_NOT_FOUND', `The cluster has no group ${group}.`);
 }

@@ -91,5 +91,5 @@ export function decodePositions(clusterId: string, token: string): readonly Grou
 
 /** @param field path of the token in the request */
 export function tokenInvalid(field: string, message: string): NodeError {
-  return new NodeError('INVALID_ARGUMENT', 'TOKEN_INVALID', message, { field });
+  return new NodeError('TOKEN_INVALID', message, { field });
 }

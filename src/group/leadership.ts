@@ -3,6 +3,7 @@ import type { CoreStatus, NodeId } from '../raft/core';
 import type { Replica } from '../raft/replica/replica';
 import { CallError } from '../raft/transport';
 import { type CallMember, PEER_CALLS, decodeJson, encodeJson, textField } from './peers/peer-calls';
+import { throwAsCallError, membershipRefused } from './peers/peer-errors';
 
 interface LeadershipOptions {
   readonly replica: Pick<Replica, 'isLeader' | 'status' | 'transferLeadership'>;
@@ -25,7 +26,7 @@ export class Leadership {
       return;
     }
     if (status.leader === '') {
-      throw new NodeError('UNAVAILABLE', 'NO_LEADER', 'There is no known leader that could hand over.', {
+      throw new NodeError('NO_LEADER', 'There is no known leader that could hand over.', {
         retryAfterMs: 500,
       });
     }
@@ -33,9 +34,8 @@ export class Leadership {
       await call(status.leader, PEER_CALLS.transferLeadership, encodeJson({ name }), deadlineMs);
     } catch (error) {
       if (!(error instanceof CallError)) throw error;
-      if (error.remote && error.code === 'FAILED_PRECONDITION')
-        throw new NodeError('FAILED_PRECONDITION', error.reason, error.message);
-      throw new NodeError('UNAVAILABLE', 'NO_LEADER', `The leader did not answer: ${error.message}`, {
+      if (error.remote && error.code === 'FAILED_PRECONDITION') throw membershipRefused(error.reason, error.message);
+      throw new NodeError('NO_LEADER', `The leader did not answer: ${error.message}`, {
         retryAfterMs: 500,
       });
     }
@@ -49,8 +49,7 @@ export class Leadership {
     try {
       await this.handOver(textField(decodeJson(body), 'name'), 0);
     } catch (error) {
-      if (error instanceof NodeError) throw new CallError(error.code, error.reason, error.message, { sent: true });
-      throw error;
+      throwAsCallError(error);
     }
     return encodeJson({});
   }
@@ -74,8 +73,7 @@ function cannotHandOver(name: string, refusal: string): NodeError {
   const hasNoCandidate = name === '' && refusal === 'not_a_voter';
   const why = hasNoCandidate ? 'no other voter has answered recently' : refusal.replaceAll('_', ' ');
   return new NodeError(
-    'FAILED_PRECONDITION',
-    refusal.toUpperCase(),
+    refusal === 'not_leader' ? 'NOT_LEADER' : 'NOT_A_VOTER',
     `Leadership cannot be handed over to ${to} (${why}); see the voters with "ledger members".`,
   );
 }

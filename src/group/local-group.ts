@@ -110,6 +110,6 @@ export class LocalGroup implements GroupPort {
   private proofs(): TransferProofs {
     const { proofs } = this.options.running();
     if (proofs) return proofs;
-    throw new NodeError('FAILED_PRECONDITION', 'NO_NODE_KEY', 'This node has no key to sign with.');
+    throw new NodeError('NO_NODE_KEY', 'This node has no key to sign with.');
   }
 }

@@ -3,6 +3,7 @@ import type { Configuration, ConfigurationChange, ConfigurationRefusal, CoreStat
 import type { Replica } from '../raft/replica/replica';
 import { CallError } from '../raft/transport';
 import { type CallMember, decodeJson, encodeJson, PEER_CALLS, textField } from './peers/peer-calls';
+import { throwAsCallError, membershipRefused } from './peers/peer-errors';
 
 type MemberChange = 'add' | 'remove';
 
@@ -66,7 +67,7 @@ export class MemberChanges {
       await pause(POLL_MS);
     }
     const message = `The membership was not changed in time: ${last.why}. Check "ledger members", and try again.`;
-    throw new NodeError('UNAVAILABLE', 'MEMBERSHIP_BUSY', message, { retryAfterMs: 500 });
+    throw new NodeError('MEMBERSHIP_BUSY', message, { retryAfterMs: 500 });
   }
 
   /** Serves PEER_CALLS.changeMember. */
@@ -80,8 +81,7 @@ export class MemberChanges {
       const outcome = await this.stepOnLeader({ change, name, began: request['began'] === true });
       return encodeJson(outcome === 'done' ? {} : outcome);
     } catch (error) {
-      if (error instanceof NodeError) throw new CallError(error.code, error.reason, error.message, { sent: true });
-      throw error;
+      throwAsCallError(error);
     }
   }
 
@@ -97,7 +97,7 @@ export class MemberChanges {
     } catch (error) {
       if (!(error instanceof CallError)) throw error;
       if (error.remote && (error.code === 'FAILED_PRECONDITION' || error.code === 'NOT_FOUND')) {
-        throw new NodeError(error.code, error.reason, error.message);
+        throw membershipRefused(error.reason, error.message);
       }
       // The leader may have made the change, even though its response was lost.
       return { why: `the leader did not answer (${error.message})`, began: error.sent };
@@ -145,7 +145,7 @@ export class MemberChanges {
     const refusal = replica.changeConfiguration(step.change);
     if (refusal === undefined) return COMMITTING;
     if (TEMPORARY_REFUSALS.includes(refusal)) return notYet(refusal.replaceAll('_', ' '));
-    throw new NodeError('FAILED_PRECONDITION', refusal.toUpperCase(), `"${name}": ${refusal.replaceAll('_', ' ')}.`);
+    throw membershipRefused(refusal.toUpperCase(), `"${name}": ${refusal.replaceAll('_', ' ')}.`);
   }
 }
 
@@ -178,7 +178,7 @@ function nextRemoveStep(status: CoreStatus, name: string, alive: readonly NodeId
   const remainingVoters = configuration.voters.filter((id) => id !== server.id);
   if (remainingVoters.length === 0) {
     const message = `"${name}" is the only voter. Without it, nothing could be committed.`;
-    throw new NodeError('FAILED_PRECONDITION', 'LAST_VOTER', message);
+    throw new NodeError('LAST_VOTER', message);
   }
   assertQuorumLeft(name, remainingVoters, alive);
   return server.id === status.id ? 'hand_over' : change;
@@ -192,7 +192,7 @@ function assertQuorumLeft(name: string, remainingVoters: readonly NodeId[], live
   const message =
     `Without "${name}" there would be ${remainingVoters.length} voters. Writes need ${needed} of them, but only ${alive.length} answer. ` +
     'Start the others again first, or remove those that are gone.';
-  throw new NodeError('FAILED_PRECONDITION', 'QUORUM_AT_RISK', message);
+  throw new NodeError('QUORUM_AT_RISK', message);
 }
 
 function serverNamed(configuration: Configuration, name: string): Configuration['servers'][number] | undefined {
@@ -200,5 +200,5 @@ function serverNamed(configuration: Configuration, name: string): Configuration[
 }
 
 function unknownMember(name: string, advice: string): NodeError {
-  return new NodeError('NOT_FOUND', 'MEMBER_NOT_FOUND', `No member is named "${name}". ${advice}`);
+  return new NodeError('MEMBER_NOT_FOUND', `No member is named "${name}". ${advice}`);
 }

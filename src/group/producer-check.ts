@@ -23,9 +23,9 @@ const REFUSALS = {
   TOO_MANY_IDEMPOTENCY_KEYS: 'RESOURCE_EXHAUSTED',
 } as const;
 
-/** Returns the error code for a reason, or undefined if the reason is not a producer refusal. */
-export function producerRefusal(reason: string): WriteRefusedError['code'] | undefined {
-  return Object.hasOwn(REFUSALS, reason) ? REFUSALS[reason as keyof typeof REFUSALS] : undefined;
+/** Returns the refusal with this reason, or undefined if the reason is not a producer refusal. */
+export function producerRefusal(reason: string, message: string): WriteRefusedError | undefined {
+  return Object.hasOwn(REFUSALS, reason) ? refusal(reason as keyof typeof REFUSALS, message) : undefined;
 }
 
 /** Changes to the producer state from records that were accepted but are not applied yet. */

@@ -49,7 +49,7 @@ export class ReadBarrier {
     } catch (error) {
       if (!(error instanceof ReplicaError)) throw error;
       if (error.reason !== 'NO_LEADER') throw nodeErrorOf(error);
-      throw new NodeError('UNAVAILABLE', 'STALE_READ', error.message, { retryAfterMs: REFRESH_TIMEOUT_MS });
+      throw new NodeError('STALE_READ', error.message, { retryAfterMs: REFRESH_TIMEOUT_MS });
     }
   }
 
@@ -62,7 +62,6 @@ export class ReadBarrier {
       const age = this.replica.staleness();
       const since = Number.isFinite(age) ? `for ${Math.round(age)} ms` : 'since it started';
       throw new NodeError(
-        'UNAVAILABLE',
         'STALE_READ',
         `This node has not heard ${since} how far the log is committed, and the read allows ${maxStalenessMs} ms. ` +
           'Ask another node, or allow more.',

@@ -19,6 +19,7 @@ import {
   decodeTraced,
 } from './peers/peer-calls';
 import { type LeaderWrite, type ResumeTraces } from './leader-write';
+import { throwAsCallError } from './peers/peer-errors';
 
 interface WriteForwardingOptions {
   readonly replica: Pick<Replica, 'id' | 'leaderId' | 'wake'>;
@@ -88,7 +89,6 @@ export class WriteForwarding {
     if (subject === '' || this.options.rulesVersion() < ACCESS_CONTROL_VERSION) return request;
     if (Buffer.byteLength(subject) > SUBJECT_MAX_BYTES || subject.includes('\0')) {
       throw new NodeError(
-        'INVALID_ARGUMENT',
         'SUBJECT_INVALID',
         `The authenticated subject is longer than ${SUBJECT_MAX_BYTES} bytes, or contains a NUL character.`,
       );
@@ -114,14 +114,9 @@ export class WriteForwarding {
     try {
       return encodeCommitted(await this.options.write(decode(), deadlineMs));
     } catch (error) {
-      if (error instanceof ReplicaError)
-        throw new CallError('UNAVAILABLE', error.reason, error.message, { sent: true });
-      if (error instanceof WriteRefusedError)
-        throw new CallError(error.code, error.reason, error.message, { sent: true });
       if (error instanceof PeerBodyError)
         throw new CallError('INTERNAL', MALFORMED_WRITE_REASON, error.message, { sent: true });
-      if (error instanceof NodeError) throw new CallError('UNAVAILABLE', error.reason, error.message, { sent: true });
-      throw error;
+      throwAsCallError(error);
     }
   }
 
@@ -131,7 +126,7 @@ export class WriteForwarding {
       try {
         return await this.options.write(request, remaining);
       } catch (error) {
-        if (error instanceof WriteRefusedError) throw new NodeError(error.code, error.reason, error.message);
+        if (error instanceof WriteRefusedError) throw new NodeError(error.reason, error.message, { code: error.code });
         if (!(error instanceof ReplicaError)) throw error;
         // STOPPING is not retried here: this node is shutting down, so the caller should use another one.
         if (NOT_COMMITTED_REASONS.has(error.reason) && error.reason !== 'STOPPING') return error.message;
@@ -168,7 +163,6 @@ export class WriteForwarding {
 
 function noLeader(lastFailure: string): NodeError {
   return new NodeError(
-    'UNAVAILABLE',
     'NO_LEADER',
     `The write did not reach a leader before its deadline (${lastFailure}). It was not done; try again.`,
     { retryAfterMs: 500 },
@@ -183,27 +177,22 @@ function isSafeToRetry(error: CallError): boolean {
 
 function forwardingFailed(failure: CallError, leader: string): NodeError {
   if (failure.remote && failure.reason === 'OVERLOADED') {
-    return new NodeError('RESOURCE_EXHAUSTED', 'OVERLOADED', failure.message, { retryAfterMs: 200 });
+    return new NodeError('OVERLOADED', failure.message, { retryAfterMs: 200 });
   }
   if (failure.remote && failure.reason === 'DISK_FULL') return leaderDiskFull(failure.message);
-  const refusal = failure.remote ? producerRefusal(failure.reason) : undefined;
-  if (refusal) return new NodeError(refusal, failure.reason, failure.message);
+  const refusal = failure.remote ? producerRefusal(failure.reason, failure.message) : undefined;
+  if (refusal) return new NodeError(refusal.reason, failure.message, { code: refusal.code });
   if (failure.remote && failure.reason === 'CLOCK_AHEAD') {
-    return new NodeError('UNAVAILABLE', 'CLOCK_AHEAD', failure.message);
+    return new NodeError('CLOCK_AHEAD', failure.message);
   }
   if (failure.remote && failure.reason === MALFORMED_WRITE_REASON) {
-    return new NodeError(
-      'FAILED_PRECONDITION',
-      MALFORMED_WRITE_REASON,
-      `The leader "${leader}" refused the write: ${failure.message}`,
-    );
+    return new NodeError(MALFORMED_WRITE_REASON, `The leader "${leader}" refused the write: ${failure.message}`);
   }
   return outcomeUnknown(failure.message, leader);
 }
 
 function outcomeUnknown(why: string, leader: string): NodeError {
   return new NodeError(
-    'UNAVAILABLE',
     'OUTCOME_UNKNOWN',
     `The write was sent to the leader "${leader}", which did not answer in time (${why}). ` +
       'It may have been done; repeat it with the same id.',
@@ -212,25 +201,25 @@ function outcomeUnknown(why: string, leader: string): NodeError {
 }
 
 function leaderDiskFull(message: string): NodeError {
-  return new NodeError('RESOURCE_EXHAUSTED', 'DISK_FULL', message, { retryAfterMs: 1_000 });
+  return new NodeError('DISK_FULL', message, { retryAfterMs: 1_000 });
 }
 
 /** Converts a ReplicaError to a NodeError. */
 export function nodeErrorOf(error: ReplicaError): NodeError {
   switch (error.reason) {
     case 'OVERLOADED':
-      return new NodeError('RESOURCE_EXHAUSTED', 'OVERLOADED', error.message, { retryAfterMs: 200 });
+      return new NodeError('OVERLOADED', error.message, { retryAfterMs: 200 });
     case 'DISK_FULL':
       return leaderDiskFull(error.message);
     case 'NOT_LEADER':
     case 'NO_LEADER':
     case 'NOT_COMMITTED':
-      return new NodeError('UNAVAILABLE', 'NO_LEADER', error.message, { retryAfterMs: 500 });
+      return new NodeError('NO_LEADER', error.message, { retryAfterMs: 500 });
     case 'STOPPING':
-      return new NodeError('UNAVAILABLE', 'STOPPING', error.message, { retryAfterMs: 1_000 });
+      return new NodeError('STOPPING', error.message, { retryAfterMs: 1_000 });
     case 'OUTCOME_UNKNOWN':
     case 'CLOCK_AHEAD':
     case 'MEMBERSHIP_BUSY':
-      return new NodeError('UNAVAILABLE', error.reason, error.message, { retryAfterMs: 200 });
+      return new NodeError(error.reason, error.message, { retryAfterMs: 200 });
   }
 }

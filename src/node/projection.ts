@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { NodeError, type NodeErrorCode } from '../errors/node-error';
+import { NodeError } from '../errors/node-error';
 import { type GroupPosition, type RowsResult, type RowsRequest } from '../group/node-port';
 import type { HistoryResultOf, AsOf, HistoryQuery } from '../ledger/history';
 import { HistoryRefusal, type HistoryRefusalReason } from '../projection/history/history-service';
@@ -11,6 +11,7 @@ import type { EventLog } from '../platform/environment';
 import type { NodeConfig } from './config/node-config';
 import type { DataDirectory } from './data/data-directory';
 import type { GroupRuntime } from '../group/group-runtime';
+import { type Reason } from '../errors/catalogue';
 
 export interface NodeProjection {
   view(): { readonly state: string; readonly lagRecords: number };
@@ -31,18 +32,17 @@ export interface NodeProjection {
   stop(): Promise<void>;
 }
 
-const REFUSALS: Record<HistoryRefusalReason, readonly [NodeErrorCode, string]> = {
-  BEHIND: ['UNAVAILABLE', 'PROJECTION_BEHIND'],
-  PAUSED: ['UNAVAILABLE', 'PROJECTION_PAUSED'],
-  FAILED: ['UNAVAILABLE', 'PROJECTION_FAILED'],
-  BUSY: ['RESOURCE_EXHAUSTED', 'HISTORY_BUSY'],
+const REFUSALS: Record<HistoryRefusalReason, Reason> = {
+  BEHIND: 'PROJECTION_BEHIND',
+  PAUSED: 'PROJECTION_PAUSED',
+  FAILED: 'PROJECTION_FAILED',
+  BUSY: 'HISTORY_BUSY',
 };
 const RETRY_AFTER_MS = 250;
 
 function toNodeError(error: unknown): unknown {
   if (!(error instanceof HistoryRefusal)) return error;
-  const [code, reason] = REFUSALS[error.reason];
-  return new NodeError(code, reason, error.message, { retryAfterMs: RETRY_AFTER_MS, cause: error });
+  return new NodeError(REFUSALS[error.reason], error.message, { retryAfterMs: RETRY_AFTER_MS, cause: error });
 }
 
 /** Returns a warning if the log may not reach back far enough to rebuild the projection. */
@@ -198,12 +198,12 @@ class LedgerProjection implements NodeProjection {
   }
 }
 
-/** Maps each read failure to the error code and reason that the caller gets. */
-const READ_ERRORS: Readonly<Record<ReadFailure, readonly [NodeErrorCode, string]>> = {
-  refused: ['INVALID_ARGUMENT', 'SQL_REFUSED'],
-  late: ['DEADLINE_EXCEEDED', 'SQL_TIMEOUT'],
-  busy: ['RESOURCE_EXHAUSTED', 'OVERLOADED'],
-  unavailable: ['UNAVAILABLE', 'PROJECTION_UNAVAILABLE'],
+/** Maps each read failure to the reason that the caller gets. */
+const READ_ERRORS: Readonly<Record<ReadFailure, Reason>> = {
+  refused: 'SQL_REFUSED',
+  late: 'SQL_TIMEOUT',
+  busy: 'OVERLOADED',
+  unavailable: 'PROJECTION_UNAVAILABLE',
 };
 
 /**
@@ -217,7 +217,7 @@ export async function readProjection(
   deadlineMs: number,
 ): Promise<RowsResult> {
   if (!projection) {
-    throw new NodeError('UNAVAILABLE', 'PROJECTION_UNAVAILABLE', 'This node keeps no rows, or has just started.');
+    throw new NodeError('PROJECTION_UNAVAILABLE', 'This node keeps no rows, or has just started.');
   }
   const deadline = performance.now() + deadlineMs;
   try {
@@ -226,7 +226,6 @@ export async function readProjection(
     return await projection.read({ sql, parameters, maxRows, timeoutMs }, signal);
   } catch (error) {
     if (!(error instanceof ReadRefusedError)) throw error;
-    const [code, reason] = READ_ERRORS[error.reason];
-    throw new NodeError(code, reason, error.message, { cause: error });
+    throw new NodeError(READ_ERRORS[error.reason], error.message, { cause: error });
   }
 }

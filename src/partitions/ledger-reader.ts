@@ -216,5 +216,5 @@ function ambiguousId(id: TransferId, partitions: readonly number[]): NodeError {
   const message =
     `Payers in the partitions ${partitions.join(' and ')} have each made a transfer with the id ${formatId(id)}. ` +
     "An id is unique only among the payers of one partition. Look at the accounts' balances instead.";
-  return new NodeError('FAILED_PRECONDITION', 'ID_AMBIGUOUS', message);
+  return new NodeError('ID_AMBIGUOUS', message);
 }

@@ -231,5 +231,5 @@ async function allOf<T>(writes: readonly Promise<T>[]): Promise<readonly T[]> {
   const { reason } = failed as { readonly reason: unknown };
   if (!(reason instanceof NodeError)) throw reason;
   const message = `Part of the call failed (${reason.message}) The rest may have been done; repeat all of it with the same ids.`;
-  throw new NodeError('UNAVAILABLE', 'OUTCOME_UNKNOWN', message, { retryAfterMs: 200, cause: reason });
+  throw new NodeError('OUTCOME_UNKNOWN', message, { retryAfterMs: 200, cause: reason });
 }

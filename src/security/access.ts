@@ -57,7 +57,7 @@ export class Access {
     revalidate();
     if (!this.isAuthorized || this.authorizedUnder === policy()) return;
     // The data that was read may be newer than the policy that permitted it.
-    throw new RefusedError('UNAVAILABLE', 'POLICY_CHANGED', 'The policy changed during the call. Ask again.');
+    throw new RefusedError('POLICY_CHANGED', 'The policy changed during the call. Ask again.');
   }
 
   /** Marks the call as authorized. Handlers call this directly if the request names no object. */
@@ -159,11 +159,7 @@ export class Access {
 
 export function notPermitted({ subject }: Caller, action: Action, object: string, advice?: string): RefusedError {
   const message = `${subject} not permitted to ${action} to ${object}`;
-  return new RefusedError(
-    'PERMISSION_DENIED',
-    'NOT_PERMITTED',
-    advice === undefined ? message : `${message}. ${advice}`,
-  );
+  return new RefusedError('NOT_PERMITTED', advice === undefined ? message : `${message}. ${advice}`);
 }
 
 /** Returns an Access that allows everything, for a call that needs no permissions. */

@@ -86,11 +86,7 @@ export class Admission {
   admit(call: string, credentials: Credentials): Access | Promise<Access> {
     const permission = Object.hasOwn(CALL_PERMISSIONS, call) ? CALL_PERMISSIONS[call] : undefined;
     if (!permission) {
-      throw new RefusedError(
-        'PERMISSION_DENIED',
-        'NOT_PERMITTED',
-        `Nobody is permitted to call ${call}: no permission is defined for it.`,
-      );
+      throw new RefusedError('NOT_PERMITTED', `Nobody is permitted to call ${call}: no permission is defined for it.`);
     }
     const refuse = (error: unknown): never => {
       if (error instanceof RefusedError) this.recordRefusal(call, credentials.connection, error);

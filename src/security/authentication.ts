@@ -39,7 +39,7 @@ export class Authentication {
     if (encrypted || !this.options.tls) return;
     const message =
       'This server requires TLS. Give the client the CA certificate: ledger --ca FILE, or https and curl --cacert FILE.';
-    throw new RefusedError('UNAUTHENTICATED', 'TLS_REQUIRED', message);
+    throw new RefusedError('TLS_REQUIRED', message);
   }
 
   /**
@@ -60,7 +60,7 @@ export class Authentication {
     const find = (): Caller => {
       const caller = keys?.find(token);
       if (caller) return caller;
-      throw new RefusedError('UNAUTHENTICATED', 'CREDENTIALS_INVALID', 'The token is unknown here, or was revoked.');
+      throw new RefusedError('CREDENTIALS_INVALID', 'The token is unknown here, or was revoked.');
     };
     if (!isRequired() && !keys?.find(token)) return { caller: ANONYMOUS, revalidate: () => isRequired() && find() };
     return { caller: find(), revalidate: find };
@@ -70,12 +70,12 @@ export class Authentication {
     if (by !== 'none' || !this.options.isRequired()) return;
     if (fault !== undefined) {
       const message = `The certificate of the client is refused: ${fault}.`;
-      throw new RefusedError('UNAUTHENTICATED', 'CERTIFICATE_REFUSED', message);
+      throw new RefusedError('CERTIFICATE_REFUSED', message);
     }
     const message = this.options.tls
       ? 'This server needs a certificate or a token from its clients: ledger --cert FILE --key FILE, or --access-token-file FILE.'
       : 'This server needs a token from its clients: ledger --access-token-file FILE, or the header "Authorization: Bearer".';
-    throw new RefusedError('UNAUTHENTICATED', 'CREDENTIALS_REQUIRED', message);
+    throw new RefusedError('CREDENTIALS_REQUIRED', message);
   }
 }
 
@@ -84,7 +84,7 @@ function authenticateJwt(tokens: IssuerTokens, token: string): Authenticated | P
     caller,
     revalidate: () => {
       if (Date.now() < expiresAt) return;
-      throw new RefusedError('UNAUTHENTICATED', 'CREDENTIALS_INVALID', 'The token is not accepted: it has expired.');
+      throw new RefusedError('CREDENTIALS_INVALID', 'The token is not accepted: it has expired.');
     },
   });
   const cached = tokens.findCached(token);

@@ -175,9 +175,9 @@ function refusalOf(error: unknown): RefusedError {
     error instanceof errors.JOSENotSupported;
   if (isTokenError) return invalidToken('it is not a valid JWT of the issuer', error);
   const message = 'The keys of the issuer cannot be read now, so the token cannot be checked.';
-  return new RefusedError('UNAVAILABLE', 'ISSUER_KEYS_UNAVAILABLE', message, { cause: error });
+  return new RefusedError('ISSUER_KEYS_UNAVAILABLE', message, { cause: error });
 }
 
 function invalidToken(reason: string, cause?: unknown): RefusedError {
-  return new RefusedError('UNAUTHENTICATED', 'CREDENTIALS_INVALID', `The token is not accepted: ${reason}.`, { cause });
+  return new RefusedError('CREDENTIALS_INVALID', `The token is not accepted: ${reason}.`, { cause });
 }

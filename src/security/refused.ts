@@ -1,21 +1,22 @@
-/**
- * - UNAUTHENTICATED: the caller's identity is unknown.
- * - PERMISSION_DENIED: the caller lacks a permission.
- * - UNAVAILABLE: the credentials or permissions cannot be checked right now.
- */
-export type RefusalCode = 'UNAUTHENTICATED' | 'PERMISSION_DENIED' | 'UNAVAILABLE';
+import { codeOf, type Reason } from '../errors/catalogue';
+import type { ErrorCode } from '../errors/reason-table';
 
 /** A call was refused by authentication or authorization. */
 export class RefusedError extends Error {
   override readonly name = 'RefusedError';
+  /**
+   * - UNAUTHENTICATED: the caller's identity is unknown.
+   * - PERMISSION_DENIED: the caller lacks a permission.
+   * - UNAVAILABLE: the credentials or permissions cannot be checked right now.
+   */
+  readonly code: ErrorCode;
 
   constructor(
-    readonly code: RefusalCode,
-    /** A stable identifier in UPPER_SNAKE_CASE. */
-    readonly reason: string,
+    readonly reason: Reason,
     message: string,
-    options?: ErrorOptions,
+    options?: ErrorOptions & { readonly code?: ErrorCode },
   ) {
     super(message, options);
+    this.code = options?.code ?? codeOf(reason);
   }
 }

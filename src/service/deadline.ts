@@ -53,9 +53,8 @@ export function withTimeout<T>(work: Promise<T>, ms: number, effect: Effect): Pr
 function timeoutError(effect: Effect): NodeError {
   return effect === 'write'
     ? new NodeError(
-        'UNAVAILABLE',
         'OUTCOME_UNKNOWN',
         'The node did not answer in time, so the outcome is unknown. Look it up, or retry with the same id.',
       )
-    : new NodeError('UNAVAILABLE', 'NO_ANSWER', 'The node did not answer in time. Retry, or use another node.');
+    : new NodeError('NO_ANSWER', 'The node did not answer in time. Retry, or use another node.');
 }

@@ -2,8 +2,8 @@
  * Errors of the gRPC and HTTP APIs. Every exception is converted to an `ApiError`, which carries the canonical gRPC
  * code, the HTTP status, the reason and the retry delay, so that an error has the same name in both APIs.
  *
- * Ledger result codes are defined in src/ledger/commands/result-codes.ts. Errors of the node and the APIs are defined
- * here.
+ * Ledger result codes are defined in src/ledger/commands/result-codes.ts. All other reasons are defined in
+ * src/errors/reasons/.
  */
 import { status } from '@grpc/grpc-js';
 import {
@@ -16,23 +16,13 @@ import {
 import { type FieldViolation } from '../proto/rpc-status';
 import { NodeError } from '../errors/node-error';
 import { RefusedError } from '../security/refused';
+import { codeOf, type Reason } from '../errors/catalogue';
+import { type ErrorCode } from '../errors/reason-table';
 
-/** Names of the canonical gRPC codes that the server returns deliberately. */
-export type ApiErrorCode =
-  | 'INVALID_ARGUMENT'
-  | 'NOT_FOUND'
-  | 'ALREADY_EXISTS'
-  | 'PERMISSION_DENIED'
-  | 'UNAUTHENTICATED'
-  | 'RESOURCE_EXHAUSTED'
-  | 'FAILED_PRECONDITION'
-  | 'OUT_OF_RANGE'
-  | 'UNIMPLEMENTED'
-  | 'INTERNAL'
-  | 'UNAVAILABLE'
-  | 'DEADLINE_EXCEEDED';
+/** A reason from the catalogue, or the name of a ledger result or validation error in upper case. */
+export type ApiReason = Reason | keyof typeof ResultCode | Uppercase<ValidationErrorName>;
 
-export const HTTP_STATUS: Readonly<Record<ApiErrorCode, number>> = {
+export const HTTP_STATUS: Readonly<Record<ErrorCode, number>> = {
   INVALID_ARGUMENT: 400,
   UNAUTHENTICATED: 401,
   PERMISSION_DENIED: 403,
@@ -48,7 +38,7 @@ export const HTTP_STATUS: Readonly<Record<ApiErrorCode, number>> = {
 };
 
 /** Default delay before a retry: about one election. */
-const RETRY_AFTER_MS: Partial<Record<ApiErrorCode, number>> = { UNAVAILABLE: 1000, RESOURCE_EXHAUSTED: 1000 };
+const RETRY_AFTER_MS: Partial<Record<ErrorCode, number>> = { UNAVAILABLE: 1000, RESOURCE_EXHAUSTED: 1000 };
 
 /** Reasons for which a plain retry is not appropriate: the caller has to check the state first. */
 const NO_RETRY = new Set(['OUTCOME_UNKNOWN']);
@@ -57,6 +47,8 @@ const NO_RETRY = new Set(['OUTCOME_UNKNOWN']);
 const MAX_MESSAGE = 512;
 
 export interface ApiErrorOptions {
+  /** Overrides the code that the catalogue has for the reason. */
+  readonly code?: ErrorCode;
   readonly fieldViolations?: readonly FieldViolation[];
   readonly retryAfterMs?: number;
   readonly details?: Readonly<Record<string, string>>;
@@ -69,20 +61,25 @@ export interface ApiErrorOptions {
 /** An error that is returned to the caller. */
 export class ApiError extends Error {
   override readonly name = 'Fault';
+  readonly code: ErrorCode;
   readonly fieldViolations: readonly FieldViolation[];
   readonly retryAfterMs: number | undefined;
   readonly details: Readonly<Record<string, string>>;
   readonly httpStatus: number;
   readonly detail: string | undefined;
 
+  constructor(reason: Reason, message: string, options?: ApiErrorOptions);
+  constructor(reason: ApiReason, message: string, options: ApiErrorOptions & { readonly code: ErrorCode });
   constructor(
-    readonly code: ApiErrorCode,
     /** The reason in UPPER_SNAKE_CASE. HTTP responses carry it in lower case as `code`. */
-    readonly reason: string,
+    readonly reason: ApiReason,
     message: string,
     options: ApiErrorOptions = {},
   ) {
     super(sanitizeMessage(message));
+    // The overloads require a code for every reason that is not in the catalogue.
+    const code = options.code ?? codeOf(reason as Reason);
+    this.code = code;
     this.fieldViolations = options.fieldViolations ?? [];
     this.retryAfterMs = options.retryAfterMs ?? (NO_RETRY.has(reason) ? undefined : RETRY_AFTER_MS[code]);
     this.details = options.details ?? {};
@@ -97,16 +94,19 @@ export class ApiError extends Error {
 }
 
 /** Creates an INVALID_ARGUMENT error. `field` is the path of the offending field. */
-export function invalid(field: string, reason: string, message: string): ApiError {
-  return new ApiError('INVALID_ARGUMENT', reason, message, { fieldViolations: [{ field, description: message }] });
+export function invalid(field: string, reason: ApiReason, message: string): ApiError {
+  return new ApiError(reason, message, {
+    code: 'INVALID_ARGUMENT',
+    fieldViolations: [{ field, description: message }],
+  });
 }
 
-export function notFound(reason: string, message: string): ApiError {
-  return new ApiError('NOT_FOUND', reason, message);
+export function notFound(reason: ApiReason, message: string): ApiError {
+  return new ApiError(reason, message, { code: 'NOT_FOUND' });
 }
 
 export function shuttingDown(): ApiError {
-  return new ApiError('UNAVAILABLE', 'SHUTTING_DOWN', 'This node is stopping; ask another one.');
+  return new ApiError('SHUTTING_DOWN', 'This node is stopping; ask another one.');
 }
 
 /** Looks up a refusal by result code or, for invalid requests, by name. */
@@ -117,7 +117,8 @@ export function refusalInfo(result: ResultCode | ValidationErrorName): ResultInf
 /** Converts a result other than `ok` into an error that fails the whole call. `message` overrides the default text. */
 export function errorForResult(info: ResultInfo, field?: string, message = info.message): ApiError {
   if (info.grpc === 'OK') throw new Error('The result ok must not be returned as an error.');
-  return new ApiError(info.grpc, info.name.toUpperCase(), message, {
+  return new ApiError(info.name.toUpperCase() as ApiReason, message, {
+    code: info.grpc,
     httpStatus: info.http,
     ...(field === undefined ? {} : { fieldViolations: [{ field, description: message }] }),
   });
@@ -129,16 +130,17 @@ export type OnUnexpectedError = (error: unknown, where: string) => void;
 /** Converts any thrown value into an ApiError. Unexpected errors are reported and become INTERNAL. */
 export function toApiError(error: unknown, where: string, onUnexpectedError: OnUnexpectedError): ApiError {
   if (error instanceof ApiError) return error;
-  if (error instanceof RefusedError) return new ApiError(error.code, error.reason, error.message);
+  if (error instanceof RefusedError) return new ApiError(error.reason, error.message, { code: error.code });
   if (error instanceof NodeError) {
-    return new ApiError(error.code, error.reason, error.message, {
+    return new ApiError(error.reason, error.message, {
+      code: error.code,
       details: error.details,
       ...(error.field === undefined ? {} : { fieldViolations: [{ field: error.field, description: error.message }] }),
       ...(error.retryAfterMs === undefined ? {} : { retryAfterMs: error.retryAfterMs }),
     });
   }
   onUnexpectedError(error, where);
-  return new ApiError('INTERNAL', 'INTERNAL', 'The server failed on this request; see its log for details.');
+  return new ApiError('INTERNAL', 'The server failed on this request; see its log for details.');
 }
 
 /** Truncates the text and replaces unpaired surrogates, so that it is safe in a header. */

@@ -24,6 +24,8 @@ import {
   type KnownMembers,
 } from './consumer-sessions';
 import { type ConsumerHeartbeat } from './partition-assignor';
+import { throwAsCallError } from '../group/peers/peer-errors';
+import { type Reason } from '../errors/catalogue';
 
 export interface ConsumerCoordinatorOptions {
   readonly replica: GroupZeroReplica;
@@ -71,7 +73,7 @@ export class ConsumerCoordinator {
   async join(consumer: string, stream: string, deadlineMs: number): Promise<ConsumerMembership> {
     if (!isStreamName(consumer)) {
       const message = 'The name of a consumer has 1 to 128 letters, digits, ".", "_" and "-".';
-      throw new NodeError('INVALID_ARGUMENT', 'CONSUMER_NAME_INVALID', message, { field: 'consumer' });
+      throw new NodeError('CONSUMER_NAME_INVALID', message, { field: 'consumer' });
     }
     const { now, signal, newName, sessionTimeoutMs } = this.options;
     const heartbeat = (request: ConsumerHeartbeat, millis: number): Promise<HeartbeatResponse> =>
@@ -153,34 +155,25 @@ export class ConsumerCoordinator {
   }
 }
 
-function throwAsCallError(error: unknown): never {
-  if (!(error instanceof NodeError) && !(error instanceof ReplicaError)) throw error;
-  const code = error instanceof NodeError ? error.code : 'UNAVAILABLE';
-  throw new CallError(code, error.reason, error.message, { sent: true });
-}
-
-/**
- * Reasons for which the leader refuses a request outright, with their error codes. After any other error, the next
- * heartbeat may succeed.
- */
-const REFUSALS: ReadonlyMap<string, NodeError['code']> = new Map([
-  ['STREAM_NOT_FOUND', 'NOT_FOUND'],
-  ['CONSUMER_NOT_FOUND', 'NOT_FOUND'],
-  ['CONSUMER_ACTIVE', 'FAILED_PRECONDITION'],
-  ['TOO_MANY_CONSUMERS', 'RESOURCE_EXHAUSTED'],
-  ['RULES_TOO_OLD', 'FAILED_PRECONDITION'],
-]);
+/** Reasons for which the leader refuses a request outright. After any other error, the next heartbeat may succeed. */
+const REFUSALS: readonly Reason[] = [
+  'STREAM_NOT_FOUND',
+  'CONSUMER_NOT_FOUND',
+  'CONSUMER_ACTIVE',
+  'TOO_MANY_CONSUMERS',
+  'RULES_TOO_OLD',
+];
 
 function nodeErrorOf(error: unknown): unknown {
   if (error instanceof ReplicaError) return noLeader(error.message);
   if (!(error instanceof CallError)) return error;
-  const refusal = error.remote ? REFUSALS.get(error.reason) : undefined;
-  return refusal ? new NodeError(refusal, error.reason, error.message) : noLeader(error.message);
+  const refusal = error.remote ? REFUSALS.find((reason) => reason === error.reason) : undefined;
+  return refusal ? new NodeError(refusal, error.message) : noLeader(error.message);
 }
 
 function noLeader(why: string): NodeError {
   const message = `The leader of group 0, which coordinates consumers, did not answer (${why}).`;
-  return new NodeError('UNAVAILABLE', 'NO_LEADER', message, { retryAfterMs: 500 });
+  return new NodeError('NO_LEADER', message, { retryAfterMs: 500 });
 }
 
 function decodeHeartbeat(body: Buffer): ConsumerHeartbeat {

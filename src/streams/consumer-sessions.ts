@@ -178,7 +178,7 @@ export class ConsumerSessions {
     const session = this.sessionOf(heartbeat);
     if (!session.assignor.hasCapacityFor(heartbeat.member)) {
       const message = `"${heartbeat.consumer}" has ${MAX_CONSUMER_MEMBERS} members, which is the limit.`;
-      throw new NodeError('RESOURCE_EXHAUSTED', 'TOO_MANY_CONSUMERS', message);
+      throw new NodeError('TOO_MANY_CONSUMERS', message);
     }
     return session;
   }
@@ -238,18 +238,18 @@ function keyOf({ stream, consumer }: ConsumerName): string {
 }
 
 function streamNotFound(stream: string): NodeError {
-  return new NodeError('NOT_FOUND', 'STREAM_NOT_FOUND', `There is no stream "${stream}", or it was deleted.`);
+  return new NodeError('STREAM_NOT_FOUND', `There is no stream "${stream}", or it was deleted.`);
 }
 
 function consumerNotFound(consumer: string): NodeError {
-  return new NodeError('NOT_FOUND', 'CONSUMER_NOT_FOUND', `This stream has no consumer "${consumer}".`);
+  return new NodeError('CONSUMER_NOT_FOUND', `This stream has no consumer "${consumer}".`);
 }
 
 function consumerActive(consumer: string, sessionTimeoutMs: number): NodeError {
   const message =
     `The consumer "${consumer}" has members. Stop them, or pause its webhook, and try again. ` +
     `A member that was killed still counts for ${sessionTimeoutMs / 1000} seconds.`;
-  return new NodeError('FAILED_PRECONDITION', 'CONSUMER_ACTIVE', message);
+  return new NodeError('CONSUMER_ACTIVE', message);
 }
 
 function notCommitted(result: ResultCode, consumer: string, stream: string): NodeError {
@@ -258,17 +258,15 @@ function notCommitted(result: ResultCode, consumer: string, stream: string): Nod
       return streamNotFound(stream);
     case ResultCode.LIMIT_VIOLATED:
       return new NodeError(
-        'RESOURCE_EXHAUSTED',
         'TOO_MANY_CONSUMERS',
         `The cluster keeps ${MAX_POSITIONS} positions, one for each consumer and partition, which is the limit.`,
       );
     case ResultCode.MALFORMED_RECORD:
       return new NodeError(
-        'FAILED_PRECONDITION',
         'RULES_TOO_OLD',
         'Not every node of the cluster runs a version that knows named consumers. Upgrade all of them, then try again.',
       );
     default:
-      return new NodeError('UNAVAILABLE', 'NO_LEADER', `The partitions of "${consumer}" were reassigned.`);
+      return new NodeError('NO_LEADER', `The partitions of "${consumer}" were reassigned.`);
   }
 }

@@ -1,12 +1,14 @@
 import { status } from '@grpc/grpc-js';
 import { ApiError, toApiError, errorForResult, HTTP_STATUS, invalid, refusalInfo } from '../../src/service/errors';
-import { NodeError, type NodeErrorCode } from '../../src/errors/node-error';
+import { NodeError } from '../../src/errors/node-error';
 import {
   ResultCode,
   resultInfo,
   VALIDATION_ERRORS,
   type ValidationErrorName,
 } from '../../src/ledger/commands/result-codes';
+import { type ErrorCode } from '../../src/errors/reason-table';
+import { isReason, REASON_SECTIONS, reasonNames } from '../../src/errors/catalogue';
 
 const unexpected = (): never => {
   throw new Error('Nothing here is unforeseen.');
@@ -41,7 +43,7 @@ describe('one name for one fault on every door', () => {
     }
   });
 
-  test.each<[NodeErrorCode, number, boolean]>([
+  test.each<[ErrorCode, number, boolean]>([
     ['UNAVAILABLE', 503, true],
     ['RESOURCE_EXHAUSTED', 429, true],
     ['DEADLINE_EXCEEDED', 504, false],
@@ -50,13 +52,13 @@ describe('one name for one fault on every door', () => {
     ['OUT_OF_RANGE', 400, false],
     ['NOT_FOUND', 404, false],
   ])('the node’s %s is HTTP %i; waiting helps: %s', (code, http, retry) => {
-    const fault = toApiError(new NodeError(code, 'WHY', 'Because.'), 'here', unexpected);
+    const fault = toApiError(new NodeError('NO_LEADER', 'Because.', { code }), 'here', unexpected);
     expect([fault.grpcStatus, fault.httpStatus, fault.retryAfterMs !== undefined]).toEqual([status[code], http, retry]);
   });
 });
 
 test('the node’s refusal names the field that is to blame, where one is', () => {
-  const refused = new NodeError('INVALID_ARGUMENT', 'WHY', 'Because.', { field: 'consistency.token' });
+  const refused = new NodeError('TOKEN_INVALID', 'Because.', { field: 'consistency.token' });
   expect(toApiError(refused, 'here', unexpected).fieldViolations).toEqual([
     { field: 'consistency.token', description: 'Because.' },
   ]);
@@ -78,8 +80,19 @@ test('what nobody foresaw is INTERNAL, says nothing of itself, and is reported',
 });
 
 test('a message fits a header: bounded, and without unpaired surrogates', () => {
-  const fault = new ApiError('NOT_FOUND', 'X', `\ud800${'x'.repeat(10_000)}`);
+  const fault = new ApiError('NOT_FOUND', `\ud800${'x'.repeat(10_000)}`);
   expect(fault.message).toHaveLength(513);
   expect(() => encodeURI(fault.message)).not.toThrow();
-  expect(invalid('f', 'X', 'why')).toMatchObject({ fieldViolations: [{ field: 'f', description: 'why' }] });
+  expect(invalid('f', 'JSON_INVALID', 'why')).toMatchObject({ fieldViolations: [{ field: 'f', description: 'why' }] });
+});
+
+test('an error takes its gRPC code from the catalogue, and other reasons do not compile', () => {
+  expect(new NodeError('DISK_FULL', 'Full.').code).toBe('RESOURCE_EXHAUSTED');
+  expect(new ApiError('STREAM_EXISTS', 'Taken.').httpStatus).toBe(409);
+  const acceptsAnyText: string extends NodeError['reason'] | ApiError['reason'] ? true : false = false;
+  expect([acceptsAnyText, isReason('NO_SUCH_REASON'), isReason('CLIENT_CLOSED')]).toEqual([false, false, false]);
+});
+
+test('no reason is defined in two sections of the catalogue', () => {
+  expect(Object.values(REASON_SECTIONS).flatMap((section) => Object.keys(section))).toEqual(reasonNames());
 });

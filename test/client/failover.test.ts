@@ -94,7 +94,7 @@ describe('an overloaded leader', () => {
     let refusals = 0;
     cluster.door(0).beforeWrite = () => {
       if (++refusals > 2) return;
-      throw new NodeError('RESOURCE_EXHAUSTED', 'OVERLOADED', 'Too much waits.', { retryAfterMs: 20 });
+      throw new NodeError('OVERLOADED', 'Too much waits.', { retryAfterMs: 20 });
     };
     expect(await client.transfer(TRANSFER)).toMatchObject({ result: 'ok' });
     expect(refusals).toBe(3);
@@ -107,7 +107,7 @@ describe('the deadline', () => {
     for (const door of cluster.doors) {
       door.beforeWrite = () => {
         // The retry delay exceeds the caller's timeout, so the call times out between attempts rather than during one.
-        throw new NodeError(refusal.code, refusal.reason, 'Too much waits.', { retryAfterMs: 60_000 });
+        throw new NodeError(refusal.reason, 'Too much waits.', { retryAfterMs: 60_000 });
       };
     }
     const answer = client.transfer(TRANSFER, { timeoutMs: 1_000 });

@@ -167,7 +167,7 @@ export class InMemoryCluster {
 }
 
 export function noLeader(): NodeError {
-  return new NodeError('UNAVAILABLE', 'NO_LEADER', 'No leader is known.', { retryAfterMs: 1_000 });
+  return new NodeError('NO_LEADER', 'No leader is known.', { retryAfterMs: 1_000 });
 }
 
 /** Polls until `condition` is true, and fails after the timeout. */

@@ -97,7 +97,7 @@ describe('produceStream', () => {
         yield 'a';
         await eventually('the first answer', () => offsets.length === 1);
         cluster.door(0).beforeWrite = () => {
-          throw new NodeError('UNAVAILABLE', 'NO_LEADER', 'No leader is known.');
+          throw new NodeError('NO_LEADER', 'No leader is known.');
         };
         yield 'b';
       }

@@ -96,7 +96,7 @@ describe('consistency', () => {
   test('that no server has fresh enough is refused after each was asked once', async () => {
     for (const door of cluster.doors) {
       door.beforeRead = () => {
-        throw new NodeError('UNAVAILABLE', 'STALE_READ', 'Behind.');
+        throw new NodeError('STALE_READ', 'Behind.');
       };
     }
     await expect(client.balance('Bob')).rejects.toMatchObject({ code: 'UNAVAILABLE', reason: 'STALE_READ' });

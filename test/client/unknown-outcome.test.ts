@@ -38,7 +38,7 @@ function loseAnswerAndRefuse() {
     return cluster.door(0).die();
   };
   cluster.door(1).beforeWrite = () => {
-    throw new NodeError('FAILED_PRECONDITION', 'NOT_NOW', 'Refused.');
+    throw new NodeError('RULES_TOO_OLD', 'Refused.');
   };
 }
 
@@ -48,7 +48,7 @@ describe('a write whose first try is in doubt and whose second is refused stays 
   test('a transfer, with its id', async () => {
     loseAnswerAndRefuse();
     const error = await errorOf(client.transfer({ ...pay, id: 'rent' }));
-    expect(error).toMatchObject({ ...inDoubt, id: 'rent', cause: { reason: 'NOT_NOW' } });
+    expect(error).toMatchObject({ ...inDoubt, id: 'rent', cause: { reason: 'RULES_TOO_OLD' } });
     expect(error.message).toContain('Send it again with the id rent');
     expect(cluster.shared.posted('B')).toBe('1.00');
   });
@@ -94,7 +94,7 @@ test('nothing happened: what nobody took, with the id to send it again', async (
   for (const door of cluster.doors) {
     door.beforeWrite = () => {
       // The retry delay exceeds the caller's timeout, so the call times out between attempts rather than during one.
-      throw new NodeError('RESOURCE_EXHAUSTED', 'OVERLOADED', 'Too much waits.', { retryAfterMs: 60_000 });
+      throw new NodeError('OVERLOADED', 'Too much waits.', { retryAfterMs: 60_000 });
     };
   }
   const error = await errorOf(client.transfer(pay, { timeoutMs: 1_000 }));
@@ -107,14 +107,18 @@ describe('a list', () => {
     let batches = 0;
     cluster.door(0).beforeWrite = () => {
       // Reject the second batch and all later ones.
-      if (++batches > 1) throw new NodeError('FAILED_PRECONDITION', 'NOT_NOW', 'Refused.');
+      if (++batches > 1) throw new NodeError('RULES_TOO_OLD', 'Refused.');
     };
     const list = Array.from({ length: 10_000 }, () => pay);
     const error = await errorOf(small.transfers(list));
     expect(error).toMatchObject({ reason: 'OUTCOME_UNKNOWN', outcomeUnknown: true });
     expect(error.message).toContain('8190 were answered, 0 may have been done, and 1810 were not done');
     expect(error.outcomes[0]).toMatchObject({ result: 'ok', id: error.ids[0] });
-    expect(error.outcomes[9_999]).toMatchObject({ reason: 'NOT_NOW', outcomeUnknown: false, id: error.ids[9_999] });
+    expect(error.outcomes[9_999]).toMatchObject({
+      reason: 'RULES_TOO_OLD',
+      outcomeUnknown: false,
+      id: error.ids[9_999],
+    });
     cluster.door(0).beforeWrite = () => undefined;
     const again = await small.transfers(list.map((transfer, i) => ({ ...transfer, id: error.ids[i] })));
     expect(again.filter(({ replayed }) => replayed)).toHaveLength(8_190);
@@ -124,11 +128,11 @@ describe('a list', () => {
 
   test('of which nothing was done says so', async () => {
     cluster.door(0).beforeWrite = () => {
-      throw new NodeError('FAILED_PRECONDITION', 'NOT_NOW', 'Refused.');
+      throw new NodeError('RULES_TOO_OLD', 'Refused.');
     };
     const error = await errorOf(client.transfers([pay, pay]));
     expect(error).toMatchObject({
-      reason: 'NOT_NOW',
+      reason: 'RULES_TOO_OLD',
       outcomeUnknown: false,
       ids: [expect.any(String), expect.any(String)],
     });
@@ -197,7 +201,7 @@ test('a transfer that waits for room is sent as it was when it was given', async
 
 test('a full disk is DISK_FULL for a list and a transaction, since nothing of them was done', async () => {
   cluster.door(0).beforeWrite = () => {
-    throw new NodeError('RESOURCE_EXHAUSTED', 'DISK_FULL', 'The disk is full.', { retryAfterMs: 60_000 });
+    throw new NodeError('DISK_FULL', 'The disk is full.', { retryAfterMs: 60_000 });
   };
   const options = { timeoutMs: 60_000 };
   const refused = { reason: 'DISK_FULL', outcomeUnknown: false };

@@ -3,7 +3,8 @@
  * writes them.
  */
 import { explain, explainedNames, type Explanation } from '../../src/cli/ledger/errors/explain';
-import { REASON_SECTIONS } from '../../src/cli/ledger/errors/reasons';
+import { REASON_SECTIONS } from '../../src/errors/catalogue';
+import { type Reasons } from '../../src/errors/reason-table';
 
 const TABLES = /(<!-- tables of (\w+): start -->\n)[\s\S]*?(<!-- tables of \w+: end -->)/g;
 
@@ -47,7 +48,7 @@ function resultTables(): string[] {
 }
 
 function reasonTables(): string[] {
-  return Object.entries(REASON_SECTIONS).map(([title, reasons]) => {
+  return Object.entries<Reasons>(REASON_SECTIONS).map(([title, reasons]) => {
     // A reason that is also a result is listed only in the result tables.
     const own = Object.entries(reasons).filter(([name]) => explain(name)?.burnsId === undefined);
     return table(

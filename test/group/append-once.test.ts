@@ -5,7 +5,7 @@ import { iterateChunks } from '../../src/log/chunk';
 import { decodeProducedRecord, NO_KEY, type ProducedRecord } from '../../src/log/produced-record';
 
 const record = (text: string): ProducedRecord => ({ value: Buffer.from(text), key: NO_KEY, idempotencyKey: text });
-const refused = (reason: string): NodeError => new NodeError('FAILED_PRECONDITION', reason, 'no');
+const refused = (reason: NodeError['reason']): NodeError => new NodeError(reason, 'no');
 
 /** A fake port whose log already has the records a and c, at offsets 10 and 12. */
 function port(): { readonly calls: string[]; submit(request: SubmitRequest): Promise<Committed> } {

@@ -101,7 +101,7 @@ describe('the backup of a running group', () => {
   });
 
   test('that cannot begin holds nothing', async () => {
-    const group = backup({ caughtUp: () => Promise.reject(new NodeError('UNAVAILABLE', 'NO_LEADER', 'nobody leads')) });
+    const group = backup({ caughtUp: () => Promise.reject(new NodeError('NO_LEADER', 'nobody leads')) });
     for (let tries = 0; tries < 2; tries += 1) {
       await expect(group.begin(1_000)).rejects.toMatchObject({ reason: 'NO_LEADER' });
     }

@@ -157,7 +157,7 @@ describe('a linked group with payers in several partitions', () => {
     const both = group('g', ['alice', 'dora', '2'], ['bob', 'carol', '1']);
     responseTimeoutMs = 1_000;
     at(1).beforeCommit = () => {
-      throw new NodeError('UNAVAILABLE', 'NO_LEADER', 'There is no leader.');
+      throw new NodeError('NO_LEADER', 'There is no leader.');
     };
     const cancelled = await eventually('the decision', async () => {
       const { results } = await write(...both);
@@ -180,7 +180,7 @@ describe('a linked group with payers in several partitions', () => {
 test('a payment waits for a partition that does not answer, and a linked group is cancelled', async () => {
   responseTimeoutMs = 100;
   at(1).beforeCommit = () => {
-    throw new NodeError('UNAVAILABLE', 'NO_LEADER', 'There is no leader.');
+    throw new NodeError('NO_LEADER', 'There is no leader.');
   };
   const group = linked('g', transfer({ id: 'linked', from: 'alice', to: 'bob', amount: '1' })).map((member) =>
     start(1, {}, member),

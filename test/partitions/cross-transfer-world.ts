@@ -97,8 +97,7 @@ export class SimNetwork {
 
   to(number: number): CrossTransferPartition {
     const partition = this.partitions[number];
-    if (partition === undefined)
-      throw new NodeError('NOT_FOUND', 'GROUP_NOT_FOUND', `There is no partition ${number}.`);
+    if (partition === undefined) throw new NodeError('GROUP_NOT_FOUND', `There is no partition ${number}.`);
     return { submit: (records) => this.send(partition, records.map(commandOf)) };
   }
 
@@ -106,7 +105,7 @@ export class SimNetwork {
     this.beforeSend(this.sent++);
     return new Promise((resolve, reject) => {
       const { random, time } = this;
-      const late = (): void => reject(new NodeError('UNAVAILABLE', 'OUTCOME_UNKNOWN', 'No answer came in time.'));
+      const late = (): void => reject(new NodeError('OUTCOME_UNKNOWN', 'No answer came in time.'));
       const times = this.faults && random.chance(0.1) ? random.below(3) : 1;
       for (let i = 0; i < times; i++) {
         const isSlow = this.faults && random.chance(0.1);

@@ -49,7 +49,7 @@ export class LateSteps extends FaultInjector {
       if (!isSilent || this.random.chance(0.5)) time.after(delay, () => this.deliver(partition, request));
       if (!isSilent && this.random.chance(0.5)) return port.submit(request, deadlineMs);
       await life.sleep(TIMEOUT_MICROS);
-      throw new NodeError('UNAVAILABLE', 'OUTCOME_UNKNOWN', 'No answer came in time.');
+      throw new NodeError('OUTCOME_UNKNOWN', 'No answer came in time.');
     };
     return { reader: port.reader, submit };
   }

@@ -81,7 +81,7 @@ export class SimMember {
     let joined: Omit<Joined, 'name'> | undefined;
     const attempt = await requests.attempt(node, JOIN_MS, async ({ consumers, storage, writes }) => {
       if (storage.machine.rulesVersion < STREAMS_VERSION) {
-        throw new NodeError('FAILED_PRECONDITION', 'RULES_TOO_OLD', 'Nobody knows streams yet.');
+        throw new NodeError('RULES_TOO_OLD', 'Nobody knows streams yet.');
       }
       if (!storage.machine.reader.catalog.stream(STREAM)) await writes.submit(CREATION, JOIN_MS);
       const membership = await consumers.join(CONSUMER, STREAM, JOIN_MS);

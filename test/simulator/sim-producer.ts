@@ -105,7 +105,7 @@ export class SimProducer {
     const request = { type: 0, kind: 'records', chunk, count: records.length, subject: '' } as const;
     const attempt = await requests.attempt(node, ATTEMPT_MS, async ({ writes, storage }) => {
       if (storage.machine.rulesVersion >= STREAMS_VERSION) return writes.submit(request, ATTEMPT_MS);
-      throw new NodeError('FAILED_PRECONDITION', 'RULES_TOO_OLD', 'Nobody knows such records yet.');
+      throw new NodeError('RULES_TOO_OLD', 'Nobody knows such records yet.');
     });
     if (attempt.kind === 'answer') return attempt.value.baseOffset;
     if (attempt.kind === 'refused' && WRONG.test(attempt.reason)) {

@@ -49,7 +49,7 @@ const NODE_ID = '00000000000000a1';
 /** Puts the real ledger of one partition on top of an in-memory node. */
 export function backendOf(port: SingleNodePort): Backend {
   const noProjection = (): Promise<never> =>
-    Promise.reject(new NodeError('UNAVAILABLE', 'NO_PROJECTION', 'This node keeps no history; ask another one.'));
+    Promise.reject(new NodeError('NO_PROJECTION', 'This node keeps no history; ask another one.'));
   const ledger = new PartitionedLedger({
     source: {
       partitionCount: 1,
@@ -217,8 +217,8 @@ export class SingleNodePort implements GroupPort, Streams, Cluster {
     await this.beforeRead(consistency);
     if (consistency.level !== 'AT_LEAST') return;
     const index = /^t(\d+)$/.exec(consistency.token)?.[1];
-    if (index === undefined) throw new NodeError('INVALID_ARGUMENT', 'TOKEN_INVALID', 'This is no token of an answer.');
-    if (Number(index) > this.index) throw new NodeError('UNAVAILABLE', 'STALE_READ', 'This node is behind the token.');
+    if (index === undefined) throw new NodeError('TOKEN_INVALID', 'This is no token of an answer.');
+    if (Number(index) > this.index) throw new NodeError('STALE_READ', 'This node is behind the token.');
   }
 
   position(): NodePosition {
@@ -300,19 +300,15 @@ export class SingleNodePort implements GroupPort, Streams, Cluster {
 
   async transferLeadership(name: string, _deadlineMs: number): Promise<string> {
     if (name === '' || name === 'node-1') return 'node-1';
-    throw new NodeError('NOT_FOUND', 'MEMBER_NOT_FOUND', `The cluster has no voter named ${JSON.stringify(name)}.`);
+    throw new NodeError('MEMBER_NOT_FOUND', `The cluster has no voter named ${JSON.stringify(name)}.`);
   }
 
   async addMember(name: string): Promise<void> {
-    throw new NodeError('NOT_FOUND', 'MEMBER_NOT_FOUND', `No node named ${JSON.stringify(name)} is waiting to join.`);
+    throw new NodeError('MEMBER_NOT_FOUND', `No node named ${JSON.stringify(name)} is waiting to join.`);
   }
 
   async removeMember(name: string): Promise<void> {
-    throw new NodeError(
-      'NOT_FOUND',
-      'MEMBER_NOT_FOUND',
-      `The cluster has no other member named ${JSON.stringify(name)}.`,
-    );
+    throw new NodeError('MEMBER_NOT_FOUND', `The cluster has no other member named ${JSON.stringify(name)}.`);
   }
 
   /** Returns the index that a snapshot would have. Nothing is stored, because this node has no disk. */
@@ -321,7 +317,9 @@ export class SingleNodePort implements GroupPort, Streams, Cluster {
   }
 
   backup(_deadlineMs: number): Promise<RunningBackup> {
-    return Promise.reject(new NodeError('FAILED_PRECONDITION', 'NOT_READY', 'This node has no files to back up.'));
+    return Promise.reject(
+      new NodeError('NOT_READY', 'This node has no files to back up.', { code: 'FAILED_PRECONDITION' }),
+    );
   }
 
   readiness(): Readiness {

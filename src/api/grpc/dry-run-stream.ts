@@ -144,10 +144,7 @@ class DryRunSession {
   private async withIdleTimeout<T>(work: Promise<T>): Promise<T> {
     const { dryRunIdleMs } = this.api.limits;
     const message = `The caller sent or read nothing for ${dryRunIdleMs} ms; nothing was changed. Start the dry run again.`;
-    this.idleTimer = setTimeout(
-      () => this.ending.abort(new ApiError('DEADLINE_EXCEEDED', 'DRY_RUN_IDLE', message)),
-      dryRunIdleMs,
-    );
+    this.idleTimer = setTimeout(() => this.ending.abort(new ApiError('DRY_RUN_IDLE', message)), dryRunIdleMs);
     try {
       return await work;
     } finally {
@@ -159,5 +156,5 @@ class DryRunSession {
 /** Without a limit, a client that sends one request a minute would hold the only slot for ever. */
 function tooLongError(ms: number): ApiError {
   const message = `A dry run lasts at most ${ms} ms, because other dry runs on this node wait for it; nothing was changed. Try fewer items.`;
-  return new ApiError('DEADLINE_EXCEEDED', 'DRY_RUN_TOO_LONG', message);
+  return new ApiError('DRY_RUN_TOO_LONG', message);
 }

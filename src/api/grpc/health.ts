@@ -49,11 +49,7 @@ export class Health {
   private check(name: string, callback: sendUnaryData<HealthResponse>): void {
     if (HEALTH_SERVICES.includes(name)) callback(null, this.response(name));
     else {
-      const apiError = new ApiError(
-        'NOT_FOUND',
-        'SERVICE_UNKNOWN',
-        `This server has no service ${JSON.stringify(name)}.`,
-      );
+      const apiError = new ApiError('SERVICE_UNKNOWN', `This server has no service ${JSON.stringify(name)}.`);
       callback(this.api.failure(apiError, 'Health'));
     }
   }

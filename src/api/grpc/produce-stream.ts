@@ -132,7 +132,8 @@ class ProduceSession extends DuplexSession<ProduceRequest, ProduceResponseOut> {
     const [code, reason] = othersMayBeCommitted
       ? (['UNAVAILABLE', 'OUTCOME_UNKNOWN'] as const)
       : [apiError.code, apiError.reason];
-    return new ApiError(code, reason, `${apiError.message} In all, ${done}${unknown}.`, {
+    return new ApiError(reason, `${apiError.message} In all, ${done}${unknown}.`, {
+      code,
       fieldViolations: apiError.fieldViolations,
       ...(apiError.retryAfterMs === undefined ? {} : { retryAfterMs: apiError.retryAfterMs }),
       details: { ...apiError.details, committed: String(this.committed), last_offset: String(this.lastOffset) },

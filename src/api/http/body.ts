@@ -48,7 +48,7 @@ function receive(request: IncomingMessage, limit: number, onPart: (part: Buffer)
       else resolve();
     });
     const onAborted = (): void => {
-      if (!request.readableEnded) reject(new ApiError('INVALID_ARGUMENT', 'BODY_INCOMPLETE', 'The body was cut off.'));
+      if (!request.readableEnded) reject(new ApiError('BODY_INCOMPLETE', 'The body was cut off.'));
     };
     request.on('error', onAborted);
     request.on('close', onAborted);
@@ -59,7 +59,7 @@ function receive(request: IncomingMessage, limit: number, onPart: (part: Buffer)
 
 export function bodyTooLarge(limit: number): ApiError {
   const message = `A request body has at most ${limit} bytes.`;
-  return new ApiError('INVALID_ARGUMENT', 'BODY_TOO_LARGE', message, { httpStatus: 413 });
+  return new ApiError('BODY_TOO_LARGE', message, { httpStatus: 413 });
 }
 
 export type JsonObject = Readonly<Record<string, unknown>>;
@@ -71,7 +71,7 @@ export type JsonObject = Readonly<Record<string, unknown>>;
  * @param detail the specific problem, such as `amount must be text`
  */
 export function invalidJson(detail: string): ApiError {
-  return new ApiError('INVALID_ARGUMENT', 'JSON_INVALID', 'problems parsing JSON', { detail });
+  return new ApiError('JSON_INVALID', 'problems parsing JSON', { detail });
 }
 
 /** Returns the value as a JSON object, or throws if it is not one. */

@@ -38,7 +38,6 @@ export class RequestGuard {
     const name = parseHostName(host);
     if (name === undefined || !this.isKnown(name)) {
       throw new ApiError(
-        'PERMISSION_DENIED',
         'HOST_NOT_ALLOWED',
         `This server is not known as ${JSON.stringify(host)}. To allow that name, add it to --http-allowed-hosts.`,
       );
@@ -46,7 +45,7 @@ export class RequestGuard {
     const { origin } = request.headers;
     if (origin !== undefined && !isSameOrigin(origin, host) && !this.cors.mayRead(request)) {
       const message = `Pages of ${JSON.stringify(origin)} may not use this server.`;
-      throw new ApiError('PERMISSION_DENIED', 'ORIGIN_NOT_ALLOWED', message);
+      throw new ApiError('ORIGIN_NOT_ALLOWED', message);
     }
   }
 

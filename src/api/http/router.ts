@@ -77,14 +77,14 @@ export class Router {
       const call = `${verb} ${route.pattern}`;
       return { call, endpoint: found, params: paramsOf(route.segments, segments), query };
     }
-    throw new ApiError('NOT_FOUND', 'NOT_FOUND', 'There is nothing at this path; /openapi.json lists the endpoints.');
+    throw new ApiError('NOT_FOUND', 'There is nothing at this path; /openapi.json lists the endpoints.');
   }
 }
 
 export class MethodNotAllowed extends ApiError {
   constructor(readonly allow: string) {
     const message = `This path takes ${allow}, not the method of the request.`;
-    super('INVALID_ARGUMENT', 'METHOD_NOT_ALLOWED', message, { httpStatus: 405 });
+    super('METHOD_NOT_ALLOWED', message, { httpStatus: 405 });
   }
 }
 
@@ -114,6 +114,6 @@ function percentDecoded(segment: string): string {
     return decodeURIComponent(segment);
   } catch {
     const message = 'The path has a percent-encoding that is not valid UTF-8.';
-    throw new ApiError('INVALID_ARGUMENT', 'PATH_INVALID', message);
+    throw new ApiError('PATH_INVALID', message);
   }
 }

@@ -86,5 +86,5 @@ export class DryRunManager {
 function dryRunInProgress(): NodeError {
   const message =
     'This node runs one dry run of this size at a time, and another is in progress. Wait, or ask another node.';
-  return new NodeError('RESOURCE_EXHAUSTED', 'DRY_RUN_UNDER_WAY', message, { retryAfterMs: RETRY_AFTER_MS });
+  return new NodeError('DRY_RUN_UNDER_WAY', message, { retryAfterMs: RETRY_AFTER_MS });
 }

@@ -1,7 +1,8 @@
 /** Messages between a node and its dry-run worker thread, and the errors that both sides use. */
 import type { Limits } from '../limits';
-import { NodeError, type NodeErrorCode } from '../../errors/node-error';
+import { NodeError } from '../../errors/node-error';
 import type { FoundRows } from './found-rows';
+import { type Reason } from '../../errors/catalogue';
 
 /** Parameters that the worker thread receives before the state. */
 export interface DryRunSetup {
@@ -37,18 +38,18 @@ export type FromDryRun =
   | { readonly type: 'lookUp'; readonly ids: Uint32Array }
   /** An encoded response for the client. `bytes` is absent when there are no more pages of balances. */
   | { readonly type: 'answer'; readonly bytes?: Uint8Array }
-  | { readonly type: 'failed'; readonly code: NodeErrorCode; readonly reason: string; readonly message: string };
+  | { readonly type: 'failed'; readonly reason: Reason; readonly message: string };
 
 /**
  * Error for a dry run that exceeds its memory limit. The code isn't RESOURCE_EXHAUSTED, because a retry wouldn't help.
  */
 export function tooLarge(detail: string): NodeError {
   const message = `${detail} Nothing was done. Try a part of it, or ask a node with a smaller state.`;
-  return new NodeError('FAILED_PRECONDITION', 'DRY_RUN_TOO_LARGE', message);
+  return new NodeError('DRY_RUN_TOO_LARGE', message);
 }
 
 /** Error for a dry run whose thread has exited, or whose source state was replaced by a snapshot. */
 export function dryRunEnded(reason: string, cause?: unknown): NodeError {
   const message = `The dry run has ended: ${reason}. Nothing was done; begin it again.`;
-  return new NodeError('UNAVAILABLE', 'DRY_RUN_ENDED', message, { cause });
+  return new NodeError('DRY_RUN_ENDED', message, { cause });
 }

@@ -134,7 +134,7 @@ export class DryRunThread implements DryRun {
         this.reply(message.bytes && Buffer.from(message.bytes.buffer, 0, message.bytes.length));
         break;
       case 'failed':
-        this.fail(new NodeError(message.code, message.reason, message.message));
+        this.fail(new NodeError(message.reason, message.message));
         break;
     }
   }

@@ -106,8 +106,8 @@ class DryRunWorker {
   }
 
   private fail(error: unknown): void {
-    const { code, reason, message } = error instanceof NodeError ? error : toNodeError(error);
-    this.send({ type: 'failed', code, reason, message });
+    const { reason, message } = error instanceof NodeError ? error : toNodeError(error);
+    this.send({ type: 'failed', reason, message });
   }
 
   private send(message: FromDryRun): void {
@@ -126,7 +126,7 @@ function bufferOf(bytes: Uint8Array): Buffer {
 function toNodeError(error: unknown): NodeError {
   const text = errorText(error);
   if (/array buffer allocation failed/i.test(text)) return tooLarge('The dry run could not allocate more memory.');
-  return new NodeError('UNAVAILABLE', 'DRY_RUN_ENDED', `The dry run has ended: ${text}. Nothing was done.`);
+  return new NodeError('DRY_RUN_ENDED', `The dry run has ended: ${text}. Nothing was done.`);
 }
 
 /**

@@ -24,7 +24,7 @@ export class Quarantine {
   /** Throws a NodeError if the node is in quarantine. */
   assertNotQuarantined(): void {
     if (this.currentReason === undefined) return;
-    throw new NodeError('UNAVAILABLE', 'STATE_DIVERGED', `${this.currentReason} Ask another node.`);
+    throw new NodeError('STATE_DIVERGED', `${this.currentReason} Ask another node.`);
   }
 
   /** Wraps a peer call handler so that it refuses calls while the node is in quarantine. */

@@ -76,7 +76,7 @@ export class TransferProofs {
   private enqueue<T>(buildProof: () => Promise<T>): Promise<T> {
     if (this.waiting >= MAX_WAITING) {
       const message = `${MAX_WAITING} calls are already waiting for proofs; try again in a moment.`;
-      throw new NodeError('RESOURCE_EXHAUSTED', 'OVERLOADED', message, { retryAfterMs: 500 });
+      throw new NodeError('OVERLOADED', message, { retryAfterMs: 500 });
     }
     this.waiting += 1;
     const proof = this.queueTail.then(buildProof);
@@ -167,7 +167,6 @@ export class TransferProofs {
 function withinSizeLimit(proof: TransferProof): TransferProof {
   if (proof.batch.length + proof.outcomes.length <= MAX_PROOF_BYTES) return proof;
   throw new NodeError(
-    'RESOURCE_EXHAUSTED',
     'PROOF_TOO_LARGE',
     `The batch of this transfer has ${proof.batch.length} bytes, too many for a proof.`,
   );
@@ -175,7 +174,6 @@ function withinSizeLimit(proof: TransferProof): TransferProof {
 
 function headBeyondLog(size: number, entries: number): NodeError {
   return new NodeError(
-    'OUT_OF_RANGE',
     'HEAD_BEYOND_LOG',
     `The log has ${entries} entries, but the head has ${size}. The head is of another log, or entries were lost.`,
   );
@@ -183,7 +181,6 @@ function headBeyondLog(size: number, entries: number): NodeError {
 
 function notAvailable(place: number, cause?: unknown): NodeError {
   return new NodeError(
-    'UNAVAILABLE',
     'PROOF_NOT_AVAILABLE',
     `Neither this node nor a peer that answers has the part of the log that the proof needs (from ${place} on). It may have been dropped.`,
     cause === undefined ? {} : { cause },

@@ -4,13 +4,12 @@
  */
 import type { LogStore } from '../../log/log-store';
 import type { Replica } from '../../raft/replica/replica';
-import { CallError } from '../../raft/transport';
 import type { ChangeSignal } from '../change-signal';
 import type { LedgerMachine } from '../ledger-machine';
-import { NodeError } from '../../errors/node-error';
 import { type Consistency } from '../node-port';
 import { decodeJson, encodeJson, numberField, PeerBodyError, textField } from './peer-calls';
 import type { ReadBarrier } from '../read-barrier';
+import { throwAsCallError } from './peer-errors';
 
 export interface PositionQuery {
   /** How recent the member's state must be. */
@@ -71,8 +70,7 @@ export async function servePosition(group: QueriedGroup, body: Buffer, deadlineM
   try {
     return encodeJson(await localPosition(group, query, deadlineMs * (1 - RESPONSE_TIME_FRACTION)));
   } catch (error) {
-    if (error instanceof NodeError) throw new CallError(error.code, error.reason, error.message, { sent: true });
-    throw error;
+    throwAsCallError(error);
   }
 }
 

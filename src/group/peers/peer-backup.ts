@@ -10,6 +10,7 @@ import { NodeError } from '../../errors/node-error';
 import { type RunningBackup } from '../node-port';
 import { type CallMember, decodeJson, encodeJson, numberField, PEER_CALLS } from './peer-calls';
 import { messageOf } from '../../platform/error-text';
+import { throwAsCallError } from './peer-errors';
 
 /** A member aborts a backup if no piece was requested for this long. */
 const IDLE_TIMEOUT_MS = 60_000;
@@ -50,8 +51,7 @@ export class BackupSender {
       await this.end(number);
       return END;
     } catch (error) {
-      if (error instanceof NodeError) throw new CallError(error.code, error.reason, error.message, { sent: true });
-      throw error;
+      throwAsCallError(error);
     }
   }
 
@@ -126,7 +126,7 @@ async function* piecesFrom(next: () => Promise<Buffer>): AsyncGenerator<Buffer, 
 
 function backupInterrupted(why: string, cause?: unknown): NodeError {
   const message = `A part of the backup could not be fetched from the nodes that store it: ${why}. Begin the backup again.`;
-  return new NodeError('UNAVAILABLE', 'NOT_READY', message, { retryAfterMs: RETRY_AFTER_MS, cause });
+  return new NodeError('NOT_READY', message, { retryAfterMs: RETRY_AFTER_MS, cause });
 }
 
 function ignore(): void {

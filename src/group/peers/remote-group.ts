@@ -142,7 +142,6 @@ export class RemoteGroup implements GroupPort {
     await this.queryWithRetries({}, Math.max(1, until - this.now()));
     if (from < this.known.firstOffset) return { records: [], firstOffset: this.known.firstOffset, nextOffset };
     throw new NodeError(
-      'UNAVAILABLE',
       'NOT_READY',
       `The records from offset ${from} on exist, but no member of group ${this.options.group} has sent them; try again.`,
       { retryAfterMs: QUERY_TIMEOUT_MS },
@@ -236,7 +235,7 @@ export class RemoteGroup implements GroupPort {
   private async queryMembers(query: PositionQuery, deadlineMs: number): Promise<MemberPosition> {
     const { group, members, call } = this.options;
     const until = this.now() + deadlineMs;
-    let lastError = new NodeError('UNAVAILABLE', 'NOT_READY', `No member of group ${group} answers; try again.`, {
+    let lastError = new NodeError('NOT_READY', `No member of group ${group} answers; try again.`, {
       retryAfterMs: QUERY_TIMEOUT_MS,
     });
     for (const member of members()) {
@@ -264,14 +263,14 @@ export class RemoteGroup implements GroupPort {
 }
 
 function nodeErrorOf(error: unknown): NodeError {
-  if (error instanceof PeerBodyError) return new NodeError('UNAVAILABLE', 'NOT_READY', error.message);
+  if (error instanceof PeerBodyError) return new NodeError('NOT_READY', error.message);
   if (!(error instanceof CallError)) throw error;
   const { reason, message, remote } = error;
   if (remote && reason === 'TOKEN_INVALID') return tokenInvalid('consistency.token', message);
   if (remote && (reason === 'NO_LEADER' || reason === 'STALE_READ')) {
-    return new NodeError('UNAVAILABLE', reason, message, { retryAfterMs: QUERY_TIMEOUT_MS });
+    return new NodeError(reason, message, { retryAfterMs: QUERY_TIMEOUT_MS });
   }
-  return new NodeError('UNAVAILABLE', 'NOT_READY', `A member of the group did not answer: ${message}.`, {
+  return new NodeError('NOT_READY', `A member of the group did not answer: ${message}.`, {
     retryAfterMs: QUERY_TIMEOUT_MS,
     cause: error,
   });

@@ -84,7 +84,7 @@ export class GroupBackup {
   async prepare(): Promise<PreparedBackup> {
     if (this.running) {
       const message = 'This node is already making a backup; wait until it is done, or ask another node.';
-      throw new NodeError('RESOURCE_EXHAUSTED', 'BACKUP_UNDER_WAY', message, { retryAfterMs: RETRY_AFTER_MS });
+      throw new NodeError('BACKUP_UNDER_WAY', message, { retryAfterMs: RETRY_AFTER_MS });
     }
     this.running = true;
     const release = this.options.snapshotter.holdLog();
@@ -134,7 +134,7 @@ export class GroupBackup {
     } catch (cause) {
       if (!(cause instanceof SnapshotError)) throw cause;
       const message = `${cause.message} Make the backup on another node; this one is repaired at its next start.`;
-      throw new NodeError('UNAVAILABLE', 'NOT_READY', message, { retryAfterMs: RETRY_AFTER_MS, cause });
+      throw new NodeError('NOT_READY', message, { retryAfterMs: RETRY_AFTER_MS, cause });
     }
   }
 }
@@ -223,7 +223,7 @@ async function readVerifiedOutcomes(
       if (!(error instanceof OutcomeDamageError)) throw error;
       if (repairs < count && (await repairOutcomes(error))) continue;
       const message = `${error.message} No peer has sent it; make the backup on another node.`;
-      throw new NodeError('UNAVAILABLE', 'NOT_READY', message, { retryAfterMs: RETRY_AFTER_MS, cause: error });
+      throw new NodeError('NOT_READY', message, { retryAfterMs: RETRY_AFTER_MS, cause: error });
     }
   }
 }
@@ -244,7 +244,7 @@ async function* withNodeErrors(bytes: AsyncIterable<Buffer>): AsyncGenerator<Buf
 function logReplaced(cause?: unknown): NodeError {
   const message =
     'The leader sent this node a snapshot, which replaced the log during the backup; begin the backup again.';
-  return new NodeError('UNAVAILABLE', 'NOT_READY', message, { retryAfterMs: RETRY_AFTER_MS, cause });
+  return new NodeError('NOT_READY', message, { retryAfterMs: RETRY_AFTER_MS, cause });
 }
 
 /** Returns the position just before the first entry of the log. */

@@ -281,5 +281,5 @@ function voteUnknown(dataDir: string, why: string): StartupError {
 /** Returns the error for a query that needs a corrupt id file. */
 export function idsDamaged(damage: IdFileDamageError): NodeError {
   const message = `${damage.message} Retry on this node or on another one.`;
-  return new NodeError('UNAVAILABLE', 'IDS_DAMAGED', message, { cause: damage });
+  return new NodeError('IDS_DAMAGED', message, { cause: damage });
 }

@@ -54,7 +54,6 @@ export class RecordReader {
     if (from < firstOffset) return { records: [], firstOffset, nextOffset };
     // Fail instead of returning an empty page, which would make a client that tails the log retry in a tight loop.
     throw new NodeError(
-      'UNAVAILABLE',
       'NOT_READY',
       `The records from offset ${from} on exist, but neither this node nor a peer that answers can read them now; try again.`,
       { retryAfterMs: RETRY_AFTER_MS },
@@ -176,9 +175,9 @@ function chunksOf(batch: Buffer, header: BatchHeader): readonly Chunk[] {
   } catch (error) {
     if (!(error instanceof ChunkFormatError)) throw error;
     throw new NodeError(
-      'FAILED_PRECONDITION',
       'RECORD_UNDECODABLE',
       `Batch ${header.index} was committed, but its records are malformed: ${error.message}`,
+      { code: 'FAILED_PRECONDITION' },
     );
   }
 }

@@ -69,7 +69,7 @@ function projectionReads(
       const rows = projection();
       if (rows) return rows.ask(question, needs, deadlineMs, partition);
       const message = 'This node keeps no history (--database-url off), or has just started; ask another one.';
-      throw new NodeError('UNAVAILABLE', 'NO_PROJECTION', message);
+      throw new NodeError('NO_PROJECTION', message);
     },
     async readRows(request, token, deadlineMs) {
       const { partitionCount } = state.running();

@@ -78,7 +78,7 @@ export class NodeCluster implements Cluster {
       if (leaderId !== '' && (leaderId !== before || isTargetLeader)) return this.leaderName() ?? leaderId;
       if (performance.now() >= deadline) {
         const message = 'No other node took leadership over in time; try again.';
-        throw new NodeError('UNAVAILABLE', 'TRANSFER_NOT_DONE', message);
+        throw new NodeError('TRANSFER_NOT_DONE', message);
       }
       await group.leaderSignal.next(LEADER_POLL_INTERVAL_MS);
     }
@@ -87,7 +87,7 @@ export class NodeCluster implements Cluster {
   async addMember(name: string, deadlineMs: number): Promise<void> {
     if (this.state.parts?.cluster.isNonVoter(name) === true) {
       const message = `"${name}" was started with --non-voter: it stays a learner. Start it again without that flag.`;
-      throw new NodeError('FAILED_PRECONDITION', 'NON_VOTER', message);
+      throw new NodeError('NON_VOTER', message);
     }
     await this.state.running().first.memberChanges.make('add', name, deadlineMs);
   }

@@ -192,9 +192,9 @@ export class ServingState implements PartitionSource {
 }
 
 export function stoppingError(): NodeError {
-  return new NodeError('UNAVAILABLE', 'STOPPING', 'This node is stopping; ask another one.', { retryAfterMs: 1_000 });
+  return new NodeError('STOPPING', 'This node is stopping; ask another one.', { retryAfterMs: 1_000 });
 }
 
 function notReadyError(message: string): NodeError {
-  return new NodeError('UNAVAILABLE', 'NOT_READY', message, { retryAfterMs: 1_000 });
+  return new NodeError('NOT_READY', message, { retryAfterMs: 1_000 });
 }

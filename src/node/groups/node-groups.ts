@@ -329,7 +329,7 @@ function ignoreNodeError(error: unknown): void {
 /** A retryable error. The retry then gets the error that the stream does not exist. */
 function groupGoneError(group: number): NodeError {
   const message = `Group ${group} is no longer in the cluster; try again.`;
-  return new NodeError('UNAVAILABLE', 'NOT_READY', message, { retryAfterMs: QUERY_TIMEOUT_MS });
+  return new NodeError('NOT_READY', message, { retryAfterMs: QUERY_TIMEOUT_MS });
 }
 
 /** Adds the group number to every event, and demotes info to debug, because a node may have a thousand groups. */

@@ -99,7 +99,6 @@ export class CrossTransferDriver implements SeenPartitions {
   assertCapacity(count: number): void {
     if (this.inFlight.size + count <= MAX_CROSS_TRANSFERS) return;
     throw new NodeError(
-      'RESOURCE_EXHAUSTED',
       'OVERLOADED',
       `Partition ${this.options.partition} has ${MAX_CROSS_TRANSFERS} cross-partition transfers in flight, which is the limit. ` +
         'This one was not done; try again.',

@@ -1,3 +1,5 @@
+import { type Reason } from '../../errors/catalogue';
+
 /** Why a replica rejected a call. */
 export type ReplicaErrorReason =
   /** This replica is not the leader; nothing happened. `leader` names the leader if it is known. */
@@ -38,10 +40,9 @@ export class ReplicaError extends Error {
 export class WriteRefusedError extends Error {
   override readonly name = 'WriteRefusedError';
 
-  /** @param reason a machine-readable identifier in UPPER_SNAKE_CASE */
   constructor(
     readonly code: 'FAILED_PRECONDITION' | 'RESOURCE_EXHAUSTED',
-    readonly reason: string,
+    readonly reason: Reason,
     message: string,
   ) {
     super(message);

@@ -41,7 +41,7 @@ export class ClusterPolicy {
       this.events.warn({}, `The policy of the cluster cannot be used: ${error.message} ${advice}`);
       // The error's message quotes a line of the policy, which callers may not read, so it is only logged.
       const message = `The policy of the cluster cannot be used; the log of this node says why. ${advice}`;
-      this.invalid = new RefusedError('UNAVAILABLE', 'POLICY_INVALID', message, { cause: error });
+      this.invalid = new RefusedError('POLICY_INVALID', message, { code: 'UNAVAILABLE', cause: error });
     }
   }
 }

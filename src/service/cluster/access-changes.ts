@@ -28,10 +28,10 @@ export async function createAccessKey(node: Backend, text: string, context: Call
   if (result === ResultCode.OK) return key;
   if (result === ResultCode.LIMIT_VIOLATED) {
     const message = `The cluster has reached the limit of ${MAX_ACCESS_KEYS} access keys. Revoke unused keys first.`;
-    throw new ApiError('FAILED_PRECONDITION', 'TOO_MANY_ACCESS_KEYS', message);
+    throw new ApiError('TOO_MANY_ACCESS_KEYS', message);
   }
   const message = `The access key "${name}" already exists. Revoke it first, or choose another name.`;
-  throw new ApiError('ALREADY_EXISTS', 'ACCESS_KEY_EXISTS', message);
+  throw new ApiError('ACCESS_KEY_EXISTS', message);
 }
 
 /** Refuses to revoke the last key with which an admin can authenticate. */
@@ -58,7 +58,7 @@ function lastAdminKeyError(name: string): ApiError {
   const message =
     `"${name}" is the last access key with the admin permission, and without it the cluster could not be administered. ` +
     'Create another key and give it that permission in the policy first.';
-  return new ApiError('FAILED_PRECONDITION', 'LAST_ADMIN_KEY', message);
+  return new ApiError('LAST_ADMIN_KEY', message);
 }
 
 export async function accessKeys(node: Backend, budget: Budget): Promise<readonly AccessKey[]> {

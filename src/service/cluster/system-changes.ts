@@ -32,7 +32,6 @@ export async function changeSystem(
 export function requireRulesVersion(node: Backend, version: number, feature: string): void {
   if ((node.cluster.status().groups[0]?.rulesVersion ?? 0) >= version) return;
   throw new ApiError(
-    'FAILED_PRECONDITION',
     'RULES_TOO_OLD',
     `Not every node of the cluster runs a version that knows ${feature}. Upgrade all of them, then try again.`,
   );

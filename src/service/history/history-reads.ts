@@ -139,7 +139,7 @@ function requiredPosition(question: HistoryQuery, consistency: Consistency, log:
   const wanted = question.kind === 'balance' && 'offset' in question.at ? question.at.offset : -1;
   if (wanted > offset) {
     const message = `There is no record at offset ${wanted} yet; the last one is at ${offset}.`;
-    throw new ApiError('OUT_OF_RANGE', 'OFFSET_NOT_REACHED', message, { details: { next_offset: String(offset + 1) } });
+    throw new ApiError('OFFSET_NOT_REACHED', message, { details: { next_offset: String(offset + 1) } });
   }
   const acceptsAnyState = consistency.level === 'STALE' && consistency.maxStalenessMs === 0;
   return { index: acceptsAnyState ? ANY_POSITION.index : appliedIndex, offset: wanted };

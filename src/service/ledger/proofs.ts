@@ -93,5 +93,5 @@ export async function consistencyProofOf(
 }
 
 function proofsUnimplemented(): ApiError {
-  return new ApiError('UNIMPLEMENTED', 'UNIMPLEMENTED', 'Proofs are not available in this version.');
+  return new ApiError('UNIMPLEMENTED', 'Proofs are not available in this version.');
 }

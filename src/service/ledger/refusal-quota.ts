@@ -45,7 +45,7 @@ export class RefusalQuota {
     const message =
       `This caller has had ${this.perHour} transfers refused within an hour, each using up an id; ` +
       'nothing was done. Check why they are being refused.';
-    throw new ApiError('RESOURCE_EXHAUSTED', 'REFUSAL_QUOTA', message, { retryAfterMs });
+    throw new ApiError('REFUSAL_QUOTA', message, { retryAfterMs });
   }
 
   /** Charges new refusals that used up an id to the caller's quota. */

@@ -79,7 +79,7 @@ export class Usage {
     const { reason, what, advice } = REFUSALS[resource];
     const limit = this.quota[resource];
     const message = `${LIMIT_MESSAGES[this.scope]} of ${limit} ${what}; nothing was done. ${advice}`;
-    return new ApiError('RESOURCE_EXHAUSTED', reason, message, {
+    return new ApiError(reason, message, {
       details: { scope: this.scope, limit: String(limit) },
       ...(retryAfterMs !== undefined && { retryAfterMs }),
     });

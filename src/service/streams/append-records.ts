@@ -65,5 +65,5 @@ export async function appendRecords(
 /** Callers get a reused idempotency key with the same status as a reused transfer id. */
 function throwAsConflict(error: unknown): never {
   const isConflict = error instanceof NodeError && error.reason === 'IDEMPOTENCY_KEY_REUSED';
-  throw isConflict ? new ApiError('ALREADY_EXISTS', error.reason, error.message) : error;
+  throw isConflict ? new ApiError(error.reason, error.message) : error;
 }

@@ -7,8 +7,8 @@ export function offsetOutOfRange(offset: number, page: Pick<RecordPage, 'firstOf
   const details = { first_offset: String(page.firstOffset), next_offset: String(page.nextOffset) };
   if (offset < page.firstOffset) {
     const message = `Offset ${offset} is no longer retained; the log now begins at offset ${page.firstOffset}.`;
-    return new ApiError('OUT_OF_RANGE', 'OFFSET_NOT_RETAINED', message, { details });
+    return new ApiError('OFFSET_NOT_RETAINED', message, { details });
   }
   const message = `Offset ${offset} is beyond the end of the log; the next record will have offset ${page.nextOffset}.`;
-  return new ApiError('OUT_OF_RANGE', 'OFFSET_BEYOND_END', message, { details });
+  return new ApiError('OFFSET_BEYOND_END', message, { details });
 }

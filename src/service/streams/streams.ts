@@ -81,11 +81,11 @@ export async function createStream(
   if (result === ResultCode.EXISTS) {
     const count = node.ledger.reader.catalog.stream(name)?.partitions.length ?? 0;
     const message = `There is a stream "${name}" with ${count} partitions. Their number never changes.`;
-    throw new ApiError('ALREADY_EXISTS', 'STREAM_EXISTS', message);
+    throw new ApiError('STREAM_EXISTS', message);
   }
   if (result === ResultCode.LIMIT_VIOLATED) {
     const message = `A cluster has at most ${MAX_STREAMS} streams, and ${MAX_GROUPS} partitions in all.`;
-    throw new ApiError('FAILED_PRECONDITION', 'TOO_MANY_PARTITIONS', message);
+    throw new ApiError('TOO_MANY_PARTITIONS', message);
   }
   const stream = node.ledger.reader.catalog.stream(name);
   // Another caller has deleted the stream in the meantime.

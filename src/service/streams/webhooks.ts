@@ -85,10 +85,10 @@ export async function createWebhook(node: Backend, spec: NewWebhook, context: Ca
   if (result === ResultCode.OK) return secretText(secret);
   if (result === ResultCode.LIMIT_VIOLATED) {
     const message = `The cluster has reached the limit of ${MAX_WEBHOOKS} webhooks.`;
-    throw new ApiError('FAILED_PRECONDITION', 'TOO_MANY_WEBHOOKS', message);
+    throw new ApiError('TOO_MANY_WEBHOOKS', message);
   }
   const message = `There is a webhook "${name}". Delete it first, or choose another name.`;
-  throw new ApiError('ALREADY_EXISTS', 'WEBHOOK_EXISTS', message);
+  throw new ApiError('WEBHOOK_EXISTS', message);
 }
 
 /**
@@ -210,7 +210,7 @@ function checkedUrl(node: Backend, text: string): string {
   if (new AllowedTargets(node.streams.webhookTargets ?? NO_TARGETS).mayAllow(host)) return url.href;
   const what = isIP(host) === 0 ? 'name' : 'address';
   const message = `The nodes send nothing to the ${what} ${host}. Allow it with --webhook-allow on every node.`;
-  throw new ApiError('FAILED_PRECONDITION', 'WEBHOOK_NOT_ALLOWED', message);
+  throw new ApiError('WEBHOOK_NOT_ALLOWED', message);
 }
 
 function encodeFilter(filter: FilterRequest): Buffer {

@@ -76,13 +76,13 @@ describe('Backup', () => {
   });
 
   test('a refusal, at its beginning or in its middle, is the call’s', async () => {
-    port.backup = () => Promise.reject(new NodeError('RESOURCE_EXHAUSTED', 'BACKUP_UNDER_WAY', 'one at a time'));
+    port.backup = () => Promise.reject(new NodeError('BACKUP_UNDER_WAY', 'one at a time'));
     expect(await failureOfStream(begin())).toMatchObject({ code: status.RESOURCE_EXHAUSTED, details: 'one at a time' });
     port.backup = async () => ({
       expectedBytes: 0,
       bytes: (async function* () {
         yield Buffer.alloc(10, 1);
-        throw new NodeError('UNAVAILABLE', 'NOT_READY', 'begin again');
+        throw new NodeError('NOT_READY', 'begin again');
       })(),
       close: async () => undefined,
     });

@@ -89,9 +89,9 @@ describe('ConsumeStream', () => {
   });
 
   test('ends with the node’s words where it cannot read', async () => {
-    port.readRecords = () => Promise.reject(new NodeError('UNAVAILABLE', 'NO_PEER', 'No peer has the range.'));
+    port.readRecords = () => Promise.reject(new NodeError('NOT_READY', 'No peer has the range.'));
     const stream = follow(log, ConsumeStream, { offset: 0 });
-    expect(await stream.ending()).toMatchObject({ code: status.UNAVAILABLE, reason: 'NO_PEER' });
+    expect(await stream.ending()).toMatchObject({ code: status.UNAVAILABLE, reason: 'NOT_READY' });
   });
 
   test('reads no further ahead than its reader takes', async () => {

@@ -213,7 +213,7 @@ describe('a read is refused', () => {
 
   test('when the node cannot be new enough', async () => {
     port.beforeRead = () => {
-      throw new NodeError('UNAVAILABLE', 'STALE_READ', 'The leader was heard of 9 s ago.', { retryAfterMs: 250 });
+      throw new NodeError('STALE_READ', 'The leader was heard of 9 s ago.', { retryAfterMs: 250 });
     };
     const consistency = { level: ConsistencyLevel.STALE, max_staleness_ms: 100 };
     const failure = await failureOf(call(ledger, GetBalance, { account: 'Alice', consistency }));

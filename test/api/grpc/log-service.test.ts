@@ -120,10 +120,10 @@ describe('Produce refuses', () => {
     ['UNAVAILABLE', 'OUTCOME_UNKNOWN', undefined],
     ['RESOURCE_EXHAUSTED', 'OVERLOADED', 1000],
     ['RESOURCE_EXHAUSTED', 'DISK_FULL', 1000],
-    ['DEADLINE_EXCEEDED', 'TOO_LATE', undefined],
+    ['DEADLINE_EXCEEDED', 'SQL_TIMEOUT', undefined],
   ] as const)('with the node’s own words: %s %s', async (code, reason, retryAfterMs) => {
     port.beforeCommit = () => {
-      throw new NodeError(code, reason, 'Not now.', { details: { leader: 'node-2' } });
+      throw new NodeError(reason, 'Not now.', { details: { leader: 'node-2' } });
     };
     const failure = await failureOf(call(log, Produce, { record: { value: Buffer.from('x') } }));
     expect(failure).toMatchObject({ code: status[code], reason, message: 'Not now.', details: { leader: 'node-2' } });

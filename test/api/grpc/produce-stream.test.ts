@@ -103,7 +103,7 @@ describe('ProduceStream', () => {
     stream.call.write(value('a'));
     await stream.first(1);
     port.beforeCommit = () => {
-      throw new NodeError('UNAVAILABLE', 'OUTCOME_UNKNOWN', 'The leader is gone.');
+      throw new NodeError('OUTCOME_UNKNOWN', 'The leader is gone.');
     };
     for (let i = 0; i < 20; i++) stream.call.write(value(`lost ${i}`));
     expect(await stream.ending()).toMatchObject({

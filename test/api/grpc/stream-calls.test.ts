@@ -163,7 +163,7 @@ describe('ProduceStream', () => {
     await create('orders', 2);
     const broken = port.ledger.catalog.stream('orders')!.partitions[0]!.group;
     port.group(broken).beforeCommit = () => {
-      throw new NodeError('UNAVAILABLE', 'NO_LEADER', 'No leader.');
+      throw new NodeError('NO_LEADER', 'No leader.');
     };
     // The server calls this method once for each message that it receives.
     const received = jest.spyOn(Access.prototype, 'authorize');

@@ -188,8 +188,8 @@ describe('SubmitBatches, pipelined', () => {
   test('gives a batch that the node refuses its error, and goes on', async () => {
     let calls = 0;
     port.beforeCommit = () => {
-      if (++calls === 2) throw new NodeError('RESOURCE_EXHAUSTED', 'OVERLOADED', 'Too much is waiting.');
-      if (calls === 3) throw new NodeError('UNAVAILABLE', 'OUTCOME_UNKNOWN', 'The leader is gone.');
+      if (++calls === 2) throw new NodeError('OVERLOADED', 'Too much is waiting.');
+      if (calls === 3) throw new NodeError('OUTCOME_UNKNOWN', 'The leader is gone.');
     };
     for (let i = 1; i <= 4; i++) stream.call.write({ sequence: i, rows: range(i, 1) });
     stream.call.end();

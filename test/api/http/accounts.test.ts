@@ -233,7 +233,7 @@ describe('GET an account', () => {
 
   test('is refused when the node cannot be new enough', async () => {
     port.beforeRead = () => {
-      throw new NodeError('UNAVAILABLE', 'STALE_READ', 'The leader was heard of 9 s ago.', { retryAfterMs: 2001 });
+      throw new NodeError('STALE_READ', 'The leader was heard of 9 s ago.', { retryAfterMs: 2001 });
     };
     const answer = await fetch(`${door.url}/api/v1/accounts/funds/balance`);
     expect([answer.status, answer.headers.get('retry-after')]).toEqual([503, '3']);

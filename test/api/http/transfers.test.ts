@@ -238,10 +238,10 @@ describe('a payment is refused', () => {
     ['RESOURCE_EXHAUSTED', 'DISK_FULL', 429, '1'],
     ['UNAVAILABLE', 'NO_LEADER', 503, '1'],
     ['UNAVAILABLE', 'OUTCOME_UNKNOWN', 503, '1'],
-    ['DEADLINE_EXCEEDED', 'TOO_LATE', 504, null],
+    ['DEADLINE_EXCEEDED', 'SQL_TIMEOUT', 504, null],
   ] as const)('%s %s: %i', async (code, reason, status, retryAfter) => {
     port.beforeCommit = () => {
-      throw new NodeError(code, reason, 'Not now.');
+      throw new NodeError(reason, 'Not now.', { code });
     };
     const answer = await post(REQUEST);
     expect(asJson(answer)).toEqual([status, { message: 'Not now.', code: reason.toLowerCase() }]);

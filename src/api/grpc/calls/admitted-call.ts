@@ -214,5 +214,5 @@ function checkedSize(metadata: Metadata): number {
   for (const name in headers) for (const value of headers[name]!) bytes += name.length + value.length;
   if (bytes <= MAX_HEADER_BYTES) return bytes;
   const message = `The metadata of a call has at most ${MAX_HEADER_BYTES} bytes, not ${bytes}.`;
-  throw new ApiError('INVALID_ARGUMENT', 'HEADERS_TOO_LARGE', message);
+  throw new ApiError('HEADERS_TOO_LARGE', message);
 }

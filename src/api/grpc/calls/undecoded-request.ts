@@ -6,11 +6,7 @@ import { ApiError, invalid } from '../../../service/errors';
 
 export function undecodedRequestError(request: Malformed): ApiError {
   if (!(request instanceof Oversized)) {
-    return new ApiError(
-      'INVALID_ARGUMENT',
-      'MALFORMED_REQUEST',
-      `The request is not a valid message: ${request.reason}.`,
-    );
+    return new ApiError('MALFORMED_REQUEST', `The request is not a valid message: ${request.reason}.`);
   }
   const { field, unit, size, limit, containsMessages: holdsMessages } = request.excess;
   if (unit === 'bytes') {

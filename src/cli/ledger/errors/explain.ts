@@ -5,7 +5,7 @@ import {
   type ResultInfo,
   VALIDATION_ERRORS,
 } from '../../../ledger/commands/result-codes';
-import { reasonByName, reasonNames } from './reasons';
+import { reasonByName, reasonNames } from '../../../errors/catalogue';
 
 export interface Explanation {
   /** Name in lower snake case. The `reason` of a gRPC error is the same name in upper case. */

@@ -1,0 +1,35 @@
+import { CORRECT_REQUEST, type Reasons } from '../reason-table';
+
+export const CONSUMERS = {
+  CONSUMER_CHANGED: [
+    'INVALID_ARGUMENT',
+    'Only the first message of the call may specify the consumer and its stream.',
+    'Make a new call for another consumer.',
+  ],
+  POSITION_INVALID: [
+    'INVALID_ARGUMENT',
+    'The consumer acknowledged records that were not delivered on this call.',
+    'Report the partition of a record that you received, and the offset that follows that record.',
+  ],
+  CONSUMER_NAME_INVALID: [
+    'INVALID_ARGUMENT',
+    'A consumer name must consist of 1 to 128 letters, digits, `.`, `_` and `-`.',
+    CORRECT_REQUEST,
+  ],
+  CONSUMER_NOT_FOUND: ['NOT_FOUND', 'The stream has no consumer with this name.', 'See `ledger stream describe`.'],
+  CONSUMER_ACTIVE: [
+    'FAILED_PRECONDITION',
+    'A consumer cannot be reset or deleted while it has members.',
+    'Stop the members, or pause the webhook that uses the consumer, and try again.',
+  ],
+  RESET_INVALID: [
+    'INVALID_ARGUMENT',
+    'A consumer can only be reset to `earliest`, to `latest`, or to an offset in one partition.',
+    CORRECT_REQUEST,
+  ],
+  TOO_MANY_CONSUMERS: [
+    'RESOURCE_EXHAUSTED',
+    'A consumer can have at most 1,000 members, and all consumers together can have at most 100,000 saved positions.',
+    'Use fewer consumer names, or delete unused streams.',
+  ],
+} satisfies Reasons;

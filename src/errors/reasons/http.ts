@@ -1,0 +1,23 @@
+import { CORRECT_REQUEST, type Reasons } from '../reason-table';
+
+export const HTTP = {
+  QUERY_INVALID: ['INVALID_ARGUMENT', 'A query parameter is invalid or unknown.', CORRECT_REQUEST],
+  PATH_INVALID: ['INVALID_ARGUMENT', 'The path is not valid text.', CORRECT_REQUEST],
+  JSON_INVALID: ['INVALID_ARGUMENT', 'The body is not the expected JSON.', CORRECT_REQUEST],
+  FIELD_UNKNOWN: ['INVALID_ARGUMENT', 'The body has a field that this endpoint does not accept.', CORRECT_REQUEST],
+  BODY_TOO_LARGE: ['INVALID_ARGUMENT', 'The body exceeds 1 MiB.', 'Split it into smaller requests.'],
+  BODY_INCOMPLETE: ['INVALID_ARGUMENT', 'The body ended early.', 'Send the request again.'],
+  METHOD_NOT_ALLOWED: ['INVALID_ARGUMENT', 'The path does not support this method.', 'See docs/api-http.md.'],
+  NOT_FOUND: ['NOT_FOUND', 'There is no endpoint at this path.', 'See docs/api-http.md.'],
+  HOST_NOT_ALLOWED: ['PERMISSION_DENIED', 'The Host header does not match this node.', 'Use an address of this node.'],
+  ORIGIN_NOT_ALLOWED: [
+    'PERMISSION_DENIED',
+    'Web pages from other origins are not allowed to call this node.',
+    'Call it from the same origin, or from outside a browser.',
+  ],
+  HTTP_INVALID: [
+    undefined,
+    'The request is not valid HTTP/1.1 (400), arrived too slowly (408), or has oversized chunks (413) or headers (431).',
+    'Check the client and any proxy in between.',
+  ],
+} satisfies Reasons;

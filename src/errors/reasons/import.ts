@@ -1,0 +1,35 @@
+import { type Reasons } from '../reason-table';
+
+export const IMPORT = {
+  MALFORMED_ROW: [
+    undefined,
+    'The row cannot be read, or is not a valid transfer or account. It was not sent.',
+    'Correct the row and import it again. Its id is still free.',
+  ],
+  FILE_HAS_MISTAKES: [
+    undefined,
+    'Some rows of the file are invalid or would be refused. No rows were sent, and no ids were used.',
+    'Correct the listed lines, or use `--row-by-row` to import the other rows anyway.',
+  ],
+  NAME_TAKEN: [undefined, 'Another user has already signed up with this name.', 'Choose another name.'],
+  ROWS_REFUSED: [
+    undefined,
+    'The import finished, but some rows were refused (or, in a dry run, would be refused).',
+    'Check the file of refused rows, which gives the result for each row.',
+  ],
+  SCRIPT_FAILED: [
+    undefined,
+    'A `ledger shell` script stopped at its first failure, or ended inside a transaction.',
+    'Correct the reported line. The commands before it were applied, except those in an uncommitted transaction.',
+  ],
+  RESULT_TOO_LARGE: [
+    undefined,
+    'The result of an SQL statement does not fit in one response, so the CSV is incomplete.',
+    'Read the result in parts, or export it with `ledger transfers --output csv`.',
+  ],
+  INTERRUPTED: [
+    undefined,
+    'An import or a long listing was interrupted before it finished.',
+    'Continue an import with --resume, or import the whole file again. No row is applied twice.',
+  ],
+} satisfies Reasons;

@@ -1,0 +1,73 @@
+import { CORRECT_REQUEST, type Reasons } from '../reason-table';
+
+export const LOG = {
+  RECORD_REQUIRED: ['INVALID_ARGUMENT', 'A produce request needs a record.', CORRECT_REQUEST],
+  RECORD_TOO_LARGE: ['INVALID_ARGUMENT', 'The record exceeds 1 MiB.', 'Split it into smaller records.'],
+  RECORD_KEY_TOO_LONG: ['INVALID_ARGUMENT', 'The record key exceeds 1,024 bytes.', 'Use a shorter key.'],
+  IDEMPOTENCY_KEY_TOO_LONG: ['INVALID_ARGUMENT', 'The idempotency key exceeds 64 bytes.', 'Use a shorter key.'],
+  IDEMPOTENCY_KEY_REUSED: [
+    'ALREADY_EXISTS',
+    'The partition already has a record with this idempotency key, but with a different value or record key.',
+    'Use a new idempotency key for the new record.',
+  ],
+  IDEMPOTENCY_KEY_INVALID: [
+    'INVALID_ARGUMENT',
+    'The `Idempotency-Key` header is malformed, differs from the id in the body, or was sent with more than one record.',
+    CORRECT_REQUEST,
+  ],
+  IDEMPOTENCY_KEY_NOT_SUPPORTED: [
+    'INVALID_ARGUMENT',
+    'Only transfers, transactions and records accept the `Idempotency-Key` header.',
+    'Send the request without the header.',
+  ],
+  RECORD_TYPE_RESERVED: ['INVALID_ARGUMENT', 'Producers can only write records of type 0.', CORRECT_REQUEST],
+  STREAM_NOT_FOUND: ['NOT_FOUND', 'There is no stream with this name.', 'See `ledger stream list`.'],
+  STREAM_EXISTS: [
+    'ALREADY_EXISTS',
+    'A stream with this name already exists and has a different number of partitions.',
+    'Use the existing stream, or choose another name.',
+  ],
+  STREAM_NAME_INVALID: [
+    'INVALID_ARGUMENT',
+    'A stream name must consist of 1 to 128 letters, digits, `.`, `_` and `-`.',
+    CORRECT_REQUEST,
+  ],
+  PARTITIONS_INVALID: ['INVALID_ARGUMENT', 'A stream must have 1 to 1,024 partitions.', CORRECT_REQUEST],
+  PARTITION_NOT_FOUND: [
+    'NOT_FOUND',
+    'The stream has no partition with this number. Partitions are numbered from 0.',
+    'See `ledger stream describe NAME`.',
+  ],
+  TOO_MANY_PARTITIONS: [
+    'FAILED_PRECONDITION',
+    'A cluster can have at most 10,000 streams and 16,384 partitions in total.',
+    'Delete unused streams.',
+  ],
+  OFFSET_BEYOND_END: [
+    'OUT_OF_RANGE',
+    'The log has no record at this offset yet.',
+    'Use a streaming read to wait for the record (`ledger consume --follow`).',
+  ],
+  OFFSET_NOT_RETAINED: [
+    'OUT_OF_RANGE',
+    'The record at this offset is no longer retained.',
+    'Start from the first retained offset, which is given in the error.',
+  ],
+  TOO_MANY_STREAMS: [
+    'RESOURCE_EXHAUSTED',
+    'The caller or the node has reached its limit of open streaming calls.',
+    'Close some, or use another node. Operators can change --max-streams and --max-streams-per-caller.',
+  ],
+  FILTER_INVALID: ['INVALID_ARGUMENT', 'The filter contains a value that no record can have.', CORRECT_REQUEST],
+  FILTER_TOO_LARGE: ['INVALID_ARGUMENT', 'The filter has more than 1,000 items.', 'Use fewer items.'],
+  FILTER_NOT_TAKEN: [
+    'INVALID_ARGUMENT',
+    'A read of a single record does not accept a filter.',
+    'Use a streaming read, or omit the filter.',
+  ],
+  EVENT_ID_INVALID: [
+    'INVALID_ARGUMENT',
+    'The Last-Event-ID does not belong to this stream.',
+    'Send the id of the last event unchanged, or omit the header.',
+  ],
+} satisfies Reasons;

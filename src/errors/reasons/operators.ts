@@ -1,0 +1,60 @@
+import { CORRECT_REQUEST, RETRY, type Reasons } from '../reason-table';
+
+const SEE_MEMBERS = 'List the members and their roles with `ledger members`.';
+
+export const OPERATORS = {
+  MEMBERSHIP_BUSY: ['UNAVAILABLE', 'Another membership change is in progress.', RETRY],
+  MEMBER_NOT_FOUND: [
+    'NOT_FOUND',
+    'No current or removed member has this name.',
+    'See `ledger members`. New nodes join automatically when started with --start-join-addrs.',
+  ],
+  LAST_VOTER: ['FAILED_PRECONDITION', 'The only voter cannot be removed.', 'Add another voter first.'],
+  QUORUM_AT_RISK: [
+    'FAILED_PRECONDITION',
+    'Too few of the remaining voters are reachable, so this change would stop writes.',
+    'Restart the unreachable voters, or remove them first. If a majority is permanently lost, use `ledger-node recover`.',
+  ],
+  NON_VOTER: [
+    'FAILED_PRECONDITION',
+    'The node was started with --non-voter and stays a learner.',
+    'Restart it without that flag. It then becomes a voter automatically.',
+  ],
+  TRANSFER_NOT_DONE: [
+    'UNAVAILABLE',
+    'No other node took over the leadership in time. The old leader continues.',
+    'Check `ledger status`: the chosen node may be lagging or down.',
+  ],
+  BACKUP_UNDER_WAY: [
+    'RESOURCE_EXHAUSTED',
+    'The node is already making a backup.',
+    'Wait for that backup to finish, or use another node.',
+  ],
+  NODE_NAME_REQUIRED: ['INVALID_ARGUMENT', 'The call needs the name of a node.', CORRECT_REQUEST],
+  NODE_NAME_INVALID: ['INVALID_ARGUMENT', 'This is not a valid node name.', CORRECT_REQUEST],
+  NOT_LEADER: [
+    'FAILED_PRECONDITION',
+    'The node lost its leadership before it could make the change.',
+    'Repeat the command.',
+  ],
+  NOT_A_VOTER: ['FAILED_PRECONDITION', 'Leadership can only be handed over to a voter that is reachable.', SEE_MEMBERS],
+  ALREADY_MEMBER: ['FAILED_PRECONDITION', 'The node is already a member.', SEE_MEMBERS],
+  NOT_A_MEMBER: ['FAILED_PRECONDITION', 'The node is not a member.', SEE_MEMBERS],
+  NOT_A_LEARNER: ['FAILED_PRECONDITION', 'Only a learner can become a voter.', SEE_MEMBERS],
+  NO_VOTER_LEFT: [
+    'FAILED_PRECONDITION',
+    'The change would leave the group without a voter.',
+    'Add another voter first.',
+  ],
+  TOO_MANY_MEMBERS: [
+    'FAILED_PRECONDITION',
+    'The group has reached its limit of members.',
+    'Remove a member first. See docs/limits.md.',
+  ],
+  UNCHANGED: ['FAILED_PRECONDITION', 'The membership is already as requested.', SEE_MEMBERS],
+  MEMBERSHIP_REFUSED: [
+    'FAILED_PRECONDITION',
+    'The leader refused the change for a reason that this version does not know.',
+    'See the message, and upgrade all nodes to the same version.',
+  ],
+} satisfies Reasons;

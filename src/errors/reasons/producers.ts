@@ -1,0 +1,44 @@
+import { CORRECT_REQUEST, type Reasons } from '../reason-table';
+
+export const PRODUCERS = {
+  PRODUCER_INVALID: [
+    'INVALID_ARGUMENT',
+    'A record may have either an idempotency key or a producer id with an epoch and a sequence number, but not both.',
+    CORRECT_REQUEST,
+  ],
+  PRODUCER_UNKNOWN: [
+    'FAILED_PRECONDITION',
+    'The partition does not know this producer id, and the sequence number is not 0. Producers expire after a day without records.',
+    'Continue with a new producer id, starting at sequence 0.',
+  ],
+  PRODUCER_SHUT_OUT: [
+    'FAILED_PRECONDITION',
+    'Another program has taken over the producer id with a higher epoch. Nothing was done.',
+    'Stop this program, or give each program its own producer id.',
+  ],
+  SEQUENCE_GAP: [
+    'FAILED_PRECONDITION',
+    'Earlier records from this producer are missing. The message gives the expected sequence number. Nothing was done.',
+    'Send the missing records first.',
+  ],
+  SEQUENCE_FORGOTTEN: [
+    'FAILED_PRECONDITION',
+    'The record is already in the log, but it is too old for its offset to be known. It was not appended again.',
+    'Continue with the next record.',
+  ],
+  PARTLY_REPEATED: [
+    'FAILED_PRECONDITION',
+    'Some records in the call are already in the log, and others are not. Nothing was done.',
+    'Send the records one at a time.',
+  ],
+  TOO_MANY_PRODUCERS: [
+    'RESOURCE_EXHAUSTED',
+    'The partition has reached its limit of 10,000 producers within one day.',
+    'Reuse producer ids instead of choosing a new one for each call.',
+  ],
+  TOO_MANY_IDEMPOTENCY_KEYS: [
+    'RESOURCE_EXHAUSTED',
+    'The partition has reached its limit of 250,000 idempotency keys within one day.',
+    'Use a producer id with sequence numbers, or more partitions.',
+  ],
+} satisfies Reasons;

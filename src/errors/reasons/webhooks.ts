@@ -1,0 +1,27 @@
+import { CORRECT_REQUEST, type Reasons } from '../reason-table';
+
+export const WEBHOOKS = {
+  WEBHOOK_NAME_INVALID: [
+    'INVALID_ARGUMENT',
+    'A webhook name must consist of 1 to 100 letters, digits, `.`, `_` and `-`.',
+    CORRECT_REQUEST,
+  ],
+  WEBHOOK_URL_INVALID: [
+    'INVALID_ARGUMENT',
+    'A webhook needs a URL that begins with `https://` or `http://`, without a user name.',
+    CORRECT_REQUEST,
+  ],
+  WEBHOOK_NOT_ALLOWED: [
+    'FAILED_PRECONDITION',
+    'The nodes are not allowed to send webhooks to this host.',
+    'Start every node with a `--webhook-allow` option that includes the host.',
+  ],
+  WEBHOOK_EXISTS: [
+    'ALREADY_EXISTS',
+    'A webhook with this name already exists.',
+    'Delete it first, or choose another name.',
+  ],
+  WEBHOOK_NOT_FOUND: ['NOT_FOUND', 'There is no webhook with this name.', 'See `ledger webhook list`.'],
+  WEBHOOK_OVERLAP_INVALID: ['INVALID_ARGUMENT', 'An old secret can stay in use for at most 30 days.', CORRECT_REQUEST],
+  TOO_MANY_WEBHOOKS: ['FAILED_PRECONDITION', 'A cluster can have at most 100 webhooks.', 'Delete unused webhooks.'],
+} satisfies Reasons;

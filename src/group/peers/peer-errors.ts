@@ -1,0 +1,19 @@
+/** Converts errors on their way from one node to another. */
+import { isReason } from '../../errors/catalogue';
+import { NodeError } from '../../errors/node-error';
+import { ReplicaError, WriteRefusedError } from '../../raft/replica/errors';
+import { CallError } from '../../raft/transport';
+
+/** Rethrows an error of a peer call's handler so that the caller learns its reason. Unexpected errors stay as they are. */
+export function throwAsCallError(error: unknown): never {
+  if (error instanceof ReplicaError) throw new CallError('UNAVAILABLE', error.reason, error.message, { sent: true });
+  if (error instanceof NodeError || error instanceof WriteRefusedError) {
+    throw new CallError(error.code, error.reason, error.message, { sent: true });
+  }
+  throw error;
+}
+
+/** Returns the error for a change of membership or leadership that the leader has refused. */
+export function membershipRefused(reason: string, message: string): NodeError {
+  return new NodeError(isReason(reason) ? reason : 'MEMBERSHIP_REFUSED', message);
+}
