@@ -6,10 +6,10 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { loadSync, type MessageTypeDefinition, type PackageDefinition } from '@grpc/proto-loader';
 import { type MethodDefinition, type ServiceDefinition } from '@grpc/grpc-js';
-import { type ClusterDefinition } from './cluster-v1';
+import { type ClusterDefinition, type Messages as ClusterMessages } from './cluster-v1';
 import { withCompiledCodecs } from './codec/service-codecs';
-import { type LedgerDefinition } from './ledger-v1';
-import { type LogDefinition } from './log-v1';
+import { type LedgerDefinition, type Messages as LedgerMessages } from './ledger-v1';
+import { type LogDefinition, type Messages as LogMessages } from './log-v1';
 import { Malformed } from './malformed';
 import { Oversized } from './oversized';
 import { checkWire, compileShape, type MessageType, withoutLists } from './wire-check';
@@ -17,13 +17,18 @@ import { messageOf } from '../platform/error-text';
 
 const FILES = ['log/v1/log.proto', 'ledger/v1/ledger.proto', 'cluster/v1/cluster.proto'];
 
-interface Definitions {
+interface Services {
   'log.v1.Log': LogDefinition;
   'ledger.v1.Ledger': LedgerDefinition;
   'cluster.v1.Cluster': ClusterDefinition;
 }
 
-export type ServiceName = keyof Definitions;
+export type ServiceName = keyof Services;
+
+type Messages = ClusterMessages & LedgerMessages & LogMessages;
+
+/** The definitions in the published files, with the types that `npm run generate` derives from the same files. */
+type PublishedPackage = PackageDefinition & Services & Messages;
 
 /** Returns the folder that contains log/v1, ledger/v1 and cluster/v1. Throws if the folder is missing. */
 export function protoFolder(): string {
@@ -34,22 +39,23 @@ export function protoFolder(): string {
   return folder;
 }
 
-let loaded: PackageDefinition | undefined;
+let loaded: PublishedPackage | undefined;
 
 /**
  * Returns all definitions in the published files, in the form that server reflection needs. 64-bit integers are decimal
  * strings, so no precision is lost. Enums are numbers, and field names are spelled as in the files.
  */
-export function publishedPackage(): PackageDefinition {
+export function publishedPackage(): PublishedPackage {
   loaded ??= withCompiledCodecs(
     loadSync(FILES, { includeDirs: [protoFolder()], keepCase: true, longs: String, defaults: true }),
-  );
+  ) as PublishedPackage;
   return loaded;
 }
 
 /** A client's definition of one service. */
-export function clientDefinition<N extends ServiceName>(name: N): Definitions[N] {
-  return serviceIn(publishedPackage(), name) as unknown as Definitions[N];
+export function clientDefinition<N extends ServiceName>(name: N): Services[N] {
+  const services: Services = publishedPackage();
+  return services[name];
 }
 
 /**
@@ -58,8 +64,8 @@ export function clientDefinition<N extends ServiceName>(name: N): Definitions[N]
  * is strict; see wire-check.ts.
  */
 export function serverDefinition(name: ServiceName): ServiceDefinition {
-  const definitions = publishedPackage();
-  const service = serviceIn(definitions, name);
+  const definitions: PackageDefinition = publishedPackage();
+  const service = definitions[name] as Record<string, LoadedMethod>;
   const strict: Record<string, MethodDefinition<object, object>> = {};
   for (const [method, definition] of Object.entries(service)) {
     strict[method] = { ...definition, requestDeserialize: strictDecoder(definition, definitions) };
@@ -68,12 +74,6 @@ export function serverDefinition(name: ServiceName): ServiceDefinition {
 }
 
 type LoadedMethod = MethodDefinition<object, object> & { requestType: MessageTypeDefinition<object, object> };
-
-function serviceIn(definitions: PackageDefinition, name: string): Record<string, LoadedMethod> {
-  const definition = definitions[name];
-  if (definition === undefined) throw new Error(`The .proto files in ${protoFolder()} do not define ${name}.`);
-  return definition as unknown as Record<string, LoadedMethod>;
-}
 
 function strictDecoder(method: LoadedMethod, definitions: PackageDefinition): (bytes: Buffer) => object {
   const scope = method.path.slice(1, method.path.lastIndexOf('.'));

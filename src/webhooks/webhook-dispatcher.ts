@@ -1,4 +1,3 @@
-import { type MessageTypeDefinition } from '@grpc/proto-loader';
 import { RecordFilter } from '../service/follow/record-filter';
 import { changeSystem } from '../service/cluster/system-changes';
 import { DEFAULT_LIMITS } from '../group/limits';
@@ -8,7 +7,6 @@ import { type Webhook, WebhookState } from '../ledger/metadata/webhook-table';
 import { type EventLog } from '../platform/environment';
 import { maintenanceTimers } from '../platform/maintenance-timers';
 import { publishedPackage } from '../proto/load';
-import { type RecordFilter as FilterMessage } from '../proto/log-v1';
 import { ANONYMOUS } from '../security/caller';
 import { AllowedTargets, type TargetRules } from '../security/allowed-targets';
 import { WebhookDelivery } from './webhook-delivery';
@@ -129,8 +127,7 @@ export class WebhookDispatcher {
 /** Decodes the webhook's filter, which was validated when the webhook was created. */
 function filterOf({ filter }: Webhook): RecordFilter | undefined {
   if (filter.length === 0) return undefined;
-  const type = publishedPackage()['log.v1.RecordFilter'] as unknown as MessageTypeDefinition<object, FilterMessage>;
-  return new RecordFilter(type.deserialize(filter), DEFAULT_LIMITS);
+  return new RecordFilter(publishedPackage()['log.v1.RecordFilter'].deserialize(filter), DEFAULT_LIMITS);
 }
 
 function truncateReason(text: string): string {

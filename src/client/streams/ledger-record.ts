@@ -2,7 +2,6 @@
  * Decodes the ledger's own records (type 1) into plain objects suitable for JSON: 64-bit integers and amounts become
  * decimal strings, and bytes become base64. The format is defined in proto/ledger/v1/record.proto.
  */
-import { type MessageTypeDefinition } from '@grpc/proto-loader';
 import { formatMinor, u128FromBytes } from '../../ledger/commands/amounts';
 import { formatUuid } from '../../ledger/commands/identifiers';
 import { resultName } from '../../ledger/commands/result-codes';
@@ -39,11 +38,6 @@ const COMMANDS = [
   'resolve_crossing',
 ] as const;
 
-type WireRecord = { readonly [Name in (typeof COMMANDS)[number]]?: WireFields | null } & {
-  readonly undecodable?: Buffer | null;
-  readonly outcome: Outcome | null;
-};
-
 type PlainFields = Record<string, string | number | boolean>;
 
 /** A decoded ledger record. Field names match the published proto, and empty optional fields are omitted. */
@@ -65,12 +59,11 @@ const ID_FIELDS = new Set(['id', 'pending_id', 'reverses', 'group_id']);
 
 /** Decodes a record of type 1. Throws if the bytes are not a ledger.v1.LogRecord. */
 export function decodeLedgerRecord(value: Buffer): LedgerRecord {
-  const type = publishedPackage()['ledger.v1.LogRecord'] as unknown as MessageTypeDefinition<object, object>;
-  const record = type.deserialize(value) as WireRecord;
+  const record = publishedPackage()['ledger.v1.LogRecord'].deserialize(value);
   const outcome = record.outcome ? outcomeFields(record.outcome) : undefined;
   for (const command of COMMANDS) {
     const fields = record[command];
-    if (fields) return { command, fields: commandFields(fields), outcome };
+    if (fields) return { command, fields: commandFields({ ...fields }), outcome };
   }
   const bytes = record.undecodable ?? Buffer.alloc(0);
   return { command: 'undecodable', fields: { bytes: bytes.toString('base64') }, outcome };

@@ -1,14 +1,15 @@
 import { type LedgerMachine } from '../../group/ledger-machine';
 import { type Command, decodeCommand, encodeCommand } from '../../ledger/commands/command-codec';
-import { type CommitPositionsCommand, type TransferCommand } from '../../ledger/commands/commands';
+import { type CommitPositionsCommand } from '../../ledger/commands/commands';
 import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../../ledger/commands/outcome-row';
-import { PACKED_ROW_BYTES, readPackedRow } from '../../ledger/commands/packed-rows';
+import { PACKED_ROW_BYTES } from '../../ledger/commands/packed-rows';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { BatchKind, payloadOf, readHeader } from '../../log/batch';
 import { type Chunk, ChunkFormatError, iterateChunks, RecordType } from '../../log/chunk';
 import { partitionOfAccount } from '../../partitions/account-placement';
 import { type NewPartition } from './new-partition';
 import { assertNotReserved, type DecidedTransfer, TransferPlacer } from './transfer-placer';
+import { transferAt } from '../../partitions/packed-rows';
 
 /** Flush threshold per partition. It is far below the entry size limit, even if a transfer becomes several records. */
 const MAX_BUFFERED_BYTES = 512 << 10;
@@ -64,7 +65,7 @@ export class LedgerReplay {
   private replayRecord(chunk: Chunk, bytes: Buffer, outcome: OutcomeRow): void {
     const { type, subject, width } = chunk;
     if (type !== RecordType.Ledger) return void this.firstPartition.add(type, Buffer.from(bytes), subject);
-    const command = width === PACKED_ROW_BYTES ? packedTransfer(bytes) : decodeCommand(bytes);
+    const command = width === PACKED_ROW_BYTES ? transferAt(bytes, 0) : decodeCommand(bytes);
     if (command === undefined || outcome.result === ResultCode.MALFORMED_RECORD) return;
     if (command.kind === 'transfer' || command.kind === 'refer') {
       this.openTransaction.push({ command, outcome, subject });
@@ -134,22 +135,6 @@ export class LedgerReplay {
     }));
     return { ...command, positions };
   }
-}
-
-function packedTransfer(bytes: Buffer): TransferCommand {
-  const { id, debitHandle, creditHandle, amount, code, userData, flags } = readPackedRow(bytes);
-  return {
-    kind: 'transfer',
-    id: { kind: 'uuid', bytes: Buffer.from(id) },
-    debit: { handle: debitHandle },
-    credit: { handle: creditHandle },
-    amount: { minor: amount },
-    ledger: '',
-    code,
-    userData,
-    metadata: Buffer.alloc(0),
-    flags,
-  };
 }
 
 function assertSucceeded({ result }: OutcomeRow): void {

@@ -1,7 +1,6 @@
 /** Creates, lists, pauses and deletes webhooks, for all APIs. Delivery is implemented in src/webhooks. */
 import { randomBytes } from 'node:crypto';
 import { isIP } from 'node:net';
-import { type MessageTypeDefinition } from '@grpc/proto-loader';
 import { DEFAULT_LIMITS } from '../../group/limits';
 import { type Command } from '../../ledger/commands/commands';
 import { isStreamName } from '../../ledger/commands/identifiers';
@@ -18,7 +17,7 @@ import { WEBHOOKS_VERSION, SECRET_ROTATION_VERSION } from '../../ledger/tables/t
 import { type Webhook, WebhookState } from '../../ledger/metadata/webhook-table';
 import { redactUrl } from '../../platform/redact';
 import { publishedPackage } from '../../proto/load';
-import { type RecordFilter as FilterMessage } from '../../proto/log-v1';
+import { type RecordFilter as FilterMessage, type RecordFilterOut } from '../../proto/log-v1';
 import { AllowedTargets, NO_TARGETS } from '../../security/allowed-targets';
 import { type CallContext } from '../call-context';
 import { withTimeout } from '../deadline';
@@ -214,13 +213,9 @@ function checkedUrl(node: Backend, text: string): string {
 }
 
 function encodeFilter(filter: FilterRequest): Buffer {
-  return filterType().serialize(filter);
+  return publishedPackage()['log.v1.RecordFilter'].serialize(filter as RecordFilterOut);
 }
 
 function decodeFilter(bytes: Buffer): FilterMessage {
-  return filterType().deserialize(bytes);
-}
-
-function filterType(): MessageTypeDefinition<FilterRequest, FilterMessage> {
-  return publishedPackage()['log.v1.RecordFilter'] as unknown as MessageTypeDefinition<FilterRequest, FilterMessage>;
+  return publishedPackage()['log.v1.RecordFilter'].deserialize(bytes);
 }
