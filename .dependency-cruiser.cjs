@@ -63,8 +63,8 @@ const FORBIDDEN = {
   proto: ['log', 'discovery', 'raft', 'ledger', 'ids', 'projection', 'group'],
   client: ['log', 'raft', 'discovery', 'ids', 'projection', 'group', 'streams', 'service', 'api', 'webhooks', 'node'],
   bench: ['node', 'service', 'api'],
-  // It runs in a browser.
-  console: MODULES.filter((name) => name !== 'console'),
+  // It runs in a browser. The rule console-takes-only-api-types covers src/api.
+  console: MODULES.filter((name) => name !== 'console' && name !== 'api'),
 };
 
 const layerRules = MODULES.map((name, at) => {
@@ -101,6 +101,13 @@ module.exports = {
       severity: 'error',
       from: { path: '^src/client/' },
       to: { path: '^src/ledger/(state|rules|tables|snapshot)' },
+    },
+    {
+      name: 'console-takes-only-api-types',
+      comment: 'The console shares the types of the HTTP responses, but no code of the server may be bundled into it.',
+      severity: 'error',
+      from: { path: '^src/console/' },
+      to: { path: '^src/api/', dependencyTypesNot: ['type-only'] },
     },
     {
       name: 'no-circles',

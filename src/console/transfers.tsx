@@ -130,7 +130,7 @@ function TransactionTransfers({ transfer: { offset, transaction } }: { transfer:
  * Returns the amount that a transfer moved or held. For a balancing transfer, it can be less than the requested amount.
  */
 function amountOf({ amount, amount_moved: moved, hold, ledger }: Transfer): string {
-  return `${hold?.amount ?? (/[1-9]/.test(moved) ? moved : amount)} ${ledger}`;
+  return `${hold?.amount ?? (moved !== null && /[1-9]/.test(moved) ? moved : amount)} ${ledger}`;
 }
 
 function TransferTable({ caption, transfers }: { caption: string; transfers: readonly Transfer[] }) {
@@ -198,7 +198,7 @@ function Actions({ transfer, transferPath, done }: { transfer: Transfer; transfe
       <ErrorAlert error={error} retry={done} />
       <p class="actions">
         {isHeld && (
-          <MayPay ledger={transfer.ledger} from={transfer.from} to={transfer.to}>
+          <MayPay ledger={transfer.ledger ?? ''} from={transfer.from} to={transfer.to}>
             <button disabled={isBusy} onClick={submitAction('post', `Pay ${amount} to ${transfer.to}?`)}>
               Post
             </button>
@@ -208,7 +208,7 @@ function Actions({ transfer, transferPath, done }: { transfer: Transfer; transfe
           </MayPay>
         )}
         {canReverse && (
-          <MayPay ledger={transfer.ledger} from={transfer.to} to={transfer.from}>
+          <MayPay ledger={transfer.ledger ?? ''} from={transfer.to} to={transfer.from}>
             <button disabled={isBusy} onClick={submitAction('reverse', `Send ${amount} back to ${transfer.from}?`)}>
               Reverse
             </button>

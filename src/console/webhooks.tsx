@@ -1,18 +1,6 @@
+import { type Webhooks } from './api-types';
 import { Loading, useLoaded } from './loading';
 import { Table, Time } from './table';
-
-interface Webhooks {
-  readonly webhooks: readonly {
-    readonly name: string;
-    readonly url: string;
-    readonly state: string;
-    readonly reason: string;
-    readonly since: number;
-    /** Next offset in each partition of the ledger. */
-    readonly next_offsets: readonly number[];
-    readonly lag: number;
-  }[];
-}
 
 export function WebhookList() {
   const webhooks = useLoaded<Webhooks>('/api/v1/webhooks', 2_000);

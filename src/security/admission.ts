@@ -6,7 +6,7 @@ import { type Authenticated, Authentication, type Credentials } from './authenti
 import { type Caller } from './caller';
 import { RefusedError } from './refused';
 import { RESCUE_CALLER, RESCUE_GRANTS } from './rescue-key';
-import { CALL_PERMISSIONS, type CallPermission } from './permissions/call-permissions';
+import { type CallPermission, permissionOfMethod } from './permissions/call-permissions';
 import { EVERYTHING } from './permissions/objects';
 import { Policy, PolicyError } from './permissions/policy';
 import { NO_POLICY, type PolicySource } from './permissions/policy-source';
@@ -80,11 +80,10 @@ export class Admission {
 
   /**
    * Authenticates and authorizes a call.
-   * @param call the call's key in CALL_PERMISSIONS
+   * @param call the name of the gRPC method or the HTTP route
    * @returns the caller's permissions. Throws or rejects with a RefusedError.
    */
-  admit(call: string, credentials: Credentials): Access | Promise<Access> {
-    const permission = Object.hasOwn(CALL_PERMISSIONS, call) ? CALL_PERMISSIONS[call] : undefined;
+  admit(call: string, credentials: Credentials, permission = permissionOfMethod(call)): Access | Promise<Access> {
     if (!permission) {
       throw new RefusedError('NOT_PERMITTED', `Nobody is permitted to call ${call}: no permission is defined for it.`);
     }

@@ -4,6 +4,7 @@
  */
 import { type Client, Metadata, type MethodDefinition, type ServiceError, status } from '@grpc/grpc-js';
 import { type CallPermission, CALL_PERMISSIONS } from '../../src/security/permissions/call-permissions';
+import { ROUTES } from '../../src/api/http/routes';
 import { ACTIONS } from '../../src/security/permissions/objects';
 import { Admission } from '../../src/security/admission';
 import { Authentication } from '../../src/security/authentication';
@@ -21,7 +22,11 @@ const METHODS: MethodDefinition<object, object>[] = Object.values(publishedPacka
   .filter((definition) => !('format' in definition))
   .flatMap((service) => Object.values(service as Record<string, MethodDefinition<object, object>>));
 const GRPC_CALLS = METHODS.map((method) => [method.path.slice(1), method] as const);
-const HTTP_CALLS = Object.keys(CALL_PERMISSIONS).filter((call) => / \//.test(call));
+const HTTP_CALLS = ROUTES.map(({ call }) => call);
+const PERMISSIONS = {
+  ...CALL_PERMISSIONS,
+  ...Object.fromEntries(ROUTES.map((route) => [route.call, route.permission])),
+};
 const FOR_ALL: CallPermission = { needs: 'nothing' };
 
 let issuer: TokenIssuer;
@@ -121,7 +126,7 @@ async function httpStatus(call: string, who: string): Promise<number> {
 const REFUSED: readonly number[] = [status.UNAUTHENTICATED, status.PERMISSION_DENIED, 401, 403];
 
 function expected(call: string, who: string, [unknown, denied]: readonly [number, number]): number | undefined {
-  const { needs } = CALL_PERMISSIONS[call] ?? FOR_ALL;
+  const { needs } = PERMISSIONS[call] ?? FOR_ALL;
   if (needs === 'nothing' || who === 'root') return undefined;
   if (who === 'nobody') return needs === 'credentials' ? undefined : denied;
   return unknown;
@@ -137,7 +142,7 @@ test('every call has a right, and every right a call', async () => {
   const standard = Object.keys(CALL_PERMISSIONS).filter((call) => call.startsWith('grpc.'));
   const pages = ['GET /', 'GET /assets/{file}', 'GET /reach', 'GET /openapi.json'];
   const there = [...GRPC_CALLS.map(([call]) => call), ...standard, ...routes, ...pages];
-  expect(Object.keys(CALL_PERMISSIONS).sort()).toEqual([...new Set(there)].sort());
+  expect([...Object.keys(CALL_PERMISSIONS), ...HTTP_CALLS].sort()).toEqual([...new Set(there)].sort());
 });
 
 test.each(GRPC_CALLS)('%s', async (call, method) => {

@@ -13,6 +13,7 @@ import { Authentication } from '../../src/security/authentication';
 import { Authority, type KeyPair } from '../../src/security/authority';
 import { LiveCertificates } from '../../src/security/live-certificates';
 import { CALL_PERMISSIONS } from '../../src/security/permissions/call-permissions';
+import { ROUTES } from '../../src/api/http/routes';
 import { ACTIONS } from '../../src/security/permissions/objects';
 import { Policy } from '../../src/security/permissions/policy';
 import { Permissions } from '../../src/security/permissions/permissions';
@@ -24,7 +25,10 @@ const METHODS = Object.values(publishedPackage())
   .filter((definition) => !('format' in definition))
   .flatMap((service) => Object.values(service as Record<string, MethodDefinition<object, object>>))
   .map((method) => [method.path.slice(1), method] as const);
-const ROUTES = Object.keys(CALL_PERMISSIONS).filter((call) => call.includes(' /'));
+const PERMISSIONS = {
+  ...CALL_PERMISSIONS,
+  ...Object.fromEntries(ROUTES.map((route) => [route.call, route.permission])),
+};
 const DAY_MS = 86_400_000;
 const REFUSED: readonly number[] = [status.UNAUTHENTICATED, status.PERMISSION_DENIED, 401, 403];
 
@@ -120,7 +124,7 @@ function httpStatusOf(call: string, who: string): Promise<number> {
 
 /** @param codes the expected codes for an unauthenticated caller and for one without the permission */
 function check(call: string, who: string, code: number, [unknown, denied]: readonly [number, number]): void {
-  const needs = CALL_PERMISSIONS[call]?.needs;
+  const needs = PERMISSIONS[call]?.needs;
   const isAllowed = needs === 'nothing' || who === 'root' || (who === 'nobody' && needs === 'credentials');
   if (isAllowed) expect([who, REFUSED.includes(code)]).toEqual([who, false]);
   else expect([who, code]).toEqual([who, who === 'nobody' ? denied : unknown]);
@@ -132,6 +136,6 @@ test.each(METHODS)('%s', async (call, method) => {
   }
 });
 
-test.each(ROUTES)('%s', async (call) => {
+test.each(ROUTES.map(({ call }) => call))('%s', async (call) => {
   for (const who of shown.keys()) check(call, who, await httpStatusOf(call, who), [401, 403]);
 });

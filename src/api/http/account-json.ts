@@ -1,51 +1,47 @@
 /** Accounts and balances as JSON. */
+import { z } from 'zod';
 import { formatMinor } from '../../ledger/commands/amounts';
+import { type LedgerView } from '../../ledger/reader';
 import { type AccountState } from '../../service/ledger/reads';
+import { Decimal, Integer, type Json, Limit, Metadata, Microseconds, named, Text, UserData, view } from './schemas';
 
-export interface BalanceJson {
-  readonly posted: string;
-  /** Null if the account has no lower limit. */
-  readonly available: string | null;
-  readonly debits_posted: string;
-  readonly credits_posted: string;
-  readonly debits_pending: string;
-  readonly credits_pending: string;
-  readonly version: number;
+export function formatLimit(minor: bigint | undefined, { scale }: LedgerView): string | null {
+  return minor === undefined ? null : formatMinor(minor, scale);
 }
 
-export function balanceJson({ account, balance }: AccountState): BalanceJson {
-  const text = (minor: bigint): string => formatMinor(minor, account.ledger.scale);
-  return {
-    posted: text(balance.posted),
-    available: balance.available === undefined ? null : text(balance.available),
-    debits_posted: text(balance.debitsPosted),
-    credits_posted: text(balance.creditsPosted),
-    debits_pending: text(balance.debitsPending),
-    credits_pending: text(balance.creditsPending),
-    version: balance.version,
-  };
+function total(name: 'posted' | `${'debits' | 'credits'}${'Posted' | 'Pending'}`): (state: AccountState) => string {
+  return ({ account, balance }) => formatMinor(balance[name], account.ledger.scale);
 }
 
-/** Returns the balance with its account name and ledger code, for responses with several balances. */
-export function namedBalanceJson(state: AccountState): object {
-  return { account: state.account.name, ledger: state.account.ledger.code, ...balanceJson(state) };
+export const BALANCE = view<AccountState>()({
+  posted: [Decimal, total('posted')],
+  available: [Limit, ({ account, balance }) => formatLimit(balance.available, account.ledger)],
+  debits_posted: [Decimal, total('debitsPosted')],
+  credits_posted: [Decimal, total('creditsPosted')],
+  debits_pending: [Decimal, total('debitsPending')],
+  credits_pending: [Decimal, total('creditsPending')],
+  version: [Integer.describe('Counts the changes of this balance.'), ({ balance }) => balance.version],
+});
+
+export const NamedBalance = named('NamedBalance', z.object({ account: Text, ledger: Text, ...BALANCE.shape }));
+
+/** Returns the balance with its account name and ledger code. */
+export function namedBalanceJson(state: AccountState): Json<typeof NamedBalance> {
+  return { account: state.account.name, ledger: state.account.ledger.code, ...BALANCE.json(state) };
 }
 
-export function accountJson(state: AccountState): object {
-  const { account } = state;
-  const limit = (minor: bigint | undefined): string | null =>
-    minor === undefined ? null : formatMinor(minor, account.ledger.scale);
-  return {
-    name: account.name,
-    ledger: account.ledger.code,
-    handle: String(account.handle),
-    balance: balanceJson(state),
-    min_balance: limit(account.minBalance),
-    max_balance: limit(account.maxBalance),
-    closed: account.closed,
-    user_data: account.userData.toString(),
-    metadata: account.metadata.toString('base64'),
-    opened_at: account.openedAt,
-    imported_time: account.importedTime ?? null,
-  };
-}
+const BalanceDetails = named('BalanceDetails', z.object(BALANCE.shape));
+
+export const ACCOUNT = view<AccountState>()({
+  name: [Text, ({ account }) => account.name],
+  ledger: [Text, ({ account }) => account.ledger.code],
+  handle: [Text.describe('The 64-bit handle for packed rows, as text.'), ({ account }) => String(account.handle)],
+  balance: [BalanceDetails, BALANCE.json],
+  min_balance: [Limit, ({ account }) => formatLimit(account.minBalance, account.ledger)],
+  max_balance: [Limit, ({ account }) => formatLimit(account.maxBalance, account.ledger)],
+  closed: [z.boolean(), ({ account }) => account.closed],
+  user_data: [UserData, ({ account }) => account.userData.toString()],
+  metadata: [Metadata, ({ account }) => account.metadata.toString('base64')],
+  opened_at: [Microseconds, ({ account }) => account.openedAt],
+  imported_time: [Microseconds.nullable(), ({ account }) => account.importedTime ?? null],
+});

@@ -1,9 +1,7 @@
-/** Reads request bodies within a size limit and parses their JSON fields. */
+/** Reads request bodies within a size limit and parses them as JSON. */
 import { type IncomingMessage } from 'node:http';
-import { MAX_TEXT_BYTES } from '../../proto/field-limits';
-import { ApiError, invalid } from '../../service/errors';
+import { ApiError } from '../../service/errors';
 import { JsonTextError, parseJson } from '../../service/text/json-text';
-import { fieldTooLarge, quoted } from './query';
 
 /**
  * An oversized body is read up to this many bytes past the limit, so that the caller sees the 413 and not a broken
@@ -88,80 +86,4 @@ export function parseObject(body: Buffer): JsonObject {
   } catch (error) {
     throw error instanceof JsonTextError ? invalidJson(error.message) : error;
   }
-}
-
-/**
- * Refuses unknown fields, so that a misspelled field is not treated as absent.
- *
- * @param where location of the object for the error message, such as `in transfers[1]`
- */
-export function refuseUnknownFields(object: JsonObject, known: readonly string[], where = 'here'): void {
-  for (const name of Object.keys(object)) {
-    if (known.includes(name)) continue;
-    const others = known.length === 0 ? 'and no other one' : `only ${known.join(', ')}`;
-    const message = `There is no field ${quoted(name)} ${where}, ${others}.`;
-    throw invalid(name, 'FIELD_UNKNOWN', message);
-  }
-}
-
-/** Whether a field is present and null. */
-export function isNull(object: JsonObject, field: string): boolean {
-  return Object.hasOwn(object, field) && object[field] === null;
-}
-
-const EXAMPLES: Readonly<Record<string, string>> = { amount: '"0.50"', user_data: '"42"', metadata: '"dmlw"' };
-
-/**
- * Fields that are exempt from MAX_TEXT_BYTES: record keys and values, and fields whose validators check the size first
- * and have their own error code for it.
- */
-const OWN_SIZE_LIMIT = new Set([
-  ...['id', 'request_id', 'pending_id', 'reverses', 'name', 'from', 'to', 'amount', 'ledger', 'metadata'],
-  ...['value', 'value_base64', 'key', 'key_base64'],
-]);
-
-/** Reads a text field. Null is treated as absent. */
-export function optionalText(object: JsonObject, field: string): string | undefined {
-  const value = Object.hasOwn(object, field) ? object[field] : undefined;
-  if (value === undefined || value === null) return undefined;
-  if (typeof value !== 'string') throw invalidJson(`${field} must be text, such as ${EXAMPLES[field] ?? '"text"'}`);
-  if (value.length > MAX_TEXT_BYTES && !OWN_SIZE_LIMIT.has(field)) throw fieldTooLarge(field, MAX_TEXT_BYTES);
-  return value;
-}
-
-export function optionalFlag(object: JsonObject, field: string): boolean {
-  const value = Object.hasOwn(object, field) ? object[field] : undefined;
-  if (value === undefined || value === null) return false;
-  if (typeof value !== 'boolean') throw invalidJson(`${field} must be true or false`);
-  return value;
-}
-
-/** Reads a non-negative safe integer. Null is treated as absent. */
-export function optionalInteger(object: JsonObject, field: string): number | undefined {
-  const value = Object.hasOwn(object, field) ? object[field] : undefined;
-  if (value === undefined || value === null) return undefined;
-  if (typeof value !== 'number' || !Number.isSafeInteger(value) || value < 0) {
-    throw invalidJson(`${field} must be a whole number, from 0 to 2^53 - 1`);
-  }
-  return value;
-}
-
-/**
- * Reads an unsigned 64-bit integer, given as text because JSON numbers are not exact beyond 2^53. The default is `0`.
- */
-export function uint64Text(object: JsonObject, field: string): string {
-  const text = optionalText(object, field) ?? '0';
-  if (!/^\d{1,20}$/.test(text) || BigInt(text) >= 1n << 64n) {
-    throw invalidJson(`${field} must be a whole number as text, such as "42", below 2^64`);
-  }
-  return text;
-}
-
-/** Reads a field in padded base64 (RFC 4648). Returns an empty buffer if the field is absent. */
-export function base64Bytes(object: JsonObject, field: string): Buffer {
-  const text = optionalText(object, field) ?? '';
-  if (text.length % 4 !== 0 || !/^[A-Za-z0-9+/]*={0,2}$/.test(text)) {
-    throw invalidJson(`${field} must be base64, such as "dmlw"`);
-  }
-  return Buffer.from(text, 'base64');
 }

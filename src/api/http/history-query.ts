@@ -1,17 +1,39 @@
-/** Parses the query parameters of history requests. */
+/** Describes and parses the query parameters of history requests. */
+import { z } from 'zod';
 import { type HistoryPoint, type TimeBasis } from '../../ledger/history';
 import { invalid } from '../../service/errors';
 import { momentOf, type TransferListRequest } from '../../service/history/history-queries';
 import { type Point, readPoint, timeInsteadOfOffset } from '../../service/text/time-text';
-import { CONSISTENCY, type QueryNames, wholeNumber } from './query';
+import { CONSISTENCY, optionalList, optionalText, PAGE, wholeNumber } from './query';
 
 const MAX_CODE = 0xffff_ffff;
-const PAGING_PARAMETERS = ['page_size', 'page_token', 'from', 'to', 'by', 'newest_first', ...CONSISTENCY];
-export const BALANCE_PARAMETERS: QueryNames = { once: ['at', 'by', ...CONSISTENCY] };
-export const STATEMENT_PARAMETERS: QueryNames = { once: [...PAGING_PARAMETERS, 'format'] };
-export const LIST_PARAMETERS: QueryNames = {
-  once: [...PAGING_PARAMETERS, 'account', 'side', 'ledger', 'min_amount', 'max_amount'],
-  lists: ['id', 'kind', 'result', 'code'],
+
+const TimeBasisParameter = z
+  .enum(['posting', 'effective'])
+  .default('posting')
+  .describe('Whether ordering and times refer to posting time or effective time.');
+
+export const MOMENT = { at: optionalText('Returns the balance at this offset, date or time.'), by: TimeBasisParameter };
+
+export const RANGE = {
+  ...PAGE,
+  from: optionalText('Start of the range, inclusive: an offset, a date or a time.'),
+  to: optionalText('End of the range: only entries before it are returned.'),
+  by: TimeBasisParameter,
+  newest_first: z.boolean().default(false).describe('Reverses the order.'),
+  ...CONSISTENCY,
+};
+
+export const TRANSFER_FILTERS = {
+  account: optionalText('Only transfers that debit or credit this account.'),
+  side: z.enum(['debit', 'credit']).optional().describe('Only this side of the account. Requires `account`.'),
+  ledger: optionalText('Only transfers of this ledger.'),
+  min_amount: optionalText('Minimum amount, inclusive.'),
+  max_amount: optionalText('Maximum amount, inclusive.'),
+  id: optionalList('Only transfers with one of these ids; at most 1,000.'),
+  kind: optionalList('Only these kinds: plain, pending, post, void, reversal, expiry.'),
+  result: optionalList('Names of results, or `any`; `ok` if omitted.'),
+  code: optionalList('Only transfers with one of these codes.'),
 };
 
 export function parseTimeBasis(query: URLSearchParams): TimeBasis {

@@ -2,29 +2,18 @@
 import { type IncomingMessage } from 'node:http';
 import { formatId, normaliseId } from '../../ledger/commands/identifiers';
 import { type ApiError, invalid } from '../../service/errors';
-import { type JsonObject, optionalText } from './body';
+import { type JsonObject } from './body';
+import { type Route } from './route';
 
 const HEADER = 'Idempotency-Key';
-
-/** These writes have an id in their body, and the header is an alternative way to supply it. */
-const TAKES_IDEMPOTENCY_KEY: ReadonlySet<string> = new Set([
-  'POST /api/v1/transfers',
-  'POST /api/v1/transfers/{request_id}/post',
-  'POST /api/v1/transfers/{request_id}/void',
-  'POST /api/v1/transfers/{request_id}/reverse',
-  'POST /api/v1/transactions',
-  'POST /api/v1/records',
-  'POST /api/v1/streams/{name}/records',
-]);
 
 /**
  * Returns the idempotency key of a write, or undefined if it has none. Throws INVALID_ARGUMENT if the call cannot
  * honour it.
- * @param call the method and route pattern; see Match
  */
-export function idempotencyKeyOf(request: IncomingMessage, call: string): string | undefined {
-  if (request.headers['idempotency-key'] === undefined || call.startsWith('GET ')) return undefined;
-  if (!TAKES_IDEMPOTENCY_KEY.has(call)) {
+export function idempotencyKeyOf(request: IncomingMessage, route: Route): string | undefined {
+  if (request.headers['idempotency-key'] === undefined || route.method === 'GET') return undefined;
+  if (route.idempotencyKey === undefined) {
     const message = `Only transfers, transactions and records take the header ${HEADER}. Send this request without it.`;
     throw invalid(HEADER, 'IDEMPOTENCY_KEY_NOT_SUPPORTED', message);
   }
@@ -38,11 +27,13 @@ export function idempotencyKeyOf(request: IncomingMessage, call: string): string
 /** Returns the body with the key as its id. Throws INVALID_ARGUMENT if the body has a different id. */
 export function withIdempotencyKey(
   body: JsonObject,
-  field: 'request_id' | 'id' | 'idempotency_key',
+  field: NonNullable<Route['idempotencyKey']>,
   key: string | undefined,
 ): JsonObject {
   if (key === undefined) return body;
-  const given = optionalText(body, field) ?? '';
+  const given = body[field] ?? '';
+  // The validation of the body reports a field of the wrong type.
+  if (typeof given !== 'string') return body;
   if (given === '') return { ...body, [field]: key };
   if (given === key || (field !== 'idempotency_key' && canonicalId(given) === canonicalId(key))) return body;
   throw invalidIdempotencyKey(`${HEADER} and ${field} differ. Give only one of them, or the same value in both.`);

@@ -6,7 +6,7 @@ import { type IncomingMessage, type ServerResponse } from 'node:http';
 import { type Access } from '../../security/access';
 import { type Connection } from '../../service/limits/connections';
 import { BufferShare, type Lease, type LeaseHolder, SMALL_MESSAGE_BYTES } from '../../service/limits/lease';
-import { type CallClass, classOfCall, type Limiter, mayUseReserve } from '../../service/limits/limiter';
+import { type CallClass, type Limiter, mayUseReserve } from '../../service/limits/limiter';
 import { declaredBodyBytes, discardBody, readBody } from './body';
 import { checkJsonSize } from './json-size';
 import { type Reply } from './reply';
@@ -33,14 +33,13 @@ export class LimitedRequest implements LeaseHolder {
   }
 
   /** Rejects if admission refuses the caller, or with RESOURCE_EXHAUSTED if the caller is over a quota. */
-  async admit(call: string, admission: Access | Promise<Access>): Promise<{ access: Access; lease: Lease }> {
+  async admit(callClass: CallClass, admission: Access | Promise<Access>): Promise<{ access: Access; lease: Lease }> {
     const { connection, limiter, request } = this;
     const headerBytes = request.rawHeaders.reduce((sum, text) => sum + text.length, request.url?.length ?? 0);
     const access =
       admission instanceof Promise
         ? await limiter.whileAdmitting(admission, { connection, headerBytes, holder: this })
         : admission;
-    const callClass = classOfCall(call);
     this.access = access;
     this.callClass = callClass;
     const { caller } = access;

@@ -1,26 +1,49 @@
-/** Parses the query parameters that reads have in common. */
+/** Describes and parses the query parameters that reads have in common. */
+import { z } from 'zod';
 import { type ApiError, invalid } from '../../service/errors';
 import { MAX_TEXT_BYTES } from '../../proto/field-limits';
 import { type Consistency } from '../../group/node-port';
 import { atLeast } from '../../service/ledger/reads';
+import { Integer, Text } from './schemas';
+
+export function optionalText(description: string): z.ZodType {
+  return Text.optional().describe(description);
+}
+
+/** A parameter that may be given several times. */
+export function optionalList(description: string): z.ZodType {
+  return z.array(Text).optional().describe(description);
+}
 
 /** Parameters of every read with a consistency level. */
-export const CONSISTENCY: readonly string[] = ['consistency', 'token', 'max_staleness_ms'];
+export const CONSISTENCY = {
+  consistency: z
+    .enum(['linearizable', 'at_least', 'stale'])
+    .default('linearizable')
+    .describe('How up to date the response must be.'),
+  token: optionalText('For at_least: the consistency token of an earlier response.'),
+  max_staleness_ms: Integer.default(0).describe('For stale: maximum time since the leader was heard; 0 for no limit.'),
+};
 
-/** The parameters that a call accepts. */
+export const PAGE = {
+  page_size: Integer.max(1000).default(100).describe('Maximum number of items.'),
+  page_token: optionalText('`next_page_token` of the previous response.'),
+};
+
+export const PARTITION = { partition: Integer.min(0).default(0).describe('Number of the partition.') };
+
+/** For probes, some of which add parameters of their own. */
+export const ANY_PARAMETERS = 'any';
+
+/** The parameters that a route accepts. */
 export interface QueryNames {
   readonly once: readonly string[];
   /** Parameters that may be given several times. */
-  readonly lists?: readonly string[];
+  readonly lists: readonly string[];
 }
 
-export const NO_PARAMETERS: QueryNames = { once: [] };
-/** For probes, some of which add parameters of their own. */
-export const ANY_PARAMETERS = 'any';
-export const CONSISTENCY_ONLY: QueryNames = { once: CONSISTENCY };
-
 /** Refuses unknown and repeated parameters, because ignoring a typo would silently run a different query. */
-export function refuseUnknownParameters(query: URLSearchParams, { once, lists = [] }: QueryNames): void {
+export function refuseUnknownParameters(query: URLSearchParams, { once, lists }: QueryNames): void {
   for (const name of query.keys()) {
     if (lists.includes(name)) continue;
     if (!once.includes(name)) {

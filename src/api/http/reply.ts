@@ -1,28 +1,36 @@
 /** The replies that route handlers return, and the code that sends them. */
 import { type ServerResponse } from 'node:http';
 import { type ApiError } from '../../service/errors';
+import { type ErrorBody, type Json } from './schemas';
 
-export interface Reply {
+type ReplyHeaders = Readonly<Record<string, string>>;
+
+export interface Reply<Body = object | string> {
   readonly status: number;
   /** An object is sent as JSON. A string is sent unchanged, with `contentType`. */
-  readonly body: object | string;
+  readonly body: Body;
   readonly contentType?: string;
-  readonly headers?: Readonly<Record<string, string>>;
+  readonly headers?: ReplyHeaders;
 }
 
-export function ok(body: object, status = 200, headers: Readonly<Record<string, string>> = {}): Reply {
+export function ok<Body extends object>(body: Body, status = 200, headers: ReplyHeaders = {}): Reply<Body> {
   return { status, body, headers };
 }
 
-export function text(body: string, contentType: string, headers: Readonly<Record<string, string>> = {}): Reply {
+export function text(body: string, contentType: string, headers: ReplyHeaders = {}): Reply<string> {
   return { status: 200, body, contentType, headers };
+}
+
+/** Marks the response to a repeated request. */
+export function replayHeaders(isReplayed: boolean): ReplyHeaders {
+  return isReplayed ? { 'Idempotency-Replayed': 'true' } : {};
 }
 
 /** HTTP statuses after which the caller should retry. Retrying is safe, because every write here has an id. */
 const ALWAYS_RETRY = new Set([429, 503]);
 
 /** Builds the reply `{"message": …, "code": …}`, with Retry-After in whole seconds if a retry can help. */
-export function errorReply(apiError: ApiError, headers: Readonly<Record<string, string>> = {}): Reply {
+export function errorReply(apiError: ApiError, headers: ReplyHeaders = {}): Reply<Json<typeof ErrorBody>> {
   const retry = apiError.retryAfterMs ?? (ALWAYS_RETRY.has(apiError.httpStatus) ? 1000 : undefined);
   return {
     status: apiError.httpStatus,

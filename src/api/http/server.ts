@@ -17,32 +17,19 @@ import { DEFAULT_LIMITS, type Limits } from '../../group/limits';
 import { Partitions } from '../../service/streams/partitions';
 import { quotaOwner, RefusalQuota } from '../../service/ledger/refusal-quota';
 import { TransferWrites } from '../../service/ledger/transfer-writes';
-import { accountRoutes } from './routes/accounts';
-import { balanceRoutes } from './routes/balances';
-import { declaredBodyBytes, bodyTooLarge } from './body';
+import { declaredBodyBytes, bodyTooLarge, type JsonObject, parseObject } from './body';
 import { ClientSockets } from './client-sockets';
-import { clusterRoutes } from './routes/cluster';
-import { consoleRoutes } from './routes/console-page';
 import { EVENT_HEADERS, type EventReply, EventStream, type EventStreamTimings } from './event-stream';
-import { eventRoutes } from './routes/events';
 import { RequestGuard } from './guard';
-import { idempotencyKeyOf } from './idempotency-key';
-import { ledgerRoutes } from './routes/ledgers';
+import { idempotencyKeyOf, withIdempotencyKey } from './idempotency-key';
 import { LimitedRequest } from './limited-request';
 import { ConsoleCors } from './console-cors';
-import { openApiRoutes } from './openapi/openapi';
-import { operationRoutes } from './routes/operations';
-import { produceRoutes } from './routes/produce';
-import { proofRoutes } from './routes/proofs';
-import { sagaRoutes } from './routes/sagas';
-import { ANY_PARAMETERS, refuseLongParameters, refuseUnknownParameters } from './query';
+import { refuseLongParameters, refuseUnknownParameters } from './query';
 import { type Reply, errorReply, send } from './reply';
 import { type Match, MethodNotAllowed, Router } from './router';
-import { streamRoutes } from './routes/streams';
-import { transactionRoutes } from './routes/transactions';
+import { type Route, type Services } from './route';
+import { ROUTES } from './routes';
 import { addTls } from './tls';
-import { transferRoutes } from './routes/transfers';
-import { webhookRoutes } from './routes/webhooks';
 import { type Backend } from '../../service/backend';
 
 /** How long a caller may take to send its headers, and to send its whole request. */
@@ -132,7 +119,8 @@ class HttpApi {
   private readonly stop = new AbortController();
   private readonly guard: RequestGuard;
   private readonly cors: ConsoleCors;
-  private readonly router: Router;
+  private readonly router = new Router(ROUTES);
+  private readonly services: Services;
 
   constructor(
     node: Backend,
@@ -147,23 +135,7 @@ class HttpApi {
     this.guard = new RequestGuard(this.cors, options.host, options.allowedHosts ?? []);
     const partitions = new Partitions(node);
     const transfers = new TransferWrites(node.ledger, limits, options.refusalQuota ?? new RefusalQuota());
-    this.router = new Router({
-      ...transferRoutes(node, limits, transfers),
-      ...proofRoutes(node),
-      ...sagaRoutes(node),
-      ...transactionRoutes(node, limits, transfers),
-      ...ledgerRoutes(node, limits),
-      ...balanceRoutes(node, limits),
-      ...accountRoutes(node, limits),
-      ...eventRoutes(node, limits, partitions),
-      ...streamRoutes(node, partitions),
-      ...produceRoutes(node, limits, partitions),
-      ...clusterRoutes(node),
-      ...webhookRoutes(node),
-      ...operationRoutes(node, () => this.stopping),
-      ...openApiRoutes(node.cluster.info.version),
-      ...consoleRoutes(this.cors),
-    });
+    this.services = { node, limits, partitions, transfers, cors: this.cors, isStopping: () => this.stopping };
   }
 
   get stopping(): boolean {
@@ -238,7 +210,7 @@ class HttpApi {
     }
   }
 
-  /** Finds the endpoint, or the reply to a browser's preflight request. */
+  /** Finds the route, or the reply to a browser's preflight request. */
   private route(request: IncomingMessage): Match | Reply {
     if (!UNGUARDED_PATHS.test(request.url ?? '')) this.guard.check(request);
     return this.cors.preflightReply(request) ?? this.router.match(request.method ?? '', request.url ?? '');
@@ -258,26 +230,30 @@ class HttpApi {
       if (!awaitsContinue) await limited.discardBody(this.limits.bodyBytes);
       throw error;
     }
-    if (!('call' in match)) return match;
+    if (!('route' in match)) return match;
+    const { route, params, query } = match;
     const credentials = { connection, authorization: request.headers.authorization };
-    const { access, lease } = await limited.admit(match.call, this.options.admission.admit(match.call, credentials));
+    const admission = this.options.admission.admit(route.call, credentials, route.permission);
+    const { access, lease } = await limited.admit(route.callClass, admission);
     if (awaitsContinue) response.writeContinue();
-    const body = await limited.readBody(lease, this.limits.bodyBytes);
-    const { endpoint, params, query } = match;
-    if (endpoint.parameters !== ANY_PARAMETERS) {
-      refuseUnknownParameters(query, endpoint.parameters);
+    const bytes = await limited.readBody(lease, this.limits.bodyBytes);
+    if (route.queryNames) {
+      refuseUnknownParameters(query, route.queryNames);
       refuseLongParameters([...Object.entries(params), ...query]);
     }
-    await limited.reserveItems(lease, body, endpoint.maxItems);
+    await limited.reserveItems(lease, bytes, route.maxItems);
     // Recheck access, because a caller could delay its body until its credentials or permissions have been revoked.
     access.revalidate();
     if (this.stopping && !READ_METHODS.has(request.method ?? '')) throw shuttingDown();
-    const idempotencyKey = idempotencyKeyOf(request, match.call);
+    const idempotencyKey = idempotencyKeyOf(request, route);
     const lastEventId = request.headers['last-event-id']?.toString();
-    const context = this.contextOf(request, match.call, access);
-    const reply = await traced(context.trace, () =>
-      endpoint.handler({ params, query, lastEventId, idempotencyKey, body, lease, ...context }),
-    );
+    const context = this.contextOf(request, route.call, access);
+    const reply = await traced(context.trace, () => {
+      route.authorize?.(access, params);
+      const json = jsonOf(route, bytes, idempotencyKey);
+      const body = route.body?.parse(json);
+      return route.handle({ params, query, lastEventId, idempotencyKey, json, body, lease, ...context }, this.services);
+    });
     await access.checkBeforeResponse();
     return 'follow' in reply ? { ...reply, lease, access } : limited.encode(reply);
   }
@@ -291,6 +267,12 @@ class HttpApi {
     const trace = parent === undefined ? undefined : tracer?.begin(call, [parent]);
     return { caller, access, quotaOwner: owner, budget, receivedAt: performance.now(), trace };
   }
+}
+
+function jsonOf({ body, idempotencyKey: field }: Route, bytes: Buffer, key: string | undefined): JsonObject {
+  if (body === undefined || (bytes.length === 0 && body.options.mayBeEmpty)) return {};
+  const json = parseObject(bytes);
+  return field === undefined || field === 'idempotency_key' ? json : withIdempotencyKey(json, field, key);
 }
 
 /** Describes a request for log messages. */

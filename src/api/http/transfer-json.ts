@@ -1,101 +1,108 @@
-/** Transfers of all kinds as JSON (docs/api-http.md). */
+/** Transfers of all kinds as JSON, in requests and in responses (docs/api-http.md). */
+import { z } from 'zod';
 import { formatMinor } from '../../ledger/commands/amounts';
 import { formatId } from '../../ledger/commands/identifiers';
 import { type OutcomeRow } from '../../ledger/commands/outcome-row';
-import { type HoldView, type LedgerReader, type LedgerView, type TransferView } from '../../ledger/reader';
+import { type HoldView, type LedgerReader, type TransferView } from '../../ledger/reader';
 import { type ResultInfo, resultInfo, resultName } from '../../ledger/commands/result-codes';
+import { attributesByName } from '../../ledger/commands/transfer-attributes';
 import { TransferFlag } from '../../ledger/commands/transfer-fields';
 import { type Transfer, TransferKind } from '../../proto/ledger-v1';
-import { errorForResult, refusalInfo } from '../../service/errors';
+import { ApiError, errorForResult, refusalInfo } from '../../service/errors';
 import { ItemError } from '../../service/ledger/item-error';
 import { type TransferItem } from '../../service/ledger/transfer-item';
-import {
-  base64Bytes,
-  type JsonObject,
-  invalidJson,
-  optionalFlag,
-  optionalInteger,
-  optionalText,
-  refuseUnknownFields,
-  uint64Text,
-} from './body';
+import { invalidJson, type JsonObject } from './body';
+import * as field from './fields';
+import { type BodyOptions, type RequestBody, requestBody } from './request-body';
+import { Decimal, Integer, Metadata, Microseconds, Text, UserData, view } from './schemas';
 
-const KINDS: ReadonlyMap<string, number> = new Map([
-  ['plain', TransferKind.PLAIN],
-  ['pending', TransferKind.PENDING],
-  ['post', TransferKind.POST],
-  ['void', TransferKind.VOID],
-]);
+const KINDS = {
+  plain: TransferKind.PLAIN,
+  pending: TransferKind.PENDING,
+  post: TransferKind.POST,
+  void: TransferKind.VOID,
+};
+
+const textField = (description: string, example?: string): z.ZodDefault<z.ZodString> =>
+  field.unboundedText(example).default('').describe(description);
+
+const BASIC_FIELDS = {
+  request_id: textField('Makes the request safe to repeat. A payment needs a UUID; other ids are any 1 to 64 bytes.'),
+  from: textField('Name of the account that pays.'),
+  to: textField('Name of the account that is paid.'),
+  amount: textField('Decimal text, never a JSON number. A post or reversal defaults to the full amount.', '0.50'),
+  ledger: field
+    .unboundedText()
+    .optional()
+    .describe('Defaults to the ledger of the accounts. A payment that opens an account defaults to USD.'),
+};
 
 /** Fields that the ledger stores without interpreting them. */
-const STORED_FIELDS = ['code', 'user_data', 'metadata', 'effective_time', 'imported_time'];
-/** Optional fields of a payment beyond the basic four. */
-const EXTENDED_FIELDS = ['kind', 'timeout_ms', 'balancing', ...STORED_FIELDS];
-const BASIC_FIELDS = ['request_id', 'from', 'to', 'amount', 'ledger'];
-export const TRANSFER_FIELDS: readonly string[] = [...BASIC_FIELDS, ...EXTENDED_FIELDS, 'pending_id', 'reverses'];
-/** Fields of a post, void or reversal, whose action and target are in the path. */
-export const FOLLOW_UP_FIELDS: readonly string[] = [...BASIC_FIELDS, ...STORED_FIELDS];
-const MAX_U32 = 0xffff_ffff;
+const STORED_FIELDS = {
+  code: field.wholeNumber.max(0xffff_ffff, 'must be below 2^32').default(0),
+  user_data: field.userData,
+  metadata: field.metadata,
+  ...attributesByName(({ help }) => field.wholeNumberAsText.describe(`In microseconds since the Unix epoch: ${help}.`)),
+};
 
-/** Whether a payment uses more than the four basic fields, and so gets the detailed response. */
-export function hasExtendedFields(body: JsonObject): boolean {
-  return EXTENDED_FIELDS.some((field) => Object.hasOwn(body, field) && body[field] !== null);
+/** A field that has the name and type of one in the proto message `Transfer` needs nothing but its line here. */
+const FIELDS = {
+  ...BASIC_FIELDS,
+  kind: field.oneOf(['plain', 'pending', 'post', 'void']).default('plain'),
+  timeout_ms: field.wholeNumberAsText.describe('A pending transfer expires this long after its timestamp.'),
+  balancing: field.flag.default(false).describe('Move or hold as much as the payer has available, up to the amount.'),
+  ...STORED_FIELDS,
+  pending_id: field.unboundedText().optional().describe('For a post or a void: the id of the pending transfer.'),
+  reverses: field.unboundedText().optional().describe('The id of the transfer that is reversed.'),
+};
+
+export type TransferBody = z.output<z.ZodObject<typeof FIELDS>>;
+
+export const FOLLOW_UP_FIELDS = Object.keys({ ...BASIC_FIELDS, ...STORED_FIELDS });
+
+export function transferBody(name: string, options?: BodyOptions<never>): RequestBody<TransferBody> {
+  const first = ['request_id', 'from', 'to', 'amount', 'ledger', 'code', 'user_data', 'metadata'] as const;
+  const errorOrder = [...first, 'kind', 'pending_id', 'timeout_ms', 'balancing', 'reverses'] as const;
+  return requestBody(name, FIELDS, { ...options, required: ['request_id'], errorOrder });
 }
 
-/** Whether the transfer posts, voids or reverses another one, and so may omit accounts, ledger and amount. */
-export function refersToAnother({ kind, reverses }: Transfer): boolean {
-  return kind === TransferKind.POST || kind === TransferKind.VOID || reverses !== '';
-}
-
-/**
- * Reads a transfer from a request body. Reports invalid JSON first, then unknown fields.
- *
- * @param where location of the transfer for error messages, such as `in transfers[1]`
- */
-export function parseTransfer(body: JsonObject, known = TRANSFER_FIELDS, where?: string): Transfer {
-  const transfer = parseFields(body);
-  refuseUnknownFields(body, known, where);
+export function transferOf(body: TransferBody): Transfer {
+  const { request_id, from, to, ledger = '', kind, pending_id, reverses, ...sameInProto } = body;
   // An empty id must not count as absent, or the reversal would be treated as an ordinary payment.
-  if (body['reverses'] === '') throw errorForResult(refusalInfo('reverses_invalid'), 'reverses');
-  if (body['pending_id'] === '') throw errorForResult(refusalInfo('pending_id_invalid'), 'pending_id');
-  return transfer;
-}
-
-function parseFields(body: JsonObject): Transfer {
-  const text = (field: string): string => optionalText(body, field) ?? '';
-  const number = (field: string): string => String(optionalInteger(body, field) ?? 0);
+  if (reverses === '') throw errorForResult(refusalInfo('reverses_invalid'), 'reverses');
+  if (pending_id === '') throw errorForResult(refusalInfo('pending_id_invalid'), 'pending_id');
   return {
-    id: text('request_id'),
-    debit_account: text('from'),
-    credit_account: text('to'),
+    id: request_id,
+    debit_account: from,
+    credit_account: to,
     debit_handle: '0',
     credit_handle: '0',
-    amount: text('amount'),
-    ledger: text('ledger'),
-    code: parseCode(body),
-    user_data: uint64Text(body, 'user_data'),
-    metadata: base64Bytes(body, 'metadata'),
-    kind: parseKind(body),
-    pending_id: text('pending_id'),
-    timeout_ms: number('timeout_ms'),
-    balancing: optionalFlag(body, 'balancing'),
-    reverses: text('reverses'),
-    effective_time: number('effective_time'),
-    imported_time: number('imported_time'),
+    ledger,
+    kind: KINDS[kind],
+    pending_id: pending_id ?? '',
+    reverses: reverses ?? '',
     group: '',
+    ...sameInProto,
   };
 }
 
-function parseCode(body: JsonObject): number {
-  const code = optionalInteger(body, 'code') ?? 0;
-  if (code > MAX_U32) throw invalidJson('code must be below 2^32');
-  return code;
+export const ListedTransfer = transferBody('TransactionMember');
+
+/** Parses the field `transfers` of a body. Errors name the position of the transfer. */
+export function parseTransfers(transfers: readonly unknown[]): Transfer[] {
+  return transfers.map((transfer, i) => {
+    try {
+      return transferOf(ListedTransfer.parse(transfer, `in transfers[${i}]`));
+    } catch (error) {
+      if (!(error instanceof ApiError) || error.detail === undefined) throw error;
+      throw invalidJson(`transfers[${i}]: ${error.detail}`);
+    }
+  });
 }
 
-function parseKind(body: JsonObject): number {
-  const kind = KINDS.get(optionalText(body, 'kind') ?? 'plain');
-  if (kind === undefined) throw invalidJson(`kind must be ${[...KINDS.keys()].join(', ')}`);
-  return kind;
+/** Whether a payment uses more than the basic fields, and so gets the detailed response. */
+export function hasExtendedFields(json: JsonObject): boolean {
+  return Object.keys(json).some((name) => !Object.hasOwn(BASIC_FIELDS, name) && json[name] !== null);
 }
 
 /** Returns the description of a transfer's result. */
@@ -103,27 +110,37 @@ export function infoOf(outcome: OutcomeRow | ItemError): ResultInfo {
   return outcome instanceof ItemError ? outcome.info : resultInfo(outcome.result);
 }
 
-/** Returns the JSON of a completed transfer. The response to a replay differs only in its consistency token. */
-export function completedTransferJson(command: TransferItem, outcome: OutcomeRow, reader: LedgerReader): object {
-  const { amount, amountMoved, debitHandle, creditHandle, effect, offset, scale, timestamp } = outcome;
-  const name = (handle: number): string | null => reader.accountByHandle(handle)?.name ?? null;
-  return {
-    request_id: formatId(command.id),
-    kind: kindOf(command),
-    result: resultName(outcome.result),
-    from: name(debitHandle),
-    // A payee in another partition may not be known here yet.
-    to: name(creditHandle) ?? accountNameOf(command.credit),
-    ledger: reader.ledgerByNumber(outcome.ledgerNumber)?.code ?? null,
-    amount_moved: formatMinor(amountMoved, scale),
-    amount_held: formatMinor(effect === 'held' ? amount : 0n, scale),
-    offset,
-    timestamp,
-  };
+const Kind = z.enum(['plain', 'pending', 'post', 'void', 'reversal', 'expiry']);
+const TextOrNull = Text.nullable();
+const OwnOffset = Integer.describe("The transfer's own offset in the log.");
+
+interface CompletedTransfer {
+  readonly command: TransferItem;
+  readonly outcome: OutcomeRow;
+  readonly reader: LedgerReader;
 }
 
-function accountNameOf(account: TransferItem['credit']): string | null {
-  return account && 'name' in account ? account.name : null;
+/** The response to a replay differs only in its consistency token. */
+export const COMPLETED_TRANSFER = view<CompletedTransfer>()({
+  request_id: [Text, ({ command }) => formatId(command.id)],
+  kind: [Kind, ({ command }) => kindOf(command)],
+  result: [z.enum(['ok']), () => 'ok' as const],
+  from: [TextOrNull, ({ outcome, reader }) => reader.accountByHandle(outcome.debitHandle)?.name ?? null],
+  to: [TextOrNull, payeeOf],
+  ledger: [TextOrNull, ({ outcome, reader }) => reader.ledgerByNumber(outcome.ledgerNumber)?.code ?? null],
+  amount_moved: [Decimal, ({ outcome }) => formatMinor(outcome.amountMoved, outcome.scale)],
+  amount_held: [Decimal, ({ outcome }) => amountHeld(outcome)],
+  offset: [OwnOffset, ({ outcome }) => outcome.offset],
+  timestamp: [Microseconds, ({ outcome }) => outcome.timestamp],
+});
+
+function amountHeld({ effect, amount, scale }: OutcomeRow): string {
+  return formatMinor(effect === 'held' ? amount : 0n, scale);
+}
+
+/** A payee in another partition may not be known here yet. */
+function payeeOf({ command: { credit }, outcome, reader }: CompletedTransfer): string | null {
+  return reader.accountByHandle(outcome.creditHandle)?.name ?? (credit && 'name' in credit ? credit.name : null);
 }
 
 function kindOf(command: TransferItem): TransferView['kind'] {
@@ -131,41 +148,59 @@ function kindOf(command: TransferItem): TransferView['kind'] {
   return (command.flags & TransferFlag.PENDING) === 0 ? 'plain' : 'pending';
 }
 
-/** A transfer returned by a lookup. */
-export function viewJson(view: TransferView): object {
-  const { kind, ledger, refersTo = null } = view;
-  return {
-    request_id: view.id,
-    from: view.debitAccount,
-    amount: view.amount,
-    to: view.creditAccount,
-    ledger: ledger?.code ?? null,
-    kind,
-    balancing: view.balancing,
-    result: resultName(view.result),
-    amount_moved: ledger === undefined ? null : formatMinor(view.moved, ledger.scale),
-    code: view.code,
-    user_data: view.userData.toString(),
-    metadata: view.metadata.toString('base64'),
-    offset: view.offset,
-    timestamp: view.timestamp,
-    effective_time: view.effectiveTime ?? null,
-    imported_time: view.importedTime ?? null,
-    timeout_ms: view.timeoutMs === 0 ? null : view.timeoutMs,
-    pending_id: kind === 'reversal' ? null : refersTo,
-    reverses: kind === 'reversal' ? refersTo : null,
-    reversed_by: view.reversedBy,
-    transaction: view.group ?? null,
-    subject: view.subject === '' ? null : view.subject,
-    hold: view.hold === undefined ? null : holdJson(view.hold, ledger),
-  };
+/** The result of one of several transfers. Amounts are null if it was refused before its ledger was known. */
+export const TRANSFER_RESULT = view<{ readonly id: string; readonly outcome: OutcomeRow | ItemError }>()({
+  request_id: [Text, ({ id }) => id],
+  result: [Text, ({ outcome }) => infoOf(outcome).name],
+  message: [Text, ({ outcome }) => infoOf(outcome).message],
+  amount_moved: [
+    TextOrNull,
+    ({ outcome }) => (hasLedger(outcome) ? formatMinor(outcome.amountMoved, outcome.scale) : null),
+  ],
+  amount_held: [TextOrNull, ({ outcome }) => (hasLedger(outcome) ? amountHeld(outcome) : null)],
+});
+
+function hasLedger(outcome: OutcomeRow | ItemError): outcome is OutcomeRow {
+  return !(outcome instanceof ItemError) && outcome.ledgerNumber !== 0;
 }
 
-function holdJson(hold: HoldView, ledger: LedgerView | undefined): object {
-  return {
-    amount: formatMinor(hold.amount, ledger?.scale ?? 0),
-    status: hold.status,
-    expires_at: hold.expiresAt ?? null,
-    resolved_by: hold.resolvedBy ?? null,
-  };
-}
+const HOLD = view<HoldView & { readonly scale: number }>()({
+  amount: [Decimal, ({ amount, scale }) => formatMinor(amount, scale)],
+  status: [z.enum(['pending', 'posted', 'voided', 'expired']), (hold) => hold.status],
+  expires_at: [
+    Integer.nullable().describe('From this time the hold cannot be posted, even if its status is still pending.'),
+    (hold) => hold.expiresAt ?? null,
+  ],
+  resolved_by: [TextOrNull.describe('The transfer that posted or voided it.'), (hold) => hold.resolvedBy ?? null],
+});
+
+/** A transfer as a lookup or a list returns it. */
+export const STORED_TRANSFER = view<TransferView>()({
+  request_id: [Text, (transfer) => transfer.id],
+  from: [Text, (transfer) => transfer.debitAccount],
+  amount: [Decimal, (transfer) => transfer.amount],
+  to: [Text, (transfer) => transfer.creditAccount],
+  ledger: [TextOrNull, (transfer) => transfer.ledger?.code ?? null],
+  kind: [Kind, (transfer) => transfer.kind],
+  balancing: [z.boolean(), (transfer) => transfer.balancing],
+  result: [Text, (transfer) => resultName(transfer.result)],
+  amount_moved: [TextOrNull, ({ ledger, moved }) => (ledger ? formatMinor(moved, ledger.scale) : null)],
+  code: [Integer, (transfer) => transfer.code],
+  user_data: [UserData, (transfer) => transfer.userData.toString()],
+  metadata: [Metadata, (transfer) => transfer.metadata.toString('base64')],
+  offset: [OwnOffset, (transfer) => transfer.offset],
+  timestamp: [Microseconds, (transfer) => transfer.timestamp],
+  ...attributesByName(
+    ({ key }) => [Microseconds.nullable(), (transfer: TransferView) => transfer[key] ?? null] as const,
+  ),
+  timeout_ms: [Integer.nullable(), ({ timeoutMs }) => (timeoutMs === 0 ? null : timeoutMs)],
+  pending_id: [TextOrNull, ({ kind, refersTo = null }) => (kind === 'reversal' ? null : refersTo)],
+  reverses: [TextOrNull, ({ kind, refersTo = null }) => (kind === 'reversal' ? refersTo : null)],
+  reversed_by: [z.array(Text).describe('Its reversals, in the order of the log.'), (transfer) => transfer.reversedBy],
+  transaction: [TextOrNull.describe('The transaction that it belongs to.'), (transfer) => transfer.group ?? null],
+  subject: [TextOrNull.describe('The caller that submitted it.'), ({ subject }) => (subject === '' ? null : subject)],
+  hold: [
+    z.object(HOLD.shape).nullable(),
+    ({ hold, ledger }) => (hold ? HOLD.json({ ...hold, scale: ledger?.scale ?? 0 }) : null),
+  ],
+});

@@ -4,7 +4,7 @@ import { type EventLog } from '../../platform/environment';
 import { LogRateLimiter } from '../../platform/log-rate-limiter';
 import { type Access } from '../../security/access';
 import { type Caller } from '../../security/caller';
-import { CALL_PERMISSIONS } from '../../security/permissions/call-permissions';
+import { permissionOfMethod } from '../../security/permissions/call-permissions';
 import { type ApiError } from '../errors';
 import { BufferQueue, type BufferTimeouts, DEFAULT_BUFFER_TIMEOUTS } from './buffer-queue';
 import { type Connection, Connections } from './connections';
@@ -31,10 +31,10 @@ const MAX_HEALTH_CHECKS = 1024;
 /** Idle callers are pruned once this many callers are tracked, or twice as many as remained after the last pruning. */
 const MIN_CALLERS_TO_PRUNE = 1024;
 
-/** @param call the name of the call, as in the table of required permissions */
-export function classOfCall(call: string): CallClass {
+/** @param call the name of the gRPC method or the HTTP route */
+export function classOfCall(call: string, permission = permissionOfMethod(call)): CallClass {
   if (HEALTH_CHECKS.has(call)) return 'health';
-  if (CALL_PERMISSIONS[call]?.needs === 'nothing') return 'public';
+  if (permission?.needs === 'nothing') return 'public';
   return OPERATIONS.test(call) ? 'operations' : 'ordinary';
 }
 

@@ -1,192 +1,209 @@
-/** `/api/v1/accounts`: opens, updates and lists accounts, and returns their balances. */
+/** `/api/v1/accounts`: opens, updates, shows and lists accounts. */
+import { z } from 'zod';
 import { type OpenAccountCommand, type UpdateAccountCommand } from '../../../ledger/commands/command-codec';
 import { normaliseName } from '../../../ledger/commands/identifiers';
-import { type LedgerReader } from '../../../ledger/reader';
 import { ResultCode, resultInfo } from '../../../ledger/commands/result-codes';
-import { type AccountSpec, type AccountUpdate, LimitChange } from '../../../proto/ledger-v1';
+import { type Ledger } from '../../../partitions/ledger';
+import { LimitChange } from '../../../proto/ledger-v1';
+import { ACCOUNTS_TO_OPEN, READ_ACCOUNTS, READ_LIST } from '../../../security/permissions/call-permissions';
 import { openAccountCommand, updateAccountCommand } from '../../../service/ledger/account-item';
 import { accountPage, checkPage } from '../../../service/ledger/account-pages';
 import { type CallContext } from '../../../service/call-context';
 import { errorForResult, invalid, notFound } from '../../../service/errors';
 import { singleOutcome, ItemError } from '../../../service/ledger/item-error';
-import { type Limits } from '../../../group/limits';
 import { readableAccount } from '../../../service/ledger/readable';
-import { type AccountState, portOfAccount, readAt, stateOf } from '../../../service/ledger/reads';
+import { type AccountState, portOfAccount, type Read, readAt, stateOf } from '../../../service/ledger/reads';
 import { refuseItem, submitItems } from '../../../service/ledger/submit-items';
-import { accountJson, balanceJson } from '../account-json';
-import {
-  base64Bytes,
-  isNull,
-  type JsonObject,
-  invalidJson,
-  optionalFlag,
-  optionalInteger,
-  optionalText,
-  parseObject,
-  refuseUnknownFields,
-  uint64Text,
-} from '../body';
-import { getPastBalance, getStatement } from './history';
-import { BALANCE_PARAMETERS, parseMoment, STATEMENT_PARAMETERS } from '../history-query';
-import { CONSISTENCY, CONSISTENCY_ONLY, consistencyOf, NO_PARAMETERS, type QueryNames, wholeNumber } from '../query';
-import { ok, type Reply } from '../reply';
-import { endpoint, type HttpRequest, type Methods } from '../router';
+import { ACCOUNT } from '../account-json';
+import * as field from '../fields';
 import { DEFAULT_LEDGER } from '../payment-ledger';
-import { type Backend } from '../../../service/backend';
+import { CONSISTENCY, consistencyOf, optionalText, PAGE, wholeNumber } from '../query';
+import { ok, replayHeaders, type Reply } from '../reply';
+import { failWith, requestBody } from '../request-body';
+import { type HttpRequest, route, type Services } from '../route';
+import { type Json, named, NextPageToken, POSITION } from '../schemas';
 
-const PAGE_PARAMETERS: QueryNames = { once: ['page_size', 'page_token', 'ledger', 'prefix', ...CONSISTENCY] };
-const OPENING_FIELDS = [
-  ...['name', 'ledger', 'min_balance', 'no_min_balance', 'max_balance', 'user_data', 'metadata', 'imported_time'],
+const openingLimit = (bound: string): z.ZodOptional<z.ZodNullable<z.ZodString>> =>
+  field.text().nullish().describe(`${bound}, or null for no limit. The ledger's default if omitted.`);
+
+const AccountRequest = requestBody(
+  'AccountRequest',
+  {
+    name: field.unboundedText().default('').describe('1 to 128 bytes; unique in the cluster.'),
+    ledger: field.unboundedText().default(DEFAULT_LEDGER),
+    min_balance: openingLimit('At most zero'),
+    no_min_balance: field.flag.default(false).describe('The same as `min_balance: null`.'),
+    max_balance: openingLimit('At least zero'),
+    user_data: field.userData,
+    metadata: field.metadata,
+    imported_time: field.wholeNumberAsText.describe('For imports: when it was opened in the source system.'),
+  },
+  {
+    required: ['name'],
+    errorOrder: ['min_balance', 'max_balance'],
+    example: { name: 'Alice', ledger: 'USD', min_balance: '-100.00' },
+  },
+);
+
+const changedLimit = z
+  .string('must be text, such as "-100.00", or null')
+  .nullish()
+  .describe("Decimal text, `default` for the ledger's default, or null for no limit. Unchanged if omitted.");
+
+// Null could mean either closing or reopening.
+const NULL_CLOSED = 'closed must be true or false, not null. Omit it to leave it unchanged.';
+
+const AccountUpdate = requestBody(
+  'AccountUpdate',
+  {
+    closed: field.flag
+      .nullable()
+      .refine(
+        (closed) => closed !== null,
+        failWith((name) => invalid(name, 'JSON_INVALID', NULL_CLOSED)),
+      )
+      .optional()
+      .meta({ type: 'boolean', description: 'true closes the account, false opens it again.' }),
+    min_balance: changedLimit,
+    max_balance: changedLimit,
+  },
+  { errorOrder: ['min_balance', 'max_balance'], example: { closed: true, max_balance: null } },
+);
+
+const Account = named(
+  'Account',
+  z.object({
+    ...ACCOUNT.shape,
+    balance: ACCOUNT.shape.balance
+      .optional()
+      .describe('Left out if a caller without the permission to read the account changes it, or opens it again.'),
+    ...POSITION,
+  }),
+);
+
+export const AccountPage = named(
+  'AccountPage',
+  z.object({ accounts: z.array(z.object(ACCOUNT.shape)), next_page_token: NextPageToken, ...POSITION }),
+);
+
+export const ACCOUNT_ROUTES = [
+  route('POST /api/v1/accounts', {
+    id: 'openAccount',
+    summary: 'Open an account; repeating the request returns the same account',
+    permission: ACCOUNTS_TO_OPEN,
+    body: AccountRequest,
+    responses: {
+      201: ['The account.', Account],
+      409: 'An account with this name exists with different settings.',
+      422: 'There is no such ledger.',
+    },
+    handle(request, services) {
+      const { min_balance: min, max_balance: max, ...rest } = request.body;
+      const spec = {
+        ...rest,
+        no_min_balance: rest.no_min_balance || min === null,
+        ...(typeof min === 'string' && { min_balance: min }),
+        ...(typeof max === 'string' && { max_balance: max }),
+      };
+      const opening = openAccountCommand(spec, services.node.ledger.reader);
+      if (opening instanceof ItemError) throw errorForResult(opening.info, opening.field);
+      const command = max === null ? { ...opening, max: { kind: 'none' } as const } : opening;
+      return writeAccount(services, request, command, command.name);
+    },
+  }),
+  route('PATCH /api/v1/accounts/{name}', {
+    id: 'updateAccount',
+    summary: 'Close or reopen an account, or change its limits; omitted fields stay unchanged',
+    permission: ACCOUNTS_TO_OPEN,
+    body: AccountUpdate,
+    responses: {
+      200: ['The account.', Account],
+      422: 'There is no such account, or its balance is outside the new limits.',
+    },
+    handle(request, services) {
+      const { body, params } = request;
+      const { ledger } = services.node;
+      const [min_change, min_balance] = limitChangeOf(body.min_balance);
+      const [max_change, max_balance] = limitChangeOf(body.max_balance);
+      const closed = typeof body.closed === 'boolean' && { closed: body.closed };
+      const update = { account: params.name, handle: '0', ...closed, min_change, min_balance, max_change, max_balance };
+      const command = updateAccountCommand(update, ledger.reader);
+      if (command instanceof ItemError) return refuseItem(ledger, command, request);
+      return writeAccount(services, request, command, params.name);
+    },
+  }),
+  route('GET /api/v1/accounts', {
+    id: 'listAccounts',
+    summary: 'List accounts in the order in which they were opened',
+    permission: READ_LIST,
+    query: {
+      ...PAGE,
+      ledger: optionalText('Only accounts of this ledger.'),
+      prefix: optionalText('Only names with this prefix. Pages may then be short.'),
+      ...CONSISTENCY,
+    },
+    responses: { 200: ['One page.', AccountPage] },
+    async handle({ query, budget, access }, { node, limits }) {
+      const page = {
+        size: wholeNumber(query, 'page_size'),
+        token: query.get('page_token') ?? '',
+        ledger: query.get('ledger') ?? '',
+        prefix: query.get('prefix') ?? '',
+      };
+      const { from, size } = checkPage(page, limits);
+      const { value, position } = await readAt(node.ledger, consistencyOf(query), budget, (reader) =>
+        accountPage(reader, access, page, from, size),
+      );
+      return ok({ accounts: value.accounts.map(ACCOUNT.json), next_page_token: value.nextToken, ...position });
+    },
+  }),
+  route('GET /api/v1/accounts/{name}', {
+    id: 'getAccount',
+    summary: 'Get an account with its balance',
+    permission: READ_ACCOUNTS,
+    query: CONSISTENCY,
+    responses: { 200: ['The account.', Account], 404: 'There is no such account.' },
+    async handle(request, { node }) {
+      const { value, position } = await readAccount(node.ledger, request);
+      return ok({ ...ACCOUNT.json(value), ...position });
+    },
+  }),
 ];
-const CHANGE_FIELDS = ['closed', 'min_balance', 'max_balance'];
 
-export function accountRoutes(node: Backend, limits: Limits): Record<string, Methods> {
-  return {
-    '/api/v1/accounts': {
-      GET: endpoint(PAGE_PARAMETERS, (request) => listAccounts(node, limits, request)),
-      POST: endpoint(NO_PARAMETERS, (request) => openAccount(node, limits, request)),
-    },
-    '/api/v1/accounts/{name}': {
-      GET: endpoint(CONSISTENCY_ONLY, (request) => getAccount(node, request)),
-      PATCH: endpoint(NO_PARAMETERS, (request) => updateAccount(node, limits, request)),
-    },
-    '/api/v1/accounts/{name}/balance': { GET: endpoint(BALANCE_PARAMETERS, (request) => getBalance(node, request)) },
-    '/api/v1/accounts/{name}/statement': {
-      GET: endpoint(STATEMENT_PARAMETERS, (request) => getStatement(node, limits, request)),
-    },
-  };
-}
-
-async function openAccount(node: Backend, limits: Limits, request: HttpRequest): Promise<Reply> {
-  const body = parseObject(request.body);
-  const opening = openAccountCommand(parseAccountSpec(body), node.ledger.reader);
-  if (opening instanceof ItemError) throw errorForResult(opening.info, opening.field);
-  const command = isNull(body, 'max_balance') ? { ...opening, max: { kind: 'none' } as const } : opening;
-  return writeAccount(node, limits, request, command, command.name);
-}
-
-async function updateAccount(node: Backend, limits: Limits, request: HttpRequest): Promise<Reply> {
-  const command = updateAccountCommand(
-    parseAccountUpdate(parseObject(request.body), request.params['name'] ?? ''),
-    node.ledger.reader,
-  );
-  if (command instanceof ItemError) return refuseItem(node.ledger, command, request);
-  return writeAccount(node, limits, request, command, request.params['name'] ?? '');
+function limitChangeOf(limit: string | null | undefined): readonly [change: number, text: string] {
+  if (limit === undefined) return [LimitChange.KEEP, ''];
+  if (limit === null) return [LimitChange.NONE, ''];
+  return limit === 'default' ? [LimitChange.LEDGER_DEFAULT, ''] : [LimitChange.SET, limit];
 }
 
 /** Opens or updates an account and returns it, with status 201 for an opening and 200 for an update. */
 async function writeAccount(
-  node: Backend,
-  limits: Limits,
+  { node: { ledger }, limits }: Services,
   context: CallContext,
   command: OpenAccountCommand | UpdateAccountCommand,
   name: string,
-): Promise<Reply> {
-  const { outcomes, position } = await submitItems(node.ledger, limits, [command], 'account', context);
+): Promise<Reply<Json<typeof Account>>> {
+  const { outcomes, position } = await submitItems(ledger, limits, [command], 'account', context);
   const outcome = singleOutcome(outcomes);
   if (outcome.result !== ResultCode.OK) throw errorForResult(resultInfo(outcome.result));
   // The leader has applied the write; wait until this node has applied it too.
-  const { value, position: at } = await readAt(
-    node.ledger,
-    { level: 'AT_LEAST', token: position.token },
-    context.budget,
-    (reader) => accountStateByName(reader, name),
-  );
+  const read = await readAt(ledger, { level: 'AT_LEAST', token: position.token }, context.budget, (reader) => {
+    const account = reader.account(normaliseName(name) ?? '');
+    if (!account) throw notFound('ACCOUNT_NOT_FOUND', `There is no account ${JSON.stringify(name)}.`);
+    return stateOf(reader, account);
+  });
   const status = command.kind === 'open_account' ? 201 : 200;
   // Opening an account again or changing it must not show its balance to a caller without the permission to read it.
-  const showsBalance = (status === 201 && !outcome.replayed) || context.access.mayRead(value.account);
-  const json = showsBalance ? accountJson(value) : { ...accountJson(value), balance: undefined };
-  return ok({ ...json, ...at }, status, outcome.replayed ? { 'Idempotency-Replayed': 'true' } : {});
+  const showsBalance = (status === 201 && !outcome.replayed) || context.access.mayRead(read.value.account);
+  const json = { ...ACCOUNT.json(read.value), ...(!showsBalance && { balance: undefined }), ...read.position };
+  return ok(json, status, replayHeaders(outcome.replayed));
 }
 
-function accountStateByName(reader: LedgerReader, name: string): AccountState {
-  const account = reader.account(normaliseName(name) ?? '');
-  if (!account) throw notFound('ACCOUNT_NOT_FOUND', `There is no account ${JSON.stringify(name)}.`);
-  return stateOf(reader, account);
-}
-
-/** Parses an account update. Fields that are absent stay unchanged. */
-function parseAccountUpdate(body: JsonObject, account: string): AccountUpdate {
-  const min = parseLimitChange(body, 'min_balance');
-  const max = parseLimitChange(body, 'max_balance');
-  // null could mean either closing or reopening, so refuse it.
-  if (isNull(body, 'closed'))
-    throw invalid('closed', 'JSON_INVALID', 'closed must be true or false, not null. Omit it to leave it unchanged.');
-  const closed = Object.hasOwn(body, 'closed') ? { closed: optionalFlag(body, 'closed') } : {};
-  refuseUnknownFields(body, CHANGE_FIELDS);
-  return {
-    account,
-    handle: '0',
-    ...closed,
-    min_change: min.change,
-    min_balance: min.text,
-    max_change: max.change,
-    max_balance: max.text,
-  };
-}
-
-/** Parses a limit: decimal text, `default` for the ledger's default, or null for no limit. */
-function parseLimitChange(body: JsonObject, field: string): { readonly change: number; readonly text: string } {
-  if (!Object.hasOwn(body, field)) return { change: LimitChange.KEEP, text: '' };
-  const value = body[field];
-  if (value === null) return { change: LimitChange.NONE, text: '' };
-  if (typeof value !== 'string') throw invalidJson(`${field} must be text, such as "-100.00", or null`);
-  return value === 'default'
-    ? { change: LimitChange.LEDGER_DEFAULT, text: '' }
-    : { change: LimitChange.SET, text: value };
-}
-
-/** Parses a new account. A null limit means no limit, as in responses; an absent one means the ledger's default. */
-function parseAccountSpec(body: JsonObject): AccountSpec {
-  const min = optionalText(body, 'min_balance');
-  const max = optionalText(body, 'max_balance');
-  const spec = {
-    name: optionalText(body, 'name') ?? '',
-    ledger: optionalText(body, 'ledger') ?? DEFAULT_LEDGER,
-    ...(min === undefined ? {} : { min_balance: min }),
-    no_min_balance: optionalFlag(body, 'no_min_balance') || isNull(body, 'min_balance'),
-    ...(max === undefined ? {} : { max_balance: max }),
-    user_data: uint64Text(body, 'user_data'),
-    metadata: base64Bytes(body, 'metadata'),
-    imported_time: String(optionalInteger(body, 'imported_time') ?? 0),
-  };
-  refuseUnknownFields(body, OPENING_FIELDS);
-  return spec;
-}
-
-async function listAccounts(node: Backend, limits: Limits, request: HttpRequest): Promise<Reply> {
-  const { query, budget } = request;
-  const page = {
-    size: wholeNumber(query, 'page_size'),
-    token: query.get('page_token') ?? '',
-    ledger: query.get('ledger') ?? '',
-    prefix: query.get('prefix') ?? '',
-  };
-  const { from, size } = checkPage(page, limits);
-  const { value, position } = await readAt(node.ledger, consistencyOf(query), budget, (reader) =>
-    accountPage(reader, request.access, page, from, size),
-  );
-  return ok({ accounts: value.accounts.map(accountJson), next_page_token: value.nextToken, ...position });
-}
-
-async function getAccount(node: Backend, request: HttpRequest): Promise<Reply> {
-  const { value, position } = await readAccount(node, request);
-  return ok({ ...accountJson(value), ...position });
-}
-
-async function getBalance(node: Backend, request: HttpRequest): Promise<Reply> {
-  const at = parseMoment(request.query);
-  if (at !== undefined) return getPastBalance(node, request, at);
-  const { value, position } = await readAccount(node, request);
-  const { posted, available } = balanceJson(value);
-  const { account } = value;
-  const { offset, token } = position;
-  return ok({ account: account.name, ledger: account.ledger.code, posted, available, offset, token });
-}
-
-function readAccount(node: Backend, request: HttpRequest): ReturnType<typeof readAt<AccountState>> {
-  const name = request.params['name'] ?? '';
-  return readAt(portOfAccount(node.ledger, name), consistencyOf(request.query), request.budget, (reader) =>
-    readableAccount(reader, request.access, name, 'name'),
+export function readAccount(
+  ledger: Ledger,
+  { params: { name }, query, budget, access }: HttpRequest<unknown, { name: string }>,
+): Promise<Read<AccountState>> {
+  return readAt(portOfAccount(ledger, name), consistencyOf(query), budget, (reader) =>
+    readableAccount(reader, access, name, 'name'),
   );
 }

@@ -1,42 +1,103 @@
-/** `/api/v1/balances`: the balances of several accounts at one point in the log. */
+/** Current and past balances. */
+import { z } from 'zod';
+import { formatMinor } from '../../../ledger/commands/amounts';
 import { normaliseName } from '../../../ledger/commands/identifiers';
+import { READ_ACCOUNTS } from '../../../security/permissions/call-permissions';
 import { errorForResult, invalid, refusalInfo } from '../../../service/errors';
 import { type Limits } from '../../../group/limits';
 import { findReadableAccount } from '../../../service/ledger/readable';
 import { readAt } from '../../../service/ledger/reads';
-import { namedBalanceJson } from '../account-json';
+import { BALANCE, formatLimit, namedBalanceJson } from '../account-json';
+import { MOMENT, parseMoment } from '../history-query';
 import { CONSISTENCY, consistencyOf } from '../query';
-import { ok, type Reply } from '../reply';
-import { endpoint, type HttpRequest, type Methods } from '../router';
-import { type Backend } from '../../../service/backend';
+import { ok } from '../reply';
+import { route } from '../route';
+import { Decimal, Limit, named, POSITION, Text } from '../schemas';
+import { readAccount } from './accounts';
+import { getPastBalance, PAST_BALANCE } from './history';
 
-export function balanceRoutes(node: Backend, limits: Limits): Record<string, Methods> {
-  const parameters = { once: CONSISTENCY, lists: ['account'] };
-  return { '/api/v1/balances': { GET: endpoint(parameters, (request) => getBalances(node, limits, request)) } };
+const AMOUNTS = [
+  'posted',
+  'available',
+  'debits_posted',
+  'credits_posted',
+  'debits_pending',
+  'credits_pending',
+] as const;
+
+function eachAmount<T>(value: T): Record<(typeof AMOUNTS)[number], T> {
+  return Object.fromEntries(AMOUNTS.map((name) => [name, value])) as Record<(typeof AMOUNTS)[number], T>;
 }
 
-async function getBalances(node: Backend, limits: Limits, { access, query, budget }: HttpRequest): Promise<Reply> {
-  const names = parseAccountNames(query, limits);
-  const { value, position } = await readAt(node.ledger, consistencyOf(query), budget, (reader) =>
-    names.map((name) => {
-      const state = findReadableAccount(reader, access, name);
-      return state === undefined ? { account: name, ...NO_BALANCE } : namedBalanceJson(state);
-    }),
-  );
-  return ok({ balances: value, ...position });
-}
+const NO_BALANCE = { ledger: null, ...eachAmount(null), version: 0 };
 
-/** Placeholder for an account that does not exist. */
-const NO_BALANCE = {
-  ledger: null,
-  posted: null,
-  available: null,
-  debits_posted: null,
-  credits_posted: null,
-  debits_pending: null,
-  credits_pending: null,
-  version: 0,
-};
+const Balances = named(
+  'Balances',
+  z.object({
+    balances: z
+      .array(z.object({ account: Text, ledger: Text.nullable(), ...BALANCE.shape, ...eachAmount(Text.nullable()) }))
+      .describe('In the order of the request. The ledger and amounts are null for an account that does not exist.'),
+    ...POSITION,
+  }),
+);
+
+const Balance = named(
+  'Balance',
+  z
+    .object(PAST_BALANCE.shape)
+    .partial()
+    .extend({ account: Text, ledger: Text, posted: Decimal, available: Limit, ...POSITION }),
+);
+
+export const BALANCE_ROUTES = [
+  route('GET /api/v1/accounts/{name}/balance', {
+    id: 'getBalance',
+    summary: 'Get the balance of an account',
+    permission: READ_ACCOUNTS,
+    query: { ...MOMENT, ...CONSISTENCY },
+    responses: {
+      200: ['The balance. Only a past balance includes the totals.', Balance],
+      400: 'The point in time is invalid or has not been reached.',
+      404: 'There is no such account.',
+    },
+    async handle(request, { node }) {
+      const at = parseMoment(request.query);
+      if (at !== undefined) return ok(await getPastBalance(node.ledger, request, at));
+      const { value, position } = await readAccount(node.ledger, request);
+      const { name, ledger } = value.account;
+      const posted = formatMinor(value.balance.posted, ledger.scale);
+      const available = formatLimit(value.balance.available, ledger);
+      return ok({
+        account: name,
+        ledger: ledger.code,
+        posted,
+        available,
+        offset: position.offset,
+        token: position.token,
+      });
+    },
+  }),
+  route('GET /api/v1/balances', {
+    id: 'getBalances',
+    summary: 'Get the balances of several accounts at the same point in the log',
+    permission: READ_ACCOUNTS,
+    query: {
+      account: z.array(Text).meta({ description: 'The names; at most 1,000.', examples: [['Alice']] }),
+      ...CONSISTENCY,
+    },
+    responses: { 200: ['The balances.', Balances] },
+    async handle({ access, query, budget }, { node, limits }) {
+      const names = parseAccountNames(query, limits);
+      const { value, position } = await readAt(node.ledger, consistencyOf(query), budget, (reader) =>
+        names.map((name) => {
+          const state = findReadableAccount(reader, access, name);
+          return state === undefined ? { account: name, ...NO_BALANCE } : namedBalanceJson(state);
+        }),
+      );
+      return ok({ balances: value, ...position });
+    },
+  }),
+];
 
 function parseAccountNames(query: URLSearchParams, limits: Limits): string[] {
   const requested = query.getAll('account');

@@ -1,93 +1,136 @@
 /** `/api/v1/cluster` and `/api/v1/access`: cluster status, cluster operations, and the caller's permissions. */
-import { type WriteTimes } from '../../../group/write-times';
-import { type Access } from '../../../security/access';
+import { z } from 'zod';
+import { type GroupStatusView, type MemberView } from '../../../group/node-port';
+import { CREDENTIALS, everything } from '../../../security/permissions/call-permissions';
 import { accountObject, ACTIONS } from '../../../security/permissions/objects';
 import { changeLeader, snapshotNow } from '../../../service/cluster/cluster-changes';
-import { optionalText, parseObject, refuseUnknownFields } from '../body';
-import { NO_PARAMETERS } from '../query';
+import * as field from '../fields';
+import { optionalText } from '../query';
 import { ok } from '../reply';
-import { endpoint, type Methods } from '../router';
-import { type Backend } from '../../../service/backend';
+import { requestBody } from '../request-body';
+import { route } from '../route';
+import { Integer, Microseconds, named, Text, view } from '../schemas';
 
-const PAYMENT_PARAMETERS = { once: ['ledger', 'from', 'to'] } as const;
+const MEMBER = view<MemberView>()({
+  name: [Text, (member) => member.name],
+  node_id: [Text, (member) => member.nodeId],
+  rpc_addr: [Text, (member) => member.rpcAddr],
+  gossip_addr: [Text, (member) => member.gossipAddr],
+  page_url: [Text.nullable().describe('URL of its console; null if unknown.'), (member) => member.pageUrl ?? null],
+  suffrage: [z.enum(['voter', 'learner', 'none']), (member) => member.suffrage],
+  liveness: [z.enum(['alive', 'suspect', 'failed', 'left', 'unknown']), (member) => member.liveness],
+  is_leader: [z.boolean(), (member) => member.isLeader],
+});
 
-export function clusterRoutes(node: Backend): Record<string, Methods> {
-  return {
-    '/api/v1/cluster': { GET: endpoint(NO_PARAMETERS, () => ok(clusterJson(node))) },
-    '/api/v1/cluster/leader': {
-      POST: endpoint(NO_PARAMETERS, async ({ body, budget }) => {
-        const input = parseObject(body);
-        const name = optionalText(input, 'node') ?? '';
-        refuseUnknownFields(input, ['node']);
-        return ok({ leader: await changeLeader(node.cluster, name, budget) });
-      }),
+const NewestSnapshot = z
+  .object({ bytes: Integer, time: Microseconds })
+  .describe('Size of the newest snapshot, and the time of the last entry in it.');
+
+const GROUP = view<GroupStatusView>()({
+  group: [Integer, (group) => group.group],
+  role: [Text, (group) => group.role],
+  term: [Integer, (group) => group.term],
+  leader: [Text.nullable(), ({ leader }) => (leader === '' ? null : leader)],
+  first_index: [Integer, (group) => group.firstIndex],
+  last_index: [Integer, (group) => group.lastIndex],
+  commit_index: [Integer, (group) => group.commitIndex],
+  applied_index: [Integer, (group) => group.appliedIndex],
+  snapshot_index: [Integer, (group) => group.snapshotIndex],
+  snapshot: [NewestSnapshot.nullable(), (group) => group.snapshot ?? null],
+  next_offset: [Integer, (group) => group.nextOffset],
+  rules_version: [Integer, (group) => group.rulesVersion],
+  rules_known: [Integer, (group) => group.rulesKnown],
+});
+
+const Seconds = z.number().meta({ type: ['number', 'integer'] as never });
+const WriteSeconds = z
+  .object({ bounds: z.array(Seconds), counts: z.array(Integer), sum: Seconds })
+  .describe('Latency histogram of requests with transfers. Counts are per bucket; the last is above all bounds.');
+
+export const Cluster = named(
+  'Cluster',
+  z.object({
+    cluster_id: Text,
+    node: z.object({ name: Text, id: Text, version: Text, public_key: Text.nullable() }),
+    leader: Text.nullable(),
+    members: z.array(z.object(MEMBER.shape)),
+    groups: z.array(z.object(GROUP.shape)),
+    projection: z.object({ state: Text, lag_records: Integer }),
+    write_seconds: WriteSeconds.optional(),
+    disk: z.object({ full: z.boolean(), free_bytes: Integer }).optional(),
+  }),
+);
+
+export const Access = named(
+  'Access',
+  z.object({
+    subject: Text.describe('Identity of the caller; empty without credentials.'),
+    everywhere: z.array(z.enum(ACTIONS)).describe('The actions that the caller may perform on all objects.'),
+    transfer: z.boolean().optional().describe('Whether the caller may make the payment that the parameters describe.'),
+  }),
+);
+
+const NewLeader = field.text().default('').describe('Name of the new leader. If omitted, the leader chooses one.');
+const Snapshot = named('Snapshot', z.object({ index: Integer.describe('Index of the last entry in the snapshot.') }));
+
+export const CLUSTER_ROUTES = [
+  route('GET /api/v1/cluster', {
+    id: 'getCluster',
+    summary: 'Get the members and the state of the cluster',
+    permission: CREDENTIALS,
+    responses: { 200: ['The cluster as this node sees it.', Cluster] },
+    handle(_, { node: { cluster, ledger } }) {
+      const { clusterId, nodeName, nodeId, version, publicKey } = cluster.info;
+      const { groups, projection, projectionLagRecords, disk } = cluster.status({ allGroups: true });
+      const times = ledger.writeTimes;
+      return ok({
+        cluster_id: clusterId,
+        node: { name: nodeName, id: nodeId, version, public_key: publicKey?.toString('base64') ?? null },
+        leader: cluster.leaderName() ?? null,
+        members: cluster.members().map(MEMBER.json),
+        groups: groups.map(GROUP.json),
+        projection: { state: projection, lag_records: projectionLagRecords },
+        write_seconds: times && { bounds: times.bounds, counts: [...times.counts], sum: times.sum },
+        disk: disk && { full: disk.full, free_bytes: disk.freeBytes },
+      });
     },
-    '/api/v1/cluster/snapshots': {
-      POST: endpoint(NO_PARAMETERS, async ({ body, budget }) => {
-        refuseUnknownFields(parseObject(body), []);
-        // No timeout here: a snapshot of a large state outlasts the usual one, and the caller can always disconnect.
-        return ok({ index: await snapshotNow(node.cluster, { ...budget, timeoutMs: Infinity }) }, 201);
-      }),
+  }),
+  route('POST /api/v1/cluster/leader', {
+    id: 'transferLeadership',
+    summary: 'Transfer leadership to another node',
+    permission: everything('admin'),
+    body: requestBody('LeaderRequest', { node: NewLeader }, { example: { node: 'node-2' } }),
+    responses: { 200: ['The new leader.', named('Leader', z.object({ leader: Text }))], 422: 'That node cannot lead.' },
+    handle: async ({ body, budget }, { node }) => ok({ leader: await changeLeader(node.cluster, body.node, budget) }),
+  }),
+  route('POST /api/v1/cluster/snapshots', {
+    id: 'takeSnapshot',
+    summary: 'Take a snapshot on this node now',
+    permission: everything('admin'),
+    body: requestBody('SnapshotRequest', {}, { example: {} }),
+    responses: { 201: ['The newest snapshot.', Snapshot] },
+    // No timeout here: a snapshot of a large state outlasts the usual one, and the caller can always disconnect.
+    handle: async ({ budget }, { node }) =>
+      ok({ index: await snapshotNow(node.cluster, { ...budget, timeoutMs: Infinity }) }, 201),
+  }),
+  route('GET /api/v1/access', {
+    id: 'getAccess',
+    summary: 'Get the identity and the global permissions of the caller',
+    permission: CREDENTIALS,
+    query: {
+      ledger: optionalText('With `from` and `to`: also check whether the caller may make a payment in this ledger.'),
+      from: optionalText('The paying account of the payment to check.'),
+      to: optionalText('The receiving account of the payment to check.'),
     },
-    '/api/v1/access': { GET: endpoint(PAYMENT_PARAMETERS, ({ access, query }) => ok(accessJson(access, query))) },
-  };
-}
-
-/**
- * Permissions on individual objects are omitted, because there may be very many. Instead, a caller can ask whether it
- * may make one specific payment.
- */
-function accessJson({ caller, grants }: Access, query: URLSearchParams): object {
-  const [ledger, from, to] = PAYMENT_PARAMETERS.once.map((name) => query.get(name) ?? '') as [string, string, string];
-  const input = ledger !== '' && from !== '' && to !== '';
-  const mayPay = (): boolean =>
-    grants.allows('transfer', accountObject('debit', ledger, from)) &&
-    grants.allows('transfer', accountObject('credit', ledger, to));
-  return {
-    subject: caller.subject,
-    everywhere: ACTIONS.filter((action) => grants.allowsAll(action)),
-    ...(input && { transfer: mayPay() }),
-  };
-}
-
-function clusterJson(node: Backend): object {
-  const { clusterId, nodeName, nodeId, version, publicKey } = node.cluster.info;
-  const { groups, projection, projectionLagRecords, disk } = node.cluster.status({ allGroups: true });
-  return {
-    cluster_id: clusterId,
-    node: { name: nodeName, id: nodeId, version, public_key: publicKey?.toString('base64') ?? null },
-    leader: node.cluster.leaderName() ?? null,
-    members: node.cluster.members().map((member) => ({
-      name: member.name,
-      node_id: member.nodeId,
-      rpc_addr: member.rpcAddr,
-      gossip_addr: member.gossipAddr,
-      page_url: member.pageUrl ?? null,
-      suffrage: member.suffrage,
-      liveness: member.liveness,
-      is_leader: member.isLeader,
-    })),
-    groups: groups.map((group) => ({
-      group: group.group,
-      role: group.role,
-      term: group.term,
-      leader: group.leader === '' ? null : group.leader,
-      first_index: group.firstIndex,
-      last_index: group.lastIndex,
-      commit_index: group.commitIndex,
-      applied_index: group.appliedIndex,
-      snapshot_index: group.snapshotIndex,
-      snapshot: group.snapshot ?? null,
-      next_offset: group.nextOffset,
-      rules_version: group.rulesVersion,
-      rules_known: group.rulesKnown,
-    })),
-    projection: { state: projection, lag_records: projectionLagRecords },
-    ...(node.ledger.writeTimes && { write_seconds: timesJson(node.ledger.writeTimes) }),
-    ...(disk && { disk: { full: disk.full, free_bytes: disk.freeBytes } }),
-  };
-}
-
-function timesJson({ bounds, counts, sum }: WriteTimes): object {
-  return { bounds, counts: [...counts], sum };
-}
+    responses: { 200: ['Permissions on individual objects are omitted, because there may be very many.', Access] },
+    handle({ access: { caller, grants }, query }) {
+      const [ledger, from, to] = [query.get('ledger'), query.get('from'), query.get('to')];
+      const everywhere = ACTIONS.filter((action) => grants.allowsAll(action));
+      if (!ledger || !from || !to) return ok({ subject: caller.subject, everywhere });
+      const transfer =
+        grants.allows('transfer', accountObject('debit', ledger, from)) &&
+        grants.allows('transfer', accountObject('credit', ledger, to));
+      return ok({ subject: caller.subject, everywhere, transfer });
+    },
+  }),
+];

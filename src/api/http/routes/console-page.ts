@@ -1,11 +1,10 @@
 /** `/`: serves the web console, which `npm run build` builds from src/console. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { extname, join } from 'node:path';
+import { NOTHING } from '../../../security/permissions/call-permissions';
 import { notFound } from '../../../service/errors';
-import { type ConsoleCors } from '../console-cors';
-import { NO_PARAMETERS } from '../query';
 import { text } from '../reply';
-import { endpoint, type Methods } from '../router';
+import { route } from '../route';
 
 /** The path is the same from src/api/http and dist/api/http. */
 const FOLDER = join(__dirname, '..', '..', '..', '..', 'dist', 'console');
@@ -39,28 +38,47 @@ const REACH_POLICY = "default-src 'none'; base-uri 'none'; form-action 'none'; f
 /** Assets can be cached indefinitely, because their names change with their content. */
 const ASSET_HEADERS = { 'Cache-Control': 'public, max-age=31536000, immutable' };
 
-/** The files are read once. They never change while a node runs. */
-export function consoleRoutes(cors: Pick<ConsoleCors, 'urls'>): Record<string, Methods> {
-  const contentOf = (...path: string[]): string => readFileSync(join(FOLDER, ...path), 'utf8');
-  const page = contentOf('index.html');
-  const assets = new Map(readdirSync(join(FOLDER, 'assets')).map((name) => [name, contentOf('assets', name)]));
-  return {
-    '/': { GET: endpoint(NO_PARAMETERS, () => text(page, contentTypeOf('.html'), pageHeaders(POLICY, cors.urls()))) },
-    '/reach': {
-      GET: endpoint(NO_PARAMETERS, () =>
-        text(REACH_PAGE, contentTypeOf('.html'), pageHeaders(REACH_POLICY, cors.urls())),
-      ),
-    },
-    '/assets/{file}': {
-      GET: endpoint(NO_PARAMETERS, ({ params }) => {
-        const name = params['file'] ?? '';
-        const content = assets.get(name);
-        if (content === undefined) throw notFound('NOT_FOUND', 'There is no such file; reload the page.');
-        return text(content, contentTypeOf(extname(name)), ASSET_HEADERS);
-      }),
-    },
-  };
+interface ConsoleFiles {
+  readonly page: string;
+  readonly assets: ReadonlyMap<string, string>;
 }
+
+let files: ConsoleFiles | undefined;
+
+/** The page and its assets are read together and once, so that they match even if the package is replaced. */
+function consoleFiles(): ConsoleFiles {
+  const contentOf = (...path: string[]): string => readFileSync(join(FOLDER, ...path), 'utf8');
+  return (files ??= {
+    page: contentOf('index.html'),
+    assets: new Map(readdirSync(join(FOLDER, 'assets')).map((name) => [name, contentOf('assets', name)])),
+  });
+}
+
+/** The files are the same on every cluster, so they need no credentials. The page fetches its data with other calls. */
+export const CONSOLE_ROUTES = [
+  route('GET /', {
+    summary: 'Get the console',
+    permission: NOTHING,
+    responses: {},
+    handle: (_, { cors }) => text(consoleFiles().page, contentTypeOf('.html'), pageHeaders(POLICY, cors.urls())),
+  }),
+  route('GET /reach', {
+    summary: 'Get the frame through which the console calls other nodes',
+    permission: NOTHING,
+    responses: {},
+    handle: (_, { cors }) => text(REACH_PAGE, contentTypeOf('.html'), pageHeaders(REACH_POLICY, cors.urls())),
+  }),
+  route('GET /assets/{file}', {
+    summary: 'Get a script or a style sheet of the console',
+    permission: NOTHING,
+    responses: {},
+    handle({ params: { file } }) {
+      const content = consoleFiles().assets.get(file);
+      if (content === undefined) throw notFound('NOT_FOUND', 'There is no such file; reload the page.');
+      return text(content, contentTypeOf(extname(file)), ASSET_HEADERS);
+    },
+  }),
+];
 
 function pageHeaders(basePolicy: string, nodes: readonly string[]): Readonly<Record<string, string>> {
   const policy = `${basePolicy}; connect-src ${["'self'", ...nodes].join(' ')}`;

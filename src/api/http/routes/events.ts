@@ -1,4 +1,5 @@
 /** Balances and records as server-sent events, which a browser's EventSource resumes by itself. */
+import { on, READ_ACCOUNTS } from '../../../security/permissions/call-permissions';
 import { invalid } from '../../../service/errors';
 import { watchBalances, watchedNames, type BalanceChanges } from '../../../service/follow/balance-watch';
 import { recordFeed } from '../../../service/follow/record-feed';
@@ -10,42 +11,58 @@ import { type Consistency, type GroupPort } from '../../../group/node-port';
 import { type Partitions } from '../../../service/streams/partitions';
 import { readableAccount } from '../../../service/ledger/readable';
 import { atLeast, portOfAccount, readAt } from '../../../service/ledger/reads';
-import { balanceJson } from '../account-json';
 import { type EventReply, type EventStream } from '../event-stream';
-import { CONSISTENCY_ONLY, consistencyOf, type QueryNames, wholeNumber } from '../query';
 import { recordJson } from '../record-json';
-import { endpoint, type HttpRequest, type Methods } from '../router';
 import { type Backend } from '../../../service/backend';
+import { namedBalanceJson } from '../account-json';
+import { CONSISTENCY, consistencyOf, optionalList, optionalText, PARTITION, wholeNumber } from '../query';
+import { type HttpRequest, route } from '../route';
+import { Integer } from '../schemas';
 
-const RECORD_PARAMETERS: QueryNames = {
-  once: ['from', 'stream', 'partition'],
-  lists: ['type', 'command', 'ledger', 'account', 'handle', 'result'],
-};
+export const EVENT_ROUTES = [
+  route('GET /api/v1/accounts/{name}/events', {
+    id: 'watchBalance',
+    summary: 'Stream the current balance of an account and its changes as server-sent events',
+    permission: READ_ACCOUNTS,
+    query: CONSISTENCY,
+    responses: {
+      200: ['`balance` events, each with the balance, its offset and a consistency token.', 'text/event-stream'],
+      404: 'There is no such account.',
+    },
+    handle: (request, { node, limits }) => balanceEvents(node, limits, request),
+  }),
+  route('GET /api/v1/records/events', {
+    id: 'followRecords',
+    summary: 'Stream the records of the log from an offset as server-sent events',
+    permission: on('the stream', 'consume'),
+    query: {
+      from: Integer.optional().describe('The first offset. If omitted, only new records are sent.'),
+      stream: optionalText("The stream to read; the ledger's log if omitted."),
+      ...PARTITION,
+      type: optionalList('Only these types of record: 0 for values, 1 for ledger records.'),
+      command: optionalList('Only these commands, such as `transfer`.'),
+      ledger: optionalList('Only records of these ledgers.'),
+      account: optionalList('Only records that concern these accounts.'),
+      handle: optionalList('Only records that concern the accounts with these handles.'),
+      result: optionalList('Only records with these results, such as `ok`.'),
+    },
+    responses: {
+      200: ['`record` events, each with a command and its outcome.', 'text/event-stream'],
+      400: 'The request is invalid, or the offset is no longer retained.',
+    },
+    handle: (request, { partitions, limits }) => recordEvents(partitions, limits, request),
+  }),
+];
 
-export function eventRoutes(node: Backend, limits: Limits, partitions: Partitions): Record<string, Methods> {
-  const streamingEndpoint = (
-    parameters: QueryNames,
-    handler: (request: HttpRequest) => Promise<EventReply>,
-  ): Methods => ({
-    GET: endpoint(parameters, (request) => {
-      request.lease.becomeStream();
-      return handler(request);
-    }),
-  });
-  return {
-    '/api/v1/accounts/{name}/events': streamingEndpoint(CONSISTENCY_ONLY, (request) =>
-      balanceEvents(node, limits, request),
-    ),
-    '/api/v1/records/events': streamingEndpoint(RECORD_PARAMETERS, (request) =>
-      recordEvents(partitions, limits, request),
-    ),
-  };
-}
-
-async function balanceEvents(node: Backend, limits: Limits, request: HttpRequest): Promise<EventReply> {
+async function balanceEvents(
+  node: Backend,
+  limits: Limits,
+  request: HttpRequest<unknown, { name: string }>,
+): Promise<EventReply> {
+  request.lease.becomeStream();
   const { access, query, params, lastEventId, budget } = request;
   const consistency: Consistency = lastEventId === undefined ? consistencyOf(query) : atLeast(lastEventId);
-  const names = watchedNames([params['name'] ?? ''], limits);
+  const names = watchedNames([params.name], limits);
   // Refuse before the stream begins, while an HTTP status can still be sent.
   const { position } = await readAt(portOfAccount(node.ledger, names[0]!), consistency, budget, (reader) =>
     readableAccount(reader, access, names[0]!, 'name'),
@@ -68,15 +85,11 @@ function balanceEvent({ balances, position }: BalanceChanges): Parameters<EventS
   const { token: id, offset } = position;
   const state = balances[0]?.state;
   if (state === undefined) return { id };
-  const { name, ledger } = state.account;
-  return {
-    id,
-    event: 'balance',
-    data: { account: name, ledger: ledger.code, ...balanceJson(state), offset, token: id },
-  };
+  return { id, event: 'balance', data: { ...namedBalanceJson(state), offset, token: id } };
 }
 
 async function recordEvents(partitions: Partitions, limits: Limits, request: HttpRequest): Promise<EventReply> {
+  request.lease.becomeStream();
   const { access, query, lastEventId, budget } = request;
   const name = query.get('stream') ?? '';
   access.authorize('consume', streamObject(name));

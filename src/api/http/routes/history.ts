@@ -1,4 +1,5 @@
 /** Historical balances, statements and lists of transfers (docs/history.md). */
+import { z } from 'zod';
 import {
   type PastBalanceQuery,
   type HistoryPoint,
@@ -8,6 +9,8 @@ import {
 } from '../../../ledger/history';
 import { csvBalance, csvEntry, csvHeader } from '../../../service/history/statement-csv';
 import { type Limits } from '../../../group/limits';
+import { type Ledger } from '../../../partitions/ledger';
+import { READ_ACCOUNTS, READ_LIST } from '../../../security/permissions/call-permissions';
 import { invalid } from '../../../service/errors';
 import { accountNotYetOpen } from '../../../service/history/history-balance';
 import { checkTransferQuery } from '../../../service/history/history-queries';
@@ -15,21 +18,123 @@ import { readHistory } from '../../../service/history/history-reads';
 import { transferViewOf } from '../../../service/history/history-views';
 import { readableAccount } from '../../../service/ledger/readable';
 import { type AccountState, type ReadPosition } from '../../../service/ledger/reads';
-import { parseListRequest, parseNewestFirst, refuseTimesAsOffsets } from '../history-query';
 import { consistencyOf } from '../query';
 import { ok, type Reply, text } from '../reply';
-import { type HttpRequest } from '../router';
-import { viewJson } from '../transfer-json';
 import { type Backend } from '../../../service/backend';
+import { parseListRequest, parseNewestFirst, RANGE, refuseTimesAsOffsets, TRANSFER_FILTERS } from '../history-query';
+import { type HttpRequest, route, type Services } from '../route';
+import {
+  Decimal,
+  Integer,
+  type Json,
+  Limit,
+  Microseconds,
+  named,
+  NextPageToken,
+  POSITION,
+  Text,
+  UserData,
+  view,
+} from '../schemas';
+import { STORED_TRANSFER } from '../transfer-json';
 
 /** Row limit of a CSV response, which is built in memory on the main thread. */
 const MAX_CSV_ROWS = 10_000;
 
-export async function getPastBalance(node: Backend, request: HttpRequest, at: HistoryPoint): Promise<Reply> {
-  const name = request.params['name'] ?? '';
+const PendingTotal = Text.nullable().describe('Decimal text; null with `by=effective`.');
+
+export const PAST_BALANCE = view<PastBalance>()({
+  posted: [Decimal, (balance) => balance.posted],
+  available: [Limit, (balance) => balance.available],
+  debits_posted: [Decimal, (balance) => balance.debitsPosted],
+  credits_posted: [Decimal, (balance) => balance.creditsPosted],
+  debits_pending: [PendingTotal, (balance) => balance.debitsPending],
+  credits_pending: [PendingTotal, (balance) => balance.creditsPending],
+});
+
+/** What a transfer means for one of its accounts. Every transfer in the list of an account has an entry. */
+const ENTRY = view<PastTransfer>()({
+  side: [z.enum(['debit', 'credit']), ({ entry }) => entry!.side],
+  other_account: [Text, counterpartyOf],
+  change: [Decimal.describe('Change of the posted balance.'), ({ entry }) => entry!.change],
+  pending_change: [Decimal.describe('Change of the pending amount on that side.'), ({ entry }) => entry!.pendingChange],
+  balance: [
+    Text.nullable().describe('Posted balance after this entry; null if filters omit entries.'),
+    ({ entry }) => entry?.balance ?? null,
+  ],
+});
+
+const STATEMENT_LINE = view<PastTransfer>()({
+  offset: [Integer, (past) => past.offset],
+  timestamp: [Microseconds, (past) => past.timestamp],
+  effective_time: [Microseconds, (past) => past.effectiveTime ?? past.timestamp],
+  request_id: [Text.nullable().describe('Null for the expiry of a hold.'), ({ id }) => (id === '' ? null : id)],
+  kind: [Text, (past) => past.kind],
+  code: [Integer, (past) => past.code],
+  user_data: [UserData, (past) => past.userData],
+});
+
+const RangeBalance = named('PastBalance', z.object(PAST_BALANCE.shape)).optional();
+const PAGE_FIELDS = { opening: RangeBalance, closing: RangeBalance, next_page_token: NextPageToken, ...POSITION };
+const Entries = z.array(z.object({ ...STATEMENT_LINE.shape, ...ENTRY.shape }));
+export const Statement = named(
+  'Statement',
+  z.object({ account: Text, ledger: Text, entries: Entries, ...PAGE_FIELDS }),
+);
+const ListedTransfer = z.object({ ...STORED_TRANSFER.shape, entry: z.object(ENTRY.shape).optional() });
+
+const ERRORS = {
+  400: 'A parameter is invalid, or refers to a point that the log has not reached.',
+  404: 'There is no such account.',
+};
+
+export const HISTORY_ROUTES = [
+  route('GET /api/v1/transfers', {
+    id: 'listTransfers',
+    summary: 'List the transfers that match the filters; new transfers do not affect the pages',
+    permission: READ_LIST,
+    query: { ...RANGE, ...TRANSFER_FILTERS },
+    responses: {
+      200: ['One page.', named('TransferPage', z.object({ transfers: z.array(ListedTransfer), ...PAGE_FIELDS }))],
+      ...ERRORS,
+    },
+    async handle(request, { node, limits }) {
+      const page = await readPage(node, limits, request);
+      const transfers = page.answer.transfers.map((past) => ({
+        ...STORED_TRANSFER.json(transferViewOf(past, node.ledger.reader)),
+        entry: past.entry && ENTRY.json(past),
+      }));
+      return ok({ transfers, ...pageJson(page) });
+    },
+  }),
+  route('GET /api/v1/accounts/{name}/statement', {
+    id: 'getStatement',
+    summary: 'Get the entries of an account with opening, running and closing balances',
+    permission: READ_ACCOUNTS,
+    query: {
+      ...RANGE,
+      format: z
+        .enum(['json', 'csv'])
+        .default('json')
+        .describe('With csv, `Ledger-Next-Page-Token`, `Ledger-Offset` and `Ledger-Token` are headers.'),
+    },
+    responses: { 200: ['One page.', Statement, 'text/csv'], ...ERRORS },
+    handle: getStatement,
+  }),
+];
+
+type AccountRequest = HttpRequest<unknown, { name: string }>;
+type AccountNames = Readonly<Record<'account' | 'ledger', string>>;
+
+export async function getPastBalance(
+  ledger: Ledger,
+  request: AccountRequest,
+  at: HistoryPoint,
+): Promise<AccountNames & ReturnType<typeof PAST_BALANCE.json> & ReadPosition> {
+  const { name } = request.params;
   let account: AccountState | undefined;
   const { answer, positionAt } = await readHistory(
-    node.ledger,
+    ledger,
     consistencyOf(request.query),
     request,
     (reader): PastBalanceQuery => {
@@ -39,7 +144,7 @@ export async function getPastBalance(node: Backend, request: HttpRequest, at: Hi
   );
   const { asOf, offset, balance } = answer;
   if (!account || !balance) throw accountNotYetOpen(name, offset);
-  return ok({ ...namesOf(account), ...balanceJson(balance), ...positionAt(asOf.index, offset) });
+  return { ...namesOf(account), ...PAST_BALANCE.json(balance), ...positionAt(asOf.index, offset) };
 }
 
 interface TransferPage {
@@ -84,16 +189,10 @@ async function readAllPages(node: Backend, limits: Limits, request: HttpRequest,
   return { ...first, answer: { ...first.answer, transfers }, nextPageToken };
 }
 
-export async function listTransfers(node: Backend, limits: Limits, request: HttpRequest): Promise<Reply> {
-  const { answer, nextPageToken, position } = await readPage(node, limits, request);
-  const transfers = answer.transfers.map((past) => ({
-    ...viewJson(transferViewOf(past, node.ledger.reader)),
-    ...(past.entry && { entry: entryJson(past) }),
-  }));
-  return ok({ transfers, ...openingAndClosingJson(answer), next_page_token: nextPageToken, ...position });
-}
-
-export async function getStatement(node: Backend, limits: Limits, request: HttpRequest): Promise<Reply> {
+async function getStatement(
+  request: AccountRequest,
+  { node, limits }: Services,
+): Promise<Reply<Json<typeof Statement> | string>> {
   const { params, query } = request;
   const format = query.get('format') ?? 'json';
   if (format !== 'json' && format !== 'csv') {
@@ -101,38 +200,18 @@ export async function getStatement(node: Backend, limits: Limits, request: HttpR
   }
   const wantsAllPages = format === 'csv' && !query.has('page_size') && !query.has('page_token');
   const list = wantsAllPages ? readAllPages : readPage;
-  const { account, answer, nextPageToken, position } = await list(node, limits, request, params['name'] ?? '');
-  if (!account) throw new Error('A statement has no account.');
-  if (format === 'csv') return csvReply(answer, query, nextPageToken, position);
-  const entries = answer.transfers.map((past) => ({
-    offset: past.offset,
-    timestamp: past.timestamp,
-    effective_time: past.effectiveTime ?? past.timestamp,
-    request_id: past.id === '' ? null : past.id,
-    kind: past.kind,
-    ...entryJson(past),
-    code: past.code,
-    user_data: past.userData,
-  }));
-  return ok({
-    ...namesOf(account),
-    ...openingAndClosingJson(answer),
-    entries,
-    next_page_token: nextPageToken,
-    ...position,
-  });
+  const page = await list(node, limits, request, params.name);
+  if (!page.account) throw new Error('A statement has no account.');
+  if (format === 'csv') return csvReply(page, query);
+  const entries = page.answer.transfers.map((past) => ({ ...STATEMENT_LINE.json(past), ...ENTRY.json(past) }));
+  return ok({ ...namesOf(page.account), entries, ...pageJson(page) });
 }
 
 /**
  * The first page has the opening balance and the last page the closing balance, or the reverse with `newest_first`. The
  * position and the next page token, which are fields in JSON, are sent as headers.
  */
-function csvReply(
-  answer: PastTransfersResult,
-  query: URLSearchParams,
-  nextPageToken: string,
-  position: ReadPosition,
-): Reply {
+function csvReply({ answer, nextPageToken, position }: TransferPage, query: URLSearchParams): Reply<string> {
   const { opening, closing, transfers } = answer;
   const isFirst = !query.has('page_token');
   const before = opening ? csvBalance('opening', opening.posted) : '';
@@ -164,28 +243,14 @@ function csvReply(
   });
 }
 
-function namesOf({ account }: AccountState): object {
+function namesOf({ account }: AccountState): AccountNames {
   return { account: account.name, ledger: account.ledger.code };
 }
 
-function balanceJson(balance: PastBalance): object {
-  return {
-    posted: balance.posted,
-    available: balance.available,
-    debits_posted: balance.debitsPosted,
-    credits_posted: balance.creditsPosted,
-    debits_pending: balance.debitsPending,
-    credits_pending: balance.creditsPending,
-  };
-}
-
-function openingAndClosingJson({ opening, closing }: PastTransfersResult): object {
-  return opening && closing ? { opening: balanceJson(opening), closing: balanceJson(closing) } : {};
-}
-
-function entryJson(past: PastTransfer): object {
-  const { side, change, pendingChange, balance = null } = past.entry ?? {};
-  return { side, other_account: counterpartyOf(past), change, pending_change: pendingChange, balance };
+function pageJson({ answer, nextPageToken, position }: TransferPage): Json<z.ZodObject<typeof PAGE_FIELDS>> {
+  const { opening, closing } = answer;
+  const balances = opening && closing && { opening: PAST_BALANCE.json(opening), closing: PAST_BALANCE.json(closing) };
+  return { ...balances, next_page_token: nextPageToken, ...position };
 }
 
 function counterpartyOf({ creditAccount, debitAccount, entry }: PastTransfer): string {

@@ -1,87 +1,87 @@
 /** `/api/v1/ledgers`: creates ledgers. */
-import { formatMinor } from '../../../ledger/commands/amounts';
+import { z } from 'zod';
 import { type LedgerView } from '../../../ledger/reader';
 import { ResultCode, resultInfo } from '../../../ledger/commands/result-codes';
 import { type LedgerSpec } from '../../../proto/ledger-v1';
+import { NEW_LEDGERS } from '../../../security/permissions/call-permissions';
 import { createLedgerCommand } from '../../../service/ledger/account-item';
 import { errorForResult, refusalInfo } from '../../../service/errors';
 import { singleOutcome, ItemError } from '../../../service/ledger/item-error';
-import { type Limits } from '../../../group/limits';
 import { readAt } from '../../../service/ledger/reads';
 import { submitItems } from '../../../service/ledger/submit-items';
-import {
-  isNull,
-  type JsonObject,
-  optionalFlag,
-  optionalInteger,
-  optionalText,
-  parseObject,
-  refuseUnknownFields,
-} from '../body';
-import { ok, type Reply } from '../reply';
-import { NO_PARAMETERS } from '../query';
-import { endpoint, type HttpRequest, type Methods } from '../router';
-import { REPLAYED } from './transfers';
-import { type Backend } from '../../../service/backend';
+import { formatLimit } from '../account-json';
+import * as field from '../fields';
+import { ok, replayHeaders } from '../reply';
+import { type BodyOf, requestBody } from '../request-body';
+import { route } from '../route';
+import { Integer, Limit, Microseconds, named, POSITION, Text, view } from '../schemas';
 
 /** Rounding modes, indexed by their number in ledger.proto. */
-const ROUNDINGS = ['reject', 'half_up'] as const;
-const FIELDS = [
-  ...['code', 'scale', 'auto_open', 'rounding'],
-  ...['default_min_balance', 'default_no_min_balance', 'default_max_balance'],
+const ROUNDINGS = ['reject', 'half_up'];
+
+const LedgerRequest = requestBody(
+  'LedgerRequest',
+  {
+    code: field.text().default('').describe('1 to 32 bytes: letters, digits, `_`, `-`, `.`.'),
+    scale: field.wholeNumber.optional().meta({ maximum: 18, description: 'Digits after the decimal point.' }),
+    auto_open: field.flag.default(false).describe('Accounts are opened on first use.'),
+    rounding: field.text().meta({ enum: ROUNDINGS }).default('reject'),
+    default_min_balance: field.text().nullish().describe('At most zero, or null for no limit. 0 if omitted.'),
+    default_no_min_balance: field.flag.default(false).describe('The same as `default_min_balance: null`.'),
+    default_max_balance: field.text().nullish().describe('At least zero. No limit if null or omitted.'),
+  },
+  {
+    required: ['code', 'scale'],
+    errorOrder: ['scale', 'default_min_balance', 'default_max_balance', 'rounding'],
+    example: { code: 'EUR', scale: 2, rounding: 'half_up' },
+  },
+);
+
+const LEDGER = view<LedgerView>()({
+  code: [Text, (ledger) => ledger.code],
+  scale: [Integer, (ledger) => ledger.scale],
+  auto_open: [z.boolean(), (ledger) => ledger.autoOpen],
+  rounding: [z.enum(ROUNDINGS), (ledger) => ledger.rounding],
+  default_min_balance: [Limit, (ledger) => formatLimit(ledger.defaultMinBalance, ledger)],
+  default_max_balance: [Limit, (ledger) => formatLimit(ledger.defaultMaxBalance, ledger)],
+  created_at: [Microseconds, (ledger) => ledger.createdAt],
+});
+
+export const LEDGER_ROUTES = [
+  route('POST /api/v1/ledgers', {
+    id: 'createLedger',
+    summary: 'Create a ledger, which cannot be changed later; repeating the request returns the same ledger',
+    permission: NEW_LEDGERS,
+    body: LedgerRequest,
+    responses: {
+      201: ['The ledger.', named('Ledger', z.object({ ...LEDGER.shape, ...POSITION }))],
+      409: 'A ledger with this code exists with different settings.',
+    },
+    async handle(request, { node, limits }) {
+      const command = createLedgerCommand(specOf(request.body));
+      if (command instanceof ItemError) throw errorForResult(command.info, command.field);
+      const { outcomes, position } = await submitItems(node.ledger, limits, [command], 'ledger', request);
+      const outcome = singleOutcome(outcomes);
+      if (outcome.result !== ResultCode.OK) throw errorForResult(resultInfo(outcome.result));
+      // The leader has applied the write; wait until this node has applied it too.
+      const at = { level: 'AT_LEAST', token: position.token } as const;
+      const read = await readAt(node.ledger, at, request.budget, (reader) => reader.ledger(command.code));
+      if (read.value === undefined) throw new Error(`The ledger ${command.code} was created but cannot be found.`);
+      return ok({ ...LEDGER.json(read.value), ...read.position }, 201, replayHeaders(outcome.replayed));
+    },
+  }),
 ];
 
-export function ledgerRoutes(node: Backend, limits: Limits): Record<string, Methods> {
-  return { '/api/v1/ledgers': { POST: endpoint(NO_PARAMETERS, (request) => createLedger(node, limits, request)) } };
-}
-
-/** Returns 201 with the ledger, also when the same request created it before. */
-async function createLedger(node: Backend, limits: Limits, request: HttpRequest): Promise<Reply> {
-  const command = createLedgerCommand(parseLedgerSpec(parseObject(request.body)));
-  if (command instanceof ItemError) throw errorForResult(command.info, command.field);
-  const { outcomes, position } = await submitItems(node.ledger, limits, [command], 'ledger', request);
-  const outcome = singleOutcome(outcomes);
-  if (outcome.result !== ResultCode.OK) throw errorForResult(resultInfo(outcome.result));
-  // The leader has applied the write; wait until this node has applied it too.
-  const { value, position: at } = await readAt(
-    node.ledger,
-    { level: 'AT_LEAST', token: position.token },
-    request.budget,
-    (reader) => reader.ledger(command.code),
-  );
-  if (value === undefined) throw new Error(`The ledger ${command.code} was created but cannot be found.`);
-  return ok({ ...ledgerJson(value), ...at }, 201, outcome.replayed ? REPLAYED : {});
-}
-
-/** `scale` has no default, because a ledger cannot be changed after it is created. */
-function parseLedgerSpec(body: JsonObject): LedgerSpec {
-  const scale = optionalInteger(body, 'scale');
-  const min = optionalText(body, 'default_min_balance');
-  const max = optionalText(body, 'default_max_balance');
-  const rounding = optionalText(body, 'rounding') ?? 'reject';
-  const spec = {
-    code: optionalText(body, 'code') ?? '',
-    auto_open: optionalFlag(body, 'auto_open'),
-    rounding: (ROUNDINGS as readonly string[]).indexOf(rounding),
-    ...(min === undefined ? {} : { default_min_balance: min }),
-    default_no_min_balance: optionalFlag(body, 'default_no_min_balance') || isNull(body, 'default_min_balance'),
-    ...(max === undefined ? {} : { default_max_balance: max }),
-  };
-  refuseUnknownFields(body, FIELDS);
+function specOf(body: BodyOf<typeof LedgerRequest>): LedgerSpec {
+  const { scale, default_min_balance: min, default_max_balance: max, ...rest } = body;
+  // The scale has no default, because a ledger cannot be changed after it is created.
   if (scale === undefined) throw errorForResult(refusalInfo('scale_invalid'), 'scale');
-  return { ...spec, scale };
-}
-
-function ledgerJson(ledger: LedgerView): object {
-  const limit = (minor: bigint | undefined): string | null =>
-    minor === undefined ? null : formatMinor(minor, ledger.scale);
   return {
-    code: ledger.code,
-    scale: ledger.scale,
-    auto_open: ledger.autoOpen,
-    rounding: ledger.rounding,
-    default_min_balance: limit(ledger.defaultMinBalance),
-    default_max_balance: limit(ledger.defaultMaxBalance),
-    created_at: ledger.createdAt,
+    ...rest,
+    scale,
+    rounding: ROUNDINGS.indexOf(body.rounding),
+    default_no_min_balance: body.default_no_min_balance || min === null,
+    ...(typeof min === 'string' && { default_min_balance: min }),
+    ...(typeof max === 'string' && { default_max_balance: max }),
   };
 }

@@ -1,28 +1,51 @@
 /** Health, readiness and metrics. */
+import { z } from 'zod';
 import { type Readiness } from '../../../group/node-port';
-import { ok, type Reply, text } from '../reply';
+import { CREDENTIALS, NOTHING } from '../../../security/permissions/call-permissions';
 import { ANY_PARAMETERS } from '../query';
-import { endpoint, type Methods } from '../router';
-import { type Backend } from '../../../service/backend';
+import { ok, text } from '../reply';
+import { route } from '../route';
+import { named, Text } from '../schemas';
 
-export function operationRoutes(node: Backend, isStopping: () => boolean): Record<string, Methods> {
-  return {
-    '/healthz': { GET: endpoint(ANY_PARAMETERS, () => ok({ status: 'ok' })) },
-    '/readyz': { GET: endpoint(ANY_PARAMETERS, () => readiness(node, isStopping())) },
-    '/metrics': { GET: endpoint(ANY_PARAMETERS, () => metrics(node)) },
-  };
-}
+const Status = named(
+  'Status',
+  z.object({
+    status: z.enum(['ok', 'unavailable']),
+    message: Text.optional(),
+    code: Text.optional(),
+    warning: Text.optional(),
+  }),
+);
 
-async function metrics(node: Backend): Promise<Reply> {
-  return text(await node.cluster.metricsText(), 'text/plain; version=0.0.4; charset=utf-8');
-}
+const STOPPING: Readiness = { ready: false, why: 'The node is stopping.' };
 
-function readiness(node: Backend, stopping: boolean): Reply {
-  const { ready, why, warning }: Readiness = stopping
-    ? { ready: false, why: 'The node is stopping.' }
-    : node.cluster.readiness();
-  if (ready) return ok({ status: 'ok', ...(warning !== undefined && { warning }) });
-  return ok({ status: 'unavailable', message: why, code: 'not_ready' }, 503, RETRY_HEADERS);
-}
-
-const RETRY_HEADERS = { 'Retry-After': '1' };
+export const OPERATION_ROUTES = [
+  route('GET /healthz', {
+    id: 'getHealth',
+    summary: 'Check that the node is alive',
+    permission: NOTHING,
+    query: ANY_PARAMETERS,
+    responses: { 200: ['The node is alive.', Status] },
+    handle: () => ok({ status: 'ok' } as const),
+  }),
+  route('GET /readyz', {
+    id: 'getReadiness',
+    summary: 'Check that the node is ready to serve',
+    permission: NOTHING,
+    query: ANY_PARAMETERS,
+    responses: { 200: ['The node is ready.', Status], 503: ['The node is not ready.', Status] },
+    handle(_, { node, isStopping }) {
+      const { ready, why, warning } = isStopping() ? STOPPING : node.cluster.readiness();
+      if (ready) return ok({ status: 'ok', warning } as const);
+      return ok({ status: 'unavailable', message: why, code: 'not_ready' } as const, 503, { 'Retry-After': '1' });
+    },
+  }),
+  route('GET /metrics', {
+    id: 'getMetrics',
+    summary: 'Get the metrics in the Prometheus text format',
+    permission: CREDENTIALS,
+    query: ANY_PARAMETERS,
+    responses: { 200: ['The metrics.', 'text/plain'] },
+    handle: async (_, { node }) => text(await node.cluster.metricsText(), 'text/plain; version=0.0.4; charset=utf-8'),
+  }),
+];

@@ -1,49 +1,85 @@
 /** `POST /api/v1/records` and `/api/v1/streams/{name}/records`: appends application-defined records. */
-import { type AppendedRecord } from '../../../group/append-once';
-import { type Limits } from '../../../group/limits';
+import { z } from 'zod';
 import { type ProducedRecord } from '../../../log/produced-record';
+import { on } from '../../../security/permissions/call-permissions';
 import { streamObject } from '../../../security/permissions/objects';
 import { appendRecords, checkProduced } from '../../../service/streams/append-records';
 import { invalid } from '../../../service/errors';
-import { type Partitions, type RecordDestination } from '../../../service/streams/partitions';
-import {
-  asObject,
-  base64Bytes,
-  type JsonObject,
-  invalidJson,
-  optionalInteger,
-  optionalText,
-  parseObject,
-  refuseUnknownFields,
-} from '../body';
+import { type RecordDestination } from '../../../service/streams/partitions';
 import { invalidIdempotencyKey, withIdempotencyKey } from '../idempotency-key';
-import { NO_PARAMETERS } from '../query';
-import { ok, type Reply } from '../reply';
-import { endpoint, type HttpRequest, type Methods } from '../router';
-import { REPLAYED } from './transfers';
-import { type Backend } from '../../../service/backend';
+import { asObject, invalidJson } from '../body';
+import * as field from '../fields';
+import { ok, replayHeaders, type Reply } from '../reply';
+import { type BodyOf, requestBody, UNKNOWN_FIELDS } from '../request-body';
+import { type HttpRequest, route, type Services } from '../route';
+import { Integer, type Json, named } from '../schemas';
 
-const FIELDS = ['value', 'value_base64', 'key', 'key_base64', 'partition', 'idempotency_key'];
 /** Maximum number of records per request. A body of 1 MiB cannot hold this many unless they are empty. */
 const MAX_RECORDS = 80_000;
 
-export function produceRoutes(node: Backend, limits: Limits, partitions: Partitions): Record<string, Methods> {
-  const methods: Methods = {
-    POST: {
-      ...endpoint(NO_PARAMETERS, (request) => produce(node, limits, partitions, request)),
-      maxItems: MAX_RECORDS,
-    },
-  };
-  return { '/api/v1/records': methods, '/api/v1/streams/{name}/records': methods };
+/** JSON allows unpaired surrogates, but UTF-8 cannot encode them, so different keys would become equal. */
+function utf8(text: z.ZodString): z.ZodOptional<z.ZodString> {
+  return text.refine((value) => !/\p{Surrogate}/u.test(value), 'has an unpaired surrogate').optional();
 }
 
-async function produce(node: Backend, limits: Limits, partitions: Partitions, request: HttpRequest): Promise<Reply> {
-  const stream = request.params['name'] ?? '';
-  request.access.authorize('produce', streamObject(stream));
-  const body = parseObject(request.body);
-  const given = body['records'];
-  refuseUnknownFields(body, ['records']);
-  if (!Array.isArray(given)) throw invalidJson('records must be a list');
+const NewRecord = requestBody(
+  'NewRecord',
+  {
+    value: utf8(field.unboundedText()),
+    value_base64: field.base64().optional().describe('Instead of `value`, for bytes that are not UTF-8.'),
+    key: utf8(field.unboundedText()).describe('Records with the same key are in the same partition.'),
+    key_base64: field.base64().optional().describe('Instead of `key`.'),
+    partition: field.wholeNumber.nullish().describe('By default, the key selects the partition.'),
+    idempotency_key: utf8(field.text()).describe('A record that is resent with the same key is appended only once.'),
+  },
+  { errorOrder: [UNKNOWN_FIELDS, 'value', 'value_base64', 'key', 'key_base64', 'idempotency_key'] },
+);
+
+const RecordPlace = named(
+  'RecordPlace',
+  z.object({ partition: Integer, offset: Integer, replayed: z.boolean().optional() }),
+);
+const Produced = named('Produced', z.object({ records: z.array(RecordPlace) }));
+
+const PRODUCE = {
+  permission: on('the stream', 'produce'),
+  body: requestBody(
+    'ProduceRequest',
+    { records: field.listOf(NewRecord) },
+    { errorOrder: [UNKNOWN_FIELDS], example: { records: [{ value: 'paid', key: 'order-7' }] } },
+  ),
+  maxItems: MAX_RECORDS,
+  idempotencyKey: 'idempotency_key',
+  responses: {
+    201: ['The partition and offset of each record, in the order of the request.', Produced],
+    409: 'An idempotency key belongs to another record.',
+  },
+} as const;
+
+export const PRODUCE_ROUTES = [
+  route('POST /api/v1/records', {
+    ...PRODUCE,
+    id: 'produce',
+    summary: 'Append records to the log of the ledger',
+    authorize: (access) => access.authorize('produce', streamObject('')),
+    handle: (request, services) => produce('', request, services),
+  }),
+  route('POST /api/v1/streams/{name}/records', {
+    ...PRODUCE,
+    id: 'produceToStream',
+    summary: 'Append records to a stream',
+    authorize: (access, { name }) => access.authorize('produce', streamObject(name)),
+    responses: { ...PRODUCE.responses, 404: 'There is no such stream.' },
+    handle: (request, services) => produce(request.params.name, request, services),
+  }),
+];
+
+async function produce(
+  stream: string,
+  request: HttpRequest<BodyOf<typeof PRODUCE.body>>,
+  { node, limits, partitions }: Services,
+): Promise<Reply<Json<typeof Produced>>> {
+  const given = request.body.records;
   if (given.length === 0) throw invalid('records', 'RECORD_REQUIRED', 'Give at least one record.');
   if (request.idempotencyKey !== undefined && given.length > 1) {
     throw invalidIdempotencyKey(
@@ -52,18 +88,18 @@ async function produce(node: Backend, limits: Limits, partitions: Partitions, re
   }
   const places: RecordDestination[] = [];
   const records = given.map((item: unknown, i) => {
-    const fields = withIdempotencyKey(asObject(item), 'idempotency_key', request.idempotencyKey);
-    refuseUnknownFields(fields, FIELDS, `in records[${i}]`);
-    const record = parseRecord(fields);
+    const json = withIdempotencyKey(asObject(item), 'idempotency_key', request.idempotencyKey);
+    const fields = NewRecord.parse(json, `in records[${i}]`);
+    const record = recordOf(fields);
     checkProduced(record, limits);
     // Without a key, route by the idempotency key, because only the partition that has a record can detect its
     // duplicate.
     const key = record.key.length > 0 ? record.key : Buffer.from(record.idempotencyKey, 'utf8');
-    places.push({ stream, partition: optionalInteger(fields, 'partition'), key });
+    places.push({ stream, partition: fields.partition ?? undefined, key });
     return record;
   });
   const chosen = await partitions.choose(places, request.budget);
-  const appended = new Array<object>(records.length);
+  const appended = new Array<Json<typeof RecordPlace>>(records.length);
   const groups = new Map<number, number[]>();
   for (const [i, { group }] of chosen.entries()) {
     const indexes = groups.get(group);
@@ -75,40 +111,19 @@ async function produce(node: Backend, limits: Limits, partitions: Partitions, re
       const { port: to, partition } = chosen[indexes[0]!]!;
       const batch = indexes.map((i) => records[i]!);
       const done = await appendRecords(node, to, batch, request);
-      for (const [n, i] of indexes.entries()) appended[i] = appendedJson(done[n]!, partition);
+      for (const [n, { offset, replayed }] of done.entries()) {
+        appended[indexes[n]!] = { partition, offset, ...(replayed && { replayed }) };
+      }
     }),
   );
-  return ok({ records: appended }, 201, appended.every((place) => 'replayed' in place) ? REPLAYED : {});
+  return ok({ records: appended }, 201, replayHeaders(appended.every((place) => place.replayed)));
 }
 
-function parseRecord(fields: JsonObject): ProducedRecord {
-  return {
-    value: parseBytes(fields, 'value'),
-    key: parseBytes(fields, 'key'),
-    idempotencyKey: parseUtf8Text(fields, 'idempotency_key') ?? '',
+function recordOf(fields: BodyOf<typeof NewRecord>): ProducedRecord {
+  const bytesOf = (name: 'value' | 'key'): Buffer => {
+    const [text, bytes] = [fields[name], fields[`${name}_base64`]];
+    if (text !== undefined && bytes) throw invalidJson(`a record has ${name} or ${name}_base64, not both`);
+    return bytes ?? Buffer.from(text ?? '', 'utf8');
   };
-}
-
-/**
- * Reads a field given as text, or as `<name>_base64` for bytes that are not UTF-8. Consumers see the same field names.
- */
-function parseBytes(fields: JsonObject, name: string): Buffer {
-  const text = parseUtf8Text(fields, name);
-  const encoded = `${name}_base64`;
-  if (text === undefined) return base64Bytes(fields, encoded);
-  if (optionalText(fields, encoded) === undefined) return Buffer.from(text, 'utf8');
-  throw invalidJson(`a record has ${name} or ${encoded}, not both`);
-}
-
-/**
- * Refuses unpaired surrogates. JSON allows them, but UTF-8 cannot encode them, so different keys would become equal.
- */
-function parseUtf8Text(fields: JsonObject, name: string): string | undefined {
-  const text = optionalText(fields, name);
-  if (text !== undefined && /\p{Surrogate}/u.test(text)) throw invalidJson(`${name} has an unpaired surrogate`);
-  return text;
-}
-
-function appendedJson({ offset, replayed }: AppendedRecord, partition: number): object {
-  return { partition, offset, ...(replayed && { replayed }) };
+  return { value: bytesOf('value'), key: bytesOf('key'), idempotencyKey: fields.idempotency_key ?? '' };
 }

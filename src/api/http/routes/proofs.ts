@@ -1,45 +1,102 @@
-/** Proofs, heads and checkpoints. */
+/** Proofs, heads and checkpoints. src/proof defines their formats, because clients check them offline. */
+import { z } from 'zod';
 import { continuationJson } from '../../../proof/consistency-proof';
 import { headJson, proofJson } from '../../../proof/transfer-proof';
+import { CREDENTIALS, READ_EITHER_ACCOUNT } from '../../../security/permissions/call-permissions';
 import { checkpointOf, consistencyProofOf, headOf, proofOf } from '../../../service/ledger/proofs';
-import { CONSISTENCY, CONSISTENCY_ONLY, consistencyOf, wholeNumber } from '../query';
-import { ok, type Reply, text } from '../reply';
-import { endpoint, type HttpRequest, type Methods } from '../router';
-import { type Backend } from '../../../service/backend';
+import { CONSISTENCY, consistencyOf, PARTITION, wholeNumber } from '../query';
+import { ok, text } from '../reply';
+import { route } from '../route';
+import { Integer, type Json, named, Text } from '../schemas';
 
-const PARTITION_PARAMETERS = { once: ['partition'] };
-const CONSISTENCY_PROOF_PARAMETERS = { once: ['partition', 'from', 'to', ...CONSISTENCY] };
+const HEAD = {
+  cluster: Text,
+  group: Integer,
+  node: Text,
+  size: Integer.describe('The root hash covers log entries 1 to size.'),
+  root: Text,
+  offset: Integer,
+  time: Integer,
+  publicKey: Text,
+  signature: Text,
+};
 
-export function proofRoutes(node: Backend): Record<string, Methods> {
-  return {
-    '/api/v1/transfers/{request_id}/proof': { GET: endpoint(CONSISTENCY_ONLY, (request) => getProof(node, request)) },
-    '/api/v1/head': {
-      GET: endpoint(PARTITION_PARAMETERS, ({ query }) =>
-        ok(headJson(headOf(node.ledger, wholeNumber(query, 'partition')))),
-      ),
+const Head = named('Head', z.object(HEAD));
+
+export const Proof = named(
+  'Proof',
+  z.object({
+    format: Text,
+    id: Text,
+    record: Integer.describe('Index of the record in the batch.'),
+    batch: Text.describe('Base64: the batch as it is in the log, or a signed excerpt of it.'),
+    outcomes: Text.describe('Base64: 64 bytes for each record of the batch.'),
+    path: z.array(Text).describe('Hashes from the leaf of the batch to the root.'),
+    head: z.object(HEAD),
+  }),
+);
+
+const ConsistencyProof = named(
+  'ConsistencyProof',
+  z.object({
+    format: Text,
+    path: z.array(Text).describe('Hashes, the lowest first (RFC 6962, 2.1.2).'),
+    newer: z.object(HEAD).optional(),
+  }),
+);
+
+const NO_PARTITION = { 404: 'There is no such partition.' };
+
+export const PROOF_ROUTES = [
+  route('GET /api/v1/transfers/{request_id}/proof', {
+    id: 'getProof',
+    summary: 'Get a proof that a transfer and its outcome are in the log; `ledger verify-proof` checks it',
+    permission: READ_EITHER_ACCOUNT,
+    query: CONSISTENCY,
+    responses: {
+      200: ['The proof: with the whole batch if the caller may `consume` `*`, otherwise with a signed excerpt.', Proof],
+      404: 'There is no such transfer.',
     },
-    '/api/v1/head/consistency': {
-      GET: endpoint(CONSISTENCY_PROOF_PARAMETERS, (request) => getConsistency(node, request)),
+    async handle(request, { node }) {
+      const proof = await proofOf(node.ledger, request.params.request_id, consistencyOf(request.query), request);
+      return ok(proofJson(proof) as Json<typeof Proof>);
     },
-    '/api/v1/checkpoint': {
-      GET: endpoint(PARTITION_PARAMETERS, ({ query }) =>
-        text(checkpointOf(node.ledger, wholeNumber(query, 'partition')), 'text/plain; charset=utf-8'),
-      ),
+  }),
+  route('GET /api/v1/head', {
+    id: 'getHead',
+    summary: 'Get the head of the log that this node has applied, signed with its key',
+    permission: CREDENTIALS,
+    query: PARTITION,
+    responses: { 200: ['The signed head.', Head], ...NO_PARTITION },
+    handle: ({ query }, { node }) =>
+      ok(headJson(headOf(node.ledger, wholeNumber(query, 'partition'))) as Json<typeof Head>),
+  }),
+  route('GET /api/v1/head/consistency', {
+    id: 'getConsistencyProof',
+    summary:
+      'Get a proof that the log extends an older head; with that head as `older`, `ledger verify-proof` checks it',
+    permission: CREDENTIALS,
+    query: {
+      ...PARTITION,
+      from: Integer.min(1).meta({ description: 'The size of the older head.', examples: [42] }),
+      to: Integer.optional().describe('The size of the newer head. If omitted, the node signs a new head.'),
+      ...CONSISTENCY,
     },
-  };
-}
-
-async function getProof(node: Backend, request: HttpRequest): Promise<Reply> {
-  const id = request.params['request_id'] ?? '';
-  return ok(proofJson(await proofOf(node.ledger, id, consistencyOf(request.query), request)));
-}
-
-async function getConsistency(node: Backend, { query, budget }: HttpRequest): Promise<Reply> {
-  const sizes = {
-    partition: wholeNumber(query, 'partition'),
-    from: wholeNumber(query, 'from'),
-    to: wholeNumber(query, 'to'),
-    fromField: 'from',
-  };
-  return ok(continuationJson(await consistencyProofOf(node.ledger, sizes, consistencyOf(query), budget)));
-}
+    responses: { 200: ['The proof.', ConsistencyProof], ...NO_PARTITION },
+    async handle({ query, budget }, { node }) {
+      const partition = wholeNumber(query, 'partition');
+      const sizes = { partition, from: wholeNumber(query, 'from'), to: wholeNumber(query, 'to'), fromField: 'from' };
+      const proof = await consistencyProofOf(node.ledger, sizes, consistencyOf(query), budget);
+      return ok(continuationJson(proof) as Json<typeof ConsistencyProof>);
+    },
+  }),
+  route('GET /api/v1/checkpoint', {
+    id: 'getCheckpoint',
+    summary: 'Get the head as a checkpoint (c2sp.org/tlog-checkpoint), which public witnesses can sign',
+    permission: CREDENTIALS,
+    query: PARTITION,
+    responses: { 200: ['A signed note.', 'text/plain'], ...NO_PARTITION },
+    handle: ({ query }, { node }) =>
+      text(checkpointOf(node.ledger, wholeNumber(query, 'partition')), 'text/plain; charset=utf-8'),
+  }),
+];

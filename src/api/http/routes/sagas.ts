@@ -1,18 +1,52 @@
 /** `/api/v1/sagas`: cross-partition transfers that are in progress. */
+import { z } from 'zod';
+import { everything } from '../../../security/permissions/call-permissions';
 import { sagasOf } from '../../../service/ledger/sagas';
-import { CONSISTENCY, consistencyOf, wholeNumber } from '../query';
-import { ok, type Reply } from '../reply';
-import { endpoint, type HttpRequest, type Methods } from '../router';
-import { type Backend } from '../../../service/backend';
+import { CONSISTENCY, consistencyOf, optionalText, PARTITION, wholeNumber } from '../query';
+import { ok } from '../reply';
+import { route } from '../route';
+import { Decimal, Integer, Microseconds, named, POSITION, Text } from '../schemas';
 
-const PARAMETERS = { once: ['partition', 'id', ...CONSISTENCY] };
+const STATUSES = ['trying', 'posting', 'cancelling', 'held', 'refused', 'posted', 'cancelled', 'voided', 'expired'];
 
-export function sagaRoutes(node: Backend): Record<string, Methods> {
-  return { '/api/v1/sagas': { GET: endpoint(PARAMETERS, (request) => listSagas(node, request)) } };
-}
+const Saga = z.object({
+  side: Text.meta({ enum: ['payer', 'payee'] }),
+  from: Integer.describe("The payer's partition."),
+  start: Integer.describe('Offset of the record that began the transfer, in the partition `from`.'),
+  status: z.enum(STATUSES),
+  reason: Text.describe('Why it was refused or is cancelled; empty if it was not.'),
+  out_of_order: z.boolean().describe("Cancelled on the payee's side before it arrived there."),
+  id: Text,
+  debit_account: Text,
+  credit_account: Text,
+  ledger: Text,
+  amount: Decimal,
+  to: Integer.describe("The payee's partition."),
+  started_at: Microseconds,
+  subject: Text,
+});
 
-async function listSagas(node: Backend, { query, budget }: HttpRequest): Promise<Reply> {
-  const selector = { partition: wholeNumber(query, 'partition'), id: query.get('id') ?? '' };
-  const { value: sagas, position } = await sagasOf(node.ledger, selector, consistencyOf(query), budget);
-  return ok({ sagas, ...position });
-}
+export const SAGA_ROUTES = [
+  route('GET /api/v1/sagas', {
+    id: 'listSagas',
+    summary: 'List the cross-partition transfers in progress, as seen by one partition',
+    permission: everything('read'),
+    query: {
+      ...PARTITION,
+      id: optionalText('Instead of a partition: both sides of the transfer with this id, also after it has ended.'),
+      ...CONSISTENCY,
+    },
+    responses: {
+      200: [
+        'Oldest first, at most 1,000 of each side.',
+        named('Sagas', z.object({ sagas: z.array(Saga), ...POSITION })),
+      ],
+      404: 'There is no such partition.',
+    },
+    async handle({ query, budget }, { node }) {
+      const selector = { partition: wholeNumber(query, 'partition'), id: query.get('id') ?? '' };
+      const { value: sagas, position } = await sagasOf(node.ledger, selector, consistencyOf(query), budget);
+      return ok({ sagas, ...position });
+    },
+  }),
+];

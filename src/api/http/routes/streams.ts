@@ -1,106 +1,151 @@
 /** `/api/v1/streams`: creates, shows and deletes streams, and resets and deletes their consumers. */
+import { z } from 'zod';
 import { type CatalogStream } from '../../../ledger/metadata/catalog-table';
-import { type ConsumerName, deleteConsumer, resetConsumer } from '../../../service/streams/consumers';
-import { type Partitions } from '../../../service/streams/partitions';
+import { CHANGE_STREAM, LIST_STREAMS } from '../../../security/permissions/call-permissions';
+import { deleteConsumer, resetConsumer } from '../../../service/streams/consumers';
 import {
   type ConsumerPosition,
   createStream,
   deleteStream,
   describeStream,
   listStreams,
+  type PartitionView,
 } from '../../../service/streams/streams';
-import { optionalInteger, optionalText, parseObject, refuseUnknownFields } from '../body';
-import { NO_PARAMETERS } from '../query';
-import { ok, type Reply } from '../reply';
-import { endpoint, type HttpRequest, type Methods } from '../router';
-import { type Backend } from '../../../service/backend';
+import * as field from '../fields';
+import { ok } from '../reply';
+import { requestBody } from '../request-body';
+import { type Route, route } from '../route';
+import { Integer, Microseconds, named, Text, view } from '../schemas';
 
-export function streamRoutes(node: Backend, partitions: Partitions): Record<string, Methods> {
-  const consumer: Methods = {
-    DELETE: endpoint(NO_PARAMETERS, async (request) => {
-      const name = consumerNameOf(request);
-      await deleteConsumer(node, name, request);
-      return ok({ deleted: name.consumer });
+const StreamRequest = requestBody(
+  'StreamRequest',
+  {
+    name: field.unboundedText().default('').describe('1 to 128 letters, digits, `.`, `_` and `-`.'),
+    partitions: field.wholeNumber.default(1).meta({ minimum: 1, maximum: 1024 }),
+  },
+  { required: ['name'], example: { name: 'orders', partitions: 4 } },
+);
+
+const ResetRequest = requestBody(
+  'ResetRequest',
+  {
+    to: field
+      .unboundedText()
+      .default('')
+      .meta({ enum: ['earliest', 'latest'], description: 'Give this or `offset`.' }),
+    offset: field.wholeNumber.optional().describe('The next record to read.'),
+    partition: field.wholeNumber.optional().describe('All partitions if omitted.'),
+  },
+  { example: { to: 'earliest' } },
+);
+
+const STREAM = view<CatalogStream>()({
+  name: [Text, (stream) => stream.name],
+  partitions: [Integer.describe('Number of partitions, which count from 0.'), (stream) => stream.partitions.length],
+  created_at: [Microseconds, (stream) => stream.createdAt],
+});
+
+const PARTITION = view<PartitionView>()({
+  partition: [Integer, ({ partition }) => partition],
+  group: [Integer.describe('Number of its Raft group.'), ({ group }) => group],
+  leader: [Text.nullable().describe('Null if unknown.'), ({ leader }) => (leader === '' ? null : leader)],
+  members: [z.array(Text), ({ members }) => members],
+  first_offset: [Integer.describe('Offset of the first retained record.'), ({ firstOffset }) => firstOffset],
+  next_offset: [Integer.describe('Offset that the next record will get.'), ({ nextOffset }) => nextOffset],
+});
+
+const CONSUMER_POSITION = view<ConsumerPosition>()({
+  consumer: [Text, ({ consumer }) => consumer],
+  partition: [Integer, ({ partition }) => partition],
+  lag: [Integer.describe('Number of records not yet processed.'), ({ lag }) => lag],
+  next_offset: [Integer.describe('All records before it have been processed.'), ({ nextOffset }) => nextOffset],
+});
+
+export const Streams = named('Streams', z.object({ streams: z.array(z.object(STREAM.shape)) }));
+const Positions = z.array(z.object(CONSUMER_POSITION.shape));
+const StreamDescription = named(
+  'StreamDescription',
+  z.object({ ...STREAM.shape, partitions: z.array(z.object(PARTITION.shape)), positions: Positions }),
+);
+const ResetPositions = named('ResetPositions', z.object({ positions: Positions }));
+const DeletedConsumer = named('DeletedConsumer', z.object({ deleted: Text }));
+
+export const STREAM_ROUTES = [
+  route('POST /api/v1/streams', {
+    id: 'createStream',
+    summary: 'Create a stream; repeating the request returns the same stream',
+    permission: CHANGE_STREAM,
+    body: StreamRequest,
+    responses: {
+      201: ['The stream.', named('Stream', z.object(STREAM.shape))],
+      409: 'The stream exists with a different number of partitions.',
+    },
+    handle: async (request, { node }) => ok(STREAM.json(await createStream(node, request.body, request)), 201),
+  }),
+  route('GET /api/v1/streams', {
+    id: 'listStreams',
+    summary: 'List the streams that the caller may access, ordered by name',
+    permission: LIST_STREAMS,
+    responses: { 200: ['The streams.', Streams] },
+    handle: async (request, { node }) => ok({ streams: (await listStreams(node, request)).map(STREAM.json) }),
+  }),
+  route('GET /api/v1/streams/{name}', {
+    id: 'describeStream',
+    summary: 'Get the nodes and offsets of the partitions of a stream',
+    permission: LIST_STREAMS,
+    responses: { 200: ['The stream.', StreamDescription], 404: 'There is no such stream.' },
+    async handle(request, { node, partitions }) {
+      const found = await describeStream(node, partitions, request.params.name, request);
+      const positions = found.positions.map(CONSUMER_POSITION.json);
+      return ok({ ...STREAM.json(found.stream), partitions: found.partitions.map(PARTITION.json), positions });
+    },
+  }),
+  route('DELETE /api/v1/streams/{name}', {
+    id: 'deleteStream',
+    summary: 'Delete a stream with all its records',
+    permission: CHANGE_STREAM,
+    responses: {
+      200: ['The stream was deleted.', named('DeletedStream', z.object({ deleted: Text }))],
+      404: 'There is no such stream.',
+    },
+    async handle(request, { node }) {
+      await deleteStream(node, request.params.name, request);
+      return ok({ deleted: request.params.name });
+    },
+  }),
+  ...consumerRoutes('/api/v1/consumers/{consumer}', 'Consumer'),
+  ...consumerRoutes('/api/v1/streams/{name}/consumers/{consumer}', 'StreamConsumer'),
+];
+
+/** A path without a stream refers to the log of the ledger. */
+function consumerRoutes(
+  path: '/api/v1/consumers/{consumer}' | '/api/v1/streams/{name}/consumers/{consumer}',
+  noun: string,
+): Route[] {
+  const errors = { 404: 'There is no such consumer.', 422: 'The consumer has active members.' };
+  const nameOf = ({ consumer, name = '' }: { consumer: string; name?: string }) => ({ consumer, stream: name });
+  return [
+    route(`POST ${path}/reset`, {
+      id: `reset${noun}`,
+      summary: 'Move the positions of a named consumer that has no members',
+      permission: CHANGE_STREAM,
+      body: ResetRequest,
+      responses: { 200: ['The new positions.', ResetPositions], ...errors },
+      async handle(request, { node, partitions }) {
+        const { to, offset, partition } = request.body;
+        const reset = { ...nameOf(request.params), to, offset, partition };
+        return ok({ positions: (await resetConsumer(node, partitions, reset, request)).map(CONSUMER_POSITION.json) });
+      },
     }),
-  };
-  const consumerReset: Methods = { POST: endpoint(NO_PARAMETERS, (request) => reset(node, partitions, request)) };
-  return {
-    '/api/v1/consumers/{consumer}': consumer,
-    '/api/v1/consumers/{consumer}/reset': consumerReset,
-    '/api/v1/streams/{name}/consumers/{consumer}': consumer,
-    '/api/v1/streams/{name}/consumers/{consumer}/reset': consumerReset,
-    '/api/v1/streams': {
-      GET: endpoint(NO_PARAMETERS, async (request) =>
-        ok({ streams: (await listStreams(node, request)).map(streamJson) }),
-      ),
-      POST: endpoint(NO_PARAMETERS, (request) => create(node, request)),
-    },
-    '/api/v1/streams/{name}': {
-      GET: endpoint(NO_PARAMETERS, (request) => describe(node, partitions, request)),
-      DELETE: endpoint(NO_PARAMETERS, async (request) => {
-        const name = streamNameOf(request);
-        await deleteStream(node, name, request);
-        return ok({ deleted: name });
-      }),
-    },
-  };
-}
-
-async function create(node: Backend, request: HttpRequest): Promise<Reply> {
-  const body = parseObject(request.body);
-  const name = optionalText(body, 'name') ?? '';
-  const partitions = optionalInteger(body, 'partitions') ?? 1;
-  refuseUnknownFields(body, ['name', 'partitions']);
-  return ok(streamJson(await createStream(node, { name, partitions }, request)), 201);
-}
-
-async function describe(node: Backend, partitions: Partitions, request: HttpRequest): Promise<Reply> {
-  const {
-    stream,
-    partitions: views,
-    positions,
-  } = await describeStream(node, partitions, streamNameOf(request), request);
-  return ok({
-    ...streamJson(stream),
-    partitions: views.map(({ partition, group, leader, members, firstOffset, nextOffset }) => ({
-      partition,
-      group,
-      leader: leader === '' ? null : leader,
-      members,
-      first_offset: firstOffset,
-      next_offset: nextOffset,
-    })),
-    positions: positions.map(positionJson),
-  });
-}
-
-async function reset(node: Backend, partitions: Partitions, request: HttpRequest): Promise<Reply> {
-  const body = parseObject(request.body);
-  const to = optionalText(body, 'to') ?? '';
-  const offset = optionalInteger(body, 'offset');
-  const partition = optionalInteger(body, 'partition');
-  refuseUnknownFields(body, ['to', 'offset', 'partition']);
-  const positions = await resetConsumer(
-    node,
-    partitions,
-    { ...consumerNameOf(request), to, offset, partition },
-    request,
-  );
-  return ok({ positions: positions.map(positionJson) });
-}
-
-function consumerNameOf(request: HttpRequest): ConsumerName {
-  return { consumer: request.params['consumer'] ?? '', stream: streamNameOf(request) };
-}
-
-function positionJson({ nextOffset, ...position }: ConsumerPosition): object {
-  return { ...position, next_offset: nextOffset };
-}
-
-function streamNameOf({ params }: HttpRequest): string {
-  return params['name'] ?? '';
-}
-
-function streamJson({ name, partitions, createdAt }: CatalogStream): object {
-  return { name, partitions: partitions.length, created_at: createdAt };
+    route(`DELETE ${path}`, {
+      id: `delete${noun}`,
+      summary: 'Delete a named consumer that has no members',
+      permission: CHANGE_STREAM,
+      responses: { 200: ['The consumer was deleted.', DeletedConsumer], ...errors },
+      async handle(request, { node }) {
+        await deleteConsumer(node, nameOf(request.params), request);
+        return ok({ deleted: request.params.consumer });
+      },
+    }),
+  ];
 }

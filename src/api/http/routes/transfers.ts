@@ -1,4 +1,5 @@
 /** `/api/v1/transfers`: single payments, and their posts, voids and reversals. */
+import { z } from 'zod';
 import { formatMinor, MAX_SCALE, minorFromRest, normaliseAmount } from '../../../ledger/commands/amounts';
 import { type TransferCommand } from '../../../ledger/commands/command-codec';
 import {
@@ -12,62 +13,109 @@ import { hasTimestamp } from '../../../ledger/commands/id-time';
 import { type LedgerView } from '../../../ledger/reader';
 import { ResultCode, resultInfo } from '../../../ledger/commands/result-codes';
 import { type Transfer, TransferKind } from '../../../proto/ledger-v1';
+import { BOTH_ACCOUNTS, READ_EITHER_ACCOUNT } from '../../../security/permissions/call-permissions';
 import { type CallContext } from '../../../service/call-context';
 import { type Budget, withTimeout } from '../../../service/deadline';
 import { type ApiError, errorForResult, refusalInfo } from '../../../service/errors';
 import { singleOutcome, ItemError } from '../../../service/ledger/item-error';
-import { type Limits } from '../../../group/limits';
 import { readableTransfer } from '../../../service/ledger/readable';
 import { readAt } from '../../../service/ledger/reads';
 import { refuseItem, type SubmittedItems } from '../../../service/ledger/submit-items';
 import { commandFromParts, transferCommand, type TransferItem } from '../../../service/ledger/transfer-item';
-import { type TransferWrites } from '../../../service/ledger/transfer-writes';
-import { optionalText, parseObject } from '../body';
-import { listTransfers } from './history';
-import { LIST_PARAMETERS } from '../history-query';
-import { withIdempotencyKey } from '../idempotency-key';
 import { DEFAULT_LEDGER, ledgerOfAccounts } from '../payment-ledger';
-import { CONSISTENCY_ONLY, consistencyOf, NO_PARAMETERS } from '../query';
-import { ok, type Reply, errorReply } from '../reply';
-import { endpoint, type HttpRequest, type Methods } from '../router';
-import {
-  completedTransferJson,
-  FOLLOW_UP_FIELDS,
-  refersToAnother,
-  hasExtendedFields,
-  parseTransfer,
-  viewJson,
-} from '../transfer-json';
 import { type Backend } from '../../../service/backend';
+import { CONSISTENCY, consistencyOf } from '../query';
+import { errorReply, ok, replayHeaders, type Reply } from '../reply';
+import { type HttpRequest, type Route, route, type Services } from '../route';
+import { Decimal, type ErrorBody, EXAMPLE_ID, type Json, named, POSITION, Text } from '../schemas';
+import {
+  COMPLETED_TRANSFER,
+  FOLLOW_UP_FIELDS,
+  hasExtendedFields,
+  STORED_TRANSFER,
+  transferBody,
+  type TransferBody,
+  transferOf,
+} from '../transfer-json';
 
-/** Header that marks the response to a repeated request. */
-export const REPLAYED = { 'Idempotency-Replayed': 'true' };
+const TransferRequest = transferBody('TransferRequest', {
+  description: 'from, to and amount are required, except in a post, void or reversal.',
+  example: { from: 'Alice', to: 'Bob', amount: '0.5', request_id: EXAMPLE_ID },
+});
+const FollowRequest = transferBody('FollowRequest', { only: FOLLOW_UP_FIELDS, example: { request_id: 'order-7-end' } });
 
-export function transferRoutes(node: Backend, limits: Limits, transfers: TransferWrites): Record<string, Methods> {
-  const followUpEndpoint = (action: FollowUpAction): Methods => ({
-    POST: endpoint(NO_PARAMETERS, (request) => submitFollowUp(node, transfers, request, action)),
-  });
-  return {
-    '/api/v1/transfers': {
-      GET: endpoint(LIST_PARAMETERS, (request) => listTransfers(node, limits, request)),
-      POST: endpoint(NO_PARAMETERS, (request) => createTransfer(node, transfers, request)),
+const Payment = named('Payment', z.object({ request_id: Text, from: Text, amount: Decimal, to: Text }));
+const DoneTransfer = named('DoneTransfer', z.object({ ...COMPLETED_TRANSFER.shape, token: POSITION.token }));
+export const TransferView = named('TransferView', z.object({ ...STORED_TRANSFER.shape, as_of: z.object(POSITION) }));
+
+const COMPLETED = 'Completed, by this request or by an identical earlier one.';
+const REFUSALS = {
+  400: 'The request is invalid; nothing was recorded.',
+  409: 'The request_id belongs to another transfer.',
+  422: 'Refused by the rules of the ledger.',
+};
+
+export const TRANSFER_ROUTES = [
+  route('POST /api/v1/transfers', {
+    id: 'createTransfer',
+    summary: 'Move money from one account to another, once per request_id',
+    permission: BOTH_ACCOUNTS,
+    body: TransferRequest,
+    idempotencyKey: 'request_id',
+    responses: { 201: [COMPLETED, named('Transfer', z.union([Payment, DoneTransfer]))], ...REFUSALS },
+    handle: createTransfer,
+  }),
+  route('GET /api/v1/transfers/{request_id}', {
+    id: 'getTransfer',
+    summary: 'Get a transfer that was completed or permanently refused',
+    permission: READ_EITHER_ACCOUNT,
+    query: CONSISTENCY,
+    responses: { 200: ['The transfer.', TransferView], 404: 'There is no such transfer.' },
+    async handle({ params, query, budget, access }, { node }) {
+      const id = normaliseId(params.request_id);
+      if (id === undefined) throw errorForResult(refusalInfo('id_invalid'), 'request_id');
+      const { value, position } = await readAt(node.ledger, consistencyOf(query), budget, (reader) =>
+        readableTransfer(reader, access, reader.transferById(id)),
+      );
+      return ok({ ...STORED_TRANSFER.json(value), as_of: position });
     },
-    '/api/v1/transfers/{request_id}': { GET: endpoint(CONSISTENCY_ONLY, (request) => getTransfer(node, request)) },
-    '/api/v1/transfers/{request_id}/post': followUpEndpoint('post'),
-    '/api/v1/transfers/{request_id}/void': followUpEndpoint('void'),
-    '/api/v1/transfers/{request_id}/reverse': followUpEndpoint('reverse'),
-  };
+  }),
+  followUpRoute('post', 'Post a hold in full or in part'),
+  followUpRoute('void', 'Void a hold'),
+  followUpRoute('reverse', 'Reverse a transfer in full or in part'),
+];
+
+/** Posts, voids or reverses the transfer that the path names. */
+function followUpRoute(action: 'post' | 'void' | 'reverse', summary: string): Route {
+  return route(`POST /api/v1/transfers/{request_id}/${action}`, {
+    id: `${action}Transfer`,
+    summary,
+    permission: BOTH_ACCOUNTS,
+    body: FollowRequest,
+    idempotencyKey: 'request_id',
+    responses: { 201: [COMPLETED, DoneTransfer], ...REFUSALS },
+    handle(request, services) {
+      const target = request.params.request_id;
+      const reference = action === 'reverse' ? { reverses: target } : { kind: action, pending_id: target };
+      return submitFollowUp(services, request, transferOf({ ...request.body, ...reference }));
+    },
+  });
 }
 
-async function createTransfer(node: Backend, transfers: TransferWrites, request: HttpRequest): Promise<Reply> {
-  const body = withIdempotencyKey(parseObject(request.body), 'request_id', request.idempotencyKey);
-  // A field of the wrong type counts as invalid JSON, which is reported first.
-  const item = parseTransfer(body);
+type DetailedReply = Reply<Json<typeof DoneTransfer | typeof ErrorBody>>;
+
+async function createTransfer(
+  request: HttpRequest<TransferBody>,
+  services: Services,
+): Promise<Reply<Json<typeof Payment>> | DetailedReply> {
+  const { node, transfers } = services;
+  const item = transferOf(request.body);
   // The id is checked first for all kinds of transfers.
   const id = normaliseId(item.id);
   if (id?.kind !== 'uuid') throw errorForResult(refusalInfo('request_id_invalid'), 'request_id');
-  if (refersToAnother(item)) return submitOne(node, transfers, request, transferCommand(item, node.ledger.reader));
-  const explicitLedger = optionalText(body, 'ledger');
+  const refersToAnother = item.kind === TransferKind.POST || item.kind === TransferKind.VOID || item.reverses !== '';
+  if (refersToAnother) return submitFollowUp(services, request, item);
+  const explicitLedger = request.body.ledger;
   const ledger = explicitLedger ?? (await ledgerOfAccounts(node, item, request));
   const command = await readPayment(node, id, { ...item, ledger }, request.budget);
   let submitted = await transfers.submit([command], 'transfer', request);
@@ -77,9 +125,9 @@ async function createTransfer(node: Backend, transfers: TransferWrites, request:
     // ledger to get its result. The id is already taken, so no money can move.
     submitted = await transfers.submit([{ ...command, ledger: DEFAULT_LEDGER }], 'transfer', request);
   }
-  if (hasExtendedFields(body)) return detailedReply(node, request, command, submitted);
+  if (hasExtendedFields(request.json)) return detailedReply(node, request, command, submitted);
   const outcome = singleOutcome(submitted.outcomes);
-  const replayed = outcome.replayed ? REPLAYED : {};
+  const replayed = replayHeaders(outcome.replayed);
   if (outcome.result !== ResultCode.OK) return errorReply(errorForResult(resultInfo(outcome.result)), replayed);
   const { debit, credit } = command;
   const answer = {
@@ -91,30 +139,12 @@ async function createTransfer(node: Backend, transfers: TransferWrites, request:
   return ok(answer, 201, replayed);
 }
 
-type FollowUpAction = 'post' | 'void' | 'reverse';
-
-/** Posts, voids or reverses the transfer that the path names. */
 async function submitFollowUp(
-  node: Backend,
-  transfers: TransferWrites,
-  request: HttpRequest,
-  action: FollowUpAction,
-): Promise<Reply> {
-  const body = withIdempotencyKey(parseObject(request.body), 'request_id', request.idempotencyKey);
-  const to = request.params['request_id'] ?? '';
-  const reverses = action === 'reverse' ? to : '';
-  const pending = action === 'reverse' ? '' : to;
-  const kind = { post: TransferKind.POST, void: TransferKind.VOID, reverse: TransferKind.PLAIN }[action];
-  const item = { ...parseTransfer(body, FOLLOW_UP_FIELDS), kind, pending_id: pending, reverses };
-  return submitOne(node, transfers, request, transferCommand(item, node.ledger.reader));
-}
-
-async function submitOne(
-  node: Backend,
-  transfers: TransferWrites,
+  { node, transfers }: Services,
   context: CallContext,
-  command: TransferItem | ItemError,
-): Promise<Reply> {
+  item: Transfer,
+): Promise<DetailedReply> {
+  const command = transferCommand(item, node.ledger.reader);
   if (command instanceof ItemError) return refuseItem(node.ledger, command, context);
   return detailedReply(node, context, command, await transfers.submit([command], 'transfer', context));
 }
@@ -124,13 +154,13 @@ async function detailedReply(
   context: CallContext,
   command: TransferItem,
   { outcomes, position }: SubmittedItems,
-): Promise<Reply> {
+): Promise<DetailedReply> {
   const outcome = singleOutcome(outcomes);
-  const replayed = outcome.replayed ? REPLAYED : {};
+  const replayed = replayHeaders(outcome.replayed);
   if (outcome.result !== ResultCode.OK) return errorReply(errorForResult(resultInfo(outcome.result)), replayed);
   // The leader has applied the write; wait until this node has too, so that it can look up the account names.
   const { value } = await readAt(node.ledger, { level: 'AT_LEAST', token: position.token }, context.budget, (reader) =>
-    completedTransferJson(command, outcome, reader),
+    COMPLETED_TRANSFER.json({ command, outcome, reader }),
   );
   return ok({ ...value, token: position.token }, 201, replayed);
 }
@@ -181,13 +211,4 @@ function amountError(error: Parameters<typeof refusalInfo>[0], ledger: LedgerVie
   if (error !== 'amount_lt_min') return errorForResult(info, 'amount');
   const unit = formatMinor(1n, ledger?.scale ?? MAX_SCALE);
   return errorForResult(info, 'amount', `ensure this value is greater than ${unit}`);
-}
-
-async function getTransfer(node: Backend, request: HttpRequest): Promise<Reply> {
-  const id = normaliseId(request.params['request_id'] ?? '');
-  if (id === undefined) throw errorForResult(refusalInfo('id_invalid'), 'request_id');
-  const { value, position } = await readAt(node.ledger, consistencyOf(request.query), request.budget, (reader) =>
-    readableTransfer(reader, request.access, reader.transferById(id)),
-  );
-  return ok({ ...viewJson(value), as_of: position });
 }

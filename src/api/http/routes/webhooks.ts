@@ -1,4 +1,6 @@
 /** `/api/v1/webhooks`: creates, shows, pauses and deletes webhooks. */
+import { z } from 'zod';
+import { everything } from '../../../security/permissions/call-permissions';
 import { invalid } from '../../../service/errors';
 import { type FilterRequest } from '../../../service/follow/record-filter';
 import {
@@ -10,94 +12,172 @@ import {
   rotateWebhookSecret,
   type WebhookView,
 } from '../../../service/streams/webhooks';
-import {
-  asObject,
-  type JsonObject,
-  invalidJson,
-  optionalInteger,
-  optionalText,
-  parseObject,
-  refuseUnknownFields,
-} from '../body';
-import { NO_PARAMETERS } from '../query';
-import { ok, type Reply } from '../reply';
-import { endpoint, type HttpRequest, type Methods } from '../router';
-import { type Backend } from '../../../service/backend';
+import { invalidJson } from '../body';
+import * as field from '../fields';
+import { ok } from '../reply';
+import { type BodyOf, failWith, requestBody, UNKNOWN_FIELDS } from '../request-body';
+import { type Route, route } from '../route';
+import { Integer, Microseconds, named, Text, view } from '../schemas';
 
-const FILTERS = ['types', 'commands', 'ledgers', 'accounts', 'handles', 'results'] as const;
+/** A webhook sends any records that it is configured for, without further checks. */
+const permission = everything('admin');
 
-export function webhookRoutes(node: Backend): Record<string, Methods> {
-  const change = (work: typeof deleteWebhook, done: string) =>
-    endpoint(NO_PARAMETERS, async (request) => {
-      const name = request.params['name'] ?? '';
-      await work(node, name, request);
-      return ok({ [done]: name });
-    });
-  return {
-    '/api/v1/webhooks': {
-      GET: endpoint({ once: ['full_urls'] }, (request) => list(node, request)),
-      POST: endpoint(NO_PARAMETERS, (request) => create(node, request)),
+/** Numbers and text are both accepted, because handles and types can be written either way. */
+function filterList(type: 'string' | 'integer'): z.ZodOptional<z.ZodType<readonly (string | number)[]>> {
+  const isPlain = (item: unknown): boolean => typeof item === 'string' || typeof item === 'number';
+  const notAList = failWith((name) => invalidJson(`filter.${name} must be a list`));
+  return z
+    .custom<readonly (string | number)[]>((value) => Array.isArray(value) && value.every(isPlain), notAList)
+    .meta({ type: 'array', items: { type } })
+    .optional();
+}
+
+const texts = filterList('string');
+const Filter = requestBody(
+  undefined,
+  { types: filterList('integer'), commands: texts, ledgers: texts, accounts: texts, handles: texts, results: texts },
+  {
+    description: 'A record must match one item of each list. If omitted, all records match.',
+    errorOrder: [UNKNOWN_FIELDS],
+  },
+);
+
+const WebhookRequest = requestBody(
+  'WebhookRequest',
+  {
+    name: field.unboundedText().default('').describe('1 to 100 letters, digits, `.`, `_` and `-`.'),
+    url: field.text().default('').describe('The URL that records are posted to.'),
+    filter: field.objectOf(Filter, 'in filter').optional(),
+    from: field.wholeNumber
+      .optional()
+      .describe('Offset of the first record. If omitted, the next one that is written.'),
+  },
+  {
+    required: ['name', 'url'],
+    errorOrder: ['name', 'url', 'from', UNKNOWN_FIELDS],
+    example: { name: 'shop', url: 'https://shop.example/ledger', filter: { accounts: ['Bob'] } },
+  },
+);
+
+const RotationRequest = requestBody(
+  'RotationRequest',
+  {
+    overlap_ms: field.wholeNumber
+      .optional()
+      .describe('How long earlier secrets still sign: one day by default, 30 at most.'),
+  },
+  { mayBeEmpty: true, example: { overlap_ms: 3_600_000 } },
+);
+
+const WEBHOOK = view<WebhookView>()({
+  name: [Text, ({ name }) => name],
+  url: [Text, ({ url }) => url],
+  state: [z.enum(['active', 'failing', 'paused']), ({ state }) => state],
+  reason: [Text.describe('Why it is not active.'), ({ reason }) => reason],
+  since: [Microseconds.describe('When it entered this state, in Unix microseconds.'), ({ since }) => since],
+  lag: [Integer.describe('Number of unprocessed records, whether or not they match the filter.'), ({ lag }) => lag],
+  filter: [Filter.schema.optional(), ({ filter }) => filter && withoutEmptyLists(filter)],
+  created_at: [Microseconds, ({ createdAt }) => createdAt],
+  created_by: [Text, ({ createdBy }) => createdBy],
+  next_offset: [Integer.describe('The first of `next_offsets`.'), ({ nextOffsets }) => nextOffsets[0] ?? 0],
+  next_offsets: [
+    z.array(Integer).describe('For each partition of the ledger: all earlier records have been processed.'),
+    ({ nextOffsets }) => nextOffsets,
+  ],
+});
+
+export const Webhooks = named('Webhooks', z.object({ webhooks: z.array(z.object(WEBHOOK.shape)) }));
+const NewWebhook = named(
+  'NewWebhook',
+  z.object({ name: Text, secret: Text.describe('The secret that signs deliveries. It is shown only once.') }),
+);
+
+const CHANGES = {
+  deleted: { change: deleteWebhook, id: 'deleteWebhook', schema: 'DeletedWebhook' },
+  paused: { change: pauseWebhook, id: 'pauseWebhook', schema: 'PausedWebhook' },
+  resumed: { change: resumeWebhook, id: 'resumeWebhook', schema: 'ResumedWebhook' },
+};
+
+export const WEBHOOK_ROUTES = [
+  route('GET /api/v1/webhooks', {
+    id: 'listWebhooks',
+    summary: 'List the webhooks and their progress',
+    permission,
+    query: { full_urls: z.boolean().optional().describe('Also shows the parts of URLs that may be credentials.') },
+    responses: { 200: ['The webhooks.', Webhooks] },
+    async handle(request, { node }) {
+      const full = request.query.get('full_urls') ?? 'false';
+      if (full !== 'true' && full !== 'false')
+        throw invalid('full_urls', 'QUERY_INVALID', 'full_urls must be true or false.');
+      return ok({ webhooks: (await listWebhooks(node, request, full === 'true')).map(WEBHOOK.json) });
     },
-    '/api/v1/webhooks/{name}': { DELETE: change(deleteWebhook, 'deleted') },
-    '/api/v1/webhooks/{name}/pause': { POST: change(pauseWebhook, 'paused') },
-    '/api/v1/webhooks/{name}/resume': { POST: change(resumeWebhook, 'resumed') },
-    '/api/v1/webhooks/{name}/rotate-secret': { POST: endpoint(NO_PARAMETERS, (request) => rotate(node, request)) },
-  };
+  }),
+  route('POST /api/v1/webhooks', {
+    id: 'createWebhook',
+    summary: 'Create a webhook, which posts new records to a URL',
+    permission,
+    body: WebhookRequest,
+    responses: {
+      201: ['The webhook was created.', NewWebhook],
+      400: 'The request is invalid, or the URL is not allowed.',
+      409: 'The name is taken.',
+    },
+    async handle(request, { node }) {
+      const { name, url, filter, from } = request.body;
+      const secret = await createWebhook(node, { name, url, filter: filter && filterOf(filter), from }, request);
+      return ok({ name, secret }, 201);
+    },
+  }),
+  changeRoute('DELETE /api/v1/webhooks/{name}', 'Delete a webhook', 'deleted'),
+  changeRoute('POST /api/v1/webhooks/{name}/pause', 'Pause the deliveries of a webhook', 'paused'),
+  changeRoute('POST /api/v1/webhooks/{name}/resume', 'Resume deliveries from where they were paused', 'resumed'),
+  route('POST /api/v1/webhooks/{name}/rotate-secret', {
+    id: 'rotateWebhookSecret',
+    summary: 'Give a webhook a new secret',
+    permission,
+    body: RotationRequest,
+    responses: { 200: ['The new secret.', NewWebhook], 404: 'There is no such webhook.' },
+    async handle(request, { node }) {
+      const { name } = request.params;
+      const secret = await rotateWebhookSecret(node, { name, overlapMs: request.body.overlap_ms }, request);
+      return ok({ name, secret });
+    },
+  }),
+];
+
+function changeRoute(
+  call: `${'POST' | 'DELETE'} /api/v1/webhooks/{name}${'' | '/pause' | '/resume'}`,
+  summary: string,
+  done: keyof typeof CHANGES,
+): Route {
+  const { change, id, schema } = CHANGES[done];
+  return route(call, {
+    id,
+    summary,
+    permission,
+    responses: {
+      200: [`The webhook was ${done}.`, named(schema, z.object({ [done]: Text }))],
+      404: 'There is no such webhook.',
+    },
+    async handle(request, { node }) {
+      await change(node, request.params.name, request);
+      return ok({ [done]: request.params.name });
+    },
+  });
 }
 
-async function list(node: Backend, request: HttpRequest): Promise<Reply> {
-  const full = request.query.get('full_urls') ?? 'false';
-  if (full !== 'true' && full !== 'false')
-    throw invalid('full_urls', 'QUERY_INVALID', 'full_urls must be true or false.');
-  return ok({ webhooks: (await listWebhooks(node, request, full === 'true')).map(viewJson) });
-}
-
-async function create(node: Backend, request: HttpRequest): Promise<Reply> {
-  const body = parseObject(request.body);
-  const name = optionalText(body, 'name') ?? '';
-  const url = optionalText(body, 'url') ?? '';
-  const from = optionalInteger(body, 'from');
-  const given = body['filter'] ?? undefined;
-  refuseUnknownFields(body, ['name', 'url', 'filter', 'from']);
-  const filter = given === undefined ? undefined : filterOf(asObject(given));
-  return ok({ name, secret: await createWebhook(node, { name, url, filter, from }, request) }, 201);
-}
-
-async function rotate(node: Backend, request: HttpRequest): Promise<Reply> {
-  const body = request.body.length === 0 ? {} : parseObject(request.body);
-  const overlapMs = optionalInteger(body, 'overlap_ms');
-  refuseUnknownFields(body, ['overlap_ms']);
-  const name = request.params['name'] ?? '';
-  return ok({ name, secret: await rotateWebhookSecret(node, { name, overlapMs }, request) });
-}
-
-function filterOf(object: JsonObject): FilterRequest {
-  refuseUnknownFields(object, FILTERS, 'in filter');
-  const texts = (field: string): string[] => listOf(object, field).map(String);
+function filterOf(filter: BodyOf<typeof Filter>): FilterRequest {
+  const { types = [], commands = [], ledgers = [], accounts = [], handles = [], results = [] } = filter;
   return {
-    types: listOf(object, 'types').map(Number),
-    commands: texts('commands'),
-    ledgers: texts('ledgers'),
-    accounts: texts('accounts'),
-    handles: texts('handles'),
-    results: texts('results'),
+    types: types.map(Number),
+    commands: commands.map(String),
+    ledgers: ledgers.map(String),
+    accounts: accounts.map(String),
+    handles: handles.map(String),
+    results: results.map(String),
   };
 }
 
-function listOf(object: JsonObject, field: string): readonly (string | number)[] {
-  const value = object[field] ?? [];
-  const isPlain = (item: unknown): item is string | number => typeof item === 'string' || typeof item === 'number';
-  if (Array.isArray(value) && value.every(isPlain)) return value;
-  throw invalidJson(`filter.${field} must be a list`);
-}
-
-function viewJson({ filter, createdAt, createdBy, nextOffsets, ...webhook }: WebhookView): object {
-  return {
-    ...webhook,
-    ...(filter && { filter: Object.fromEntries(Object.entries(filter).filter(([, list]) => (list as []).length > 0)) }),
-    created_at: createdAt,
-    created_by: createdBy,
-    next_offset: nextOffsets[0],
-    next_offsets: nextOffsets,
-  };
+function withoutEmptyLists(filter: object): object {
+  return Object.fromEntries(Object.entries(filter).filter(([, list]) => (list as unknown[]).length > 0));
 }

@@ -1,0 +1,70 @@
+/**
+ * Schemas for the fields of request bodies. Their messages continue the name of the field: `amount must be text`. Money
+ * and ids are validated later, by the code that gRPC uses too.
+ */
+import { z } from 'zod';
+import { MAX_TEXT_BYTES } from '../../proto/field-limits';
+import { fieldTooLarge } from './query';
+import { failWith, type RequestBody } from './request-body';
+import { NAMED_SCHEMAS } from './schemas';
+
+/** Text whose validator checks the size first and has its own error code for it, such as an id or an amount. */
+export function unboundedText(example = 'text'): z.ZodString {
+  return z.string(`must be text, such as "${example}"`);
+}
+
+export function text(example?: string): z.ZodString {
+  const tooLarge = failWith((field) => fieldTooLarge(field, MAX_TEXT_BYTES));
+  return unboundedText(example).refine((value) => value.length <= MAX_TEXT_BYTES, tooLarge);
+}
+
+export function oneOf<const Word extends string>(words: readonly Word[]): z.ZodType<Word, string> {
+  return text()
+    .pipe(z.enum(words, `must be ${words.join(', ')}`))
+    .meta({ enum: words });
+}
+
+export const flag = z.boolean('must be true or false');
+const NOT_WHOLE = 'must be a whole number, from 0 to 2^53 - 1';
+export const wholeNumber = z.int(NOT_WHOLE).min(0, NOT_WHOLE);
+
+/** An integer for a 64-bit field of a proto message, which holds it as text. */
+export const wholeNumberAsText = wholeNumber.transform(String).default('0');
+
+/** It is text because JSON numbers are not exact beyond 2^53. */
+export const userData = text('42')
+  .refine(
+    (value) => /^\d{1,20}$/.test(value) && BigInt(value) < 1n << 64n,
+    'must be a whole number as text, such as "42", below 2^64',
+  )
+  .default('0')
+  .describe('An unsigned 64-bit integer, as decimal text.');
+
+/** Padded base64 (RFC 4648). */
+export function base64(example?: string): z.ZodType<Buffer, string> {
+  return unboundedText(example)
+    .refine((value) => value.length % 4 === 0 && /^[A-Za-z0-9+/]*={0,2}$/.test(value), 'must be base64, such as "dmlw"')
+    .transform((value): Buffer => Buffer.from(value, 'base64'))
+    .meta({ contentEncoding: 'base64' });
+}
+
+export const metadata = base64('dmlw').default(Buffer.alloc(0)).describe('At most 1 KiB.');
+
+/** A list whose items the handler parses with `item.parse`, so that it stops at the first error and says where it is. */
+export function listOf(item: RequestBody<unknown>): z.ZodType<readonly unknown[]> {
+  const $ref = `#/components/schemas/${NAMED_SCHEMAS.get(item.schema)?.id}`;
+  return z.custom<readonly unknown[]>(Array.isArray, 'must be a list').meta({ type: 'array', items: { $ref } });
+}
+
+/** An object that is validated like a body. @param where its location for error messages, such as `in filter` */
+export function objectOf<Body>({ parse, schema }: RequestBody<Body>, where: string): z.ZodType<Body> {
+  const parseOrReport = (value: unknown, context: z.RefinementCtx): unknown => {
+    try {
+      return parse(value, where);
+    } catch (error) {
+      context.addIssue({ code: 'custom', params: { error: () => error } });
+      return z.NEVER;
+    }
+  };
+  return z.preprocess(parseOrReport, schema) as z.ZodType<Body>;
+}

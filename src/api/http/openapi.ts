@@ -1,0 +1,131 @@
+/** Derives the OpenAPI 3.1 document from the definitions of the routes. */
+import { z } from 'zod';
+import { ANY_PARAMETERS } from './query';
+import { type Responses, type Route } from './route';
+import { ErrorBody, EXAMPLE_ID, NAMED_SCHEMAS } from './schemas';
+
+const TEXT = { type: 'string' };
+const COMMON_ERROR = { $ref: '#/components/responses/Error' };
+const REPLAYED_HEADER = {
+  'Idempotency-Replayed': {
+    description: '`true` if the same request was already processed, so that nothing changed this time.',
+    schema: { type: 'string', enum: ['true'] },
+  },
+};
+
+/** Examples of path parameters, by the segment before them. */
+const PATH_EXAMPLES: Readonly<Record<string, string>> = {
+  accounts: 'Alice',
+  consumers: 'billing',
+  streams: 'orders',
+  transfers: EXAMPLE_ID,
+  webhooks: 'shop',
+};
+
+const CONVERSION = { io: 'input', unrepresentable: 'any', override: removeImpliedBounds } as const;
+
+export function openApiDocument(routes: readonly Route[], version: string): object {
+  const paths: Record<string, Record<string, object>> = {};
+  for (const route of routes) {
+    if (route.id !== undefined) (paths[route.path] ??= {})[route.method.toLowerCase()] = operationOf(route);
+  }
+  return {
+    openapi: '3.1.0',
+    info: {
+      title: 'ledger-node',
+      version,
+      license: { name: 'Apache-2.0', identifier: 'Apache-2.0' },
+      description: 'Accounts and transfers of a replicated ledger. Amounts are decimal text, never floating point.',
+    },
+    servers: [{ url: '/' }],
+    paths,
+    components: { schemas: componentSchemas(), responses: { Error: responseOf('The request was refused.') } },
+  };
+}
+
+function componentSchemas(): object {
+  const { schemas } = z.toJSONSchema(NAMED_SCHEMAS, {
+    ...CONVERSION,
+    uri: (id) => `#/components/schemas/${id}`,
+    override: (context) => {
+      removeImpliedBounds(context);
+      describeDefault(context.jsonSchema);
+    },
+  });
+  return Object.fromEntries(Object.entries(schemas).map(([name, { $schema: _, $id: __, ...rest }]) => [name, rest]));
+}
+
+/** Returns a reference to a named schema, or otherwise the schema itself. */
+function jsonSchemaOf(schema: z.ZodType): z.core.JSONSchema.BaseSchema {
+  const id = NAMED_SCHEMAS.get(schema)?.id;
+  if (id !== undefined) return { $ref: `#/components/schemas/${id}` };
+  const { $schema: _, ...rest } = z.toJSONSchema(schema, CONVERSION);
+  return rest;
+}
+
+function removeImpliedBounds({ jsonSchema }: { jsonSchema: z.core.JSONSchema.BaseSchema }): void {
+  if (jsonSchema.minimum === Number.MIN_SAFE_INTEGER) delete jsonSchema.minimum;
+  if (jsonSchema.maximum === Number.MAX_SAFE_INTEGER) delete jsonSchema.maximum;
+}
+
+/** Type generators treat a field with the keyword `default` as always present, so the description states it instead. */
+function describeDefault(schema: z.core.JSONSchema.BaseSchema): void {
+  if (schema.default !== undefined && schema.default !== '') {
+    schema.description = `${schema.description ?? ''} Default: ${JSON.stringify(schema.default)}.`.trimStart();
+  }
+  delete schema.default;
+}
+
+function operationOf(route: Route): object {
+  const { id, summary, body, idempotencyKey } = route;
+  const parameters = [...pathParameters(route), ...queryParameters(route), ...headerParameters(route)];
+  const responses: Record<string, object> = Object.fromEntries(commonErrors(route).map((code) => [code, COMMON_ERROR]));
+  for (const [status, response] of Object.entries(route.responses)) {
+    responses[status] = {
+      ...responseOf(response),
+      ...(idempotencyKey && status === '201' && { headers: REPLAYED_HEADER }),
+    };
+  }
+  const requestBody = body && {
+    required: body.options.mayBeEmpty !== true,
+    content: { 'application/json': { schema: jsonSchemaOf(body.schema), example: body.options.example } },
+  };
+  return { operationId: id, summary, ...(parameters.length > 0 && { parameters }), requestBody, responses };
+}
+
+function pathParameters({ path }: Route): object[] {
+  return [...path.matchAll(/([\w-]+)\/\{(\w+)\}/g)].map(([, collection = '', name]) => {
+    const description = `Identifies one of the ${collection}; percent-encoded.`;
+    return { name, in: 'path', required: true, description, schema: TEXT, example: PATH_EXAMPLES[collection] };
+  });
+}
+
+function queryParameters({ query = {} }: Route): object[] {
+  return Object.entries(query === ANY_PARAMETERS ? {} : query).map(([name, parameter]) => {
+    const { description, examples, ...schema } = jsonSchemaOf(parameter);
+    const required = !parameter.safeParse(undefined).success;
+    return { name, in: 'query', required, description, schema, example: examples?.[0] };
+  });
+}
+
+function headerParameters({ idempotencyKey, responses }: Route): object[] {
+  const header = (name: string, description: string): object[] => [{ name, in: 'header', description, schema: TEXT }];
+  if (idempotencyKey) return header('Idempotency-Key', `Another way to give \`${idempotencyKey}\`.`);
+  if (!responses[200]?.includes('text/event-stream')) return [];
+  return header('Last-Event-ID', 'The id of the last event received. The stream resumes after it.');
+}
+
+function responseOf(response: Responses[number]): object {
+  const [description, ...forms] = typeof response === 'string' ? [response, ErrorBody] : response;
+  const content = forms.map((form) =>
+    typeof form === 'string' ? [form, { schema: TEXT }] : ['application/json', { schema: jsonSchemaOf(form) }],
+  );
+  return { description, content: Object.fromEntries(content) as object };
+}
+
+/** Returns the statuses of the errors that do not depend on what the handler does. */
+function commonErrors({ callClass, queryNames, body }: Route): number[] {
+  if (callClass === 'health') return [];
+  const admission = callClass === 'public' ? [429] : [401, 403, 429, 503, 504];
+  return [...(queryNames ? [400] : []), ...(body ? [413] : []), ...admission];
+}

@@ -1,0 +1,91 @@
+/** Validates the JSON body of a request, and reports its errors in the order and form that clients rely on. */
+import { z } from 'zod';
+import { type ApiError, invalid } from '../../service/errors';
+import { asObject, invalidJson, type JsonObject } from './body';
+import { quoted } from './query';
+import { named } from './schemas';
+
+/** Options for `refine` that replace the usual JSON_INVALID error. */
+export function failWith(error: (field: string) => ApiError): { abort: true; params: object } {
+  return { abort: true, params: { error } };
+}
+
+/** Stands for the check for unknown fields in `errorOrder`. */
+export const UNKNOWN_FIELDS = '*';
+
+export interface BodyOptions<Field extends string> {
+  readonly description?: string;
+  readonly example?: object;
+  /** Fields that are documented as required although the schema accepts their absence, for the handler to report it. */
+  readonly required?: readonly Field[];
+  /** Which of several errors is reported. Fields that are not listed follow in their own order, then unknown fields. */
+  readonly errorOrder?: readonly (Field | typeof UNKNOWN_FIELDS)[];
+  /** Accepts only these of the fields. The others get their defaults. */
+  readonly only?: readonly string[];
+  /** Whether an empty body counts as an empty object. */
+  readonly mayBeEmpty?: boolean;
+}
+
+export interface RequestBody<Body> {
+  readonly schema: z.ZodType;
+  readonly options: BodyOptions<string>;
+  /**
+   * Validates an object. Unknown fields are refused, so that a misspelled field is not treated as absent. Null counts as
+   * absent unless the field is nullable.
+   *
+   * @param where location of the object for the error message, such as `in transfers[1]`
+   */
+  readonly parse: (value: unknown, where?: string) => Body;
+}
+
+export type BodyOf<Definition> = Definition extends RequestBody<infer Body> ? Body : never;
+
+/** @param name the name of the schema in the OpenAPI document; undefined to describe it where it is used */
+export function requestBody<Shape extends Record<string, z.ZodType>>(
+  name: string | undefined,
+  shape: Shape,
+  options: BodyOptions<NoInfer<keyof Shape & string>> = {},
+): RequestBody<z.output<z.ZodObject<Shape>>> {
+  const { description, required, errorOrder = [], only = Object.keys(shape) } = options;
+  const known = new Set(only);
+  const order = [...errorOrder, ...Object.keys(shape), UNKNOWN_FIELDS];
+  const validator = z.object(shape);
+  const schema = z
+    .strictObject(Object.fromEntries(Object.entries(shape).filter(([field]) => known.has(field))))
+    .meta({ ...(description !== undefined && { description }), ...(required && { required }) });
+  const parse = (value: unknown, where = 'here'): z.output<typeof validator> => {
+    const object = asObject(value);
+    const result = validator.safeParse(withoutNulls(object, shape));
+    const unknown = Object.keys(object).find((field) => !known.has(field));
+    if (result.success && unknown === undefined) return result.data;
+    for (const field of order) {
+      if (field === UNKNOWN_FIELDS && unknown !== undefined) throw unknownField(unknown, only, where);
+      const issue = result.error?.issues.find(({ path }) => path[0] === field);
+      if (issue) throw errorOfIssue(issue);
+    }
+    throw new Error(`The body has an error that belongs to no field: ${result.error?.message}`);
+  };
+  return { schema: name === undefined ? schema : named(name, schema), options, parse };
+}
+
+function withoutNulls(object: JsonObject, shape: Record<string, z.ZodType>): JsonObject {
+  if (!Object.values(object).includes(null)) return object;
+  return Object.fromEntries(
+    Object.keys(shape).map((field) => [field, object[field] ?? (isNullable(shape[field]) ? object[field] : undefined)]),
+  );
+}
+
+function isNullable(schema: unknown): boolean {
+  return schema instanceof z.ZodOptional ? isNullable(schema.unwrap()) : schema instanceof z.ZodNullable;
+}
+
+function unknownField(name: string, known: readonly string[], where: string): ApiError {
+  const others = known.length === 0 ? 'and no other one' : `only ${known.join(', ')}`;
+  return invalid(name, 'FIELD_UNKNOWN', `There is no field ${quoted(name)} ${where}, ${others}.`);
+}
+
+function errorOfIssue(issue: z.core.$ZodIssue): ApiError {
+  const field = issue.path.join('.');
+  const error = issue.code === 'custom' && (issue.params?.['error'] as ((field: string) => ApiError) | undefined);
+  return error ? error(field) : invalidJson(`${field} ${issue.message}`);
+}

@@ -1,0 +1,110 @@
+/**
+ * The definition of an HTTP route. The router, the permission check, the validation of requests and the OpenAPI
+ * document all follow from it. routes/index.ts lists the routes.
+ */
+import { z } from 'zod';
+import { type Limits } from '../../group/limits';
+import { type Access } from '../../security/access';
+import { type CallPermission } from '../../security/permissions/call-permissions';
+import { type Backend } from '../../service/backend';
+import { type CallContext } from '../../service/call-context';
+import { type TransferWrites } from '../../service/ledger/transfer-writes';
+import { type Lease } from '../../service/limits/lease';
+import { type CallClass, classOfCall } from '../../service/limits/limiter';
+import { type Partitions } from '../../service/streams/partitions';
+import { type JsonObject } from './body';
+import { type ConsoleCors } from './console-cors';
+import { type EventReply } from './event-stream';
+import { ANY_PARAMETERS, type QueryNames } from './query';
+import { type Reply } from './reply';
+import { type RequestBody } from './request-body';
+import { type ErrorBody, type Json } from './schemas';
+
+/** What the handlers of one server share. */
+export interface Services {
+  readonly node: Backend;
+  readonly limits: Limits;
+  readonly partitions: Partitions;
+  readonly transfers: TransferWrites;
+  readonly cors: ConsoleCors;
+  readonly isStopping: () => boolean;
+}
+
+export interface HttpRequest<Body = unknown, Params = object> extends CallContext {
+  /** Percent-decoded parts of the path, by their name in the pattern. */
+  readonly params: Params;
+  /** It has only parameters that the route declares, within the length limit. The handler reads their values. */
+  readonly query: URLSearchParams;
+  /** The validated body. */
+  readonly body: Body;
+  /** The body as it was sent, without defaults. */
+  readonly json: JsonObject;
+  /** The `Last-Event-ID` header, which an event reader sends when it reconnects. */
+  readonly lastEventId: string | undefined;
+  /** The `Idempotency-Key` header, for routes that accept it. */
+  readonly idempotencyKey: string | undefined;
+  /** Tracks the request's use of its caller's quotas. */
+  readonly lease: Lease;
+}
+
+/**
+ * Describes the responses by status. Text alone describes an error. Otherwise the description is followed by the
+ * forms of the body, each a JSON schema or the media type of a text.
+ */
+export type Responses = Readonly<Record<number, string | readonly [string, ...(z.ZodType | string)[]]>>;
+
+type BodiesOf<Response> = Response extends readonly (infer Form)[] ? Json<Extract<Form, z.ZodType>> : never;
+type ReplyOf<R> = Reply<BodiesOf<R[keyof R]> | Json<typeof ErrorBody> | string> | EventReply;
+type ParamNames<Call> = Call extends `${string}{${infer Name}}${infer Rest}` ? Name | ParamNames<Rest> : never;
+export type Method = 'GET' | 'POST' | 'PATCH' | 'DELETE';
+
+export interface RouteDefinition<Body = unknown, Params = object, R = Responses, Result = Reply | EventReply> {
+  /** The `operationId` in OpenAPI. A route without one is left out of that document. */
+  readonly id?: string;
+  readonly summary: string;
+  readonly permission: CallPermission;
+  /** Checks the permission for an object in the path before the body is validated. */
+  readonly authorize?: (access: Access, params: Params) => void;
+  /** The query parameters. Others are refused, and only an array may be given several times. */
+  readonly query?: Readonly<Record<string, z.ZodType>> | typeof ANY_PARAMETERS;
+  readonly body?: RequestBody<Body>;
+  /** Maximum number of items in a list in the body, if that is more than the batch limit. */
+  readonly maxItems?: number;
+  /**
+   * The field that the header `Idempotency-Key` supplies. The handler itself applies `idempotency_key`, which is in a
+   * list. Other writes refuse the header.
+   */
+  readonly idempotencyKey?: 'request_id' | 'id' | 'idempotency_key';
+  /** The errors that every route can have are added to these. */
+  readonly responses: R;
+  readonly handle: (request: HttpRequest<Body, Params>, services: Services) => Result | Promise<Result>;
+}
+
+export interface Route extends RouteDefinition {
+  /** Method and pattern, such as `GET /api/v1/accounts/{name}`. */
+  readonly call: string;
+  readonly method: Method;
+  readonly path: string;
+  readonly callClass: CallClass;
+  readonly queryNames: QueryNames | undefined;
+}
+
+/** Defines a route. GET also serves HEAD. The compiler checks that the handler returns one of the responses. */
+export function route<Call extends `${Method} /${string}`, const R extends Responses, Body = undefined>(
+  call: Call,
+  definition: RouteDefinition<Body, Readonly<Record<ParamNames<Call>, string>>, R, NoInfer<ReplyOf<R>>>,
+): Route {
+  const [method, path] = call.split(' ') as [Method, string];
+  const { permission, query = {} } = definition;
+  const queryNames = query === ANY_PARAMETERS ? undefined : namesOf(query);
+  // The router supplies the parameters of the pattern, and the server the parsed body.
+  const untyped = definition as unknown as RouteDefinition;
+  return { ...untyped, call, method, path, callClass: classOfCall(call, permission), queryNames };
+}
+
+function namesOf(query: Readonly<Record<string, z.ZodType>>): QueryNames {
+  const isList = (schema: unknown): boolean =>
+    schema instanceof z.ZodOptional ? isList(schema.unwrap()) : schema instanceof z.ZodArray;
+  const names = Object.keys(query);
+  return { once: names.filter((name) => !isList(query[name])), lists: names.filter((name) => isList(query[name])) };
+}

@@ -1,0 +1,48 @@
+/** All routes of the HTTP server. */
+import { NOTHING } from '../../../security/permissions/call-permissions';
+import { openApiDocument } from '../openapi';
+import { text } from '../reply';
+import { type Route, route } from '../route';
+import { ACCOUNT_ROUTES } from './accounts';
+import { BALANCE_ROUTES } from './balances';
+import { CLUSTER_ROUTES } from './cluster';
+import { CONSOLE_ROUTES } from './console-page';
+import { EVENT_ROUTES } from './events';
+import { HISTORY_ROUTES } from './history';
+import { LEDGER_ROUTES } from './ledgers';
+import { OPERATION_ROUTES } from './operations';
+import { PRODUCE_ROUTES } from './produce';
+import { PROOF_ROUTES } from './proofs';
+import { SAGA_ROUTES } from './sagas';
+import { STREAM_ROUTES } from './streams';
+import { TRANSACTION_ROUTES } from './transactions';
+import { TRANSFER_ROUTES } from './transfers';
+import { WEBHOOK_ROUTES } from './webhooks';
+
+/** It is built on first use, so that a node starts sooner. */
+let document: string | undefined;
+
+export const ROUTES: readonly Route[] = [
+  ...TRANSFER_ROUTES,
+  ...TRANSACTION_ROUTES,
+  ...LEDGER_ROUTES,
+  ...ACCOUNT_ROUTES,
+  ...BALANCE_ROUTES,
+  ...HISTORY_ROUTES,
+  ...PROOF_ROUTES,
+  ...SAGA_ROUTES,
+  ...EVENT_ROUTES,
+  ...STREAM_ROUTES,
+  ...PRODUCE_ROUTES,
+  ...CLUSTER_ROUTES,
+  ...WEBHOOK_ROUTES,
+  ...OPERATION_ROUTES,
+  ...CONSOLE_ROUTES,
+  route('GET /openapi.json', {
+    summary: 'Get the OpenAPI document, which is the same on every cluster',
+    permission: NOTHING,
+    responses: {},
+    handle: (_, { node }) =>
+      text((document ??= JSON.stringify(openApiDocument(ROUTES, node.cluster.info.version))), 'application/json'),
+  }),
+];

@@ -1,0 +1,77 @@
+/** The building blocks of response schemas, and the registry of the schemas that the OpenAPI document names. */
+import { z } from 'zod';
+
+export const NAMED_SCHEMAS = z.registry<{ id: string }>();
+
+/** Lists a schema among the components of the OpenAPI document. Generated clients use the name for their type. */
+export function named<Schema extends z.ZodType>(id: string, schema: Schema): Schema {
+  NAMED_SCHEMAS.add(schema, { id });
+  return schema;
+}
+
+type DeepReadonly<T> = T extends object ? { readonly [K in keyof T]: DeepReadonly<T[K]> } : T;
+
+/** The type of the JSON values that a schema describes. */
+export type Json<Schema> = DeepReadonly<z.output<Schema>>;
+
+/** The JSON form of a value: the schemas of its fields, and the conversion. */
+export interface View<Source, Shape extends z.ZodRawShape> {
+  readonly shape: Shape;
+  readonly json: (source: Source) => Json<z.ZodObject<Shape>>;
+}
+
+type ViewFields<Source, Shape> = {
+  readonly [K in keyof Shape]: readonly [Shape[K], (source: Source) => NoInfer<Json<Shape[K]>>];
+};
+
+/**
+ * Defines each field of a JSON form once, by its schema and its value. The two calls let TypeScript infer the fields
+ * while the source is given: `view<Stream>()({ name: [Text, (stream) => stream.name] })`.
+ */
+export function view<Source>(): <Shape extends z.ZodRawShape>(
+  fields: ViewFields<Source, Shape>,
+) => View<Source, Shape> {
+  return <Shape extends z.ZodRawShape>(fields: ViewFields<Source, Shape>) => {
+    const entries = Object.entries<readonly [unknown, (source: Source) => unknown]>(fields);
+    const shape = Object.fromEntries(entries.map(([name, [schema]]) => [name, schema]));
+    const json = (source: Source): object => {
+      // Copying an object that has all the keys is faster than adding them one by one.
+      const result = { ...shape };
+      for (const [name, [, valueOf]] of entries) result[name] = valueOf(source);
+      return result;
+    };
+    return { shape, json } as View<Source, Shape>;
+  };
+}
+
+export const EXAMPLE_ID = 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11';
+
+export const Text = z.string();
+export const Integer = z.int();
+export const Decimal = Text.regex(/^-?\d+(\.\d+)?$/).meta({
+  description: "Decimal text at the ledger's scale.",
+  examples: ['9.50'],
+});
+export const Limit = Text.nullable().describe('Decimal text; null if there is no limit.');
+export const Microseconds = Integer.meta({
+  description: 'Microseconds since the Unix epoch.',
+  examples: [1700000000000000],
+});
+export const UserData = Text.meta({ description: 'An unsigned 64-bit integer, as decimal text.', examples: ['0'] });
+export const Metadata = Text.meta({ description: 'At most 1 KiB.', contentEncoding: 'base64' });
+export const NextPageToken = Text.describe('Empty on the last page. A short page is not always the last.');
+
+/** The fields that say which state of the log a response reflects. */
+export const POSITION = {
+  offset: Integer.describe('Offset of the last record that the response reflects; -1 before the first.'),
+  token: Text.describe('Opaque consistency token. A read with it, on any node, is at least as new as this response.'),
+};
+
+export const ErrorBody = named(
+  'Error',
+  z.object({
+    message: Text.describe('A human-readable message.'),
+    code: Text.describe('Name of the error or result, in lower snake case.'),
+    detail: Text.optional().describe('Which field is wrong, if the JSON is not as expected.'),
+  }),
+);
