@@ -57,7 +57,7 @@ interface RequestedTransfer {
   readonly command: CrossTransferRequest;
   /** Of a reversal, see StartCrossTransferCommand. */
   readonly reversed?: number | undefined;
-  readonly spread?: MultiPayerTransaction | undefined;
+  readonly multiPayer?: MultiPayerTransaction | undefined;
 }
 
 /** A transfer or a transaction, which a client retries until it has the final result. */
@@ -160,10 +160,10 @@ class CrossingRun {
     });
     const members = linked(`g${n}`, ...transfers.map(({ command }) => command)) as TransferCommand[];
     const isSpread = transfers.some((one) => one.from !== from);
-    const spread = isSpread ? { digest: transactionDigest(members) } : undefined;
+    const multiPayer = isSpread ? { digest: transactionDigest(members) } : undefined;
     return {
       from,
-      transfers: transfers.map((one, i) => ({ ...one, command: members[i] as TransferCommand, spread })),
+      transfers: transfers.map((one, i) => ({ ...one, command: members[i] as TransferCommand, multiPayer })),
     };
   }
 

@@ -43,7 +43,7 @@ describe('certificates whose files change', () => {
 
   test('a new pair is taken, and handed on', async () => {
     const heard = [];
-    certificates.follow((material) => heard.push(material.cert.toString()));
+    certificates.onChange((material) => heard.push(material.cert.toString()));
     await certificates.refresh();
     const pair = await issue(50);
     save(pair);

@@ -4,7 +4,7 @@ import { REPAIRS } from './sim-node';
 import { Simulation } from './simulation';
 
 const SOURCES = ['log-repair.ts', 'group-recovery.ts'].map((name) =>
-  readFileSync(resolve(__dirname, '../../src/group', name), 'utf8'),
+  readFileSync(resolve(__dirname, '../../src/group/storage', name), 'utf8'),
 );
 
 test.each(REPAIRS)('the program logs "%s" with the words "%s", by which the simulator notices it', (_kind, words) => {

@@ -47,7 +47,7 @@ const pay = { debit_account: 'Alice', credit_account: 'Bob' };
 const hash = (): string => port.status({ stateHash: true }).groups[0]!.stateHash!;
 const open = (): Stream => openStream(ledger, DryRunStream);
 const one = (id: string, amount = '1'): DryRunRequestOut => ({ transfers: [{ ...pay, id, amount }] });
-const isTaken = (): boolean => (port.dryRuns as unknown as { isTaken: boolean }).isTaken;
+const isTaken = (): boolean => (port.dryRuns as unknown as { isBusy: boolean }).isBusy;
 const results = ({ transfers }: DryRunResponse): string[] => transfers.map(({ result }) => result!.result);
 
 /** Returns the responses to these requests in order, followed by the balances. */

@@ -128,7 +128,7 @@ describe('an import that stops', () => {
     writeFileSync(`${path}.import-state`, '{}');
     expect(await run(`import ${path} --row-by-row --resume`)).toMatchObject({
       exitCode: 2,
-      stderr: matching(/not what an import/),
+      stderr: matching(/not a valid import state/),
     });
     expect(hash()).toBe(before);
   });
