@@ -11,6 +11,7 @@ import {
   type MultiPayerInfo,
 } from './tables/cross-transfer-table';
 import { type Tables } from './tables/tables';
+import { TransferExtras } from './tables/transfer-extras';
 
 /**
  * A cross-partition transfer as seen by the payer's partition. It is either undecided or waiting for the payee's side
@@ -31,14 +32,16 @@ export interface CrossTransferView {
   /** Code and scale of the transfer's ledger. */
   readonly ledger: string;
   readonly scale: number;
-  /** Amount that is on hold or was moved, in minor units. */
+  /** Amount that is on hold or was moved, in minor units. For the kind `adjust`, it is the new amount of the hold. */
   readonly amount: bigint;
   /** The caller that requested the transfer, or empty if the caller was not authenticated. */
   readonly subject: string;
   /** The transaction that the transfer belongs to. All of its transfers are posted or cancelled together. */
   readonly group: TransactionRange | undefined;
-  /** For a post, void or expiry: the offset at which the pending transfer started. */
+  /** The offset at which the pending transfer started, or for the proposal of a reversal, the reversed transfer. */
   readonly holdStart: number;
+  /** Start offsets of the unfinished transfers that changed the same hold before this one was decided, oldest first. */
+  readonly earlierChanges: readonly number[];
   /** Undefined until the transfer is decided. */
   readonly decision: CrossTransferDecision | undefined;
   /** Set if the transfer belongs to a multi-payer transaction. */
@@ -75,13 +78,32 @@ export function crossTransferView(tables: Tables, crossTransfer: OpenCrossTransf
     transfer: transfer.length === 0 ? undefined : commandOf(transfer),
     ledger: ledger?.code ?? '',
     scale: ledger?.scale ?? 0,
-    amount: moved,
+    amount: kind === 'adjust' ? crossTransfer.amount : moved,
     subject: tables.subjects.name(subject),
     group,
     holdStart,
+    earlierChanges: earlierChangesOf(tables, crossTransfer),
     decision,
     multiPayer,
   };
+}
+
+/** A change is finished only after all earlier ones are settled, so the search ends at the first finished one. */
+function earlierChangesOf(
+  { crossTransfers, holds, transfers }: Tables,
+  { hold, decision }: OpenCrossTransfer,
+): number[] {
+  const starts: number[] = [];
+  if (hold === 0) return starts;
+  for (let row = holds.lastChange(hold); row >= 0;) {
+    const extras = transfers.readExtras(row, new TransferExtras());
+    if (transfers.offset(row) < (decision?.offset ?? Infinity)) {
+      if (crossTransfers.openAt(extras.crossTransferStart) === undefined) break;
+      starts.push(extras.crossTransferStart);
+    }
+    row = extras.previousReversal - 1;
+  }
+  return starts.reverse();
 }
 
 export function incomingTransferView(tables: Tables, crossTransfer: IncomingCrossTransfer): IncomingTransferView {

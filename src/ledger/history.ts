@@ -5,6 +5,7 @@
  * Offsets and times (microseconds since the Unix epoch) are safe integers. Amounts are decimals at the ledger's scale.
  */
 import { type TransferView } from './reader';
+import { type Labels } from './labels/labels';
 
 /**
  * Which time of a transfer to use: the time when the ledger recorded it, or its effective time. The two are equal
@@ -51,6 +52,8 @@ export interface PastTransfersQuery {
   /** Names of results; all if undefined. */
   readonly results?: readonly string[];
   readonly codes?: readonly number[];
+  /** Only transfers that have all of these labels now are listed. */
+  readonly labels?: Labels;
   /**
    * Inclusive bounds as decimals. They apply to the requested amount, or to the actual amount of a balancing transfer.
    */
@@ -140,6 +143,7 @@ export interface PastTransfer {
   /** The caller that requested the transfer, or empty if the caller was not authenticated. */
   readonly subject: string;
   readonly entry?: StatementEntry;
+  readonly labels?: Labels;
 }
 
 export interface PastTransfersResult {

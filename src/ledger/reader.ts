@@ -11,7 +11,7 @@ import {
   type CrossTransferView,
   crossTransferView,
 } from './cross-transfer-views';
-import { IdKind, textIdWords, TransferFields, TransferFlag } from './commands/transfer-fields';
+import { IdKind, TransferFlag } from './commands/transfer-fields';
 import { toBigInt64, word } from './commands/words';
 import { invariant } from './invariant';
 import { findIncomingTransfer } from './tables/incoming-transfer';
@@ -25,6 +25,9 @@ import { type Tables } from './tables/tables';
 import { type Webhook } from './metadata/webhook-table';
 import { RefKind, REMOTE_LOCATION_BYTES, TransferExtras } from './tables/transfer-extras';
 import { Row, RowFlag } from './tables/transfer-row';
+import { hasLabels, type Labels } from './labels/labels';
+import { labelsOfAccount, labelsOfTransfer } from './labels/stored-labels';
+import { findTransaction, type StoredTransaction } from './transaction-views';
 
 export interface LedgerView {
   /** Numbered from 1 in order of creation. Outcome rows refer to ledgers by this number. */
@@ -58,6 +61,8 @@ export interface AccountView {
   readonly offset: number;
   /** When the account was opened in the system that it was imported from, in microseconds since the Unix epoch. */
   readonly importedTime: number | undefined;
+  /** Absent if the account has no labels. */
+  readonly labels?: Labels | undefined;
 }
 
 /** All amounts are in minor units. */
@@ -101,7 +106,7 @@ export interface TransferView {
   readonly timestamp: number;
   readonly result: ResultCode;
   /** An expiry means that the ledger released a hold that timed out. It has no id, so it appears only in lists. */
-  readonly kind: 'plain' | 'pending' | 'post' | 'void' | 'reversal' | 'expiry';
+  readonly kind: 'plain' | 'pending' | 'post' | 'void' | 'reversal' | 'adjust' | 'expiry';
   readonly balancing: boolean;
   /** Canonical id of the transfer that this one posts, voids or reverses. */
   readonly refersTo: string | undefined;
@@ -120,7 +125,11 @@ export interface TransferView {
   readonly subject: string;
   /** Set only if one of the accounts is in another partition. */
   readonly crossTransfer?: CrossTransferLocation;
+  /** The current labels, including inherited ones. Absent if there are none. */
+  readonly labels?: Labels | undefined;
 }
+
+export type TransactionView = StoredTransaction<TransferView>;
 
 /** The other partition of a cross-partition transfer, and the offset at which the transfer started. */
 export interface CrossTransferLocation {
@@ -134,7 +143,7 @@ export interface CrossTransferLocation {
 export interface HoldView {
   /** Numbered from 1 in order of creation. Outcome rows refer to holds by this number. */
   readonly number: number;
-  /** Minor units. */
+  /** Minor units that are on hold, or that were on hold when the hold ended. */
   readonly amount: bigint;
   readonly status: 'pending' | 'posted' | 'voided' | 'expired';
   /**
@@ -145,6 +154,8 @@ export interface HoldView {
   /** Canonical ids of the transfer that created the hold and of the one that posted or voided it. */
   readonly transferId: string;
   readonly resolvedBy: string | undefined;
+  /** Ids of the transfers that changed the hold and left it open, in log order. Set only in the view of a transfer. */
+  readonly changedBy?: readonly string[] | undefined;
 }
 
 export interface LedgerCounts {
@@ -213,6 +224,8 @@ export interface LedgerReader {
   balance(handle: number): BalanceView | undefined;
   /** Finds a transfer that succeeded, or that was refused with a result that uses up its id. */
   transferById(id: TransferId): TransferView | undefined;
+  /** Finds a transaction that succeeded, or that was refused with a result that uses up its id. */
+  transactionById(id: TransferId): TransactionView | undefined;
   /** Finds an incoming transfer that was posted in this partition and started at offset `start` of partition `from`. */
   incomingTransfer(from: number, start: number, id: string): TransferView | undefined;
   hold(number: number): HoldView | undefined;
@@ -293,6 +306,7 @@ export class StateReader implements LedgerReader {
     if (!this.isHandle(handle)) return undefined;
     const metadata = accounts.metadataRef(handle);
     const limit = accounts.limitsOf(handle);
+    const labels = labelsOfAccount(this.tables, handle);
     return {
       handle,
       name: accounts.name(handle),
@@ -305,6 +319,7 @@ export class StateReader implements LedgerReader {
       openedAt: accounts.openedAt(handle),
       offset: accounts.offset(handle),
       importedTime: accounts.importedAt(handle) === 0 ? undefined : accounts.importedAt(handle),
+      ...(hasLabels(labels) && { labels }),
     };
   }
 
@@ -342,19 +357,18 @@ export class StateReader implements LedgerReader {
   }
 
   transferById(id: TransferId): TransferView | undefined {
-    const { transfers } = this.tables;
-    const fields = new TransferFields();
-    if (id.kind === 'uuid') {
-      fields.id.kind = IdKind.UUID;
-      for (let i = 0; i < 4; i++) fields.id.words[i] = id.bytes.readUInt32LE(4 * i);
-    } else {
-      fields.source = Buffer.from(id.text, 'utf8');
-      fields.id.kind = IdKind.TEXT;
-      fields.id.textLength = fields.source.length;
-      textIdWords(fields.source, fields.id.words);
-    }
-    const row = transfers.find(transfers.hashOf(fields.id.words, 0), fields.source, fields.id);
+    const row = this.tables.transfers.findId(id);
     return row < 0 ? undefined : this.transferView(row);
+  }
+
+  transactionById(id: TransferId): TransactionView | undefined {
+    const found = findTransaction(this.tables, id);
+    return (
+      found && {
+        ...found,
+        members: found.members.map(({ index, transfer }) => ({ index, transfer: this.transferView(transfer) })),
+      }
+    );
   }
 
   incomingTransfer(from: number, start: number, id: string): TransferView | undefined {
@@ -471,6 +485,7 @@ export class StateReader implements LedgerReader {
     const amount = transfers.amount(row);
     const isDecimal = (transfers.flags(row) & RowFlag.DECIMAL_AMOUNT) !== 0;
     const result: ResultCode = transfers.result(row);
+    const labels = labelsOfTransfer(this.tables, row, extras);
     return {
       id: this.idOf(row),
       debitHandle,
@@ -478,7 +493,7 @@ export class StateReader implements LedgerReader {
       debitAccount: this.accountText(debitHandle, extras, extras.debitKind, extras.debitStart, extras.debitLength),
       creditAccount: this.accountText(creditHandle, extras, extras.creditKind, extras.creditStart, extras.creditLength),
       ledger: this.viewOf(ledger),
-      amount: isDecimal ? decimalText(amount, extras.decimalDigits, ledger) : formatMinor(amount, ledger?.scale ?? 0),
+      amount: isDecimal ? decimalText(amount, extras.detail, ledger) : formatMinor(amount, ledger?.scale ?? 0),
       moved: transfers.moved(row),
       code: word(page, at + Row.CODE),
       userData: toBigInt64(word(page, at + Row.USER_DATA), word(page, at + Row.USER_DATA + 1)),
@@ -488,6 +503,7 @@ export class StateReader implements LedgerReader {
       result,
       ...this.detailsOf(row, extras),
       ...(extras.remoteLocation && { crossTransfer: extras.remoteLocation }),
+      ...(hasLabels(labels) && { labels }),
     };
   }
 
@@ -537,7 +553,7 @@ export class StateReader implements LedgerReader {
       kind: kindOf(flags, extras.referenceKind),
       balancing: (flags & TransferFlag.BALANCING) !== 0,
       refersTo: referenceText(extras),
-      hold: isPending ? this.holdView(extras.hold) : undefined,
+      hold: isPending ? this.holdWithChanges(extras.hold) : undefined,
       reversedBy: this.reversalsOf(row),
       timeoutMs: extras.timeout,
       effectiveTime: extras.effectiveTime === 0 ? undefined : extras.effectiveTime,
@@ -547,14 +563,26 @@ export class StateReader implements LedgerReader {
     };
   }
 
+  private holdWithChanges(number: number): HoldView {
+    const changedBy = this.idsOfChain(this.tables.holds.lastChange(number));
+    return { ...this.holdView(number), ...(changedBy.length > 0 && { changedBy }) };
+  }
+
   private reversalsOf(row: number): string[] {
-    const { reversals, transfers } = this.tables;
+    const { reversals } = this.tables;
     const entry = reversals.find(row);
+    return this.idsOfChain(entry < 0 ? -1 : reversals.newest(entry));
+  }
+
+  /** Follows the links from the newest reversal or change of a hold back to the first. Returns the ids in log order. */
+  private idsOfChain(newest: number): string[] {
     const ids: string[] = [];
-    const extras = new TransferExtras();
-    for (let next = entry < 0 ? 0 : reversals.newest(entry) + 1; next > 0;) {
-      ids.push(this.idOf(next - 1));
-      next = transfers.readExtras(next - 1, extras).previousReversal;
+    for (
+      let row = newest;
+      row >= 0;
+      row = this.tables.transfers.readExtras(row, new TransferExtras()).previousReversal - 1
+    ) {
+      ids.push(this.idOf(row));
     }
     return ids.reverse();
   }
@@ -578,6 +606,7 @@ function kindOf(flags: number, referenceKind: number): TransferView['kind'] {
   if ((flags & TransferFlag.PENDING) !== 0) return 'pending';
   if ((flags & TransferFlag.POST) !== 0) return 'post';
   if ((flags & TransferFlag.VOID) !== 0) return 'void';
+  if ((flags & TransferFlag.ADJUST) !== 0) return 'adjust';
   return referenceKind === IdKind.NONE ? 'plain' : 'reversal';
 }
 

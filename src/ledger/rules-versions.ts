@@ -29,7 +29,8 @@ export const RULES_VERSIONS: readonly RulesVersion[] = [
   },
   {
     version: 4,
-    description: 'rotation of webhook secrets, deletion of consumers, digests of records with idempotency keys',
+    description:
+      'rotation of webhook secrets, deletion of consumers, digests of records with idempotency keys, labels, conditions, sends, changes of holds and of whole transactions',
     apply: (state, batch, payload) => state.apply(batch, payload),
   },
 ];

@@ -8,6 +8,7 @@ import {
   decodeNonTransfer,
   LogRecordField,
 } from './commands/command-codec';
+import { usesMoneyFlows } from './commands/money-flows';
 import { IdCollector } from './commands/id-collector';
 import { OUTCOME_ROW_BYTES } from './commands/outcome-row';
 import { PACKED_ROW_BYTES } from './commands/packed-rows';
@@ -33,6 +34,7 @@ import { type ArchivedRow, type RowArchive } from './tables/row-archive';
 import {
   CONSUMER_ADMIN_VERSION,
   CROSS_TRANSFERS_VERSION,
+  MONEY_FLOWS_VERSION,
   ACCESS_CONTROL_VERSION,
   STREAMS_VERSION,
   WEBHOOKS_VERSION,
@@ -41,6 +43,7 @@ import {
 } from './tables/tables';
 import { SUBJECT_SHIFT } from './tables/transfer-row';
 import { type TransferTable } from './tables/transfer-table';
+import { labelTransfer } from './labels/label-rules';
 
 /** In a chunk of width 0 each record is preceded by its length. */
 const LENGTH_BYTES = 4;
@@ -313,8 +316,10 @@ export class LedgerState {
     const { range, fields, context } = this;
     const start = at + LENGTH_BYTES;
     range.find(bytes, start, start + bytes.readUInt32LE(at));
+    if (range.field === LogRecordField.SPLIT) return this.applySplit(bytes, at, remaining);
     if (range.field !== LogRecordField.TRANSFER) this.applyNonTransfer(bytes);
     else if (!decodeTransfer(this.wire, fields, bytes, range.start, range.end)) this.refuseMalformed();
+    else if (fields.hasLabelsOrConditions && this.tables.rulesVersion < MONEY_FLOWS_VERSION) this.refuseMalformed();
     else if (fields.groupSize > 0) return this.applyTransaction(bytes, at, remaining);
     else {
       this.rules.transfers.apply(fields, context);
@@ -334,6 +339,17 @@ export class LedgerState {
     return 1;
   }
 
+  private applySplit(bytes: Buffer, at: number, remaining: number): number {
+    const { context } = this;
+    const isSupported = this.tables.rulesVersion >= MONEY_FLOWS_VERSION && context.offset >= 0;
+    const applied = isSupported
+      ? this.rules.splits.apply(bytes, at, remaining, context, (body, count) => this.applyMessages(body, count))
+      : 0;
+    if (applied > 0) return applied;
+    this.refuseMalformed();
+    return 1;
+  }
+
   private applyNonTransfer(bytes: Buffer): void {
     const { range, context } = this;
     const command = range.field === 0 ? undefined : decodeNonTransfer(range.field, bytes, range.start, range.end);
@@ -342,8 +358,12 @@ export class LedgerState {
       canBeUndone || !this.tables.isDryRun,
       'A dry run supports only transfers and commands that open accounts.',
     );
-    if (command === undefined) return this.refuseMalformed();
+    if (command === undefined || command.kind === 'split') return this.refuseMalformed();
+    if (this.tables.rulesVersion < MONEY_FLOWS_VERSION && usesMoneyFlows(command)) return this.refuseMalformed();
     switch (command.kind) {
+      case 'label_transfer':
+        if (!labelTransfer(this.tables, command, context)) return this.refuseMalformed();
+        break;
       case 'open_account':
         this.rules.accounts.openAccount(command, context);
         break;

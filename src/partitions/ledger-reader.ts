@@ -9,9 +9,12 @@ import {
   type LedgerReader,
   type LedgerView,
   type ProducerReader,
+  type TransactionView,
   type TransferView,
 } from '../ledger/reader';
 import { localHandle, globalHandle, partitionOfAccount, partitionOfHandle } from './account-placement';
+import { commonLabels } from '../ledger/transaction-views';
+import { ResultCode } from '../ledger/commands/result-codes';
 
 /**
  * A combined view of this node's applied state of all ledger partitions. Everything except accounts and transfers is
@@ -95,6 +98,29 @@ export class PartitionedReader implements LedgerReader {
    */
   incomingTransfer(): TransferView | undefined {
     return undefined;
+  }
+
+  /**
+   * Combines what the payers' partitions know of a transaction. While only some of them have posted their transfers, the
+   * transaction is not found.
+   */
+  transactionById(id: TransferId): TransactionView | undefined {
+    const parts = this.partitions().flatMap((partition): TransactionView[] => {
+      const part = this.at(partition).transactionById(id);
+      if (part === undefined) return [];
+      const members = part.members.map(({ index, transfer }) => ({
+        index,
+        transfer: this.toGlobalTransfer(partition, transfer),
+      }));
+      return [{ ...part, members }];
+    });
+    const accepted = parts.filter(({ result }) => result === ResultCode.OK);
+    const members = accepted.flatMap((part) => part.members).sort((a, b) => a.index - b.index);
+    const first = accepted.find((part) => part.members[0] === members[0]);
+    if (first === undefined) return parts[0];
+    if (members.length > first.size) throw ambiguousTransaction(id);
+    const labels = commonLabels(accepted.map((part) => part.labels));
+    return members.length < first.size ? undefined : { ...first, members, labels };
   }
 
   /** The partitions in which a payer has used the id. */
@@ -216,5 +242,10 @@ function ambiguousId(id: TransferId, partitions: readonly number[]): NodeError {
   const message =
     `Payers in the partitions ${partitions.join(' and ')} have each made a transfer with the id ${formatId(id)}. ` +
     "An id is unique only among the payers of one partition. Look at the accounts' balances instead.";
+  return new NodeError('ID_AMBIGUOUS', message);
+}
+
+function ambiguousTransaction(id: TransferId): NodeError {
+  const message = `Payers in several partitions have each made a transaction with the id ${formatId(id)}. Use the ids of its transfers instead.`;
   return new NodeError('ID_AMBIGUOUS', message);
 }

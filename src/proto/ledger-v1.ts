@@ -82,6 +82,12 @@ export const ResultCode = {
   IMPORTED_TIME_IN_FUTURE: 49,
   TRANSFER_UNDER_WAY: 50,
   PARTITION_UNAVAILABLE: 51,
+  EXISTS_WITH_DIFFERENT_LABELS: 52,
+  LABELS_TOO_LARGE: 53,
+  CONDITION_FAILED: 54,
+  SOURCE_UNLIMITED: 55,
+  SEND_AMOUNTS_MISMATCH: 56,
+  RECORD_UNUSED: 57,
 } as const;
 
 export const Rounding = {
@@ -226,6 +232,14 @@ export interface CommitPositionsOut {
   consumer?: string;
   stream?: string;
   positions?: ConsumerPositionOut[];
+}
+
+export interface Conditions {
+  conditions: LoggedCondition[];
+}
+
+export interface ConditionsOut {
+  conditions?: LoggedConditionOut[];
 }
 
 export interface Consistency<N = string> {
@@ -638,6 +652,54 @@ export interface ItemResultOut {
   replayed?: boolean;
 }
 
+export interface Label {
+  key: string;
+  value: string;
+}
+
+export interface LabelOut {
+  key?: string;
+  value?: string;
+}
+
+export interface LabelChange {
+  set: Label[];
+  deleted: Label[];
+}
+
+export interface LabelChangeOut {
+  set?: LabelOut[];
+  deleted?: LabelOut[];
+}
+
+export interface LabelTransfer<N = string> {
+  id: string;
+  offset: N;
+  change: LabelChange | null;
+  incoming: boolean;
+  from: number;
+  start: N;
+}
+
+export interface LabelTransferOut {
+  id?: string;
+  offset?: Int64;
+  change?: LabelChangeOut | null;
+  incoming?: boolean;
+  from?: number;
+  start?: Int64;
+}
+
+export interface Labels {
+  own: Label[];
+  inherited: Label[];
+}
+
+export interface LabelsOut {
+  own?: LabelOut[];
+  inherited?: LabelOut[];
+}
+
 export interface LedgerSpec {
   code: string;
   scale: number;
@@ -804,6 +866,8 @@ export interface LogRecord<N = string> {
   settle_crossing?: SettleCrossing<N> | null;
   finish_crossings?: FinishCrossings<N> | null;
   resolve_crossing?: ResolveCrossing<N> | null;
+  split?: Split<N> | null;
+  label_transfer?: LabelTransfer<N> | null;
 }
 
 export interface LogRecordOut {
@@ -834,6 +898,22 @@ export interface LogRecordOut {
   settle_crossing?: SettleCrossingOut | null;
   finish_crossings?: FinishCrossingsOut | null;
   resolve_crossing?: ResolveCrossingOut | null;
+  split?: SplitOut | null;
+  label_transfer?: LabelTransferOut | null;
+}
+
+export interface LoggedCondition {
+  account: string;
+  test: number;
+  value: string;
+  number: number;
+}
+
+export interface LoggedConditionOut {
+  account?: string;
+  test?: number;
+  value?: string;
+  number?: number;
 }
 
 export interface OpenAccount<N = string> {
@@ -846,6 +926,7 @@ export interface OpenAccount<N = string> {
   user_data: N;
   metadata: Buffer;
   imported_time: N;
+  labels: Labels | null;
 }
 
 export interface OpenAccountOut {
@@ -858,6 +939,7 @@ export interface OpenAccountOut {
   user_data?: Int64;
   metadata?: Buffer;
   imported_time?: Int64;
+  labels?: LabelsOut | null;
 }
 
 export interface OpenAccountResult<N = string> {
@@ -1143,6 +1225,7 @@ export interface SettleCrossing<N = string> {
   start: N;
   oldest: N;
   posts: boolean;
+  hold: N;
 }
 
 export interface SettleCrossingOut {
@@ -1150,6 +1233,7 @@ export interface SettleCrossingOut {
   start?: Int64;
   oldest?: Int64;
   posts?: boolean;
+  hold?: Int64;
 }
 
 export interface SignedHead<N = string> {
@@ -1174,6 +1258,98 @@ export interface SignedHeadOut {
   time?: Int64;
   public_key?: Buffer;
   signature?: Buffer;
+}
+
+export interface Split<N = string> {
+  id: Buffer;
+  index: number;
+  size: number;
+  request: SplitRequest<N> | null;
+}
+
+export interface SplitOut {
+  id?: Buffer;
+  index?: number;
+  size?: number;
+  request?: SplitRequestOut | null;
+}
+
+export interface SplitDestination {
+  account: string;
+  amount: string;
+  share: string;
+}
+
+export interface SplitDestinationOut {
+  account?: string;
+  amount?: string;
+  share?: string;
+}
+
+export interface SplitRequest<N = string> {
+  id: string;
+  action: number;
+  amount: string;
+  code: number;
+  user_data: N;
+  metadata: Buffer;
+  effective_time: N;
+  sources: SplitSource[];
+  destinations: SplitDestination[];
+  pending: boolean;
+  timeout_ms: N;
+  transaction: string;
+  keep_rest: boolean;
+  targets: SplitTarget[];
+  ledger: string;
+  labels: Labels | null;
+  conditions: Conditions | null;
+  partitions: number[];
+}
+
+export interface SplitRequestOut {
+  id?: string;
+  action?: number;
+  amount?: string;
+  code?: number;
+  user_data?: Int64;
+  metadata?: Buffer;
+  effective_time?: Int64;
+  sources?: SplitSourceOut[];
+  destinations?: SplitDestinationOut[];
+  pending?: boolean;
+  timeout_ms?: Int64;
+  transaction?: string;
+  keep_rest?: boolean;
+  targets?: SplitTargetOut[];
+  ledger?: string;
+  labels?: LabelsOut | null;
+  conditions?: ConditionsOut | null;
+  partitions?: number[];
+}
+
+export interface SplitSource {
+  account: string;
+  max: string;
+}
+
+export interface SplitSourceOut {
+  account?: string;
+  max?: string;
+}
+
+export interface SplitTarget {
+  id: string;
+  debit_account: string;
+  credit_account: string;
+  leg: number;
+}
+
+export interface SplitTargetOut {
+  id?: string;
+  debit_account?: string;
+  credit_account?: string;
+  leg?: number;
 }
 
 export interface StartCrossing<N = string> {
@@ -1315,6 +1491,8 @@ export interface TransferCommand<N = string> {
   group_text_id: string;
   group_index: number;
   group_size: number;
+  labels: Labels | null;
+  conditions: Conditions | null;
 }
 
 export interface TransferCommandOut {
@@ -1342,6 +1520,8 @@ export interface TransferCommandOut {
   group_text_id?: string;
   group_index?: number;
   group_size?: number;
+  labels?: LabelsOut | null;
+  conditions?: ConditionsOut | null;
 }
 
 export interface TransferResult<N = string> {
@@ -1416,6 +1596,7 @@ export interface UpdateAccount<N = string> {
   min_balance: string;
   max_balance: string;
   closed: number;
+  labels: LabelChange | null;
 }
 
 export interface UpdateAccountOut {
@@ -1426,6 +1607,7 @@ export interface UpdateAccountOut {
   min_balance?: string;
   max_balance?: string;
   closed?: number;
+  labels?: LabelChangeOut | null;
 }
 
 export interface UpdateAccountsRequest<N = string> {
@@ -1495,6 +1677,7 @@ export interface Messages {
   'ledger.v1.Balance': MessageTypeDefinition<BalanceOut, Balance>;
   'ledger.v1.BatchError': MessageTypeDefinition<BatchErrorOut, BatchError>;
   'ledger.v1.CommitPositions': MessageTypeDefinition<CommitPositionsOut, CommitPositions>;
+  'ledger.v1.Conditions': MessageTypeDefinition<ConditionsOut, Conditions>;
   'ledger.v1.Consistency': MessageTypeDefinition<ConsistencyOut, Consistency>;
   'ledger.v1.ConsumerPosition': MessageTypeDefinition<ConsumerPositionOut, ConsumerPosition>;
   'ledger.v1.CreateAccessKey': MessageTypeDefinition<CreateAccessKeyOut, CreateAccessKey>;
@@ -1531,6 +1714,10 @@ export interface Messages {
   'ledger.v1.GroupResult': MessageTypeDefinition<GroupResultOut, GroupResult>;
   'ledger.v1.Hold': MessageTypeDefinition<HoldOut, Hold>;
   'ledger.v1.ItemResult': MessageTypeDefinition<ItemResultOut, ItemResult>;
+  'ledger.v1.Label': MessageTypeDefinition<LabelOut, Label>;
+  'ledger.v1.LabelChange': MessageTypeDefinition<LabelChangeOut, LabelChange>;
+  'ledger.v1.LabelTransfer': MessageTypeDefinition<LabelTransferOut, LabelTransfer>;
+  'ledger.v1.Labels': MessageTypeDefinition<LabelsOut, Labels>;
   'ledger.v1.LedgerSpec': MessageTypeDefinition<LedgerSpecOut, LedgerSpec>;
   'ledger.v1.ListAccountsRequest': MessageTypeDefinition<ListAccountsRequestOut, ListAccountsRequest>;
   'ledger.v1.ListAccountsResponse': MessageTypeDefinition<ListAccountsResponseOut, ListAccountsResponse>;
@@ -1540,6 +1727,7 @@ export interface Messages {
   'ledger.v1.ListTransfersResponse': MessageTypeDefinition<ListTransfersResponseOut, ListTransfersResponse>;
   'ledger.v1.ListedTransfer': MessageTypeDefinition<ListedTransferOut, ListedTransfer>;
   'ledger.v1.LogRecord': MessageTypeDefinition<LogRecordOut, LogRecord>;
+  'ledger.v1.LoggedCondition': MessageTypeDefinition<LoggedConditionOut, LoggedCondition>;
   'ledger.v1.OpenAccount': MessageTypeDefinition<OpenAccountOut, OpenAccount>;
   'ledger.v1.OpenAccountResult': MessageTypeDefinition<OpenAccountResultOut, OpenAccountResult>;
   'ledger.v1.OpenAccountsRequest': MessageTypeDefinition<OpenAccountsRequestOut, OpenAccountsRequest>;
@@ -1562,6 +1750,11 @@ export interface Messages {
   'ledger.v1.SetDedupAge': MessageTypeDefinition<SetDedupAgeOut, SetDedupAge>;
   'ledger.v1.SettleCrossing': MessageTypeDefinition<SettleCrossingOut, SettleCrossing>;
   'ledger.v1.SignedHead': MessageTypeDefinition<SignedHeadOut, SignedHead>;
+  'ledger.v1.Split': MessageTypeDefinition<SplitOut, Split>;
+  'ledger.v1.SplitDestination': MessageTypeDefinition<SplitDestinationOut, SplitDestination>;
+  'ledger.v1.SplitRequest': MessageTypeDefinition<SplitRequestOut, SplitRequest>;
+  'ledger.v1.SplitSource': MessageTypeDefinition<SplitSourceOut, SplitSource>;
+  'ledger.v1.SplitTarget': MessageTypeDefinition<SplitTargetOut, SplitTarget>;
   'ledger.v1.StartCrossing': MessageTypeDefinition<StartCrossingOut, StartCrossing>;
   'ledger.v1.StatementEntry': MessageTypeDefinition<StatementEntryOut, StatementEntry>;
   'ledger.v1.SubmitBatchRequest': MessageTypeDefinition<SubmitBatchRequestOut, SubmitBatchRequest>;

@@ -276,11 +276,11 @@ test('nobody else can use or change accounts in transit, and a user may have tak
   expect(other.start()).toBe('exists_with_different_limits');
 });
 
-test('what is not built is malformed: linked holds, handles, one partition; and all of it under older rules', () => {
+test('what is not built is malformed: oversized transactions, handles, one partition; and all of it under older rules', () => {
   const both = new TwoPartitions();
   const group = { id: { kind: 'text', text: 'g' }, index: 0, size: 1_001 } as const;
-  const held = { flags: 1, group: { ...group, size: 1 } };
-  for (const options of [held, { group }, { from: 1 }]) expect(both.start(options)).toBe('malformed_record');
+
+  for (const options of [{ group }, { from: 1 }]) expect(both.start(options)).toBe('malformed_record');
   const command = asTransfer({ id: 'x', from: 'alice', to: 'bob', amount: '4' });
   expect(both.payers.results({ kind: 'start_crossing', transfer: command, from: 3, to: 3 })).toEqual([
     ...['malformed_record'],

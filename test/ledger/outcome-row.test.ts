@@ -14,7 +14,7 @@ const row: OutcomeRow = {
   openedDebit: false,
   openedCredit: true,
   ledgerNumber: 3,
-  debitHandle: 2 ** 48 + 1,
+  debitHandle: 2 ** 40 + 1,
   creditHandle: 5,
   offset: 2 ** 40,
   amount: 2n ** 100n,
@@ -31,7 +31,7 @@ test('an outcome is 64 bytes and comes back', () => {
     '0600' +
       '0d80' +
       '03000000' +
-      '0100000000000100' +
+      '0100000000010000' +
       '0500000000000000' +
       '0000000000010000' +
       '00000000000000000000000010000000' +

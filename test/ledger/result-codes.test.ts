@@ -14,8 +14,7 @@ const codes = Object.values(ResultCode).filter((code): code is ResultCode => typ
 
 test('numbers and names are the published ones', () => {
   expect(Object.fromEntries(codes.map((code) => [ResultCode[code], code]))).toEqual(publishedResultCodes());
-  // The state does not count the last two results, because they are not final.
-  expect(codes.length).toBe(RESULT_CODE_COUNT + 2);
+  expect(codes.filter((code) => Number(code) < RESULT_CODE_COUNT)).toHaveLength(RESULT_CODE_COUNT);
   for (const code of codes) expect(resultName(code).toUpperCase()).toBe(ResultCode[code]);
 });
 
@@ -62,6 +61,12 @@ test('the contract: which refusals burn the id, and what each is on the other do
     ['imported_time_in_future', 'FAILED_PRECONDITION', 422, false],
     ['transfer_under_way', 'UNAVAILABLE', 503, false],
     ['partition_unavailable', 'UNAVAILABLE', 503, false],
+    ['exists_with_different_labels', 'ALREADY_EXISTS', 409, false],
+    ['labels_too_large', 'INVALID_ARGUMENT', 400, false],
+    ['condition_failed', 'FAILED_PRECONDITION', 422, true],
+    ['source_unlimited', 'INVALID_ARGUMENT', 400, false],
+    ['send_amounts_mismatch', 'INVALID_ARGUMENT', 400, false],
+    ['record_unused', 'FAILED_PRECONDITION', 422, false],
   ]);
 });
 

@@ -122,6 +122,7 @@ const KINDS: Record<TransferView['kind'], number> = {
   pending: TransferKind.PENDING,
   post: TransferKind.POST,
   void: TransferKind.VOID,
+  adjust: TransferKind.PENDING,
   expiry: TransferKind.EXPIRY,
 };
 

@@ -30,18 +30,14 @@ import {
 import { type TransferId } from './identifiers';
 import { MessageFields } from './message-fields';
 import { decodeTransfer, Field } from './transfer-codec';
-import {
-  type AccountFields,
-  AmountForm,
-  type IdFields,
-  IdKind,
-  RESOLVING_FLAGS,
-  TransferFields,
-  TransferFlag,
-} from './transfer-fields';
+import { type AccountFields, AmountForm, type IdFields, IdKind, TransferFields, TransferFlag } from './transfer-fields';
 import { WireReader, WireType, WireWriter } from './wire';
 import { isWebhookField, readWebhookCommand, writeWebhookCommand } from '../metadata/webhook-codec';
 import { joinWords } from './words';
+import { decodeLabelTransfer, encodeLabelTransfer } from '../labels/label-codec';
+import { decodeLabelChange, decodeLabels, encodeLabelChange, encodeLabels, hasLabels } from '../labels/labels';
+import { decodeSplit, writeSplit } from '../splits/split-codec';
+import { decodeConditions, encodeConditions } from './conditions';
 
 export type * from './commands';
 
@@ -65,9 +61,19 @@ export const LogRecordField = {
   SETTLE_CROSSING: 33,
   FINISH_CROSSINGS: 34,
   RESOLVE_CROSSING: 35,
+  SPLIT: 40,
+  LABEL_TRANSFER: 41,
 } as const;
 
 const EMPTY: Buffer = Buffer.alloc(0);
+
+/** Number of the field that rules version 4 added to OpenAccount, UpdateAccount and SettleCrossing. */
+const ADDED_FIELD = 40;
+
+/** Extends the field types of a message (see MessageFields) by the type of ADDED_FIELD. */
+function withAddedField(types: string, type: 'b' | 'n'): string {
+  return types.padEnd(ADDED_FIELD - 1, '-') + type;
+}
 
 /** Encodes a LogRecord for a chunk of type 1 and width 0. */
 export function encodeCommand(command: Command): Buffer {
@@ -85,6 +91,12 @@ export function encodeCommand(command: Command): Buffer {
     case 'transfer':
     case 'refer':
       record.nested(LogRecordField.TRANSFER, writeTransfer, command);
+      break;
+    case 'split':
+      record.nested(LogRecordField.SPLIT, writeSplit, command);
+      break;
+    case 'label_transfer':
+      record.message(LogRecordField.LABEL_TRANSFER, encodeLabelTransfer(command));
       break;
     case 'expire_hold':
       record.message(LogRecordField.EXPIRE_HOLD, EMPTY);
@@ -146,13 +158,14 @@ function encodeOpenAccount(command: OpenAccountCommand): Buffer {
   out.uint(7, command.userData);
   out.bytes(8, command.metadata);
   out.uint(9, command.importedTime ?? 0);
+  if (command.labels !== undefined) out.bytes(ADDED_FIELD, encodeLabels(command.labels));
   return out.finish();
 }
 
 const CLOSE_ACCOUNT = 1;
 const REOPEN_ACCOUNT = 2;
 
-function encodeUpdateAccount({ account, min, max, closed }: UpdateAccountCommand): Buffer {
+function encodeUpdateAccount({ account, min, max, closed, labels }: UpdateAccountCommand): Buffer {
   const out = new WireWriter();
   if ('name' in account) out.string(1, account.name);
   else out.uint(2, account.handle);
@@ -161,6 +174,7 @@ function encodeUpdateAccount({ account, min, max, closed }: UpdateAccountCommand
   if (min?.kind === 'given') out.string(5, min.text);
   if (max?.kind === 'given') out.string(6, max.text);
   if (closed !== undefined) out.uint(7, closed ? CLOSE_ACCOUNT : REOPEN_ACCOUNT);
+  if (labels !== undefined) out.bytes(ADDED_FIELD, encodeLabelChange(labels));
   return out.finish();
 }
 
@@ -189,7 +203,8 @@ function writeTransfer(out: WireWriter, command: TransferCommand | ReferringComm
     out.uint(Field.TIMEOUT_MS, command.timeoutMs ?? 0);
   } else if (command.action === 'reverse') id(out, Field.REVERSES, Field.REVERSES_TEXT_ID, command.to);
   else {
-    out.uint(Field.FLAGS, command.action === 'post' ? TransferFlag.POST : TransferFlag.VOID);
+    out.uint(Field.FLAGS, HOLD_ACTION_FLAGS[command.action] | (command.keepRest === true ? TransferFlag.KEEP_REST : 0));
+    out.uint(Field.TIMEOUT_MS, command.timeoutMs ?? 0);
     id(out, Field.PENDING_ID, Field.PENDING_TEXT_ID, command.to);
   }
   out.uint(Field.EFFECTIVE_TIME, command.effectiveTime ?? 0);
@@ -199,7 +214,12 @@ function writeTransfer(out: WireWriter, command: TransferCommand | ReferringComm
     out.uint(Field.GROUP_INDEX, group.index);
     out.uint(Field.GROUP_SIZE, group.size);
   }
+  const { labels, inheritedLabels, conditions } = command;
+  if (labels ?? inheritedLabels) out.bytes(Field.LABELS, encodeLabels(labels, inheritedLabels));
+  if (conditions !== undefined && conditions.length > 0) out.bytes(Field.CONDITIONS, encodeConditions(conditions));
 }
+
+const HOLD_ACTION_FLAGS = { post: TransferFlag.POST, void: TransferFlag.VOID, adjust: TransferFlag.ADJUST } as const;
 
 function id(out: WireWriter, uuidField: number, textField: number, value: TransferId): void {
   if (value.kind === 'uuid') out.bytes(uuidField, value.bytes);
@@ -268,8 +288,10 @@ function encodeCrossTransferCommand(command: CrossTransferCommand): Buffer {
     out.uint(1, command.from);
     out.uint(2, command.start);
     out.uint(3, command.oldest);
-    if (command.kind === 'settle_crossing') out.bool(4, command.posts);
-    else if (command.kind === 'resolve_crossing') {
+    if (command.kind === 'settle_crossing') {
+      out.bool(4, command.posts);
+      if (command.hold !== undefined) out.uint(ADDED_FIELD, command.hold + 1);
+    } else if (command.kind === 'resolve_crossing') {
       out.uint(4, command.hold);
       out.bytes(5, u128ToBytes(command.amount));
       if (command.transfer) out.message(6, encodeTransfer(command.transfer));
@@ -330,6 +352,7 @@ export class CommandRange {
 
 function isCommandField(field: number): boolean {
   if (field <= LogRecordField.SET_ACCESS_POLICY) return field !== LogRecordField.UNDECODABLE;
+  if (field === LogRecordField.SPLIT || field === LogRecordField.LABEL_TRANSFER) return true;
   const isCrossTransfer = field >= LogRecordField.START_CROSSING && field <= LogRecordField.RESOLVE_CROSSING;
   return isCrossTransfer || isCatalogField(field) || isWebhookField(field);
 }
@@ -368,15 +391,31 @@ export function decodeTransferCommand(
   const to = idOf(fields, fields.reference);
   if (transferId === undefined) return undefined;
   const commonFields = { id: transferId, ...commonFieldsOf(fields) };
+  const timeout = fields.timeout === 0 ? {} : { timeoutMs: fields.timeout };
   if (fields.hasReference) {
     if (to === undefined) return undefined;
-    const resolving = (flags & TransferFlag.POST) !== 0 ? 'post' : 'void';
-    const action = (flags & RESOLVING_FLAGS) !== 0 ? resolving : 'reverse';
-    return { kind: 'refer', action, to, debit, credit, amount, ...commonFields };
+    const action = actionOf(flags);
+    const keepRest = (flags & TransferFlag.KEEP_REST) === 0 ? {} : { keepRest: true };
+    return {
+      kind: 'refer',
+      action,
+      to,
+      debit,
+      credit,
+      amount,
+      ...keepRest,
+      ...(action === 'adjust' && timeout),
+      ...commonFields,
+    };
   }
   if (debit === undefined || credit === undefined || amount === undefined) return undefined;
-  const timeout = fields.timeout === 0 ? {} : { timeoutMs: fields.timeout };
   return { kind: 'transfer', debit, credit, amount, flags, ...timeout, ...commonFields };
+}
+
+function actionOf(flags: number): ReferringCommand['action'] {
+  if ((flags & TransferFlag.POST) !== 0) return 'post';
+  if ((flags & TransferFlag.VOID) !== 0) return 'void';
+  return (flags & TransferFlag.ADJUST) === 0 ? 'reverse' : 'adjust';
 }
 
 function commonFieldsOf(
@@ -386,6 +425,7 @@ function commonFieldsOf(
   const effectiveTime = joinWords(fields.effectiveLow, fields.effectiveHigh);
   const importedTime = joinWords(fields.importedLow, fields.importedHigh);
   const group = idOf(fields, fields.group);
+  const labels = fields.labels.length === 0 ? undefined : decodeLabels(fields.labels);
   return {
     ledger: fields.text(fields.ledgerStart, fields.ledgerLength),
     code,
@@ -394,6 +434,9 @@ function commonFieldsOf(
     ...(effectiveTime === 0 ? {} : { effectiveTime }),
     ...(importedTime === 0 ? {} : { importedTime }),
     ...(group === undefined ? {} : { group: { id: group, index: fields.groupIndex, size: fields.groupSize } }),
+    ...(hasLabels(labels?.own) && { labels: labels.own }),
+    ...(hasLabels(labels?.inherited) && { inheritedLabels: labels.inherited }),
+    ...(fields.conditions.length > 0 && { conditions: decodeConditions(fields.conditions) }),
   };
 }
 
@@ -424,14 +467,16 @@ export function decodeNonTransfer(
 ): Exclude<Command, { kind: 'transfer' | 'refer' }> | undefined {
   if (isCatalogField(field)) return readCatalogCommand(field, bytes, start, end);
   if (isWebhookField(field)) return readWebhookCommand(field, bytes, start, end);
+  if (field === LogRecordField.SPLIT) return decodeSplit(bytes, start, end);
+  if (field === LogRecordField.LABEL_TRANSFER) return decodeLabelTransfer(bytes, start, end);
   const message = new MessageFields();
   switch (field) {
     case LogRecordField.CREATE_LEDGER:
       return message.read(bytes, start, end, 'bnnnbb') ? decodeCreateLedger(message) : undefined;
     case LogRecordField.OPEN_ACCOUNT:
-      return message.read(bytes, start, end, 'bbnnbbnbn') ? decodeOpenAccount(message) : undefined;
+      return message.read(bytes, start, end, withAddedField('bbnnbbnbn', 'b')) ? decodeOpenAccount(message) : undefined;
     case LogRecordField.UPDATE_ACCOUNT:
-      return message.read(bytes, start, end, 'bnnnbbn') ? decodeUpdateAccount(message) : undefined;
+      return message.read(bytes, start, end, withAddedField('bnnnbbn', 'b')) ? decodeUpdateAccount(message) : undefined;
     case LogRecordField.SET_DEDUP_AGE:
       return message.read(bytes, start, end, 'n') ? decodeSetDedupAge(message) : undefined;
     case LogRecordField.CREATE_ACCESS_KEY:
@@ -455,8 +500,8 @@ export function decodeNonTransfer(
         ? decodeDecideCrossTransfer(message)
         : undefined;
     case LogRecordField.SETTLE_CROSSING:
-      return message.read(bytes, start, end, 'nnnn') && message.areSafeIntegers(1, 2, 3)
-        ? { kind: 'settle_crossing', ...decodeOrigin(message), posts: message.number(4) !== 0 }
+      return message.read(bytes, start, end, withAddedField('nnnn', 'n'))
+        ? decodeSettleCrossTransfer(message)
         : undefined;
     case LogRecordField.RESOLVE_CROSSING:
       return message.read(bytes, start, end, 'nnnnbbb') ? decodeResolveCrossTransfer(message) : undefined;
@@ -487,6 +532,8 @@ function decodeOpenAccount(message: MessageFields): OpenAccountCommand | undefin
   const importedTime = message.number(9);
   if (!message.isText(1, 2, 5, 6) || min === undefined || max === undefined) return undefined;
   if (min.kind === 'keep' || max.kind === 'keep' || !Number.isSafeInteger(importedTime)) return undefined;
+  const labels = decodeLabels(message.bytes(ADDED_FIELD))?.own;
+  if (labels === undefined) return undefined;
   return {
     kind: 'open_account',
     name: message.text(1),
@@ -495,6 +542,7 @@ function decodeOpenAccount(message: MessageFields): OpenAccountCommand | undefin
     max,
     userData: message.long(7),
     metadata: message.bytes(8),
+    ...(hasLabels(labels) && { labels }),
     ...(importedTime === 0 ? {} : { importedTime }),
   };
 }
@@ -505,7 +553,8 @@ function decodeUpdateAccount(message: MessageFields): UpdateAccountCommand | und
   const closing = message.number(7);
   const [name, handle] = [message.text(1), message.number(2)];
   if (!message.isText(1, 5, 6) || min === undefined || max === undefined || closing > REOPEN_ACCOUNT) return undefined;
-  if ((name === '') === (handle === 0)) return undefined;
+  const labels = decodeLabelChange(message.bytes(ADDED_FIELD));
+  if ((name === '') === (handle === 0) || labels === undefined) return undefined;
   const account: AccountRef = name === '' ? { handle } : { name };
   return {
     kind: 'update_account',
@@ -513,6 +562,7 @@ function decodeUpdateAccount(message: MessageFields): UpdateAccountCommand | und
     min: min.kind === 'keep' ? undefined : min,
     max: max.kind === 'keep' ? undefined : max,
     closed: closing === 0 ? undefined : closing === CLOSE_ACCOUNT,
+    ...(hasLabels(labels) && { labels }),
   };
 }
 
@@ -585,6 +635,17 @@ function decodeDecideCrossTransfer(message: MessageFields): DecideCrossTransferC
     start: message.number(1),
     result: message.number(2),
     ...(finishes && { finishes }),
+  };
+}
+
+function decodeSettleCrossTransfer(message: MessageFields): SettleCrossTransferCommand | undefined {
+  if (!message.areSafeIntegers(1, 2, 3, ADDED_FIELD)) return undefined;
+  const hold = message.number(ADDED_FIELD) - 1;
+  return {
+    kind: 'settle_crossing',
+    ...decodeOrigin(message),
+    posts: message.number(4) !== 0,
+    ...(hold >= 0 && { hold }),
   };
 }
 

@@ -3,6 +3,9 @@
  * `ledger.v1.LogRecord`.
  */
 import { type TransferId } from './identifiers';
+import { type LabelChange, type Labels } from '../labels/labels';
+import { type Condition } from './conditions';
+import { type SplitCommand } from './split-command';
 
 export interface CreateLedgerCommand {
   readonly kind: 'create_ledger';
@@ -30,6 +33,7 @@ export interface OpenAccountCommand {
   readonly metadata: Buffer;
   /** When the account was opened in the system that it is imported from, in microseconds since the Unix epoch. */
   readonly importedTime?: number | undefined;
+  readonly labels?: Labels | undefined;
 }
 
 export type AccountRef = { readonly name: string } | { readonly handle: number };
@@ -42,6 +46,18 @@ export interface UpdateAccountCommand {
   readonly max: LimitSpec | undefined;
   /** True closes the account, and false reopens it. */
   readonly closed: boolean | undefined;
+  readonly labels?: LabelChange | undefined;
+}
+
+/** Sets and deletes labels of a stored transfer. Requires rules version 4. */
+export interface LabelTransferCommand {
+  readonly kind: 'label_transfer';
+  readonly id: TransferId;
+  /** Offset of the transfer's record in this partition, by which readers of the log find the transfer. */
+  readonly offset: number;
+  readonly change: LabelChange;
+  /** Set for the payee's side of a cross-partition transfer: the payer's partition and the start offset there. */
+  readonly origin?: { readonly partition: number; readonly start: number } | undefined;
 }
 
 /** A normalised decimal, or minor units. */
@@ -71,6 +87,10 @@ interface CommonFields {
   /** When the transfer happened in the system that it is imported from, in microseconds since the Unix epoch. */
   readonly importedTime?: number | undefined;
   readonly group?: TransactionPosition | undefined;
+  readonly labels?: Labels | undefined;
+  /** Set by the payer's partition in the steps of a cross-partition transfer that refers to a labelled one. */
+  readonly inheritedLabels?: Labels | undefined;
+  readonly conditions?: readonly Condition[] | undefined;
 }
 
 /** A plain transfer, or a pending one (`TransferFlag.PENDING`), which only puts the amount on hold. */
@@ -86,17 +106,24 @@ export interface TransferCommand extends CommonFields {
 }
 
 /**
- * A transfer that posts or voids a hold, or reverses a transfer. Undefined fields are taken from the transfer it refers
+ * A transfer that posts, voids or adjusts a hold, or reverses a transfer. Undefined fields are taken from the transfer it refers
  * to.
  */
 export interface ReferringCommand extends CommonFields {
   readonly kind: 'refer';
-  readonly action: 'post' | 'void' | 'reverse';
+  readonly action: 'post' | 'void' | 'reverse' | 'adjust';
   readonly to: TransferId;
   readonly debit: AccountRef | undefined;
   readonly credit: AccountRef | undefined;
-  /** Undefined selects the full amount. A void never has an amount. */
+  /**
+   * Undefined selects the full amount. A void has an amount only with `keepRest`. For an adjustment, this is the amount
+   * that is to be on hold.
+   */
   readonly amount: AmountSpec | undefined;
+  /** For a post or a void with an amount: whether the rest stays on hold. */
+  readonly keepRest?: boolean | undefined;
+  /** For an adjustment: milliseconds from its timestamp until the hold expires. */
+  readonly timeoutMs?: number | undefined;
 }
 
 /** Releases the hold that expired first, if one has expired by the time of the batch. Written by the leader. */
@@ -306,6 +333,8 @@ export interface SettleCrossTransferCommand extends CrossTransferOrigin {
   readonly kind: 'settle_crossing';
   /** True posts the amount on hold, and false releases it. */
   readonly posts: boolean;
+  /** For the increase of a hold: the offset in the payer's partition at which the pending transfer started. */
+  readonly hold?: number | undefined;
 }
 
 /** Posts or releases a hold in the payee's partition in the same way as the payer's partition did. */
@@ -313,7 +342,7 @@ export interface ResolveCrossTransferCommand extends CrossTransferOrigin {
   readonly kind: 'resolve_crossing';
   /** Offset in the payer's partition at which the pending transfer started. */
   readonly hold: number;
-  /** Amount to post, in minor units. The remainder is released, so 0 releases the whole hold. */
+  /** Amount to post, in minor units. The remainder is released, so 0 releases the whole hold. If the hold stays open, this is the amount of the post, void or adjustment. */
   readonly amount: bigint;
   /** The post or void; undefined if the hold has expired. */
   readonly transfer: CrossTransferRequest | undefined;
@@ -339,6 +368,8 @@ export type Command =
   | UpdateAccountCommand
   | TransferCommand
   | ReferringCommand
+  | LabelTransferCommand
+  | SplitCommand
   | ExpireHoldCommand
   | SetDedupAgeCommand
   | AccessCommand

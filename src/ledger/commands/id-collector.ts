@@ -3,9 +3,10 @@ import { CommandRange, decodeNonTransfer, LogRecordField } from './command-codec
 import { writeOriginKey } from './origin-key';
 import { PACKED_ROW_BYTES, PACKED_ROW_WORDS } from './packed-rows';
 import { decodeTransfer } from './transfer-codec';
-import { type IdFields, IdKind, TransferFields } from './transfer-fields';
+import { type IdFields, idFieldsOf, IdKind, TransferFields } from './transfer-fields';
 import { WireReader } from './wire';
 import { wordsOf } from './words';
+import { type TransferId } from './identifiers';
 
 const LENGTH_BYTES = 4;
 const ID_WORDS = 4;
@@ -55,6 +56,10 @@ export class IdCollector {
       const start = at + LENGTH_BYTES;
       at = start + body.readUInt32LE(at);
       range.find(body, start, at);
+      if (range.field === LogRecordField.SPLIT || range.field === LogRecordField.LABEL_TRANSFER) {
+        this.addOtherCommand(body, count - i);
+        continue;
+      }
       if (range.field === LogRecordField.START_CROSSING) this.addCrossTransfer(body);
       else if (range.field !== LogRecordField.TRANSFER) continue;
       if (!decodeTransfer(this.wire, fields, body, range.start, range.end)) continue;
@@ -74,6 +79,20 @@ export class IdCollector {
       writeOriginKey(command.to, command.reversed, words.subarray(this.used, (this.used += ID_WORDS)));
     }
     range.findInner(body, 1);
+  }
+
+  /** @param remaining number of records left in the chunk, for which there must still be room afterwards */
+  private addOtherCommand(body: Buffer, remaining: number): void {
+    const { range } = this;
+    const command = decodeNonTransfer(range.field, body, range.start, range.end);
+    if (command?.kind !== 'split' && command?.kind !== 'label_transfer') return;
+    const order = command.kind === 'split' ? command.request?.order : undefined;
+    const ids: TransferId[] = order === undefined || order.action === 'send' ? [] : order.targets.map(({ id }) => id);
+    this.ensureCapacity(ids.length + remaining * MAX_IDS_PER_RECORD);
+    for (const id of [command.id, ...ids]) this.words.set(idFieldsOf(id).id.words, (this.used += ID_WORDS) - ID_WORDS);
+    if (command.kind !== 'label_transfer' || command.origin === undefined) return;
+    const { partition, start } = command.origin;
+    writeOriginKey(partition, start, this.words.subarray(this.used, (this.used += ID_WORDS)));
   }
 
   /** Invalid ids are skipped, because a transfer with an invalid id is refused without a lookup. */

@@ -3,7 +3,8 @@
  *
  * ```
  *  0 u8 result (ResultCode)   1 u8 hold number, upper bits   2 u16 flags   4 u32 ledger number (0: unknown)
- *  8 u64 debit handle         16 u64 credit handle (0: no such account)
+ *  8 u48 debit handle (0: no such account)    14 u16 for a leg of a split, its choice of accounts
+ * 16 u48 credit handle                        22 u16 bits 0-9: number of legs; bits 10-15: the condition that failed
  * 24 i64 offset of the record (of the original record for a retry); -1 if it has none
  * 32 u128 amount that was moved, held or released (see the flags), in minor units
  * 48 u64 time of the record's batch in µs (of the original record for a retry)
@@ -18,6 +19,7 @@
  * - HOLDS: the amount was put on hold.
  * - POSTS: the amount was moved and the whole hold was released. With POSTS_PART, the hold was larger.
  * - RELEASES: a void or an expiry released the whole hold, and nothing was moved.
+ * - With KEEPS_HOLD, the hold stays open, and only the row's amount was added to it or taken from it.
  *
  * The row of a retry contains the original outcome, including its amount, although nothing was moved again. Skip such
  * rows when summing amounts.
@@ -53,6 +55,14 @@ export const OutcomeFlag = {
    * Used only on disk: this row of a chunk's first transfer represents the whole chunk. See group/storage/plain-outcomes.ts.
    */
   FOR_CHUNK: 0x100,
+  /** The record changed a hold that stays open. */
+  KEEPS_HOLD: 0x200,
+  /** The transfer inherited labels from the one that it refers to. */
+  INHERITS_LABELS: 0x400,
+  /** The record belongs to a split and became one of its legs; see splits/split.ts. */
+  LEG: 0x800,
+  /** With LEG: the record had no effect, and the amount field contains the amount that the leg asked for. */
+  AMOUNT_IS_REQUESTED: 0x1000,
   /** Set in every row that was written. */
   ROW_IS_SET: 0x8000,
 } as const;
@@ -85,6 +95,47 @@ export interface OutcomeRow {
   readonly effect: HoldEffect;
   /** Number of the hold that was created, posted or released; 0 if there is none. */
   readonly hold: number;
+  /** Set if the hold stays open, so that `amount` is only the change to it. */
+  readonly keepsHold?: true | undefined;
+  readonly inheritsLabels?: true | undefined;
+  /** Number of the condition that failed, counted from 1. */
+  readonly condition?: number | undefined;
+  /** Set if the record is a leg of a split. */
+  readonly leg?: LegMark | undefined;
+}
+
+/** What the state machine decided for one leg of a split. */
+export interface LegMark {
+  readonly choice: number;
+  /** Number of legs in the split. */
+  readonly size: number;
+  /** Minor units, even if the leg was refused. */
+  readonly amount: bigint;
+}
+
+const CHOICE_AT = 14;
+const LEGS_AND_CONDITION_AT = 22;
+/** Position of the condition's number in the 16 bits that it shares with the number of legs. */
+export const CONDITION_SHIFT = 10;
+const LEGS_MASK = (1 << CONDITION_SHIFT) - 1;
+
+export function isLegRow(rows: Buffer, at = 0): boolean {
+  return (rows.readUInt16LE(at + 2) & OutcomeFlag.LEG) !== 0;
+}
+
+export function readLegMark(rows: Buffer, at = 0): LegMark {
+  const size = rows.readUInt16LE(at + LEGS_AND_CONDITION_AT) & LEGS_MASK;
+  return { choice: rows.readUInt16LE(at + CHOICE_AT), size, amount: u128FromBytes(rows, at + 32) };
+}
+
+/** Overwrites an outcome row with a later outcome of the same transfer. A leg of a split stays marked as one. */
+export function replaceOutcome(row: Buffer, later: Buffer): void {
+  const mark = isLegRow(row) ? readLegMark(row) : undefined;
+  later.copy(row);
+  if (mark === undefined) return;
+  row.writeUInt16LE(row.readUInt16LE(2) | OutcomeFlag.LEG, 2);
+  row.writeUInt16LE(mark.choice, CHOICE_AT);
+  row.writeUInt16LE(mark.size, LEGS_AND_CONDITION_AT);
 }
 
 /** Whether the ledger has written the row at `at`. Missing rows and those of producers' records are zeros. */
@@ -95,7 +146,7 @@ export function isOutcomeRowSet(rows: Buffer, at = 0): boolean {
 export function decodeOutcomeRow(rows: Buffer, at = 0): OutcomeRow {
   const flags = rows.readUInt16LE(at + 2);
   const effect = effectOf(flags);
-  const amount = u128FromBytes(rows, at + 32);
+  const amount = (flags & OutcomeFlag.AMOUNT_IS_REQUESTED) === 0 ? u128FromBytes(rows, at + 32) : 0n;
   return {
     result: rows.readUInt8(at),
     replayed: (flags & OutcomeFlag.REPLAYED) !== 0,
@@ -103,8 +154,8 @@ export function decodeOutcomeRow(rows: Buffer, at = 0): OutcomeRow {
     openedDebit: (flags & OutcomeFlag.OPENED_DEBIT) !== 0,
     openedCredit: (flags & OutcomeFlag.OPENED_CREDIT) !== 0,
     ledgerNumber: rows.readUInt32LE(at + 4),
-    debitHandle: readUnsigned(rows, at + 8),
-    creditHandle: readUnsigned(rows, at + 16),
+    debitHandle: readHandle(rows, at + 8),
+    creditHandle: readHandle(rows, at + 16),
     offset: joinSigned(rows.readUInt32LE(at + 24), rows.readInt32LE(at + 28)),
     amount,
     amountMoved: effect === 'held' || effect === 'released' ? 0n : amount,
@@ -112,7 +163,15 @@ export function decodeOutcomeRow(rows: Buffer, at = 0): OutcomeRow {
     scale: rows.readUInt8(at + 56),
     effect,
     hold: rows.readUInt8(at + 1) * HOLD_UPPER_FACTOR + rows.readUIntLE(at + 57, 3),
+    keepsHold: (flags & OutcomeFlag.KEEPS_HOLD) !== 0 || undefined,
+    inheritsLabels: (flags & OutcomeFlag.INHERITS_LABELS) !== 0 || undefined,
+    condition: rows.readUInt16LE(at + LEGS_AND_CONDITION_AT) >>> CONDITION_SHIFT || undefined,
+    leg: (flags & OutcomeFlag.LEG) === 0 ? undefined : readLegMark(rows, at),
   };
+}
+
+function readHandle(rows: Buffer, at: number): number {
+  return joinWords(rows.readUInt32LE(at), rows.readUInt16LE(at + 4));
 }
 
 function readUnsigned(rows: Buffer, at: number): number {

@@ -136,11 +136,17 @@ export enum ResultCode {
   IMPORTED_TIME_IN_FUTURE = 49,
   TRANSFER_UNDER_WAY = 50,
   PARTITION_UNAVAILABLE = 51,
+  EXISTS_WITH_DIFFERENT_LABELS = 52,
+  LABELS_TOO_LARGE = 53,
+  CONDITION_FAILED = 54,
+  SOURCE_UNLIMITED = 55,
+  SEND_AMOUNTS_MISMATCH = 56,
+  RECORD_UNUSED = 57,
 }
 
 /**
  * The state counts transfers per result for all codes below this number. The number is part of the state hash, so it
- * must not change. Higher codes are not final results and are not counted.
+ * must not change. Higher codes are not counted.
  */
 export const RESULT_CODE_COUNT = 50;
 
@@ -216,6 +222,16 @@ const RESULT_DETAILS: Record<ResultCode, ResultDetails> = {
   [ResultCode.PARTITION_UNAVAILABLE]: unavailable(
     'Another partition of the ledger did not answer in time, so nothing was done. Try again.',
   ),
+  [ResultCode.EXISTS_WITH_DIFFERENT_LABELS]: exists('other labels'),
+  [ResultCode.LABELS_TOO_LARGE]: malformed(
+    'A transfer or an account has at most 32 labels, with 2,048 bytes of keys and values in all, including inherited ones.',
+  ),
+  [ResultCode.CONDITION_FAILED]: burned('A condition of the request was not met.'),
+  [ResultCode.SOURCE_UNLIMITED]: malformed('To send everything, each source needs a minimum balance or a max.'),
+  [ResultCode.SEND_AMOUNTS_MISMATCH]: malformed(
+    'The fixed amounts must not exceed the amount, and must add up to it if no destination has a share.',
+  ),
+  [ResultCode.RECORD_UNUSED]: refused('The record was reserved for a transfer that turned out not to be needed.'),
 };
 
 const BY_CODE = Object.fromEntries(

@@ -1,5 +1,7 @@
 import { AmountForm, IdKind, type IdFields, type TransferFields } from './transfer-fields';
 import { type WireReader, WireType } from './wire';
+import { decodeLabels } from '../labels/labels';
+import { decodeConditions } from './conditions';
 
 /** Field numbers of ledger.v1.TransferCommand. */
 export const Field = {
@@ -27,8 +29,11 @@ export const Field = {
   GROUP_TEXT_ID: 22,
   GROUP_INDEX: 23,
   GROUP_SIZE: 24,
+  LABELS: 40,
+  CONDITIONS: 41,
 } as const;
 
+/** The last of the fields that the bit masks below cover. */
 const LAST_FIELD = Field.GROUP_SIZE;
 /** Bit n is set if field n is a VARINT. All others are BYTES. */
 const VARINT_FIELDS =
@@ -77,8 +82,9 @@ export function decodeTransfer(
   let presentFields = 0;
   while (reader.next()) {
     const field = reader.field;
-    if (field > LAST_FIELD) return false;
-    if (((VARINT_FIELDS >>> field) & 1) !== 0) {
+    if (field > LAST_FIELD) {
+      if (!readNestedField(fields, reader)) return false;
+    } else if (((VARINT_FIELDS >>> field) & 1) !== 0) {
       if (reader.type !== WireType.VARINT || !readNumberField(fields, reader)) return false;
     } else {
       if (reader.type !== WireType.BYTES) return false;
@@ -97,6 +103,17 @@ export function decodeTransfer(
     !(fields.debit.hasName && fields.debit.hasHandle) &&
     !(fields.credit.hasName && fields.credit.hasHandle)
   );
+}
+
+function readNestedField(fields: TransferFields, { bytes, field, length, start, type }: WireReader): boolean {
+  if (type !== WireType.BYTES || length === 0) return false;
+  const value = bytes.subarray(start, start + length);
+  if (field === Field.LABELS) {
+    fields.labels = value;
+    return decodeLabels(value) !== undefined;
+  }
+  fields.conditions = value;
+  return field === Field.CONDITIONS && decodeConditions(value) !== undefined;
 }
 
 function hasConflictingFields(presentFields: number): boolean {

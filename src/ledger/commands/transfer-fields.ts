@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import { hash } from 'node:crypto';
-import { parseUuid, TEXT_ID_MAX_BYTES } from './identifiers';
+import { parseUuid, TEXT_ID_MAX_BYTES, type TransferId } from './identifiers';
 import { joinWords, toBigInt64 } from './words';
 
 export const IdKind = { NONE: 0, UUID: 1, TEXT: 2 } as const;
@@ -19,11 +19,18 @@ export const TransferFlag = {
   VOID: 4,
   /** Moves (or holds) what is available, at most the amount. */
   BALANCING: 8,
+  /** Changes the amount or the timeout of a hold. */
+  ADJUST: 16,
+  /** With POST or VOID: takes only the amount from the hold, and leaves the rest on hold. */
+  KEEP_REST: 32,
 } as const;
 /** The flags that determine a transfer's kind. At most one of them may be set. */
-export const KIND_FLAGS = TransferFlag.PENDING | TransferFlag.POST | TransferFlag.VOID;
-export const RESOLVING_FLAGS = TransferFlag.POST | TransferFlag.VOID;
-export const KNOWN_FLAGS = KIND_FLAGS | TransferFlag.BALANCING;
+export const KIND_FLAGS = TransferFlag.PENDING | TransferFlag.POST | TransferFlag.VOID | TransferFlag.ADJUST;
+/** The kinds that refer to a hold. */
+export const RESOLVING_FLAGS = TransferFlag.POST | TransferFlag.VOID | TransferFlag.ADJUST;
+export const KNOWN_FLAGS = KIND_FLAGS | TransferFlag.BALANCING | TransferFlag.KEEP_REST;
+/** The flags that require rules version 4. */
+export const HOLD_CHANGE_FLAGS = TransferFlag.ADJUST | TransferFlag.KEEP_REST;
 
 /** An account reference in a command: either a name (a byte range of `source`) or a 64-bit handle. */
 export class AccountFields {
@@ -117,6 +124,9 @@ export class TransferFields {
   effectiveHigh = 0;
   importedLow = 0;
   importedHigh = 0;
+  /** An encoded `ledger.v1.Labels` and `ledger.v1.Conditions`; empty if the command has none. */
+  labels: Uint8Array = EMPTY;
+  conditions: Uint8Array = EMPTY;
 
   clear(source: Uint8Array): void {
     this.source = source;
@@ -133,6 +143,7 @@ export class TransferFields {
     if (this.group.isGiven) this.group.clear();
     this.groupIndex = this.groupSize = this.timeoutLow = this.timeoutHigh = 0;
     this.effectiveLow = this.effectiveHigh = this.importedLow = this.importedHigh = 0;
+    this.labels = this.conditions = EMPTY;
   }
 
   /** Reads a packed row, given as words. */
@@ -162,6 +173,11 @@ export class TransferFields {
   /** Id of the transfer that this one posts, voids or reverses. */
   get reference(): IdFields {
     return this.reverses.isGiven ? this.reverses : this.pending;
+  }
+
+  /** Whether the command has fields that rules before version 4 cannot decode. */
+  get hasLabelsOrConditions(): boolean {
+    return this.labels.length + this.conditions.length > 0;
   }
 
   get timeout(): number {
@@ -201,4 +217,25 @@ export function textIdWords(text: Uint8Array, target: Uint32Array): void {
   // cost of a text id.
   const digest = hash('sha256', input, 'hex');
   for (let i = 0; i < 4; i++) target[i] = parseInt(digest.slice(8 * i, 8 * i + 8), 16);
+}
+
+/** An id in the form in which tables look it up. */
+export interface IdSource {
+  readonly id: IdFields;
+  /** Contains the text of a text id. */
+  readonly source: Uint8Array;
+}
+
+export function idFieldsOf(value: TransferId): IdSource {
+  const id = new IdFields();
+  if (value.kind === 'uuid') {
+    id.kind = IdKind.UUID;
+    for (let i = 0; i < 4; i++) id.words[i] = value.bytes.readUInt32LE(4 * i);
+    return { id, source: EMPTY };
+  }
+  const source = Buffer.from(value.text, 'utf8');
+  id.kind = IdKind.TEXT;
+  id.textLength = source.length;
+  textIdWords(source, id.words);
+  return { id, source };
 }

@@ -13,6 +13,9 @@ import { ResultCode } from '../commands/result-codes';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { type Tables } from '../tables/tables';
 import { type ApplyContext } from './apply-context';
+import { encodeLabels } from '../labels/labels';
+import { changedLabels, labelsOfAccount, storeLabels } from '../labels/stored-labels';
+import { NoteKind, noteKey } from '../tables/note-table';
 
 export const METADATA_MAX_BYTES = 1024;
 
@@ -90,6 +93,8 @@ export class AccountRules {
       return;
     }
     const opened = this.open(name, 0, name.length, ledger, this.limitRow(limits, ledger), context, command);
+    if (command.labels)
+      this.tables.notes.add(NoteKind.FIRST_ACCOUNT_LABELS, noteKey(opened), encodeLabels(command.labels));
     context.write(ResultCode.OK, 0, 0, opened, ledger);
   }
 
@@ -124,6 +129,10 @@ export class AccountRules {
       context.write(ResultCode.LIMIT_VIOLATED, 0, 0, handle, ledger);
       return;
     }
+    const before = labelsOfAccount(this.tables, handle);
+    const after = changedLabels(before, command.labels ?? {});
+    if (after === undefined) return context.write(ResultCode.LABELS_TOO_LARGE, 0, 0, handle, ledger);
+    storeLabels(this.tables, NoteKind.ACCOUNT_LABELS, handle, before, after);
     if (isChanged) accounts.setLimits(handle, this.limitRow(requested, ledger));
     if (command.closed !== undefined) accounts.setClosed(handle, command.closed);
     context.write(ResultCode.OK, 0, 0, handle, ledger);
@@ -177,7 +186,7 @@ export class AccountRules {
 
   /**
    * Writes the outcome of opening an account that already exists. The fields are compared in a fixed order (ledger,
-   * limits, user data, metadata, imported time), and the first difference determines the result.
+   * limits, user data, metadata, imported time, labels), and the first difference determines the result.
    */
   private writeExistingAccountOutcome(
     handle: number,
@@ -204,7 +213,7 @@ export class AccountRules {
       else if (!sameMetadata) result = ResultCode.EXISTS_WITH_DIFFERENT_METADATA;
       else if ((command.importedTime ?? 0) !== accounts.importedAt(handle)) {
         result = ResultCode.EXISTS_WITH_DIFFERENT_IMPORTED_TIME;
-      }
+      } else if (!this.hasFirstLabels(handle, command)) result = ResultCode.EXISTS_WITH_DIFFERENT_LABELS;
     }
     context.write(result, result === ResultCode.OK ? OutcomeFlag.REPLAYED : 0, 0, handle, ledger);
     if (result === ResultCode.OK) context.setOffsetAndTime(accounts.offset(handle), accounts.openedAt(handle));
@@ -226,6 +235,11 @@ export class AccountRules {
     const upper = max ? readLimit(max, 'max', scale, limits.maximum(defaultLimits)) : limits.maximum(currentLimits);
     if (typeof lower === 'number') return lower;
     return typeof upper === 'number' ? upper : { min: lower, max: upper };
+  }
+
+  private hasFirstLabels(handle: number, { labels }: OpenAccountCommand): boolean {
+    const first = this.tables.notes.find(NoteKind.FIRST_ACCOUNT_LABELS, noteKey(handle));
+    return first === undefined ? labels === undefined : first.equals(encodeLabels(labels));
   }
 
   private limitRow(requested: Limits, ledger: LedgerEntry): number {

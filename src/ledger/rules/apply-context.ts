@@ -1,7 +1,7 @@
 import { rarelyCountedMemory } from '../../platform/tuning/rarely-counted-memory';
-import { OUTCOME_ROW_BYTES, OUTCOME_ROW_WORDS, OutcomeFlag } from '../commands/outcome-row';
+import { CONDITION_SHIFT, OUTCOME_ROW_BYTES, OUTCOME_ROW_WORDS, OutcomeFlag } from '../commands/outcome-row';
 import { type ResultCode } from '../commands/result-codes';
-import { highWord, lowWord } from '../commands/words';
+import { fromBigInt128, highWord, isZero128, lowWord, word } from '../commands/words';
 import { type LedgerEntry } from '../tables/ledger-table';
 
 /** The batch being applied, the current record in it, and the outcome rows written so far. */
@@ -72,6 +72,27 @@ export class ApplyContext {
     const { at, rows } = this;
     rows[at] = (rows[at] as number) | ((hold >>> 24) << 8);
     rows[at + 14] = (rows[at + 14] as number) | (hold << 8);
+  }
+
+  /** Call this after `write`. */
+  addFlags(flags: number): void {
+    this.rows[this.at] = word(this.rows, this.at) | (flags << 16);
+  }
+
+  /** @param number the condition that failed, counted from 1; 0 if none did */
+  setCondition(number: number): void {
+    this.rows[this.at + 5] = number << (16 + CONDITION_SHIFT);
+  }
+
+  /** Marks the row of an earlier record, `back` records ago, as one of the `size` legs of a split. */
+  markLeg(back: number, choice: number, size: number, amount: bigint): void {
+    const { rows } = this;
+    const at = this.at - back * OUTCOME_ROW_WORDS;
+    const hasAmount = !isZero128(rows, at + 8);
+    if (!hasAmount) fromBigInt128(rows, at + 8, amount);
+    rows[at] = word(rows, at) | ((OutcomeFlag.LEG | (hasAmount ? 0 : OutcomeFlag.AMOUNT_IS_REQUESTED)) << 16);
+    rows[at + 3] = choice << 16;
+    rows[at + 5] = word(rows, at + 5) | (size << 16);
   }
 
   /** Moves back by `records` records and clears their outcome rows, so that the rows can be rewritten. */

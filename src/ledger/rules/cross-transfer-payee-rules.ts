@@ -13,7 +13,7 @@ import { ResultCode } from '../commands/result-codes';
 import { decodeTransfer } from '../commands/transfer-codec';
 import { TransferFields, TransferFlag } from '../commands/transfer-fields';
 import { WireReader } from '../commands/wire';
-import { fromBigInt128 } from '../commands/words';
+import { fromBigInt128, toBigInt128 } from '../commands/words';
 import { type IncomingCrossTransfer } from '../tables/cross-transfer-table';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { type Tables } from '../tables/tables';
@@ -181,13 +181,17 @@ export class CrossTransferPayeeRules {
    * the transfer is refused later. A refusal here means that the two partitions disagree about the transfer, which only
    * corruption can cause.
    */
-  settle({ from, start, oldest, posts }: SettleCrossTransferCommand, context: ApplyContext): boolean {
+  settle(command: SettleCrossTransferCommand, context: ApplyContext): boolean {
+    const { from, start, oldest, posts } = command;
     const { crossTransfers } = this.tables;
     crossTransfers.finishBefore(from, oldest);
     const status =
       crossTransfers.incomingAt(from, start)?.status ?? (crossTransfers.isFinished(from, start) ? 'finished' : 'new');
     const isSettled = status === 'finished' || (posts ? status === 'posted' : status !== 'posted' && status !== 'new');
-    if (status === 'held')
+    if (status === 'held' && posts && command.hold !== undefined) {
+      const hold = crossTransfers.findIncomingHold(from, command.hold);
+      this.increaseHold(crossTransfers.incomingAt(from, start) as IncomingCrossTransfer, hold, context);
+    } else if (status === 'held')
       this.settleHeld(crossTransfers.incomingAt(from, start) as IncomingCrossTransfer, posts, context);
     else if (isSettled) context.write(ResultCode.OK, OutcomeFlag.REPLAYED, 0, 0, undefined);
     else if (status === 'posted') this.refuse(ResultCode.PENDING_TRANSFER_ALREADY_POSTED, 0, context);
@@ -198,6 +202,22 @@ export class CrossTransferPayeeRules {
       context.write(ResultCode.OK, 0, 0, 0, undefined);
     }
     return true;
+  }
+
+  /** Adds the amount that `reserve` has put on hold to an existing hold. */
+  private increaseHold(incoming: IncomingCrossTransfer, hold: number, context: ApplyContext): void {
+    if (hold === 0) return this.refuse(ResultCode.PENDING_TRANSFER_NOT_FOUND, 0, context);
+    const { holds, plan } = this.rules;
+    const fields = this.plan(
+      { ...incoming, amount: this.tables.holds.amount(hold) + incoming.amount },
+      incoming.transfer,
+    );
+    plan.hold = hold;
+    holds.planAdjustment(plan);
+    holds.recordAdjustment(this.tables.transfers.count, 0, plan, context.time);
+    this.storeTransfer(incoming, fields, false, context);
+    this.writeOkOutcome(OutcomeFlag.KEEPS_HOLD, incoming.debit, incoming.credit, 0n, context);
+    context.setHold(hold);
   }
 
   private settleHeld(incoming: IncomingCrossTransfer, posts: boolean, context: ApplyContext): void {
@@ -230,31 +250,27 @@ export class CrossTransferPayeeRules {
     const hold = crossTransfers.findIncomingHold(from, command.hold);
     if (hold === 0) this.refuse(ResultCode.PENDING_TRANSFER_NOT_FOUND, 0, context);
     else if (command.amount > holds.amount(hold)) this.refuse(ResultCode.PENDING_TRANSFER_AMOUNT_EXCEEDED, 0, context);
-    else this.endHold(hold, command, context);
+    else this.changeHold(hold, command, context);
     return true;
   }
 
-  private endHold(hold: number, command: ResolveCrossTransferCommand, context: ApplyContext): void {
+  private changeHold(hold: number, command: ResolveCrossTransferCommand, context: ApplyContext): void {
     const { rules, tables } = this;
     const { crossTransfers, holds, subjects, transfers } = tables;
     const { from, start, transfer } = command;
-    const posts = command.amount > 0n;
-    const amount = posts ? command.amount : holds.amount(hold);
+    const amount = command.amount > 0n ? command.amount : holds.amount(hold);
     const subject = subjects.numberOf(command.subject);
     const parties = { from, start, debit: holds.debit(hold), credit: holds.credit(hold), amount, subject };
     const fields = this.plan(parties, transfer ? encodeWithTextId(transfer) : NO_BYTES);
     rules.plan.hold = hold;
-    let effect: number = OutcomeFlag.RELEASES;
-    if (transfer === undefined) rules.holds.release(hold, context.offset);
-    else if (posts) {
-      const isPartial = rules.holds.post(transfers.count, rules.plan, context.offset);
-      effect = OutcomeFlag.POSTS | (isPartial ? OutcomeFlag.POSTS_PART : 0);
-    } else rules.holds.void(transfers.count, rules.plan, context.offset);
+    if ((fields.flags & TransferFlag.ADJUST) !== 0) rules.holds.planAdjustment(rules.plan);
+    const effect = transfer ? rules.holds.apply(transfers.count, fields, rules.plan, context) : OutcomeFlag.RELEASES;
     if (transfer) rules.storeDecided(ResultCode.OK, fields, subject, context);
-    crossTransfers.endHold(hold);
-    const status = posts ? 'posted' : 'cancelled';
+    else rules.holds.release(hold, context.offset);
+    if ((effect & OutcomeFlag.KEEPS_HOLD) === 0) crossTransfers.endHold(hold);
+    const status = command.amount > 0n ? 'posted' : 'cancelled';
     crossTransfers.putIncoming({ ...parties, status, result: ResultCode.OK, transfer: NO_BYTES });
-    this.writeOkOutcome(effect, parties.debit, parties.credit, amount, context);
+    this.writeOkOutcome(effect, parties.debit, parties.credit, toBigInt128(rules.plan.moved, 0), context);
     context.setHold(hold);
   }
 

@@ -10,19 +10,19 @@ import { formatId } from '../commands/identifiers';
 import { OutcomeFlag } from '../commands/outcome-row';
 import { burnsId, isResultCode, ResultCode } from '../commands/result-codes';
 import { decodeTransfer } from '../commands/transfer-codec';
-import { TransferFields, TransferFlag } from '../commands/transfer-fields';
+import { AmountForm, TransferFields, TransferFlag } from '../commands/transfer-fields';
 import { WireReader } from '../commands/wire';
 import { fromBigInt128, toBigInt128 } from '../commands/words';
 import {
   type CrossTransferDecision,
   type TransactionRange,
-  type CrossTransferKind,
   transactionRangeOf,
+  usesExistingHold,
   kindOf,
   type OpenCrossTransfer,
 } from '../tables/cross-transfer-table';
 import { type LedgerEntry } from '../tables/ledger-table';
-import { type Tables } from '../tables/tables';
+import { MONEY_FLOWS_VERSION, type Tables } from '../tables/tables';
 import { TransferExtras } from '../tables/transfer-extras';
 import { SUBJECT_SHIFT } from '../tables/transfer-row';
 import { type ApplyContext } from './apply-context';
@@ -30,6 +30,9 @@ import { InTransitAccounts } from './in-transit-accounts';
 import { type Posting } from './posting';
 import { MultiPayerRules } from './multi-payer-rules';
 import { type TransferRules } from './transfer-rules';
+import { decodeLabels, ownPart } from '../labels/labels';
+import { NoteKind } from '../tables/note-table';
+import { encodeMember } from '../transaction-views';
 
 /** The payer's side of cross-partition transfers. It records the decision and stores each transfer under its id. */
 export class CrossTransferPayerRules {
@@ -170,9 +173,10 @@ export class CrossTransferPayerRules {
   ): void {
     const { fields, rules, tables } = this;
     const { plan } = rules;
-    const kind = kindOf(transfer);
+    const kind = rules.increasesHold(fields) ? 'increase' : kindOf(transfer);
+    const inheritedLabels = plan.labels && decodeLabels(plan.labels)?.inherited;
     const opened = rules.openMissingAccounts(fields, context);
-    if (!endsHold(kind)) this.posting.hold(plan.debit, plan.credit, plan.moved);
+    if (!usesExistingHold(kind)) this.posting.hold(plan.debit, plan.credit, plan.moved);
     tables.crossTransfers.putOpen({
       start: context.offset,
       time: context.time,
@@ -180,11 +184,11 @@ export class CrossTransferPayerRules {
       debit: plan.debit,
       credit: plan.credit,
       amount: toBigInt128(plan.amount, 0),
-      moved: toBigInt128(plan.moved, 0),
+      moved: kind === 'adjust' ? 0n : toBigInt128(plan.moved, 0),
       subject: context.subject >>> SUBJECT_SHIFT,
       id: fields.id.words.slice(),
       kind,
-      transfer: bytes,
+      transfer: inheritedLabels ? encodeTransfer({ ...transfer, inheritedLabels }) : bytes,
       group,
       hold: plan.hold,
       holdStart: tables.crossTransfers.findHold(plan.hold)?.start ?? 0,
@@ -196,9 +200,9 @@ export class CrossTransferPayerRules {
         from,
       },
     });
-    const flags = endsHold(kind) ? 0 : OutcomeFlag.HOLDS | opened;
+    const flags = usesExistingHold(kind) ? 0 : OutcomeFlag.HOLDS | opened;
     context.write(ResultCode.TRANSFER_UNDER_WAY, flags, plan.debit, plan.credit, plan.ledger);
-    if (!endsHold(kind)) context.setAmount(plan.moved, 0);
+    if (!usesExistingHold(kind)) context.setAmount(plan.moved, 0);
   }
 
   /** The first decision in the log is final. Later decisions get the first one as their outcome. */
@@ -209,7 +213,7 @@ export class CrossTransferPayerRules {
     if (crossTransfer === undefined) context.write(ResultCode.PENDING_TRANSFER_NOT_FOUND, 0, 0, 0, undefined);
     else if (crossTransfer.decision !== undefined)
       this.writeDecisionOutcome(crossTransfer, crossTransfer.decision, OutcomeFlag.REPLAYED, context);
-    else this.applyDecision(crossTransfer, this.resultInTransaction(crossTransfer, result), context);
+    else this.applyDecision(crossTransfer, result, context);
     if (finishes) crossTransfers.finish(start);
     return true;
   }
@@ -232,24 +236,80 @@ export class CrossTransferPayerRules {
     return decided.result === ResultCode.OK ? ResultCode.OK : cancelled;
   }
 
-  private applyDecision(crossTransfer: OpenCrossTransfer, proposed: ResultCode, context: ApplyContext): void {
+  private applyDecision(started: OpenCrossTransfer, requested: ResultCode, context: ApplyContext): void {
     const { fields, rules, multiPayer, tables } = this;
-    const { kind, hold } = crossTransfer;
-    if (kind === 'proposal') return multiPayer.decide(crossTransfer, proposed, context);
-    // Since this post or void started, the hold may have expired or been resolved by another transfer.
-    const needsHoldCheck = endsHold(kind) && proposed === ResultCode.OK;
-    const result = needsHoldCheck ? rules.holds.checkStatus(hold, context.time) : proposed;
+    const proposed = this.resultInTransaction(started, requested);
+    if (started.kind === 'proposal') return multiPayer.decide(started, proposed, context);
+    const result =
+      requested === ResultCode.OK && started.hold !== 0 ? this.checkHolds(started, proposed, context.time) : proposed;
     const posts = result === ResultCode.OK;
+    const crossTransfer = posts ? this.withCurrentAmount(started) : started;
     this.plan(crossTransfer);
-    if (posts) this.post(crossTransfer, context);
-    else if (!endsHold(kind)) this.posting.release(crossTransfer.debit, crossTransfer.credit, rules.plan.moved, true);
+    const flags = posts ? this.post(crossTransfer, context) : 0;
+    if (!posts && !usesExistingHold(started.kind))
+      this.posting.release(crossTransfer.debit, crossTransfer.credit, rules.plan.moved, true);
     const decided = { ...crossTransfer, hold: rules.plan.hold };
-    if (posts || burnsId(result)) rules.storeDecided(result, fields, crossTransfer.subject, context);
+    if (posts || burnsId(result)) this.store(result, crossTransfer, context);
     if (crossTransfer.multiPayer) multiPayer.storeTransaction(fields, crossTransfer.multiPayer.digest, result, context);
     const decision = { result, offset: context.offset, time: context.time };
     tables.crossTransfers.putOpen({ ...decided, decision });
     tables.count(result);
-    this.writeDecisionOutcome(decided, decision, 0, context);
+    const inherits = ownPart(fields.labels).length < fields.labels.length && posts;
+    this.writeDecisionOutcome(decided, decision, flags | (inherits ? OutcomeFlag.INHERITS_LABELS : 0), context);
+  }
+
+  private store(result: ResultCode, { subject }: OpenCrossTransfer, context: ApplyContext): void {
+    const { fields, tables } = this;
+    const row = tables.transfers.count;
+    this.rules.storeDecided(result, fields, subject, context);
+    if (fields.groupSize === 0 || tables.rulesVersion < MONEY_FLOWS_VERSION || !fields.isIdValid(fields.group)) return;
+    tables.notes.add(
+      NoteKind.TRANSACTION_MEMBER,
+      fields.group.words,
+      encodeMember(row, fields.groupIndex, fields.groupSize),
+    );
+  }
+
+  /**
+   * Since this transfer started, its hold may have expired or been changed by another transfer. The first transfer of a
+   * transaction checks the holds of all, because its decision binds the others.
+   * @param proposed the result that applies if the holds are in order
+   */
+  private checkHolds(crossTransfer: OpenCrossTransfer, proposed: ResultCode, time: number): ResultCode {
+    const { group, start } = crossTransfer;
+    const own = this.checkHold(crossTransfer, time);
+    if (own !== ResultCode.OK || group === undefined || proposed !== ResultCode.OK)
+      return own === ResultCode.OK ? proposed : own;
+    if (this.memberAt(start - 1, group)?.decision !== undefined) return proposed;
+    const members = Array.from({ length: group.size }, (_, i) => this.memberAt(group.first + i, group));
+    const waiting = members
+      .filter((member) => member !== undefined)
+      .filter(({ hold, decision }) => hold !== 0 && !decision);
+    const areDistinct = new Set(waiting.map(({ hold }) => hold)).size === waiting.length;
+    const areOpen = waiting.every((member) => this.checkHold(member, time) === ResultCode.OK);
+    return areDistinct && areOpen ? ResultCode.OK : ResultCode.LINKED_TRANSFER_FAILED;
+  }
+
+  private checkHold(started: OpenCrossTransfer, time: number): ResultCode {
+    const status = this.rules.holds.checkStatus(started.hold, time);
+    if (status !== ResultCode.OK) return status;
+    const { amount, hold, kind, moved } = this.withCurrentAmount(started);
+    const held = this.tables.holds.amount(hold);
+    if (kind === 'post' || kind === 'void')
+      return amount <= held ? ResultCode.OK : ResultCode.PENDING_TRANSFER_AMOUNT_EXCEEDED;
+    // An adjustment that now needs a different increase than the payee has accepted must start again.
+    const isStillValid = kind === 'increase' ? held + moved === amount : amount <= held;
+    return isStillValid ? ResultCode.OK : ResultCode.PARTITION_UNAVAILABLE;
+  }
+
+  /** A command without an amount refers to what is on hold when it is decided. */
+  private withCurrentAmount(crossTransfer: OpenCrossTransfer): OpenCrossTransfer {
+    const { hold, kind, transfer } = crossTransfer;
+    if (!usesExistingHold(kind)) return crossTransfer;
+    decodeTransfer(this.wire, this.fields, transfer, 0, transfer.length);
+    if (this.fields.amountForm !== AmountForm.NONE) return crossTransfer;
+    const amount = this.tables.holds.amount(hold);
+    return { ...crossTransfer, amount, moved: kind === 'adjust' ? 0n : amount };
   }
 
   /** Rebuilds the decoded fields and the plan from the stored command. */
@@ -267,20 +327,40 @@ export class CrossTransferPayerRules {
     plan.hold = crossTransfer.hold;
   }
 
-  /** Applies an accepted transfer on the payer's side. The transfer will be stored in the next row. */
-  private post({ kind, to, start, reversed }: OpenCrossTransfer, context: ApplyContext): void {
-    const { crossTransfers, reversals, transfers } = this.tables;
+  /**
+   * Applies an accepted transfer on the payer's side. The transfer will be stored in the next row.
+   * @returns KEEPS_HOLD if the transfer changed a hold that stays open, and otherwise 0
+   */
+  private post(crossTransfer: OpenCrossTransfer, context: ApplyContext): number {
+    const { kind, to, start } = crossTransfer;
+    const { fields, tables } = this;
     const { holds, plan } = this.rules;
+    const row = tables.transfers.count;
+    if (kind === 'plain' || kind === 'reversal') this.move(crossTransfer);
+    else if (kind === 'pending') {
+      holds.createFromReservation(row, fields.timeout, plan, context.time);
+      tables.crossTransfers.putHold({ hold: plan.hold, isPayerSide: true, partition: to, start });
+    } else return this.changeHold(crossTransfer, context);
+    return 0;
+  }
+
+  private changeHold({ kind, hold }: OpenCrossTransfer, context: ApplyContext): number {
+    const { fields, tables } = this;
+    const { holds, plan } = this.rules;
+    const row = tables.transfers.count;
+    if (kind === 'adjust' || kind === 'increase') holds.planAdjustment(plan);
+    // The start record of an increase has already added to the pending totals.
+    if (kind === 'increase') holds.recordAdjustment(row, fields.timeout, plan, context.time);
+    const flags = kind === 'increase' ? OutcomeFlag.KEEPS_HOLD : holds.apply(row, fields, plan, context);
+    if (fields.timeout !== 0) tables.queueExpiry(hold);
+    if ((flags & OutcomeFlag.KEEPS_HOLD) === 0) tables.crossTransfers.endHold(hold);
+    return flags & OutcomeFlag.KEEPS_HOLD;
+  }
+
+  private move({ reversed }: OpenCrossTransfer): void {
+    const { reversals, transfers } = this.tables;
+    const { plan } = this.rules;
     const row = transfers.count;
-    if (kind === 'pending') {
-      holds.createFromReservation(row, this.fields.timeout, plan, context.time);
-      return crossTransfers.putHold({ hold: plan.hold, isPayerSide: true, partition: to, start });
-    }
-    if (endsHold(kind)) {
-      if (kind === 'post') holds.post(row, plan, context.offset);
-      else holds.void(row, plan, context.offset);
-      return crossTransfers.endHold(plan.hold);
-    }
     this.posting.release(plan.debit, plan.credit, plan.moved, false);
     this.posting.post(plan.debit, plan.credit, plan.moved);
     if (reversed < 0) return;
@@ -300,18 +380,21 @@ export class CrossTransferPayerRules {
     const posts = decision.result === ResultCode.OK;
     // An accepted pending transfer was already counted by its start record, and a cancelled post or void changes
     // nothing.
-    const hasNoEffect = posts ? kind === 'pending' : endsHold(kind);
-    const effect = hasNoEffect ? 0 : posts ? this.effectOf(crossTransfer) : OutcomeFlag.RELEASES;
+    const hasNoEffect = posts ? kind === 'pending' || kind === 'increase' : usesExistingHold(kind);
+    const effect = hasNoEffect ? 0 : posts ? this.effectOf(crossTransfer, flags) : OutcomeFlag.RELEASES;
     context.write(decision.result, effect | flags, debit, credit, this.ledgerOf(crossTransfer));
     fromBigInt128(this.amount, 0, hasNoEffect ? 0n : moved);
-    context.setAmount(this.amount, 0);
+    // What a decrease released is only known while it is being decided.
+    const isNewAdjustment = posts && kind === 'adjust' && (flags & OutcomeFlag.REPLAYED) === 0;
+    context.setAmount(isNewAdjustment ? this.rules.plan.moved : this.amount, 0);
     context.setHold(posts ? hold : 0);
     context.setOffsetAndTime(decision.offset, decision.time);
   }
 
-  private effectOf({ kind, hold, moved }: OpenCrossTransfer): number {
-    if (kind === 'void' || kind === 'expiry') return OutcomeFlag.RELEASES;
-    const isPartial = kind === 'post' && moved < this.tables.holds.amount(hold);
+  private effectOf({ kind, hold, moved }: OpenCrossTransfer, flags: number): number {
+    if (kind === 'void' || kind === 'expiry' || kind === 'adjust') return OutcomeFlag.RELEASES;
+    const isPartial =
+      kind === 'post' && (flags & OutcomeFlag.KEEPS_HOLD) === 0 && moved < this.tables.holds.amount(hold);
     return OutcomeFlag.POSTS | (isPartial ? OutcomeFlag.POSTS_PART : 0);
   }
 
@@ -360,8 +443,4 @@ export class CrossTransferPayerRules {
   private ledgerOf({ debit }: OpenCrossTransfer): LedgerEntry | undefined {
     return this.tables.ledgers.byNumber(this.tables.accounts.ledgerOf(debit));
   }
-}
-
-function endsHold(kind: CrossTransferKind): boolean {
-  return kind === 'post' || kind === 'void';
 }

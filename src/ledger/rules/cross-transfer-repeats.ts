@@ -8,6 +8,7 @@ import { sameBytes } from '../tables/byte-arena';
 import { type OpenCrossTransfer } from '../tables/cross-transfer-table';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { type Tables } from '../tables/tables';
+import { haveSameOwnLabels } from '../labels/labels';
 
 /** The debit account and the ledger that a command currently resolves to; see TransferValidator. */
 interface ResolvedReferences {
@@ -62,7 +63,8 @@ export class CrossTransferRepeats {
     if (!isSamePayee) return ResultCode.EXISTS_WITH_DIFFERENT_CREDIT_ACCOUNT;
     const ledger = tables.ledgers.byNumber(tables.accounts.ledgerOf(crossTransfer.debit)) as LedgerEntry;
     if (resolved.ledger !== ledger) return ResultCode.EXISTS_WITH_DIFFERENT_LEDGER;
-    if (this.minorOf(fields, ledger, crossTransfer.hold) !== crossTransfer.amount)
+    const bothOmitAmount = fields.amountForm === AmountForm.NONE && original.amountForm === AmountForm.NONE;
+    if (!bothOmitAmount && this.minorOf(fields, ledger, crossTransfer.hold) !== crossTransfer.amount)
       return ResultCode.EXISTS_WITH_DIFFERENT_AMOUNT;
     return this.compareDetails(fields);
   }
@@ -96,9 +98,11 @@ export class CrossTransferRepeats {
     ) {
       return ResultCode.EXISTS_WITH_DIFFERENT_EFFECTIVE_TIME;
     }
-    return joinWords(original.importedLow, original.importedHigh) === joinWords(fields.importedLow, fields.importedHigh)
+    if (joinWords(original.importedLow, original.importedHigh) !== joinWords(fields.importedLow, fields.importedHigh))
+      return ResultCode.EXISTS_WITH_DIFFERENT_IMPORTED_TIME;
+    return haveSameOwnLabels(original.labels, fields.labels)
       ? ResultCode.TRANSFER_UNDER_WAY
-      : ResultCode.EXISTS_WITH_DIFFERENT_IMPORTED_TIME;
+      : ResultCode.EXISTS_WITH_DIFFERENT_LABELS;
   }
 }
 

@@ -5,7 +5,7 @@ import {
   type StartCrossTransferCommand,
 } from '../commands/commands';
 import { kindOf } from '../tables/cross-transfer-table';
-import { type Tables } from '../tables/tables';
+import { MONEY_FLOWS_VERSION, type Tables } from '../tables/tables';
 import { type AccountRules } from './account-rules';
 import { type ApplyContext } from './apply-context';
 import { CrossTransferPayeeRules } from './cross-transfer-payee-rules';
@@ -29,14 +29,19 @@ export class CrossTransferRules {
   private readonly payer: CrossTransferPayerRules;
   private readonly payee: CrossTransferPayeeRules;
 
-  constructor(tables: Tables, accountRules: AccountRules, posting: Posting, transferRules: TransferRules) {
+  constructor(
+    private readonly tables: Tables,
+    accountRules: AccountRules,
+    posting: Posting,
+    transferRules: TransferRules,
+  ) {
     this.payer = new CrossTransferPayerRules(tables, posting, transferRules);
     this.payee = new CrossTransferPayeeRules(tables, accountRules, posting, transferRules);
   }
 
   /** Returns false if the command is malformed. In that case nothing is changed and no outcome is written. */
   apply(command: CrossTransferCommand, context: ApplyContext): boolean {
-    if (!isValid(command)) return false;
+    if (!isValid(command, this.tables.rulesVersion)) return false;
     switch (command.kind) {
       case 'start_crossing':
         return this.payer.start(command, context);
@@ -59,14 +64,18 @@ export class CrossTransferRules {
   }
 }
 
-function isValid(command: CrossTransferCommand): boolean {
+function isValid(command: CrossTransferCommand, rulesVersion: number): boolean {
   switch (command.kind) {
     case 'start_crossing':
       return (
-        isAllowedCrossTransfer(command) && hasBothAccountNames(command.transfer) && hasValidMultiPayerFields(command)
+        isAllowedCrossTransfer(command, rulesVersion) &&
+        hasBothAccountNames(command.transfer) &&
+        hasValidMultiPayerFields(command)
       );
     case 'reserve_crossing':
-      return isAllowedCrossTransfer(command) && hasBothAccountNames(command.transfer) && isValidOrigin(command);
+      return (
+        isAllowedCrossTransfer(command, rulesVersion) && hasBothAccountNames(command.transfer) && isValidOrigin(command)
+      );
     case 'settle_crossing':
     case 'resolve_crossing':
       return isValidOrigin(command);
@@ -76,19 +85,20 @@ function isValid(command: CrossTransferCommand): boolean {
 }
 
 /**
- * In a transaction, transfers within the payer's partition also use the cross-partition protocol, and so do their
- * reversals. Only these may have `from` equal to `to`.
+ * In a transaction, transfers within the payer's partition also use the cross-partition protocol, and so do the
+ * transfers that refer to them. Only these may have `from` equal to `to`.
  */
-function isAllowedCrossTransfer({
-  from,
-  to,
-  transfer,
-}: StartCrossTransferCommand | ReserveCrossTransferCommand): boolean {
+function isAllowedCrossTransfer(
+  { from, to, transfer }: StartCrossTransferCommand | ReserveCrossTransferCommand,
+  rulesVersion: number,
+): boolean {
   const kind = kindOf(transfer);
+  const allowsAllKinds = rulesVersion >= MONEY_FLOWS_VERSION;
   const isAllowed =
     transfer.group === undefined
-      ? from !== to || kind === 'reversal'
-      : kind === 'plain' && transfer.group.size <= MAX_CROSS_TRANSFERS_PER_TRANSACTION;
+      ? from !== to || kind === 'reversal' || (allowsAllKinds && transfer.kind === 'refer')
+      : (kind === 'plain' || (allowsAllKinds && kind !== 'adjust')) &&
+        transfer.group.size <= MAX_CROSS_TRANSFERS_PER_TRANSACTION;
   return isAllowed && from < PARTITION_LIMIT && to < PARTITION_LIMIT;
 }
 
@@ -96,6 +106,8 @@ function isAllowedCrossTransfer({
 function hasValidMultiPayerFields({ multiPayer, transfer }: StartCrossTransferCommand): boolean {
   if (multiPayer === undefined) return true;
   const { proposal } = multiPayer;
+  // The coordinator cannot know whether a hold in another partition is still open when it decides.
+  if (transfer.kind === 'refer' && transfer.action !== 'reverse') return false;
   return transfer.group !== undefined && (!proposal || isValidOrigin({ ...proposal, from: proposal.partition }));
 }
 

@@ -1,17 +1,17 @@
 import { OutcomeFlag } from '../commands/outcome-row';
 import { ResultCode } from '../commands/result-codes';
 import { type TransferFields, TransferFlag } from '../commands/transfer-fields';
-import { compare128 } from '../commands/words';
+import { compare128, copy128, subtract128 } from '../commands/words';
 import { HoldStatus } from '../tables/hold-table';
 import { type Tables } from '../tables/tables';
-import { TransferExtras } from '../tables/transfer-extras';
+import { DECREASES, TransferExtras } from '../tables/transfer-extras';
 import { type ApplyContext } from './apply-context';
 import { type Posting } from './posting';
 import { type TransferPlan } from './transfer-plan';
 
 const MICROS_PER_MS = 1000;
 
-/** Creates, posts, voids and expires holds (docs/rules-of-money.md, "Holds"). */
+/** Creates, posts, voids, adjusts and expires holds (docs/rules-of-money.md, "Holds"). */
 export class HoldRules {
   /** Amount of the hold that is being resolved. */
   private readonly heldAmount = new Uint32Array(4);
@@ -23,7 +23,7 @@ export class HoldRules {
   ) {}
 
   /**
-   * Rule 4 for a transfer that posts or voids a hold: finds the hold and puts its accounts and the amount into the
+   * Rule 4 for a transfer that posts, voids or adjusts a hold: finds the hold and puts its accounts and the amount into the
    * plan.
    */
   check(fields: TransferFields, plan: TransferPlan, time: number): ResultCode {
@@ -50,9 +50,67 @@ export class HoldRules {
     holds.copyAmount(hold, this.heldAmount);
     const amountResult = plan.readAmount(fields, this.heldAmount);
     if (amountResult !== ResultCode.OK) return amountResult;
-    if (compare128(plan.amount, 0, this.heldAmount, 0) > 0) return ResultCode.PENDING_TRANSFER_AMOUNT_EXCEEDED;
+    const adjusts = (fields.flags & TransferFlag.ADJUST) !== 0;
+    if (!adjusts && compare128(plan.amount, 0, this.heldAmount, 0) > 0)
+      return ResultCode.PENDING_TRANSFER_AMOUNT_EXCEEDED;
     plan.hold = hold;
+    plan.referenced = row;
+    if (adjusts) this.planAdjustment(plan);
     return this.checkStatus(hold, time);
+  }
+
+  /** Sets `moved` to the difference between the plan's amount and what is on hold, and `detail` to its direction. */
+  planAdjustment(plan: TransferPlan): void {
+    const { heldAmount } = this;
+    this.tables.holds.copyAmount(plan.hold, heldAmount);
+    const decreases = compare128(plan.amount, 0, heldAmount, 0) < 0;
+    copy128(plan.moved, 0, decreases ? heldAmount : plan.amount, 0);
+    subtract128(plan.moved, 0, decreases ? plan.amount : heldAmount, 0);
+    plan.detail = decreases ? DECREASES : 0;
+    plan.isBalancing = true;
+  }
+
+  /**
+   * Posts, voids or adjusts the plan's hold for the transfer in `row`.
+   * @returns the outcome flags that describe the change
+   */
+  apply(row: number, { flags, timeout }: TransferFields, plan: TransferPlan, { offset, time }: ApplyContext): number {
+    const { heldAmount, posting } = this;
+    if ((flags & TransferFlag.ADJUST) !== 0) {
+      const decreases = plan.detail === DECREASES;
+      if (decreases) posting.release(plan.debit, plan.credit, plan.moved, true);
+      else posting.hold(plan.debit, plan.credit, plan.moved);
+      this.recordAdjustment(row, timeout, plan, time);
+      return OutcomeFlag.KEEPS_HOLD | (decreases ? OutcomeFlag.RELEASES : OutcomeFlag.HOLDS);
+    }
+    const posts = (flags & TransferFlag.POST) !== 0;
+    this.tables.holds.copyAmount(plan.hold, heldAmount);
+    if ((flags & TransferFlag.KEEP_REST) === 0 || compare128(plan.moved, 0, heldAmount, 0) === 0) {
+      if (posts) return OutcomeFlag.POSTS | (this.post(row, plan, offset) ? OutcomeFlag.POSTS_PART : 0);
+      this.void(row, plan, offset);
+      return OutcomeFlag.RELEASES;
+    }
+    posting.release(plan.debit, plan.credit, plan.moved, !posts);
+    if (posts) posting.post(plan.debit, plan.credit, plan.moved);
+    subtract128(heldAmount, 0, plan.moved, 0);
+    this.change(row, plan, heldAmount);
+    return OutcomeFlag.KEEPS_HOLD | (posts ? OutcomeFlag.POSTS : OutcomeFlag.RELEASES);
+  }
+
+  /**
+   * Gives the hold the plan's amount, and a new timeout unless that is 0. The caller updates the pending totals, and
+   * queues the expiry once the change can no longer be rolled back.
+   */
+  recordAdjustment(row: number, timeout: number, plan: TransferPlan, time: number): void {
+    // Only the payer's partition expires a cross-partition hold.
+    const hasTimeout = timeout !== 0 && plan.remote?.isDebit !== true;
+    this.change(row, plan, plan.amount, hasTimeout ? time + timeout * MICROS_PER_MS : undefined);
+  }
+
+  private change(row: number, plan: TransferPlan, amount: Uint32Array, expiresAt?: number): void {
+    const { holds } = this.tables;
+    plan.previousReversal = holds.lastChange(plan.hold) + 1;
+    holds.change(plan.hold, row, amount, expiresAt);
   }
 
   /**
@@ -98,7 +156,7 @@ export class HoldRules {
    * Posts the plan's amount for the transfer in `row` and releases the rest of the hold.
    * @returns whether less than the whole hold was posted
    */
-  post(row: number, plan: TransferPlan, offset: number): boolean {
+  private post(row: number, plan: TransferPlan, offset: number): boolean {
     const { holds } = this.tables;
     holds.copyAmount(plan.hold, this.heldAmount);
     this.posting.release(plan.debit, plan.credit, this.heldAmount, false);
@@ -108,7 +166,7 @@ export class HoldRules {
   }
 
   /** Releases the whole hold for the transfer in `row`. */
-  void(row: number, plan: TransferPlan, offset: number): void {
+  private void(row: number, plan: TransferPlan, offset: number): void {
     this.tables.holds.copyAmount(plan.hold, this.heldAmount);
     this.posting.release(plan.debit, plan.credit, this.heldAmount, true);
     this.tables.holds.resolve(plan.hold, HoldStatus.VOIDED, row, offset);

@@ -5,12 +5,14 @@ import { TransactionRules } from './transaction-rules';
 import { PackedRules } from './packed-rules';
 import { Posting } from './posting';
 import { TransferRules } from './transfer-rules';
+import { SplitRules } from '../splits/split-rules';
 
 /** The rules for accounts and everything that moves money. */
 export class MoneyRules {
   readonly accounts: AccountRules;
   readonly transfers: TransferRules;
   readonly transactions: TransactionRules;
+  readonly splits: SplitRules;
   readonly packed: PackedRules;
   readonly crossTransfers: CrossTransferRules;
 
@@ -19,6 +21,7 @@ export class MoneyRules {
     this.accounts = new AccountRules(tables);
     this.transfers = new TransferRules(tables, this.accounts, posting);
     this.transactions = new TransactionRules(tables, this.transfers);
+    this.splits = new SplitRules(tables, this.transfers);
     this.packed = new PackedRules(tables, posting, this.transfers);
     this.crossTransfers = new CrossTransferRules(tables, this.accounts, posting, this.transfers);
   }

@@ -11,7 +11,7 @@ import {
   NO_REFERENCES,
 } from '../tables/cross-transfer-table';
 import { DIGEST_WORDS } from '../tables/transaction-table';
-import { type Tables } from '../tables/tables';
+import { MONEY_FLOWS_VERSION, type Tables } from '../tables/tables';
 import { TransferExtras } from '../tables/transfer-extras';
 import { SUBJECT_SHIFT } from '../tables/transfer-row';
 import { type ApplyContext } from './apply-context';
@@ -38,7 +38,7 @@ export class MultiPayerRules {
    * @param group the offset range of the transaction's records
    */
   propose(
-    { from, to, multiPayer, transfer }: StartCrossTransferCommand,
+    { from, to, multiPayer, transfer, reversed }: StartCrossTransferCommand,
     bytes: Buffer,
     group: TransactionRange,
     context: ApplyContext,
@@ -68,6 +68,7 @@ export class MultiPayerRules {
       kind: 'proposal',
       transfer: bytes,
       ...NO_REFERENCES,
+      holdStart: reversed ?? 0,
       group,
       decision: undefined,
       multiPayer: { digest, id, from },
@@ -147,9 +148,12 @@ export class MultiPayerRules {
     const { group, source } = fields;
     if (!group.isGiven || !fields.isIdValid(group)) return false;
     const known = transactions.find(source, group);
-    // Single-partition transactions are stored in the same table, so check that this one is cross-partition.
+    // Single-partition transactions are stored in the same table, so check that this one is cross-partition. Under
+    // rules version 4, the id of any stored transaction is taken, and its first row may be in the archive.
     const isMultiPayer =
-      known >= 0 && transfers.readExtras(transactions.firstRow(known), this.extras).remoteLocation !== undefined;
+      known >= 0 &&
+      (this.tables.rulesVersion >= MONEY_FLOWS_VERSION ||
+        transfers.readExtras(transactions.firstRow(known), this.extras).remoteLocation !== undefined);
     if (isMultiPayer) this.refuse(ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS, 0, context);
     return isMultiPayer;
   }

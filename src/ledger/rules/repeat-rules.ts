@@ -12,15 +12,16 @@ import { compare128, fromBigInt128, joinWords, toBigInt128 } from '../commands/w
 import { sameBytes } from '../tables/byte-arena';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { type Tables } from '../tables/tables';
-import { RefKind, REMOTE_LOCATION_BYTES, TransferExtras } from '../tables/transfer-extras';
+import { DECREASES, RefKind, REMOTE_LOCATION_BYTES, TransferExtras } from '../tables/transfer-extras';
 import { Row, RowFlag } from '../tables/transfer-row';
 import { type ApplyContext } from './apply-context';
+import { haveSameOwnLabels } from '../labels/labels';
 
 /**
  * Rule 2: checks whether a command is identical to the original command with the same id. The fields are compared in a
  * fixed order, and the first difference determines the result: flags, pending id, reverses, debit account, credit
  * account, ledger (if the command specifies one), amount, code, user data, metadata, timeout, effective time, imported
- * time.
+ * time, labels. Conditions are not compared.
  *
  * If the original command was refused, an account or the ledger may have been unknown at the time. In that case the
  * names and handles in the commands are compared, so that the result stays the same after the account is opened.
@@ -85,30 +86,34 @@ export class RepeatRules {
     if (original.effectiveTime !== joinWords(fields.effectiveLow, fields.effectiveHigh)) {
       return ResultCode.EXISTS_WITH_DIFFERENT_EFFECTIVE_TIME;
     }
-    return original.importedTime === joinWords(fields.importedLow, fields.importedHigh)
-      ? ResultCode.OK
-      : ResultCode.EXISTS_WITH_DIFFERENT_IMPORTED_TIME;
+    if (original.importedTime !== joinWords(fields.importedLow, fields.importedHigh))
+      return ResultCode.EXISTS_WITH_DIFFERENT_IMPORTED_TIME;
+    return haveSameOwnLabels(original.labels, fields.labels) ? ResultCode.OK : ResultCode.EXISTS_WITH_DIFFERENT_LABELS;
+  }
+
+  /** Whether the transfer in `row` was sent with the labels of this command. */
+  hasSameLabels(row: number, fields: TransferFields): boolean {
+    return haveSameOwnLabels(this.tables.transfers.readExtras(row, this.original).labels, fields.labels);
   }
 
   /**
    * Writes the outcome of the original transfer: result, offset, time, and the amount that was moved, held or released.
    */
   replayOutcome(row: number, context: ApplyContext): void {
-    const { holds, transfers } = this.tables;
+    const { transfers } = this.tables;
     const result: ResultCode = transfers.result(row);
     const debit = transfers.debit(row);
     const credit = transfers.credit(row);
     if (result !== ResultCode.OK) {
       const refused = OutcomeFlag.REPLAYED | OutcomeFlag.REFUSED_BEFORE;
       context.write(result, refused, debit, credit, this.ledgerOf(row));
+      if (result === ResultCode.CONDITION_FAILED) context.setCondition(transfers.readExtras(row, this.original).detail);
     } else {
       const hold = transfers.hold(row);
       const kind = transfers.transferFlags(row);
-      const isPartial = (kind & TransferFlag.POST) !== 0 && transfers.amount(row) < holds.amount(hold);
-      const flags = OutcomeFlag.REPLAYED | effectOf(kind) | (isPartial ? OutcomeFlag.POSTS_PART : 0);
-      context.write(result, flags, debit, credit, this.ledgerOf(row));
+      context.write(result, OutcomeFlag.REPLAYED | this.effectOf(row), debit, credit, this.ledgerOf(row));
       context.setHold(hold);
-      if ((kind & TransferFlag.BALANCING) === 0) {
+      if ((kind & (TransferFlag.BALANCING | TransferFlag.ADJUST)) === 0) {
         context.setAmount(transfers.pageOf(row), transfers.startOf(row) + Row.AMOUNT);
       } else {
         transfers.readExtras(row, this.original).copyMoved(this.minor, 0);
@@ -117,6 +122,23 @@ export class RepeatRules {
     }
     context.setOffsetAndTime(transfers.offset(row), transfers.timestamp(row));
     this.tables.replayed++;
+  }
+
+  /** Returns the outcome flags that say what the successful transfer in `row` did with a hold. */
+  private effectOf(row: number): number {
+    const { holds, transfers } = this.tables;
+    const kind = transfers.transferFlags(row);
+    if ((kind & RESOLVING_FLAGS) === 0) return (kind & TransferFlag.PENDING) === 0 ? 0 : OutcomeFlag.HOLDS;
+    const { detail, hold } = transfers.readExtras(row, this.original);
+    const keepsHold = holds.resolver(hold) === row ? 0 : OutcomeFlag.KEEPS_HOLD;
+    if ((kind & TransferFlag.POST) === 0) {
+      return (
+        keepsHold |
+        ((kind & TransferFlag.VOID) !== 0 || detail === DECREASES ? OutcomeFlag.RELEASES : OutcomeFlag.HOLDS)
+      );
+    }
+    const isPartial = keepsHold === 0 && transfers.amount(row) < holds.amount(hold);
+    return keepsHold | OutcomeFlag.POSTS | (isPartial ? OutcomeFlag.POSTS_PART : 0);
   }
 
   /** Returns the ledger of a stored transfer, or undefined if the transfer was refused before its ledger was known. */
@@ -180,7 +202,7 @@ export class RepeatRules {
     if (isDecimal && isText) {
       // Compare as decimals, because the original was refused before its amount was rounded to a ledger's scale.
       this.decimal.readCoefficient(this.minor, 0);
-      return this.decimal.fractionDigits === this.original.decimalDigits && compare128(this.minor, 0, page, at) === 0;
+      return this.decimal.fractionDigits === this.original.detail && compare128(this.minor, 0, page, at) === 0;
     }
     if (!isDecimal && !isText) return compare128(fields.amount, 0, page, at) === 0;
     const ledger = this.ledgerOf(row) ?? currentLedger;
@@ -189,7 +211,7 @@ export class RepeatRules {
       const result = this.decimal.readMinor(ledger.scale, ledger.halfUp, this.minor, 0);
       return result === ResultCode.OK && compare128(this.minor, 0, page, at) === 0;
     }
-    return this.decimalEqualsMinor(toBigInt128(page, at), this.original.decimalDigits, ledger, fields.amount);
+    return this.decimalEqualsMinor(toBigInt128(page, at), this.original.detail, ledger, fields.amount);
   }
 
   /**
@@ -200,6 +222,7 @@ export class RepeatRules {
     const { holds, transfers } = this.tables;
     const amount = transfers.amount(row);
     if (amount === 0n) return true;
+    if ((fields.flags & TransferFlag.ADJUST) !== 0) return transfers.result(row) === 0 && this.original.moved === 0n;
     const { reference, source } = fields;
     const referencedRow = transfers.find(transfers.hashOf(reference.words, 0), source, reference);
     if (referencedRow < 0 || (transfers.result(referencedRow) as ResultCode) !== ResultCode.OK) return false;
@@ -220,10 +243,4 @@ export class RepeatRules {
     fromBigInt128(this.minor, 0, minor);
     return compare128(this.minor, 0, amount, 0) === 0;
   }
-}
-
-function effectOf(kind: number): number {
-  if ((kind & TransferFlag.PENDING) !== 0) return OutcomeFlag.HOLDS;
-  if ((kind & TransferFlag.POST) !== 0) return OutcomeFlag.POSTS;
-  return (kind & TransferFlag.VOID) !== 0 ? OutcomeFlag.RELEASES : 0;
 }

@@ -58,7 +58,7 @@ export class ReversalRules {
   private checkSum(row: number, plan: TransferPlan): ResultCode {
     const { crossTransfers, reversals } = this.tables;
     const entry = reversals.find(row);
-    plan.reversed = row;
+    plan.reversed = plan.referenced = row;
     // Undecided cross-partition reversals count as well.
     fromBigInt128(this.sum, 0, crossTransfers.undecidedReversalTotal(row));
     add128(this.sum, 0, plan.amount, 0);

@@ -4,11 +4,11 @@ import { type DecimalBytes } from '../commands/decimal-bytes';
 import { OutcomeFlag } from '../commands/outcome-row';
 import { burnsId, ResultCode } from '../commands/result-codes';
 import { decodeTransfer } from '../commands/transfer-codec';
-import { AmountForm, type IdFields, IdKind, TransferFields } from '../commands/transfer-fields';
+import { AmountForm, type IdFields, IdKind, TransferFields, TransferFlag } from '../commands/transfer-fields';
 import { WireReader, WireWriter } from '../commands/wire';
 import { toBigInt128 } from '../commands/words';
 import { DIGEST_WORDS } from '../tables/transaction-table';
-import { type Tables } from '../tables/tables';
+import { MONEY_FLOWS_VERSION, type Tables } from '../tables/tables';
 import { type ApplyContext } from './apply-context';
 import { type TransferRules } from './transfer-rules';
 
@@ -54,9 +54,10 @@ export class TransactionRules {
     const known = tables.transactions.find(fields.source, fields.group);
     if (ageResult !== ResultCode.OK) this.refuseAll(size, ageResult, context);
     else if (known < 0) this.execute(body, size, digest, context);
-    else if (tables.transactions.hasDigest(known, digest) || this.isSameTransaction(body, known, size, context)) {
-      this.replayOutcomes(known, context);
-    } else this.refuseAll(size, ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS, context);
+    else if (!tables.transactions.hasDigest(known, digest) && !this.isSameTransaction(body, known, size, context)) {
+      this.refuseAll(size, ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS, context);
+    } else if (this.hasSameLabels(body, known)) this.replayOutcomes(known, context);
+    else this.refuseAll(size, ResultCode.EXISTS_WITH_DIFFERENT_LABELS, context);
     return size;
   }
 
@@ -93,7 +94,21 @@ export class TransactionRules {
     const isTransfer = decodeTransfer(this.wire, this.fields, body, start, end);
     // This call computes the words of a text id, which are needed to look up the transaction.
     if (isTransfer) this.fields.isIdValid(this.fields.group);
-    return isTransfer;
+    return isTransfer && (!this.fields.hasLabelsOrConditions || this.tables.rulesVersion >= MONEY_FLOWS_VERSION);
+  }
+
+  /** The digest does not cover labels. Of a refused transaction, only the transfer that failed was stored. */
+  private hasSameLabels(body: Buffer, transaction: number): boolean {
+    const { transactions, transfers } = this.tables;
+    const failed = transactions.failed(transaction);
+    for (let i = 0; i < transactions.size(transaction); i++) {
+      if (failed >= 0 && i !== failed) continue;
+      this.decode(body, i);
+      const { id, source } = this.fields;
+      const row = this.fields.isIdValid(id) ? transfers.find(transfers.hashOf(id.words, 0), source, id) : -1;
+      if (row >= 0 && !this.rules.repeats.hasSameLabels(row, this.fields)) return false;
+    }
+    return true;
   }
 
   private execute(body: Buffer, size: number, digest: Uint32Array, context: ApplyContext): void {
@@ -102,11 +117,13 @@ export class TransactionRules {
     const { offset, time } = context;
     const firstRow = tables.transfers.count;
     const number = tables.transactions.count + 1;
+    const adjustedHolds: number[] = [];
     for (let i = 0; i < size; i++) {
       this.decode(body, i);
       const result = this.decideMember(context);
       if (result === ResultCode.OK) {
         rules.execute(fields, context, number);
+        if ((fields.flags & TransferFlag.ADJUST) !== 0) adjustedHolds.push(rules.plan.hold);
         context.nextRecord();
         continue;
       }
@@ -131,6 +148,7 @@ export class TransactionRules {
       return;
     }
     tables.commit(mark);
+    for (const hold of adjustedHolds) tables.queueExpiry(hold);
     this.decode(body, 0);
     const result = ResultCode.OK;
     tables.transactions.add({

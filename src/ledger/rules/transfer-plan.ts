@@ -19,14 +19,20 @@ export class TransferPlan {
   readonly amount = new Uint32Array(4);
   /** The amount to move or hold, in minor units. A balancing transfer moves less than `amount` if less is available. */
   readonly moved = new Uint32Array(4);
-  /** True for a balancing transfer, which is stored with both `amount` and `moved`. */
+  /** True for a balancing transfer and for an adjustment, which are stored with both `amount` and `moved`. */
   isBalancing = false;
   /** Number of the hold that is created, posted or voided; 0 if there is none. */
   hold = 0;
   /** Row of the transfer that is reversed; -1 if there is none. */
   reversed = -1;
-  /** Row of the previous reversal of the same transfer, plus 1; 0 if this is the first reversal. */
+  /** Row of the previous reversal of the same transfer, or of the previous change of the same hold, plus 1; else 0. */
   previousReversal = 0;
+  /** Row of the transfer that this one refers to; -1 if there is none. */
+  referenced = -1;
+  /** See TransferExtras. */
+  detail = 0;
+  /** The encoded labels, if the transfer inherits any. */
+  labels: Uint8Array | undefined;
   /** Set if one account is in another partition. Its handle in this plan is then that of an in-transit account. */
   remote: RemoteSide | undefined;
   /** True if `amount` is in minor units even if an account was not found, because another partition did that lookup. */
@@ -40,7 +46,9 @@ export class TransferPlan {
     this.ledger = ledger;
     this.isBalancing = false;
     this.hold = this.previousReversal = 0;
-    this.reversed = -1;
+    this.reversed = this.referenced = -1;
+    this.detail = 0;
+    this.labels = undefined;
     this.remote = undefined;
     this.isInMinorUnits = false;
   }
@@ -90,5 +98,6 @@ export class TransferPlan {
     this.isBalancing = false;
     this.hold = this.previousReversal = 0;
     this.reversed = -1;
+    this.labels = undefined;
   }
 }

@@ -15,7 +15,7 @@ import { compare128, copy128, isZero128, joinWords } from '../commands/words';
 import { type OpenCrossTransfer } from '../tables/cross-transfer-table';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { type Tables } from '../tables/tables';
-import { type RemoteSide, storeExtras } from '../tables/transfer-extras';
+import { DECREASES, type RemoteSide, storeExtras, TransferExtras } from '../tables/transfer-extras';
 import { Row, ROW_TRANSFER_FLAGS_SHIFT, RowFlag, SUBJECT_SHIFT } from '../tables/transfer-row';
 import { type AccountRules } from './account-rules';
 import { type ApplyContext } from './apply-context';
@@ -26,6 +26,9 @@ import { RepeatRules } from './repeat-rules';
 import { ReversalRules } from './reversal-rules';
 import { TransferPlan } from './transfer-plan';
 import { TransferValidator } from './transfer-validator';
+import { ConditionRules } from './condition-rules';
+import { areWithinLimits, allLabels, encodeLabels, hasLabels, inheritedFrom } from '../labels/labels';
+import { labelsOfTransfer } from '../labels/stored-labels';
 
 /** A payee in another partition. */
 export interface RemotePayee extends RemoteSide {
@@ -45,6 +48,7 @@ export class TransferRules {
   readonly validator: TransferValidator;
   readonly holds: HoldRules;
   readonly repeats: RepeatRules;
+  readonly conditions: ConditionRules;
   /** Set by `decide`: the row of the original transfer with this id, or -1 if the id is new. */
   originalRow = -1;
   readonly plan = new TransferPlan(this.decimal);
@@ -55,6 +59,7 @@ export class TransferRules {
   /** Hash of the id. */
   private hash = 0;
   private reversedStart: number | undefined;
+  private readonly extras = new TransferExtras();
 
   constructor(
     private readonly tables: Tables,
@@ -64,6 +69,7 @@ export class TransferRules {
     this.validator = new TransferValidator(tables, this.decimal);
     this.holds = new HoldRules(tables, posting);
     this.reversals = new ReversalRules(tables);
+    this.conditions = new ConditionRules(tables);
     this.repeats = new RepeatRules(tables, this.decimal);
     this.crossTransferRepeats = new CrossTransferRepeats(tables, this.decimal);
   }
@@ -114,7 +120,25 @@ export class TransferRules {
       plan.credit = payee.inTransitAccount(plan.ledger);
       if (plan.credit === 0) return ResultCode.EXISTS_WITH_DIFFERENT_LIMITS;
     }
-    return this.checkNew(fields, time);
+    const result = this.checkNew(fields, time);
+    if (result === ResultCode.OK && plan.referenced >= 0 && !this.inheritLabels(fields))
+      return ResultCode.LABELS_TOO_LARGE;
+    return fields.conditions.length === 0 ? result : this.conditions.check(fields, plan, result);
+  }
+
+  /** Adds the current labels of the referenced transfer to the plan. Returns false if there would be too many. */
+  private inheritLabels(fields: TransferFields): boolean {
+    const { plan, tables } = this;
+    const referenced = labelsOfTransfer(
+      tables,
+      plan.referenced,
+      tables.transfers.readExtras(plan.referenced, this.extras),
+    );
+    if (!hasLabels(referenced)) return true;
+    const own = allLabels(fields.labels);
+    const inherited = inheritedFrom(referenced, own);
+    if (hasLabels(inherited)) plan.labels = encodeLabels(own, inherited);
+    return areWithinLimits({ ...inherited, ...own });
   }
 
   /**
@@ -137,17 +161,27 @@ export class TransferRules {
     const accountResult = this.checkAccounts(fields);
     if (accountResult !== ResultCode.OK) return accountResult;
     if (joinWords(fields.importedLow, fields.importedHigh) > time) return ResultCode.IMPORTED_TIME_IN_FUTURE;
-    if ((fields.flags & RESOLVING_FLAGS) !== 0) return this.holds.check(fields, plan, time);
-    const amountResult = fields.reverses.isGiven
-      ? this.reversals.check(fields, plan, this.reversedStart)
-      : plan.readAmount(fields);
-    if (amountResult !== ResultCode.OK) return amountResult;
+    const refersToHold = (fields.flags & RESOLVING_FLAGS) !== 0;
+    const amountResult = refersToHold ? this.holds.check(fields, plan, time) : this.checkAmount(fields);
+    // The limits were checked when the hold was made, so only an increase has to be checked again.
+    if (amountResult !== ResultCode.OK || (refersToHold && !this.increasesHold(fields))) return amountResult;
     const { accounts } = this.tables;
     if (plan.debit !== 0 && accounts.isClosed(plan.debit)) return ResultCode.DEBIT_ACCOUNT_CLOSED;
     // In-transit accounts are marked as closed, but cross-partition transfers may use them.
     const isClosed = plan.credit !== 0 && plan.remote === undefined && accounts.isClosed(plan.credit);
     if (isClosed) return ResultCode.CREDIT_ACCOUNT_CLOSED;
     return this.checkLimits(fields, plan.ledger as LedgerEntry);
+  }
+
+  private checkAmount(fields: TransferFields): ResultCode {
+    const { plan } = this;
+    return fields.reverses.isGiven ? this.reversals.check(fields, plan, this.reversedStart) : plan.readAmount(fields);
+  }
+
+  /** Whether the transfer that `decide` has planned is an adjustment that adds to its hold. */
+  increasesHold({ flags }: TransferFields): boolean {
+    const { detail, moved } = this.plan;
+    return (flags & TransferFlag.ADJUST) !== 0 && detail !== DECREASES && !isZero128(moved, 0);
   }
 
   private checkAccounts(fields: TransferFields): ResultCode {
@@ -204,7 +238,7 @@ export class TransferRules {
     const { plan } = this;
     const opened = this.openMissingAccounts(fields, context);
     const row = this.tables.transfers.count;
-    const flags = opened | this.move(row, fields, context);
+    const flags = opened | this.move(row, fields, context) | (plan.labels ? OutcomeFlag.INHERITS_LABELS : 0);
     this.storeTransfer(ResultCode.OK, fields, context, group);
     context.write(ResultCode.OK, flags, plan.debit, plan.credit, plan.ledger);
     context.setAmount(plan.moved, 0);
@@ -240,12 +274,10 @@ export class TransferRules {
       if (fields.groupSize === 0) tables.queueExpiry(plan.hold);
       return OutcomeFlag.HOLDS;
     }
-    if ((fields.flags & TransferFlag.POST) !== 0) {
-      return OutcomeFlag.POSTS | (holds.post(row, plan, context.offset) ? OutcomeFlag.POSTS_PART : 0);
-    }
-    if ((fields.flags & TransferFlag.VOID) !== 0) {
-      holds.void(row, plan, context.offset);
-      return OutcomeFlag.RELEASES;
+    if ((fields.flags & RESOLVING_FLAGS) !== 0) {
+      const flags = holds.apply(row, fields, plan, context);
+      if (fields.timeout !== 0 && fields.groupSize === 0) tables.queueExpiry(plan.hold);
+      return flags;
     }
     this.posting.post(debit, credit, moved);
     if (plan.reversed >= 0) tables.reversals.add(plan.reversed, row, moved);
@@ -260,6 +292,7 @@ export class TransferRules {
     this.plan.clearEffects(this.tables.accounts.count);
     const { debit, credit, ledger } = this.plan;
     context.write(result, 0, debit, credit, ledger);
+    if (result === ResultCode.CONDITION_FAILED) context.setCondition(this.plan.detail);
     this.tables.count(result);
   }
 

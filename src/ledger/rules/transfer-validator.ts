@@ -5,6 +5,7 @@ import { ResultCode } from '../commands/result-codes';
 import {
   type AccountFields,
   AmountForm,
+  HOLD_CHANGE_FLAGS,
   KIND_FLAGS,
   KNOWN_FLAGS,
   RESOLVING_FLAGS,
@@ -14,7 +15,7 @@ import {
 import { compare128, fromBigInt128, isZero128 } from '../commands/words';
 import { sameBytes } from '../tables/byte-arena';
 import { type LedgerEntry } from '../tables/ledger-table';
-import { type Tables } from '../tables/tables';
+import { MONEY_FLOWS_VERSION, type Tables } from '../tables/tables';
 import { isAccountName, METADATA_MAX_BYTES } from './account-rules';
 
 const MAX_AMOUNT = new Uint32Array(4);
@@ -92,6 +93,9 @@ export class TransferValidator {
     const kind = flags & KIND_FLAGS;
     const resolves = (flags & RESOLVING_FLAGS) !== 0;
     const isBalancing = (flags & TransferFlag.BALANCING) !== 0;
+    const keepsRest = (flags & TransferFlag.KEEP_REST) !== 0;
+    const hasAmount = fields.amountForm !== AmountForm.NONE;
+    const mayTimeOut = kind === TransferFlag.PENDING || kind === TransferFlag.ADJUST;
     const isImported = (fields.importedLow | fields.importedHigh) !== 0;
     return (
       (flags & ~KNOWN_FLAGS) === 0 &&
@@ -100,9 +104,13 @@ export class TransferValidator {
       resolves === fields.pending.isGiven &&
       !(isBalancing && fields.hasReference) &&
       !(fields.reverses.isGiven && kind !== 0) &&
-      !(kind === TransferFlag.VOID && fields.amountForm !== AmountForm.NONE) &&
+      ((flags & HOLD_CHANGE_FLAGS) === 0 || this.tables.rulesVersion >= MONEY_FLOWS_VERSION) &&
+      (keepsRest
+        ? hasAmount && resolves && kind !== TransferFlag.ADJUST
+        : !(kind === TransferFlag.VOID && hasAmount)) &&
+      (kind !== TransferFlag.ADJUST || hasAmount || timeout !== 0) &&
       // A timeout counts from the ledger's own timestamp, which is meaningless for an imported hold.
-      (timeout === 0 || (kind === TransferFlag.PENDING && timeout <= MAX_TIMEOUT_MS && !isImported)) &&
+      (timeout === 0 || (mayTimeOut && timeout <= MAX_TIMEOUT_MS && !isImported)) &&
       fields.isIdValid(fields.pending) &&
       fields.isIdValid(fields.reverses) &&
       fields.isIdValid(fields.group)

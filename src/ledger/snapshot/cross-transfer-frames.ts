@@ -64,7 +64,7 @@ export function* crossTransferFrames({ crossTransfers }: Tables): Generator<read
   for (const crossTransfer of crossTransfers.incoming())
     yield [CrossTransferFrame.INCOMING, encodeIncoming(crossTransfer)];
   for (const crossTransfer of crossTransfers.open()) {
-    if (crossTransfer.hold !== 0 || crossTransfer.reversed >= 0)
+    if (crossTransfer.hold !== 0 || crossTransfer.reversed >= 0 || crossTransfer.holdStart !== 0)
       yield [CrossTransferFrame.REFERENCE, encodeReference(crossTransfer)];
   }
   for (const hold of crossTransfers.pendingHolds()) yield [CrossTransferFrame.HOLD, encodeHold(hold)];
@@ -159,6 +159,7 @@ function decodeOpen(body: Buffer): OpenCrossTransfer {
   const start = readInteger(body, 0);
   const transfer = Buffer.from(body.subarray(OPEN_BYTES));
   const command = decodeTransferCommand(transfer, 0, transfer.length);
+  const [kind, moved] = [kindOf(command), u128FromBytes(body, 48)];
   return {
     start,
     time: readInteger(body, 8),
@@ -167,9 +168,9 @@ function decodeOpen(body: Buffer): OpenCrossTransfer {
     credit: body.readUInt32LE(24),
     subject: body.readUInt32LE(28),
     amount: u128FromBytes(body, 32),
-    moved: u128FromBytes(body, 48),
+    moved,
     id: Uint32Array.from({ length: 4 }, (_, i) => body.readUInt32LE(64 + 4 * i)),
-    kind: kindOf(command),
+    kind: kind === 'adjust' && moved > 0n ? 'increase' : kind,
     transfer,
     group: transactionRangeOf(start, command?.group),
     ...NO_REFERENCES,

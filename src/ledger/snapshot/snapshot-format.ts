@@ -21,6 +21,7 @@
  * WEBHOOK 20        one frame per webhook, see webhook-frames.ts
  * KEY_DIGESTS 21    since rules version 4: one frame per PRODUCER_KEYS frame, see idempotency-key-table.ts
  * 30 to 36          cross-partition transfers, see cross-transfer-frames.ts
+ * NOTES 40          since rules version 4: one frame per page, see note-table.ts
  * END 11            empty; a snapshot without this frame is incomplete
  * ```
  * TRANSFERS begins with the first row that is not in the archive. The HEAD frame says how many rows the archive must
@@ -57,6 +58,7 @@ export const FrameKind = {
   CONSUMER: 19,
   WEBHOOK: 20,
   KEY_DIGESTS: 21,
+  NOTES: 40,
 } as const;
 
 /** Returns the sort key that determines the order of frames in a snapshot. */

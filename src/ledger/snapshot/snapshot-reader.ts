@@ -98,6 +98,7 @@ export class SnapshotReader {
     transfers.indexAll();
     reversals.indexAll();
     transactions.indexAll();
+    tables.notes.indexAll();
     tables.expiries.rebuild();
     return tables;
   }
@@ -146,6 +147,8 @@ export class SnapshotReader {
         return restoreRows(tables.reversals.rows, body);
       case FrameKind.TRANSACTIONS:
         return restoreRows(tables.transactions.rows, body);
+      case FrameKind.NOTES:
+        return restoreRows(tables.notes.rows, body);
       case FrameKind.ACCESS_KEY:
         return tables.access.add(decodeAccessKey(body));
       case FrameKind.ACCESS_POLICY:

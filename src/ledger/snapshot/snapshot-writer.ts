@@ -35,6 +35,7 @@ export function writeSnapshot(tables: Tables): Iterable<Buffer> {
   const holdRows = holds.rows.freeze();
   const reversalRows = reversals.rows.freeze();
   const transactionRows = transactions.rows.capture();
+  const noteRows = tables.notes.rows.capture();
   const access = accessFrames(tables);
   const catalog = encodeCatalog(tables.catalog);
   const producers = encodeProducers(tables.producers);
@@ -69,6 +70,7 @@ export function writeSnapshot(tables: Tables): Iterable<Buffer> {
     for (const webhook of webhooks) yield frame(FrameKind.WEBHOOK, webhook);
     for (const page of digests) yield frame(FrameKind.KEY_DIGESTS, page);
     yield* crossTransfers;
+    yield* rowFrames(FrameKind.NOTES, noteRows, tables.notes.rows);
     yield frame(FrameKind.END, Buffer.alloc(0));
   }
   return withCleanup(frames(), () => {

@@ -16,6 +16,7 @@ import { encodeAccessKey, encodeHead, encodeLedger, encodeSubjects } from './sna
 export class StateHasher {
   private readonly arena = new RunningHash();
   private readonly transactions = new RunningHash();
+  private readonly notes = new RunningHash();
   private readonly subjects = createHash('sha256');
   private subjectsHashed = 0;
   private readonly catalog: CatalogHash;
@@ -44,6 +45,8 @@ export class StateHasher {
     for (const piece of encodeProducers(this.tables.producers)) total.update(piece);
     for (const page of this.tables.producers.keys.capture()) total.update(page);
     for (const [, body] of crossTransferFrames(this.tables)) total.update(body);
+    const { notes } = this.tables;
+    if (notes.count > 0) total.update(this.notes.digest(notes.rows.pages, bytesInLastPage(notes.rows)));
     return total.digest('hex');
   }
 

@@ -3,6 +3,7 @@ import { HoldStatus } from '../tables/hold-table';
 import { invariant } from '../invariant';
 import { type Tables } from '../tables/tables';
 import { TransferExtras } from '../tables/transfer-extras';
+import { usesExistingHold } from '../tables/cross-transfer-table';
 
 /**
  * Checks everything that must be true at every offset, over the whole state and with exact integers. Used by tests and
@@ -85,8 +86,7 @@ function assertPosted(tables: Tables): void {
     addTo(creditsHeld, holds.credit(hold), holds.amount(hold));
   }
   for (const { debit, credit, moved, decision, kind } of tables.crossTransfers.open()) {
-    // A post or void puts no amount on hold itself.
-    if (decision !== undefined || kind === 'post' || kind === 'void') continue;
+    if (decision !== undefined || usesExistingHold(kind)) continue;
     addTo(debitsHeld, debit, moved);
     addTo(creditsHeld, credit, moved);
   }

@@ -89,6 +89,12 @@ export class AccountTable {
     }
   }
 
+  /** Like `findName`, for a name that is a string. */
+  findText(name: string): number {
+    const bytes = Buffer.from(name, 'utf8');
+    return this.findName(bytes, 0, bytes.length);
+  }
+
   /** The handle if such an account exists, otherwise 0. */
   findHandle(low: number, high: number): number {
     return high === 0 && low <= this.count ? low : 0;

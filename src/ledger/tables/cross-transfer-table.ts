@@ -31,11 +31,18 @@ export interface MultiPayerInfo {
 }
 
 /**
- * Besides the usual transfer kinds, there are two special ones:
+ * Besides the usual transfer kinds, there are three special ones:
+ * - `increase`: an adjustment that adds to a hold, so the payee has to be checked. `adjust` is any other adjustment.
  * - `expiry`: a cross-partition hold has expired, and the payee's partition must release it too.
  * - `proposal`: this partition coordinates a multi-payer transaction. A proposal puts nothing on hold.
  */
-export type CrossTransferKind = 'plain' | 'pending' | 'post' | 'void' | 'reversal' | 'expiry' | 'proposal';
+export type CrossTransferKind =
+  'plain' | 'pending' | 'post' | 'void' | 'reversal' | 'adjust' | 'increase' | 'expiry' | 'proposal';
+
+/** Whether the amount is already on hold at the payee, so that the payer's partition decides alone. */
+export function usesExistingHold(kind: CrossTransferKind): boolean {
+  return kind === 'post' || kind === 'void' || kind === 'adjust' || kind === 'expiry';
+}
 
 /** A cross-partition transfer in the payer's partition, from its `start_crossing` record until it is finished. */
 export interface OpenCrossTransfer {
@@ -48,7 +55,7 @@ export interface OpenCrossTransfer {
   /** Handles of the payer and of the in-transit account for the payee's partition. */
   readonly debit: number;
   readonly credit: number;
-  /** The requested amount and the amount on hold, in minor units. They differ only for a balancing transfer. */
+  /** The requested amount and the amount on hold, in minor units. They differ for a balancing transfer and for an adjustment, whose `moved` is the increase, or 0. */
   readonly amount: bigint;
   readonly moved: bigint;
   /** Subject number of the caller that requested the transfer; see SubjectTable. */
@@ -61,7 +68,7 @@ export interface OpenCrossTransfer {
   readonly group: TransactionRange | undefined;
   /** Number of the hold that the transfer created, posts or releases; 0 if there is none. */
   readonly hold: number;
-  /** For a post, void or expiry: the offset at which the pending transfer started. */
+  /** The offset at which the pending transfer started, or for the proposal of a reversal, the reversed transfer. */
   readonly holdStart: number;
   /** Row of the transfer that this one reverses; -1 if there is none. */
   readonly reversed: number;
@@ -301,7 +308,7 @@ export const NO_REFERENCES = { hold: 0, holdStart: 0, reversed: -1 } as const;
 /** @param transfer undefined for an expiry */
 export function kindOf(
   transfer: TransferCommand | ReferringCommand | undefined,
-): Exclude<CrossTransferKind, 'proposal'> {
+): Exclude<CrossTransferKind, 'proposal' | 'increase'> {
   if (transfer === undefined) return 'expiry';
   if (transfer.kind === 'refer') return transfer.action === 'reverse' ? 'reversal' : transfer.action;
   return (transfer.flags & TransferFlag.PENDING) === 0 ? 'plain' : 'pending';

@@ -1,16 +1,22 @@
 import { HoldStatus, type HoldTable } from './hold-table';
 
-/** With fewer entries than this, removing resolved holds is not worth the effort. */
+/** With fewer entries than this, removing outdated ones is not worth the effort. */
 const MIN_CLEANUP = 1024;
 
+/** An entry has its own copy of the time, because an adjustment can change that of the hold. */
+interface Entry {
+  readonly hold: number;
+  readonly expiresAt: number;
+}
+
 /**
- * Holds with a timeout, ordered by expiry and then by creation: a binary heap of hold numbers. A hold that has been
- * posted or voided remains until it reaches the top or until the next cleanup, which comes when the heap has doubled
+ * Holds with a timeout, ordered by expiry and then by creation, in a binary heap. The entry of a hold that has ended or
+ * has a new timeout remains until it reaches the top or until the next cleanup, which comes when the heap has doubled
  * since the last one. So the heap has at most about twice as many entries as there are holds that can still expire. It
  * is not part of snapshots but rebuilt from the hold table.
  */
 export class ExpiryQueue {
-  private heap: number[] = [];
+  private heap: Entry[] = [];
   private cleanUpAt = MIN_CLEANUP;
 
   constructor(private readonly holds: HoldTable) {}
@@ -18,22 +24,22 @@ export class ExpiryQueue {
   push(hold: number): void {
     if (this.heap.length >= this.cleanUpAt) this.cleanUp();
     const { heap } = this;
+    const entry = { hold, expiresAt: this.holds.expiresAt(hold) };
     let at = heap.length;
-    heap.push(hold);
+    heap.push(entry);
     while (at > 0) {
       const parent = (at - 1) >>> 1;
-      if (!this.isBefore(hold, heap[parent] as number)) break;
-      heap[at] = heap[parent] as number;
+      if (!isBefore(entry, heap[parent] as Entry)) break;
+      heap[at] = heap[parent] as Entry;
       at = parent;
     }
-    heap[at] = hold;
+    heap[at] = entry;
   }
 
   /** The pending hold that expires first, or 0 if there is none. */
   first(): number {
-    while (this.heap.length > 0) {
-      const hold = this.heap[0] as number;
-      if (this.holds.status(hold) === HoldStatus.PENDING) return hold;
+    for (let entry = this.heap[0]; entry !== undefined; entry = this.heap[0]) {
+      if (this.isCurrent(entry)) return entry.hold;
       this.dropFirst();
     }
     return 0;
@@ -41,56 +47,60 @@ export class ExpiryQueue {
 
   /** The number of pending holds that have expired at `time`, but at most `limit`. */
   countExpired(time: number, limit: number): number {
-    let count = 0;
+    const expired = new Set<number>();
     const stack = [0];
-    for (let at = stack.pop(); at !== undefined && count < limit; at = stack.pop()) {
-      const hold = this.heap[at];
+    for (let at = stack.pop(); at !== undefined && expired.size < limit; at = stack.pop()) {
+      const entry = this.heap[at];
       // In a heap, the entries below this one expire no earlier.
-      if (hold === undefined || this.holds.expiresAt(hold) > time) continue;
-      if (this.holds.status(hold) === HoldStatus.PENDING) count++;
+      if (entry === undefined || entry.expiresAt > time) continue;
+      if (this.isCurrent(entry)) expired.add(entry.hold);
       stack.push(2 * at + 2, 2 * at + 1);
     }
-    return count;
+    return expired.size;
   }
 
   /** Rebuilds the heap after the hold table was restored. */
   rebuild(): void {
     this.heap = [];
     for (let hold = 1; hold <= this.holds.count; hold++) {
-      if (this.holds.expiresAt(hold) !== 0 && this.holds.status(hold) === HoldStatus.PENDING) this.heap.push(hold);
+      const expiresAt = this.holds.expiresAt(hold);
+      if (expiresAt !== 0 && this.holds.status(hold) === HoldStatus.PENDING) this.heap.push({ hold, expiresAt });
     }
     this.sortHeap();
   }
 
+  private isCurrent({ hold, expiresAt }: Entry): boolean {
+    return this.holds.status(hold) === HoldStatus.PENDING && this.holds.expiresAt(hold) === expiresAt;
+  }
+
   private cleanUp(): void {
-    this.heap = this.heap.filter((hold) => this.holds.status(hold) === HoldStatus.PENDING);
+    this.heap = this.heap.filter((entry) => this.isCurrent(entry));
     this.sortHeap();
   }
 
   private sortHeap(): void {
     // A sorted array is a valid heap.
-    this.heap.sort((a, b) => (this.isBefore(a, b) ? -1 : 1));
+    this.heap.sort((a, b) => (isBefore(a, b) ? -1 : 1));
     this.cleanUpAt = Math.max(MIN_CLEANUP, 2 * this.heap.length);
   }
 
   private dropFirst(): void {
     const { heap } = this;
-    const last = heap.pop() as number;
+    const last = heap.pop() as Entry;
     if (heap.length === 0) return;
     let at = 0;
     for (;;) {
       let child = 2 * at + 1;
       if (child >= heap.length) break;
-      if (child + 1 < heap.length && this.isBefore(heap[child + 1] as number, heap[child] as number)) child++;
-      if (!this.isBefore(heap[child] as number, last)) break;
-      heap[at] = heap[child] as number;
+      if (child + 1 < heap.length && isBefore(heap[child + 1] as Entry, heap[child] as Entry)) child++;
+      if (!isBefore(heap[child] as Entry, last)) break;
+      heap[at] = heap[child] as Entry;
       at = child;
     }
     heap[at] = last;
   }
+}
 
-  private isBefore(a: number, b: number): boolean {
-    const difference = this.holds.expiresAt(a) - this.holds.expiresAt(b);
-    return difference < 0 || (difference === 0 && a < b);
-  }
+function isBefore(a: Entry, b: Entry): boolean {
+  return a.expiresAt < b.expiresAt || (a.expiresAt === b.expiresAt && a.hold < b.hold);
 }

@@ -10,12 +10,14 @@ const Word = {
   STATUS: 1,
   /** Microseconds since the Unix epoch; 0 if the hold never expires. */
   EXPIRES_AT: 2,
-  /** Minor units. */
+  /** Minor units that are on hold, or that were on hold when it ended. */
   AMOUNT: 4,
   /** Row of the transfer that posted or voided it, plus 1; 0 if there is none. */
   RESOLVER: 8,
   /** Offset of the record that resolved it. */
   RESOLVED_AT: 9,
+  /** Row of the last transfer that changed it and left it open, plus 1. Its extras refer to the one before. */
+  LAST_CHANGE: 11,
   /** Handles, so that a hold can expire without reading its transfer, which may no longer be in memory. */
   DEBIT: 12,
   CREDIT: 13,
@@ -25,8 +27,8 @@ export const HoldStatus = { PENDING: 0, POSTED: 1, VOIDED: 2, EXPIRED: 3 } as co
 export type HoldStatus = (typeof HoldStatus)[keyof typeof HoldStatus];
 
 /**
- * The holds of pending transfers, numbered 1, 2, 3 … in the order of creation. A row changes only when its hold is
- * resolved.
+ * The holds of pending transfers, numbered 1, 2, 3 … in the order of creation. A row no longer changes once its hold
+ * has ended.
  */
 export class HoldTable {
   readonly rows = new PagedRows(HOLD_WORDS, HOLD_PAGE_SHIFT);
@@ -59,6 +61,22 @@ export class HoldTable {
     page[at + Word.RESOLVER] = resolver + 1;
     page[at + Word.RESOLVED_AT] = lowWord(offset);
     page[at + Word.RESOLVED_AT + 1] = highWord(offset);
+  }
+
+  /** Changes a hold that stays open, on behalf of the transfer in `row`. */
+  change(hold: number, row: number, amount: Uint32Array, expiresAt = this.expiresAt(hold)): void {
+    this.journal.saveRow(this.rows, hold - 1);
+    const page = this.rows.writablePageOf(hold - 1);
+    const at = this.rows.startOf(hold - 1);
+    copy128(page, at + Word.AMOUNT, amount, 0);
+    page[at + Word.EXPIRES_AT] = lowWord(expiresAt);
+    page[at + Word.EXPIRES_AT + 1] = highWord(expiresAt);
+    page[at + Word.LAST_CHANGE] = row + 1;
+  }
+
+  /** Row of the last transfer that changed the hold and left it open, or -1. */
+  lastChange(hold: number): number {
+    return this.wordOf(hold, Word.LAST_CHANGE) - 1;
   }
 
   transfer(hold: number): number {

@@ -18,6 +18,7 @@ import { type RowArchive } from './row-archive';
 import { SubjectTable } from './subject-table';
 import { TransferTable } from './transfer-table';
 import { WebhookTable } from '../metadata/webhook-table';
+import { NoteTable } from './note-table';
 
 /** First rules version in which extras are stored with their rows; see RowExtras. */
 export const ROW_EXTRAS_VERSION = 2;
@@ -36,6 +37,8 @@ export const SECRET_ROTATION_VERSION = 4;
 export const CONSUMER_ADMIN_VERSION = 4;
 /** First rules version whose snapshots contain the digests of records with idempotency keys. */
 export const KEY_DIGESTS_VERSION = 4;
+/** First rules version with labels, conditions, splits, and holds that are posted in parts or adjusted. */
+export const MONEY_FLOWS_VERSION = 4;
 
 /** The sizes of the tables at one moment, to roll back to. */
 interface Savepoint {
@@ -44,6 +47,7 @@ interface Savepoint {
   readonly holds: number;
   readonly reversals: number;
   readonly transactions: number;
+  readonly notes: number;
   readonly limits: number;
   readonly arenaBytes: number;
   /** Position in the journal. */
@@ -62,6 +66,7 @@ export class Tables {
   readonly expiries = new ExpiryQueue(this.holds);
   readonly reversals: ReversalTable;
   readonly transactions: TransactionTable;
+  readonly notes: NoteTable;
   readonly access = new AccessTable();
   readonly catalog = new CatalogTable();
   readonly positions = new PositionTable();
@@ -97,6 +102,7 @@ export class Tables {
     this.reversals = new ReversalTable(this.journal, hashSeed);
     this.crossTransfers = new CrossTransferTable((id) => this.transfers.hashOf(id, 0));
     this.transactions = new TransactionTable(this.arena, hashSeed);
+    this.notes = new NoteTable(this.arena, hashSeed);
   }
 
   count(result: ResultCode): void {
@@ -128,6 +134,7 @@ export class Tables {
       holds: this.holds.count,
       reversals: this.reversals.count,
       transactions: this.transactions.count,
+      notes: this.notes.count,
       limits: this.limits.rows.rows,
       arenaBytes: this.arena.bytes,
     };
@@ -138,6 +145,7 @@ export class Tables {
     this.journal.undo(savepoint.journalPosition);
     // Removing a row from an index reads the data that the row refers to. Rows are therefore removed before the rows
     // and texts that they refer to.
+    this.notes.truncate(savepoint.notes);
     this.transactions.truncate(savepoint.transactions);
     this.reversals.truncate(savepoint.reversals);
     this.holds.rows.truncate(savepoint.holds);
@@ -153,7 +161,7 @@ export class Tables {
     for (let hold = savepoint.holds + 1; hold <= this.holds.count; hold++) this.queueExpiry(hold);
   }
 
-  /** Queues a new hold that can no longer be rolled back, if it has a timeout. */
+  /** Queues a hold for its current expiry time, if it has one. */
   queueExpiry(hold: number): void {
     if (!this.isDryRun && this.holds.expiresAt(hold) !== 0) this.expiries.push(hold);
   }

@@ -7,16 +7,22 @@ import { sameBytes } from './byte-arena';
  * transfers and, for a refused transfer, names that could not be resolved at the time.
  *
  * ```
- *  0 u8 length of the text id      1 u8 digits after the point of a decimal amount   2 u16 length of the metadata
+ *  0 u8 length of the text id      1 u8 detail (see below)   2 u16 length of the metadata
  *  4 u8 debit kind (see RefKind)   5 u8 credit kind   6 u8 debit length   7 u8 credit length
- *  8 u32 ledger number (0: see the code)   12 u8 length of the ledger code   13 u8 parts   14 u16 zero
- * 16 text id, metadata, debit, credit, ledger code, then each part whose bit is set in `parts`, in this order:
- *    1 u128 amount moved or held by a balancing transfer    2 u32 number of the hold
+ *  8 u32 ledger number (0: see the code)   12 u8 length of the ledger code   13 u8 parts   14 u16 length of the labels
+ * 16 text id, metadata, debit, credit, ledger code, labels, then each part whose bit is set in `parts`, in this order:
+ *    1 u128 amount moved or held by a balancing transfer, or added or released by an adjustment
+ *     2 u32 number of the hold
  *    4 u64 timeout in ms    8 id of the posted, voided or reversed transfer: u8 kind, u8 length, bytes
- *   16 u64 effective time, µs   32 u64 imported time, µs   64 u32 transaction   128 u32 previous reversal, plus 1
+ *   16 u64 effective time, µs   32 u64 imported time, µs   64 u32 transaction  
+ *  128 u32 row of the previous reversal of the same transfer, or of the previous change of the same hold, plus 1
  * ```
+ * The detail is the number of decimal places of a decimal amount, the number of the condition that failed, or DECREASES
+ * for an adjustment that released money.
  */
 export const EXTRAS_HEADER_BYTES = 16;
+
+export const DECREASES = 1;
 /**
  * How the extras identify an account.
  * - NONE: the command inherits the account from the transfer that it posts, voids or reverses.
@@ -42,7 +48,7 @@ export class TransferExtras {
   page: Uint8Array = new Uint8Array(EXTRAS_HEADER_BYTES);
   textIdStart = 0;
   textIdLength = 0;
-  decimalDigits = 0;
+  detail = 0;
   metadataStart = 0;
   metadataLength = 0;
   debitKind = 0;
@@ -54,6 +60,7 @@ export class TransferExtras {
   ledgerNumber = 0;
   ledgerStart = 0;
   ledgerLength = 0;
+  private labelsLength = 0;
   private movedStart = 0;
   /** Whether all fields are already empty, so that `clear` can return early. */
   private isEmpty = false;
@@ -69,7 +76,7 @@ export class TransferExtras {
   importedTime = 0;
   /** Row in TransactionTable, plus 1; 0 if the transfer is not in a transaction. */
   group = 0;
-  /** Row of the previous reversal of the same transfer, plus 1; 0 if there is none. */
+  /** Row of the previous reversal of the same transfer, or of the previous change of the same hold, plus 1; else 0. */
   previousReversal = 0;
 
   /** Clears all fields, for a transfer without extras. */
@@ -85,7 +92,7 @@ export class TransferExtras {
     this.isEmpty = false;
     this.page = page;
     this.textIdLength = page[at] as number;
-    this.decimalDigits = page[at + 1] as number;
+    this.detail = page[at + 1] as number;
     this.metadataLength = (page[at + 2] as number) | ((page[at + 3] as number) << 8);
     this.debitKind = page[at + 4] as number;
     this.creditKind = page[at + 5] as number;
@@ -98,8 +105,15 @@ export class TransferExtras {
     this.debitStart = this.metadataStart + this.metadataLength;
     this.creditStart = this.debitStart + this.debitLength;
     this.ledgerStart = this.creditStart + this.creditLength;
-    this.readParts(page[at + 13] as number, this.ledgerStart + this.ledgerLength);
+    this.labelsLength = (page[at + 14] as number) | ((page[at + 15] as number) << 8);
+    this.readParts(page[at + 13] as number, this.ledgerStart + this.ledgerLength + this.labelsLength);
     return this;
+  }
+
+  /** The labels that the transfer was stored with, as an encoded `ledger.v1.Labels`. */
+  get labels(): Uint8Array {
+    const start = this.ledgerStart + this.ledgerLength;
+    return this.labelsLength === 0 ? NO_BYTES : this.page.subarray(start, start + this.labelsLength);
   }
 
   private readParts(parts: number, start: number): void {
@@ -185,6 +199,7 @@ export class TransferExtras {
   }
 }
 
+const NO_BYTES = new Uint8Array(0);
 const EMPTY_EXTRAS = new Uint8Array(EXTRAS_HEADER_BYTES);
 
 function readWord(page: Uint8Array, at: number): number {
@@ -220,6 +235,9 @@ export interface DecidedTransfer {
   readonly hold: number;
   readonly previousReversal: number;
   readonly remote: RemoteSide | undefined;
+  readonly detail: number;
+  /** Replaces the labels of the command, if the transfer inherits some. */
+  readonly labels: Uint8Array | undefined;
 }
 
 interface OtherExtras {
@@ -244,17 +262,19 @@ export function storeExtras(
   const creditKind = kindOf(fields.credit, plan.credit, plan.remote?.isDebit === false);
   const hasAccountRefs = debitKind !== RefKind.IN_ROW || creditKind !== RefKind.IN_ROW;
   const parts = partsOf(fields, plan, other.group);
-  if (fields.id.textLength === 0 && fields.metadataLength === 0 && !hasAccountRefs && parts === 0) return;
+  const labels = plan.labels ?? fields.labels;
+  const hasText = fields.id.textLength + fields.metadataLength + labels.length > 0;
+  if (!hasText && !hasAccountRefs && parts === 0 && plan.detail === 0) return;
   const debitLength = refLength(debitKind, fields.debit);
   const creditLength = refLength(creditKind, fields.credit);
   const ledger = hasAccountRefs && plan.ledger !== undefined ? plan.ledger.number : 0;
   const ledgerLength = hasAccountRefs && ledger === 0 ? fields.ledgerLength : 0;
   const { textLength } = fields.id;
-  const textBytes = textLength + fields.metadataLength + debitLength + creditLength + ledgerLength;
+  const textBytes = textLength + fields.metadataLength + debitLength + creditLength + ledgerLength + labels.length;
   const length = EXTRAS_HEADER_BYTES + textBytes + partsLength(parts, fields.reference);
   const { page, start } = extras.reserve(row, length);
   page[start] = textLength;
-  page[start + 1] = other.decimalDigits ?? 0;
+  page[start + 1] = other.decimalDigits ?? plan.detail;
   page[start + 2] = fields.metadataLength;
   page[start + 3] = fields.metadataLength >>> 8;
   page[start + 4] = debitKind;
@@ -264,6 +284,8 @@ export function storeExtras(
   writeWord(page, start + 8, ledger);
   page[start + 12] = ledgerLength;
   page[start + 13] = parts;
+  page[start + 14] = labels.length;
+  page[start + 15] = labels.length >>> 8;
   let at = start + EXTRAS_HEADER_BYTES;
   at = copyRange(page, at, fields.source, fields.id.textStart, textLength);
   at = copyRange(page, at, fields.source, fields.metadataStart, fields.metadataLength);
@@ -272,6 +294,7 @@ export function storeExtras(
   if (creditKind === RefKind.REMOTE) at = writeLocation(page, at, plan.remote as RemoteSide);
   if (creditLength > 0) at = copyRef(page, at, fields, fields.credit);
   at = copyRange(page, at, fields.source, fields.ledgerStart, ledgerLength);
+  at = copyRange(page, at, labels, 0, labels.length);
   if (parts !== 0) writeParts(page, at, parts, fields, plan, other.group);
 }
 

@@ -6,7 +6,15 @@ import { ArchivedRowCache, type RowArchive } from './row-archive';
 import { RowChain } from './row-chain';
 import { RowExtras } from './row-extras';
 import { TransferExtras } from './transfer-extras';
-import { IdKind, type IdFields, KIND_FLAGS, type TransferFields, TransferFlag } from '../commands/transfer-fields';
+import { type TransferId } from '../commands/identifiers';
+import {
+  IdKind,
+  type IdFields,
+  idFieldsOf,
+  KIND_FLAGS,
+  type TransferFields,
+  TransferFlag,
+} from '../commands/transfer-fields';
 import {
   Row,
   RowFlag,
@@ -122,6 +130,12 @@ export class TransferTable {
     return -1;
   }
 
+  /** Like `find`, for an id that was not decoded in place. */
+  findId(value: TransferId): number {
+    const { id, source } = idFieldsOf(value);
+    return this.find(this.hashOf(id.words, 0), source, id);
+  }
+
   private hasText(row: number, source: Uint8Array, id: IdFields): boolean {
     if ((this.flags(row) & RowFlag.TEXT_ID) === 0) return false;
     // An incoming cross-partition transfer stores its id as text but is indexed by its origin (see `writeOriginKey`),
@@ -200,11 +214,12 @@ export class TransferTable {
 
   /**
    * Minor units that the transfer moved from its debit to its credit account; 0 if it was refused, is pending, or is a
-   * void.
+   * void or an adjustment.
    */
   moved(row: number): bigint {
     const flags = this.transferFlags(row);
-    if (this.result(row) !== 0 || (flags & (TransferFlag.PENDING | TransferFlag.VOID)) !== 0) return 0n;
+    if (this.result(row) !== 0 || (flags & (TransferFlag.PENDING | TransferFlag.VOID | TransferFlag.ADJUST)) !== 0)
+      return 0n;
     if ((flags & TransferFlag.BALANCING) === 0) return this.amount(row);
     return this.readExtras(row, this.scratch).moved;
   }

@@ -215,7 +215,7 @@ const BUGS: readonly Mutation[] = [
     edits: [
       {
         file: PAYEE,
-        original: `const amount = posts ? command.amount : holds.amount(hold);`,
+        original: `const amount = command.amount > 0n ? command.amount : holds.amount(hold);`,
         replacement: `const amount = holds.amount(hold);`,
       },
     ],
@@ -227,8 +227,8 @@ const BUGS: readonly Mutation[] = [
     edits: [
       {
         file: PAYER,
-        original: `const result = needsHoldCheck ? rules.holds.checkStatus(hold, context.time) : proposed;`,
-        replacement: `const result = proposed;`,
+        original: `if (status !== ResultCode.OK) return status;`,
+        replacement: ``,
       },
     ],
   },

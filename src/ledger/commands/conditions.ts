@@ -1,0 +1,68 @@
+/** Conditions on the version or the balance of an account. Their wire format is `ledger.v1.Conditions`. */
+import { MessageFields } from './message-fields';
+import { WireWriter } from './wire';
+
+/** Maximum number of conditions in one request. */
+export const MAX_CONDITIONS = 32;
+
+/** In the order of their numbers on the wire. `version` is checked before the transfer, and the others after it. */
+export const CONDITION_TESTS = ['version', 'available_gte', 'posted_gte', 'posted_lte'] as const;
+export type ConditionTest = (typeof CONDITION_TESTS)[number];
+
+export interface Condition {
+  readonly account: string;
+  readonly test: ConditionTest;
+  /** A decimal, which may be negative. For `version`, it is a whole number. */
+  readonly value: string;
+  /** Position in the request, counted from 1, by which the outcome names the condition that failed. */
+  readonly number: number;
+}
+
+const SIGNED_DECIMAL = /^-?\d{1,38}(?:\.\d{1,38})?$/;
+
+export function isConditionValue(text: string): boolean {
+  return SIGNED_DECIMAL.test(text);
+}
+
+/** Returns a negative number, zero or a positive number if `minor` is less than, equal to or above the decimal. */
+export function compareWithDecimal(minor: bigint, scale: number, decimal: string): bigint {
+  const [whole = '', fraction = ''] = decimal.split('.');
+  return minor * 10n ** BigInt(fraction.length) - BigInt(whole + fraction) * 10n ** BigInt(scale);
+}
+
+/**
+ * Returns the conditions of a transaction that one of its transfers has to check: the first transfer checks the
+ * versions, and the last one checks the balances.
+ */
+export function conditionsOfMember(conditions: readonly Condition[], index: number, size: number): Condition[] {
+  return conditions.filter(({ test }) => index === (test === 'version' ? 0 : size - 1));
+}
+
+export function encodeConditions(conditions: readonly Condition[]): Buffer {
+  const out = new WireWriter();
+  for (const condition of conditions) out.nested(1, writeCondition, condition);
+  return out.finish();
+}
+
+function writeCondition(out: WireWriter, { account, test, value, number }: Condition): void {
+  out.string(1, account);
+  out.uint(2, CONDITION_TESTS.indexOf(test));
+  out.string(3, value);
+  out.uint(4, number);
+}
+
+/** Returns undefined if the bytes are malformed. */
+export function decodeConditions(bytes: Uint8Array): Condition[] | undefined {
+  const list = new MessageFields();
+  if (!list.read(bytes, 0, bytes.length, 'b') || list.all(1).length > MAX_CONDITIONS) return undefined;
+  const conditions = list.all(1).map(readCondition);
+  return conditions.every((condition) => condition !== undefined) ? conditions : undefined;
+}
+
+function readCondition(bytes: Buffer): Condition | undefined {
+  const message = new MessageFields();
+  if (!message.read(bytes, 0, bytes.length, 'bnbn') || !message.isText(1, 3)) return undefined;
+  const [test, value, number] = [CONDITION_TESTS[message.number(2)], message.text(3), message.number(4)];
+  if (test === undefined || !isConditionValue(value) || number < 1 || number > MAX_CONDITIONS) return undefined;
+  return { account: message.text(1), test, value, number };
+}

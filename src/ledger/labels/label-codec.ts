@@ -1,0 +1,29 @@
+/** Encodes and decodes `ledger.v1.LabelTransfer`. */
+import { type LabelTransferCommand } from '../commands/commands';
+import { formatId, normaliseId } from '../commands/identifiers';
+import { MessageFields } from '../commands/message-fields';
+import { WireWriter } from '../commands/wire';
+import { decodeLabelChange, encodeLabelChange } from './labels';
+
+export function encodeLabelTransfer({ id, offset, change, origin }: LabelTransferCommand): Buffer {
+  const out = new WireWriter();
+  out.string(1, formatId(id));
+  out.uint(2, offset);
+  out.bytes(3, encodeLabelChange(change));
+  out.bool(4, origin !== undefined);
+  out.uint(5, origin?.partition ?? 0);
+  out.uint(6, origin?.start ?? 0);
+  return out.finish();
+}
+
+export function decodeLabelTransfer(bytes: Uint8Array, start: number, end: number): LabelTransferCommand | undefined {
+  const message = new MessageFields();
+  if (!message.read(bytes, start, end, 'bnbnnn') || !message.isText(1) || !message.areSafeIntegers(2, 5, 6)) {
+    return undefined;
+  }
+  const id = normaliseId(message.text(1));
+  const change = decodeLabelChange(message.bytes(3));
+  if (id === undefined || change === undefined) return undefined;
+  const origin = { partition: message.number(5), start: message.number(6) };
+  return { kind: 'label_transfer', id, offset: message.number(2), change, ...(message.number(4) !== 0 && { origin }) };
+}

@@ -1,0 +1,32 @@
+/**
+ * Finds and changes the current labels of accounts and transfers. A transfer's row keeps the labels that it was sent
+ * with, because rows never change and retries are compared with them. Later changes are notes.
+ */
+import { NoteKind, noteKey } from '../tables/note-table';
+import { type Tables } from '../tables/tables';
+import { type TransferExtras } from '../tables/transfer-extras';
+import { allLabels, areWithinLimits, encodeLabels, type LabelChange, type Labels, withChange } from './labels';
+
+export function labelsOfAccount({ notes }: Tables, handle: number): Labels {
+  if (notes.count === 0) return allLabels(undefined);
+  const key = noteKey(handle);
+  return allLabels(notes.find(NoteKind.ACCOUNT_LABELS, key) ?? notes.find(NoteKind.FIRST_ACCOUNT_LABELS, key));
+}
+
+/** @param extras the extras of the transfer in `row` */
+export function labelsOfTransfer({ notes }: Tables, row: number, extras: TransferExtras): Labels {
+  const changed = notes.count === 0 ? undefined : notes.find(NoteKind.TRANSFER_LABELS, noteKey(row));
+  return allLabels(changed ?? extras.labels);
+}
+
+/** Returns the labels after a change, or undefined if they would break a limit. */
+export function changedLabels(current: Labels, change: LabelChange): Labels | undefined {
+  const changed = withChange(current, change);
+  return areWithinLimits(changed) ? changed : undefined;
+}
+
+/** Stores nothing if the labels stay the same, so that retries take no memory. */
+export function storeLabels({ notes }: Tables, kind: NoteKind, number: number, before: Labels, after: Labels): void {
+  const bytes = encodeLabels(after);
+  if (!bytes.equals(encodeLabels(before))) notes.add(kind, noteKey(number), bytes);
+}

@@ -1,0 +1,117 @@
+import { compareWithDecimal, type Condition, decodeConditions } from '../commands/conditions';
+import { ResultCode } from '../commands/result-codes';
+import { type AccountFields, type TransferFields, TransferFlag } from '../commands/transfer-fields';
+import { toBigInt128 } from '../commands/words';
+import { type Tables } from '../tables/tables';
+import { type TransferPlan } from './transfer-plan';
+
+/** What a transfer would do to the account of a condition, in minor units. */
+interface Change {
+  readonly posted: bigint;
+  readonly debitsPending: bigint;
+}
+
+const NO_CHANGE: Change = { posted: 0n, debitsPending: 0n };
+
+/** The account of a condition. `handle` is 0 if the transfer is about to open it. */
+interface Subject {
+  readonly handle: number;
+  readonly scale: number;
+  /** Row of the limit table. */
+  readonly limits: number;
+  readonly change: Change;
+}
+
+/** Evaluates conditions without changing the state. A condition on an account that does not exist fails. */
+export class ConditionRules {
+  constructor(private readonly tables: Tables) {}
+
+  /**
+   * Checks the conditions of a transfer, and puts the number of the first one that fails into the plan.
+   * @param result what the other rules have decided. A stale version takes precedence over the refusals that balances
+   * cause, because it explains them. Balances are checked only for a transfer that would succeed.
+   */
+  check(fields: TransferFields, plan: TransferPlan, result: ResultCode): ResultCode {
+    const isAboutBalances = result === ResultCode.INSUFFICIENT_FUNDS || result === ResultCode.EXCEEDS_MAX_BALANCE;
+    if (result !== ResultCode.OK && !isAboutBalances) return result;
+    const conditions = decodeConditions(fields.conditions) ?? [];
+    const fails = (condition: Condition): boolean =>
+      !this.holds(condition, this.subjectOf(condition.account, fields, plan), firstStartOf(fields, plan));
+    const failed =
+      conditions.find((condition) => condition.test === 'version' && fails(condition)) ??
+      (isAboutBalances ? undefined : conditions.find(fails));
+    if (failed === undefined) return result;
+    plan.detail = failed.number;
+    return ResultCode.CONDITION_FAILED;
+  }
+
+  /** Returns the first condition that the current state does not meet. Versions come first. */
+  firstUnmet(conditions: readonly Condition[]): Condition | undefined {
+    const unmet = conditions.filter((condition) => !this.holds(condition, this.existing(condition.account), Infinity));
+    return unmet.find(({ test }) => test === 'version') ?? unmet[0];
+  }
+
+  /** @param firstStart offset of the first start record of the same cross-partition transaction */
+  private holds({ test, value }: Condition, subject: Subject | undefined, firstStart: number): boolean {
+    if (subject === undefined) return false;
+    const { accounts, limits } = this.tables;
+    const { handle, scale, change } = subject;
+    // Row 0 of the account table is all zeros, like a new account.
+    if (test === 'version') return compareWithDecimal(BigInt(accounts.version(handle)), 0, value) === 0n;
+    const posted = accounts.creditsPosted(handle) - accounts.debitsPosted(handle) + change.posted;
+    if (test === 'posted_gte') return compareWithDecimal(posted - this.leaving(handle, 0), scale, value) >= 0n;
+    if (test === 'posted_lte') return compareWithDecimal(posted - this.leaving(handle, firstStart), scale, value) <= 0n;
+    const minimum = limits.minimum(subject.limits);
+    if (minimum === undefined) return true;
+    const available = posted - accounts.debitsPending(handle) - change.debitsPending - minimum;
+    return compareWithDecimal(available, scale, value) >= 0n;
+  }
+
+  /**
+   * Sums what the undecided cross-partition transfers from offset `from` on are about to debit. Without this, two of
+   * them could both meet a lower bound that they break together.
+   */
+  private leaving(handle: number, from: number): bigint {
+    let sum = 0n;
+    for (const { start, debit, decision, kind, moved } of this.tables.crossTransfers.open()) {
+      const posts = kind === 'plain' || kind === 'reversal' || kind === 'post';
+      if (posts && debit === handle && decision === undefined && start >= from) sum += moved;
+    }
+    return sum;
+  }
+
+  private existing(name: string): Subject | undefined {
+    const { accounts, ledgers } = this.tables;
+    const handle = accounts.findText(name);
+    if (handle === 0) return undefined;
+    const scale = ledgers.byNumber(accounts.ledgerOf(handle))?.scale ?? 0;
+    return { handle, scale, limits: accounts.limitsOf(handle), change: NO_CHANGE };
+  }
+
+  private subjectOf(name: string, fields: TransferFields, plan: TransferPlan): Subject | undefined {
+    const existing = this.existing(name);
+    const is = (handle: number, account: AccountFields): boolean =>
+      existing
+        ? existing.handle === handle
+        : handle === 0 && fields.text(account.nameStart, account.nameLength) === name;
+    const [isPayer, isPayee] = [is(plan.debit, fields.debit), is(plan.credit, fields.credit)];
+    if ((!isPayer && !isPayee) || plan.ledger === undefined) return existing;
+    const paid = this.changeOfPayer(fields, plan);
+    const change = isPayer ? paid : { posted: -paid.posted, debitsPending: 0n };
+    return { ...(existing ?? { handle: 0, scale: plan.ledger.scale, limits: plan.ledger.defaultLimits }), change };
+  }
+
+  private changeOfPayer({ flags }: TransferFields, plan: TransferPlan): Change {
+    const moved = toBigInt128(plan.moved, 0);
+    if ((flags & TransferFlag.PENDING) !== 0) return { posted: 0n, debitsPending: moved };
+    if (plan.hold === 0) return { posted: -moved, debitsPending: 0n };
+    const held = this.tables.holds.amount(plan.hold);
+    if ((flags & TransferFlag.ADJUST) !== 0) return { posted: 0n, debitsPending: toBigInt128(plan.amount, 0) - held };
+    const released = (flags & TransferFlag.KEEP_REST) === 0 ? held : moved;
+    return { posted: (flags & TransferFlag.POST) === 0 ? 0n : -moved, debitsPending: -released };
+  }
+}
+
+function firstStartOf({ groupIndex }: TransferFields, { remote }: TransferPlan): number {
+  return remote === undefined ? Infinity : remote.start - groupIndex;
+}

@@ -1,0 +1,108 @@
+/** Computes the legs that post, void or reverse a whole transaction (docs/rules-of-money.md, "Whole transactions"). */
+import { ResultCode } from '../commands/result-codes';
+import { TransferFlag } from '../commands/transfer-fields';
+import { type HoldRules } from '../rules/hold-rules';
+import { type LedgerEntry } from '../tables/ledger-table';
+import { type Tables } from '../tables/tables';
+import { minorIn } from './send-legs';
+import { divide, smaller, sumOf } from './shares';
+import { type FollowUp, type Leg, targetChoice } from './split';
+
+/** What is left of a target. */
+export interface Remainder {
+  readonly ledger: Pick<LedgerEntry, 'number' | 'scale' | 'halfUp'>;
+  /** Minor units that are still on hold, or that have not been reversed. */
+  readonly left: bigint;
+  /** The result for the whole request if no target has anything left. */
+  readonly refusal: ResultCode;
+}
+
+/** Looks up what is left of each target. Returns a result code if one of them is not a successful transfer. */
+export function remaindersOf(
+  tables: Tables,
+  holdRules: HoldRules,
+  order: FollowUp,
+  time: number,
+): Remainder[] | ResultCode {
+  const { accounts, crossTransfers, holds, ledgers, reversals, transfers } = tables;
+  const reverses = order.action === 'reverse';
+  const remainders: Remainder[] = [];
+  for (const { id } of order.targets) {
+    const row = transfers.findId(id);
+    const ledger =
+      row < 0 || transfers.result(row) !== 0 ? undefined : ledgers.byNumber(accounts.ledgerOf(transfers.debit(row)));
+    if (ledger === undefined)
+      return reverses ? ResultCode.REVERSED_TRANSFER_NOT_FOUND : ResultCode.PENDING_TRANSFER_NOT_FOUND;
+    if (reverses) {
+      const [moved, entry] = [transfers.moved(row), reversals.find(row)];
+      const left = moved - (entry < 0 ? 0n : reversals.sum(entry)) - crossTransfers.undecidedReversalTotal(row);
+      const refusal =
+        moved === 0n ? ResultCode.REVERSED_TRANSFER_NOT_POSTED : ResultCode.REVERSED_TRANSFER_AMOUNT_EXCEEDED;
+      remainders.push({ ledger, left, refusal });
+    } else {
+      const hold = (transfers.transferFlags(row) & TransferFlag.PENDING) === 0 ? 0 : transfers.hold(row);
+      const refusal = hold === 0 ? ResultCode.PENDING_TRANSFER_NOT_PENDING : holdRules.checkStatus(hold, time);
+      remainders.push({ ledger, left: refusal === ResultCode.OK ? holds.amount(hold) : 0n, refusal });
+    }
+  }
+  return remainders;
+}
+
+/**
+ * Returns the legs in order, or the reason why the whole request is refused.
+ * @param amount a decimal; undefined for everything that is left
+ * @param remainders one for each target
+ */
+export function followUpLegs(
+  order: FollowUp,
+  amount: string | undefined,
+  remainders: readonly Remainder[],
+): readonly Leg[] | ResultCode {
+  const { action, keepRest, targets } = order;
+  const left = remainders.map((remainder) => remainder.left);
+  // Posting only the holds that have not expired would break the transaction apart.
+  const hasExpired = remainders.some(({ refusal }) => refusal === ResultCode.PENDING_TRANSFER_EXPIRED);
+  if (action === 'post' && hasExpired) return ResultCode.PENDING_TRANSFER_EXPIRED;
+  if (sumOf(left) === 0n) return remainders[0]?.refusal ?? ResultCode.MALFORMED_RECORD;
+  const parts = amount === undefined ? left : partsOf(order, amount, remainders);
+  if (typeof parts === 'number') return parts;
+  const legs = parts.flatMap((part, i): Leg[] => {
+    if (part > 0n) return [{ choice: targetChoice(i), amount: part }];
+    const releasesHold = action === 'post' && !keepRest && left[i] !== 0n;
+    return releasesHold ? [{ choice: targetChoice(i, true), amount: left[i] ?? 0n }] : [];
+  });
+  // If money passed through an account, it has to come back in the opposite order.
+  const payers = new Set(targets.map(({ debit }) => debit));
+  return action === 'reverse' && targets.some(({ credit }) => payers.has(credit)) ? legs.reverse() : legs;
+}
+
+/** Divides the amount among the legs of the transaction, and then takes each part from that leg's targets in order. */
+function partsOf({ action, targets }: FollowUp, text: string, remainders: readonly Remainder[]): bigint[] | ResultCode {
+  const ledger = remainders[0]?.ledger;
+  if (ledger === undefined || remainders.some((other) => other.ledger.number !== ledger.number)) {
+    return ResultCode.ACCOUNTS_MUST_HAVE_THE_SAME_LEDGER;
+  }
+  const amount = minorIn(ledger, text);
+  if (typeof amount === 'number') return amount;
+  if (amount === 0n) return ResultCode.AMOUNT_MUST_NOT_BE_ZERO;
+  const byLeg = new Map(
+    targets
+      .map(({ leg }) => leg)
+      .sort((a, b) => a - b)
+      .map((leg) => [leg, 0n]),
+  );
+  targets.forEach(({ leg }, i) => byLeg.set(leg, (byLeg.get(leg) ?? 0n) + (remainders[i]?.left ?? 0n)));
+  const weights = [...byLeg.values()];
+  if (amount > sumOf(weights)) {
+    return action === 'reverse'
+      ? ResultCode.REVERSED_TRANSFER_AMOUNT_EXCEEDED
+      : ResultCode.PENDING_TRANSFER_AMOUNT_EXCEEDED;
+  }
+  const shares = divide(amount, weights);
+  const missing = new Map([...byLeg.keys()].map((leg, i) => [leg, shares[i] ?? 0n]));
+  return targets.map(({ leg }, i) => {
+    const part = smaller(missing.get(leg) ?? 0n, remainders[i]?.left ?? 0n);
+    missing.set(leg, (missing.get(leg) ?? 0n) - part);
+    return part;
+  });
+}

@@ -1,0 +1,30 @@
+import { type Chunk } from '../../log/chunk';
+import { decodeCommand, encodeCommand } from '../commands/command-codec';
+import { isLegRow, readLegMark } from '../commands/outcome-row';
+import { invariant } from '../invariant';
+import { legCommand, type SplitRequest } from './split';
+
+/** The split that was read last in each chunk. Its legs are usually read in order, and each needs its request. */
+const lastSplits = new WeakMap<Chunk, { readonly first: number; readonly request: SplitRequest | undefined }>();
+
+/**
+ * Returns a record as readers of the log see it. A record that became the leg of a split is replaced by the transfer
+ * that it stands for, and any other record is returned as it is.
+ * @param outcomes contains the record's outcome row at `at`
+ */
+export function decidedRecord(chunk: Chunk, ordinal: number, outcomes: Buffer, at: number): Buffer {
+  const bytes = chunk.record(ordinal);
+  if (!isLegRow(outcomes, at)) return bytes;
+  const record = decodeCommand(bytes);
+  invariant(record?.kind === 'split', 'Only the records of a split have the outcome of a leg.');
+  const first = ordinal - record.index;
+  let split = lastSplits.get(chunk);
+  if (split?.first !== first) {
+    const head = record.index === 0 ? record : decodeCommand(chunk.record(first));
+    split = { first, request: head?.kind === 'split' ? head.request : undefined };
+    lastSplits.set(chunk, split);
+  }
+  invariant(split.request !== undefined, 'The first record of a split that has legs contains the request.');
+  const mark = readLegMark(outcomes, at);
+  return encodeCommand(legCommand(split.request, mark, { id: record.id, index: record.index, size: mark.size }));
+}

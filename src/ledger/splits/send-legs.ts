@@ -1,0 +1,106 @@
+/** Computes the legs of a send from the current balances (docs/rules-of-money.md, "Send"). */
+import { MAX_MINOR, minorFromText } from '../commands/amounts';
+import { ResultCode } from '../commands/result-codes';
+import { type LedgerEntry } from '../tables/ledger-table';
+import { type Tables } from '../tables/tables';
+import { divide, smaller, sumOf, weightsOf } from './shares';
+import { type Destination, type Leg, type Send, sendChoice, type SplitRequest } from './split';
+
+/** Returns the legs in order, or the reason why the whole send is refused. */
+export function sendLegs(tables: Tables, request: SplitRequest, send: Send): readonly Leg[] | ResultCode {
+  const handles = send.sources.map(({ account }) => tables.accounts.findText(account));
+  const ledger = ledgerOf(tables, request.ledger, handles);
+  if (typeof ledger === 'number') return ledger;
+  const limits = optionalAmounts([request.amount, ...send.sources.map(({ max }) => max)], ledger);
+  if (typeof limits === 'number') return limits;
+  const [requested, ...maxima] = limits;
+  if (requested === 0n) return ResultCode.AMOUNT_MUST_NOT_BE_ZERO;
+  const capacities = handles.map((handle, i) => {
+    const [available, max] = [availableIn(tables, handle, ledger), maxima[i]];
+    return available === undefined || max === undefined ? (available ?? max) : smaller(available, max);
+  });
+  if (requested === undefined && capacities.includes(undefined)) return ResultCode.SOURCE_UNLIMITED;
+  const total = requested ?? sumOf(capacities.map((capacity) => capacity ?? 0n));
+  if (total === 0n) return [];
+  if (total > MAX_MINOR) return ResultCode.AMOUNT_TOO_LARGE;
+  const wanted = amountsOf(send.destinations, total, ledger, requested === undefined);
+  if (typeof wanted === 'number') return wanted;
+  const offered = capacities.map((capacity) => capacity ?? total);
+  return sumOf(offered) < total ? ResultCode.INSUFFICIENT_FUNDS : matchInOrder(offered, wanted);
+}
+
+/** A source that does not exist is empty if a transfer would open it. */
+function ledgerOf({ accounts, ledgers }: Tables, code: string, handles: readonly number[]): LedgerEntry | ResultCode {
+  const named = code === '' ? undefined : ledgers.find(code);
+  if (handles.includes(0) && named?.autoOpen !== true) return ResultCode.DEBIT_ACCOUNT_NOT_FOUND;
+  const ledger = code === '' ? ledgers.byNumber(accounts.ledgerOf(handles[0] ?? 0)) : named;
+  const isInLedger = (handle: number): boolean => handle === 0 || accounts.ledgerOf(handle) === ledger?.number;
+  return ledger !== undefined && handles.every(isInLedger) ? ledger : ResultCode.ACCOUNTS_MUST_HAVE_THE_SAME_LEDGER;
+}
+
+/** Returns undefined for an account without a minimum. */
+function availableIn({ accounts, limits }: Tables, handle: number, ledger: LedgerEntry): bigint | undefined {
+  const minimum = limits.minimum(handle === 0 ? ledger.defaultLimits : accounts.limitsOf(handle));
+  if (minimum === undefined) return undefined;
+  return accounts.creditsPosted(handle) - accounts.debitsPosted(handle) - accounts.debitsPending(handle) - minimum;
+}
+
+/** Converts a decimal, which may be zero, to minor units. */
+export function minorIn(ledger: Pick<LedgerEntry, 'scale' | 'halfUp'>, text: string): bigint | ResultCode {
+  const converted = minorFromText(text, ledger.scale, ledger.halfUp ? 'half_up' : 'reject');
+  if ('minor' in converted) return converted.minor;
+  if (converted.error === 'amount_must_not_be_zero') return 0n;
+  return converted.error === 'amount_precision' ? ResultCode.AMOUNT_PRECISION : ResultCode.AMOUNT_TOO_LARGE;
+}
+
+function optionalAmounts(
+  texts: readonly (string | undefined)[],
+  ledger: LedgerEntry,
+): (bigint | undefined)[] | ResultCode {
+  const amounts: (bigint | undefined)[] = [];
+  for (const text of texts) {
+    const amount = text === undefined ? undefined : minorIn(ledger, text);
+    if (typeof amount === 'number') return amount;
+    amounts.push(amount);
+  }
+  return amounts;
+}
+
+/** Fixed amounts are taken first, and the shares divide the rest. */
+function amountsOf(
+  destinations: readonly Destination[],
+  total: bigint,
+  ledger: LedgerEntry,
+  sendsAll: boolean,
+): bigint[] | ResultCode {
+  const fixed = optionalAmounts(
+    destinations.map(({ amount }) => amount),
+    ledger,
+  );
+  if (typeof fixed === 'number') return fixed;
+  const rest = total - sumOf(fixed.map((amount) => amount ?? 0n));
+  if (rest < 0n) return sendsAll ? ResultCode.INSUFFICIENT_FUNDS : ResultCode.SEND_AMOUNTS_MISMATCH;
+  if (!fixed.includes(undefined)) {
+    return rest === 0n ? fixed.map((amount) => amount ?? 0n) : ResultCode.SEND_AMOUNTS_MISMATCH;
+  }
+  const weights = weightsOf(destinations.map(({ share }) => share ?? '0/1'));
+  if (weights === undefined) return ResultCode.SEND_AMOUNTS_MISMATCH;
+  return divide(rest, weights).map((part, i) => fixed[i] ?? part);
+}
+
+/** Each leg empties a source or fills a destination, so there are fewer legs than sources and destinations together. */
+function matchInOrder(offered: bigint[], wanted: readonly bigint[]): Leg[] {
+  const legs: Leg[] = [];
+  let source = 0;
+  wanted.forEach((whole, destination) => {
+    for (let missing = whole; missing > 0n;) {
+      const left = offered[source] ?? 0n;
+      const amount = smaller(left, missing);
+      if (amount > 0n) legs.push({ choice: sendChoice(source, destination), amount });
+      offered[source] = left - amount;
+      missing -= amount;
+      if (left === amount) source++;
+    }
+  });
+  return legs;
+}

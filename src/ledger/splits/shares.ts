@@ -1,0 +1,74 @@
+/** Divides whole minor units without losing one. */
+
+/** An exact part of a whole, from 0 to 1. */
+export interface Fraction {
+  readonly numerator: bigint;
+  readonly denominator: bigint;
+}
+
+/** The share that takes what the other shares leave. */
+export const REMAINING = 'remaining';
+
+const PERCENTAGE = /^(\d{1,3})(?:\.(\d{1,9}))?%$/;
+const RATIO = /^(\d{1,12})\/(\d{1,12})$/;
+
+/** Reads `85%`, `2.9%` or `1/3` in lowest terms. Returns undefined for other text, and for a share above 1. */
+export function parseShare(text: string): Fraction | undefined {
+  const [, whole, decimals = ''] = PERCENTAGE.exec(text) ?? [];
+  const [, above = '0', below = '0'] = RATIO.exec(text) ?? [];
+  const numerator = BigInt(whole === undefined ? above : whole + decimals);
+  const denominator = whole === undefined ? BigInt(below) : 100n * 10n ** BigInt(decimals.length);
+  if (denominator === 0n || numerator > denominator) return undefined;
+  const divisor = greatestCommonDivisor(numerator, denominator);
+  return { numerator: numerator / divisor, denominator: denominator / divisor };
+}
+
+/**
+ * Converts shares to whole weights with the same proportions. Returns undefined unless they sum to 1, where one of them
+ * may be `remaining`.
+ */
+export function weightsOf(shares: readonly string[]): bigint[] | undefined {
+  const fractions = shares.map((share) =>
+    share === REMAINING ? { numerator: 0n, denominator: 1n } : parseShare(share),
+  );
+  if (!fractions.every((fraction) => fraction !== undefined)) return undefined;
+  const whole = fractions.reduce(
+    (multiple, { denominator }) => (multiple * denominator) / greatestCommonDivisor(multiple, denominator),
+    1n,
+  );
+  const weights = fractions.map(({ numerator, denominator }) => (numerator * whole) / denominator);
+  const rest = whole - sumOf(weights);
+  const remaining = shares.indexOf(REMAINING);
+  if (remaining < 0) return rest === 0n ? weights : undefined;
+  if (rest < 0n || shares.lastIndexOf(REMAINING) !== remaining) return undefined;
+  weights[remaining] = rest;
+  return weights;
+}
+
+/**
+ * Divides `amount` in proportion to `weights`, which must not all be zero. Each part is rounded down, and the leftover
+ * units go one each to the parts from the top. A weight of zero gets nothing. If `amount` is at most the sum of the
+ * weights, no part exceeds its weight.
+ */
+export function divide(amount: bigint, weights: readonly bigint[]): bigint[] {
+  const total = sumOf(weights);
+  const parts = weights.map((weight) => (amount * weight) / total);
+  let leftover = amount - sumOf(parts);
+  return parts.map((part, i) => {
+    if (leftover === 0n || weights[i] === 0n) return part;
+    leftover -= 1n;
+    return part + 1n;
+  });
+}
+
+export function sumOf(amounts: readonly bigint[]): bigint {
+  return amounts.reduce((sum, amount) => sum + amount, 0n);
+}
+
+export function smaller(a: bigint, b: bigint): bigint {
+  return a < b ? a : b;
+}
+
+function greatestCommonDivisor(a: bigint, b: bigint): bigint {
+  return b === 0n ? a : greatestCommonDivisor(b, a % b);
+}

@@ -1,0 +1,222 @@
+/** Encodes and decodes `ledger.v1.Split`. Unknown fields make it malformed, like any other command. */
+import { hash } from 'node:crypto';
+import { normaliseAmount } from '../commands/amounts';
+import { decodeConditions, encodeConditions } from '../commands/conditions';
+import { formatId, normaliseId, type TransferId } from '../commands/identifiers';
+import { MessageFields } from '../commands/message-fields';
+import { WireReader, WireType, WireWriter } from '../commands/wire';
+import { decodeLabels, encodeLabels, hasLabels } from '../labels/labels';
+import {
+  type Destination,
+  type FollowUp,
+  MAX_DESTINATIONS,
+  MAX_SOURCES,
+  MAX_TARGETS,
+  maxLegsOf,
+  type Send,
+  type Source,
+  type SplitCommand,
+  type SplitRequest,
+  type Target,
+} from './split';
+
+/** In the order of their numbers on the wire. */
+const ACTIONS = ['send', 'post', 'void', 'reverse'] as const;
+
+/** Field numbers of `ledger.v1.SplitRequest`. */
+const Field = {
+  ID: 1,
+  ACTION: 2,
+  AMOUNT: 3,
+  CODE: 4,
+  USER_DATA: 5,
+  METADATA: 6,
+  EFFECTIVE_TIME: 7,
+  SOURCES: 8,
+  DESTINATIONS: 9,
+  PENDING: 10,
+  TIMEOUT_MS: 11,
+  TRANSACTION: 12,
+  KEEP_REST: 13,
+  TARGETS: 14,
+  LEDGER: 15,
+  LABELS: 16,
+  CONDITIONS: 17,
+  PARTITIONS: 18,
+} as const;
+const FIELD_TYPES = 'bnbnnbnbbnnbnbbbbb';
+
+const UUID_BYTES = 16;
+const PARTITION_BYTES = 4;
+
+export function writeSplit(out: WireWriter, { id, index, size, request }: SplitCommand): void {
+  if (id.kind !== 'uuid') throw new RangeError('The id of a leg must be a UUID.');
+  out.bytes(1, id.bytes);
+  out.uint(2, index);
+  out.uint(3, size);
+  if (request !== undefined) out.nested(4, writeRequest, request);
+}
+
+/**
+ * Hashes what a retry must repeat exactly. Labels are compared separately, and conditions are not compared. The ledger,
+ * the targets and the partitions are left out, because the node that receives the request fills them in.
+ */
+export function requestDigest(request: SplitRequest): Buffer {
+  const out = new WireWriter();
+  writeComparedFields(out, request);
+  return Buffer.from(hash('sha256', out.finish(), 'hex'), 'hex');
+}
+
+function writeComparedFields(out: WireWriter, request: SplitRequest): void {
+  const { order } = request;
+  out.string(Field.ID, formatId(request.id));
+  out.uint(Field.ACTION, ACTIONS.indexOf(order.action));
+  out.string(Field.AMOUNT, request.amount ?? '');
+  out.uint(Field.CODE, request.code);
+  out.uint(Field.USER_DATA, request.userData);
+  out.bytes(Field.METADATA, request.metadata);
+  out.uint(Field.EFFECTIVE_TIME, request.effectiveTime ?? 0);
+  if (order.action !== 'send') {
+    out.string(Field.TRANSACTION, formatId(order.transaction));
+    return out.bool(Field.KEEP_REST, order.keepRest);
+  }
+  for (const { account, max } of order.sources) out.nested(Field.SOURCES, writeTexts, [account, max]);
+  for (const { account, amount, share } of order.destinations) {
+    out.nested(Field.DESTINATIONS, writeTexts, [account, amount, share]);
+  }
+  out.bool(Field.PENDING, order.isPending);
+  out.uint(Field.TIMEOUT_MS, order.timeoutMs);
+}
+
+function writeRequest(out: WireWriter, request: SplitRequest): void {
+  const { order, labels, conditions, partitions } = request;
+  writeComparedFields(out, request);
+  if (order.action !== 'send') for (const target of order.targets) out.nested(Field.TARGETS, writeTarget, target);
+  out.string(Field.LEDGER, request.ledger);
+  if (labels !== undefined) out.bytes(Field.LABELS, encodeLabels(labels));
+  if (conditions.length > 0) out.bytes(Field.CONDITIONS, encodeConditions(conditions));
+  if (partitions === undefined) return;
+  out.bytes(Field.PARTITIONS, new Uint8Array(Uint32Array.of(partitions.from, ...partitions.to).buffer));
+}
+
+function writeTexts(out: WireWriter, texts: readonly (string | undefined)[]): void {
+  texts.forEach((text, i) => out.string(i + 1, text ?? ''));
+}
+
+function writeTarget(out: WireWriter, { id, debit, credit, leg }: Target): void {
+  writeTexts(out, [formatId(id), debit, credit]);
+  out.uint(4, leg);
+}
+
+/** Returns undefined if the record is malformed. */
+export function decodeSplit(bytes: Uint8Array, start: number, end: number): SplitCommand | undefined {
+  const reader = new WireReader();
+  reader.reset(bytes, start, end);
+  let [index, size] = [0, 0];
+  let id: TransferId | undefined;
+  let request: SplitRequest | undefined;
+  while (reader.next()) {
+    const { field, type, start: at, length } = reader;
+    if (type !== (field === 2 || field === 3 ? WireType.VARINT : WireType.BYTES)) return undefined;
+    if (field === 1 && length === UUID_BYTES)
+      id = { kind: 'uuid', bytes: Buffer.from(bytes.subarray(at, at + length)) };
+    else if (field === 2) index = reader.value;
+    else if (field === 3) size = reader.value;
+    else if (field !== 4 || (request = readRequest(bytes, at, at + length)) === undefined) return undefined;
+  }
+  if (reader.malformed || id === undefined || index >= size) return undefined;
+  if (request === undefined) return index === 0 ? undefined : { kind: 'split', id, index, size };
+  return index === 0 && size === maxLegsOf(request.order) ? { kind: 'split', id, index, size, request } : undefined;
+}
+
+function readRequest(bytes: Uint8Array, start: number, end: number): SplitRequest | undefined {
+  const message = new MessageFields();
+  const isReadable =
+    message.read(bytes, start, end, FIELD_TYPES) &&
+    message.isText(Field.ID, Field.TRANSACTION, Field.LEDGER) &&
+    message.areSafeIntegers(Field.EFFECTIVE_TIME, Field.TIMEOUT_MS) &&
+    message.number(Field.CODE) < 2 ** 32;
+  if (!isReadable) return undefined;
+  const id = normaliseId(message.text(Field.ID));
+  const action = ACTIONS[message.number(Field.ACTION)];
+  const order = action && (action === 'send' ? readSend(message) : readFollowUp(message, action));
+  const amount = optionalText(message, Field.AMOUNT);
+  const labels = decodeLabels(message.bytes(Field.LABELS))?.own;
+  const conditions = decodeConditions(message.bytes(Field.CONDITIONS));
+  if (!id || !order || !labels || !conditions || amount === '0' || !isAmount(amount)) return undefined;
+  const partitions = readPartitions(message.bytes(Field.PARTITIONS), order);
+  if (partitions === 'malformed') return undefined;
+  return {
+    id,
+    order,
+    amount,
+    conditions,
+    partitions,
+    ledger: message.text(Field.LEDGER),
+    code: message.number(Field.CODE),
+    userData: message.long(Field.USER_DATA),
+    metadata: message.bytes(Field.METADATA),
+    effectiveTime: message.number(Field.EFFECTIVE_TIME) || undefined,
+    labels: hasLabels(labels) ? labels : undefined,
+  };
+}
+
+function readSend(message: MessageFields): Send | undefined {
+  const sources = readList(message.all(Field.SOURCES), MAX_SOURCES, 'bb', readSource);
+  const destinations = readList(message.all(Field.DESTINATIONS), MAX_DESTINATIONS, 'bbb', readDestination);
+  if (sources === undefined || destinations === undefined) return undefined;
+  const [isPending, timeoutMs] = [message.number(Field.PENDING) !== 0, message.number(Field.TIMEOUT_MS)];
+  return { action: 'send', sources, destinations, isPending, timeoutMs };
+}
+
+function readFollowUp(message: MessageFields, action: FollowUp['action']): FollowUp | undefined {
+  const transaction = normaliseId(message.text(Field.TRANSACTION));
+  const targets = readList(message.all(Field.TARGETS), MAX_TARGETS, 'bbbn', readTarget);
+  return transaction && targets && { action, transaction, targets, keepRest: message.number(Field.KEEP_REST) !== 0 };
+}
+
+/** Returns undefined unless the list has 1 to `limit` items, which are all valid. */
+function readList<T>(
+  items: readonly Buffer[],
+  limit: number,
+  types: string,
+  read: (message: MessageFields) => T | undefined,
+): T[] | undefined {
+  if (items.length === 0 || items.length > limit) return undefined;
+  const message = new MessageFields();
+  const list = items.map((item) => (message.read(item, 0, item.length, types) ? read(message) : undefined));
+  return list.every((item) => item !== undefined) ? list : undefined;
+}
+
+function readSource(message: MessageFields): Source | undefined {
+  const source = { account: message.text(1), max: optionalText(message, 2) };
+  return source.account !== '' && message.isText(1) && isAmount(source.max) ? source : undefined;
+}
+
+function readDestination(message: MessageFields): Destination | undefined {
+  const [account, amount, share] = [message.text(1), optionalText(message, 2), optionalText(message, 3)];
+  const isValid =
+    account !== '' && message.isText(1) && isAmount(amount) && (amount === undefined) !== (share === undefined);
+  return isValid ? { account, amount, share } : undefined;
+}
+
+function readTarget(message: MessageFields): Target | undefined {
+  const [id, debit, credit] = [normaliseId(message.text(1)), message.text(2), message.text(3)];
+  const isValid = debit !== '' && credit !== '' && message.isText(1, 2, 3) && message.areSafeIntegers(4);
+  return id && isValid ? { id, debit, credit, leg: message.number(4) } : undefined;
+}
+
+function readPartitions(bytes: Buffer, order: Send | FollowUp): SplitRequest['partitions'] | 'malformed' {
+  if (bytes.length === 0) return undefined;
+  const payees = order.action === 'send' ? order.destinations : order.targets;
+  if (bytes.length !== (1 + payees.length) * PARTITION_BYTES) return 'malformed';
+  return { from: bytes.readUInt32LE(0), to: payees.map((_, i) => bytes.readUInt32LE((i + 1) * PARTITION_BYTES)) };
+}
+
+function optionalText(message: MessageFields, field: number): string | undefined {
+  return message.text(field) || undefined;
+}
+
+function isAmount(text: string | undefined): boolean {
+  return text === undefined || text === '0' || 'text' in normaliseAmount(text);
+}

@@ -1,0 +1,60 @@
+/**
+ * What the state remembers of a split, so that a retry gets the first answer although balances have changed.
+ *
+ * ```
+ *  0 16 bytes of the request's digest   16 u48 offset   22 u64 time in µs   30 u8 result   31 u8 failed condition
+ * 32 u16 number of legs   34 for each leg: u16 choice, u128 amount; then the encoded labels
+ * ```
+ */
+import { u128FromBytes, u128ToBytes } from '../commands/amounts';
+import { type ResultCode } from '../commands/result-codes';
+import { type Leg } from './split';
+
+export const NOTE_DIGEST_BYTES = 16;
+const HEADER_BYTES = 34;
+const LEG_BYTES = 18;
+
+export interface SplitNote {
+  readonly digest: Buffer;
+  readonly labels: Buffer;
+  readonly offset: number;
+  readonly time: number;
+  /** Empty if the split was refused as a whole or had nothing to move. Only then do the next two fields apply. */
+  readonly legs: readonly Leg[];
+  readonly result: ResultCode;
+  /** Number of the condition that failed, or 0. */
+  readonly condition: number;
+}
+
+export function encodeSplitNote({ digest, labels, offset, time, legs, result, condition }: SplitNote): Buffer {
+  const bytes = Buffer.allocUnsafe(HEADER_BYTES + legs.length * LEG_BYTES + labels.length);
+  digest.copy(bytes, 0, 0, NOTE_DIGEST_BYTES);
+  bytes.writeUIntLE(offset, 16, 6);
+  bytes.writeBigUInt64LE(BigInt(time), 22);
+  bytes.writeUInt8(result, 30);
+  bytes.writeUInt8(condition, 31);
+  let at = bytes.writeUInt16LE(legs.length, 32);
+  for (const { choice, amount } of legs) {
+    bytes.writeUInt16LE(choice, at);
+    u128ToBytes(amount).copy(bytes, at + 2);
+    at += LEG_BYTES;
+  }
+  labels.copy(bytes, at);
+  return bytes;
+}
+
+export function decodeSplitNote(bytes: Buffer): SplitNote {
+  const legs = Array.from({ length: bytes.readUInt16LE(32) }, (_, i) => {
+    const at = HEADER_BYTES + i * LEG_BYTES;
+    return { choice: bytes.readUInt16LE(at), amount: u128FromBytes(bytes, at + 2) };
+  });
+  return {
+    digest: bytes.subarray(0, NOTE_DIGEST_BYTES),
+    labels: bytes.subarray(HEADER_BYTES + legs.length * LEG_BYTES),
+    offset: bytes.readUIntLE(16, 6),
+    time: Number(bytes.readBigUInt64LE(22)),
+    legs,
+    result: bytes.readUInt8(30),
+    condition: bytes.readUInt8(31),
+  };
+}

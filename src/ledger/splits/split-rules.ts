@@ -1,0 +1,183 @@
+import { CommandRange, encodeCommand, LogRecordField } from '../commands/command-codec';
+import { conditionsOfMember } from '../commands/conditions';
+import { OutcomeFlag } from '../commands/outcome-row';
+import { burnsId, ResultCode } from '../commands/result-codes';
+import { idFieldsOf, type IdSource } from '../commands/transfer-fields';
+import { encodeLabels } from '../labels/labels';
+import { type ApplyContext } from '../rules/apply-context';
+import { type TransferRules } from '../rules/transfer-rules';
+import { NoteKind } from '../tables/note-table';
+import { type Tables } from '../tables/tables';
+import { DIGEST_WORDS } from '../tables/transaction-table';
+import { followUpLegs, remaindersOf } from './follow-up-legs';
+import { sendLegs } from './send-legs';
+import { type Leg, legCommand, type SplitCommand, type SplitRequest } from './split';
+import { decodeSplit, requestDigest } from './split-codec';
+import { decodeSplitNote, encodeSplitNote, NOTE_DIGEST_BYTES, type SplitNote } from './split-note';
+
+const LENGTH_BYTES = 4;
+const NO_BYTES = Buffer.alloc(0);
+
+/** A split whose records are all present. */
+interface Split {
+  readonly request: SplitRequest;
+  readonly records: readonly SplitCommand[];
+  readonly key: IdSource;
+  readonly digest: Buffer;
+  readonly labels: Buffer;
+}
+
+/** Applies ordinary records, each preceded by its length, and writes one outcome for each. */
+export type ApplyRecords = (body: Buffer, count: number) => void;
+
+/** Expands splits into ordinary transactions (see split.ts), which the usual rules then decide. */
+export class SplitRules {
+  private readonly range = new CommandRange();
+
+  constructor(
+    private readonly tables: Tables,
+    private readonly rules: TransferRules,
+  ) {}
+
+  /**
+   * Applies the split that begins with the record whose length prefix is at `at`.
+   * @param remaining number of records left in the chunk, including this one
+   * @returns the number of its records, or 0 if they do not form a split, in which case nothing is changed or written
+   */
+  apply(body: Buffer, at: number, remaining: number, context: ApplyContext, applyRecords: ApplyRecords): number {
+    const split = this.read(body, at, remaining);
+    if (split === undefined) return 0;
+    const { records, key } = split;
+    const end = context.offset + records.length;
+    const ageResult = this.rules.checkAge(key.source, key.id, context.time);
+    const note = ageResult === ResultCode.OK ? this.bindingNote(split) : undefined;
+    if (ageResult !== ResultCode.OK) this.writeResult(ageResult, context);
+    else if (note !== undefined) this.retry(split, note, context, applyRecords);
+    else if (this.isIdUsed(key)) this.writeResult(ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS, context);
+    else this.execute(split, context, applyRecords);
+    while (context.offset < end) this.writeResult(ResultCode.RECORD_UNUSED, context);
+    return records.length;
+  }
+
+  private read(body: Buffer, at: number, remaining: number): Split | undefined {
+    const { range } = this;
+    const records: SplitCommand[] = [];
+    for (let next = at, size = 1; records.length < size;) {
+      const start = next + LENGTH_BYTES;
+      next = start + body.readUInt32LE(next);
+      range.find(body, start, next);
+      const record = range.field === LogRecordField.SPLIT ? decodeSplit(body, range.start, range.end) : undefined;
+      if (record?.index !== records.length || record.size > remaining) return undefined;
+      if (record.index > 0 && record.size !== size) return undefined;
+      records.push(record);
+      ({ size } = record);
+    }
+    const request = records[0]?.request;
+    if (request === undefined) return undefined;
+    const labels = request.labels === undefined ? NO_BYTES : encodeLabels(request.labels);
+    return { request, records, key: idFieldsOf(request.id), digest: requestDigest(request), labels };
+  }
+
+  /**
+   * Returns the note of an earlier split that has used up this id. Cross-partition legs may have been cancelled without
+   * using it up, and then they have to be computed again.
+   */
+  private bindingNote({ key, records }: Split): SplitNote | undefined {
+    const { crossTransfers, notes, transactions, transfers } = this.tables;
+    const bytes = notes.find(NoteKind.SPLIT, key.id.words);
+    if (bytes === undefined) return undefined;
+    const isKnown = ({ id }: SplitCommand): boolean => {
+      const { words } = idFieldsOf(id).id;
+      const undecided = crossTransfers.undecidedWith(transfers.hashOf(words, 0));
+      return transfers.findId(id) >= 0 || undecided.some((open) => open.id.every((part, i) => part === words[i]));
+    };
+    return transactions.find(key.source, key.id) >= 0 || records.some(isKnown) ? decodeSplitNote(bytes) : undefined;
+  }
+
+  private isIdUsed({ source, id }: IdSource): boolean {
+    const { notes, transactions } = this.tables;
+    return transactions.find(source, id) >= 0 || notes.find(NoteKind.TRANSACTION_MEMBER, id.words) !== undefined;
+  }
+
+  /** Submits the original legs again, so that the rules for transactions replay their outcomes. */
+  private retry(split: Split, note: SplitNote, context: ApplyContext, applyRecords: ApplyRecords): void {
+    const isSame = note.digest.equals(split.digest.subarray(0, NOTE_DIGEST_BYTES));
+    if (!isSame || note.legs.length > split.records.length) {
+      return this.writeResult(ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS, context);
+    }
+    if (!note.labels.equals(split.labels)) return this.writeResult(ResultCode.EXISTS_WITH_DIFFERENT_LABELS, context);
+    if (note.legs.length > 0) return this.applyLegs(split, note.legs, context, applyRecords);
+    const refused = note.result === ResultCode.OK ? 0 : OutcomeFlag.REFUSED_BEFORE;
+    context.write(note.result, OutcomeFlag.REPLAYED | refused, 0, 0, undefined);
+    context.setOffsetAndTime(note.offset, note.time);
+    context.setCondition(note.condition);
+    this.tables.replayed++;
+    context.nextRecord();
+  }
+
+  private execute(split: Split, context: ApplyContext, applyRecords: ApplyRecords): void {
+    const { notes, transactions } = this.tables;
+    const { request, key, digest, labels } = split;
+    const { offset, time } = context;
+    const legs = this.legsOf(request, time);
+    if (typeof legs === 'number') return this.endWithoutLegs(split, legs, context);
+    if (legs.length === 0) return this.endWithoutLegs(split, ResultCode.OK, context);
+    const before = transactions.count;
+    this.applyLegs(split, legs, context, applyRecords);
+    if (transactions.count === before && request.partitions === undefined) return;
+    const note = { digest, labels, offset, time, legs, result: ResultCode.OK, condition: 0 };
+    notes.add(NoteKind.SPLIT, key.id.words, encodeSplitNote(note));
+  }
+
+  private legsOf(request: SplitRequest, time: number): readonly Leg[] | ResultCode {
+    const { order, amount } = request;
+    if (order.action === 'send') return sendLegs(this.tables, request, order);
+    const remainders = remaindersOf(this.tables, this.rules.holds, order, time);
+    return typeof remainders === 'number' ? remainders : followUpLegs(order, amount, remainders);
+  }
+
+  private applyLegs(split: Split, legs: readonly Leg[], context: ApplyContext, applyRecords: ApplyRecords): void {
+    const { request, records } = split;
+    const size = legs.length;
+    const parts = legs.flatMap((leg, index) => {
+      const position = { id: (records[index] as SplitCommand).id, index, size };
+      const record = encodeCommand(
+        legCommand(request, leg, position, conditionsOfMember(request.conditions, index, size)),
+      );
+      const length = Buffer.allocUnsafe(LENGTH_BYTES);
+      length.writeUInt32LE(record.length);
+      return [length, record];
+    });
+    applyRecords(Buffer.concat(parts), size);
+    legs.forEach(({ choice, amount }, index) => context.markLeg(size - index, choice, size, amount));
+  }
+
+  /** Ends a split that was refused as a whole or has nothing to move. No transfer exists to check its conditions. */
+  private endWithoutLegs(split: Split, computed: ResultCode, context: ApplyContext): void {
+    const { notes, transactions } = this.tables;
+    const { request, key, digest, labels } = split;
+    const { offset, time } = context;
+    const versions =
+      computed === ResultCode.INSUFFICIENT_FUNDS ? request.conditions.filter(({ test }) => test === 'version') : [];
+    const condition =
+      this.rules.conditions.firstUnmet(computed === ResultCode.OK ? request.conditions : versions)?.number ?? 0;
+    const result = condition === 0 ? computed : ResultCode.CONDITION_FAILED;
+    context.write(result, 0, 0, 0, undefined);
+    context.setCondition(condition);
+    context.nextRecord();
+    if (result !== ResultCode.OK && !burnsId(result)) return;
+    // A transaction without transfers reserves the id. No list of transfers has a digest of zeros.
+    const empty = { digest: new Uint32Array(DIGEST_WORDS), firstRow: 0, size: 0, failed: -1 };
+    transactions.add({ ...key, ...empty, offset, time, result });
+    notes.add(
+      NoteKind.SPLIT,
+      key.id.words,
+      encodeSplitNote({ digest, labels, offset, time, legs: [], result, condition }),
+    );
+  }
+
+  private writeResult(result: ResultCode, context: ApplyContext): void {
+    context.write(result, 0, 0, 0, undefined);
+    context.nextRecord();
+  }
+}

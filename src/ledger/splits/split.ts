@@ -1,0 +1,117 @@
+/**
+ * A split is a transaction whose transfers, called legs, the state machine computes from balances: a send, or a post,
+ * void or reversal of a whole transaction.
+ *
+ * Offsets are assigned before a batch is applied, so a split reserves as many consecutive records as it can need. Each
+ * has the id for one leg, and the first also has the request. The state machine turns the first records into an
+ * ordinary transaction and leaves the rest unused. The outcome of each leg says which accounts were chosen, so readers
+ * of the log can rebuild the transfer (see leg-records.ts) and need to know nothing about splits.
+ */
+import { type ReferringCommand, type StartCrossTransferCommand, type TransferCommand } from '../commands/commands';
+import { type Condition } from '../commands/conditions';
+import { type TransferId } from '../commands/identifiers';
+import { TransferFlag } from '../commands/transfer-fields';
+import { type FollowUp, type Send, type SplitRequest } from '../commands/split-command';
+
+export type * from '../commands/split-command';
+
+export const MAX_SOURCES = 32;
+export const MAX_DESTINATIONS = 250;
+/** Maximum number of transfers that one post, void or reversal of a transaction can refer to. */
+export const MAX_TARGETS = 1_000;
+
+/** A transfer that the state machine has computed. */
+export interface Leg {
+  /** See `sendChoice` and `targetChoice`. It fits into 16 bits. */
+  readonly choice: number;
+  /** Minor units. */
+  readonly amount: bigint;
+}
+
+export function sendChoice(source: number, destination: number): number {
+  return source * 256 + destination;
+}
+
+/** @param voids whether the hold is voided although the request is a post, because its part of the amount is zero */
+export function targetChoice(target: number, voids = false): number {
+  return target * 2 + (voids ? 1 : 0);
+}
+
+/** Returns how many records a split must reserve. */
+export function maxLegsOf(order: Send | FollowUp): number {
+  return order.action === 'send' ? order.sources.length + order.destinations.length - 1 : order.targets.length;
+}
+
+/** The record that a leg occupies, and the number of legs. */
+export interface LegPosition {
+  readonly id: TransferId;
+  readonly index: number;
+  readonly size: number;
+}
+
+export type LegCommand = TransferCommand | ReferringCommand | StartCrossTransferCommand;
+
+/** Returns the ordinary command that a leg stands for. */
+export function legCommand(
+  request: SplitRequest,
+  leg: Leg,
+  position: LegPosition,
+  conditions?: readonly Condition[],
+): LegCommand {
+  const { order, partitions } = request;
+  const transfer = legTransfer(request, leg, position, conditions);
+  if (partitions === undefined) return transfer;
+  const to = partitions.to[order.action === 'send' ? leg.choice % 256 : leg.choice >>> 1] ?? 0;
+  return { kind: 'start_crossing', transfer, from: partitions.from, to };
+}
+
+export function legTransfer(
+  { id: transaction, order, amount: requested, ledger, code, userData, metadata, effectiveTime, labels }: SplitRequest,
+  { choice, amount: minor }: Leg,
+  { id, index, size }: LegPosition,
+  conditions?: readonly Condition[],
+): StartCrossTransferCommand['transfer'] {
+  const group = { id: transaction, index, size };
+  if (order.action === 'send') {
+    const debit = { name: order.sources[choice >>> 8]?.account ?? '' };
+    const credit = { name: order.destinations[choice % 256]?.account ?? '' };
+    return {
+      kind: 'transfer',
+      id,
+      debit,
+      credit,
+      amount: { minor },
+      ledger,
+      code,
+      userData,
+      metadata,
+      effectiveTime,
+      labels,
+      conditions,
+      group,
+      flags: order.isPending ? TransferFlag.PENDING : 0,
+      timeoutMs: order.timeoutMs === 0 ? undefined : order.timeoutMs,
+    };
+  }
+  const target = order.targets[choice >>> 1];
+  const action = choice % 2 === 1 ? 'void' : order.action;
+  const voidsAll = action === 'void' && (order.action === 'post' || requested === undefined);
+  return {
+    kind: 'refer',
+    action,
+    id,
+    to: target?.id ?? id,
+    debit: { name: target?.debit ?? '' },
+    credit: { name: target?.credit ?? '' },
+    amount: voidsAll ? undefined : { minor },
+    keepRest: !voidsAll && (action === 'void' || order.keepRest),
+    ledger,
+    code,
+    userData,
+    metadata,
+    effectiveTime,
+    labels,
+    conditions,
+    group,
+  };
+}

@@ -1,0 +1,91 @@
+/** Finds the transfers of a transaction by its id. */
+import { formatId, type TransferId } from './commands/identifiers';
+import { ResultCode } from './commands/result-codes';
+import { idFieldsOf } from './commands/transfer-fields';
+import { allLabels, includesLabels, type Labels, ownPart } from './labels/labels';
+import { decodeSplitNote } from './splits/split-note';
+import { NoteKind } from './tables/note-table';
+import { type Tables } from './tables/tables';
+import { TransferExtras } from './tables/transfer-extras';
+
+/** A transaction that succeeded or whose refusal is permanent, as far as one partition knows it. */
+export interface StoredTransaction<Transfer> {
+  /** The id in canonical form. */
+  readonly id: string;
+  readonly result: ResultCode;
+  /** The labels that all of its transfers were sent with. */
+  readonly labels: Labels;
+  /** Number of transfers. A successful transaction has fewer members here if some payers are in other partitions. */
+  readonly size: number;
+  /** In order. A refused transaction has at most the transfer that failed. */
+  readonly members: readonly { readonly index: number; readonly transfer: Transfer }[];
+  readonly offset: number;
+  /** Microseconds since the Unix epoch. */
+  readonly timestamp: number;
+}
+
+const MEMBER_BYTES = 8;
+
+/** Encodes a TRANSACTION_MEMBER note: u32 row, u16 index, u16 size. */
+export function encodeMember(row: number, index: number, size: number): Buffer {
+  const bytes = Buffer.alloc(MEMBER_BYTES);
+  bytes.writeUInt32LE(row, 0);
+  bytes.writeUInt16LE(index, 4);
+  bytes.writeUInt16LE(size, 6);
+  return bytes;
+}
+
+/** Returns the labels that all of the given sets have. */
+export function commonLabels([first = {}, ...others]: readonly Labels[]): Labels {
+  const isCommon = ([key, value]: [string, string]): boolean =>
+    others.every((labels) => includesLabels(labels, { [key]: value }));
+  return Object.fromEntries(Object.entries(first).filter(isCommon));
+}
+
+/** Returns the transaction with the rows of its transfers. */
+export function findTransaction(tables: Tables, id: TransferId): StoredTransaction<number> | undefined {
+  const { notes, transfers } = tables;
+  const { size, members } = membersOf(tables, id);
+  const [first] = members;
+  if (first === undefined) {
+    const bytes = notes.find(NoteKind.SPLIT, idFieldsOf(id).id.words);
+    const note = bytes && decodeSplitNote(bytes);
+    if (note === undefined || note.legs.length > 0) return undefined;
+    const { result, offset, time: timestamp } = note;
+    return { id: formatId(id), result, labels: allLabels(note.labels), size: 0, members, offset, timestamp };
+  }
+  const extras = new TransferExtras();
+  const failed = members.find(({ transfer }) => transfers.result(transfer) !== 0);
+  return {
+    id: formatId(id),
+    result: failed === undefined ? ResultCode.OK : transfers.result(failed.transfer),
+    labels: commonLabels(
+      members.map(({ transfer }) => allLabels(ownPart(transfers.readExtras(transfer, extras).labels))),
+    ),
+    size,
+    members,
+    offset: transfers.offset(first.transfer),
+    timestamp: transfers.timestamp(first.transfer),
+  };
+}
+
+function membersOf(
+  { notes, transactions, transfers }: Tables,
+  id: TransferId,
+): Pick<StoredTransaction<number>, 'size' | 'members'> {
+  const key = idFieldsOf(id);
+  const crossing = notes.findAll(NoteKind.TRANSACTION_MEMBER, key.id.words);
+  if (crossing[0] !== undefined) {
+    const members = crossing.map((bytes) => ({ index: bytes.readUInt16LE(4), transfer: bytes.readUInt32LE(0) }));
+    return { size: crossing[0].readUInt16LE(6), members: members.sort((a, b) => a.index - b.index) };
+  }
+  const row = transactions.find(key.source, key.id);
+  const size = row < 0 ? 0 : transactions.size(row);
+  // The members of a cross-partition transaction from before rules version 4 were not recorded.
+  if (size === 0 || transfers.readExtras(transactions.firstRow(row), new TransferExtras()).group !== row + 1) {
+    return { size: 0, members: [] };
+  }
+  const [firstRow, failed] = [transactions.firstRow(row), transactions.failed(row)];
+  if (failed >= 0) return { size, members: [{ index: failed, transfer: firstRow }] };
+  return { size, members: Array.from({ length: size }, (_, index) => ({ index, transfer: firstRow + index })) };
+}
