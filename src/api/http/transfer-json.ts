@@ -110,7 +110,7 @@ export function infoOf(outcome: OutcomeRow | ItemError): ResultInfo {
   return outcome instanceof ItemError ? outcome.info : resultInfo(outcome.result);
 }
 
-const Kind = z.enum(['plain', 'pending', 'post', 'void', 'reversal', 'expiry']);
+const Kind = z.enum(['plain', 'pending', 'post', 'void', 'reversal', 'adjust', 'expiry']);
 const TextOrNull = Text.nullable();
 const OwnOffset = Integer.describe("The transfer's own offset in the log.");
 

@@ -11,7 +11,7 @@ import { encodeHistoryPageToken, decodeHistoryPageToken } from './history-page-t
 import { readableAccount } from '../ledger/readable';
 import { type AccountState } from '../ledger/reads';
 
-export const PAST_KINDS = ['plain', 'pending', 'post', 'void', 'reversal', 'expiry'] as const;
+export const PAST_KINDS = ['plain', 'pending', 'post', 'void', 'reversal', 'adjust', 'expiry'] as const;
 /** Filter value that matches every result. */
 const ANY_RESULT = 'any';
 const SIDES: readonly string[] = ['debit', 'credit'];
