@@ -6,6 +6,7 @@
  */
 import { type TransferView } from './reader';
 import { type Labels } from './labels/labels';
+import { type TransferAttributes } from './commands/transfer-attributes';
 
 /**
  * Which time of a transfer to use: the time when the ledger recorded it, or its effective time. The two are equal
@@ -113,7 +114,7 @@ export interface PastHold {
   readonly resolvedBy?: string;
 }
 
-export interface PastTransfer {
+export interface PastTransfer extends TransferAttributes {
   readonly offset: number;
   readonly timestamp: number;
   /** Empty for an expiry. */
@@ -135,8 +136,6 @@ export interface PastTransfer {
   readonly balancing: boolean;
   readonly timeoutMs: number;
   readonly refersTo?: string;
-  readonly effectiveTime?: number;
-  readonly importedTime?: number;
   readonly group?: string;
   readonly hold?: PastHold;
   readonly reversedBy: readonly string[];

@@ -28,6 +28,8 @@ import { Row, RowFlag } from './tables/transfer-row';
 import { hasLabels, type Labels } from './labels/labels';
 import { labelsOfAccount, labelsOfTransfer } from './labels/stored-labels';
 import { findTransaction, type StoredTransaction } from './transaction-views';
+import { type AttributeKey, attributesByKey, type TransferAttributes } from './commands/transfer-attributes';
+import { ATTRIBUTE_INDEX } from './commands/attribute-values';
 
 export interface LedgerView {
   /** Numbered from 1 in order of creation. Outcome rows refer to ledgers by this number. */
@@ -80,7 +82,7 @@ export interface BalanceView {
   readonly version: number;
 }
 
-export interface TransferView {
+export interface TransferView extends TransferAttributes {
   /** The id in canonical form. */
   readonly id: string;
   /** 0 if the account did not exist when the transfer was refused. */
@@ -116,9 +118,6 @@ export interface TransferView {
   readonly reversedBy: readonly string[];
   /** Milliseconds; 0 if there is no timeout. */
   readonly timeoutMs: number;
-  /** Microseconds since the Unix epoch. */
-  readonly effectiveTime: number | undefined;
-  readonly importedTime: number | undefined;
   /** Canonical id of the transaction that the transfer belongs to. */
   readonly group: string | undefined;
   /** The caller that requested the transfer, or empty if the caller was not authenticated. */
@@ -535,16 +534,7 @@ export class StateReader implements LedgerReader {
     extras: TransferExtras,
   ): Pick<
     TransferView,
-    | 'kind'
-    | 'balancing'
-    | 'refersTo'
-    | 'hold'
-    | 'reversedBy'
-    | 'timeoutMs'
-    | 'effectiveTime'
-    | 'importedTime'
-    | 'group'
-    | 'subject'
+    'kind' | 'balancing' | 'refersTo' | 'hold' | 'reversedBy' | 'timeoutMs' | AttributeKey | 'group' | 'subject'
   > {
     const { transfers } = this.tables;
     const flags = transfers.transferFlags(row);
@@ -556,8 +546,7 @@ export class StateReader implements LedgerReader {
       hold: isPending ? this.holdWithChanges(extras.hold) : undefined,
       reversedBy: this.reversalsOf(row),
       timeoutMs: extras.timeout,
-      effectiveTime: extras.effectiveTime === 0 ? undefined : extras.effectiveTime,
-      importedTime: extras.importedTime === 0 ? undefined : extras.importedTime,
+      ...attributesByKey(({ key }) => extras.attributes.at(ATTRIBUTE_INDEX[key]) || undefined),
       group: extras.group === 0 ? undefined : this.transactionId(extras.group - 1),
       subject: this.tables.subjects.name(transfers.subject(row)),
     };

@@ -33,11 +33,11 @@ import { decodeTransfer, Field } from './transfer-codec';
 import { type AccountFields, AmountForm, type IdFields, IdKind, TransferFields, TransferFlag } from './transfer-fields';
 import { WireReader, WireType, WireWriter } from './wire';
 import { isWebhookField, readWebhookCommand, writeWebhookCommand } from '../metadata/webhook-codec';
-import { joinWords } from './words';
 import { decodeLabelTransfer, encodeLabelTransfer } from '../labels/label-codec';
 import { decodeLabelChange, decodeLabels, encodeLabelChange, encodeLabels, hasLabels } from '../labels/labels';
 import { decodeSplit, writeSplit } from '../splits/split-codec';
 import { decodeConditions, encodeConditions } from './conditions';
+import { TRANSFER_ATTRIBUTES, withAttributes } from './transfer-attributes';
 
 export type * from './commands';
 
@@ -207,8 +207,7 @@ function writeTransfer(out: WireWriter, command: TransferCommand | ReferringComm
     out.uint(Field.TIMEOUT_MS, command.timeoutMs ?? 0);
     id(out, Field.PENDING_ID, Field.PENDING_TEXT_ID, command.to);
   }
-  out.uint(Field.EFFECTIVE_TIME, command.effectiveTime ?? 0);
-  out.uint(Field.IMPORTED_TIME, command.importedTime ?? 0);
+  for (const { commandField, key } of TRANSFER_ATTRIBUTES) out.uint(commandField, command[key] ?? 0);
   if (group !== undefined) {
     id(out, Field.GROUP_ID, Field.GROUP_TEXT_ID, group.id);
     out.uint(Field.GROUP_INDEX, group.index);
@@ -422,8 +421,6 @@ function commonFieldsOf(
   fields: TransferFields,
 ): Omit<ReferringCommand, 'kind' | 'action' | 'to' | 'id' | 'debit' | 'credit' | 'amount'> {
   const { code, metadataStart, metadataLength } = fields;
-  const effectiveTime = joinWords(fields.effectiveLow, fields.effectiveHigh);
-  const importedTime = joinWords(fields.importedLow, fields.importedHigh);
   const group = idOf(fields, fields.group);
   const labels = fields.labels.length === 0 ? undefined : decodeLabels(fields.labels);
   return {
@@ -431,8 +428,7 @@ function commonFieldsOf(
     code,
     userData: (BigInt(fields.userDataHigh) << 32n) | BigInt(fields.userDataLow),
     metadata: Buffer.from(fields.source.subarray(metadataStart, metadataStart + metadataLength)),
-    ...(effectiveTime === 0 ? {} : { effectiveTime }),
-    ...(importedTime === 0 ? {} : { importedTime }),
+    ...withAttributes({}, (_, i) => fields.attributes.at(i)),
     ...(group === undefined ? {} : { group: { id: group, index: fields.groupIndex, size: fields.groupSize } }),
     ...(hasLabels(labels?.own) && { labels: labels.own }),
     ...(hasLabels(labels?.inherited) && { inheritedLabels: labels.inherited }),

@@ -6,6 +6,7 @@ import { type TransferId } from './identifiers';
 import { type LabelChange, type Labels } from '../labels/labels';
 import { type Condition } from './conditions';
 import { type SplitCommand } from './split-command';
+import { type TransferAttributes } from './transfer-attributes';
 
 export interface CreateLedgerCommand {
   readonly kind: 'create_ledger';
@@ -72,20 +73,13 @@ export interface TransactionPosition {
 }
 
 /** Fields that every kind of transfer has. */
-interface CommonFields {
+interface CommonFields extends TransferAttributes {
   readonly id: TransferId;
   /** Code of the ledger; empty for the ledger of the accounts. */
   readonly ledger: string;
   readonly code: number;
   readonly userData: bigint;
   readonly metadata: Buffer;
-  /**
-   * When the transfer takes effect for accounting purposes, in microseconds since the Unix epoch. Defaults to the time
-   * when the ledger recorded it.
-   */
-  readonly effectiveTime?: number | undefined;
-  /** When the transfer happened in the system that it is imported from, in microseconds since the Unix epoch. */
-  readonly importedTime?: number | undefined;
   readonly group?: TransactionPosition | undefined;
   readonly labels?: Labels | undefined;
   /** Set by the payer's partition in the steps of a cross-partition transfer that refers to a labelled one. */

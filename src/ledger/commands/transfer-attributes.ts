@@ -1,18 +1,27 @@
+import { ResultCode } from './result-codes';
+
 /**
  * The attributes of a transfer: optional values that the ledger stores and returns unchanged. Each is a time in
  * microseconds since the Unix epoch, where 0 means that it is absent. The code that validates, copies, imports and
  * prints transfers loops over this list instead of naming the attributes. Packed rows cannot have attributes.
+ *
+ * Add new attributes at the end, because stored digests of transactions depend on the order. CONTRIBUTING.md lists the
+ * other files that a new attribute needs.
  */
 export const TRANSFER_ATTRIBUTES = [
   {
     key: 'effectiveTime',
     name: 'effective_time',
+    commandField: 19,
+    conflict: ResultCode.EXISTS_WITH_DIFFERENT_EFFECTIVE_TIME,
     label: 'effective at',
     help: 'when the transfer takes effect (default: now)',
   },
   {
     key: 'importedTime',
     name: 'imported_time',
+    commandField: 20,
+    conflict: ResultCode.EXISTS_WITH_DIFFERENT_IMPORTED_TIME,
     label: 'imported time',
     help: 'for imported history: when the transfer happened in the previous system',
   },
@@ -23,6 +32,10 @@ interface AttributeDefinition {
   readonly key: string;
   /** The name in protos, JSON, CSV and SQL. With hyphens, it is also the option of the `ledger` command. */
   readonly name: string;
+  /** The field number in `ledger.v1.TransferCommand`. */
+  readonly commandField: number;
+  /** The result if an id is used again with another value. */
+  readonly conflict: ResultCode;
   /** The row's title in `ledger lookup`. */
   readonly label: string;
   /** The description of the option in `--help`. */
@@ -34,7 +47,7 @@ export type AttributeKey = TransferAttribute['key'];
 export type AttributeName = TransferAttribute['name'];
 
 /** The attributes that a transfer has. */
-export type TransferAttributes = { readonly [Key in AttributeKey]?: number };
+export type TransferAttributes = { readonly [Key in AttributeKey]?: number | undefined };
 
 /** Returns an object with a value for each attribute, under its TypeScript name. */
 export function attributesByKey<V>(valueOf: (attribute: TransferAttribute) => V): Record<AttributeKey, V> {
@@ -53,11 +66,12 @@ export function attributesByName<V>(valueOf: (attribute: TransferAttribute) => V
 /** Sets the attributes whose value is neither undefined nor 0 on `target`, and returns `target`. */
 export function withAttributes<T extends object>(
   target: T,
-  valueOf: (attribute: TransferAttribute) => number | undefined,
-): T & TransferAttributes {
+  valueOf: (attribute: TransferAttribute, index: number) => number | undefined,
+): T & { readonly [Key in AttributeKey]?: number } {
   const values: { [Key in AttributeKey]?: number } = target;
-  for (const attribute of TRANSFER_ATTRIBUTES) {
-    const value = valueOf(attribute);
+  for (let i = 0; i < TRANSFER_ATTRIBUTES.length; i++) {
+    const attribute = TRANSFER_ATTRIBUTES[i] as TransferAttribute;
+    const value = valueOf(attribute, i);
     if (value !== undefined && value !== 0) values[attribute.key] = value;
   }
   return target;

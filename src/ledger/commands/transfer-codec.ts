@@ -2,8 +2,10 @@ import { AmountForm, IdKind, type IdFields, type TransferFields } from './transf
 import { type WireReader, WireType } from './wire';
 import { decodeLabels } from '../labels/labels';
 import { decodeConditions } from './conditions';
+import { TRANSFER_ATTRIBUTES } from './transfer-attributes';
+import { joinWords } from './words';
 
-/** Field numbers of ledger.v1.TransferCommand. */
+/** Field numbers of ledger.v1.TransferCommand, except those in TRANSFER_ATTRIBUTES. */
 export const Field = {
   ID: 1,
   TEXT_ID: 2,
@@ -23,8 +25,6 @@ export const Field = {
   PENDING_TEXT_ID: 16,
   REVERSES: 17,
   REVERSES_TEXT_ID: 18,
-  EFFECTIVE_TIME: 19,
-  IMPORTED_TIME: 20,
   GROUP_ID: 21,
   GROUP_TEXT_ID: 22,
   GROUP_INDEX: 23,
@@ -43,8 +43,6 @@ const VARINT_FIELDS =
   (1 << Field.USER_DATA) |
   (1 << Field.FLAGS) |
   (1 << Field.TIMEOUT_MS) |
-  (1 << Field.EFFECTIVE_TIME) |
-  (1 << Field.IMPORTED_TIME) |
   (1 << Field.GROUP_INDEX) |
   (1 << Field.GROUP_SIZE);
 /** A command may contain at most one field of each pair. */
@@ -55,6 +53,10 @@ const EXCLUSIVE_FIELD_PAIRS = [
   (1 << Field.REVERSES) | (1 << Field.REVERSES_TEXT_ID),
   (1 << Field.GROUP_ID) | (1 << Field.GROUP_TEXT_ID),
 ];
+/** Maps a field number to the position of its attribute in TRANSFER_ATTRIBUTES, or to -1. */
+const ATTRIBUTE_OF_FIELD = Int8Array.from({ length: 128 }, (_, field) =>
+  TRANSFER_ATTRIBUTES.findIndex(({ commandField }) => commandField === field),
+);
 /** A number whose upper word is at least this value is not a safe integer. */
 const UNSAFE_HIGH = 1 << 21;
 
@@ -82,7 +84,11 @@ export function decodeTransfer(
   let presentFields = 0;
   while (reader.next()) {
     const field = reader.field;
-    if (field > LAST_FIELD) {
+    const attribute = ATTRIBUTE_OF_FIELD[field] ?? -1;
+    if (attribute >= 0) {
+      if (reader.type !== WireType.VARINT || reader.high >= UNSAFE_HIGH) return false;
+      fields.attributes.set(attribute, joinWords(reader.low, reader.high));
+    } else if (field > LAST_FIELD) {
       if (!readNestedField(fields, reader)) return false;
     } else if (((VARINT_FIELDS >>> field) & 1) !== 0) {
       if (reader.type !== WireType.VARINT || !readNumberField(fields, reader)) return false;
@@ -139,14 +145,6 @@ function readNumberField(fields: TransferFields, reader: WireReader): boolean {
     case Field.TIMEOUT_MS:
       fields.timeoutLow = low;
       fields.timeoutHigh = high;
-      return high < UNSAFE_HIGH;
-    case Field.EFFECTIVE_TIME:
-      fields.effectiveLow = low;
-      fields.effectiveHigh = high;
-      return high < UNSAFE_HIGH;
-    case Field.IMPORTED_TIME:
-      fields.importedLow = low;
-      fields.importedHigh = high;
       return high < UNSAFE_HIGH;
     default:
       return setWordField(fields, reader.field, low) && high === 0;

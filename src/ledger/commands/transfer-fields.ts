@@ -2,6 +2,7 @@ import { isUtf8 } from 'node:buffer';
 import { hash } from 'node:crypto';
 import { parseUuid, TEXT_ID_MAX_BYTES, type TransferId } from './identifiers';
 import { joinWords, toBigInt64 } from './words';
+import { ATTRIBUTE_INDEX, AttributeValues } from './attribute-values';
 
 export const IdKind = { NONE: 0, UUID: 1, TEXT: 2 } as const;
 export const AmountForm = { NONE: 0, MINOR: 1, TEXT: 2 } as const;
@@ -119,11 +120,7 @@ export class TransferFields {
   /** Timeout in milliseconds; 0 if there is none. */
   timeoutLow = 0;
   timeoutHigh = 0;
-  /** Effective and imported times in microseconds since the Unix epoch; 0 if not given. */
-  effectiveLow = 0;
-  effectiveHigh = 0;
-  importedLow = 0;
-  importedHigh = 0;
+  readonly attributes = new AttributeValues();
   /** An encoded `ledger.v1.Labels` and `ledger.v1.Conditions`; empty if the command has none. */
   labels: Uint8Array = EMPTY;
   conditions: Uint8Array = EMPTY;
@@ -142,7 +139,7 @@ export class TransferFields {
     if (this.reverses.isGiven) this.reverses.clear();
     if (this.group.isGiven) this.group.clear();
     this.groupIndex = this.groupSize = this.timeoutLow = this.timeoutHigh = 0;
-    this.effectiveLow = this.effectiveHigh = this.importedLow = this.importedHigh = 0;
+    this.attributes.clear();
     this.labels = this.conditions = EMPTY;
   }
 
@@ -178,6 +175,11 @@ export class TransferFields {
   /** Whether the command has fields that rules before version 4 cannot decode. */
   get hasLabelsOrConditions(): boolean {
     return this.labels.length + this.conditions.length > 0;
+  }
+
+  /** Microseconds since the Unix epoch; 0 if the transfer is not imported. */
+  get importedTime(): number {
+    return this.attributes.isEmpty ? 0 : this.attributes.at(ATTRIBUTE_INDEX.importedTime);
   }
 
   get timeout(): number {

@@ -3,7 +3,7 @@ import { ResultCode } from '../commands/result-codes';
 import { decodeTransfer } from '../commands/transfer-codec';
 import { AmountForm, type IdFields, IdKind, TransferFields } from '../commands/transfer-fields';
 import { WireReader } from '../commands/wire';
-import { copy128, joinWords, toBigInt128 } from '../commands/words';
+import { copy128, toBigInt128 } from '../commands/words';
 import { sameBytes } from '../tables/byte-arena';
 import { type OpenCrossTransfer } from '../tables/cross-transfer-table';
 import { type LedgerEntry } from '../tables/ledger-table';
@@ -93,13 +93,8 @@ export class CrossTransferRepeats {
       sameBytes(original.source, original.metadataStart, fields.source, fields.metadataStart, fields.metadataLength);
     if (!isSameMetadata) return ResultCode.EXISTS_WITH_DIFFERENT_METADATA;
     if (original.timeout !== fields.timeout) return ResultCode.EXISTS_WITH_DIFFERENT_TIMEOUT;
-    if (
-      joinWords(original.effectiveLow, original.effectiveHigh) !== joinWords(fields.effectiveLow, fields.effectiveHigh)
-    ) {
-      return ResultCode.EXISTS_WITH_DIFFERENT_EFFECTIVE_TIME;
-    }
-    if (joinWords(original.importedLow, original.importedHigh) !== joinWords(fields.importedLow, fields.importedHigh))
-      return ResultCode.EXISTS_WITH_DIFFERENT_IMPORTED_TIME;
+    const attributes = original.attributes.compare(fields.attributes);
+    if (attributes !== ResultCode.OK) return attributes;
     return haveSameOwnLabels(original.labels, fields.labels)
       ? ResultCode.TRANSFER_UNDER_WAY
       : ResultCode.EXISTS_WITH_DIFFERENT_LABELS;

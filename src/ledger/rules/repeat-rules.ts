@@ -8,7 +8,7 @@ import {
   type TransferFields,
   TransferFlag,
 } from '../commands/transfer-fields';
-import { compare128, fromBigInt128, joinWords, toBigInt128 } from '../commands/words';
+import { compare128, fromBigInt128, toBigInt128 } from '../commands/words';
 import { sameBytes } from '../tables/byte-arena';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { type Tables } from '../tables/tables';
@@ -83,11 +83,8 @@ export class RepeatRules {
       sameBytes(fields.source, fields.metadataStart, original.page, original.metadataStart, original.metadataLength);
     if (!sameMetadata) return ResultCode.EXISTS_WITH_DIFFERENT_METADATA;
     if (original.timeout !== fields.timeout) return ResultCode.EXISTS_WITH_DIFFERENT_TIMEOUT;
-    if (original.effectiveTime !== joinWords(fields.effectiveLow, fields.effectiveHigh)) {
-      return ResultCode.EXISTS_WITH_DIFFERENT_EFFECTIVE_TIME;
-    }
-    if (original.importedTime !== joinWords(fields.importedLow, fields.importedHigh))
-      return ResultCode.EXISTS_WITH_DIFFERENT_IMPORTED_TIME;
+    const attributes = original.attributes.compare(fields.attributes);
+    if (attributes !== ResultCode.OK) return attributes;
     return haveSameOwnLabels(original.labels, fields.labels) ? ResultCode.OK : ResultCode.EXISTS_WITH_DIFFERENT_LABELS;
   }
 

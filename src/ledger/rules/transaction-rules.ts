@@ -11,6 +11,7 @@ import { DIGEST_WORDS } from '../tables/transaction-table';
 import { MONEY_FLOWS_VERSION, type Tables } from '../tables/tables';
 import { type ApplyContext } from './apply-context';
 import { type TransferRules } from './transfer-rules';
+import { TRANSFER_ATTRIBUTES } from '../commands/transfer-attributes';
 
 const LENGTH_BYTES = 4;
 const NO_BYTES = new Uint8Array(0);
@@ -285,8 +286,7 @@ class TransactionDigest {
     out.uint(12, fields.timeout);
     out.bytes(13, idBytes(fields, fields.pending));
     out.bytes(14, idBytes(fields, fields.reverses));
-    out.uint(15, (BigInt(fields.effectiveHigh) << 32n) | BigInt(fields.effectiveLow));
-    out.uint(16, (BigInt(fields.importedHigh) << 32n) | BigInt(fields.importedLow));
+    for (let i = 0; i < TRANSFER_ATTRIBUTES.length; i++) out.uint(15 + i, fields.attributes.at(i));
     return out.finish();
   }
 

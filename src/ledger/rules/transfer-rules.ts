@@ -11,7 +11,7 @@ import {
   type TransferFields,
   TransferFlag,
 } from '../commands/transfer-fields';
-import { compare128, copy128, isZero128, joinWords } from '../commands/words';
+import { compare128, copy128, isZero128 } from '../commands/words';
 import { type OpenCrossTransfer } from '../tables/cross-transfer-table';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { type Tables } from '../tables/tables';
@@ -160,7 +160,7 @@ export class TransferRules {
     const { plan } = this;
     const accountResult = this.checkAccounts(fields);
     if (accountResult !== ResultCode.OK) return accountResult;
-    if (joinWords(fields.importedLow, fields.importedHigh) > time) return ResultCode.IMPORTED_TIME_IN_FUTURE;
+    if (fields.importedTime > time) return ResultCode.IMPORTED_TIME_IN_FUTURE;
     const refersToHold = (fields.flags & RESOLVING_FLAGS) !== 0;
     const amountResult = refersToHold ? this.holds.check(fields, plan, time) : this.checkAmount(fields);
     // The limits were checked when the hold was made, so only an increase has to be checked again.

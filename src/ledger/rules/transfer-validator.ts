@@ -96,7 +96,7 @@ export class TransferValidator {
     const keepsRest = (flags & TransferFlag.KEEP_REST) !== 0;
     const hasAmount = fields.amountForm !== AmountForm.NONE;
     const mayTimeOut = kind === TransferFlag.PENDING || kind === TransferFlag.ADJUST;
-    const isImported = (fields.importedLow | fields.importedHigh) !== 0;
+    const isImported = fields.importedTime !== 0;
     return (
       (flags & ~KNOWN_FLAGS) === 0 &&
       // At most one bit is set.

@@ -1,6 +1,8 @@
 import { type AccountFields, type IdFields, IdKind, type TransferFields } from '../commands/transfer-fields';
-import { joinWords, toBigInt128 } from '../commands/words';
+import { joinWords, toBigInt128, highWord, lowWord } from '../commands/words';
 import { sameBytes } from './byte-arena';
+import { type AttributeKey, TRANSFER_ATTRIBUTES } from '../commands/transfer-attributes';
+import { AttributeValues } from '../commands/attribute-values';
 
 /**
  * The extras of a stored transfer are all data that does not fit into its row: a text id, metadata, relations to other
@@ -41,6 +43,12 @@ export const Part = {
   GROUP: 64,
   REVERSAL: 128,
 } as const;
+/** The part that stores each attribute. */
+const PART_OF_ATTRIBUTE: Readonly<Record<AttributeKey, number>> = {
+  effectiveTime: Part.EFFECTIVE,
+  importedTime: Part.IMPORTED,
+};
+const ATTRIBUTE_PARTS = TRANSFER_ATTRIBUTES.map(({ key }) => PART_OF_ATTRIBUTE[key]);
 export const UUID_BYTES = 16;
 
 /** Extras that have been read, as ranges of `page`. Instances are reused. */
@@ -71,9 +79,7 @@ export class TransferExtras {
   referenceKind: number = IdKind.NONE;
   referenceStart = 0;
   referenceLength = 0;
-  /** Microseconds since the Unix epoch; 0 if not given. */
-  effectiveTime = 0;
-  importedTime = 0;
+  readonly attributes = new AttributeValues();
   /** Row in TransactionTable, plus 1; 0 if the transfer is not in a transaction. */
   group = 0;
   /** Row of the previous reversal of the same transfer, or of the previous change of the same hold, plus 1; else 0. */
@@ -117,7 +123,8 @@ export class TransferExtras {
   }
 
   private readParts(parts: number, start: number): void {
-    this.hold = this.timeout = this.effectiveTime = this.importedTime = this.group = this.previousReversal = 0;
+    this.hold = this.timeout = this.group = this.previousReversal = 0;
+    this.attributes.clear();
     this.referenceKind = IdKind.NONE;
     this.referenceLength = 0;
     if (parts === 0) return;
@@ -133,8 +140,9 @@ export class TransferExtras {
       this.referenceStart = at + 2;
       at += 2 + this.referenceLength;
     }
-    if ((parts & Part.EFFECTIVE) !== 0) this.effectiveTime = readLong(page, (at += 8) - 8);
-    if ((parts & Part.IMPORTED) !== 0) this.importedTime = readLong(page, (at += 8) - 8);
+    for (let i = 0; i < ATTRIBUTE_PARTS.length; i++) {
+      if ((parts & (ATTRIBUTE_PARTS[i] as number)) !== 0) this.attributes.set(i, readLong(page, (at += 8) - 8));
+    }
     if ((parts & Part.GROUP) !== 0) this.group = readWord(page, (at += 4) - 4);
     if ((parts & Part.REVERSAL) !== 0) this.previousReversal = readWord(page, at);
   }
@@ -304,11 +312,14 @@ function partsOf(fields: TransferFields, plan: DecidedTransfer, group: number): 
     (plan.hold === 0 ? 0 : Part.HOLD) |
     (fields.timeout === 0 ? 0 : Part.TIMEOUT) |
     (fields.hasReference ? Part.REFERENCE : 0) |
-    ((fields.effectiveLow | fields.effectiveHigh) === 0 ? 0 : Part.EFFECTIVE) |
-    ((fields.importedLow | fields.importedHigh) === 0 ? 0 : Part.IMPORTED) |
+    (fields.attributes.isEmpty ? 0 : attributeParts(fields.attributes)) |
     (group === 0 ? 0 : Part.GROUP) |
     (plan.previousReversal === 0 ? 0 : Part.REVERSAL)
   );
+}
+
+function attributeParts(attributes: AttributeValues): number {
+  return ATTRIBUTE_PARTS.reduce((parts, part, i) => (attributes.at(i) === 0 ? parts : parts | part), 0);
 }
 
 function partsLength(parts: number, reference: IdFields): number {
@@ -317,8 +328,7 @@ function partsLength(parts: number, reference: IdFields): number {
   if ((parts & Part.HOLD) !== 0) length += 4;
   if ((parts & Part.TIMEOUT) !== 0) length += 8;
   if ((parts & Part.REFERENCE) !== 0) length += 2 + referenceLength(reference);
-  if ((parts & Part.EFFECTIVE) !== 0) length += 8;
-  if ((parts & Part.IMPORTED) !== 0) length += 8;
+  for (const part of ATTRIBUTE_PARTS) if ((parts & part) !== 0) length += 8;
   if ((parts & Part.GROUP) !== 0) length += 4;
   return (parts & Part.REVERSAL) !== 0 ? length + 4 : length;
 }
@@ -336,8 +346,10 @@ function writeParts(
   if ((parts & Part.HOLD) !== 0) at = writeWord(page, at, plan.hold);
   if ((parts & Part.TIMEOUT) !== 0) at = writeLong(page, at, fields.timeoutLow, fields.timeoutHigh);
   if ((parts & Part.REFERENCE) !== 0) at = writeReference(page, at, fields);
-  if ((parts & Part.EFFECTIVE) !== 0) at = writeLong(page, at, fields.effectiveLow, fields.effectiveHigh);
-  if ((parts & Part.IMPORTED) !== 0) at = writeLong(page, at, fields.importedLow, fields.importedHigh);
+  for (let i = 0; i < ATTRIBUTE_PARTS.length; i++) {
+    const value = fields.attributes.at(i);
+    if (value !== 0) at = writeLong(page, at, lowWord(value), highWord(value));
+  }
   if ((parts & Part.GROUP) !== 0) at = writeWord(page, at, group);
   if ((parts & Part.REVERSAL) !== 0) writeWord(page, at, plan.previousReversal);
 }

@@ -1,5 +1,6 @@
 import { CopyRows } from './copy-rows';
 import { PlainTransferRows } from './plain-transfer-rows';
+import { TRANSFER_ATTRIBUTES } from '../../ledger/commands/transfer-attributes';
 
 /** New rows of one table. */
 export interface TableRows {
@@ -92,8 +93,7 @@ const COLUMNS = {
     'hold',
     'expires_at',
     'metadata',
-    'effective_time',
-    'imported_time',
+    ...TRANSFER_ATTRIBUTES.map(({ name }) => name),
     'refers_to',
     'group_id',
     'group_index',

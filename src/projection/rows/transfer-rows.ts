@@ -21,6 +21,7 @@ import { type CachedLedger, type LedgerCache } from './ledger-cache';
 import { type RecordContext } from './record-context';
 import { type NewRows } from './table-rows';
 import { type PlainTransfer } from './plain-transfer-rows';
+import { TRANSFER_ATTRIBUTES } from '../../ledger/commands/transfer-attributes';
 
 const OK = resultName(ResultCode.OK);
 const TWO_TO_32 = 2 ** 32;
@@ -396,7 +397,7 @@ interface OptionalColumns {
 }
 
 /** Number of optional columns after `balancing`. They are all NULL for a plain packed transfer. */
-const OPTIONAL_COLUMN_COUNT = 14;
+const OPTIONAL_COLUMN_COUNT = 12 + TRANSFER_ATTRIBUTES.length;
 
 /** Writes an account's totals after the record, or NULLs if the account does not exist. */
 function writeTotals(rows: CopyRows, account: CachedAccount | undefined): void {
@@ -441,8 +442,7 @@ function writeOptionalColumns(
   timeOrNull(rows, columns.expiresAt);
   if (command.metadata.length > 0) rows.bytes(command.metadata);
   else rows.null();
-  timeOrNull(rows, command.effectiveTime);
-  timeOrNull(rows, command.importedTime);
+  for (const { key } of TRANSFER_ATTRIBUTES) timeOrNull(rows, command[key]);
   if (command.kind === 'refer') rows.text(formatId(command.to));
   else rows.null();
   const { group } = command;

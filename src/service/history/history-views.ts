@@ -2,7 +2,6 @@
 import { type PastTransfer } from '../../ledger/history';
 import { type LedgerReader, type TransferView } from '../../ledger/reader';
 import { resultCodeByName } from '../../ledger/commands/result-codes';
-import { attributesByKey } from '../../ledger/commands/transfer-attributes';
 
 export function transferViewOf(past: PastTransfer, reader: LedgerReader): TransferView {
   const { hold, ledger, metadata, moved, result, refersTo, group } = past;
@@ -16,7 +15,6 @@ export function transferViewOf(past: PastTransfer, reader: LedgerReader): Transf
     userData: BigInt(past.userData),
     metadata: Buffer.from(metadata, 'hex'),
     refersTo,
-    ...attributesByKey(({ key }) => past[key]),
     group,
     hold: hold && {
       number: hold.number,

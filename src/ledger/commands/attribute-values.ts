@@ -1,0 +1,39 @@
+import { ResultCode } from './result-codes';
+import { type AttributeKey, TRANSFER_ATTRIBUTES } from './transfer-attributes';
+
+/** The position of each attribute in TRANSFER_ATTRIBUTES. */
+export const ATTRIBUTE_INDEX = Object.fromEntries(TRANSFER_ATTRIBUTES.map(({ key }, i) => [key, i])) as Readonly<
+  Record<AttributeKey, number>
+>;
+
+/**
+ * The attributes of a decoded or stored transfer, by their position in TRANSFER_ATTRIBUTES. Instances are reused, and
+ * cost almost nothing for the many transfers that have no attributes.
+ */
+export class AttributeValues {
+  private readonly values = new Float64Array(TRANSFER_ATTRIBUTES.length);
+  /** If this is true, all values are 0. */
+  isEmpty = true;
+
+  clear(): void {
+    if (this.isEmpty) return;
+    this.values.fill(0);
+    this.isEmpty = true;
+  }
+
+  /** Returns 0 if the attribute is absent. */
+  at(index: number): number {
+    return this.values[index] as number;
+  }
+
+  set(index: number, value: number): void {
+    this.values[index] = value;
+    this.isEmpty = false;
+  }
+
+  /** Returns the result for a repeated id whose attributes differ from these, or OK if they are the same. */
+  compare(other: AttributeValues): ResultCode {
+    if (this.isEmpty && other.isEmpty) return ResultCode.OK;
+    return TRANSFER_ATTRIBUTES.find((_, i) => this.at(i) !== other.at(i))?.conflict ?? ResultCode.OK;
+  }
+}
