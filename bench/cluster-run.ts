@@ -1,6 +1,8 @@
 import { ClusterProcess } from '../src/bench/cluster-process';
-import { runSuite, type SuiteStep } from '../src/bench/load/suite';
+import { runSuite } from '../src/bench/load/suite';
 import { countersIn } from '../src/bench/metrics-text';
+import { sayResult } from './progress';
+import { type ClusterRun, count } from './report';
 
 interface ClusterRunOptions {
   readonly nodes: number;
@@ -12,11 +14,6 @@ interface ClusterRunOptions {
   readonly database: string;
   readonly signal: AbortSignal;
   readonly onStep: (name: string) => void;
-}
-
-export interface ClusterRun {
-  readonly nodes: number;
-  readonly steps: readonly SuiteStep[];
 }
 
 /** Starts a cluster of real processes, measures it and stops it again. */
@@ -33,6 +30,7 @@ export async function runCluster(options: ClusterRunOptions): Promise<ClusterRun
       only: options.only,
       signal,
       onStep: (name) => options.onStep(`${nodes === 1 ? 'one node' : `${nodes} nodes`}, ${name}`),
+      onResult: (name, { perSecond }) => sayResult(`${name}: ${count(perSecond)}/s`),
       readCounters: async () => {
         const all = await Promise.all(cluster.nodes.map((node) => node.metrics()));
         return countersIn(all[cluster.nodes.indexOf(leader)]!, all);

@@ -1,14 +1,18 @@
 /**
  * The entry point of `./scripts/bench`. By default it measures the limits of this machine and then clusters of one and
- * three nodes. Its subcommands measure failover, catching up, restarts, a large state and the projection.
+ * three nodes. It also compares them with other systems. Its subcommands measure latency,
+ * failover, catching up, restarts, a large state and the projection.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Command, CommanderError } from 'commander';
+import { STEP_NAMES } from '../src/bench/load/suite';
+import { EXIT_USAGE, parseInteger, parseNames, parseSeconds, usage, usageError } from './arguments';
 import { measureDisk } from './ceilings/disk';
 import { measureGrpc } from './ceilings/grpc';
-import { type ClusterRun, runCluster } from './cluster-run';
+import { runCluster } from './cluster-run';
+import { addComparisonOptions, compare, type ComparisonFlags, wantsComparison } from './comparison/command';
 import { catchUpText, measureCatchUp } from './faults/catch-up';
 import { failoverText, measureFailover } from './faults/failover';
 import { measureRestart, restartText } from './faults/restart';
@@ -16,36 +20,29 @@ import { MAX_TOKEN_POSITIONS } from '../src/group/consistency-token';
 import { type PartitionRun, partitionsText, runPartitions } from './partition-run';
 import { measureProjection, type ProjectionFigures, projectionText } from './projection/measure';
 import { optimiseEarly } from '../src/platform/tuning/early-optimisation';
-import { compareWithPeer, comparisonText, PEERS } from './peers/comparison';
 import { idleGroupsText, measureIdleGroups } from './groups/idle-groups';
 import { measureRollingRestart, rollingRestartText } from './groups/rolling-restart';
 import { largeStateText, measureLargeState } from './large-state';
-import { machine, type Report, reportText } from './report';
+import { estimateLatencySeconds, LATENCY_LINES, measureLatency } from './latency';
+import { onStep, sayDuration, sayResult } from './progress';
+import { type ClusterRun, machine, type Report, reportText } from './report';
 
 const DEFAULT_SECONDS = 6;
 const QUICK_SECONDS = 1;
-const DEFAULT_ROUNDS = 5;
+/** Typical time to start a cluster, for the estimate. */
+const START_SECONDS = 4;
 /** Many short rounds, since the differences are smaller than the noise of a shared machine. */
 const LARGE_STATE_ROUNDS = { rounds: 15, seconds: 2 };
 const CATCH_UP_SECONDS = 15;
 const CATCH_UP_TIMEOUT_SECONDS = 1_800;
 /** Number of concurrent callers in the --partitions benchmark. */
 const IN_FLIGHT = 64;
-const EXIT_USAGE = 2;
 const EXIT_INTERRUPTED = 130;
 
-interface Options {
-  readonly quick: boolean;
-  readonly seconds?: string;
-  readonly json: boolean;
-  readonly nodes: string;
-  readonly accounts: string;
+interface Options extends ComparisonFlags {
   readonly database: string;
   readonly partitions?: string;
-  readonly crossing?: string;
-  readonly peer?: string;
-  readonly peerCommand?: string;
-  readonly rounds?: string;
+  readonly crossShare?: string;
 }
 
 /** Creates a command's action. The action only selects the measurement, which runs after parsing. */
@@ -59,29 +56,37 @@ function parse(argv: readonly string[]): (signal: AbortSignal) => Promise<string
   };
   const program = new Command('scripts/bench')
     .description('Measures this machine, then a cluster of one node and one of three nodes on it.')
-    .option('--quick', `only ${QUICK_SECONDS} s per step, to check that everything works`, false)
-    .option('--seconds <n>', `seconds per step (default: ${DEFAULT_SECONDS})`)
+    .option('--quick', 'very short runs, to check that everything works', false)
+    .option(
+      '--seconds <n>',
+      `seconds per step (default: ${DEFAULT_SECONDS}), or per round of a comparison (default: 3)`,
+    )
     .option('--json', 'print the report as a JSON document', false)
-    .option('--nodes <n,...>', 'sizes of the clusters to measure', '1,3')
+    .option('--nodes <n,...>', 'sizes of the clusters (default: 1,3; in a comparison: 3)')
     .option('--accounts <n>', 'number of accounts', '1000')
     .option('--database <off|embedded|url>', 'the projection of every node', 'off')
     .option('--partitions <n,...>', 'measure only single transfers, with these partition counts, such as 1,2,4')
-    .option('--crossing <share>', 'with --partitions: share of the transfers across partitions (default: 0.5)')
-    .option(`--peer <${Object.keys(PEERS).join('|')}>`, 'another system to compare with, in alternating rounds')
-    .option('--peer-command <program>', 'its server executable (default: found on PATH)')
-    .option('--rounds <n>', `with --peer: number of rounds (default: ${DEFAULT_ROUNDS})`)
+    .option('--cross-share <share>', 'with --partitions: share of the transfers across partitions (default: 0.5)')
     .allowExcessArguments(false)
     // Some subcommands have options with the same names as those above.
     .enablePositionalOptions()
     .exitOverride()
     .action(actionFor(suite));
   addCommands(program, actionFor);
+  addComparisonOptions(program);
   program.parse(argv, { from: 'user' });
-  if (!chosen) throw new CommanderError(EXIT_USAGE, 'bench', 'nothing to measure; see --help');
+  if (!chosen) throw usage('nothing to measure; see --help');
   return chosen;
 }
 
 function addCommands(program: Command, actionFor: ActionFactory): void {
+  program
+    .command('latency')
+    .description('p50, p99 and p99.9 at half of the maximum rate, while every node takes a snapshot')
+    .option('--lines <name,...>', 'the calls to measure', LATENCY_LINES.join(','))
+    .option('--seconds <n>', 'duration of each load at its fixed rate', '15')
+    .option('--transfers <n>', 'transfers in the state, which determine the size of the snapshot', '1000000')
+    .action(actionFor(latency));
   program
     .command('failover')
     .description('how long no write is acknowledged after the leader of three nodes has ended')
@@ -132,31 +137,23 @@ function addCommands(program: Command, actionFor: ActionFactory): void {
     .action(actionFor(projection));
 }
 
-function parseInteger(name: string, value: string, low: number, high: number): number {
-  const number = /^\d{1,9}$/.test(value) ? Number(value) : Number.NaN;
-  if (number >= low && number <= high) return number;
-  throw usageError(name, value, `a whole number from ${low} to ${high}`);
-}
-
-function usageError(name: string, value: string, expected: string): CommanderError {
-  return new CommanderError(EXIT_USAGE, 'bench', `${name}: "${value}" is not ${expected}`);
-}
-
 function parseSizes(options: Options): { secondsPerStep: number; accounts: number; sizes: number[] } {
   return {
     secondsPerStep: options.quick
       ? QUICK_SECONDS
-      : parseInteger('--seconds', options.seconds ?? String(DEFAULT_SECONDS), 1, 3600),
+      : parseSeconds('--seconds', options.seconds ?? String(DEFAULT_SECONDS)),
     accounts: parseInteger('--accounts', options.accounts, 2, 1_000_000),
-    sizes: options.nodes.split(',').map((size) => parseInteger('--nodes', size.trim(), 1, 9)),
+    sizes: (options.nodes ?? '1,3').split(',').map((size) => parseInteger('--nodes', size.trim(), 1, 9)),
   };
 }
 
 async function measure(options: Options, signal: AbortSignal): Promise<Report> {
   const { secondsPerStep, accounts, sizes } = parseSizes(options);
   const { database } = options;
-  onStep('disk');
   const ceilingSeconds = Math.min(secondsPerStep, 3);
+  // Four ceilings are measured, and the warm-ups of a cluster take about as long as two steps.
+  sayDuration(4 * ceilingSeconds + sizes.length * (START_SECONDS + (STEP_NAMES.length + 2) * secondsPerStep));
+  onStep('disk');
   const folder = mkdtempSync(join(tmpdir(), 'ledger-bench-'));
   const disk = await measureDisk(folder, ceilingSeconds, signal).finally(() => rmSync(folder, { recursive: true }));
   onStep('gRPC');
@@ -170,21 +167,24 @@ async function measure(options: Options, signal: AbortSignal): Promise<Report> {
 }
 
 async function suite(options: Options, signal: AbortSignal): Promise<string> {
+  if (options.crossShare !== undefined && options.partitions === undefined) {
+    throw usage('--cross-share needs --partitions');
+  }
+  if (wantsComparison(options)) {
+    if (options.partitions !== undefined) throw usage('A comparison does not support --partitions');
+    if (options.database !== 'off') throw usage('A comparison takes --embedded instead of --database');
+    return compare(options, signal);
+  }
   if (options.partitions !== undefined) return partitioned(options, options.partitions, signal);
-  if (options.crossing !== undefined)
-    throw new CommanderError(EXIT_USAGE, 'bench', '--crossing is only for --partitions');
-  if (options.peer !== undefined) return compare(options, options.peer, signal);
-  const strayFlag = options.peerCommand === undefined ? options.rounds && '--rounds' : '--peer-command';
-  if (strayFlag) throw new CommanderError(EXIT_USAGE, 'bench', `${strayFlag} is only for --peer`);
   const report = await measure(options, signal);
   return options.json ? JSON.stringify(report) : reportText(report);
 }
 
 async function partitioned(options: Options, counts: string, signal: AbortSignal): Promise<string> {
   const { secondsPerStep: seconds, accounts, sizes } = parseSizes(options);
-  const crossing = Number(options.crossing ?? '0.5');
-  if (!(crossing >= 0 && crossing <= 1))
-    throw usageError('--crossing', String(options.crossing), 'a share from 0 to 1');
+  const crossShare = Number(options.crossShare ?? '0.5');
+  if (!(crossShare >= 0 && crossShare <= 1))
+    throw usageError('--cross-share', String(options.crossShare), 'a share from 0 to 1');
   const runs: PartitionRun[] = [];
   const nodes = Math.max(...sizes);
   for (const partitions of counts
@@ -192,21 +192,20 @@ async function partitioned(options: Options, counts: string, signal: AbortSignal
     .map((count) => parseInteger('--partitions', count.trim(), 1, MAX_TOKEN_POSITIONS))) {
     if (signal.aborted) break;
     onStep(`${nodes} nodes, ${partitions} partitions`);
-    runs.push(await runPartitions({ nodes, partitions, crossing, accounts, inFlight: IN_FLIGHT, seconds, signal }));
+    runs.push(await runPartitions({ nodes, partitions, crossShare, accounts, inFlight: IN_FLIGHT, seconds, signal }));
   }
   return options.json
-    ? JSON.stringify({ machine: machine(), nodes, crossing, runs })
-    : partitionsText(runs, nodes, crossing);
+    ? JSON.stringify({ machine: machine(), nodes, crossShare, runs })
+    : partitionsText(runs, nodes, crossShare);
 }
 
-async function compare(options: Options, peer: string, signal: AbortSignal): Promise<string> {
-  if (!Object.hasOwn(PEERS, peer)) throw usageError('--peer', peer, `one of ${Object.keys(PEERS).join(', ')}`);
-  if (options.database !== 'off') throw usageError('--database', options.database, 'off, as it has to be with --peer');
-  const { secondsPerStep: seconds, accounts, sizes } = parseSizes(options);
-  const rounds = parseInteger('--rounds', options.rounds ?? String(DEFAULT_ROUNDS), 1, 100);
-  const command = options.peerCommand;
-  const compared = await compareWithPeer({ peer, command, sizes, rounds, seconds, accounts, signal, onStep });
-  return options.json ? JSON.stringify({ machine: machine(), peer, compared }) : comparisonText(compared, peer);
+function latency(flags: { lines: string; seconds: string; transfers: string }, signal: AbortSignal): Promise<string> {
+  const lines = parseNames('--lines', flags.lines, LATENCY_LINES);
+  const seconds = parseSeconds('--seconds', flags.seconds);
+  const transfers = parseInteger('--transfers', flags.transfers, 0, 100_000_000);
+  const options = { lines, seconds, transfers, signal, onStep, onRow: sayResult };
+  sayDuration(estimateLatencySeconds(options));
+  return measureLatency(options);
 }
 
 async function failover(options: { kills: string; stops: string }, signal: AbortSignal): Promise<string> {
@@ -283,10 +282,6 @@ async function projection(options: ProjectionOptions, signal: AbortSignal): Prom
   const text = projectionText(figures, { accounts, ids });
   if (!options.replay) return text;
   return `${text}\n${restartText(await measureRestart({ transfers, starts: 1, signal, onStep }), transfers)}`;
-}
-
-function onStep(name: string): void {
-  process.stderr.write(`${name} …\n`);
 }
 
 /** @returns the exit status */

@@ -8,7 +8,7 @@ interface PartitionRunOptions {
   readonly nodes: number;
   readonly partitions: number;
   /** Fraction of the transfers whose accounts are in different partitions. */
-  readonly crossing: number;
+  readonly crossShare: number;
   readonly accounts: number;
   readonly inFlight: number;
   readonly seconds: number;
@@ -81,13 +81,13 @@ async function openAccounts(client: LedgerClient, { accounts, partitions }: Part
 async function load(
   clients: { readonly inside: LedgerClient; readonly across: LedgerClient },
   accountsByPartition: readonly (readonly string[])[],
-  { partitions, crossing, inFlight, seconds, signal }: PartitionRunOptions,
+  { partitions, crossShare, inFlight, seconds, signal }: PartitionRunOptions,
 ): Promise<PartitionRun> {
   const [inside, across] = [new Latencies(), new Latencies()];
   const call = async (n: number): Promise<number> => {
     const from = n % partitions;
     // This is true for the given fraction of all call numbers, evenly spaced.
-    const crosses = partitions > 1 && Math.floor((n + 1) * crossing) > Math.floor(n * crossing);
+    const crosses = partitions > 1 && Math.floor((n + 1) * crossShare) > Math.floor(n * crossShare);
     const to = crosses ? (from + 1 + (Math.floor(n / partitions) % (partitions - 1))) % partitions : from;
     const nameIn = (partition: number, i: number): string => {
       const partitionAccounts = accountsByPartition[partition] as readonly string[];
@@ -119,7 +119,7 @@ async function load(
   };
 }
 
-export function partitionsText(runs: readonly PartitionRun[], nodes: number, crossing: number): string {
+export function partitionsText(runs: readonly PartitionRun[], nodes: number, crossShare: number): string {
   const lines = runs.flatMap(({ partitions, inside, across }) =>
     [['inside', inside] as const, ['across', across] as const].flatMap(([kind, figures]) => {
       if (!figures) return [];
@@ -128,7 +128,7 @@ export function partitionsText(runs: readonly PartitionRun[], nodes: number, cro
     }),
   );
   return [
-    `${nodes} nodes, single transfers, ${Math.round(crossing * 100)} % of them across partitions`,
+    `${nodes} nodes, single transfers, ${Math.round(crossShare * 100)} % of them across partitions`,
     '',
     '| partitions | transfers | per second | p50 ms | p99 ms |',
     '| ---: | --- | ---: | ---: | ---: |',

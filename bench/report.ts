@@ -2,10 +2,14 @@ import { cpus, totalmem } from 'node:os';
 import Table from 'cli-table3';
 import { type DiskCeiling } from './ceilings/disk';
 import { type GrpcCeiling } from './ceilings/grpc';
-import { type ClusterRun } from './cluster-run';
 import { type SuiteStep } from '../src/bench/load/suite';
 
 const ROW_BYTES = 64;
+
+export interface ClusterRun {
+  readonly nodes: number;
+  readonly steps: readonly SuiteStep[];
+}
 
 export interface Report {
   readonly machine: {
@@ -31,6 +35,10 @@ export function machine(): Report['machine'] {
   };
 }
 
+export function machineText({ cores, model, memoryGiB, node }: Report['machine']): string {
+  return `${cores} cores (${model}), ${memoryGiB} GiB, Node.js ${node}`;
+}
+
 /** Formats the report as tables, with the machine's limits next to the results. */
 export function reportText(report: Report): string {
   const { disk, grpc, machine: host, database, secondsPerStep } = report;
@@ -43,7 +51,7 @@ export function reportText(report: Report): string {
   for (const run of report.clusters) for (const step of run.steps) results.push(resultRow(report, run.nodes, step));
   const projection = database === 'off' ? 'the projection (Postgres) off' : `the projection on (${database})`;
   return [
-    `${host.cores} cores (${host.model}), ${host.memoryGiB} GiB, Node ${host.node}; load, servers and client share them; ${projection}.`,
+    `${machineText(host)}, shared by the client and the nodes; ${projection}.`,
     `Every write is durable on a majority before it is acknowledged. ${secondsPerStep} s per step.`,
     '',
     ceilings.toString(),
@@ -109,6 +117,10 @@ function table(head: string[]): InstanceType<typeof Table> {
   });
 }
 
-function count(value: number): string {
+export function markdownRow(cells: readonly string[]): string {
+  return `| ${cells.join(' | ')} |`;
+}
+
+export function count(value: number): string {
   return Math.round(value).toLocaleString('en');
 }

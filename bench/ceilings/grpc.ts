@@ -1,11 +1,10 @@
 /** Measures gRPC alone between two processes, which is the upper limit for calls and for bulk data. */
-import { fork, type ChildProcess } from 'node:child_process';
-import { join } from 'node:path';
-import { Client, credentials, Metadata } from '@grpc/grpc-js';
+import { type Client } from '@grpc/grpc-js';
 import { runClosedLoop, type LoadResult } from '../../src/bench/load/closed-loop';
+import { grpcClient, unary } from '../load/grpc-calls';
 import { ECHO } from './echo-methods';
+import { startEchoServer } from './server-process';
 
-const TYPESCRIPT_LOADER = join(__dirname, '..', '..', 'scripts', 'load-typescript.cjs');
 const IN_FLIGHT = 256;
 const CALL_BYTES = 128;
 /** The size of a full batch of packed rows. */
@@ -21,44 +20,19 @@ export interface GrpcCeiling {
 }
 
 export async function measureGrpc(seconds: number, signal: AbortSignal): Promise<GrpcCeiling> {
-  const server = fork(join(__dirname, 'echo-server.ts'), { execArgv: ['--require', TYPESCRIPT_LOADER] });
+  const server = await startEchoServer('grpc');
+  const client = grpcClient(server.address);
   try {
-    const client = new Client(`127.0.0.1:${await portOf(server)}`, credentials.createInsecure(), {
-      'grpc.enable_http_proxy': 0,
-      'grpc.enable_channelz': 0,
-      'grpc.enable_retries': 0,
-    });
-    try {
-      const request = Buffer.alloc(CALL_BYTES, 1);
-      const call = (): Promise<number> => unary(client, request);
-      await runClosedLoop({ inFlight: IN_FLIGHT, seconds: seconds / 5, signal, call });
-      const calls = await runClosedLoop({ inFlight: IN_FLIGHT, seconds, signal, call });
-      const megabytesPerSecond = await streamedBytes(client, seconds, signal);
-      return { callsPerSecond: calls.perSecond, calls, megabytesPerSecond };
-    } finally {
-      client.close();
-    }
+    const request = Buffer.alloc(CALL_BYTES, 1);
+    const call = (): Promise<number> => unary(client, ECHO.unary, request).then(() => 1);
+    await runClosedLoop({ inFlight: IN_FLIGHT, seconds: seconds / 5, signal, call });
+    const calls = await runClosedLoop({ inFlight: IN_FLIGHT, seconds, signal, call });
+    const megabytesPerSecond = await streamedBytes(client, seconds, signal);
+    return { callsPerSecond: calls.perSecond, calls, megabytesPerSecond };
   } finally {
-    server.kill('SIGKILL');
+    client.close();
+    server.stop();
   }
-}
-
-function portOf(server: ChildProcess): Promise<number> {
-  return new Promise((resolve, reject) => {
-    server.once('message', (port) => resolve(Number(port)));
-    server.once('error', reject);
-    server.once('exit', (code) => reject(new Error(`The echo server ended with status ${code} before it listened.`)));
-  });
-}
-
-function unary(client: Client, request: Buffer): Promise<number> {
-  const { path, requestSerialize, responseDeserialize } = ECHO.unary;
-  return new Promise((resolve, reject) => {
-    client.makeUnaryRequest(path, requestSerialize, responseDeserialize, request, new Metadata(), {}, (error) => {
-      if (error) reject(error);
-      else resolve(1);
-    });
-  });
 }
 
 async function streamedBytes(client: Client, seconds: number, signal: AbortSignal): Promise<number> {

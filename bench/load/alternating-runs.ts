@@ -1,4 +1,4 @@
-import { type LoadResult } from '../../src/bench/load/closed-loop';
+import { type Rate } from './load';
 import { untilQuiet } from './quiet-machine';
 
 export interface Rounds {
@@ -12,11 +12,11 @@ export interface Rounds {
  * Runs the loads in alternation, so that they all see the same machine conditions. Returns, for each load, one result
  * per round.
  */
-export async function runAlternating(
-  loads: readonly ((seconds: number) => Promise<LoadResult>)[],
+export async function runAlternating<Result>(
+  loads: readonly ((seconds: number) => Promise<Result>)[],
   { rounds, seconds, signal }: Rounds,
-): Promise<LoadResult[][]> {
-  const results = loads.map((): LoadResult[] => []);
+): Promise<Result[][]> {
+  const results = loads.map((): Result[] => []);
   for (let round = 0; round < rounds; round++) {
     // Reverse the order in every other round, because a later load benefits from a warmer machine.
     const order = round % 2 === 0 ? [...loads.keys()] : [...loads.keys()].reverse();
@@ -30,12 +30,12 @@ export async function runAlternating(
 }
 
 /** Returns the median of one figure, or NaN if there are no results. */
-export function median(results: readonly LoadResult[], key: 'perSecond' | 'p50Ms' | 'p99Ms'): number {
+export function median<Key extends string>(results: readonly Record<Key, number>[], key: Key): number {
   return medianOf(results.map((result) => result[key]));
 }
 
 /** Compares the rates of two loads round by round, which cancels out how the machine's speed changes between rounds. */
-export function medianRatio(results: readonly LoadResult[], base: readonly LoadResult[]): number {
+export function medianRatio(results: readonly Rate[], base: readonly Rate[]): number {
   return medianOf(results.slice(0, base.length).map((result, round) => result.perSecond / base[round]!.perSecond));
 }
 

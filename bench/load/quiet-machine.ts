@@ -1,9 +1,9 @@
 import { cpus } from 'node:os';
 import { setTimeout } from 'node:timers/promises';
 
-const SAMPLE_INTERVAL_MS = 300;
-const MAX_BUSY_FRACTION = 0.15;
-const TIMEOUT_MS = 10_000;
+const SAMPLE_INTERVAL_MS = 150;
+const MAX_BUSY_FRACTION = 0.2;
+const TIMEOUT_MS = 3_000;
 
 /** Waits until the background work of the previous load has finished, so that it doesn't slow down the next load. */
 export async function untilQuiet(): Promise<void> {

@@ -4,7 +4,8 @@ import { Client, credentials } from '@grpc/grpc-js';
 import { freePorts } from '../../src/bench/free-ports';
 import { httpGet } from '../../src/bench/http-get';
 import { type LoadResult, runClosedLoop } from '../../src/bench/load/closed-loop';
-import { type Peer, type PeerCluster, type PeerOptions, SINGLE_STEPS, VALUE_BYTES } from './peer';
+import { VALUE_BYTES } from '../load/load';
+import { type Peer, type PeerCluster, type PeerOptions } from './peer';
 import { PeerProcess } from './peer-process';
 
 const PUT = '/etcdserverpb.KV/Put';
@@ -14,7 +15,11 @@ const KEY_FIELD = 0x0a;
 const VALUE_FIELD = 0x12;
 const HTTP_TIMEOUT_MS = 1_000;
 
-export const etcd: Peer = { command: 'etcd', steps: SINGLE_STEPS, start };
+export const etcd: Peer = {
+  title: 'etcd, called from Node.js',
+  program: { name: 'etcd', versionArgument: '--version' },
+  start,
+};
 
 async function start({ nodes, folder, command, signal }: PeerOptions): Promise<PeerCluster> {
   const ports = await freePorts(nodes * 2);
@@ -37,7 +42,9 @@ async function start({ nodes, folder, command, signal }: PeerOptions): Promise<P
     const leader = await processes[0]!.until('a leader', () => leaderOf(members.map(({ client }) => client)));
     const client = new Client(leader, credentials.createInsecure(), { 'grpc.enable_http_proxy': 0 });
     return {
-      run: (inFlight, seconds) => load(client, inFlight, seconds, signal),
+      async prepare({ inFlight }) {
+        return (seconds) => load(client, inFlight, seconds, signal);
+      },
       close: async () => {
         client.close();
         await close();

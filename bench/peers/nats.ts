@@ -1,18 +1,50 @@
-/** NATS JetStream: one message for each transfer, in a stream that every server replicates and syncs to disk. */
+/** NATS JetStream, driven by its Go client: every server has a replica of the stream, and syncs each write to disk. */
+import { execFile } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { jetstream, type JetStreamClient, jetstreamManager, StorageType } from '@nats-io/jetstream';
-import { connect, type NatsConnection } from '@nats-io/transport-node';
+import { promisify } from 'node:util';
 import { freePorts } from '../../src/bench/free-ports';
-import { type LoadResult, runClosedLoop } from '../../src/bench/load/closed-loop';
-import { type Peer, type PeerCluster, type PeerOptions, SINGLE_STEPS, VALUE_BYTES } from './peer';
+import { type Rate, STREAM_RECORDS, VALUE_BYTES } from '../load/load';
+import { type Peer, type PeerCluster, type PeerOptions } from './peer';
 import { PeerProcess } from './peer-process';
 
-const SUBJECT = 'transfers';
+const run = promisify(execFile);
+const FILL_IN_FLIGHT = 1_024;
 
-export const nats: Peer = { command: 'nats-server', steps: SINGLE_STEPS, start };
+export const nats: Peer = { title: 'NATS', program: { name: 'nats-server', versionArgument: '--version' }, start };
 
-async function start({ nodes, folder, command, signal }: PeerOptions): Promise<PeerCluster> {
+async function start(options: PeerOptions): Promise<PeerCluster> {
+  const { folder, signal } = options;
+  const generator = join(folder, 'nats-load');
+  await run('go', ['build', '-o', generator, '.'], { cwd: join(__dirname, 'nats-load'), signal }).catch(
+    (error: Error) => {
+      throw new Error(`The load generator for NATS needs Go, and could not be built: ${error.message}`);
+    },
+  );
+  const { urls, processes } = await startServers(options);
+  return {
+    async prepare({ operation, inFlight }) {
+      const stream = `${operation}-${inFlight}`;
+      const common = ['-servers', urls, '-stream', stream, '-value-bytes', VALUE_BYTES, '-records', STREAM_RECORDS];
+      const generate = async (...args: (string | number)[]): Promise<string> =>
+        (await run(generator, [...common, ...args].map(String), { signal })).stdout;
+      await processes[0]!.until('a stream', () => generate('create'));
+      if (operation === 'consume') await generate('-in-flight', FILL_IN_FLIGHT, 'fill');
+      const command = operation === 'consume' ? 'consume' : 'publish';
+      return async (seconds) =>
+        JSON.parse(await generate('-in-flight', inFlight, '-seconds', seconds, command)) as Rate;
+    },
+    async close() {
+      await Promise.all(processes.map((child) => child.kill()));
+    },
+  };
+}
+
+async function startServers({
+  nodes,
+  folder,
+  command,
+}: PeerOptions): Promise<{ urls: string; processes: PeerProcess[] }> {
   const ports = await freePorts(nodes * 2);
   const servers = Array.from({ length: nodes }, (_, i) => ({
     name: `nats-${i + 1}`,
@@ -32,37 +64,5 @@ async function start({ nodes, folder, command, signal }: PeerOptions): Promise<P
     writeFileSync(file, JSON.stringify(config));
     return PeerProcess.start(command, ['--config', file], join(folder, `${name}.log`));
   });
-  let connection: NatsConnection | undefined;
-  const close = async (): Promise<void> => {
-    await connection?.close();
-    await Promise.all(processes.map((child) => child.kill()));
-  };
-  try {
-    const addresses = servers.map(({ client }) => client);
-    const connected = await processes[0]!.until('a connection', () => connect({ servers: addresses }));
-    connection = connected;
-    await processes[0]!.until('a stream', () => createStream(connected, nodes));
-    const stream = jetstream(connected);
-    return { run: (inFlight, seconds) => load(stream, inFlight, seconds, signal), close };
-  } catch (error) {
-    await close();
-    throw error;
-  }
-}
-
-/** Creates the stream. This fails until the servers have found each other. */
-async function createStream(connection: NatsConnection, nodes: number): Promise<true> {
-  const manager = await jetstreamManager(connection);
-  const storage = StorageType.File;
-  await manager.streams.add({ name: SUBJECT, subjects: [SUBJECT], num_replicas: nodes, storage });
-  return true;
-}
-
-function load(stream: JetStreamClient, inFlight: number, seconds: number, signal: AbortSignal): Promise<LoadResult> {
-  const value = Buffer.alloc(VALUE_BYTES, 'x');
-  const call = async (): Promise<number> => {
-    await stream.publish(SUBJECT, value);
-    return 1;
-  };
-  return runClosedLoop({ inFlight, seconds, signal, call });
+  return { urls: servers.map(({ client }) => `nats://${client}`).join(','), processes };
 }

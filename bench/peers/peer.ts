@@ -1,35 +1,36 @@
-import { type LoadResult } from '../../src/bench/load/closed-loop';
+import { type Load } from '../load/load';
+
+/** The operations that systems are compared on. Each peer supports some of them. */
+export type Operation = 'transaction' | 'balance' | 'write' | 'consume' | 'batch' | 'unary' | 'post' | 'get';
+
+export interface PeerLoad {
+  readonly operation: Operation;
+  /** Number of concurrent callers. */
+  readonly inFlight: number;
+}
 
 export interface PeerOptions {
   readonly nodes: number;
+  readonly accounts: number;
   /** An empty folder for the peer's data. */
   readonly folder: string;
-  /** The server executable. */
+  /** The path of the server executable, if the peer has one. */
   readonly command: string;
   readonly signal: AbortSignal;
 }
 
-/** A cluster of another system, which runs the same load. */
+/** A running instance of another system. */
 export interface PeerCluster {
-  run(inFlight: number, seconds: number): Promise<LoadResult>;
+  /** Creates the data that a load needs. */
+  prepare(load: PeerLoad): Promise<Load>;
   close(): Promise<void>;
 }
 
 export interface Peer {
-  /** The default server executable. */
-  readonly command: string;
-  /** The steps of our suite that the peer can be compared on, each with its name and number of concurrent callers. */
-  readonly steps: readonly (readonly [name: string, inFlight: number])[];
-  /** Starts nodes on free loopback ports, configured to sync to disk before they acknowledge a write. */
+  /** Its name in the table. */
+  readonly title: string;
+  /** The name of the server executable, and the argument that makes it print its version. */
+  readonly program?: { readonly name: string; readonly versionArgument: string };
+  /** Starts the peer on free loopback ports, configured to sync to disk before it acknowledges a write. */
   start(options: PeerOptions): Promise<PeerCluster>;
 }
-
-/** The steps for a peer that accepts one value per call. */
-export const SINGLE_STEPS = [
-  ['transfers-1', 1],
-  ['transfers-16', 16],
-  ['transfers-256', 256],
-] as const;
-
-/** Size of a value, which is about the size of one transfer's record. */
-export const VALUE_BYTES = 128;

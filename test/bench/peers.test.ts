@@ -1,18 +1,14 @@
-import { comparisonText } from '../../bench/peers/comparison';
 import { PeerProcess } from '../../bench/peers/peer-process';
+import { parsePgbenchOutput } from '../../bench/peers/postgres';
 import { parseBenchmarkOutput } from '../../bench/peers/tigerbeetle';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-const result = (perSecond: number) => ({ items: 1, calls: 1, seconds: 1, perSecond, p50Ms: 2, p99Ms: 9 });
-
-test('the median round of each side counts', () => {
-  const ours = [result(300), result(100), result(200)];
-  const theirs = [result(50), result(500), result(100)];
-  const text = comparisonText([{ nodes: 3, step: 'transfers-16', ours, theirs }], 'etcd');
-  expect(text).toContain('Medians of 3 rounds');
-  expect(text).toMatch(/transfers-16 *│ 200 *│ 100 *│ 2\.00/);
+test('the rate of pgbench is read, and a report without one is an error', () => {
+  const text = 'initial connection time = 9.1 ms\ntps = 2040.5 (without initial connection time)\n';
+  expect(parsePgbenchOutput(text)).toEqual({ perSecond: 2040.5 });
+  expect(() => parsePgbenchOutput('client 0 aborted')).toThrow('client 0 aborted');
 });
 
 test('the report of TigerBeetle is read, and one without figures is an error', () => {

@@ -21,6 +21,8 @@ interface SuiteOptions {
   readonly timeoutMs?: number;
   /** Called when a step begins. */
   readonly onStep: (name: string) => void;
+  /** Called when a step has ended. */
+  readonly onResult?: (name: string, result: LoadResult) => void;
   /** Read before and after each step; the difference is kept with its result. */
   readonly readCounters?: () => Promise<Counters>;
 }
@@ -107,6 +109,7 @@ export async function runSuite(options: SuiteOptions): Promise<SuiteStep[]> {
       const result = await run(workload, seconds);
       const { user, system } = process.cpuUsage(cpu);
       const after = await options.readCounters?.();
+      options.onResult?.(name, result);
       const counted = before && after && { counters: difference(before, after) };
       done.push({ name, unit, inFlight, result, clientCpuSeconds: (user + system) / 1e6, ...counted });
     }

@@ -15,6 +15,8 @@ interface WorkloadOptions {
   readonly accounts: number;
   readonly credentials?: CredentialOptions;
   readonly timeoutMs?: number;
+  /** The client of another version, for comparing two versions under the same load. */
+  readonly clientClass?: typeof LedgerClient;
   readonly signal: AbortSignal;
 }
 
@@ -38,14 +40,15 @@ interface PackedLoad {
  */
 export class Workload {
   private readonly prefix = randomBytes(8);
-  private readonly names: string[];
+  /** The names of the accounts. */
+  readonly names: readonly string[];
   private handles: bigint[] = [];
   private counter = 0;
   private rowMaker: RowMaker | undefined;
 
   private constructor(
     private readonly options: WorkloadOptions,
-    private readonly client: LedgerClient,
+    readonly client: LedgerClient,
   ) {
     const run = this.prefix.toString('hex');
     this.names = Array.from({ length: options.accounts }, (_, i) => `bench:${run}:${i}`);
@@ -53,7 +56,7 @@ export class Workload {
 
   /** Connects and creates the ledger and the accounts. */
   static async prepare(options: WorkloadOptions): Promise<Workload> {
-    const client = await LedgerClient.connect(clientOptionsOf(options));
+    const client = await connect(options);
     const workload = new Workload(options, client);
     try {
       await workload.openAccounts();
@@ -100,7 +103,7 @@ export class Workload {
     const freeBuffers: Buffer[] = [];
     try {
       for (let i = 0; i < streams; i++) {
-        clients.push(await LedgerClient.connect({ ...clientOptionsOf(this.options), rowBatchesInFlight: inFlight }));
+        clients.push(await connect(this.options, { rowBatchesInFlight: inFlight }));
       }
       return await this.run(inFlight, seconds, async (n) => {
         const rows = this.rows(rowsPerBatch, { hot, ids }, freeBuffers.pop());
@@ -146,6 +149,7 @@ export class Workload {
   }
 }
 
-function clientOptionsOf({ addresses, credentials, timeoutMs }: WorkloadOptions): ClientOptions {
-  return { ...credentials, addresses, ...(timeoutMs !== undefined && { timeoutMs }) };
+function connect(options: WorkloadOptions, settings: Partial<ClientOptions> = {}): Promise<LedgerClient> {
+  const { addresses, credentials, timeoutMs, clientClass = LedgerClient } = options;
+  return clientClass.connect({ ...credentials, ...settings, addresses, ...(timeoutMs !== undefined && { timeoutMs }) });
 }

@@ -1,0 +1,35 @@
+/** Checks the values of command-line options. */
+import { CommanderError } from 'commander';
+
+export const EXIT_USAGE = 2;
+const MIN_SECONDS = 0.1;
+const MAX_SECONDS = 3_600;
+
+export function usage(message: string): CommanderError {
+  return new CommanderError(EXIT_USAGE, 'bench', message);
+}
+
+export function usageError(name: string, value: string, expected: string): CommanderError {
+  return usage(`${name}: "${value}" is not ${expected}`);
+}
+
+export function parseInteger(name: string, value: string, low: number, high: number): number {
+  const number = /^\d{1,9}$/.test(value) ? Number(value) : Number.NaN;
+  if (number >= low && number <= high) return number;
+  throw usageError(name, value, `a whole number from ${low} to ${high}`);
+}
+
+export function parseSeconds(name: string, value: string): number {
+  const number = /^\d+(\.\d+)?$/.test(value) ? Number(value) : Number.NaN;
+  if (number >= MIN_SECONDS && number <= MAX_SECONDS) return number;
+  throw usageError(name, value, `a number of seconds from ${MIN_SECONDS} to ${MAX_SECONDS}`);
+}
+
+/** Parses a comma-separated list of known names. */
+export function parseNames<Name extends string>(option: string, value: string, known: readonly Name[]): Name[] {
+  return value.split(',').map((word) => {
+    const name = known.find((candidate) => candidate === word.trim());
+    if (name === undefined) throw usageError(option, word, `one of ${known.join(', ')}`);
+    return name;
+  });
+}

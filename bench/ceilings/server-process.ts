@@ -1,0 +1,21 @@
+import { fork } from 'node:child_process';
+import { join } from 'node:path';
+
+const TYPESCRIPT_LOADER = join(__dirname, '..', '..', 'scripts', 'load-typescript.cjs');
+
+export interface EchoServer {
+  readonly address: string;
+  stop(): void;
+}
+
+/** Starts an echo server in its own process, as a node has one. */
+export function startEchoServer(kind: 'grpc' | 'http'): Promise<EchoServer> {
+  const child = fork(join(__dirname, `${kind}-echo-server.ts`), { execArgv: ['--require', TYPESCRIPT_LOADER] });
+  return new Promise((resolve, reject) => {
+    child.once('message', (port: number) =>
+      resolve({ address: `127.0.0.1:${port}`, stop: () => child.kill('SIGKILL') }),
+    );
+    child.once('error', reject);
+    child.once('exit', (code) => reject(new Error(`The echo server ended with status ${code} before it listened.`)));
+  });
+}

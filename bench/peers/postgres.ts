@@ -1,0 +1,91 @@
+/** One PostgreSQL server without a replica, driven by pgbench with prepared statements. */
+import { execFile, execFileSync } from 'node:child_process';
+import { chownSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { promisify } from 'node:util';
+import { Client } from 'pg';
+import { freePorts } from '../../src/bench/free-ports';
+import { type Rate } from '../load/load';
+import { type Peer, type PeerCluster, type PeerOptions } from './peer';
+import { PeerProcess, type User } from './peer-process';
+
+const run = promisify(execFile);
+/** `fsync` and `synchronous_commit` are on by default. These settings keep the data in memory and checkpoints rare. */
+const SETTINGS = ['listen_addresses=127.0.0.1', 'unix_socket_directories=', 'shared_buffers=512MB', 'max_wal_size=4GB'];
+const SCRIPTS = {
+  // Accounts 1 and 2 are the shared ones, and the seller is any other account than the buyer.
+  transaction: `\\set buyer random(3, :accounts)
+\\set seller 3 + (:buyer - 3 + random(1, :accounts - 3)) % (:accounts - 2)
+select sale(:buyer, :seller);`,
+  balance: `\\set account random(1, :accounts)
+select balance from accounts where id = :account;`,
+};
+
+export const postgres: Peer = {
+  title: 'PostgreSQL, unreplicated',
+  program: { name: 'postgres', versionArgument: '--version' },
+  start,
+};
+
+async function start({ accounts, folder, command, signal }: PeerOptions): Promise<PeerCluster> {
+  const programs = dirname(realpathSync(command));
+  const user = unprivilegedUserFor(folder);
+  const data = join(folder, 'data');
+  const initdb = ['--pgdata', data, '--username', 'postgres', '--auth', 'trust', '--no-locale', '--no-sync'];
+  await run(join(programs, 'initdb'), initdb, { ...user, cwd: folder, signal });
+  const [port] = await freePorts(1);
+  const url = `postgres://postgres@127.0.0.1:${port}/postgres?sslmode=disable`;
+  const flags = ['-D', data, '-p', String(port), ...SETTINGS.flatMap((setting) => ['-c', setting])];
+  // After SIGQUIT, the server ends its child processes and frees its shared memory.
+  const server = PeerProcess.start(command, flags, join(folder, 'postgres.log'), { user, killSignal: 'SIGQUIT' });
+  try {
+    await createSchema(await server.until('a connection', () => connect(url)), accounts);
+  } catch (error) {
+    await server.kill();
+    throw error;
+  }
+  return {
+    async prepare({ operation, inFlight }) {
+      const script = join(folder, `${operation}.sql`);
+      writeFileSync(script, operation === 'transaction' ? SCRIPTS.transaction : SCRIPTS.balance);
+      const load = ['--no-vacuum', '--protocol=prepared', `--client=${inFlight}`, `--define=accounts=${accounts}`];
+      return async (seconds) => {
+        // pgbench runs for whole seconds only.
+        const args = [...load, `--file=${script}`, `--time=${Math.ceil(seconds)}`, url];
+        return parsePgbenchOutput((await run(join(programs, 'pgbench'), args, { signal })).stdout);
+      };
+    },
+    close: () => server.kill(),
+  };
+}
+
+/** PostgreSQL refuses to run as root. In that case this gives the folder to `nobody`, and returns that user. */
+function unprivilegedUserFor(folder: string): User | undefined {
+  if (process.getuid?.() !== 0) return undefined;
+  const id = (flag: string): number => Number(execFileSync('id', [flag, 'nobody'], { encoding: 'utf8' }));
+  const user = { uid: id('-u'), gid: id('-g') };
+  chownSync(folder, user.uid, user.gid);
+  return user;
+}
+
+async function connect(url: string): Promise<Client> {
+  const client = new Client(url);
+  await client.connect();
+  return client;
+}
+
+async function createSchema(client: Client, accounts: number): Promise<void> {
+  try {
+    await client.query(readFileSync(join(__dirname, 'postgres-schema.sql'), 'utf8'));
+    await client.query('insert into accounts (id) select generate_series(1, $1::integer)', [accounts]);
+    await client.query('vacuum analyze accounts');
+  } finally {
+    await client.end();
+  }
+}
+
+export function parsePgbenchOutput(text: string): Rate {
+  const [, rate] = /^tps = ([\d.]+) \(without initial connection time\)$/m.exec(text) ?? [];
+  if (rate === undefined) throw new Error(`pgbench printed no rate; version 14 or later is needed:\n${text}`);
+  return { perSecond: Number(rate) };
+}
