@@ -72,8 +72,9 @@ export class DiskReads {
    * @param throttle awaited before each step; a step reads 1 MiB, or one batch if that is larger
    * @throws LogDamageError
    */
-  async verify(segment: Segment, throttle: () => Promise<void>): Promise<void> {
-    const { lastIndex, firstIndex } = segment;
+  async verify(segment: Segment, durableIndex: number, throttle: () => Promise<void>): Promise<void> {
+    const { firstIndex } = segment;
+    const lastIndex = Math.min(segment.lastIndex, durableIndex);
     try {
       await this.trackRead(segment, firstIndex, async (activeRead) => {
         const scan = await this.opened.use(segment, (file) => scanThrottled(segment, file, throttle));

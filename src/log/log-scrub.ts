@@ -3,8 +3,9 @@ import { LogDamageError } from './log-errors';
 import type { Segment } from './segment';
 
 export interface LogScrubOptions {
-  /** Returns the segments that are currently complete, oldest first. */
-  readonly completeSegments: () => readonly Segment[];
+  /** Returns the segments that have durable entries, oldest first. */
+  readonly segments: () => readonly Segment[];
+  readonly durableIndex: () => number;
   readonly reads: Pick<DiskReads, 'verify'>;
   /** Whether the disk is needed for reads and writes at the moment. */
   readonly busy: () => boolean;
@@ -22,7 +23,7 @@ const MAX_SKIPPED_TICKS = 9;
 const PASS_TICKS = 7_200;
 
 /**
- * Regularly reads all complete segments and checks their flush marks, checksums and hash chain, so that bit rot is
+ * Regularly reads all durable entries and checks their flush marks, checksums and hash chain, so that bit rot is
  * found before the entries are needed. Each tick reads one step of at most 1 MiB, so the caller controls the speed.
  * Corruption is reported to the log's DamageMonitor.
  */
@@ -67,12 +68,12 @@ export class LogScrub {
   }
 
   private async pass(): Promise<void> {
-    for (const segment of [...this.options.completeSegments()]) {
+    for (const segment of [...this.options.segments()]) {
       if (this.stopped) return;
       // The segment may have been dropped since the pass began.
-      if (!this.options.completeSegments().includes(segment)) continue;
+      if (!this.options.segments().includes(segment)) continue;
       try {
-        await this.options.reads.verify(segment, () => this.waitForTick());
+        await this.options.reads.verify(segment, this.options.durableIndex(), () => this.waitForTick());
       } catch (error) {
         if (error instanceof ScrubStopped) return;
         // Damage has already been reported by `verify`.

@@ -338,12 +338,9 @@ export class SegmentedLog implements LogStore {
    * @param onFailed called when a read fails for a reason other than corruption
    */
   scrub(busy: () => boolean, onFailed: (error: unknown) => void): LogScrub {
-    const completeSegments = (): Segment[] =>
-      this.segments
-        .all()
-        .slice(0, -1)
-        .filter(({ lastIndex }) => lastIndex <= this.durable);
-    return new LogScrub({ completeSegments, reads: this.reads, busy, onFailed });
+    const segments = (): Segment[] =>
+      this.segments.all().filter(({ firstIndex, lastIndex }) => firstIndex <= Math.min(lastIndex, this.durable));
+    return new LogScrub({ segments, durableIndex: () => this.durable, reads: this.reads, busy, onFailed });
   }
 
   /** Call this every second or so. If the files of the log were deleted or replaced, `onFatal` is called. */

@@ -1,5 +1,5 @@
-import { rename } from 'node:fs/promises';
-import { dirname, resolve } from 'node:path';
+import { cp, rename } from 'node:fs/promises';
+import { dirname, join, resolve } from 'node:path';
 import type { FileSystem } from '../platform/files';
 import { StartupError } from '../platform/startup-error';
 import type { BackupHeader } from '../raft/backup';
@@ -24,6 +24,7 @@ interface Recovered extends Restored {
 }
 
 const TEMPORARY_SUFFIX = '.recovering';
+const PROJECTION_FOLDER = 'projection';
 const OLD_DIRECTORY_SUFFIX = '.before-recovery';
 
 /**
@@ -54,6 +55,10 @@ export async function recover(options: RecoverOptions): Promise<Recovered | unde
       { source, dataDir: directory, nodeName, files, onProgress, expectedBytes },
       directory + TEMPORARY_SUFFIX,
     );
+    // With retention, the embedded Postgres may hold the only copy of old rows. The new cluster adopts them.
+    const rows = join(directory, PROJECTION_FOLDER);
+    if (await files.exists(rows))
+      await cp(rows, join(directory + TEMPORARY_SUFFIX, PROJECTION_FOLDER), { recursive: true });
     await rename(directory, keptAs);
     await rename(directory + TEMPORARY_SUFFIX, directory);
     await files.syncDirectory(dirname(directory));

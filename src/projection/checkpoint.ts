@@ -1,4 +1,4 @@
-import { type Database, type Transaction } from './database';
+import { type Database, type Queries, type TextRow, type Transaction } from './database';
 
 /** The log position up to which the projection has been written. */
 export interface Checkpoint {
@@ -8,6 +8,13 @@ export interface Checkpoint {
   readonly offset: number;
   /** SHA-256 of the last projected batch, which the next batch must refer to. All zeros before the first batch. */
   readonly hash: Buffer;
+}
+
+/** A checkpoint as it is stored, with the cluster that wrote it. */
+export interface StoredCheckpoint extends Checkpoint {
+  readonly clusterId: string;
+  /** Time of the last projected batch in microseconds since the Unix epoch, or 0 if there is none. */
+  readonly batchTime: number;
 }
 
 /** Identifies a projector: the cluster and group whose log it projects, and a display name that other nodes report. */
@@ -77,6 +84,28 @@ export async function renewLease(database: Database, group: number, epoch: strin
   if (affected !== 1) throw new FencedError('Another node has taken over this database.');
 }
 
+/** Returns undefined if no projector has opened this partition yet. */
+export async function readCheckpoint(database: Queries, group: number): Promise<StoredCheckpoint | undefined> {
+  const [table] = (await database.query(`SELECT to_regclass('ledger.checkpoint')::text AS name`)).rows;
+  if (!table?.['name']) return undefined;
+  const { rows } = await database.query(
+    `SELECT cluster_id, raft_index::text, log_offset::text, encode(batch_hash, 'hex') AS hash,
+            coalesce(round(extract(epoch FROM batch_time) * 1000000)::bigint, 0)::text AS time
+       FROM ledger.checkpoint WHERE partition = $1::text::integer`,
+    [String(group)],
+  );
+  const [row] = rows;
+  return row && { ...checkpointOf(row), clusterId: row['cluster_id'] ?? '', batchTime: safeInteger(row['time']) };
+}
+
+function checkpointOf(row: TextRow): Checkpoint {
+  return {
+    index: safeInteger(row['raft_index']),
+    offset: safeInteger(row['log_offset']),
+    hash: Buffer.from(row['hash'] ?? '', 'hex'),
+  };
+}
+
 /**
  * Makes the caller the only projector that can write, by incrementing the fencing epoch. The lock alone is not enough,
  * because a projector may have lost it without noticing.
@@ -105,14 +134,7 @@ export async function claimCheckpoint(
   );
   const row = rows[0];
   if (!row) throw new Error('Claiming the checkpoint returned no row; expected exactly one.');
-  return {
-    checkpoint: {
-      index: safeInteger(row['raft_index']),
-      offset: safeInteger(row['log_offset']),
-      hash: Buffer.from(row['hash'] ?? '', 'hex'),
-    },
-    epoch: row['epoch'] ?? '',
-  };
+  return { checkpoint: checkpointOf(row), epoch: row['epoch'] ?? '' };
 }
 
 /**

@@ -81,7 +81,7 @@ async function project(
   const { group, partitions, target } = config;
   const schema = schemaOf(group, partitions);
   const history = target.kind === 'postgres' ? new ServerHistory(target.url, schema) : embedded;
-  const service = new HistoryService(history, group, () => performance.now());
+  const service = new HistoryService(history, config, () => performance.now());
   link.setHistoryHandler((question, needs, deadlineMs) => service.execute(question, needs, deadlineMs));
   const projector = new Projector({
     identity: config,

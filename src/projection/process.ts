@@ -160,8 +160,9 @@ export class ProjectionProcess {
   }
 
   private async indexInDatabase(timeoutMs: number): Promise<number> {
-    const sql = 'SELECT raft_index FROM ledger.checkpoint WHERE partition = $1';
-    const { rows } = await this.read({ sql, parameters: [String(this.options.config.group)], maxRows: 1, timeoutMs });
+    const sql = 'SELECT raft_index FROM ledger.checkpoint WHERE partition = $1 AND cluster_id = $2';
+    const { group, clusterId } = this.options.config;
+    const { rows } = await this.read({ sql, parameters: [String(group), clusterId], maxRows: 1, timeoutMs });
     return Number(rows[0]?.[0] ?? 0);
   }
 

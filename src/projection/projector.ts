@@ -1,5 +1,5 @@
 import { BatchFeed } from './batch-feed';
-import { type ProjectorIdentity } from './checkpoint';
+import { type ProjectorIdentity, type StoredCheckpoint } from './checkpoint';
 import { type Database, DatabaseBrokenError } from './database';
 import { type Backoff, sleep } from './pause';
 import { type ChangeSetSupplier, type MigrationSteps, ProjectionSession } from './session';
@@ -75,7 +75,7 @@ export class Projector {
 
   private async runSession(signal: AbortSignal): Promise<void> {
     const { identity, openDatabase, ...options } = this.options;
-    const standby = (): void => this.pause(STANDING_BY);
+    const standby = (checkpoint: StoredCheckpoint | undefined): void => this.standBy(checkpoint);
     const database = await openDatabase();
     const session = await ProjectionSession.open(database, identity, signal, standby, options);
     if (!session) return;
@@ -84,6 +84,15 @@ export class Projector {
     } finally {
       await session.close();
     }
+  }
+
+  /** Reports the progress of the node that writes the rows, because lag and retention depend on it. */
+  private standBy(checkpoint: StoredCheckpoint | undefined): void {
+    if (checkpoint && checkpoint.clusterId !== this.options.identity.clusterId) {
+      return this.pause(`a node of cluster ${checkpoint.clusterId} projects into this database`);
+    }
+    const position = checkpoint && { checkpointIndex: checkpoint.index, checkpointOffset: checkpoint.offset };
+    this.updateStatus({ state: 'paused', why: STANDING_BY, rowsPerSecond: 0, ...position });
   }
 
   private async follow(session: ProjectionSession, signal: AbortSignal): Promise<void> {

@@ -1,9 +1,12 @@
+import { adoptRows } from './adoption/adopt';
 import {
   advanceCheckpoint,
   type Checkpoint,
   claimCheckpoint,
   type ProjectorIdentity,
+  readCheckpoint,
   renewLease,
+  type StoredCheckpoint,
   tryLock,
 } from './checkpoint';
 import { BalanceUpdates } from './rows/balance-updates';
@@ -15,7 +18,7 @@ import { loadLedgers } from './rows/ledger-cache';
 import { migrate } from './schema/migrate';
 import { PartIndexer } from './rows/part-indexer';
 import { sleep, yieldToEventLoop } from './pause';
-import { type FetchedBatch } from './source';
+import { type FetchedBatch, type ProjectionSource } from './source';
 import { type TransferPart, TransferParts } from './rows/transfer-parts';
 import { type ProjectionCaches, ChangeSet, type TransactionEnd } from './rows/change-set';
 
@@ -66,6 +69,8 @@ export interface SessionOptions {
   readonly openExtraConnection?: (() => Promise<Database>) | undefined;
   /** Hooks that run before and after the migration, for a schema on which other views depend. */
   readonly onMigration?: MigrationSteps | undefined;
+  /** The log. With it, the rows of the cluster that this one was restored from are adopted. */
+  readonly source?: ProjectionSource | undefined;
 }
 
 export interface MigrationSteps {
@@ -109,19 +114,19 @@ export class ProjectionSession {
 
   /**
    * Opens a session, waiting on standby while another node projects into the database. Closes the database on failure.
-   * @param onStandby called after each attempt that found another projector active
+   * @param onStandby called after each attempt that found another projector active, with that projector's checkpoint
    * @returns undefined if `signal` was aborted while waiting
    */
   static async open(
     database: Database,
     identity: ProjectorIdentity,
     signal: AbortSignal,
-    onStandby: () => void,
-    { partOffsets, openExtraConnection, onMigration }: SessionOptions = {},
+    onStandby: (checkpoint: StoredCheckpoint | undefined) => void,
+    { partOffsets, openExtraConnection, onMigration, source }: SessionOptions = {},
   ): Promise<ProjectionSession | undefined> {
     try {
       while (!(await tryLock(database, identity))) {
-        onStandby();
+        onStandby(await readCheckpoint(database, identity.group));
         await sleep(STANDBY_POLL_MS, signal);
         if (signal.aborted) {
           await database.close();
@@ -131,6 +136,7 @@ export class ProjectionSession {
       await onMigration?.before();
       await migrate(database);
       await onMigration?.after();
+      if (source) await adoptRows(database, identity, source);
       const claim = await database.transaction((t) => claimCheckpoint(t, identity));
       const crossTransfers = await loadCrossTransfers(database);
       const caches = { ledgers: await loadLedgers(database), accounts: new AccountCache(), crossTransfers };

@@ -51,7 +51,7 @@ function pathOf(log: SegmentedLog, nth: number): string {
 }
 
 describe('the scrub', () => {
-  test('reads all segments at rest, one step a tick, and finds nothing in a log that is whole', async () => {
+  test('reads all segments, one step a tick, and finds nothing in a log that is whole', async () => {
     const { log, files, scrub, found, failed } = await prepare();
     const read = new Set<string>();
     let reads = 0;
@@ -64,7 +64,7 @@ describe('the scrub', () => {
     expect(reads).toBeLessThanOrEqual(2);
     await pass(scrub);
     const all = log.segmentViews().map(({ path }) => path);
-    expect([...read]).toEqual(all.slice(0, -1));
+    expect([...read]).toEqual(all);
     expect({ found, failed }).toEqual({ found: [], failed: [] });
     // The next pass begins much later.
     const { steps } = scrub;
@@ -96,6 +96,36 @@ describe('the scrub', () => {
       await log.close();
     },
   );
+
+  test('finds a bit that flips in the open segment within an hour of ticks and one pass', async () => {
+    const { log, files, scrub, found } = await prepare();
+    await pass(scrub);
+    const { steps } = scrub;
+    const file = pathOf(log, log.segmentViews().length - 1);
+    files.inode(file).rot(800, 4);
+    await tick(scrub, 7_200 + steps);
+    expect(found).toMatchObject([{ file }]);
+    await log.close();
+  });
+
+  test('does not take entries that are still being written for damage', async () => {
+    const files = new FaultyFiles();
+    const log = await openLog(files, { cacheBytes: 0 });
+    const scrub = log.scrub(
+      () => false,
+      (error) => expect(error).toBeUndefined(),
+    );
+    for (const batch of new BatchChain().many(60, { payload: Buffer.alloc(200, 3) })) {
+      log.append(batch);
+      const synced = log.sync();
+      if (log.lastIndex > 1) await tick(scrub);
+      await synced;
+    }
+    expect(scrub.steps).toBeGreaterThan(0);
+    expect(log.damage.count).toBe(0);
+    scrub.stop();
+    await log.close();
+  });
 
   test('a sector that cannot be read is damage; another fault of the disk is said, and the rest is read', async () => {
     const { log, files, scrub, found, failed } = await prepare();

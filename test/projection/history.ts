@@ -21,6 +21,8 @@ export class History implements ProjectionSource {
   pollTimeoutMs = 50;
   private hash = NO_HASH;
   private time = START;
+  /** Number of restores, each of which begins a term. */
+  private restores = 0;
   private readonly waiting = new Set<() => void>();
 
   constructor(readonly group = 0) {}
@@ -38,7 +40,7 @@ export class History implements ProjectionSource {
       {
         kind,
         index,
-        term: 1 + Math.floor(index / 10),
+        term: 1 + this.restores + Math.floor(index / 10),
         baseOffset,
         count,
         time: this.time,
@@ -52,6 +54,13 @@ export class History implements ProjectionSource {
     this.hash = Buffer.from(header.hash);
     this.batches.push({ batch, outcomes: applyTo(this.state, batch) });
     this.commit(index);
+  }
+
+  /** Appends the entry with which a restore begins a new cluster, later than the last entry of `old`. */
+  appendRestore(old: History): void {
+    this.time = Math.max(this.time, old.time);
+    this.restores += 1;
+    this.append(BatchKind.Configuration, [Buffer.from('{"voters":["restored"]}')]);
   }
 
   appendRows(rows: Buffer): void {

@@ -1,4 +1,5 @@
 import { type Database } from '../../src/projection/database';
+import { appliedVersion } from '../../src/projection/schema/migrate';
 import { BOOTSTRAP_SQL, schemaSteps } from '../../src/projection/schema/schema';
 import { KINDS, makeWarmTestDatabase, type TestDatabase } from './databases';
 import { expectRowsToEqualState } from './expected-rows';
@@ -101,8 +102,7 @@ describe.each(KINDS)('a database of an earlier schema (%s)', (kind) => {
       history.grow(10);
       await catchUp(history);
       expect(await withDatabase((database) => expectRowsToEqualState(database, history))).toBe(history.lastIndex);
-      const steps = await withDatabase((database) => database.query('SELECT max(version) AS n FROM ledger.migrations'));
-      expect(Number(steps.rows[0]?.['n'])).toBe(schemaSteps('LOGGED').length);
+      expect(await withDatabase((database) => appliedVersion(database, 'ledger'))).toBe(schemaSteps('LOGGED').length);
     },
     MINUTES,
   );

@@ -3,6 +3,7 @@
  * projection is recent enough.
  */
 import { type HistoryResultOf, type AsOf, type HistoryQuery } from '../../ledger/history';
+import { type ProjectorIdentity } from '../checkpoint';
 import { type ProjectionStatus, STANDING_BY } from '../source';
 import { queryBalance } from './balance-query';
 import { readProjectedPosition } from './query-range';
@@ -47,7 +48,7 @@ export class HistoryService {
   /** @param monotonic a monotonic clock, in milliseconds */
   constructor(
     private readonly database: HistoryDatabase,
-    private readonly group: number,
+    private readonly owner: Pick<ProjectorIdentity, 'clusterId' | 'group'>,
     private readonly monotonic: () => number,
   ) {}
 
@@ -89,7 +90,8 @@ export class HistoryService {
   }
 
   private queryResult(query: HistoryQuery, isLate: () => boolean): Promise<HistoryResultOf<HistoryQuery> | undefined> {
-    const { database, group } = this;
+    const { database } = this;
+    const { group } = this.owner;
     return query.kind === 'balance'
       ? queryBalance(database, group, query.account, query.at)
       : queryTransfers(database, group, query, isLate);
@@ -114,7 +116,7 @@ export class HistoryService {
   /** Reads the checkpoint from the database, since another node may be the one that writes the projection. */
   private async readCheckpoint(): Promise<void> {
     try {
-      const reached = await readProjectedPosition(this.database, this.group);
+      const reached = await readProjectedPosition(this.database, this.owner.group, this.owner.clusterId);
       if (reached) this.projected = reached;
     } catch (error) {
       // A missing schema is treated like a lagging projection: keep waiting.

@@ -6,13 +6,18 @@ import { timestampSql, offsetAt, offsetBefore } from './sql-fragments';
 
 export const CHECKPOINT_QUERY: HistoryStatement = {
   name: 'history reached',
-  sql: `SELECT raft_index::text, log_offset::text FROM ledger.checkpoint WHERE partition = $1::text::integer`,
+  sql: `SELECT cluster_id, raft_index::text, log_offset::text FROM ledger.checkpoint WHERE partition = $1::text::integer`,
 };
 
-/** Returns the checkpoint, or undefined if nothing has been projected for this partition yet. */
-export async function readProjectedPosition(database: HistoryDatabase, group: number): Promise<AsOf | undefined> {
+/** Returns the checkpoint, or undefined if this cluster has not projected anything for this partition yet. */
+export async function readProjectedPosition(
+  database: HistoryDatabase,
+  group: number,
+  clusterId: string,
+): Promise<AsOf | undefined> {
   const [row] = await database.rows(CHECKPOINT_QUERY, [String(group)]);
-  return row && { index: parseSafeInteger(row['raft_index']), offset: parseSafeInteger(row['log_offset']) };
+  if (row?.['cluster_id'] !== clusterId) return undefined;
+  return { index: parseSafeInteger(row['raft_index']), offset: parseSafeInteger(row['log_offset']) };
 }
 
 const START = timestampSql('$2');

@@ -1,32 +1,48 @@
-import { type Database, FULL_SCAN_TIMEOUT_MS, type Transaction } from '../database';
+import { type Database, FULL_SCAN_TIMEOUT_MS, type Queries, type Transaction } from '../database';
 import { BOOTSTRAP_SQL, schemaSteps } from './schema';
 
 /** Serializes transactions that change tables or views. The projector lock is not enough, since it is per group. */
 export const SCHEMA_LOCK = `SELECT pg_advisory_xact_lock(hashtextextended('ledger-node schema', 0))`;
 
 /**
- * Migrates the schema to the current version. The migrations and their entries in `ledger.migrations` are committed in
- * one transaction. The caller must hold the projector lock.
+ * The last migration that a program must know to use the schema. A program refuses a schema whose `ledger.migrations`
+ * goes beyond what it knows. Later migrations only add things that older programs can ignore, and are recorded in
+ * `ledger.compatible_migrations`, so that an upgrade can be rolled back. Raise this only in a release whose predecessor
+ * already has the migration.
+ */
+export const REQUIRED_SCHEMA_VERSION = 11;
+
+const COMPATIBLE_MIGRATIONS_SQL = `CREATE TABLE IF NOT EXISTS ledger.compatible_migrations (LIKE ledger.migrations INCLUDING ALL)`;
+
+/**
+ * Migrates the schema to the current version. The migrations and the records of them are committed in one
+ * transaction. The caller must hold the projector lock.
  * @throws Error if the schema is newer than this program, or belongs to another application
  */
-export async function migrate(database: Database): Promise<void> {
+export async function migrate(
+  database: Database,
+  steps: ReturnType<typeof schemaSteps> = schemaSteps(database.persistence),
+): Promise<void> {
   await database.transaction(async (transaction) => {
     await transaction.query(SCHEMA_LOCK);
     await assertOwnSchema(transaction);
     await transaction.script(BOOTSTRAP_SQL);
-    const steps = schemaSteps(database.persistence);
-    const appliedCount = await countAppliedSteps(transaction);
+    const requiredCount = await lastVersionIn(transaction, 'ledger.migrations');
+    const appliedCount = await appliedVersion(transaction, 'ledger');
     if (appliedCount === 0) await assertSupportedEncoding(transaction);
-    if (appliedCount > steps.length) {
+    if (requiredCount > steps.length) {
       throw new Error(
-        `The schema "ledger" of the database is at version ${appliedCount}, this program knows ${steps.length}: ` +
+        `The schema "ledger" of the database is at version ${requiredCount}, this program knows ${steps.length}: ` +
           'a newer version of the program has migrated it. Upgrade this node, or give it another database.',
       );
     }
     for (const [i, step] of steps.entries()) {
       if (i < appliedCount) continue;
       await transaction.script(step.sql, FULL_SCAN_TIMEOUT_MS);
-      await transaction.query('INSERT INTO ledger.migrations (version, name) VALUES ($1::text::integer, $2)', [
+      const isCompatible = i >= REQUIRED_SCHEMA_VERSION;
+      if (isCompatible) await transaction.script(COMPATIBLE_MIGRATIONS_SQL);
+      const table = isCompatible ? 'ledger.compatible_migrations' : 'ledger.migrations';
+      await transaction.query(`INSERT INTO ${table} (version, name) VALUES ($1::text::integer, $2)`, [
         String(i + 1),
         step.name,
       ]);
@@ -34,8 +50,16 @@ export async function migrate(database: Database): Promise<void> {
   });
 }
 
-async function countAppliedSteps(transaction: Transaction): Promise<number> {
-  const { rows } = await transaction.query('SELECT coalesce(max(version), 0)::text AS version FROM ledger.migrations');
+/** Returns the number of the last migration that was applied to a schema, or 0 if there is none. */
+export async function appliedVersion(queries: Queries, schema: string): Promise<number> {
+  const required = await lastVersionIn(queries, `${schema}.migrations`);
+  return Math.max(required, await lastVersionIn(queries, `${schema}.compatible_migrations`));
+}
+
+async function lastVersionIn(queries: Queries, table: string): Promise<number> {
+  const [found] = (await queries.query(`SELECT to_regclass('${table}')::text AS name`)).rows;
+  if (!found?.['name']) return 0;
+  const { rows } = await queries.query(`SELECT coalesce(max(version), 0)::text AS version FROM ${table}`);
   return Number(rows[0]?.['version']);
 }
 

@@ -4,7 +4,7 @@
  * functions over all partitions, under the same names as for a single-partition ledger.
  */
 import { type Database, type Transaction } from '../database';
-import { SCHEMA_LOCK } from './migrate';
+import { appliedVersion, SCHEMA_LOCK } from './migrate';
 import { SCHEMA_VERSION } from './schema';
 
 /** Size of the handle range of each partition. The views add a multiple of it to make handles globally unique. */
@@ -46,8 +46,8 @@ export async function createUnionViews(database: Database, partitions: number): 
   await database.transaction(async (transaction) => {
     await transaction.query(SCHEMA_LOCK);
     const all = Array.from({ length: partitions }, (_, partition) => schemaOf(partition, partitions));
-    for (const schema of all) if ((await versionOf(transaction, schema)) !== SCHEMA_VERSION) return;
-    const unionVersion = await versionOf(transaction, 'ledger');
+    for (const schema of all) if ((await appliedVersion(transaction, schema)) < SCHEMA_VERSION) return;
+    const unionVersion = await unionVersionOf(transaction);
     if (unionVersion !== undefined && unionVersion >= SCHEMA_VERSION) return;
     if (unionVersion === undefined) await assertSchemaIsEmpty(transaction);
     else await dropUnion(transaction);
@@ -77,7 +77,7 @@ export async function createUnionViews(database: Database, partitions: number): 
 export async function dropOutdatedUnionViews(database: Database): Promise<void> {
   await database.transaction(async (transaction) => {
     await transaction.query(SCHEMA_LOCK);
-    const unionVersion = await versionOf(transaction, 'ledger');
+    const unionVersion = await unionVersionOf(transaction);
     if (unionVersion !== undefined && unionVersion < SCHEMA_VERSION) await dropUnion(transaction);
   });
 }
@@ -96,19 +96,11 @@ function versionComment(version: number): string {
   return `All partitions of the ledger, version ${version}`;
 }
 
-/** Returns a schema's version, or undefined if the schema does not exist or was not created by this program. */
-async function versionOf(transaction: Transaction, schema: string): Promise<number | undefined> {
-  if (schema === 'ledger') {
-    const { rows } = await transaction.query(
-      `SELECT obj_description(to_regnamespace('ledger'), 'pg_namespace') AS mark`,
-    );
-    const version = Number(/^All partitions of the ledger, version (\d+)$/.exec(rows[0]?.['mark'] ?? '')?.[1]);
-    return Number.isInteger(version) ? version : undefined;
-  }
-  const migrationsTable = await transaction.query(`SELECT to_regclass('${schema}.migrations')::text AS there`);
-  if (migrationsTable.rows[0]?.['there'] === null) return undefined;
-  const { rows } = await transaction.query(`SELECT max(version)::text AS version FROM ${schema}.migrations`);
-  return Number(rows[0]?.['version']);
+/** Returns the version of the views, or undefined if the schema does not exist or was not created by this program. */
+async function unionVersionOf(transaction: Transaction): Promise<number | undefined> {
+  const { rows } = await transaction.query(`SELECT obj_description(to_regnamespace('ledger'), 'pg_namespace') AS mark`);
+  const version = Number(/^All partitions of the ledger, version (\d+)$/.exec(rows[0]?.['mark'] ?? '')?.[1]);
+  return Number.isInteger(version) ? version : undefined;
 }
 
 async function assertSchemaIsEmpty(transaction: Transaction): Promise<void> {

@@ -10,7 +10,7 @@ import { EmbeddedHistory } from '../../../src/projection/history/embedded-histor
 import { ServerHistory } from '../../../src/projection/history/server-history';
 import { type AccountView } from '../../../src/ledger/reader';
 import { KINDS, makeTestDatabase, type TestDatabase } from '../databases';
-import { RunningProjector } from '../running-projector';
+import { CLUSTER, RunningProjector } from '../running-projector';
 import { DatedHistory } from './dated-history';
 import { inOrder, type SlowEntry, SlowPast } from './slow-history';
 import { testSeed } from '../../support/test-seed';
@@ -68,7 +68,7 @@ describe.each(KINDS)(`the past in %s (${REPEAT})`, (kind) => {
       return own;
     };
     projector = new RunningProjector({ ...place, open: opened }, history);
-    desk = new HistoryService(database, 0, () => performance.now());
+    desk = new HistoryService(database, { clusterId: CLUSTER, group: 0 }, () => performance.now());
     close = () => database.close();
     await projector.reaches(history.lastIndex);
   }, MINUTES);

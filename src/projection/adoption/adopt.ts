@@ -1,0 +1,92 @@
+/**
+ * A restored or recovered cluster has a new id, but its log begins with that of the old cluster. It adopts the old
+ * cluster's rows if they are provably made from that shared log, and takes back those that the log does not have.
+ */
+import { BatchKind, type BatchHeader } from '../../log/batch';
+import { type ProjectorIdentity, readCheckpoint, type StoredCheckpoint } from '../checkpoint';
+import { type Database, type Queries } from '../database';
+import { type ProjectionSource } from '../source';
+import { LogSearch } from './log-search';
+import { rewind } from './rewind';
+
+/**
+ * Does nothing if the database is empty or already belongs to this cluster. The caller must hold the projector lock.
+ * @throws Error if the rows belong to another cluster and cannot be adopted
+ */
+export async function adoptRows(
+  database: Database,
+  { clusterId, group }: ProjectorIdentity,
+  source: ProjectionSource,
+): Promise<void> {
+  const stored = await readCheckpoint(database, group);
+  if (!stored || stored.clusterId === clusterId) return;
+  const log = new LogSearch(source);
+  const commitIndex = await log.commitIndex();
+  const lastShared = await findLastSharedEntry(database, log, stored, commitIndex).catch((cause: unknown) => {
+    const reason = cause instanceof Error ? cause.message : String(cause);
+    throw new Error(
+      `The database holds the rows of cluster ${stored.clusterId}, this node is of cluster ${clusterId}. ${reason} ` +
+        'The rows are left as they are. If they do not belong to this ledger, give the node another database.',
+      { cause },
+    );
+  });
+  await database.transaction(async (transaction) => {
+    // Raising the epoch fences off a projector of the old cluster.
+    const { affected } = await transaction.query(
+      `UPDATE ledger.checkpoint SET cluster_id = $1, epoch = epoch + 1
+        WHERE partition = $2::text::integer AND cluster_id = $3 AND raft_index = $4::text::bigint`,
+      [clusterId, String(group), stored.clusterId, String(stored.index)],
+    );
+    if (affected !== 1) throw new Error(`Cluster ${stored.clusterId} is still writing to this database.`);
+    if (lastShared) await rewind(transaction, log, lastShared, stored.clusterId);
+  });
+}
+
+/** @returns the entry to which the rows must be rewound, or undefined if the log has everything that they reflect */
+async function findLastSharedEntry(
+  database: Queries,
+  log: LogSearch,
+  stored: StoredCheckpoint,
+  commitIndex: number,
+): Promise<BatchHeader | undefined> {
+  // The hash chain proves that the two logs are equal up to the checkpoint.
+  if (stored.index < commitIndex && (await log.header(stored.index + 1)).previousHash.equals(stored.hash)) {
+    return undefined;
+  }
+  const restoredAt = await log.first(commitIndex, ({ time }) => time > stored.batchTime);
+  // Rows that are newer than the restore belong to a cluster that has outlived it, and must not be taken from it.
+  if (restoredAt === 1 || restoredAt > commitIndex || !(await isRestoreEntry(log, restoredAt))) {
+    throw new Error('This cluster was not restored from that one after the last of these rows was written.');
+  }
+  const firstUnshared = await log.first(restoredAt - 1, async (header) => {
+    const next = await nextWithRecords(log, header, restoredAt);
+    return next === undefined || !(await isProjected(database, next));
+  });
+  const lastShared = firstUnshared > 1 ? await log.header(firstUnshared - 1) : undefined;
+  if (lastShared && (await isProjected(database, lastShared))) return lastShared;
+  throw new Error('None of the rows was made from the log of this cluster.');
+}
+
+/** A leader begins its term with an empty entry. Only a restore begins one with a configuration. */
+async function isRestoreEntry(log: LogSearch, index: number): Promise<boolean> {
+  const { kind, term } = await log.header(index);
+  return kind === BatchKind.Configuration && (await log.header(index - 1)).term < term;
+}
+
+/** Returns the first entry from `from` on and before `end` that has records. */
+async function nextWithRecords(log: LogSearch, from: BatchHeader, end: number): Promise<BatchHeader | undefined> {
+  let header = from;
+  while (header.count === 0 && header.index + 1 < end) header = await log.header(header.index + 1);
+  return header.count > 0 ? header : undefined;
+}
+
+/** Whether the database has a batch with the same offsets and, to the microsecond, the same time. */
+async function isProjected(database: Queries, { group, baseOffset, count, time }: BatchHeader): Promise<boolean> {
+  const { rows } = await database.query(
+    `SELECT 1 AS found FROM ledger.batches
+      WHERE partition = $1::text::integer AND first_offset = $2::text::bigint AND last_offset = $3::text::bigint
+        AND time = timestamptz 'epoch' + $4::text::bigint * interval '1 microsecond'`,
+    [group, baseOffset, baseOffset + count - 1, time].map(String),
+  );
+  return count > 0 && rows.length === 1;
+}

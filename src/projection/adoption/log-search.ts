@@ -1,0 +1,39 @@
+import { type BatchHeader, readHeader } from '../../log/batch';
+import { type ProjectionSource } from '../source';
+
+/** Random access to the committed entries of a log, of which the oldest may have been dropped. */
+export class LogSearch {
+  constructor(private readonly source: ProjectionSource) {}
+
+  /** Rejects if the entry is not committed, or cannot be read. */
+  async batch(index: number): Promise<Buffer> {
+    const [first] = (await this.source.fetch(index, 1)).batches;
+    if (!first) throw new Error(`Entry ${index} of this node's log is not committed yet.`);
+    return first.batch;
+  }
+
+  async header(index: number): Promise<BatchHeader> {
+    return readHeader(await this.batch(index));
+  }
+
+  /** The index of the last committed entry. It takes as long as the source's long poll. */
+  async commitIndex(): Promise<number> {
+    return (await this.source.fetch(Number.MAX_SAFE_INTEGER, 1)).commitIndex;
+  }
+
+  /**
+   * Binary search for the first entry up to `last` that satisfies a monotonic condition. An entry that cannot be read is
+   * taken to be dropped, and thus to precede the result. The caller must therefore read the entry before the result.
+   * @returns `last + 1` if there is no such entry
+   */
+  async first(last: number, satisfies: (header: BatchHeader) => boolean | Promise<boolean>): Promise<number> {
+    let [low, high] = [1, last + 1];
+    while (low < high) {
+      const middle = Math.floor((low + high) / 2);
+      const [read] = await Promise.allSettled([this.header(middle)]);
+      if (read.status === 'fulfilled' && (await satisfies(read.value))) high = middle;
+      else low = middle + 1;
+    }
+    return low;
+  }
+}

@@ -1,0 +1,178 @@
+/** Takes back everything that the projection has written after a log entry. It undoes rows/write-change-set.ts. */
+import { type BatchHeader, payloadOf, readHeader } from '../../log/batch';
+import { iterateChunks, RecordType } from '../../log/chunk';
+import { decodeCommand, encodeTransfer } from '../../ledger/commands/command-codec';
+import { ResultCode, resultName } from '../../ledger/commands/result-codes';
+import { FULL_SCAN_TIMEOUT_MS, type Transaction } from '../database';
+import { type LogSearch } from './log-search';
+
+/**
+ * @param to the last entry that the rows keep; it must have records
+ * @param oldClusterId names the table that keeps a copy of the transfers that are taken back
+ */
+export async function rewind(
+  transaction: Transaction,
+  log: LogSearch,
+  to: BatchHeader,
+  oldClusterId: string,
+): Promise<void> {
+  const offset = to.baseOffset + to.count - 1;
+  const time = `(timestamptz 'epoch' + ${to.time} * interval '1 microsecond')`;
+  const run = (sql: string): Promise<void> => transaction.script(sql, FULL_SCAN_TIMEOUT_MS);
+  await run(keepTransfersSql(offset, oldClusterId));
+  // These three read the rows that are deleted afterwards.
+  await run(balancesSql(offset));
+  await run(datedTotalsSql(offset));
+  await run(accountSettingsSql(offset));
+  await run(deleteSql(offset, time));
+  await reopenCrossTransfers(transaction, log, to);
+  await run(`
+    UPDATE ledger.holds SET status = 'pending', ended_offset = NULL WHERE ended_offset > ${offset};
+    UPDATE ledger.checkpoint
+       SET raft_index = ${to.index}, log_offset = ${offset}, batch_hash = decode('${to.hash.toString('hex')}', 'hex'),
+           batch_time = ${time}
+     WHERE partition = ${to.group}`);
+}
+
+/** After a recovery, these rows may be the only record of transfers that were acknowledged and then lost. */
+function keepTransfersSql(offset: number, oldClusterId: string): string {
+  if (!/^[0-9a-f]{32}$/.test(oldClusterId)) throw new Error(`The checkpoint has "${oldClusterId}" as its cluster id.`);
+  return `
+    DO $keep$ BEGIN
+      IF EXISTS (SELECT FROM ledger.transfers WHERE log_offset > ${offset}) THEN
+        CREATE TABLE ledger.taken_back_${oldClusterId} AS SELECT * FROM ledger.transfer_history WHERE log_offset > ${offset};
+      END IF;
+    END $keep$`;
+}
+
+/**
+ * Whether the row `t` changed the balances of its accounts. Between partitions, an accepted pending transfer leaves on
+ * hold what an earlier step put there, and a refused one releases it.
+ */
+const CHANGES_BALANCES = `(CASE
+  WHEN t.result = 'ok'
+    THEN NOT (t.kind IN ('pending', 'arrival_pending') AND coalesce(t.unknown_debit, t.unknown_credit) IS NOT NULL)
+  WHEN t.kind = 'crossing' THEN coalesce(t.amount_held, t.amount_released, t.amount_moved) > 0
+  ELSE EXISTS (SELECT FROM ledger.crossings c
+                 JOIN ledger.transfers s ON s.partition = c.partition AND s.log_offset = c.start_offset
+                WHERE c.id = t.id AND c.side = 'payer' AND c.ended_offset = t.log_offset AND s.amount_held > 0) END)`;
+
+function balancesSql(offset: number): string {
+  const lastChange = (side: string): string =>
+    `(SELECT t.log_offset FROM ledger.transfers t
+       WHERE t.${side}_account = u.account AND t.log_offset <= ${offset} AND ${CHANGES_BALANCES}
+       ORDER BY t.log_offset DESC LIMIT 1)`;
+  return `
+    UPDATE ledger.balances b
+       SET debits_posted = round(e.debits_posted, l.scale), credits_posted = round(e.credits_posted, l.scale),
+           debits_pending = round(e.debits_pending, l.scale), credits_pending = round(e.credits_pending, l.scale),
+           version = b.version - u.changes, as_of_offset = greatest(${lastChange('debit')}, ${lastChange('credit')}, -1)
+      FROM (SELECT s.account, count(*) AS changes
+              FROM ledger.transfers t CROSS JOIN LATERAL (VALUES (t.debit_account), (t.credit_account)) s (account)
+             WHERE t.log_offset > ${offset} AND ${CHANGES_BALANCES} GROUP BY s.account) u
+      JOIN ledger.accounts a ON a.handle = u.account
+      JOIN ledger.ledgers l ON l.code = a.ledger
+     CROSS JOIN LATERAL ledger.balance_at_offset(u.account, ${offset}) e
+     WHERE b.account = u.account`;
+}
+
+function datedTotalsSql(offset: number): string {
+  return `
+    UPDATE ledger.dated_totals d SET debits = d.debits - u.debits, credits = d.credits - u.credits
+      FROM (SELECT s.account, b.by_effective, level,
+                   CASE level WHEN 0 THEN b.moment WHEN 1 THEN date_trunc('hour', b.moment, 'UTC')
+                              ELSE date_trunc('day', b.moment, 'UTC') END AS at,
+                   sum(s.debit) AS debits, sum(s.credit) AS credits
+              FROM ledger.transfers t
+             CROSS JOIN LATERAL (VALUES (t.debit_account, t.amount_moved, 0), (t.credit_account, 0, t.amount_moved))
+                   s (account, debit, credit)
+             CROSS JOIN LATERAL (VALUES (true, t.effective_time), (false, t.time)) b (by_effective, moment)
+             CROSS JOIN generate_series(0, 2) level
+             WHERE t.log_offset > ${offset} AND t.effective_time IS NOT NULL AND t.amount_moved > 0
+             GROUP BY 1, 2, 3, 4) u
+     WHERE d.account = u.account AND d.by_effective = u.by_effective AND d.level = u.level AND d.at = u.at;
+    DELETE FROM ledger.dated_totals WHERE debits = 0 AND credits = 0`;
+}
+
+function accountSettingsSql(offset: number): string {
+  return `
+    UPDATE ledger.accounts a
+       SET min_balance = c.min_balance_before, max_balance = c.max_balance_before, closed = c.closed_before
+      FROM (SELECT DISTINCT ON (account) * FROM ledger.account_changes
+             WHERE log_offset > ${offset} AND account IS NOT NULL ORDER BY account, log_offset) c
+     WHERE a.handle = c.account`;
+}
+
+/** Table parts that begin after the offset are dropped, because the next rows may fall into a gap before them. */
+function deleteSql(offset: number, time: string): string {
+  return `
+    DO $parts$ DECLARE part regclass; BEGIN
+      FOR part IN SELECT c.oid FROM pg_inherits i JOIN pg_class c ON c.oid = i.inhrelid
+                   WHERE i.inhparent = 'ledger.transfers'::regclass AND substring(c.relname FROM '[0-9]+$')::bigint > ${offset} LOOP
+        EXECUTE format('DROP TABLE %s', part);
+      END LOOP;
+    END $parts$;
+    DELETE FROM ledger.transfers WHERE log_offset > ${offset};
+    DELETE FROM ledger.holds WHERE log_offset > ${offset};
+    DELETE FROM ledger.account_changes WHERE log_offset > ${offset};
+    DELETE FROM ledger.malformed_records WHERE log_offset > ${offset};
+    DELETE FROM ledger.batches WHERE last_offset > ${offset};
+    DELETE FROM ledger.callers WHERE last_offset > ${offset};
+    DELETE FROM ledger.crossings WHERE began_at > ${time};
+    DELETE FROM ledger.balances b USING ledger.accounts a WHERE a.handle = b.account AND a.opened_offset > ${offset};
+    DELETE FROM ledger.accounts WHERE opened_offset > ${offset};
+    DELETE FROM ledger.ledgers WHERE created_at > ${time}`;
+}
+
+/** A cross-partition transfer loses its command when it ends, so the command is read from the log again. */
+async function reopenCrossTransfers(transaction: Transaction, log: LogSearch, to: BatchHeader): Promise<void> {
+  const offset = String(to.baseOffset + to.count - 1);
+  const { rows } = await transaction.query(
+    `SELECT DISTINCT round(extract(epoch FROM began_at) * 1000000)::bigint::text AS began
+       FROM ledger.crossings WHERE ended_offset > $1::text::bigint`,
+    [offset],
+  );
+  for (const { began } of rows) {
+    const batch = await log.batch(await log.first(to.index, ({ time }) => time >= Number(began)));
+    for (const { side, from, start, status, result, command } of sidesBegunIn(batch)) {
+      await transaction.query(
+        `UPDATE ledger.crossings
+            SET status = $4, result = $5, command = decode($6::text, 'hex'), ended_at = NULL, ended_offset = NULL
+          WHERE side = $1 AND payer_partition = $2::text::integer AND start_offset = $3::text::bigint
+            AND ended_offset > $7::text::bigint`,
+        [side, String(from), String(start), status, resultName(result), command.toString('hex'), offset],
+      );
+    }
+  }
+  const left = await transaction.query('SELECT id FROM ledger.crossings WHERE ended_offset > $1::text::bigint', [
+    offset,
+  ]);
+  if (left.rows[0]) {
+    throw new Error(`The rows cannot be taken back, because the log no longer has transfer ${left.rows[0]['id']}.`);
+  }
+}
+
+/** One side of a cross-partition transfer, as it is while in flight. */
+interface OpenSide {
+  readonly side: 'payer' | 'payee';
+  readonly from: number;
+  readonly start: number;
+  readonly status: 'trying' | 'held';
+  readonly result: ResultCode;
+  readonly command: Buffer;
+}
+
+function* sidesBegunIn(batch: Buffer): Generator<OpenSide, void, undefined> {
+  let offset = readHeader(batch).baseOffset;
+  for (const chunk of iterateChunks(payloadOf(batch))) {
+    for (let i = 0; i < chunk.count && chunk.type === RecordType.Ledger && chunk.width === 0; i++) {
+      const step = decodeCommand(chunk.record(i));
+      if (step?.kind !== 'start_crossing' && step?.kind !== 'reserve_crossing') continue;
+      const [from, command] = [step.from, encodeTransfer(step.transfer)];
+      yield step.kind === 'start_crossing'
+        ? { side: 'payer', from, start: offset + i, status: 'trying', result: ResultCode.TRANSFER_UNDER_WAY, command }
+        : { side: 'payee', from, start: step.start, status: 'held', result: ResultCode.OK, command };
+    }
+    offset += chunk.count;
+  }
+}
