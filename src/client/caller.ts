@@ -1,4 +1,7 @@
 /** Makes unary calls: chooses a server and retries until the call times out. */
+import { type MethodDefinition } from '@grpc/grpc-js';
+import { CallBatcher } from './batching/call-batcher';
+import { CallWindow } from './batching/call-window';
 import { type Directory } from './directory';
 import { sleep, type ServerConnection, type Timers, unlessAborted } from './environment';
 import {
@@ -27,6 +30,14 @@ const SERVER_SPECIFIC_REASONS: ReadonlySet<string> = new Set([
 ]);
 /** The error of a server that is still catching up and will soon be able to answer. */
 const CATCHING_UP_REASON = 'PROJECTION_BEHIND';
+
+/**
+ * Maximum number of batched reads in flight, and of batched writes. They are limited separately, so that writes that
+ * wait for a leader do not hold up reads.
+ */
+const MAX_BATCHED_IN_FLIGHT = 2048;
+/** Maximum number of calls that may wait for capacity. A program that exceeds it is probably not awaiting its calls. */
+export const MAX_WAITING = 1_000_000;
 
 export type Target = 'leader' | 'follower';
 
@@ -60,24 +71,74 @@ const MIN_ATTEMPT_MS = 2;
 
 export class Caller {
   private closed = false;
+  private readonly batchers = new WeakMap<ServerConnection, CallBatcher>();
+  private readonly reads: CallWindow;
+  private readonly writes: CallWindow;
 
-  constructor(private readonly options: CallerOptions) {}
+  constructor(private readonly options: CallerOptions) {
+    const { now, timers } = options;
+    const limits = { maxInFlight: MAX_BATCHED_IN_FLIGHT, maxWaiting: MAX_WAITING, now, timers };
+    this.reads = new CallWindow(limits);
+    this.writes = new CallWindow(limits);
+  }
 
   /** Resolves to the first successful response, or rejects with a LedgerError. */
-  async call<T>(plan: CallPlan, attempt: Attempt<T>): Promise<T> {
+  call<T>(plan: CallPlan, attempt: Attempt<T>): Promise<T> {
+    return this.callUntil(this.options.now() + plan.timeoutMs, plan, attempt);
+  }
+
+  /** Like `call`, but each attempt is sent together with the concurrent ones for the same server. */
+  async batched<Request, Response>(
+    plan: CallPlan,
+    method: MethodDefinition<Request, Response>,
+    request: Request,
+  ): Promise<Response> {
+    const deadline = this.options.now() + plan.timeoutMs;
+    const window = plan.kind === 'read' ? this.reads : this.writes;
+    if (!window.tryEnter()) {
+      this.throwIfEnded(plan);
+      await window.enter(deadline, plan);
+    }
+    try {
+      return await this.callUntil(deadline, plan, (server, time) => this.batcherOf(server).call(method, request, time));
+    } finally {
+      window.leave();
+    }
+  }
+
+  private batcherOf(server: ServerConnection): CallBatcher {
+    let batcher = this.batchers.get(server);
+    if (!batcher) {
+      const { directory, now, timers } = this.options;
+      batcher = new CallBatcher(server, { now, timers, onLeaderNamed: (name) => directory.handleLeaderHint(name) });
+      this.batchers.set(server, batcher);
+    }
+    return batcher;
+  }
+
+  private throwIfEnded({ signal }: CallLimits): void {
+    if (this.closed) throw closedError();
+    if (signal?.aborted) throw abortedError(signal);
+  }
+
+  private async callUntil<T>(deadline: number, plan: CallPlan, attempt: Attempt<T>): Promise<T> {
     // If any attempt at a write may have succeeded, the outcome is unknown, whatever error a later attempt gets.
     const outcome = { isUnknown: false };
     try {
-      return await this.retryLoop(plan, attempt, outcome);
+      return await this.retryLoop(deadline, plan, attempt, outcome);
     } catch (error) {
       throw outcome.isUnknown && error instanceof LedgerError ? unknownOutcome(error) : error;
     }
   }
 
-  private async retryLoop<T>(plan: CallPlan, attempt: Attempt<T>, outcome: { isUnknown: boolean }): Promise<T> {
+  private async retryLoop<T>(
+    deadline: number,
+    plan: CallPlan,
+    attempt: Attempt<T>,
+    outcome: { isUnknown: boolean },
+  ): Promise<T> {
     const { directory, now } = this.options;
     const { signal, timeoutMs } = plan;
-    const deadline = now() + timeoutMs;
     // The error to report if the call times out.
     let errorToReport: LedgerError | undefined;
     // Addresses of the servers that cannot answer this call, and whether any server is catching up and soon can.
@@ -85,8 +146,7 @@ export class Caller {
     let isCatchingUp = false;
     for (let tries = 0; ; tries++) {
       const remainingMs = deadline - now();
-      if (this.closed) throw closedError();
-      if (signal?.aborted) throw abortedError(signal);
+      this.throwIfEnded(plan);
       // An attempt that cannot complete in time would only make the outcome unknown. Timers may also fire slightly
       // early.
       if (remainingMs < MIN_ATTEMPT_MS) throw timeoutError(timeoutMs, outcome.isUnknown, errorToReport);
@@ -120,21 +180,21 @@ export class Caller {
 
   close(): void {
     this.closed = true;
+    this.reads.close();
+    this.writes.close();
+    for (const server of this.options.directory.connections()) this.batchers.get(server)?.finish();
   }
 
-  private async tryOnce<T>(
-    plan: CallPlan,
-    server: ServerConnection,
-    remainingMs: number,
-    attempt: Attempt<T>,
-  ): Promise<T> {
+  private tryOnce<T>(plan: CallPlan, server: ServerConnection, remainingMs: number, attempt: Attempt<T>): Promise<T> {
     const { now, attemptTimeoutMs } = this.options;
     // A call that can be retried gets a short timeout per attempt, so that it can move on to another server.
     if (plan.kind !== 'once') return attempt(server, Math.min(remainingMs, attemptTimeoutMs));
     // A call that cannot be retried gets all the remaining time, and is sent only once the server is connected.
+    if (server.isReady) return attempt(server, remainingMs);
     const startedAt = now();
-    await server.untilReady(Math.min(remainingMs, CONNECT_TIMEOUT_MS));
-    return attempt(server, Math.max(1, remainingMs - (now() - startedAt)));
+    return server
+      .untilReady(Math.min(remainingMs, CONNECT_TIMEOUT_MS))
+      .then(() => attempt(server, Math.max(1, remainingMs - (now() - startedAt))));
   }
 
   /** Chooses a server for a read, preferring followers and avoiding the servers in `excluded`. */

@@ -233,7 +233,8 @@ export class Directory {
     return soonestAvailable.connection;
   }
 
-  private handleLeaderHint(name: string): void {
+  /** Called when a response names the leader. */
+  handleLeaderHint(name: string): void {
     const known = this.servers().find((server) => server.isLeader)?.id;
     if (known === name || known === encodeURIComponent(name) || this.closed) return;
     if (this.options.environment.now() - this.refreshedAt < LEADER_HINT_INTERVAL_MS) return;

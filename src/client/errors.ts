@@ -1,6 +1,6 @@
 /** The client's errors, and the rules that decide whether a retry can help. */
 import { status, type ServiceError } from '@grpc/grpc-js';
-import { statusOf } from '../proto/rpc-status';
+import { type ErrorInfo, type RpcStatus, statusOf } from '../proto/rpc-status';
 import { type TransferOutcome } from './types';
 
 /** Names of the canonical gRPC codes. */
@@ -103,13 +103,20 @@ const TRANSPORT_CODES = new Set<number>([
 export function fromServiceError(error: ServiceError, address: string): LedgerError {
   const details = statusOf(error);
   const code = (status[error.code] ?? 'UNKNOWN') as ErrorCode;
-  if (details?.errorInfo) {
-    const { reason, metadata } = details.errorInfo;
-    const { retryAfterMs, message } = details;
-    return new LedgerError(code, reason, message, { retryAfterMs, details: metadata, address, cause: error });
-  }
+  if (details?.errorInfo) return fromRpcStatus(details, details.errorInfo, address, error);
   const reason = transportReason(error) ?? code;
   return new LedgerError(code, reason, `${address}: ${transportMessage(error.details)}`, { address, cause: error });
+}
+
+/** Converts an error that the server reported to a LedgerError. */
+export function fromRpcStatus(
+  { code, message, retryAfterMs }: RpcStatus,
+  { reason, metadata }: ErrorInfo,
+  address: string,
+  cause?: ServiceError,
+): LedgerError {
+  const name = (status[code] ?? 'UNKNOWN') as ErrorCode;
+  return new LedgerError(name, reason, message, { retryAfterMs, details: metadata, address, cause });
 }
 
 /**

@@ -1,4 +1,5 @@
 /** The unary calls of ledger.v1.Ledger. LedgerClient validates the arguments before calling these methods. */
+import { type MethodDefinition } from '@grpc/grpc-js';
 import { type Continuation } from '../proof/consistency-proof';
 import { type SignedHead } from '../proof/signed-head';
 import { type TransferProof } from '../proof/transfer-proof';
@@ -93,7 +94,7 @@ export class LedgerCalls {
     options: Timed<CallOptions>,
   ): Promise<TransactionOutcome> {
     const request = { transfers: transfers.map((transfer, i) => transferOut(ids[i]!, transfer, id)) };
-    const response = await this.write(options, (server, time) => server.unary(LEDGER.CreateTransfers, request, time));
+    const response = await this.batchedWrite(options, LEDGER.CreateTransfers, request);
     this.recordPosition(response.position);
     return transactionOutcome(response, id, ids);
   }
@@ -111,7 +112,7 @@ export class LedgerCalls {
     options: Timed<ReadOptions>,
   ): Promise<{ readonly account: AccountView; readonly balance: BalanceView; readonly position: ReadPosition }> {
     const request = { name, consistency: this.consistency(options) };
-    const response = await this.read(options, (server, time) => server.unary(LEDGER.GetAccount, request, time));
+    const response = await this.batchedRead(options, LEDGER.GetAccount, request);
     const { account, balance, position } = response;
     return { account: accountView(account), balance: balanceView(balance), position: this.recordPosition(position) };
   }
@@ -122,7 +123,7 @@ export class LedgerCalls {
   ): Promise<BalanceView & { readonly position: ReadPosition }> {
     const at = options.at && { at: pointOut(options.at) };
     const request = { account: name, consistency: this.consistency(options), ...at };
-    const response = await this.read(options, (server, time) => server.unary(LEDGER.GetBalance, request, time));
+    const response = await this.batchedRead(options, LEDGER.GetBalance, request);
     return { ...balanceView(response.balance), position: this.recordPosition(response.position) };
   }
 
@@ -131,13 +132,13 @@ export class LedgerCalls {
     options: Timed<ReadOptions>,
   ): Promise<{ readonly balances: readonly BalanceView[]; readonly position: ReadPosition }> {
     const request = { accounts: [...names], consistency: this.consistency(options) };
-    const response = await this.read(options, (server, time) => server.unary(LEDGER.GetBalances, request, time));
+    const response = await this.batchedRead(options, LEDGER.GetBalances, request);
     return { balances: response.balances.map(balanceView), position: this.recordPosition(response.position) };
   }
 
   async accountHandles(names: readonly string[], options: Timed<ReadOptions>): Promise<AccountHandle[]> {
     const request = { accounts: [...names], consistency: this.consistency(options) };
-    const response = await this.read(options, (server, time) => server.unary(LEDGER.GetBalances, request, time));
+    const response = await this.batchedRead(options, LEDGER.GetBalances, request);
     this.recordPosition(response.position);
     return response.balances.flatMap((balance, i) => accountHandle(balance, names[i] ?? ''));
   }
@@ -147,7 +148,7 @@ export class LedgerCalls {
     options: Timed<ReadOptions>,
   ): Promise<TransferView & { readonly position: ReadPosition }> {
     const request = { id, consistency: this.consistency(options) };
-    const response = await this.read(options, (server, time) => server.unary(LEDGER.GetTransfer, request, time));
+    const response = await this.batchedRead(options, LEDGER.GetTransfer, request);
     return { ...transferView(response.transfer), position: this.recordPosition(response.position) };
   }
 
@@ -226,6 +227,22 @@ export class LedgerCalls {
   private write<T>(options: Timed<CallOptions>, attempt: Attempt<T>): Promise<T> {
     const { signal, timeoutMs } = options;
     return this.caller.call({ target: 'leader', kind: 'idempotent', timeoutMs, signal }, attempt);
+  }
+
+  private batchedRead<Request, Response>(
+    { signal, timeoutMs }: Timed<CallOptions>,
+    method: MethodDefinition<Request, Response>,
+    request: Request,
+  ): Promise<Response> {
+    return this.caller.batched({ target: 'follower', kind: 'read', timeoutMs, signal }, method, request);
+  }
+
+  private batchedWrite<Request, Response>(
+    { signal, timeoutMs }: Timed<CallOptions>,
+    method: MethodDefinition<Request, Response>,
+    request: Request,
+  ): Promise<Response> {
+    return this.caller.batched({ target: 'leader', kind: 'idempotent', timeoutMs, signal }, method, request);
   }
 
   private consistency(options: ReadOptions): ConsistencyOut {

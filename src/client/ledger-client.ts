@@ -4,7 +4,7 @@ import { type TransferProof } from '../proof/transfer-proof';
 import * as args from './arguments';
 import { balanceStream } from './streams/balance-stream';
 import { BatchPipe } from './batching/batch-pipe';
-import { type Attempt, Caller, type CallLimits } from './caller';
+import { type Attempt, Caller, type CallLimits, MAX_WAITING } from './caller';
 import {
   accessPolicy,
   type AccessKeyView,
@@ -112,14 +112,12 @@ import {
   type WatchOptions,
 } from './types';
 
-/** Maximum number of calls that may wait for capacity. A program that exceeds it is probably not awaiting its calls. */
-const MAX_WAITING = 1_000_000;
 const MAX_ADDRESSES = 64;
 /** Delay between attempts to reach a server while connecting. */
 const CONNECT_RETRY_DELAY_MS = 50;
 
 /**
- * A client for one cluster. It finds the leader, spreads reads over the followers, batches concurrent transfers, and
+ * A client for one cluster. It finds the leader, spreads reads over the followers, batches concurrent calls, and
  * retries idempotent writes until they get a response or time out.
  *
  * Failed calls reject with a `LedgerError`. A transfer that the ledger refuses is an outcome, not an error. Close the

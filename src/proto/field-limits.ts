@@ -28,6 +28,8 @@ const LIMIT_OVERRIDES: Readonly<Record<string, number>> = {
   'Record.value': Infinity,
   'Record.key': Infinity,
   'SubmitBatchRequest.rows': Infinity,
+  // The request is checked against the limits of its own method.
+  'BatchedCall.request': Infinity,
   'SqlRequest.statement': 1024 * 1024,
   'SqlValue.text': 1024 * 1024,
   'SetPolicyRequest.policy': 256 * 1024,

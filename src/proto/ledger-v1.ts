@@ -208,6 +208,26 @@ export interface BalanceOut {
   handle?: Int64;
 }
 
+export interface BatchCallsRequest {
+  calls: BatchedCall[];
+}
+
+export interface BatchCallsRequestOut {
+  calls?: BatchedCallOut[];
+}
+
+export interface BatchCallsResponse {
+  results: BatchedResult[];
+  leader: string;
+  closing_status: Buffer;
+}
+
+export interface BatchCallsResponseOut {
+  results?: BatchedResultOut[];
+  leader?: string;
+  closing_status?: Buffer;
+}
+
 export interface BatchError {
   code: number;
   reason: string;
@@ -220,6 +240,34 @@ export interface BatchErrorOut {
   reason?: string;
   message?: string;
   retry_after_ms?: number;
+}
+
+export interface BatchedCall {
+  id: number;
+  method: string;
+  request: Buffer;
+  timeout_ms: number;
+  traceparent: string;
+}
+
+export interface BatchedCallOut {
+  id?: number;
+  method?: string;
+  request?: Buffer;
+  timeout_ms?: number;
+  traceparent?: string;
+}
+
+export interface BatchedResult {
+  id: number;
+  response: Buffer;
+  status: Buffer;
+}
+
+export interface BatchedResultOut {
+  id?: number;
+  response?: Buffer;
+  status?: Buffer;
 }
 
 export interface CommitPositions<N = string> {
@@ -1649,6 +1697,7 @@ export interface WatchBalancesResponseOut {
 }
 
 export interface LedgerDefinition extends ServiceDefinition {
+  BatchCalls: MethodDefinition<BatchCallsRequestOut, BatchCallsResponse>;
   CreateLedgers: MethodDefinition<CreateLedgersRequestOut, CreateLedgersResponse>;
   CreateTransfers: MethodDefinition<CreateTransfersRequestOut, CreateTransfersResponse>;
   DryRun: MethodDefinition<DryRunRequestOut, DryRunResponse>;
@@ -1675,7 +1724,11 @@ export interface Messages {
   'ledger.v1.AccountSpec': MessageTypeDefinition<AccountSpecOut, AccountSpec>;
   'ledger.v1.AccountUpdate': MessageTypeDefinition<AccountUpdateOut, AccountUpdate>;
   'ledger.v1.Balance': MessageTypeDefinition<BalanceOut, Balance>;
+  'ledger.v1.BatchCallsRequest': MessageTypeDefinition<BatchCallsRequestOut, BatchCallsRequest>;
+  'ledger.v1.BatchCallsResponse': MessageTypeDefinition<BatchCallsResponseOut, BatchCallsResponse>;
   'ledger.v1.BatchError': MessageTypeDefinition<BatchErrorOut, BatchError>;
+  'ledger.v1.BatchedCall': MessageTypeDefinition<BatchedCallOut, BatchedCall>;
+  'ledger.v1.BatchedResult': MessageTypeDefinition<BatchedResultOut, BatchedResult>;
   'ledger.v1.CommitPositions': MessageTypeDefinition<CommitPositionsOut, CommitPositions>;
   'ledger.v1.Conditions': MessageTypeDefinition<ConditionsOut, Conditions>;
   'ledger.v1.Consistency': MessageTypeDefinition<ConsistencyOut, Consistency>;

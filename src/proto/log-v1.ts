@@ -14,6 +14,7 @@ export interface ConsumeRequest<N = string> {
   filter: RecordFilter<N> | null;
   stream: string;
   partition: number;
+  max_records: number;
 }
 
 export interface ConsumeRequestOut {
@@ -21,16 +22,19 @@ export interface ConsumeRequestOut {
   filter?: RecordFilterOut | null;
   stream?: string;
   partition?: number;
+  max_records?: number;
 }
 
 export interface ConsumeResponse<N = string> {
   record: Record<N> | null;
   next_offset: N;
+  records: Record<N>[];
 }
 
 export interface ConsumeResponseOut {
   record?: RecordOut | null;
   next_offset?: Int64;
+  records?: RecordOut[];
 }
 
 export interface ConsumerPosition<N = string> {

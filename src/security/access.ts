@@ -34,6 +34,8 @@ export interface AccessOptions {
   readonly isRead: boolean;
   /** Called for every refusal. */
   readonly onRefused: (refusal: RefusedError) => void;
+  /** See Access.forCall. */
+  readonly forCall: (call: string) => Access;
 }
 
 export class Access {
@@ -48,6 +50,15 @@ export class Access {
     readonly caller: Caller,
     private readonly options: AccessOptions,
   ) {}
+
+  /**
+   * Returns the caller's permissions for a call that arrived on this stream. Throws a RefusedError if the caller may
+   * not make such a call at all.
+   * @param call the call's key in CALL_PERMISSIONS
+   */
+  forCall(call: string): Access {
+    return this.options.forCall(call);
+  }
 
   /** Must be awaited before a response is sent. Rejects with a RefusedError. */
   async checkBeforeResponse(): Promise<void> {
@@ -172,5 +183,6 @@ export function fullAccess(caller: Caller = ANONYMOUS): Access {
     confirm: () => undefined,
     revalidate: () => undefined,
     onRefused: () => undefined,
+    forCall: () => fullAccess(caller),
   });
 }

@@ -84,9 +84,7 @@ export class Admission {
    * @returns the caller's permissions. Throws or rejects with a RefusedError.
    */
   admit(call: string, credentials: Credentials, permission = permissionOfMethod(call)): Access | Promise<Access> {
-    if (!permission) {
-      throw new RefusedError('NOT_PERMITTED', `Nobody is permitted to call ${call}: no permission is defined for it.`);
-    }
+    if (!permission) throw noPermissionDefined(call);
     const refuse = (error: unknown): never => {
       if (error instanceof RefusedError) this.recordRefusal(call, credentials.connection, error);
       throw error;
@@ -122,7 +120,8 @@ export class Admission {
     return settled ? settled.then(authenticate) : authenticate();
   }
 
-  private createAccess(call: string, permission: CallPermission, { caller, revalidate: renew }: Authenticated): Access {
+  private createAccess(call: string, permission: CallPermission, authenticated: Authenticated): Access {
+    const { caller, revalidate: renew } = authenticated;
     const { policy } = this.options;
     // The rescue key works even while the policy is unusable.
     const isRescue = caller === RESCUE_CALLER;
@@ -146,13 +145,29 @@ export class Admission {
         }
       },
       onRefused: (refusal) => this.recordRefusal(call, caller, refusal),
+      forCall: (other) => this.createAccessOnStream(other, authenticated),
     });
+  }
+
+  private createAccessOnStream(call: string, authenticated: Authenticated): Access {
+    const permission = permissionOfMethod(call);
+    try {
+      if (!permission) throw noPermissionDefined(call);
+      return this.createAccess(call, permission, authenticated);
+    } catch (error) {
+      if (error instanceof RefusedError) this.recordRefusal(call, authenticated.caller, error);
+      throw error;
+    }
   }
 
   private recordRefusal(call: string, { subject, by }: Caller, { reason, message }: RefusedError): void {
     this.refusals.set(reason, (this.refusals.get(reason) ?? 0) + 1);
     this.warnings.warn({ call, subject, by, reason }, `a call was refused: ${message}`);
   }
+}
+
+function noPermissionDefined(call: string): RefusedError {
+  return new RefusedError('NOT_PERMITTED', `Nobody is permitted to call ${call}: no permission is defined for it.`);
 }
 
 /** Whether the call is read-only. */

@@ -61,8 +61,8 @@ export class InMemoryServer {
   }
 
   /** Shuts the server down gracefully. */
-  async stop(): Promise<void> {
-    await this.grpc?.close(1_000);
+  async stop(graceMs = 1_000): Promise<void> {
+    await this.grpc?.close(graceMs);
     await this.die();
   }
 

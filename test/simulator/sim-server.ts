@@ -153,7 +153,10 @@ class VirtualTimeServer extends GrpcApi {
   }
 
   override budget(call: object): Budget {
-    const { timeoutMs } = call as { readonly timeoutMs: number };
+    return this.budgetFor((call as { readonly timeoutMs: number }).timeoutMs);
+  }
+
+  override budgetFor(timeoutMs: number): Budget {
     return { ...budgetOf(timeoutMs, this.limits.deadlineMs), timeoutMs: Infinity };
   }
 

@@ -1,11 +1,15 @@
 /** `log.v1.Log.ConsumeStream`: an endless stream of records from a given offset, optionally filtered. */
+import { type LogRecordView } from '../../group/node-port';
 import { type ConsumeRequest, type ConsumeResponseOut } from '../../proto/log-v1';
 import { streamObject } from '../../security/permissions/objects';
-import { type FeedItem, recordFeed } from '../../service/follow/record-feed';
+import { type FeedPage, recordPages } from '../../service/follow/record-feed';
 import { RecordFilter } from '../../service/follow/record-filter';
 import { type GrpcApi } from './grpc-api';
 import { type SubscriptionCall, subscriptionStream, writeTo } from './calls/subscription-stream';
 import { offsetOf, recordOut } from './record-codec';
+
+/** A response is closed once its values and keys have this size, because a reader buffers several responses. */
+const RESPONSE_BYTES = 128 * 1024;
 
 export function consumeStream(api: GrpcApi): (call: SubscriptionCall<ConsumeRequest, ConsumeResponseOut>) => void {
   return subscriptionStream(api, 'ConsumeStream', async (request, call, signal) => {
@@ -17,15 +21,42 @@ export function consumeStream(api: GrpcApi): (call: SubscriptionCall<ConsumeRequ
     const port = await api.partitions.find(stream, partition, budget());
     call.sendMetadata(api.leaderMetadata());
     const options = { port, filter, budget, signal, time: api.time, lease: api.leaseOf(call) };
-    for await (const item of recordFeed(offsetOf(request.offset), options)) {
-      access.revalidate();
-      access.authorize('consume', streamObject(stream));
-      // Without a filter, the records themselves show the progress. Older clients don't expect messages without a record.
-      if (filter || item.record) await writeTo(call, toResponse(item, filter !== undefined), signal);
+    for await (const page of recordPages(offsetOf(request.offset), options)) {
+      for (const response of responsesOf(page, request.max_records, filter !== undefined)) {
+        access.revalidate();
+        access.authorize('consume', streamObject(stream));
+        await writeTo(call, response, signal);
+      }
     }
   });
 }
 
-function toResponse({ record, nextOffset }: FeedItem, filtered: boolean): ConsumeResponseOut {
-  return { ...(record && { record: recordOut(record) }), ...(filtered && { next_offset: nextOffset }) };
+/** @param maxRecords 0 if the caller expects one record per response, in the field `record` */
+function* responsesOf(
+  { records, nextOffset }: FeedPage,
+  maxRecords: number,
+  isFiltered: boolean,
+): Generator<ConsumeResponseOut> {
+  // Without a filter, the records themselves show the progress. Older clients don't expect messages without a record.
+  if (records.length === 0 && isFiltered) yield { next_offset: nextOffset };
+  for (let start = 0; start < records.length;) {
+    const end = endOfResponse(records, start, Math.max(1, maxRecords));
+    const last = records[end - 1]!;
+    const next = isFiltered ? last.offset + 1 : 0;
+    yield maxRecords === 0
+      ? { record: recordOut(last), next_offset: next }
+      : { records: records.slice(start, end).map(recordOut), next_offset: next };
+    start = end;
+  }
+}
+
+/** Returns the index after the last record of the response that begins at `start`. */
+function endOfResponse(records: readonly LogRecordView[], start: number, maxRecords: number): number {
+  const limit = Math.min(records.length, start + maxRecords);
+  let end = start;
+  for (let bytes = 0; end < limit && bytes < RESPONSE_BYTES; end++) {
+    const { value, key } = records[end]!;
+    bytes += value.length + (key?.length ?? 0);
+  }
+  return end;
 }

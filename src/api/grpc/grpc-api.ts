@@ -54,6 +54,8 @@ export class GrpcApi {
    * and the handler have that object.
    */
   readonly admitted = new WeakMap<Metadata, { readonly access: Access; readonly lease: Lease }>();
+  /** The handlers of the unary methods, by name, for calls that arrive through BatchCalls. */
+  private readonly handlers = new Map<string, UnaryHandler<never, unknown>>();
 
   constructor(
     readonly node: Backend,
@@ -73,6 +75,7 @@ export class GrpcApi {
    * or its error as a status.
    */
   unary<Request, Response>(name: string, handler: UnaryHandler<Request, Response>): handleUnaryCall<Request, Response> {
+    this.handlers.set(name, handler);
     return (call, callback) => {
       const leave = this.calls.enter();
       (this.tracer ? this.runHandlerTraced(this.tracer, call, handler) : this.runHandler(call, handler))
@@ -85,6 +88,13 @@ export class GrpcApi {
         .catch((error: unknown) => this.onUnexpectedError(error, name))
         .finally(leave);
     };
+  }
+
+  /** Returns the handler that was passed to `unary`. It must be given a request of its own method. */
+  handlerOf(name: string): UnaryHandler<unknown, unknown> {
+    const handler = this.handlers.get(name);
+    if (!handler) throw new Error(`The unary method ${name} has no handler.`);
+    return handler as UnaryHandler<unknown, unknown>;
   }
 
   private runHandlerTraced<Request, Response>(
@@ -109,7 +119,12 @@ export class GrpcApi {
   }
 
   budget(call: AnyCall): Budget {
-    return budgetOf(remainingMs(call), this.limits.deadlineMs);
+    return this.budgetFor(remainingMs(call));
+  }
+
+  /** @param timeoutMs time left until the caller's deadline; Infinity if it set none */
+  budgetFor(timeoutMs: number): Budget {
+    return budgetOf(timeoutMs, this.limits.deadlineMs);
   }
 
   contextOf(
@@ -147,26 +162,34 @@ export class GrpcApi {
   failure(error: unknown, where: string): CallFailure {
     const apiError = this.apiError(error, where);
     const metadata = this.leaderMetadata();
-    const errorInfo = { reason: apiError.reason, domain: ERROR_DOMAIN, metadata: apiError.details };
-    metadata.set(
-      STATUS_DETAILS_KEY,
-      encodeRpcStatus({
-        code: apiError.grpcStatus,
-        message: apiError.message,
-        errorInfo,
-        fieldViolations: apiError.fieldViolations,
-        ...(apiError.retryAfterMs === undefined ? {} : { retryAfterMs: apiError.retryAfterMs }),
-      }),
-    );
+    metadata.set(STATUS_DETAILS_KEY, encodeFailure(apiError));
     return { code: apiError.grpcStatus, details: apiError.message, metadata };
+  }
+
+  /** Returns an empty string if no leader is known. */
+  leaderName(): string {
+    return this.node.cluster.leaderName() ?? '';
   }
 
   leaderMetadata(): Metadata {
     const metadata = new Metadata();
-    const leader = this.node.cluster.leaderName();
-    if (leader !== undefined) metadata.set(LEADER_KEY, printable(leader));
+    const leader = this.leaderName();
+    if (leader !== '') metadata.set(LEADER_KEY, printable(leader));
     return metadata;
   }
+}
+
+/** Encodes the error as a google.rpc.Status. */
+export function encodeFailure(error: ApiError): Buffer {
+  const { grpcStatus: code, message, reason, details, fieldViolations, retryAfterMs } = error;
+  const errorInfo = { reason, domain: ERROR_DOMAIN, metadata: details };
+  return encodeRpcStatus({
+    code,
+    message,
+    errorInfo,
+    fieldViolations,
+    ...(retryAfterMs !== undefined && { retryAfterMs }),
+  });
 }
 
 /** Returns the request, or throws if it could not be decoded. */

@@ -41,6 +41,7 @@ import { portOfAccount, readAt } from '../../service/ledger/reads';
 import { sagasOf } from '../../service/ledger/sagas';
 import { checkCount, submitItems } from '../../service/ledger/submit-items';
 import { transferBatch } from '../../service/ledger/transfer-batch';
+import { batchCalls } from './batch-calls';
 import { type GrpcApi } from './grpc-api';
 import { dryRunOut } from './dry-run-codec';
 import { dryRunStream } from './dry-run-stream';
@@ -85,6 +86,7 @@ export function ledgerService(api: GrpcApi): UntypedServiceImplementation {
     ListSagas: api.unary('ListSagas', (r: ListSagasRequest, { budget }) => listSagas(api, r, budget)),
     WatchBalances: watchBalancesStream(api),
     SubmitBatches: submitBatches(api),
+    BatchCalls: batchCalls(api),
   };
 }
 

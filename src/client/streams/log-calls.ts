@@ -31,10 +31,7 @@ export async function produce(
   { atLeastOnce = false, idempotencyKey, producer, signal, timeoutMs }: Timed<ProduceOptions>,
 ): Promise<RecordPlace> {
   const kind = atLeastOnce || idempotencyKey !== undefined || producer !== undefined ? 'idempotent' : 'once';
-  const response = await caller.call({ target: 'leader', kind, timeoutMs, signal }, (server, time) =>
-    server.unary(LOG.Produce, request, time),
-  );
-  return toRecordPlace(response);
+  return toRecordPlace(await caller.batched({ target: 'leader', kind, timeoutMs, signal }, LOG.Produce, request));
 }
 
 /**
@@ -108,9 +105,7 @@ function withAcknowledgedCount(error: LedgerError, window: Window): LedgerError 
 
 /** Rejects with OUT_OF_RANGE if there is no record at the offset. */
 export async function consume(caller: Caller, offset: number, limits: CallLimits): Promise<RecordView> {
-  const { record } = await caller.call({ ...limits, target: 'follower', kind: 'read' }, (server, time) =>
-    server.unary(LOG.Consume, { offset }, time),
-  );
+  const { record } = await caller.batched({ ...limits, target: 'follower', kind: 'read' }, LOG.Consume, { offset });
   return recordView(record);
 }
 

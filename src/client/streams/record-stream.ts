@@ -6,41 +6,42 @@ import { resumableStream, type ResumeOptions } from './resumable-stream';
 import { type ConsumeOptions, type RecordFilter, type RecordView } from '../types';
 
 const LOG = clientDefinition('log.v1.Log');
+const RECORDS_PER_RESPONSE = 1000;
 
 /** The request fields that identify a log. If they are omitted, the default stream is used. */
 export type PartitionName = Pick<ConsumeRequestOut, 'stream' | 'partition'>;
 
 /** Yields records without gaps or duplicates. If the connection is lost, resumes on another server. */
-export function recordStream(
+export async function* recordStream(
   from: number,
   follow: ResumeOptions,
   { filter, until = Infinity, onProgress }: Pick<ConsumeOptions, 'filter' | 'until' | 'onProgress'>,
   log: PartitionName = {},
 ): AsyncGenerator<RecordView, void, undefined> {
   let next = from;
-  const advanceTo = (offset: number): void => {
-    next = offset;
-    onProgress?.(next);
-  };
-  return resumableStream(follow, async function* (open) {
-    if (next >= until) return;
-    for await (const response of open(LOG.ConsumeStream, {
-      ...log,
-      offset: next,
-      ...(filter && { filter: filterOut(filter) }),
-    })) {
-      const view = response.record === null ? undefined : recordView(response.record);
-      if (view && (view.offset < next || (!filter && view.offset !== next)))
-        throw unexpectedOffsetError(view.offset, next);
-      if (view && view.offset >= until) return;
-      const reached = filter ? Number(response.next_offset) : next + 1;
+  if (next >= until) return;
+  const request = { ...log, max_records: RECORDS_PER_RESPONSE, ...(filter && { filter: filterOut(filter) }) };
+  for await (const response of resumableStream(follow, (open) =>
+    open(LOG.ConsumeStream, { ...request, offset: next }),
+  )) {
+    const records = response.record === null ? response.records : [response.record];
+    const reported = Number(response.next_offset);
+    for (const record of records) {
+      const view = recordView(record);
+      if (view.offset < next || (!filter && view.offset !== next)) throw unexpectedOffsetError(view.offset, next);
+      if (view.offset >= until || follow.signal.aborted) return;
       // A server that is too old to support filters sends every record and does not report its progress.
-      if (reached < next || (view && reached <= view.offset)) throw filterUnsupportedError();
-      if (view) yield view;
-      advanceTo(reached);
-      if (next >= until) return;
+      if (filter && reported <= view.offset) throw filterUnsupportedError();
+      yield view;
+      next = view.offset + 1;
+      onProgress?.(next);
     }
-  });
+    if (filter && reported > next) {
+      next = reported;
+      onProgress?.(next);
+    }
+    if (next >= until) return;
+  }
 }
 
 export function filterOut(filter: RecordFilter): NonNullable<ConsumeRequestOut['filter']> {

@@ -11,6 +11,7 @@ export const REQUESTS = {
     'A batch must contain either packed rows or messages, not both.',
     CORRECT_REQUEST,
   ],
+  METHOD_NOT_BATCHED: ['UNIMPLEMENTED', 'BatchCalls does not support this method.', 'Call the method directly.'],
   ACCOUNTS_REQUIRED: ['INVALID_ARGUMENT', 'The call needs at least one account name.', CORRECT_REQUEST],
   ACCOUNT_NOT_FOUND: [
     'NOT_FOUND',

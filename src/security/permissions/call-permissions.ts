@@ -64,6 +64,13 @@ export const CALL_PERMISSIONS: Readonly<Record<string, CallPermission>> = {
   'ledger.v1.Ledger/UpdateAccounts': ACCOUNTS_TO_OPEN,
   'ledger.v1.Ledger/CreateTransfers': BOTH_ACCOUNTS,
   'ledger.v1.Ledger/SubmitBatches': BOTH_ACCOUNTS,
+  'ledger.v1.Ledger/BatchCalls': on(
+    'each call needs the permissions of its method',
+    'transfer',
+    'read',
+    'produce',
+    'consume',
+  ),
   'ledger.v1.Ledger/DryRun': DRY_RUN,
   // These requests are decoded on another thread, which cannot check permissions per account.
   'ledger.v1.Ledger/DryRunStream': everything('transfer', 'open', 'read'),

@@ -21,6 +21,12 @@ export interface FeedItem {
   readonly nextOffset: number;
 }
 
+/** Records that follow each other, or a progress message if there are none. */
+export interface FeedPage {
+  readonly records: readonly LogRecordView[];
+  readonly nextOffset: number;
+}
+
 export interface FeedOptions {
   readonly port: GroupPort;
   readonly filter: RecordFilter | undefined;
@@ -37,7 +43,18 @@ export interface FeedOptions {
  * Yields records indefinitely. It ends by throwing OUT_OF_RANGE if the offset is no longer retained, or any error of
  * the node.
  */
-export async function* recordFeed(from: number, options: FeedOptions): AsyncGenerator<FeedItem, never, undefined> {
+export async function* recordFeed(from: number, options: FeedOptions): AsyncGenerator<FeedItem, void, undefined> {
+  for await (const { records, nextOffset } of recordPages(from, options)) {
+    if (records.length === 0) yield { record: undefined, nextOffset };
+    for (const record of records) {
+      options.signal.throwIfAborted();
+      yield { record, nextOffset: record.offset + 1 };
+    }
+  }
+}
+
+/** Like `recordFeed`, but yields the records of each page together. */
+export async function* recordPages(from: number, options: FeedOptions): AsyncGenerator<FeedPage, never, undefined> {
   const { port, filter, signal, time = systemFeedClock } = options;
   const progress = new Progress(from, time);
   const buffer = options.lease && new PageBuffer(options.lease, signal);
@@ -54,12 +71,11 @@ export async function* recordFeed(from: number, options: FeedOptions): AsyncGene
       continue;
     }
     if (filter) await waitUntilApplied(port, page.records, signal);
-    for (const record of page.records) {
-      signal.throwIfAborted();
-      next = record.offset + 1;
-      if (filter && !filter.matches(record, port.reader)) continue;
-      yield { record, nextOffset: progress.report(next).nextOffset };
-    }
+    signal.throwIfAborted();
+    const records = filter ? page.records.filter((record) => filter.matches(record, port.reader)) : page.records;
+    const last = records.at(-1);
+    if (last) yield progress.report(last.offset + 1, records);
+    next = page.records.at(-1)!.offset + 1;
     if (progress.isDue(next)) yield progress.report(next);
   }
 }
@@ -86,10 +102,10 @@ class Progress {
     return next > this.reportedOffset ? Math.max(1, this.reportedAt + PROGRESS_MS - this.time.now()) : undefined;
   }
 
-  report(next: number): FeedItem {
+  report(next: number, records: readonly LogRecordView[] = []): FeedPage {
     this.reportedOffset = next;
     this.reportedAt = this.time.now();
-    return { record: undefined, nextOffset: next };
+    return { records, nextOffset: next };
   }
 }
 

@@ -101,6 +101,25 @@ export class Lease {
     this.kind = 'streams';
   }
 
+  /**
+   * Admits a call that arrived in a message of this stream. Throws RESOURCE_EXHAUSTED if a quota is used up.
+   * @param isCounted whether the call has been counted against the request rate already
+   */
+  openCall(isCounted: boolean): Lease {
+    const { host, holder, owner, usages } = this;
+    for (const usage of usages) if (!usage.isBelow('calls', holder)) throw host.refuse(usage.refusal('calls'), owner);
+    this.requireSpace();
+    if (!isCounted) {
+      const now = host.now();
+      for (const usage of usages) {
+        const delay = usage.rateDelayMs(now, holder);
+        if (delay > 0) throw host.refuse(usage.refusal('requestRate', delay), owner);
+      }
+      for (const usage of usages) usage.countRequest();
+    }
+    return new Lease(host, owner, usages, holder, 'calls');
+  }
+
   /** Counts another message of a stream and returns 0, or returns the milliseconds until the rate limit allows it. */
   takeRequest(): number {
     const now = this.host.now();

@@ -245,7 +245,7 @@ describe('ConsumeStream with a filter', () => {
 
   test('says how far it is where nothing fits, so that its reader need not begin again', async () => {
     const stream = filtered({ accounts: ['not here'] });
-    expect(await stream.first(1)).toEqual([{ record: null, next_offset: '9' }]);
+    expect(await stream.first(1)).toEqual([{ record: null, records: [], next_offset: '9' }]);
     await produce('more');
     await eventually('word of it', () => stream.received.at(-1)?.next_offset === '10');
     stream.call.cancel();

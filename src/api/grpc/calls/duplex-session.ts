@@ -1,5 +1,5 @@
 /**
- * A bidirectional stream that answers requests in order. It ends when the caller has half-closed and everything is answered, at
+ * A bidirectional stream that answers its requests. It ends when the caller has half-closed and everything is answered, at
  * the first error, or when the server closes.
  */
 import { type ServerDuplexStream } from '@grpc/grpc-js';
@@ -43,6 +43,13 @@ export abstract class DuplexSession<Request, Response> {
   protected enqueueOversized(request: Oversized): void {
     throw undecodedRequestError(request);
   }
+  /**
+   * Called after the last response, with the error that stopped the stream from accepting requests. By default it
+   * throws the error, which becomes the status of the stream.
+   */
+  protected reportEnd(error: Error): void {
+    throw error;
+  }
   /** Returns the error to send to the caller when the stream fails. */
   protected failure(error: unknown): Error {
     return this.api.apiError(error, this.name);
@@ -59,10 +66,13 @@ export abstract class DuplexSession<Request, Response> {
       });
   }
 
-  /** @returns a promise to await before the next write if there is backpressure, otherwise undefined */
-  protected write(response: Response): Promise<void> | undefined {
+  /**
+   * @param onSent called when the response has left this process
+   * @returns a promise to await before the next write if there is backpressure, otherwise undefined
+   */
+  protected write(response: Response, onSent?: () => void): Promise<void> | undefined {
     this.throwIfDisconnected();
-    return this.call.write(response) ? undefined : drained(this.call, this.lifetime.signal);
+    return this.call.write(response, onSent) ? undefined : drained(this.call, this.lifetime.signal);
   }
 
   /** Subclasses call this after removing requests from their queue. */
@@ -80,8 +90,8 @@ export abstract class DuplexSession<Request, Response> {
     if (stop.aborted) onStop();
     try {
       await this.answerAll();
-      if (this.ending?.error === undefined) this.call.end(this.api.leaderMetadata());
-      else throw this.ending.error;
+      if (this.ending?.error !== undefined) this.reportEnd(this.ending.error);
+      this.call.end(this.api.leaderMetadata());
     } catch (error) {
       if (!(error instanceof StreamEnded)) failStream(this.call, this.api.failure(this.failure(error), this.name));
     } finally {

@@ -254,7 +254,7 @@ export class RequestReader {
  * Estimates the heap size of a decoded request from the lengths of its lists. List items contain no long lists
  * themselves.
  */
-function heapBytesOf(request: unknown): number {
+export function heapBytesOf(request: unknown): number {
   if (typeof request !== 'object' || request === null || Buffer.isBuffer(request)) return 0;
   let bytes = REQUEST_BYTES;
   for (const name in request) {

@@ -1,0 +1,286 @@
+/**
+ * Sends the unary calls that are made to one server in one event loop iteration as one message of a BatchCalls stream.
+ * Each call has its own request, timeout and result, so the caller's retry rules apply as they do to a unary call. The
+ * batcher itself resends a call only if the server has certainly not started it.
+ */
+import { type MethodDefinition, type ServiceError } from '@grpc/grpc-js';
+import { messageOf } from '../../platform/error-text';
+import { type BatchCallsResponse, type BatchedCall, type BatchedResult } from '../../proto/ledger-v1';
+import { clientDefinition } from '../../proto/load';
+import { decodeRpcStatus, statusOf } from '../../proto/rpc-status';
+import { type CallSpan, inSpan, startSpan } from '../call-spans';
+import { type BytesDuplex, type ServerConnection, type Timers } from '../environment';
+import { ClientReason, fromRpcStatus, fromServiceError, LedgerError, mayHaveBeenApplied } from '../errors';
+
+const BATCH_CALLS = clientDefinition('ledger.v1.Ledger').BatchCalls;
+
+/** A batch is small, so that the server can work on one while the client prepares or evaluates the next. */
+const MAX_BATCH_CALLS = 128;
+const MAX_BATCH_BYTES = 256 * 1024;
+/** A larger request is sent as a unary call, because it would hold up the calls behind it and gain little. */
+const MAX_REQUEST_BYTES = 64 * 1024;
+/** Interval between checks for calls that have timed out. */
+const SWEEP_INTERVAL_MS = 25;
+/** An unused stream is closed after this time, because it counts against a quota and keeps the process alive. */
+const IDLE_MS = 250;
+/** After a server has refused the stream, calls are unary for this long. The server may be upgraded meanwhile. */
+const UNARY_PERIOD_MS = 10_000;
+
+export interface CallBatcherOptions {
+  readonly now: () => number;
+  readonly timers: Timers;
+  /** Called with the name of the leader that a response reports. */
+  readonly onLeaderNamed: (name: string) => void;
+}
+
+interface PendingCall<Request = unknown, Response = unknown> {
+  readonly method: MethodDefinition<Request, Response>;
+  readonly request: Request;
+  readonly bytes: Buffer;
+  readonly deadline: number;
+  readonly traceparent: string;
+  resolve(response: Response): void;
+  reject(error: unknown): void;
+}
+
+/** One BatchCalls call, with the calls that were sent on it and have no result yet. */
+interface CallStream {
+  readonly duplex: BytesDuplex;
+  readonly calls: Map<number, PendingCall>;
+  nextId: number;
+  /** When the last response arrived, or -Infinity if none has. */
+  answeredAt: number;
+}
+
+export class CallBatcher {
+  private queue: PendingCall[] = [];
+  /** The stream for new calls. */
+  private current: CallStream | undefined;
+  /** All open streams, including those that only wait for their last results. */
+  private readonly streams = new Set<CallStream>();
+  private unaryUntil = -Infinity;
+  private stopSweeping: (() => void) | undefined;
+
+  constructor(
+    private readonly connection: ServerConnection,
+    private readonly options: CallBatcherOptions,
+  ) {}
+
+  /** Makes one attempt at a call. Rejects with the LedgerError that `ServerConnection.unary` would reject with. */
+  call<Request, Response>(
+    method: MethodDefinition<Request, Response>,
+    request: Request,
+    timeoutMs: number,
+  ): Promise<Response> {
+    const { connection } = this;
+    const now = this.options.now();
+    if (now < this.unaryUntil) return connection.unary(method, request, timeoutMs);
+    const bytes = method.requestSerialize(request);
+    if (bytes.length > MAX_REQUEST_BYTES) return connection.unary(method, request, timeoutMs);
+    const deadline = now + timeoutMs;
+    const span = startSpan(method.path.slice(1));
+    const result = connection.isReady
+      ? this.enqueue(method, request, bytes, deadline, span)
+      : connection.untilReady(timeoutMs).then(() => this.enqueue(method, request, bytes, deadline, span));
+    return span ? inSpan(span, result) : result;
+  }
+
+  /** Sends the queued calls and half-closes the stream. Calls in flight still get their results. */
+  finish(): void {
+    this.flush();
+    if (this.current) this.retire(this.current);
+  }
+
+  private enqueue<Request, Response>(
+    method: MethodDefinition<Request, Response>,
+    request: Request,
+    bytes: Buffer,
+    deadline: number,
+    span: CallSpan | undefined,
+  ): Promise<Response> {
+    return new Promise((resolve, reject) => {
+      const call = { method, request, bytes, deadline, traceparent: span?.traceparent ?? '', resolve, reject };
+      if (this.queue.push(call as PendingCall) === 1) this.options.timers.soon(() => this.flush());
+    });
+  }
+
+  private flush(): void {
+    const calls = this.queue;
+    if (calls.length === 0) return;
+    this.queue = [];
+    try {
+      this.current ??= this.open();
+    } catch (error) {
+      for (const call of calls) call.reject(error);
+      return;
+    }
+    this.send(this.current, calls);
+  }
+
+  private send(stream: CallStream, calls: readonly PendingCall[]): void {
+    const now = this.options.now();
+    let batch: BatchedCall[] = [];
+    let batchBytes = 0;
+    for (const call of calls) {
+      if (batch.length === MAX_BATCH_CALLS || batchBytes >= MAX_BATCH_BYTES) {
+        stream.duplex.write(BATCH_CALLS.requestSerialize({ calls: batch }));
+        batch = [];
+        batchBytes = 0;
+      }
+      const id = stream.nextId;
+      stream.nextId = (id + 1) >>> 0;
+      stream.calls.set(id, call);
+      const { method, bytes, deadline, traceparent } = call;
+      const timeoutMs = Math.min(Math.max(1, Math.floor(deadline - now)), 0xffff_ffff);
+      batch.push({ id, method: method.path, request: bytes, timeout_ms: timeoutMs, traceparent });
+      batchBytes += bytes.length;
+    }
+    stream.duplex.write(BATCH_CALLS.requestSerialize({ calls: batch }));
+  }
+
+  private open(): CallStream {
+    const duplex = this.connection.openDuplex(BATCH_CALLS.path);
+    const stream: CallStream = { duplex, calls: new Map(), nextId: 0, answeredAt: -Infinity };
+    duplex.on('data', (bytes) => this.handleResponse(stream, bytes));
+    duplex.on('error', (error) => this.handleError(stream, error));
+    duplex.on('end', () => this.failAll(stream, this.connectionLost('The server ended the stream.')));
+    this.streams.add(stream);
+    this.stopSweeping ??= this.options.timers.every(SWEEP_INTERVAL_MS, () => this.sweep());
+    return stream;
+  }
+
+  private handleResponse(stream: CallStream, bytes: Buffer): void {
+    let response: BatchCallsResponse;
+    try {
+      response = BATCH_CALLS.responseDeserialize(bytes);
+    } catch (error) {
+      this.failAll(stream, malformedAnswer(error));
+      stream.duplex.cancel();
+      return;
+    }
+    stream.answeredAt = this.options.now();
+    if (response.leader !== '') this.options.onLeaderNamed(response.leader);
+    for (const result of response.results) {
+      const call = stream.calls.get(result.id);
+      // A call that is missing has timed out.
+      if (!call) continue;
+      stream.calls.delete(result.id);
+      this.settle(call, result);
+    }
+    if (response.closing_status.length > 0) this.resendUnstarted(stream, this.errorOf(response.closing_status));
+    else if (stream !== this.current && stream.calls.size === 0) this.forget(stream);
+  }
+
+  private settle(call: PendingCall, result: BatchedResult): void {
+    if (result.status.length > 0) {
+      const error = this.errorOf(result.status);
+      if (error.reason === 'METHOD_NOT_BATCHED') this.sendUnary(call);
+      else call.reject(error);
+      return;
+    }
+    try {
+      call.resolve(call.method.responseDeserialize(result.response));
+    } catch (error) {
+      call.reject(malformedAnswer(error));
+    }
+  }
+
+  private errorOf(encodedStatus: Buffer): LedgerError {
+    const failure = decodeRpcStatus(encodedStatus);
+    if (failure?.errorInfo === undefined) return malformedAnswer(new Error('An error has no reason.'));
+    return fromRpcStatus(failure, failure.errorInfo, this.connection.address);
+  }
+
+  /** Calls may have been started, unless the server is an older version or has refused the stream at the outset. */
+  private handleError(stream: CallStream, serviceError: ServiceError): void {
+    const error = fromServiceError(serviceError, this.connection.address);
+    const isRefusal =
+      error.code === 'UNIMPLEMENTED' ||
+      error.reason === ClientReason.NOT_CONNECTED ||
+      statusOf(serviceError)?.errorInfo !== undefined;
+    if (isRefusal && stream.answeredAt === -Infinity) {
+      if (error.code !== 'UNAVAILABLE') this.unaryUntil = this.options.now() + UNARY_PERIOD_MS;
+      this.resendUnstarted(stream, error);
+    } else if (error.reason === ClientReason.CONNECTION_LOST) this.failAll(stream, error);
+    else this.failAll(stream, this.connectionLost(serviceError.details));
+  }
+
+  /**
+   * Handles the calls that the server has not started because of `error`. If the error concerns only the stream, such
+   * as its quota or its expired access token, a unary call succeeds. Otherwise it gets the error that applies to it.
+   */
+  private resendUnstarted(stream: CallStream, error: LedgerError): void {
+    if (error.code === 'UNAVAILABLE' || mayHaveBeenApplied(error)) this.failAll(stream, error);
+    else for (const call of this.forget(stream)) this.sendUnary(call);
+  }
+
+  private sendUnary(call: PendingCall): void {
+    const timeoutMs = Math.max(1, call.deadline - this.options.now());
+    this.connection.unary(call.method, call.request, timeoutMs).then(
+      (response) => call.resolve(response),
+      (error: unknown) => call.reject(error),
+    );
+  }
+
+  private sweep(): void {
+    const now = this.options.now();
+    for (const stream of this.streams) {
+      const hasExpired = this.expireCalls(stream, now);
+      if (now - stream.answeredAt < IDLE_MS && stream === this.current) continue;
+      if (hasExpired && stream.calls.size === 0) {
+        // Cancelling discards the requests that a stalled server has not read.
+        this.forget(stream);
+        stream.duplex.cancel();
+      } else if (hasExpired || stream.calls.size === 0) this.retire(stream);
+    }
+  }
+
+  /** Returns true if a call has timed out. */
+  private expireCalls({ calls }: CallStream, now: number): boolean {
+    const { address } = this.connection;
+    const count = calls.size;
+    for (const [id, call] of calls) {
+      if (call.deadline > now) continue;
+      calls.delete(id);
+      const message = `${address}: no answer before the deadline.`;
+      call.reject(new LedgerError('DEADLINE_EXCEEDED', ClientReason.DEADLINE, message, { address }));
+    }
+    return calls.size < count;
+  }
+
+  /** Stops using the stream for new calls. */
+  private retire(stream: CallStream): void {
+    if (this.current === stream) {
+      this.current = undefined;
+      stream.duplex.end();
+    }
+    if (stream.calls.size === 0) this.forget(stream);
+  }
+
+  private failAll(stream: CallStream, error: LedgerError): void {
+    for (const call of this.forget(stream)) call.reject(error);
+  }
+
+  /** Stops tracking the stream, and returns its calls that have no result. */
+  private forget(stream: CallStream): PendingCall[] {
+    const calls = [...stream.calls.values()];
+    stream.calls.clear();
+    if (this.current === stream) this.current = undefined;
+    this.streams.delete(stream);
+    if (this.streams.size === 0) {
+      this.stopSweeping?.();
+      this.stopSweeping = undefined;
+    }
+    return calls;
+  }
+
+  private connectionLost(message: string): LedgerError {
+    const { address } = this.connection;
+    return new LedgerError('UNAVAILABLE', ClientReason.CONNECTION_LOST, `${address}: ${message}`, { address });
+  }
+}
+
+function malformedAnswer(cause: unknown): LedgerError {
+  const message = `The server's answer cannot be decoded: ${messageOf(cause)}`;
+  return new LedgerError('INTERNAL', 'MALFORMED_ANSWER', message, { cause });
+}

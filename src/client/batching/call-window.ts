@@ -1,0 +1,68 @@
+import { type CallLimits } from '../caller';
+import { type Timers } from '../environment';
+import { closedError } from '../errors';
+import { WaitQueue } from './wait-queue';
+
+/** Interval between checks for waiting calls that have timed out. */
+const SWEEP_INTERVAL_MS = 50;
+
+interface CallWindowOptions {
+  readonly maxInFlight: number;
+  /** Maximum number of calls that wait for a place. Further calls are rejected. */
+  readonly maxWaiting: number;
+  readonly now: () => number;
+  readonly timers: Timers;
+}
+
+/** Limits the number of calls in flight. Further calls wait in order, and nothing of them is encoded or sent. */
+export class CallWindow {
+  private readonly waiting: WaitQueue;
+  private inFlight = 0;
+  private isAdmitting = false;
+  private stopSweeping: (() => void) | undefined;
+
+  constructor(private readonly options: CallWindowOptions) {
+    this.waiting = new WaitQueue(options.maxWaiting);
+  }
+
+  /** Takes a place if one is free and no call is waiting. The caller must then call `leave`. */
+  tryEnter(): boolean {
+    if (this.inFlight >= this.options.maxInFlight || this.waiting.size > 0) return false;
+    this.inFlight += 1;
+    return true;
+  }
+
+  /** Resolves when the caller has a place, which it must return with `leave`. Rejects with a LedgerError. */
+  enter(deadline: number, limits: CallLimits): Promise<void> {
+    this.stopSweeping ??= this.options.timers.every(SWEEP_INTERVAL_MS, () => this.sweep());
+    return this.waiting.wait(deadline, limits);
+  }
+
+  leave(): void {
+    this.inFlight -= 1;
+    if (this.isAdmitting || this.waiting.size === 0) return;
+    this.isAdmitting = true;
+    // Admit the calls together, because removing one at a time from a long queue takes quadratic time.
+    this.options.timers.soon(() => this.admitWaiting());
+  }
+
+  /** Rejects the waiting calls. */
+  close(): void {
+    this.waiting.rejectAll(closedError());
+    this.sweep();
+  }
+
+  private admitWaiting(): void {
+    this.isAdmitting = false;
+    const count = Math.min(this.options.maxInFlight - this.inFlight, this.waiting.size);
+    this.inFlight += count;
+    this.waiting.admit(count);
+  }
+
+  private sweep(): void {
+    this.waiting.expire(this.options.now());
+    if (this.waiting.size > 0) return;
+    this.stopSweeping?.();
+    this.stopSweeping = undefined;
+  }
+}

@@ -1,0 +1,147 @@
+/** Concurrent transactions, reads and produces share one stream, and each keeps its own outcome and retry rules. */
+import { type LedgerClient, type LedgerError } from '../../src/client';
+import { Connection } from '../../src/client/connection';
+import { eventually, InMemoryCluster } from './in-memory-cluster';
+
+const pay = { debitAccount: 'A', creditAccount: 'B', amount: '1', ledger: 'USD' };
+
+let cluster: InMemoryCluster;
+let client: LedgerClient;
+let unary: jest.SpyInstance;
+
+beforeEach(async () => {
+  cluster = await InMemoryCluster.start(1);
+  client = await cluster.connect({ attemptTimeoutMs: 60_000 });
+  await client.transfer(pay);
+  unary = jest.spyOn(Connection.prototype, 'unary');
+});
+
+afterEach(async () => {
+  jest.restoreAllMocks();
+  await client.close();
+  await cluster.close();
+  expect(cluster.unforeseen).toEqual([]);
+});
+
+const unaryMethods = (): string[] =>
+  unary.mock.calls.map(([{ path }]) => path.split('/').at(-1)).filter((name) => name !== 'GetServers');
+const reasonOf = (call: Promise<unknown>): Promise<string> =>
+  call.then(
+    () => 'ok',
+    (error: LedgerError) => error.reason,
+  );
+const times = <T>(count: number, call: (i: number) => T): T[] => Array.from({ length: count }, (_, i) => call(i));
+
+function gate(): { readonly opened: Promise<void>; readonly open: () => void } {
+  let open = (): void => undefined;
+  const opened = new Promise<void>((resolve) => (open = resolve));
+  return { opened, open };
+}
+
+test('concurrent calls of all kinds get their own results and errors, without a unary call', async () => {
+  const [paid, refused, offset, balance, missing, invalid] = await Promise.all([
+    client.transaction({ id: 'sale', transfers: [pay, pay] }),
+    client.transaction({ transfers: [pay, { ...pay, amount: '0.001' }] }),
+    client.produce('paid'),
+    client.balance('A'),
+    reasonOf(client.balance('nobody')),
+    reasonOf(client.stream('unknown').produce('x')),
+  ]);
+  expect(paid).toMatchObject({ id: 'sale', result: 'ok' });
+  expect(refused).toMatchObject({ failed: 1 });
+  expect(String((await client.consume(offset)).value)).toBe('paid');
+  expect([balance.account, missing, invalid]).toEqual(['A', 'ACCOUNT_NOT_FOUND', 'STREAM_NOT_FOUND']);
+  expect(cluster.shared.posted('B')).toBe('3.00');
+  expect(unaryMethods()).toEqual([]);
+});
+
+test('a call that waits neither delays the others nor shares its timeout with them', async () => {
+  const { opened, open } = gate();
+  cluster.door(0).beforeWrite = () => opened;
+  const patient = client.produce('patient');
+  const hasty = reasonOf(client.produce('hasty', { timeoutMs: 100 }));
+  expect((await client.balance('B')).posted).toBe('1.00');
+  expect(await hasty).toBe('OUTCOME_UNKNOWN');
+  open();
+  expect(String((await client.consume(await patient)).value)).toBe('patient');
+});
+
+test('more calls than the window holds wait in the client, and are appended in order', async () => {
+  const { opened, open } = gate();
+  const server = cluster.door(0);
+  const before = server.writes;
+  server.beforeWrite = () => opened;
+  const offsets = times(2100, (i) => client.produce(String(i)));
+  const late = reasonOf(client.produce('late', { timeoutMs: 50 }));
+  await eventually('the window to be full', () => server.writes - before === 2048);
+  // It was never sent, so its outcome is known.
+  expect(await late).toBe('DEADLINE');
+  expect((await client.balance('B')).posted).toBe('1.00');
+  expect(server.writes - before).toBe(2048);
+  open();
+  const [first, ...others] = await Promise.all(offsets);
+  expect(others).toEqual(times(2099, (i) => first! + 1 + i));
+});
+
+test('after a lost connection, a transaction is resent and a produce is not', async () => {
+  const server = cluster.door(0);
+  const { opened } = gate();
+  let written = 0;
+  server.beforeAnswer = () => (++written <= 2 ? opened : undefined);
+  const before = server.writes;
+  const produced = reasonOf(client.produce('once'));
+  const paid = client.transaction({ transfers: [pay] });
+  await eventually('both to be written', () => written === 2);
+  await server.die();
+  await server.listen();
+  expect(await produced).toBe('OUTCOME_UNKNOWN');
+  expect(await paid).toMatchObject({ result: 'ok', replayed: true });
+  expect(server.writes - before).toBe(3);
+});
+
+test('a server that stops answers the calls that it has started, and the others are retried', async () => {
+  const server = cluster.door(0);
+  const { opened, open } = gate();
+  const before = server.writes;
+  server.beforeWrite = () => opened;
+  const started = times(300, (i) => client.produce(`started ${i}`));
+  await eventually('the calls to start', () => server.writes - before === 300);
+  const stopped = server.stop(100_000);
+  const unstarted = client.produce('unstarted');
+  open();
+  await Promise.all([...started, stopped]);
+  await server.listen();
+  expect(await unstarted).toBe((await started.at(-1)!) + 1);
+  expect(server.writes - before).toBe(301);
+});
+
+test('calls are unary if the server does not have BatchCalls', async () => {
+  const { openDuplex } = Connection.prototype;
+  const opened = jest.spyOn(Connection.prototype, 'openDuplex').mockImplementation(function (this: Connection, path) {
+    return openDuplex.call(this, `${path}OfALaterVersion`);
+  });
+  const before = cluster.door(0).writes;
+  await Promise.all([client.produce('a'), client.produce('b'), client.balance('A')]);
+  await client.produce('c');
+  expect(unaryMethods()).toEqual(['Produce', 'Produce', 'GetBalance', 'Produce']);
+  expect(cluster.door(0).writes - before).toBe(3);
+  expect(opened).toHaveBeenCalledTimes(1);
+});
+
+test('a large value is sent as a unary call', async () => {
+  await Promise.all([client.produce(Buffer.alloc(100_000)), client.produce('small')]);
+  expect(unaryMethods()).toEqual(['Produce']);
+});
+
+test('calls in flight get their results after the client is closed', async () => {
+  const { opened, open } = gate();
+  const server = cluster.door(0);
+  const before = server.writes;
+  server.beforeWrite = () => opened;
+  const produced = reasonOf(client.produce('last'));
+  await eventually('the call to start', () => server.writes > before);
+  await client.close();
+  open();
+  expect(await produced).toBe('ok');
+  expect(await reasonOf(client.produce('too late'))).toBe('CLIENT_CLOSED');
+});
