@@ -34,15 +34,6 @@ export class NodeError extends Error {
   }
 }
 
-/**
- * Returns the error for a feature that requires a single-partition ledger.
- * @param feature name of the feature, in the plural
- */
-export function singlePartitionOnly(feature: string): NodeError {
-  const message = `${feature} are not available yet for a ledger with several partitions, which this cluster has.`;
-  return new NodeError('LEDGER_PARTITIONED', message);
-}
-
 export function groupNotFound(group: number): NodeError {
   return new NodeError('GROUP_NOT_FOUND', `The cluster has no group ${group}.`);
 }

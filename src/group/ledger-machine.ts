@@ -13,6 +13,7 @@ import type { IdArchive } from '../ids/id-archive';
 import type { IdStore } from '../ids/id-store';
 import { LogTree, LogTreeReader } from './integrity/log-tree';
 import { rowsToStore } from './storage/plain-outcomes';
+import type { RowArchive } from '../ledger/tables/row-archive';
 import { dryRunEnded } from './dry-run/dry-run-protocol';
 import type { DryRunSource } from './dry-run/dry-run-thread';
 
@@ -145,15 +146,20 @@ export class LedgerMachine implements StateMachine {
     const { state, ids, hashSeed } = this;
     const archive = ids?.archive;
     const archived = archive?.rows ?? 0;
+    const requireArchive = (): RowArchive => {
+      if (archive && this.state === state && ids?.archive === archive) return archive;
+      throw dryRunEnded("a snapshot has replaced this node's state");
+    };
     return {
       hashSeed,
       archived,
+      readRow: (row) => requireArchive().readRow(row),
+      readExtras: (row) => requireArchive().readExtras(row),
       frames: state.snapshot(),
       chain: new Uint8Array(archive?.chain ?? []),
       lookUp: async (names) => {
         const found = (await ids?.lookUpForQuery(names)) ?? [];
-        if (this.state !== state || ids?.archive !== archive)
-          throw dryRunEnded("a snapshot has replaced this node's state");
+        requireArchive();
         // Skip rows that were archived after the capture, because the copy already has them.
         return found.filter(({ row }) => row < archived);
       },

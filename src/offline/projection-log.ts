@@ -3,14 +3,13 @@ import { firstMissingOutcome } from '../group/storage/outcome-manager';
 import type { FileSystem } from '../platform/files';
 import { firstCorruptOutcome, OUTCOME_ROW_BYTES } from '../ledger/commands/outcome-row';
 import type { FetchResult, FetchedBatch, ProjectionSource } from '../projection/source';
-import { FIRST_GROUP } from '../node/data/data-directory';
 import { StartupError } from '../platform/startup-error';
 import type { OnProgress } from './finding';
 import { auditLog, findCommitIndex, listSegments, type LogItem, type SegmentFileInfo } from './log-audit';
 import { OutcomeFileReader } from './outcome-file-reader';
 import { ReadOnlyFiles } from './read-only-files';
 
-/** Reads the log of a stopped node with its outcomes, from the first entry to the last one known to be committed. */
+/** Reads one partition's log of a stopped node with its outcomes, from the first entry to the last one known to be committed. */
 export class ProjectionLog implements ProjectionSource {
   private readonly items: AsyncGenerator<LogItem, void, undefined>;
   private next = 1;
@@ -19,19 +18,25 @@ export class ProjectionLog implements ProjectionSource {
 
   private constructor(
     files: FileSystem,
+    group: number,
     segments: readonly SegmentFileInfo[],
     private readonly committed: number,
     private readonly outcomes: OutcomeFileReader,
     private readonly onProgress: OnProgress,
   ) {
     this.totalBytes = segments.reduce((sum, { bytes }) => sum + bytes, 0);
-    this.items = auditLog({ files, group: FIRST_GROUP, segments });
+    this.items = auditLog({ files, group, segments });
   }
 
   /** @throws StartupError if the log no longer starts at its first entry */
-  static async open(baseFiles: FileSystem, dataDir: string, onProgress: OnProgress): Promise<ProjectionLog> {
+  static async open(
+    baseFiles: FileSystem,
+    dataDir: string,
+    group: number,
+    onProgress: OnProgress,
+  ): Promise<ProjectionLog> {
     const files = new ReadOnlyFiles(baseFiles);
-    const folder = join(dataDir, 'groups', String(FIRST_GROUP), 'log');
+    const folder = join(dataDir, 'groups', String(group), 'log');
     const { segments } = await listSegments(files, folder);
     const first = segments[0]?.firstIndex ?? 1;
     if (first !== 1) {
@@ -40,8 +45,8 @@ export class ProjectionLog implements ProjectionSource {
         1,
       );
     }
-    const committed = await findCommitIndex({ files, group: FIRST_GROUP, segments });
-    return new ProjectionLog(files, segments, committed, new OutcomeFileReader(files), onProgress);
+    const committed = await findCommitIndex({ files, group, segments });
+    return new ProjectionLog(files, group, segments, committed, new OutcomeFileReader(files), onProgress);
   }
 
   /** Must be called in order, once for each entry. */

@@ -2,7 +2,6 @@
 import { join } from 'node:path';
 import { type BatchHeader, readHeader } from '../log/batch';
 import type { FileSystem } from '../platform/files';
-import { FIRST_GROUP } from '../node/data/data-directory';
 import type { OnProgress } from './finding';
 import { auditLog, listSegments, type SegmentFileInfo } from './log-audit';
 import { ReadOnlyFiles } from './read-only-files';
@@ -22,6 +21,7 @@ type OnBatch = (batch: Buffer, header: BatchHeader, apply: () => Promise<Buffer>
 
 interface ProjectionReplayOptions {
   readonly dataDir: string;
+  readonly group: number;
   readonly files: FileSystem;
   readonly onProgress: OnProgress;
 }
@@ -29,6 +29,7 @@ interface ProjectionReplayOptions {
 export class ProjectionReplay {
   private constructor(
     private readonly files: FileSystem,
+    private readonly group: number,
     private readonly segments: readonly SegmentFileInfo[],
     private readonly targetIndex: number,
     private readonly onProgress: OnProgress,
@@ -43,7 +44,8 @@ export class ProjectionReplay {
     start: ReplayStart,
   ): Promise<ProjectionReplay> {
     const files = new ReadOnlyFiles(options.files);
-    const folder = join(options.dataDir, 'groups', String(FIRST_GROUP));
+    const { group } = options;
+    const folder = join(options.dataDir, 'groups', String(group));
     const { segments } = await listSegments(files, join(folder, 'log'));
     const first = segments[0]?.firstIndex ?? 1;
     const snapshots = join(folder, 'snapshots');
@@ -52,22 +54,38 @@ export class ProjectionReplay {
       ({ index }) => index <= targetIndex && (start === 'newest' || index >= first - 1),
     );
     for (const snapshotFile of start === 'newest' ? usable.reverse() : usable) {
-      const owner = { clusterId: undefined, group: FIRST_GROUP };
+      const owner = { clusterId: undefined, group };
       const snapshot = await auditSnapshot(files, snapshotFile, owner, () => undefined);
       if (!snapshot) continue;
       const machine = await restoreMachine(files, snapshot);
-      return new ProjectionReplay(files, segments, targetIndex, options.onProgress, machine, snapshot.meta.index);
+      return new ProjectionReplay(
+        files,
+        group,
+        segments,
+        targetIndex,
+        options.onProgress,
+        machine,
+        snapshot.meta.index,
+      );
     }
-    return new ProjectionReplay(files, segments, targetIndex, options.onProgress, scratchMachine(files, snapshots), 0);
+    return new ProjectionReplay(
+      files,
+      group,
+      segments,
+      targetIndex,
+      options.onProgress,
+      scratchMachine(files, snapshots, group),
+      0,
+    );
   }
 
   /**
    * Replays up to the target entry, or up to the first damaged or missing entry. `appliedIndex` shows how far it got.
    */
   async run(onBatch: OnBatch): Promise<void> {
-    const { machine, segments, targetIndex } = this;
+    const { group, machine, segments, targetIndex } = this;
     if (this.appliedIndex >= targetIndex) return;
-    for await (const item of auditLog({ files: this.files, group: FIRST_GROUP, segments })) {
+    for await (const item of auditLog({ files: this.files, group, segments })) {
       if (item.kind !== 'batch' || item.header.index <= this.appliedIndex) continue;
       if (item.header.index !== this.appliedIndex + 1) return;
       const header = readHeader(item.bytes);

@@ -12,6 +12,9 @@ import { Differences } from '../projection/compare/differences';
 import { EmbeddedDatabase } from '../projection/embedded-database';
 import { EmbeddedFolder } from '../projection/embedded-folder';
 import { PostgresDatabase } from '../projection/postgres-database';
+import { NamedSchema } from '../projection/schema/named-schema';
+import { schemaOf } from '../projection/schema/union-schema';
+import type { PartitionLogs } from '../projection/source';
 import { rebuild, RebuildRefusedError, type RebuildResult } from '../projection/rebuild';
 import type { NodeConfig } from '../node/config/node-config';
 import { FIRST_GROUP } from '../node/data/data-directory';
@@ -33,24 +36,34 @@ export interface ProjectionOptions {
 
 export async function rebuildProjection(options: ProjectionOptions): Promise<RebuildResult> {
   const { dataDir, files, onProgress } = options;
-  const { clusterId, nodeName } = await readIdentity(files, dataDir);
-  const source = await ProjectionLog.open(files, dataDir, onProgress);
+  const { clusterId, nodeName, partitions } = await readIdentity(files, dataDir);
+  const logs: ProjectionLog[] = [];
+  const source: PartitionLogs = { fetch: (fromIndex, maxBytes, group) => logs[group]!.fetch(fromIndex, maxBytes) };
   try {
-    const identity = { clusterId, group: FIRST_GROUP, projector: nodeName };
-    return await rebuild({ identity, target: targetOf(options), source, onProgress: () => undefined });
+    for (let group = 0; group < partitions; group++)
+      logs.push(await ProjectionLog.open(files, dataDir, group, onProgress));
+    const identity = { clusterId, projector: nodeName };
+    return await rebuild({ identity, partitions, target: targetOf(options), source, onProgress: () => undefined });
   } catch (error) {
     const isExpected = error instanceof RebuildRefusedError || error instanceof DatabaseLostError;
     throw isExpected ? new StartupError(error.message, 1) : error;
   } finally {
-    await source.close();
+    for (const log of logs) await log.close();
   }
 }
 
 interface ProjectionReport extends Comparison {
-  /** Index of the last log entry that the projection has applied. */
+  /** Index of the last log entry that the projection has applied. With several partitions, that of the first. */
   readonly index: number;
   /** The first offset that was compared with the log. Above 0 if the replay had to start from a snapshot. */
   readonly comparedFrom: number;
+}
+
+/** One partition of the stopped node. */
+interface ComparedPartition extends ProjectionOptions {
+  readonly clusterId: string;
+  readonly group: number;
+  readonly partitions: number;
 }
 
 /** Signals that the replay stopped at a gap in the log before it reached the projection's checkpoint. */
@@ -62,43 +75,72 @@ const GAP = Symbol('gap');
  * database was not closed cleanly
  */
 export async function checkProjection(options: ProjectionOptions): Promise<ProjectionReport | undefined> {
-  const { clusterId } = await readIdentity(options.files, options.dataDir);
+  const { clusterId, partitions } = await readIdentity(options.files, options.dataDir);
   const database = await openProjectionDatabase(targetOf(options));
   if (!database) return undefined;
   try {
-    for (const start of ['oldest', 'newest'] as const) {
-      const report = await database.transaction((queries) => compareFrom(start, queries, clusterId, options));
-      if (report !== GAP) return report;
+    const reports: ProjectionReport[] = [];
+    for (let group = 0; group < partitions; group++) {
+      const inSchema = new NamedSchema(database, schemaOf(group, partitions));
+      const report = await comparePartition(inSchema, { ...options, clusterId, group, partitions });
+      if (!report && group === 0) return undefined;
+      reports.push(report ?? reportOf('The tables are missing.', 0));
     }
-    throw new Error('The replay from the newest snapshot ended before the entry that the rows reflect.');
+    return partitions === 1 ? reports[0] : totalOf(reports);
   } finally {
     await database.close();
   }
+}
+
+function totalOf(reports: readonly ProjectionReport[]): ProjectionReport {
+  const sum = (field: 'accounts' | 'transfers' | 'found'): number =>
+    reports.reduce((total, report) => total + report[field], 0);
+  return {
+    index: reports[0]?.index ?? 0,
+    comparedFrom: Math.max(...reports.map(({ comparedFrom }) => comparedFrom)),
+    accounts: sum('accounts'),
+    transfers: sum('transfers'),
+    found: sum('found'),
+    differences: reports.flatMap(({ differences }, group) => differences.map((text) => `Partition ${group}: ${text}`)),
+  };
+}
+
+/** Returns the report for a difference that makes any further comparison pointless. */
+function reportOf(difference: string, index: number): ProjectionReport {
+  return { index, comparedFrom: 0, accounts: 0, transfers: 0, differences: [difference], found: 1 };
+}
+
+async function comparePartition(
+  database: Database,
+  partition: ComparedPartition,
+): Promise<ProjectionReport | undefined> {
+  for (const start of ['oldest', 'newest'] as const) {
+    const report = await database.transaction((queries) => compareFrom(start, queries, partition));
+    if (report !== GAP) return report;
+  }
+  throw new Error('The replay from the newest snapshot ended before the entry that the rows reflect.');
 }
 
 /** @param queries a new transaction, so that all reads see one state even while a projector writes to the database */
 async function compareFrom(
   start: ReplayStart,
   queries: Queries,
-  clusterId: string,
-  options: ProjectionOptions,
+  partition: ComparedPartition,
 ): Promise<ProjectionReport | typeof GAP | undefined> {
+  const { clusterId, group } = partition;
   await queries.script(COMPARISON_SETUP_SQL);
   const [holdsTable] = (await queries.query(`SELECT to_regclass('ledger.holds')::text AS there`)).rows;
   if (typeof holdsTable?.['there'] !== 'string') return undefined;
   const { rows } = await queries.query(
     'SELECT raft_index, cluster_id FROM ledger.checkpoint WHERE partition = $1::text::integer',
-    [String(FIRST_GROUP)],
+    [String(group)],
   );
   const index = Number(rows[0]?.['raft_index'] ?? 0);
   const owner = rows[0]?.['cluster_id'] ?? clusterId;
-  if (owner !== clusterId) {
-    const differences = [`The rows belong to cluster ${owner}, not to ${clusterId}.`];
-    return { index, comparedFrom: 0, accounts: 0, transfers: 0, differences, found: 1 };
-  }
-  const replay = await ProjectionReplay.open(options, index, start);
+  if (owner !== clusterId) return reportOf(`The rows belong to cluster ${owner}, not to ${clusterId}.`, index);
+  const replay = await ProjectionReplay.open(partition, index, start);
   try {
-    return await compareWithLog(queries, replay, index, start);
+    return await compareWithLog(queries, partition, replay, index, start);
   } finally {
     await replay.close();
   }
@@ -106,6 +148,7 @@ async function compareFrom(
 
 async function compareWithLog(
   queries: Queries,
+  { group, partitions }: ComparedPartition,
   replay: ProjectionReplay,
   index: number,
   start: ReplayStart,
@@ -113,10 +156,10 @@ async function compareWithLog(
   const differences = new Differences();
   const comparedFrom = replay.machine.nextOffset;
   if (comparedFrom > 0) {
-    const totalsOptions = { before: comparedFrom, onRows: () => undefined };
+    const totalsOptions = { group, before: comparedFrom, onRows: () => undefined };
     await compareRunningTotals(queries, replay.machine.reader, differences, totalsOptions);
   }
-  const log = await LogComparison.open(queries, FIRST_GROUP, comparedFrom, differences);
+  const log = await LogComparison.open(queries, group, comparedFrom, differences, replay.machine.reader);
   await replay.run(async (batch, header, apply) => {
     const pending = log.before(batch, header, replay.machine.reader);
     await log.after(pending, await apply(), replay.machine.reader);
@@ -129,8 +172,8 @@ async function compareWithLog(
     );
   }
   const { reader } = replay.machine;
-  await compareCheckpoint(queries, FIRST_GROUP, await log.end(), differences);
-  await compareState(queries, FIRST_GROUP, reader, differences, (handle) => log.lastChangeOf(handle));
+  await compareCheckpoint(queries, group, await log.end(), differences);
+  await compareState(queries, group, reader, differences, (handle) => log.lastChangeOf(handle), partitions);
   await compareDatedTotals(queries, reader, differences);
   const { accounts } = reader.counts();
   return { index, comparedFrom, accounts, transfers: expectedTransferRowCount(reader), ...summaryOf(differences) };
@@ -152,9 +195,5 @@ async function readIdentity(baseFiles: FileSystem, dataDir: string): Promise<Nod
   if (!identity || identity.clusterId === '') {
     throw new StartupError(`${dataDir} does not belong to a cluster, so it has no rows`, 1);
   }
-  if (identity.partitions > 1) {
-    const message = `${dataDir}: the projection of a ledger with several partitions (it has ${identity.partitions}) can neither be compared nor rebuilt yet`;
-    throw new StartupError(message, 1);
-  }
-  return identity;
+  return { ...identity, partitions: Math.max(1, identity.partitions) };
 }

@@ -7,15 +7,33 @@ import { type LedgerReader } from '../ledger/reader';
 import { encodeValues, RecordType } from '../log/chunk';
 import { linkOutcomes, writeFinalOutcome } from './cross/cross-transfer-driver';
 import { finalOutcomeOf, endsHold, reservationOf, settlementOf, settlesAtOnce } from './cross/cross-transfer-steps';
-import { type Route } from './ledger-routes';
+import { type Outcome } from './ledger';
+import { type PartitionedReader } from './ledger-reader';
+import { isRoute, LedgerRoutes, type Route, withGlobalHandles } from './ledger-routes';
 import { dryRunMultiPayerTransaction } from './cross/multi-payer-dry-run';
 
 /** Applies a chunk to a partition's dry-run state, and returns the outcomes. */
 export type Apply = (chunk: Buffer) => Buffer;
 
-interface DryRunPartition {
+export interface DryRunPartition {
   readonly apply: Apply;
   readonly reader: LedgerReader;
+}
+
+/**
+ * Routes and dry-runs commands, and returns their outcomes with global handles.
+ * @param partitions all partitions of the ledger
+ * @param reader the combined view of those partitions
+ */
+export function dryRunCommands(
+  commands: readonly Command[],
+  partitions: readonly DryRunPartition[],
+  reader: PartitionedReader,
+): readonly Outcome[] {
+  const routed = new LedgerRoutes(partitions.length, reader).routesOf(commands);
+  const rows = new LedgerDryRun((number) => partitions[number] as DryRunPartition).run(routed.filter(isRoute));
+  let next = 0;
+  return routed.map((route) => (isRoute(route) ? withGlobalHandles(route, rows[next++] as OutcomeRow, reader) : route));
 }
 
 /**
@@ -122,10 +140,11 @@ function runFrom(routes: readonly Route[], from: number): readonly Route[] {
   if (first.command.kind === 'start_crossing') {
     return routes.slice(from, from + (first.command.transfer.group?.size ?? 1));
   }
-  const endsRun = ({ command, partition }: Route, at: number): boolean =>
-    at > from && (partition !== first.partition || command.kind === 'start_crossing');
-  const end = routes.findIndex(endsRun);
-  return routes.slice(from, end < 0 ? routes.length : end);
+  const continuesRun = (route: Route | undefined): boolean =>
+    route?.partition === first.partition && route.command.kind !== 'start_crossing';
+  let end = from + 1;
+  while (continuesRun(routes[end])) end++;
+  return routes.slice(from, end);
 }
 
 /** Finds the outcome row of the record at `offset`. */

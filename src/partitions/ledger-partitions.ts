@@ -1,23 +1,12 @@
-import { singlePartitionOnly } from '../errors/node-error';
-import {
-  type Consistency,
-  type DryRun,
-  type DryRunStart,
-  type GroupPort,
-  type NodePosition,
-  type ReadPort,
-  type WatchPort,
-} from '../group/node-port';
+import { type Consistency, type GroupPort, type NodePosition, type ReadPort, type WatchPort } from '../group/node-port';
 import { WriteTimes } from '../group/write-times';
 import { type Command } from '../ledger/commands/commands';
-import { type OutcomeRow } from '../ledger/commands/outcome-row';
 import { type LedgerReader } from '../ledger/reader';
 import { partitionOfAccount } from './account-placement';
 import { AccountsPort } from './accounts-port';
 import { type CrossTransferClock, systemCrossTransferClock } from './cross/cross-transfer-clock';
 import { type CommandResults, type Ledger, type Outcome, type PackedResult, type WriteOptions } from './ledger';
-import { type Apply, LedgerDryRun } from './ledger-dry-run';
-import { isRoute, LedgerRoutes, withGlobalHandles } from './ledger-routes';
+import { dryRunCommands, type DryRunPartition } from './ledger-dry-run';
 import { LedgerWriter } from './ledger-writer';
 import { PartitionSet, type PartitionSource } from './partition-set';
 
@@ -32,12 +21,14 @@ export class PartitionedLedger implements Ledger {
   readonly writeTimes = new WriteTimes();
   readonly history: Ledger['history'];
   readonly readRows: Ledger['readRows'];
+  readonly beginDryRun: Ledger['beginDryRun'];
   private readonly partitions: PartitionSet;
   private readonly writer: LedgerWriter;
 
-  constructor(private readonly options: PartitionedLedgerOptions) {
+  constructor(options: PartitionedLedgerOptions) {
     this.history = options.history;
     this.readRows = options.readRows;
+    this.beginDryRun = options.beginDryRun;
     this.partitions = new PartitionSet(options.source);
     this.writer = new LedgerWriter(this.partitions, options.time ?? systemCrossTransferClock);
   }
@@ -82,41 +73,14 @@ export class PartitionedLedger implements Ledger {
 
   dryRun<T>(commands: readonly Command[], inspect: (outcomes: readonly Outcome[]) => T): T {
     const { partitions } = this;
-    const routed = new LedgerRoutes(partitions.count, partitions.combinedReader).routesOf(commands);
-    const routes = routed.filter(isRoute);
-    const involved = new Set(routes.flatMap(({ command, partition }) => [partition, ...involvedPartitions(command)]));
-    const applies = new Map<number, Apply>();
-    const run = new LedgerDryRun((partition) => {
-      return { apply: applies.get(partition) as Apply, reader: partitions.reader(partition) };
-    });
-    const dryRunIn = (remaining: readonly number[]): T => {
-      const [partition, ...others] = remaining;
-      if (partition !== undefined) {
-        const port = partitions.port(partition);
-        if (!port.runDryRun) throw new Error(`Partition ${partition} is on this node, but does not support dry runs.`);
-        return port.runDryRun((apply) => {
-          applies.set(partition, apply);
-          return dryRunIn(others);
-        });
-      }
-      const rows = run.run(routes);
-      let next = 0;
-      return inspect(
-        routed.map((route) =>
-          isRoute(route) ? withGlobalHandles(route, rows[next++] as OutcomeRow, partitions.combinedReader) : route,
-        ),
-      );
+    // Each call adds one more partition to the dry run, and rolls that partition back when it returns.
+    const dryRunIn = (begun: readonly DryRunPartition[]): T => {
+      const partition = begun.length;
+      if (partition === partitions.count) return inspect(dryRunCommands(commands, begun, partitions.combinedReader));
+      const port = partitions.port(partition);
+      if (!port.runDryRun) throw new Error(`Partition ${partition} is on this node, but does not support dry runs.`);
+      return port.runDryRun((apply) => dryRunIn([...begun, { apply, reader: partitions.reader(partition) }]));
     };
-    return dryRunIn([...involved]);
+    return dryRunIn([]);
   }
-
-  async beginDryRun(request: DryRunStart): Promise<DryRun> {
-    if (this.partitionCount > 1) throw singlePartitionOnly('Dry runs');
-    return this.options.beginDryRun(request);
-  }
-}
-
-/** Returns the payer's and the payee's partition for a cross-partition transfer, and none for other commands. */
-function involvedPartitions(command: Command): readonly number[] {
-  return command.kind === 'start_crossing' ? [command.from, command.to] : [];
 }

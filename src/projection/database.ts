@@ -75,8 +75,9 @@ export interface Database extends Queries {
   /**
    * Runs VACUUM and similar tasks if the database has no background processes. Called periodically between
    * transactions.
+   * @param schema the schema that has been written to; `ledger` by default
    */
-  maintain(): Promise<void>;
+  maintain(schema?: string): Promise<void>;
   close(): Promise<void>;
 }
 

@@ -92,8 +92,8 @@ export class EmbeddedDatabase implements Database {
   }
 
   /** Does the work that autovacuum and the checkpointer do on a server. */
-  async maintain(): Promise<void> {
-    await this.script('VACUUM ledger.balances, ledger.checkpoint');
+  async maintain(schema = 'ledger'): Promise<void> {
+    await this.script(`VACUUM ${schema}.balances, ${schema}.checkpoint`);
     await this.script('ANALYZE');
     await this.script('CHECKPOINT');
   }

@@ -1,20 +1,23 @@
 /** Rebuilds the whole projection from the log next to the existing one, and swaps the two at the end. */
 import { mkdir, rename, rm } from 'node:fs/promises';
 import { type ProjectorIdentity, tryLock } from './checkpoint';
-import { type Database, FULL_SCAN_TIMEOUT_MS, type ProjectionTarget, type Queries } from './database';
+import { type Database, FULL_SCAN_TIMEOUT_MS, type ProjectionTarget, type Queries, type Transaction } from './database';
 import { EmbeddedDatabase } from './embedded-database';
 import { PostgresDatabase } from './postgres-database';
 import { ProjectionSession } from './session';
 import { NamedSchema } from './schema/named-schema';
-import { type ProjectionSource } from './source';
+import { createUnionViews, schemaOf } from './schema/union-schema';
+import { type PartitionLogs } from './source';
 import { type ChangeSet } from './rows/change-set';
 
 interface RebuildOptions {
-  readonly identity: ProjectorIdentity;
+  readonly identity: Omit<ProjectorIdentity, 'group'>;
+  /** Number of ledger partitions; 1 by default. */
+  readonly partitions?: number;
   readonly target: ProjectionTarget;
-  /** The log. The rebuild is complete when the source returns no more batches. */
-  readonly source: ProjectionSource;
-  /** Called after each transaction with the number of records written so far. */
+  /** A partition is complete when its log returns no more batches. */
+  readonly source: PartitionLogs;
+  /** Called after each transaction with the number of records of the current partition written so far. */
   readonly onProgress: (records: number) => void;
   /** Number of offsets per part of `ledger.transfers`. The default suits large databases. */
   readonly partOffsets?: number | undefined;
@@ -22,7 +25,7 @@ interface RebuildOptions {
 
 export interface RebuildResult {
   readonly records: number;
-  /** The index of the last projected batch and the offset of the last projected record. */
+  /** The index of the last projected batch and the offset of the last projected record, in partition 0. */
   readonly index: number;
   readonly offset: number;
 }
@@ -37,10 +40,10 @@ const APPLICATION_NAME = 'ledger-node rebuild';
 const POOLER_MESSAGE =
   'There is a connection pooler in front of this Postgres, which cannot hold a lock for the duration of a rebuild: ' +
   'give --database-url the address of the server itself.';
-/** The schema in which the new tables are built while the live ones stay in use. */
-const SHADOW_SCHEMA = 'ledger_rebuild';
-/** The name of the old schema between the swap and its removal. */
-const REPLACED_SCHEMA = 'ledger_replaced';
+/** Suffix of a schema in which the new tables are built while the live ones stay in use. */
+const SHADOW = '_rebuild';
+/** Suffix of an old schema between the swap and its removal. */
+const REPLACED = '_replaced';
 const FETCH_BYTES = 1024 * 1024;
 /** Size limits of one change set. The next change set is built while the database writes the previous one. */
 const TRANSACTION_RECORDS = 65_536;
@@ -55,35 +58,61 @@ export async function rebuild(options: RebuildOptions): Promise<RebuildResult> {
   return target.kind === 'postgres' ? rebuildServer(options, target.url) : rebuildFolder(options, target.dir);
 }
 
+/** Returns the schema of each partition. */
+function schemasOf({ partitions = 1 }: RebuildOptions): string[] {
+  return Array.from({ length: partitions }, (_, partition) => schemaOf(partition, partitions));
+}
+
 async function rebuildServer(options: RebuildOptions, url: string): Promise<RebuildResult> {
-  const live = await PostgresDatabase.connect(url, { name: APPLICATION_NAME });
+  const connect = (): Promise<Database> => PostgresDatabase.connect(url, { name: APPLICATION_NAME });
+  const schemas = schemasOf(options);
+  const allSchemas = [...new Set(['ledger', ...schemas])];
+  const live = await connect();
   try {
     if (live.isPooled) throw new RebuildRefusedError(POOLER_MESSAGE);
-    if (!(await tryLock(live, options.identity))) {
+    for (const group of schemas.keys()) {
+      if (await tryLock(live, { ...options.identity, group })) continue;
       throw new RebuildRefusedError('A node projects into this database: stop it first.');
     }
-    await assertReplaceable(live, options.identity.clusterId);
-    for (const schema of [SHADOW_SCHEMA, REPLACED_SCHEMA]) await dropSchema(live, schema);
+    for (const schema of allSchemas) await assertOwnRows(live, schema, options.identity.clusterId);
+    await assertNoDependentViews(live, allSchemas);
+    for (const schema of allSchemas) for (const suffix of [SHADOW, REPLACED]) await dropSchema(live, schema + suffix);
     await live.script('SET check_function_bodies = off');
-    const openExtraConnection = async (): Promise<Database> =>
-      new NamedSchema(await PostgresDatabase.connect(url, { name: APPLICATION_NAME }), SHADOW_SCHEMA, 'ledger');
-    const rebuilt = await fill(new NamedSchema(live, SHADOW_SCHEMA, 'ledger'), options, openExtraConnection);
-    await live.transaction(async (transaction) => {
-      // Raise the epoch above all earlier ones, so that an old projector is fenced off.
-      await transaction.script(`
-        DO $switch$ BEGIN
-          IF to_regclass('ledger.checkpoint') IS NOT NULL THEN
-            UPDATE ${SHADOW_SCHEMA}.checkpoint SET epoch = epoch + (SELECT max(epoch) FROM ledger.checkpoint);
-            ALTER SCHEMA ledger RENAME TO ${REPLACED_SCHEMA};
-          END IF;
-        END $switch$;
-        ALTER SCHEMA ${SHADOW_SCHEMA} RENAME TO ledger;`);
-    });
-    await dropSchema(live, REPLACED_SCHEMA);
-    return rebuilt;
+    const results: RebuildResult[] = [];
+    for (const [group, schema] of schemas.entries()) {
+      const inShadow = (database: Database): Database => new NamedSchema(database, schema + SHADOW, schema);
+      results.push(await fill(inShadow(live), group, options, async () => inShadow(await connect())));
+    }
+    await live.transaction((transaction) => swapSchemas(transaction, schemas));
+    if (schemas.length > 1) await createUnionViews(live, schemas.length);
+    for (const schema of allSchemas) await dropSchema(live, schema + REPLACED);
+    return totalOf(results);
   } finally {
     await live.close();
   }
+}
+
+async function swapSchemas(transaction: Transaction, schemas: readonly string[]): Promise<void> {
+  for (const schema of schemas) {
+    // Raise the epoch above all earlier ones, so that an old projector is fenced off.
+    await transaction.script(`
+      DO $switch$ BEGIN
+        IF to_regclass('${schema}.checkpoint') IS NOT NULL THEN
+          UPDATE ${schema}${SHADOW}.checkpoint SET epoch = epoch + (SELECT coalesce(max(epoch), 0) FROM ${schema}.checkpoint);
+          ALTER SCHEMA ${schema} RENAME TO ${schema}${REPLACED};
+        END IF;
+      END $switch$;
+      ALTER SCHEMA ${schema}${SHADOW} RENAME TO ${schema};`);
+  }
+  if (schemas.length === 1) return;
+  await transaction.script(`
+    DO $switch$ BEGIN
+      IF to_regnamespace('ledger') IS NOT NULL THEN ALTER SCHEMA ledger RENAME TO ledger${REPLACED}; END IF;
+    END $switch$;`);
+}
+
+function totalOf(results: readonly RebuildResult[]): RebuildResult {
+  return results.reduce((first, other) => ({ ...first, records: first.records + other.records }));
 }
 
 /**
@@ -105,9 +134,13 @@ async function rebuildFolder(options: RebuildOptions, dir: string): Promise<Rebu
   const oldDir = `${dir}.before`;
   await rm(newDir, { recursive: true, force: true });
   const database = await EmbeddedDatabase.open(newDir);
-  let rebuilt: RebuildResult;
+  const schemas = schemasOf(options);
+  const results: RebuildResult[] = [];
   try {
-    rebuilt = await fill(database, options);
+    for (const [group, schema] of schemas.entries()) {
+      results.push(await fill(new NamedSchema(database, schema), group, options));
+    }
+    if (schemas.length > 1) await createUnionViews(database, schemas.length);
   } finally {
     await database.close();
   }
@@ -117,18 +150,19 @@ async function rebuildFolder(options: RebuildOptions, dir: string): Promise<Rebu
   await rename(dir, oldDir);
   await rename(newDir, dir);
   await rm(oldDir, { recursive: true, force: true });
-  return rebuilt;
+  return totalOf(results);
 }
 
-/** Fills an empty database. The whole log is available, so each table part is loaded first and indexed afterwards. */
+/** Fills an empty schema. The whole log is available, so each table part is loaded first and indexed afterwards. */
 async function fill(
   database: Database,
+  group: number,
   { identity, source, onProgress, partOffsets }: RebuildOptions,
   openExtraConnection?: () => Promise<Database>,
 ): Promise<RebuildResult> {
   const { signal } = new AbortController();
   const options = { openExtraConnection, partOffsets };
-  const session = await ProjectionSession.open(database, identity, signal, () => undefined, options);
+  const session = await ProjectionSession.open(database, { ...identity, group }, signal, () => undefined, options);
   if (!session) throw new Error('The projection session did not open, although it was not aborted.');
   let records = 0;
   const next = async (): Promise<ChangeSet | undefined> => {
@@ -138,7 +172,7 @@ async function fill(
       changeSet.bytes < TRANSACTION_BYTES &&
       !session.needsPart(changeSet)
     ) {
-      const { batches } = await source.fetch(changeSet.lastIndex + 1, FETCH_BYTES);
+      const { batches } = await source.fetch(changeSet.lastIndex + 1, FETCH_BYTES, group);
       if (batches.length === 0) break;
       await session.add(changeSet, batches);
     }
@@ -153,31 +187,34 @@ async function fill(
   return { records, index: session.checkpoint.index, offset: session.checkpoint.offset };
 }
 
-async function assertReplaceable(live: Queries, clusterId: string): Promise<void> {
-  const [checkpointTable] = (await live.query(`SELECT to_regclass('ledger.checkpoint')::text AS there`)).rows;
+async function assertOwnRows(live: Queries, schema: string, clusterId: string): Promise<void> {
+  const [checkpointTable] = (await live.query(`SELECT to_regclass('${schema}.checkpoint')::text AS there`)).rows;
   if (typeof checkpointTable?.['there'] !== 'string') {
-    const [foreign] = (await live.query(`SELECT to_regnamespace('ledger')::text AS schema`)).rows;
+    const [foreign] = (await live.query(`SELECT to_regnamespace('${schema}')::text AS schema`)).rows;
     if (typeof foreign?.['schema'] !== 'string') return;
     throw new RebuildRefusedError(
-      'The database has a schema "ledger" that is not this program\'s: it is not replaced.',
+      `The database has a schema "${schema}" that is not this program's: it is not replaced.`,
     );
   }
   const [other] = (
-    await live.query('SELECT cluster_id FROM ledger.checkpoint WHERE cluster_id <> $1 LIMIT 1', [clusterId])
+    await live.query(`SELECT cluster_id FROM ${schema}.checkpoint WHERE cluster_id <> $1 LIMIT 1`, [clusterId])
   ).rows;
   if (other) {
     throw new RebuildRefusedError(
       `The database holds the rows of cluster ${other['cluster_id']}, this is ${clusterId}: they are kept.`,
     );
   }
-  const [dependent] = (await live.query(DEPENDENT_VIEWS_SQL)).rows;
+}
+
+async function assertNoDependentViews(live: Queries, schemas: readonly string[]): Promise<void> {
+  const [dependent] = (await live.query(DEPENDENT_VIEWS_SQL, [`{${schemas.join(',')}}`])).rows;
   if (typeof dependent?.['names'] !== 'string') return;
   throw new RebuildRefusedError(
     `These depend on tables that would be replaced: ${dependent['names']}. Drop them, and recreate them afterwards.`,
   );
 }
 
-/** Finds views in other schemas that depend on the `ledger` schema and would be dropped with it. */
+/** Finds views in other schemas that depend on the given schemas and would be dropped with them. */
 const DEPENDENT_VIEWS_SQL = `
 SELECT string_agg(DISTINCT format('%I.%I', n.nspname, c.relname), ', ') AS names
   FROM pg_depend d
@@ -186,4 +223,4 @@ SELECT string_agg(DISTINCT format('%I.%I', n.nspname, c.relname), ', ') AS names
   JOIN pg_namespace n ON n.oid = c.relnamespace
   JOIN pg_class t ON d.refclassid = 'pg_class'::regclass AND t.oid = d.refobjid
   JOIN pg_namespace tn ON tn.oid = t.relnamespace
- WHERE tn.nspname = 'ledger' AND n.nspname <> 'ledger'`;
+ WHERE tn.nspname = ANY ($1::text::name[]) AND n.nspname <> ALL ($1::text::name[])`;

@@ -24,6 +24,16 @@ export interface ProjectionSource {
   fetch(fromIndex: number, maxBytes: number): Promise<FetchResult>;
 }
 
+/** The logs of all ledger partitions. */
+export interface PartitionLogs {
+  /** Like {@link ProjectionSource.fetch}, for the log of one partition. */
+  fetch(fromIndex: number, maxBytes: number, partition: number): Promise<FetchResult>;
+}
+
+export function sourceOf(logs: PartitionLogs, partition: number): ProjectionSource {
+  return { fetch: (fromIndex, maxBytes) => logs.fetch(fromIndex, maxBytes, partition) };
+}
+
 export interface ProjectionStatus {
   /** `paused` means that nothing is being written, for the reason in `why`. The projector retries automatically. */
   readonly state: 'starting' | 'running' | 'paused';

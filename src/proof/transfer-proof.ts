@@ -1,6 +1,7 @@
 /** A proof that a transfer is in the log with a given outcome, and the JSON format of that proof. */
 import { isExcerpt } from './excerpt';
 import { type SignedHead } from './signed-head';
+import { splitProof } from './two-record-proof';
 import { messageOf } from '../platform/error-text';
 
 /** `batch` discloses all records that were written together with the transfer, `excerpt` only the transfer. */
@@ -10,7 +11,7 @@ export type ProofKind = 'batch' | 'excerpt';
 export interface TransferProof {
   /** The transfer id in its canonical text form. */
   readonly id: string;
-  /** The whole batch with the transfer, as in the log, or a signed excerpt with the transfer alone. */
+  /** The whole batch with the transfer, as in the log, or a signed excerpt with the transfer alone. See also two-record-proof.ts. */
   readonly batch: Buffer;
   /** Zero-based position of the transfer's record in the batch. Always 0 for an excerpt. */
   readonly record: number;
@@ -34,7 +35,7 @@ export class ProofError extends Error {
 }
 
 export function proofKind({ batch }: Pick<TransferProof, 'batch'>): ProofKind {
-  return isExcerpt(batch) ? 'excerpt' : 'batch';
+  return isExcerpt(splitProof({ batch })?.decision.batch ?? batch) ? 'excerpt' : 'batch';
 }
 
 export function proofJson({ id, batch, record, outcomes, path, head }: TransferProof): object {

@@ -7,10 +7,11 @@ import { ChunkFormatError, iterateChunks, RecordType, type Chunk } from '../log/
 import { formatMinor } from '../ledger/commands/amounts';
 import { type Command } from '../ledger/commands/command-codec';
 import { formatId } from '../ledger/commands/identifiers';
-import { decodeOutcomeRow, isOutcomeRowSet, OUTCOME_ROW_BYTES } from '../ledger/commands/outcome-row';
+import { decodeOutcomeRow, isOutcomeRowSet, OUTCOME_ROW_BYTES, type OutcomeRow } from '../ledger/commands/outcome-row';
 import { commandValue, decodeLogRecord } from '../ledger/commands/record-value';
-import { resultName } from '../ledger/commands/result-codes';
-import { type LoggedRecord, openExcerpt } from './excerpt';
+import { ResultCode, resultName } from '../ledger/commands/result-codes';
+import { decidedRecord } from '../ledger/splits/leg-records';
+import { isExcerpt, type LoggedRecord, openExcerpt } from './excerpt';
 import { rootFromPath, leafOf } from './merkle-tree';
 import { isSignedByItsKey, PUBLIC_KEY_BYTES, type SignedHead } from './signed-head';
 import {
@@ -23,6 +24,9 @@ import {
   proofKind,
   type TransferProof,
 } from './transfer-proof';
+import { splitProof } from './two-record-proof';
+
+type RecordInBatch = Pick<TransferProof, 'batch' | 'record' | 'outcomes'>;
 
 /** The published keys of a cluster's nodes, by node id. */
 export interface PublishedKeys {
@@ -40,6 +44,7 @@ export interface ProvenTransfer {
   readonly result: string;
   /** The amount moved, at the ledger's scale. */
   readonly amount: string;
+  /** Handles within the partition. For a payee in another partition, `creditHandle` is an in-transit account. */
   readonly debitHandle: number;
   readonly creditHandle: number;
   /** The requested transfer. */
@@ -70,12 +75,62 @@ export function parseKeys(text: string): PublishedKeys {
 /** Throws ProofError with the reason if the proof is not valid. */
 export function verifyProof(proof: TransferProof, published: PublishedKeys): ProvenTransfer {
   checkSignature(proof.head, published);
-  return toProvenTransfer(proof, proofKind(proof) === 'excerpt' ? recordOfExcerpt(proof) : recordOfBatch(proof));
+  const parts = splitProof(proof);
+  if (!parts) {
+    const logged = recordOf(proof);
+    return toProvenTransfer(proof, logged, transferOf(proof, logged));
+  }
+  if (isExcerpt(parts.start.batch) !== isExcerpt(parts.decision.batch)) {
+    throw new ProofError('The start and the decision must both be batches, or both be excerpts.');
+  }
+  const decision = recordOf(parts.decision);
+  return toProvenTransfer(proof, decision, decidedTransfer(parts.start, recordOf(parts.start), decision));
+}
+
+function recordOf(proof: TransferProof): LoggedRecord {
+  return isExcerpt(proof.batch) ? recordOfExcerpt(proof) : recordOfBatch(proof);
+}
+
+/** Returns the transfer of a record that has the final outcome. Throws ProofError unless it has the proof's id. */
+function transferOf({ id, record }: TransferProof, logged: LoggedRecord): Command {
+  const command = decodeLogRecord(logged.command)?.command;
+  // The payer's partition can refuse a cross-partition transfer in its first step.
+  const transfer = command?.kind === 'start_crossing' ? command.transfer : command;
+  if ((transfer?.kind !== 'transfer' && transfer?.kind !== 'refer') || formatId(transfer.id) !== id) {
+    throw wrongTransferError(record, id);
+  }
+  if (outcomeOf(logged, record).result === ResultCode.TRANSFER_UNDER_WAY) {
+    throw new ProofError(`Record ${record} only starts the transfer, and the proof does not have its decision.`);
+  }
+  return transfer;
+}
+
+/** Returns the cross-partition transfer that `start` begins. Throws ProofError unless `decision` decides it. */
+function decidedTransfer({ id, record }: TransferProof, start: LoggedRecord, decision: LoggedRecord): Command {
+  const started = decodeLogRecord(start.command)?.command;
+  if (started?.kind !== 'start_crossing' || formatId(started.transfer.id) !== id) throw wrongTransferError(record, id);
+  const decided = decodeLogRecord(decision.command)?.command;
+  // An outcome without a payer belongs to a proposal, or to a late decision that found nothing to decide.
+  if (
+    decided?.kind !== 'decide_crossing' ||
+    decided.start !== start.offset ||
+    outcomeOf(decision, record).debitHandle === 0
+  ) {
+    throw new ProofError(
+      `The record at offset ${decision.offset} does not decide the transfer at offset ${start.offset}.`,
+    );
+  }
+  return started.transfer;
+}
+
+function outcomeOf({ outcome }: LoggedRecord, record: number): OutcomeRow {
+  if (!isOutcomeRowSet(outcome)) throw new ProofError(`Record ${record} of the proof has no outcome.`);
+  return decodeOutcomeRow(outcome);
 }
 
 /**
- * Returns the record that a batch proof points to. Throws ProofError unless the head's root covers the record and the
- * record is the transfer that the proof names. The signature of the head is not checked.
+ * Returns the record that a batch proof points to. Throws ProofError unless the head's root covers the record. The
+ * signature of the head is not checked.
  */
 export function recordOfBatch({ id, batch, record, outcomes, path, head }: TransferProof): LoggedRecord {
   const header = batchHeader(batch);
@@ -89,8 +144,8 @@ export function recordOfBatch({ id, batch, record, outcomes, path, head }: Trans
   if (root?.equals(head.root) !== true) {
     throw new ProofError(`The signed root does not cover batch ${header.index} with these outcomes.`);
   }
-  const command = commandAt(batch, record);
-  if (command === undefined || decodeTransferWithId(command, id) === undefined) throw wrongTransferError(record, id);
+  const command = commandAt({ batch, record, outcomes });
+  if (command === undefined) throw wrongTransferError(record, id);
   const outcome = outcomes.subarray(record * OUTCOME_ROW_BYTES, (record + 1) * OUTCOME_ROW_BYTES);
   return { entry: header.index, offset: header.baseOffset + record, command, outcome };
 }
@@ -126,12 +181,9 @@ function batchHeader(batch: Buffer): BatchHeader {
   }
 }
 
-function toProvenTransfer(proof: TransferProof, logged: LoggedRecord): ProvenTransfer {
+function toProvenTransfer(proof: TransferProof, logged: LoggedRecord, command: Command): ProvenTransfer {
   const { id, record, head } = proof;
-  const command = decodeTransferWithId(logged.command, id);
-  if (command === undefined) throw wrongTransferError(record, id);
-  if (!isOutcomeRowSet(logged.outcome)) throw new ProofError(`Record ${record} of the proof has no outcome.`);
-  const row = decodeOutcomeRow(logged.outcome);
+  const row = outcomeOf(logged, record);
   const { timestamp, debitHandle, creditHandle } = row;
   return {
     kind: proofKind(proof),
@@ -150,18 +202,11 @@ function toProvenTransfer(proof: TransferProof, logged: LoggedRecord): ProvenTra
   };
 }
 
-/** Whether this record of the batch is the transfer with this id, which is required to build a proof for it. */
-export function isTransferAt(batch: Buffer, record: number, id: string): boolean {
-  const command = commandAt(batch, record);
-  return command !== undefined && decodeTransferWithId(command, id) !== undefined;
-}
-
-/** Returns undefined unless the `ledger.v1.LogRecord` is the transfer with this id. */
-function decodeTransferWithId(value: Buffer, id: string): Command | undefined {
-  const command = decodeLogRecord(value)?.command;
-  return (command?.kind === 'transfer' || command?.kind === 'refer') && formatId(command.id) === id
-    ? command
-    : undefined;
+/** If this record of the batch decides a cross-partition transfer, returns the offset of the record that started it. */
+export function startDecidedAt(place: RecordInBatch): number | undefined {
+  const value = commandAt(place);
+  const command = value && decodeLogRecord(value)?.command;
+  return command?.kind === 'decide_crossing' ? command.start : undefined;
 }
 
 function wrongTransferError(record: number, id: string): ProofError {
@@ -169,11 +214,12 @@ function wrongTransferError(record: number, id: string): ProofError {
 }
 
 /** The record as a `ledger.v1.LogRecord`. Returns undefined if this is not a ledger record. */
-function commandAt(batch: Buffer, record: number): Buffer | undefined {
+function commandAt({ batch, record, outcomes }: RecordInBatch): Buffer | undefined {
   let before = 0;
   for (const chunk of chunksOf(batch)) {
     if (record < before + chunk.count) {
-      return chunk.type === RecordType.Ledger ? commandValue(chunk.width, chunk.record(record - before)) : undefined;
+      if (chunk.type !== RecordType.Ledger) return undefined;
+      return commandValue(chunk.width, decidedRecord(chunk, record - before, outcomes, record * OUTCOME_ROW_BYTES));
     }
     before += chunk.count;
   }

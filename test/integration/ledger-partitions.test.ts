@@ -3,8 +3,9 @@ import { randomUUID } from 'node:crypto';
 import { resolve } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { LedgerClient, partitionOfKey, verifyConsistency, verifyProof } from '../../src/client';
+import { type BalanceView, LedgerClient, partitionOfKey, verifyConsistency, verifyProof } from '../../src/client';
 import { decodePositions, encodeToken } from '../../src/group/consistency-token';
+import { joinProofs, splitProof } from '../../src/proof/two-record-proof';
 import { ClusterProcess, STEADY } from '../support/cluster-process';
 import { start, type TestPostgres } from '../support/postgres';
 
@@ -261,6 +262,34 @@ describe('a ledger of two partitions on three nodes', () => {
     expect(await client.balance(shopA)).toMatchObject({ posted: before.posted, version: before.version });
   });
 
+  test('tries several batches in a row on a copy of all partitions', async () => {
+    const accounts = namesIn(1, 'tried', 1).map((name) => ({ name, ledger: 'USD' }));
+    const tried = accounts[0]!.name;
+    const first = { id: 'tried', debitAccount: payerA, creditAccount: tried, amount: '7' };
+    const second = [
+      first,
+      { id: 'tried back', debitAccount: tried, creditAccount: shopA, amount: '5' },
+      { id: 'tried too much', debitAccount: tried, creditAccount: shopA, amount: '5' },
+    ];
+    const trial = client.dryRunStream();
+    try {
+      await trial.send({ accounts, transfers: [first] });
+      const { transfers } = await trial.send({ transfers: second });
+      expect(transfers.map(({ result, replayed }) => [result, replayed])).toEqual([
+        ['ok', true],
+        ['ok', false],
+        ['insufficient_funds', false],
+      ]);
+      const balances: BalanceView[] = [];
+      for await (const page of trial.balances()) balances.push(...page);
+      expect(balances.map(({ account }) => account)).toEqual([tried, payerA, shopA]);
+      expect(balances[0]).toMatchObject({ posted: '2.00' });
+    } finally {
+      trial.cancel();
+    }
+    await expect(client.balance(tried)).rejects.toMatchObject({ reason: 'ACCOUNT_NOT_FOUND' });
+  });
+
   test('proves transfers and signs heads in each partition', async () => {
     const nodes = (await client.status()).flatMap(({ status }) => status ?? []);
     const keys = new Map(nodes.map(({ nodeId, publicKey }) => [nodeId, Buffer.from(publicKey, 'base64')]));
@@ -274,7 +303,20 @@ describe('a ledger of two partitions on three nodes', () => {
     expect(longer.newer).toMatchObject({ group: 1 });
     verifyConsistency(longer, published);
     const crossing = await client.transfer({ debitAccount: payerB, creditAccount: shopA, amount: '0.20' });
-    await expect(client.proof(crossing.id)).rejects.toMatchObject({ reason: 'LEDGER_PARTITIONED' });
+    const both = await client.proof(crossing.id);
+    const command = { kind: 'transfer', credit: { name: shopA } };
+    expect(verifyProof(both, published)).toMatchObject({ kind: 'batch', result: 'ok', amount: '0.20', command });
+    const { start, decision } = splitProof(both)!;
+    expect(() => verifyProof(start, published)).toThrow('does not have its decision');
+    expect(() => verifyProof(decision, published)).toThrow('is not the transfer');
+    const refused = { id: 'too much', debitAccount: payerB, creditAccount: shopA, amount: '1000000' };
+    await client.transfers([refused]);
+    const refusal = await client.proof(refused.id);
+    expect(verifyProof(refusal, published)).toMatchObject({ result: 'insufficient_funds', amount: '0.00' });
+    const other = splitProof(
+      await client.proof((await client.transfer({ ...refused, id: 'next', amount: '0.01' })).id),
+    )!;
+    expect(() => verifyProof(joinProofs(other.start, other.start), published)).toThrow('does not decide');
     await expect(client.head('', { partition: 2 })).rejects.toMatchObject({ reason: 'GROUP_NOT_FOUND' });
   });
 

@@ -1,4 +1,7 @@
 import { LedgerClient, type ListedTransfer, partitionOfKey } from '../../src/client';
+import { checkProjection, rebuildProjection } from '../../src/offline/projection';
+import { NodeFiles } from '../../src/platform/node-files';
+import { PostgresDatabase } from '../../src/projection/postgres-database';
 import { ClusterProcess } from '../support/cluster-process';
 import { start, type TestPostgres } from '../support/postgres';
 
@@ -90,24 +93,25 @@ class Ledger {
 }
 
 describe('a ledger of several partitions answers like one of a single partition', () => {
-  let servers: readonly TestPostgres[] = [];
+  let server: TestPostgres;
+  let second: TestPostgres;
   let clusters: readonly ClusterProcess[] = [];
   let one: Ledger;
   let several: Ledger;
 
   beforeAll(async () => {
-    servers = await Promise.all([start(), start()]);
-    const flags = [[], ['--partitions', String(PARTITIONS)]];
-    clusters = await Promise.all(
-      servers.map(({ url }, i) => ClusterProcess.start({ nodes: 1, database: url, flags: flags[i]! })),
-    );
+    [server, second] = await Promise.all([start(), start()]);
+    clusters = await Promise.all([
+      ClusterProcess.start({ nodes: 1, database: server.url }),
+      ClusterProcess.start({ nodes: 1, database: second.url, flags: ['--partitions', String(PARTITIONS)] }),
+    ]);
     [one, several] = (await Promise.all(clusters.map((cluster) => Ledger.on(cluster)))) as [Ledger, Ledger];
   });
 
   afterAll(async () => {
     await Promise.all([one, several].map((ledger) => ledger?.client.close()));
     await Promise.all(clusters.map((cluster) => cluster.close()));
-    await Promise.all(servers.map((server) => server.stop()));
+    await Promise.all([server?.stop(), second?.stop()]);
   });
 
   /** Runs the same request on both ledgers, checks that the responses are equal, and returns the response. */
@@ -269,5 +273,37 @@ describe('a ledger of several partitions answers like one of a single partition'
     expect(sagas).toEqual(ids.map((id, i) => [id, ended[i]]));
     const sides = await Promise.all(ids.map((id) => several.client.sagas({ id })));
     expect(sides.map((both) => both.map(({ status }) => status))).toEqual(ended.map((status) => [status, status]));
+  });
+
+  test('and its rows, in the embedded Postgres and on a server, can be verified and rebuilt', async () => {
+    await Promise.all(clusters.map((cluster) => cluster.stop(0)));
+    const node = { dataDir: clusters[1]!.node(0).dataDir, files: new NodeFiles(), onProgress: () => undefined };
+    const embedded = { ...node, database: { kind: 'embedded' } } as const;
+    const report = await checkProjection({ ...node, database: { kind: 'postgres', url: second.url } });
+    expect(report).toMatchObject({ differences: [], comparedFrom: 0 });
+    expect(report?.transfers).toBeGreaterThan(20);
+    await rebuildProjection(embedded);
+    expect(await checkProjection(embedded)).toMatchObject({ differences: [], accounts: report?.accounts });
+
+    const onServer = { ...node, database: { kind: 'postgres', url: server.url } } as const;
+    await expect(rebuildProjection(onServer)).rejects.toThrow('The database holds the rows of cluster');
+    const database = await PostgresDatabase.connect(server.url);
+    try {
+      await database.script('DROP SCHEMA ledger CASCADE');
+      await rebuildProjection(onServer);
+      await database.script(`
+        UPDATE ledger_0.crossings SET status = 'cancelled' WHERE id = 'paid';
+        UPDATE ledger_2.transfers SET unknown_debit = 'other' WHERE id = 'paid'`);
+      expect((await checkProjection(onServer))?.differences).toEqual([
+        expect.stringMatching(/^Partition 0: The side of a cross-partition transfer .* has status cancelled/),
+        expect.stringMatching(/^Partition 2: The transfer .* has unknown_debit other/),
+      ]);
+      await rebuildProjection(onServer);
+      expect(await checkProjection(onServer)).toMatchObject({ differences: [], accounts: report?.accounts });
+      const { rows } = await database.query(`SELECT phase FROM ledger.sagas WHERE id = 'paid'`);
+      expect(rows).toEqual([{ phase: 'posted' }]);
+    } finally {
+      await database.close();
+    }
   });
 });

@@ -148,14 +148,11 @@ describe.each([
     expect(verified.json()).toMatchObject([{ valid: true, kind: 'excerpt', id: 'plain', amount: '2.00' }]);
   });
 
-  test('proves a transfer of a transaction with distant payers only if one partition has them all', async () => {
+  test('proves a transfer of a transaction whose payers may be in several partitions', async () => {
     await clients.root.transaction({ id: 'wide', transfers: [pay(SHOP, 'wide-1'), pay(FAR, 'wide-2')] });
     for (const client of [clients.root, clients.shop]) {
-      const outcome = await client.proof('wide-2').then(
-        (proof) => verifyProof(proof, keys).result,
-        (error: { reason: string }) => error.reason,
-      );
-      expect(outcome).toBe(partitions === 1 ? 'ok' : 'LEDGER_PARTITIONED');
+      const kind = client === clients.root ? 'batch' : 'excerpt';
+      expect(verifyProof(await client.proof('wide-2'), keys)).toMatchObject({ kind, id: 'wide-2', result: 'ok' });
     }
   });
 });

@@ -35,7 +35,7 @@ describe.each(KINDS)('a projection into %s', (kind) => {
     await place.release();
     return rebuild({
       partOffsets,
-      identity: { clusterId, group: 0, projector: 'rebuilder' },
+      identity: { clusterId, projector: 'rebuilder' },
       target: place.target,
       source: history,
       onProgress: () => undefined,

@@ -174,10 +174,19 @@ export class SingleNodePort implements GroupPort, Streams, Cluster {
   }
 
   beginDryRun(request: DryRunStart): Promise<DryRun> {
-    const nothing = { archived: 0, chain: new Uint8Array(0), lookUp: () => Promise.resolve([]) };
+    const noArchive = (): never => {
+      throw new Error('This node has no archived transfers.');
+    };
+    const nothing = {
+      archived: 0,
+      chain: new Uint8Array(0),
+      lookUp: noArchive,
+      readRow: noArchive,
+      readExtras: noArchive,
+    };
     return this.dryRuns.begin(request, {
       barrier: () => this.barrier(request.consistency, request.deadlineMs),
-      source: () => ({ hashSeed: 0, frames: this.state.snapshot(), ...nothing }),
+      sources: () => [{ hashSeed: 0, frames: this.state.snapshot(), ...nothing }],
       position: () => this.position(),
     });
   }

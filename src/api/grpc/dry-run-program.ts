@@ -6,12 +6,12 @@ import { DryRunCopy } from '../../service/ledger/dry-run-copy';
 import { ApiError } from '../../service/errors';
 import { decodeDryRun, dryRunOut, dryRunRefusal, encodeDryRun } from './dry-run-codec';
 
-runDryRunWorker((state, { limits, position }) => {
-  const copy = new DryRunCopy(state, limits, position);
+runDryRunWorker((partitions, { limits, position }) => {
+  const copy = new DryRunCopy(partitions, limits, position);
   return {
-    decide: async (request) => {
+    decide: (request) => {
       try {
-        return encodeDryRun(dryRunOut(await copy.applyBatch(decodeDryRun(request))));
+        return encodeDryRun(dryRunOut(copy.applyBatch(decodeDryRun(request))));
       } catch (error) {
         if (error instanceof ApiError) return encodeDryRun(dryRunRefusal(error, position));
         throw error;

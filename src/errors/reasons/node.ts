@@ -9,8 +9,8 @@ export const NODE = {
   ],
   LEDGER_PARTITIONED: [
     'FAILED_PRECONDITION',
-    'The feature named in the message is not yet available for a ledger with several partitions.',
-    'See docs/partitions.md for the supported features.',
+    'A node older than 0.2.0 does not offer the feature named in the message for a ledger with several partitions.',
+    'Upgrade the node.',
   ],
   NOT_READY: ['UNAVAILABLE', 'The node has not joined its cluster yet, or is still catching up.', RETRY],
   SHUTTING_DOWN: ['UNAVAILABLE', 'The node is shutting down and accepts no new requests.', TRY_ANOTHER_NODE],

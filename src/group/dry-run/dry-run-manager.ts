@@ -19,8 +19,8 @@ export interface DryRunOptions {
 /** The node whose state is copied. */
 interface DryRunNode {
   barrier(): Promise<void>;
-  /** Called in the same event loop turn as `position`, so that both describe the same state. */
-  source(): DryRunSource;
+  /** Captures all partitions. Called in the same event loop turn as `position`, so that both describe the same state. */
+  sources(): readonly DryRunSource[];
   position(): NodePosition;
 }
 
@@ -76,10 +76,9 @@ export class DryRunManager {
   private copy(thread: DryRunThread, { limits }: DryRunStart, node: DryRunNode): Promise<void> {
     const { stateBytes = DEFAULT_MAX_STATE_BYTES, memoryBytes = DEFAULT_MAX_MEMORY_BYTES } = this.options;
     const { token, offset } = node.position();
-    const source = node.source();
-    const { hashSeed, archived, chain } = source;
-    const setup = { hashSeed, archived, chain, limits, memoryBytes, position: { token, offset } };
-    return thread.copy(source, setup, stateBytes);
+    const sources = node.sources();
+    const partitions = sources.map(({ hashSeed, archived, chain }) => ({ hashSeed, archived, chain }));
+    return thread.copy(sources, { partitions, limits, memoryBytes, position: { token, offset } }, stateBytes);
   }
 }
 

@@ -1,15 +1,21 @@
 /** Messages between a node and its dry-run worker thread, and the errors that both sides use. */
+import type { MessagePort } from 'node:worker_threads';
 import type { Limits } from '../limits';
 import { NodeError } from '../../errors/node-error';
 import type { FoundRows } from './found-rows';
 import { type Reason } from '../../errors/catalogue';
 
-/** Parameters that the worker thread receives before the state. */
-export interface DryRunSetup {
+/** What the worker thread must know about a partition before it receives its state. */
+export interface PartitionSetup {
   readonly hashSeed: number;
   /** Number of archived transfer rows, which are not copied. `chain` is the chained hash of those rows. */
   readonly archived: number;
   readonly chain: Uint8Array;
+}
+
+/** Parameters that the worker thread receives before the state. */
+export interface DryRunSetup {
+  readonly partitions: readonly PartitionSetup[];
   /** Position of the copied state. */
   readonly position: { readonly token: string; readonly offset: number };
   readonly limits: Limits;
@@ -17,25 +23,40 @@ export interface DryRunSetup {
   readonly memoryBytes: number;
 }
 
+/** The rules are synchronous, so the worker thread blocks while the node reads archived rows for it. */
+export interface ArchiveChannel {
+  /** Carries the node's responses. */
+  readonly responses: MessagePort;
+  /** The node sets its first element to 1 after each response. Its memory is shared between the threads. */
+  readonly hasResponse: Int32Array;
+}
+
+/** A request to the archive of a partition. See RowArchive. */
+export type ArchiveRequest =
+  { readonly read: 'ids'; readonly ids: Uint32Array } | { readonly read: 'row' | 'extras'; readonly row: number };
+
+export interface ArchiveResponses {
+  readonly ids: FoundRows;
+  readonly row: Uint32Array;
+  readonly extras: Uint8Array;
+}
+
 export type ToDryRun =
   /** The first message. */
-  | { readonly type: 'begin'; readonly setup: DryRunSetup }
-  /** The next part of the snapshot. */
-  | { readonly type: 'state'; readonly bytes: Uint8Array }
-  /** The snapshot is complete. */
+  | { readonly type: 'begin'; readonly setup: DryRunSetup; readonly archive: ArchiveChannel }
+  /** The next part of a partition's snapshot. */
+  | { readonly type: 'state'; readonly partition: number; readonly bytes: Uint8Array }
+  /** All snapshots are complete. */
   | { readonly type: 'complete' }
   /** An encoded request, exactly as the client sent it. */
   | { readonly type: 'decide'; readonly request: Uint8Array }
-  /** The response to `lookUp`. */
-  | { readonly type: 'found'; readonly found: FoundRows }
   | { readonly type: 'balances' };
 
 export type FromDryRun =
   /** Acknowledges that the worker has consumed this many bytes of the snapshot. */
   | { readonly type: 'taken'; readonly bytes: number }
   | { readonly type: 'ready' }
-  /** Asks for the archived rows with these ids. */
-  | { readonly type: 'lookUp'; readonly ids: Uint32Array }
+  | { readonly type: 'readArchive'; readonly partition: number; readonly request: ArchiveRequest }
   /** An encoded response for the client. `bytes` is absent when there are no more pages of balances. */
   | { readonly type: 'answer'; readonly bytes?: Uint8Array }
   | { readonly type: 'failed'; readonly reason: Reason; readonly message: string };

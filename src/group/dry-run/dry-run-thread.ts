@@ -1,9 +1,17 @@
-import { Worker } from 'node:worker_threads';
+import { MessageChannel, Worker } from 'node:worker_threads';
 import { NodeError } from '../../errors/node-error';
 import { type DryRun } from '../node-port';
-import type { ArchivedRow } from '../../ledger/tables/row-archive';
-import { transferListOf, packFound } from './found-rows';
-import { type FromDryRun, type DryRunSetup, dryRunEnded, tooLarge, type ToDryRun } from './dry-run-protocol';
+import type { ArchivedRow, RowArchive } from '../../ledger/tables/row-archive';
+import { packFound, transferListOf } from './found-rows';
+import {
+  type ArchiveRequest,
+  type FromDryRun,
+  type DryRunSetup,
+  type PartitionSetup,
+  dryRunEnded,
+  tooLarge,
+  type ToDryRun,
+} from './dry-run-protocol';
 import { messageOf } from '../../platform/error-text';
 
 /** The state is copied in pieces of this size. Each piece blocks the main thread for about a millisecond. */
@@ -13,14 +21,10 @@ const MAX_UNREAD_BYTES = 8 << 20;
 /** Limit of the worker's JavaScript heap in MiB. The heap holds one batch as objects; the tables are off-heap. */
 const HEAP_LIMIT_MIB = 512;
 
-/** A point-in-time view of the state, from which a dry run makes its copy. */
-export interface DryRunSource {
-  readonly hashSeed: number;
+/** A point-in-time view of a partition's state, from which a dry run makes its copy. */
+export interface DryRunSource extends PartitionSetup, Pick<RowArchive, 'readRow' | 'readExtras'> {
   /** See LedgerState.snapshot. */
   readonly frames: Iterable<Buffer>;
-  /** Number of archived transfer rows, which are not in `frames`. `chain` is the chained hash of those rows. */
-  readonly archived: number;
-  readonly chain: Uint8Array;
   /** Finds these ids in the archived rows. Rejects if the node's state was replaced meanwhile. */
   lookUp(ids: Uint32Array): Promise<readonly ArchivedRow[]>;
 }
@@ -36,7 +40,9 @@ interface PendingResponse {
  */
 export class DryRunThread implements DryRun {
   private readonly worker: Worker;
-  private source: DryRunSource | undefined;
+  private sources: readonly DryRunSource[] = [];
+  private readonly responses = new MessageChannel();
+  private readonly hasResponse = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
   private unreadBytes = 0;
   private pending: PendingResponse | undefined;
   private wake: (() => void) | undefined;
@@ -58,24 +64,34 @@ export class DryRunThread implements DryRun {
    * ready for requests.
    * @param maxStateBytes a state with a larger snapshot is rejected
    */
-  async copy(source: DryRunSource, setup: DryRunSetup, maxStateBytes: number): Promise<void> {
-    this.source = source;
-    this.post({ type: 'begin', setup });
+  async copy(sources: readonly DryRunSource[], setup: DryRunSetup, maxStateBytes: number): Promise<void> {
+    this.sources = sources;
+    const archive = { responses: this.responses.port2, hasResponse: this.hasResponse };
+    try {
+      this.worker.postMessage({ type: 'begin', setup, archive } satisfies ToDryRun, [archive.responses]);
+      await this.sendStates(maxStateBytes);
+    } finally {
+      // After a failure, the snapshots that were not read must still be released.
+      for (const { frames } of sources) frames[Symbol.iterator]().return?.();
+    }
+    await this.sendAndWait({ type: 'complete' });
+  }
+
+  private async sendStates(maxStateBytes: number): Promise<void> {
     let copied = 0;
-    for (const bytes of piecesOf(source.frames)) {
+    for (const { partition, bytes } of piecesOfAll(this.sources)) {
       copied += bytes.length;
       if (copied > maxStateBytes) {
         throw tooLarge(`The state of this node has more than ${maxStateBytes} bytes, the most that a dry run copies.`);
       }
       this.unreadBytes += bytes.length;
-      this.post({ type: 'state', bytes }, [bytes.buffer as ArrayBuffer]);
+      this.post({ type: 'state', partition, bytes }, [bytes.buffer as ArrayBuffer]);
       await nextTurn();
       while (this.unreadBytes > MAX_UNREAD_BYTES && !this.failure) {
         await new Promise<void>((resolve) => (this.wake = resolve));
       }
       if (this.failure) throw this.failure;
     }
-    await this.sendAndWait({ type: 'complete' });
   }
 
   async decide(request: Buffer): Promise<Buffer> {
@@ -93,6 +109,7 @@ export class DryRunThread implements DryRun {
   /** Resolves when the thread has ended and its memory is free. */
   async close(): Promise<void> {
     this.end(dryRunEnded('it was stopped'));
+    this.responses.port1.close();
     await this.worker.terminate();
   }
 
@@ -121,11 +138,8 @@ export class DryRunThread implements DryRun {
         this.unreadBytes -= message.bytes;
         this.wake?.();
         break;
-      case 'lookUp':
-        this.source?.lookUp(message.ids).then(
-          (rows) => this.sendFound(rows),
-          (error: unknown) => this.fail(lookUpFailed(error)),
-        );
+      case 'readArchive':
+        this.readArchive(message.partition, message.request).catch((error: unknown) => this.fail(lookUpFailed(error)));
         break;
       case 'ready':
         this.reply(undefined);
@@ -139,9 +153,20 @@ export class DryRunThread implements DryRun {
     }
   }
 
-  private sendFound(rows: readonly ArchivedRow[]): void {
-    const found = packFound(rows);
-    this.post({ type: 'found', found }, transferListOf(found));
+  private async readArchive(partition: number, request: ArchiveRequest): Promise<void> {
+    const source = this.sources[partition];
+    if (!source) throw new Error(`The dry run has no partition ${partition}.`);
+    const { port1 } = this.responses;
+    if (request.read === 'ids') {
+      const found = packFound(await source.lookUp(request.ids));
+      port1.postMessage(found, transferListOf(found));
+    } else {
+      // These are copied, because they may be views of large blocks, which `postMessage` would send in full.
+      const { read, row } = request;
+      port1.postMessage(read === 'row' ? new Uint32Array(source.readRow(row)) : new Uint8Array(source.readExtras(row)));
+    }
+    Atomics.store(this.hasResponse, 0, 1);
+    Atomics.notify(this.hasResponse, 0);
   }
 
   private reply(bytes: Buffer | undefined): void {
@@ -157,6 +182,12 @@ export class DryRunThread implements DryRun {
 
   private post(message: ToDryRun, transferList: readonly ArrayBuffer[] = []): void {
     this.worker.postMessage(message, transferList);
+  }
+}
+
+function* piecesOfAll(sources: readonly DryRunSource[]): Generator<{ partition: number; bytes: Uint8Array }> {
+  for (const [partition, { frames }] of sources.entries()) {
+    for (const bytes of piecesOf(frames)) yield { partition, bytes };
   }
 }
 

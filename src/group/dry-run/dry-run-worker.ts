@@ -1,24 +1,31 @@
 /** The worker side of a dry run: receives a copy of the state and runs requests against it. */
 import { existsSync, readlinkSync } from 'node:fs';
 import { constants, setPriority } from 'node:os';
-import { parentPort, type MessagePort } from 'node:worker_threads';
+import { parentPort, type MessagePort, receiveMessageOnPort } from 'node:worker_threads';
 import { NodeError } from '../../errors/node-error';
 import { errorText } from '../../platform/error-text';
 import { invariant } from '../../ledger/invariant';
-import { type ArchivedRow } from '../../ledger/tables/row-archive';
 import { SnapshotReader } from '../../ledger/snapshot/snapshot-reader';
-import { unpackFound } from './found-rows';
 import { DryRunState } from './dry-run-state';
-import { type FromDryRun, type DryRunSetup, tooLarge, type ToDryRun } from './dry-run-protocol';
+import {
+  type ArchiveChannel,
+  type ArchiveRequest,
+  type ArchiveResponses,
+  type FromDryRun,
+  type DryRunSetup,
+  tooLarge,
+  type ToDryRun,
+} from './dry-run-protocol';
+import { RemoteArchive } from './remote-archive';
 
 /** Decodes requests, applies them to the copy of the state, and encodes the responses. */
 interface DryRunProgram {
-  decide(request: Buffer): Promise<Buffer>;
+  decide(request: Buffer): Buffer;
   /** The next page of balances; undefined after the last one. */
   balances(): Buffer | undefined;
 }
 
-type MakeDryRunProgram = (state: DryRunState, setup: DryRunSetup) => DryRunProgram;
+type MakeDryRunProgram = (partitions: readonly DryRunState[], setup: DryRunSetup) => DryRunProgram;
 
 /** Called by the worker thread's entry point. */
 export function runDryRunWorker(makeProgram: MakeDryRunProgram): void {
@@ -30,9 +37,8 @@ export function runDryRunWorker(makeProgram: MakeDryRunProgram): void {
 
 class DryRunWorker {
   private setup: DryRunSetup | undefined;
-  private reader: SnapshotReader | undefined;
+  private incoming: { readonly reader: SnapshotReader; readonly archive: RemoteArchive | undefined }[] = [];
   private program: DryRunProgram | undefined;
-  private found: ((rows: readonly ArchivedRow[]) => void) | undefined;
 
   constructor(
     private readonly port: MessagePort,
@@ -40,17 +46,20 @@ class DryRunWorker {
   ) {}
 
   receive(message: ToDryRun): void {
-    this.handle(message).catch((error: unknown) => this.fail(error));
+    try {
+      this.handle(message);
+    } catch (error) {
+      this.fail(error);
+    }
   }
 
-  private async handle(message: ToDryRun): Promise<void> {
+  private handle(message: ToDryRun): void {
     switch (message.type) {
       case 'begin':
-        this.setup = message.setup;
-        this.reader = new SnapshotReader(message.setup.hashSeed, DryRunState.archiveOf(message.setup));
+        this.begin(message.setup, message.archive);
         break;
       case 'state':
-        this.reader?.push(bufferOf(message.bytes));
+        this.incoming[message.partition]?.reader.push(bufferOf(message.bytes));
         this.send({ type: 'taken', bytes: message.bytes.length });
         break;
       case 'complete':
@@ -58,11 +67,8 @@ class DryRunWorker {
         this.send({ type: 'ready' });
         break;
       case 'decide':
-        this.respond(await this.requireProgram().decide(bufferOf(message.request)));
+        this.respond(this.requireProgram().decide(bufferOf(message.request)));
         this.checkMemory();
-        break;
-      case 'found':
-        this.found?.(unpackFound(message.found));
         break;
       case 'balances':
         this.respond(this.requireProgram().balances());
@@ -70,15 +76,22 @@ class DryRunWorker {
     }
   }
 
+  private begin(setup: DryRunSetup, channel: ArchiveChannel): void {
+    this.setup = setup;
+    this.incoming = setup.partitions.map((partition, number) => {
+      const archive =
+        partition.archived > 0
+          ? new RemoteArchive(partition, (request) => this.readArchive(channel, number, request))
+          : undefined;
+      return { reader: new SnapshotReader(partition.hashSeed, archive), archive };
+    });
+  }
+
   private start(): void {
-    const { reader, setup } = this;
-    invariant(
-      reader !== undefined && setup !== undefined,
-      'The begin message must arrive before the complete message.',
-    );
-    const state = new DryRunState(reader.finish(), (ids) => this.lookUp(ids));
-    this.reader = undefined;
-    this.program = this.makeProgram(state, setup);
+    invariant(this.setup !== undefined, 'The begin message must arrive before the complete message.');
+    const states = this.incoming.map(({ reader, archive }) => new DryRunState(reader.finish(), archive));
+    this.incoming = [];
+    this.program = this.makeProgram(states, this.setup);
   }
 
   private requireProgram(): DryRunProgram {
@@ -86,11 +99,16 @@ class DryRunWorker {
     return this.program;
   }
 
-  private lookUp(ids: Uint32Array): Promise<readonly ArchivedRow[]> {
-    return new Promise((resolve) => {
-      this.found = resolve;
-      this.send({ type: 'lookUp', ids });
-    });
+  /** Blocks until the node responds. If the node cannot read the archive, it terminates this thread instead. */
+  private readArchive<Request extends ArchiveRequest>(
+    { responses, hasResponse }: ArchiveChannel,
+    partition: number,
+    request: Request,
+  ): ArchiveResponses[Request['read']] {
+    Atomics.store(hasResponse, 0, 0);
+    this.send({ type: 'readArchive', partition, request });
+    while (Atomics.load(hasResponse, 0) === 0) Atomics.wait(hasResponse, 0, 0);
+    return receiveMessageOnPort(responses)?.message as ArchiveResponses[Request['read']];
   }
 
   /** Stops the dry run before it uses memory that the node needs. Called after the response to a request was sent. */

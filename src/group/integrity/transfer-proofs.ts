@@ -1,5 +1,5 @@
 import type { KeyObject } from 'node:crypto';
-import { NodeError, singlePartitionOnly } from '../../errors/node-error';
+import { NodeError } from '../../errors/node-error';
 import { readHeader } from '../../log/batch';
 import type { LogStore } from '../../log/log-store';
 import type { FetchedBatch } from '../../projection/source';
@@ -9,7 +9,8 @@ import type { Continuation } from '../../proof/consistency-proof';
 import { signExcerpt } from '../../proof/excerpt';
 import { signHead, type SignedHead } from '../../proof/signed-head';
 import type { ProofKind, TransferProof } from '../../proof/transfer-proof';
-import { isTransferAt, recordOfBatch } from '../../proof/verify-proof';
+import { joinProofs } from '../../proof/two-record-proof';
+import { recordOfBatch, startDecidedAt } from '../../proof/verify-proof';
 
 interface TransferProofsOptions {
   readonly group: number;
@@ -23,6 +24,12 @@ interface TransferProofsOptions {
   /** Reads one or more batches and their outcomes, from this node's log or from a peer. Rejects if no node has them. */
   readonly load: (fromIndex: number, maxBytes: number) => Promise<readonly FetchedBatch[]>;
   readonly nowMicros: () => number;
+}
+
+/** A record's place in the log. */
+interface LocatedRecord extends FetchedBatch {
+  readonly index: number;
+  readonly record: number;
 }
 
 /** Maximum number of waiting calls, because a proof may have to read 128 batches. */
@@ -59,8 +66,13 @@ export class TransferProofs {
   /** Proves that the log contains the transfer whose record is at `offset`. Rejects with NodeError. */
   prove(id: string, offset: number, kind: ProofKind = 'batch'): Promise<TransferProof> {
     return this.enqueue(async () => {
-      const proof = await this.buildProof(id, offset);
-      return kind === 'batch' ? withinSizeLimit(proof) : this.excerptOf(proof);
+      const last = await this.locate(offset);
+      const start = startDecidedAt(last);
+      const records = start === undefined ? [last] : [await this.locate(start), last];
+      const proofs = await this.buildProofs(id, records);
+      return withinSizeLimit(
+        (kind === 'batch' ? proofs : proofs.map((proof) => this.excerptOf(proof))).reduce(joinProofs),
+      );
     });
   }
 
@@ -84,19 +96,30 @@ export class TransferProofs {
     return proof;
   }
 
-  private async buildProof(id: string, offset: number): Promise<TransferProof> {
-    const { log, tree } = this.options;
-    const index = await log.indexOfOffset(offset);
+  private async locate(offset: number): Promise<LocatedRecord> {
+    const index = await this.options.log.indexOfOffset(offset);
     if (index === undefined) throw notAvailable(offset);
     const [{ batch, outcomes }] = await this.load(index, 1);
-    const record = offset - readHeader(batch).baseOffset;
-    // In a transaction over several partitions, even a transfer within one of them is logged as several steps.
-    if (!isTransferAt(batch, record, id))
-      throw singlePartitionOnly('Proofs of transfers in a cross-partition transaction');
-    const leaves = tree().leavesNeeded(index - 1) && (await this.leavesOf(Math.floor((index - 1) / BLOCK_LEAVES)));
-    // There is no await between computing the path and the head, so both describe the same tree.
-    const path = tree().path(index - 1, leaves);
-    return { id, batch, outcomes, record, path, head: this.head() };
+    return { index, batch, outcomes, record: offset - readHeader(batch).baseOffset };
+  }
+
+  /** Returns one proof per record, all with the same head. */
+  private async buildProofs(id: string, records: readonly LocatedRecord[]): Promise<TransferProof[]> {
+    const { tree } = this.options;
+    const blockOf = (index: number): number => Math.floor((index - 1) / BLOCK_LEAVES);
+    const blocks = new Map<number, Buffer[]>();
+    // Loop, because the last block of the tree may become complete during a read, and its leaves are then needed too.
+    for (;;) {
+      const missing = records.find(({ index }) => tree().leavesNeeded(index - 1) && !blocks.has(blockOf(index)));
+      if (missing === undefined) break;
+      blocks.set(blockOf(missing.index), await this.leavesOf(blockOf(missing.index)));
+    }
+    // There is no await between computing the paths and the head, so all describe the same tree.
+    const head = this.head();
+    return records.map(({ index, batch, outcomes, record }) => {
+      const path = tree().path(index - 1, blocks.get(blockOf(index)));
+      return { id, batch, outcomes, record, path, head };
+    });
   }
 
   /**

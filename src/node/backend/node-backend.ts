@@ -46,7 +46,11 @@ export class NodeBackend implements Backend {
       beginDryRun: (request) =>
         this.dryRuns.begin(request, {
           barrier: () => this.ledger.barrier(request.consistency, request.deadlineMs),
-          source: () => state.running().first.machine.dryRunSource(),
+          sources: () => {
+            // Get all partitions first, so that no state is left captured if one of them is not open.
+            const partitions = Array.from({ length: state.partitionCount }, (_, number) => state.openPartition(number));
+            return partitions.map(({ machine }) => machine.dryRunSource());
+          },
           position: () => this.ledger.position(),
         }),
     });

@@ -50,10 +50,12 @@ function compareHold(
   }
   const [, account, amount = null, expiresAt = null, status = null, endedOffset = null] = row;
   // The account is not checked here: a wrong one is reported with the transfer that created the hold.
-  const ledger = reader.accountByHandle(Number(account))?.ledger;
+  const { ledger, name = '' } = reader.accountByHandle(Number(account)) ?? {};
+  // Only the payer's partition expires a hold, so the state of the payee's partition does not have the time.
+  const isIncoming = hold.expiresAt === undefined && name.startsWith('in-transit:');
   const columns = [
     ['amount', amount, ledger === undefined ? amount : formatMinor(hold.amount, ledger.scale)],
-    ['expires_at', expiresAt, timeOrNull(hold.expiresAt)],
+    ['expires_at', expiresAt, isIncoming ? expiresAt : timeOrNull(hold.expiresAt)],
     ['status', status, hold.status],
     // Any offset is accepted here. Its value is checked with the transfer that ended the hold.
     ['ended_offset', endedOffset, hold.status === 'pending' ? null : (endedOffset ?? 'one')],

@@ -1,15 +1,15 @@
 /**
  * Compares every row that has an offset with the log, batch by batch during a replay: transfers, account changes,
- * batches, callers and malformed records. It finds wrong columns, missing rows and rows that are not in the log.
+ * batches, callers, the sides of cross-partition transfers and malformed records. It finds wrong columns, missing rows and rows that are not in the log.
  */
 import { type BatchHeader } from '../../log/batch';
 import { type LedgerReader } from '../../ledger/reader';
-import { ResultCode } from '../../ledger/commands/result-codes';
 import { AccountChanges, CHANGE_TABLE } from './account-changes';
+import { CrossTransferSteps, ENDED_SIDE_TABLE, type Step } from './cross-transfers';
 import { decidedRecords, type DecidedRecord, isMalformed, type LogRecord, recordsOf, transferOf } from './records';
 import { type ComparedTable, type ExpectedRow, TableComparison } from './table';
 import { bytesText, timeText } from './text';
-import { BackwardTotals } from './totals';
+import { BackwardTotals, changesBalances } from './totals';
 import { type RecordContext, TRANSFER_TABLE, transferColumns } from './transfer-row';
 import { type Queries } from '../database';
 import { type Differences } from './differences';
@@ -70,16 +70,29 @@ export class LogComparison {
     private readonly batches: TableComparison,
     private readonly malformed: TableComparison,
     private readonly callers: TableComparison,
+    private readonly endedSides: TableComparison,
+    private readonly steps: CrossTransferSteps,
   ) {}
 
-  /** @param queries a transaction that was started with COMPARISON_SETUP_SQL */
-  static async open(queries: Queries, group: number, from: number, differences: Differences): Promise<LogComparison> {
+  /**
+   * @param queries a transaction that was started with COMPARISON_SETUP_SQL
+   * @param initial the ledger state at offset `from`, which is needed if it has cross-partition transfers in flight
+   */
+  static async open(
+    queries: Queries,
+    group: number,
+    from: number,
+    differences: Differences,
+    initial?: LedgerReader,
+  ): Promise<LogComparison> {
     const open = (table: ComparedTable): Promise<TableComparison> =>
       TableComparison.open(queries, table, group, from, differences);
     return new LogComparison(
       ...[group, from],
       ...[await open(TRANSFER_TABLE), await open(CHANGE_TABLE), await open(BATCH_TABLE), await open(MALFORMED_TABLE)],
       await open(CALLER_TABLE),
+      await open(ENDED_SIDE_TABLE),
+      new CrossTransferSteps(group, initial),
     );
   }
 
@@ -101,17 +114,21 @@ export class LogComparison {
     const context = { group: this.group, time: timeText(time) };
     const events = decidedRecords(records, header, outcomes);
     const at = [String(this.group), context.time];
-    await this.transfers.expect(this.transferRows(events, context, reader));
+    const steps = events.map((event) => this.steps.next(event, context.time));
+    await this.transfers.expect(this.transferRows(events, steps, context, reader));
     await this.changes.expect(changes.rows(events, reader, context));
     await this.batches.expect([{ offset: lastOffset, values: [String(this.group), String(baseOffset), context.time] }]);
-    await this.callers.expect(this.callerRows(records, baseOffset));
+    const callers = [...this.callerRows(records, baseOffset), ...this.stepCallerRows(events, steps)];
+    await this.callers.expect(callers.sort((a, b) => a.offset - b.offset));
+    await this.endedSides.expect(steps.flatMap(({ ended }) => ended ?? []));
     const malformed = events.filter(isMalformed);
     await this.malformed.expect(malformed.map(({ bytes, offset }) => ({ offset, values: [...at, bytesText(bytes)] })));
   }
 
   /** @returns undefined if there was no batch */
   async end(): Promise<LastBatch | undefined> {
-    for (const table of [this.transfers, this.changes, this.batches, this.malformed, this.callers]) await table.end();
+    for (const table of [this.transfers, this.changes, this.batches, this.malformed, this.callers, this.endedSides])
+      await table.end();
     return this.last;
   }
 
@@ -135,20 +152,36 @@ export class LogComparison {
     return rows;
   }
 
+  /** Returns the rows that attribute a step, which a node wrote, to the caller that requested the transfer. */
+  private stepCallerRows(events: readonly DecidedRecord[], steps: readonly Step[]): ExpectedRow[] {
+    return events.flatMap(({ offset, subject: writer }, i) => {
+      const caller = steps[i]?.caller;
+      if (!caller || caller.subject === '' || writer !== '') return [];
+      const { subject } = caller;
+      return [{ offset, values: [String(this.group), String(offset), subject], isOptional: subject === undefined }];
+    });
+  }
+
   /** Iterates backwards, since the running totals are derived from the state after the batch. */
-  private transferRows(events: readonly DecidedRecord[], context: RecordContext, reader: LedgerReader): ExpectedRow[] {
+  private transferRows(
+    events: readonly DecidedRecord[],
+    steps: readonly Step[],
+    context: RecordContext,
+    reader: LedgerReader,
+  ): ExpectedRow[] {
     const totals = new BackwardTotals(reader);
     const rows: ExpectedRow[] = [];
     const seen = new Set<number>();
     for (let i = events.length - 1; i >= 0; i--) {
       const event = events[i]!;
-      const transfer = transferOf(event);
+      const step = steps[i]?.row;
+      const transfer = step?.transfer ?? transferOf(event);
       if (transfer === undefined) continue;
       const { offset, outcome } = event;
       const { creditHandle, debitHandle } = outcome;
       const after = [totals.of(debitHandle), totals.of(creditHandle)] as const;
-      rows.push({ offset, values: transferColumns(event, transfer, context, reader, after) });
-      if (outcome.result !== ResultCode.OK) continue;
+      rows.push({ offset, values: transferColumns(event, transfer, context, reader, after, step) });
+      if (!changesBalances(outcome, step !== undefined)) continue;
       totals.undo(outcome);
       for (const handle of [debitHandle, creditHandle]) {
         if (!seen.has(handle)) this.lastChanges.set(handle, offset);

@@ -15,6 +15,7 @@ import {
 } from '../../ledger/commands/outcome-row';
 import { readPackedRow } from '../../ledger/commands/packed-rows';
 import { ResultCode } from '../../ledger/commands/result-codes';
+import { decidedRecord } from '../../ledger/splits/leg-records';
 
 const EMPTY_BUFFER = Buffer.alloc(0);
 
@@ -26,6 +27,8 @@ export interface LogRecord {
   readonly command: Command | undefined;
   /** The authenticated subject that wrote the record; empty if the write was not authenticated. */
   readonly subject: string;
+  /** Returns the transfer that the record became. Set only for the records of a split. */
+  readonly asLeg?: (outcomes: Buffer, at: number) => Command | undefined;
 }
 
 /** A ledger record with its outcome. Retries of earlier records are excluded. */
@@ -61,7 +64,8 @@ export function decidedRecords(
     const at = ordinal * OUTCOME_ROW_BYTES;
     if (!isOutcomeRowSet(outcomes, at)) return [];
     const outcome = decodeOutcomeRow(outcomes, at);
-    return outcome.replayed ? [] : [{ ...record, offset: baseOffset + ordinal, outcome }];
+    const command = record.asLeg ? record.asLeg(outcomes, at) : record.command;
+    return outcome.replayed ? [] : [{ ...record, command, offset: baseOffset + ordinal, outcome }];
   });
 }
 
@@ -90,10 +94,13 @@ function recordOf(chunk: Chunk, ordinal: number): LogRecord {
   const bytes = chunk.record(ordinal);
   const { subject } = chunk;
   if (chunk.type !== RecordType.Ledger) return { bytes, command: undefined, subject };
+  const command = chunk.width === LEDGER_ROW_BYTES ? decodePackedTransfer(bytes) : decodeCommand(bytes);
+  if (command?.kind !== 'split') return { bytes, subject, command };
   return {
     bytes,
     subject,
-    command: chunk.width === LEDGER_ROW_BYTES ? decodePackedTransfer(bytes) : decodeCommand(bytes),
+    command,
+    asLeg: (outcomes, at) => decodeCommand(decidedRecord(chunk, ordinal, outcomes, at)),
   };
 }
 

@@ -66,8 +66,9 @@ export async function compareState(
   reader: LedgerReader,
   differences: Differences,
   lastChangeOf: LastChangeOf,
+  partitions = 1,
 ): Promise<void> {
-  await compareCounts(queries, reader, differences);
+  await compareCounts(queries, reader, differences, partitions);
   await comparePartitions(queries, group, differences);
   await compareLedgers(queries, reader, differences);
   await compareAccounts(queries, reader, differences, lastChangeOf);
@@ -84,14 +85,19 @@ export function expectedTransferRowCount(reader: LedgerReader): number {
   return all - (transfersByResult[ResultCode.MALFORMED_RECORD] ?? 0);
 }
 
-async function compareCounts(queries: Queries, reader: LedgerReader, differences: Differences): Promise<void> {
+async function compareCounts(
+  queries: Queries,
+  reader: LedgerReader,
+  differences: Differences,
+  partitions: number,
+): Promise<void> {
   const { accounts, ledgers, transfers } = reader.counts();
   const expected = {
     ledgers,
     accounts,
     balances: accounts,
-    transfers: expectedTransferRowCount(reader),
-    'spent ids': transfers,
+    // The state of a partition does not count the rows that the steps of cross-partition transfers have.
+    ...(partitions === 1 && { transfers: expectedTransferRowCount(reader), 'spent ids': transfers }),
   };
   const { rows } = await queries.query(
     `SELECT (SELECT count(*) FROM ledger.ledgers) AS ledgers, (SELECT count(*) FROM ledger.accounts) AS accounts,

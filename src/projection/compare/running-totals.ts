@@ -10,12 +10,12 @@ import { type Differences } from './differences';
 /** Number of rows per fetch. */
 const PAGE_SIZE = 10_000;
 
-/** The query filters on the only partition so that it can use the index on (partition, log_offset). */
-const transfersBeforeSql = (offset: number): string => `
-  SELECT log_offset, debit_account, credit_account, amount_moved, amount_held, amount_released,
+/** The query filters on the partition so that it can use the index on (partition, log_offset). */
+const transfersBeforeSql = (group: number, offset: number): string => `
+  SELECT log_offset, coalesce(unknown_debit, unknown_credit) AS other_account, debit_account, credit_account, amount_moved, amount_held, amount_released,
          payer_debits, payer_credits, payer_debits_pending, payer_credits_pending,
          payee_debits, payee_credits, payee_debits_pending, payee_credits_pending
-    FROM ledger.transfers WHERE partition = 0 AND log_offset < ${offset} ORDER BY log_offset`;
+    FROM ledger.transfers WHERE partition = ${group} AND log_offset < ${offset} ORDER BY log_offset`;
 
 const TOTALS = ['debits', 'credits', 'debits_pending', 'credits_pending'] as const;
 type Totals = Record<(typeof TOTALS)[number], bigint>;
@@ -23,6 +23,8 @@ type Totals = Record<(typeof TOTALS)[number], bigint>;
 const ZERO_TOTALS: Totals = { debits: 0n, credits: 0n, debits_pending: 0n, credits_pending: 0n };
 
 interface RunningTotalsOptions {
+  /** The partition; 0 by default. */
+  readonly group?: number;
   /** Called with the number of rows compared so far. */
   readonly onRows: (done: number) => void;
   /** Skips rows at or after this offset. Used when the ledger state is older than the projection. */
@@ -34,10 +36,10 @@ export async function compareRunningTotals(
   queries: Queries,
   reader: LedgerReader,
   differences: Differences,
-  { before = Number.MAX_SAFE_INTEGER, onRows }: RunningTotalsOptions,
+  { group = 0, before = Number.MAX_SAFE_INTEGER, onRows }: RunningTotalsOptions,
 ): Promise<void> {
   const sums = new Map<number, Totals>();
-  await queries.query(`DECLARE transfers_in_order NO SCROLL CURSOR FOR ${transfersBeforeSql(before)}`);
+  await queries.query(`DECLARE transfers_in_order NO SCROLL CURSOR FOR ${transfersBeforeSql(group, before)}`);
   let isEnd = false;
   for (let done = 0; !isEnd; onRows(done)) {
     const { rows } = await queries.query(`FETCH FORWARD ${PAGE_SIZE} FROM transfers_in_order`);
@@ -85,7 +87,12 @@ function checkRunningTotals(
   const found = { ...ZERO_TOTALS };
   for (const total of TOTALS) found[total] = parseUnits(row[`${party}_${total}`]);
   sums.set(account.handle, found);
-  const wrong = TOTALS.find((total) => found[total] !== expected[total]);
+  // The rows of a cross-partition transfer hide its temporary hold, so their pending totals cannot be derived.
+  const isCrossTransfer =
+    row['other_account'] !== null && row['debit_account'] !== null && row['credit_account'] !== null;
+  const wrong = TOTALS.find(
+    (total) => found[total] !== expected[total] && !(isCrossTransfer && total === `${side}s_pending`),
+  );
   if (wrong === undefined) return;
   differences.add(
     `The transfer at offset ${row['log_offset']} has ${party}_${wrong} ${row[`${party}_${wrong}`] ?? 'null'} ` +

@@ -24,6 +24,8 @@ export interface ExpectedRow {
   readonly offset: number;
   /** The expected values, in the order of {@link ComparedTable.columns}. */
   readonly values: readonly Expected[];
+  /** True if the replay cannot tell whether the row should exist. */
+  readonly isOptional?: boolean;
 }
 
 type FoundRow = readonly (string | null)[];
@@ -66,6 +68,7 @@ export class TableComparison {
         this.reportUnexpectedRow(found);
       }
       if (found === undefined || Number(found[0]) > row.offset) {
+        if (row.isOptional === true) continue;
         this.differences.add(
           `The ${this.table.rowNoun} at offset ${row.offset} is missing in the rows; the log has it.`,
         );

@@ -15,6 +15,20 @@ export interface SideTotals {
   readonly creditsPending: bigint;
 }
 
+/**
+ * Whether a record changed balances. A step of a cross-partition transfer can hold or release an amount without having
+ * succeeded, and it changes nothing if it only confirms a hold.
+ */
+export function changesBalances({ amount, effect, result }: OutcomeRow, isStep: boolean): boolean {
+  return effect !== 'none' || (result === ResultCode.OK && !(isStep && amount === 0n));
+}
+
+/** Returns the amount that a record took off hold. */
+export function releasedAmount({ amount, effect, hold }: OutcomeRow, reader: LedgerReader): bigint {
+  if (effect === 'none' || effect === 'held') return 0n;
+  return effect === 'posted_part' ? (reader.hold(hold)?.amount ?? 0n) : amount;
+}
+
 export class BackwardTotals {
   private readonly known = new Map<number, SideTotals>();
 
@@ -34,11 +48,10 @@ export class BackwardTotals {
     return totals;
   }
 
-  /** Undoes the effect of the current record, which makes the previous record the current one. */
-  undo({ amount, amountMoved, creditHandle, debitHandle, effect, hold, result }: OutcomeRow): void {
-    if (result !== ResultCode.OK) return;
-    const released = effect === 'none' || effect === 'held' ? 0n : (this.reader.hold(hold)?.amount ?? 0n);
-    const pending = (effect === 'held' ? amount : 0n) - released;
+  /** Undoes the current record, which must have changed balances. The previous record becomes the current one. */
+  undo(outcome: OutcomeRow): void {
+    const { amount, amountMoved, creditHandle, debitHandle, effect } = outcome;
+    const pending = (effect === 'held' ? amount : 0n) - releasedAmount(outcome, this.reader);
     const payer = this.of(debitHandle);
     if (payer) {
       const { debits, debitsPending } = payer;

@@ -10,10 +10,11 @@ import { type OutcomeRow } from '../../ledger/commands/outcome-row';
 import { type LedgerReader, type LedgerView } from '../../ledger/reader';
 import { burnsId, ResultCode, resultName } from '../../ledger/commands/result-codes';
 import { TransferFlag } from '../../ledger/commands/transfer-fields';
+import { type StepRow } from './cross-transfers';
 import { type AnyTransfer, type DecidedRecord } from './records';
 import { type ComparedTable } from './table';
 import { amountOrNull, bytesText, type Expected, numberOrNull, timeOrNull } from './text';
-import { type SideTotals } from './totals';
+import { releasedAmount, type SideTotals } from './totals';
 
 const TRANSFER_COLUMNS = [
   ...['partition', 'time', 'id', 'kind', 'result', 'spends_id', 'debit_account', 'credit_account', 'ledger', 'amount'],
@@ -54,14 +55,19 @@ export interface RecordContext {
   readonly time: string;
 }
 
-/** @param totals the payer's and payee's totals after the record; undefined for an account that does not exist */
+/**
+ * @param totals the payer's and payee's totals after the record; undefined for an account that does not exist
+ * @param step set if the record is a step of a cross-partition transfer
+ */
 export function transferColumns(
   { offset, outcome }: DecidedRecord,
   transfer: AnyTransfer | 'expiry',
   { group, time }: RecordContext,
   reader: LedgerReader,
   totals: readonly [SideTotals | undefined, SideTotals | undefined],
+  step?: StepRow,
 ): Expected[] {
+  const shown = step ? shownOutcome(step, outcome, reader) : outcome;
   const ledger = outcome.ledgerNumber === 0 ? undefined : reader.ledgerByNumber(outcome.ledgerNumber);
   const scale = ledger?.scale ?? 0;
   const [debit, credit] = [numberOrNull(outcome.debitHandle), numberOrNull(outcome.creditHandle)];
@@ -69,24 +75,43 @@ export function transferColumns(
     transfer === 'expiry' ? formatMinor(outcome.amount, scale) : requestedAmount(transfer.amount, ledger, outcome);
   return [
     ...[String(group), time],
-    ...identityColumns(transfer, outcome.result, () => spendsId(transfer, offset, outcome, reader)),
+    ...identityColumns(transfer, outcome.result, () => spendsId(transfer, offset, outcome, reader), step?.role),
     ...[debit, credit, ledger?.code ?? null],
     ...[typeof requested === 'string' ? requested : null, formatMinor(outcome.amountMoved, scale)],
-    ...detailColumns(transfer, outcome),
+    ...detailColumns(transfer, { ...outcome, ...(step && { [`${step.remote}Handle`]: 0 }) }),
     typeof requested === 'bigint' ? String(requested) : null,
-    ...holdAmountColumns(outcome, scale, reader),
+    ...holdAmountColumns(shown, scale, reader, step),
     ...(transfer === 'expiry' ? NO_OPTIONAL_COLUMNS : optionalColumns(transfer)),
     ...totalsColumns(totals[0]),
     ...totalsColumns(totals[1]),
-    ...holdRowColumns(outcome, String(offset), debit, credit),
+    ...holdRowColumns(shown, String(offset), debit, credit),
   ];
 }
 
+/**
+ * Returns the outcome as a step's row shows it. A transfer's own rows hide the temporary hold that the protocol uses,
+ * and the row of a pending transfer shows the hold that an earlier step has already made.
+ */
+function shownOutcome({ role }: StepRow, outcome: OutcomeRow, reader: LedgerReader): OutcomeRow {
+  const { effect, hold, result } = outcome;
+  if (role === 'crossing') return outcome;
+  if (hold === 0) return { ...outcome, effect: 'none' };
+  if (result !== ResultCode.OK || effect !== 'none') return outcome;
+  return { ...outcome, effect: 'held', amount: reader.hold(hold)?.amount ?? 0n };
+}
+
 /** Returns the columns id, kind, result and spends_id. */
-function identityColumns(transfer: AnyTransfer | 'expiry', result: ResultCode, isSpent: () => boolean): Expected[] {
-  if (transfer === 'expiry') return [null, 'expiry', 'ok', 'f'];
+function identityColumns(
+  transfer: AnyTransfer | 'expiry',
+  result: ResultCode,
+  isSpent: () => boolean,
+  role: StepRow['role'] = 'own',
+): Expected[] {
+  const prefix = role === 'arrival' ? 'arrival_' : '';
+  if (transfer === 'expiry') return [null, `${prefix}expiry`, 'ok', 'f'];
   const id = transfer.id.kind === 'uuid' ? formatUuid(transfer.id.bytes) : transfer.id.text;
-  return [id, kindOf(transfer), resultName(result), isSpent() ? 't' : 'f'];
+  const kind = role === 'crossing' ? role : prefix + kindOf(transfer);
+  return [id, kind, resultName(result), role === 'own' && isSpent() ? 't' : 'f'];
 }
 
 function kindOf(transfer: AnyTransfer): string {
@@ -143,12 +168,12 @@ function requestedAmount(
 }
 
 /** Returns the columns amount_held, amount_released, hold and expires_at. */
-function holdAmountColumns({ amount, effect, hold }: OutcomeRow, scale: number, reader: LedgerReader): Expected[] {
-  if (effect === 'none') return [null, null, numberOrNull(hold), null];
-  const holdView = reader.hold(hold);
-  if (effect === 'held')
-    return [amountOrNull(amount, scale), null, numberOrNull(hold), timeOrNull(holdView?.expiresAt)];
-  return [null, amountOrNull(holdView?.amount ?? 0n, scale), numberOrNull(hold), null];
+function holdAmountColumns(outcome: OutcomeRow, scale: number, reader: LedgerReader, step?: StepRow): Expected[] {
+  const { amount, effect, hold } = outcome;
+  if (effect !== 'held') return [null, amountOrNull(releasedAmount(outcome, reader), scale), numberOrNull(hold), null];
+  // Only the payer's partition expires a hold, so the state of the payee's partition does not have the time.
+  const expiresAt = step?.role === 'arrival' ? undefined : timeOrNull(reader.hold(hold)?.expiresAt);
+  return [amountOrNull(amount, scale), null, numberOrNull(hold), expiresAt];
 }
 
 const NO_OPTIONAL_COLUMNS: readonly Expected[] = [null, null, null, null, null, null, null];

@@ -46,8 +46,9 @@ export class NamedSchema implements Database {
     );
   }
 
-  /** Does nothing. This class only wraps Postgres servers, which run their own maintenance. */
-  async maintain(): Promise<void> {}
+  maintain(): Promise<void> {
+    return this.inner.maintain(this.name);
+  }
 
   close(): Promise<void> {
     return this.inner.close();

@@ -1,8 +1,9 @@
-/** Encodes the items of a dry run as ledger records and decodes their outcomes. */
+/** Turns the items of a dry run into commands, and their outcomes into its result. */
 import { encodeValues, RecordType } from '../../log/chunk';
 import { encodeCommand, type OpenAccountCommand } from '../../ledger/commands/command-codec';
-import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../../ledger/commands/outcome-row';
+import { type OutcomeRow } from '../../ledger/commands/outcome-row';
 import { type LedgerReader } from '../../ledger/reader';
+import { localHandle, partitionOfHandle } from '../../partitions/account-placement';
 import { type AccountSpec, type Transfer } from '../../proto/ledger-v1';
 import { openAccountCommand } from './account-item';
 import { ItemError } from './item-error';
@@ -37,8 +38,6 @@ export interface DryRunBatch {
   readonly openings: readonly (OpenAccountCommand | ItemError)[];
   readonly commands: readonly (TransferItem | ItemError)[];
   readonly groups: readonly TransactionSpan[];
-  /** Number of records, which is the number of items that passed validation. */
-  readonly records: number;
   /** The encoded records; undefined if no item is valid, so that there is nothing to apply. */
   readonly chunk: Buffer | undefined;
 }
@@ -50,8 +49,15 @@ export interface StateBefore {
   hadRecord(outcome: OutcomeRow): boolean;
 }
 
-export function stateBefore(nextOffset: number, accounts: number): StateBefore {
-  return { hadAccount: (handle) => handle <= accounts, hadRecord: ({ offset }) => offset < nextOffset };
+/** Records how far the partitions are now. Call this before the dry run changes them. */
+export function stateBefore(partitions: readonly LedgerReader[]): StateBefore {
+  const sizes = partitions.map((reader) => ({ accounts: reader.counts().accounts, nextOffset: reader.nextOffset }));
+  return {
+    hadAccount: (handle) => localHandle(handle) <= (sizes[partitionOfHandle(handle)]?.accounts ?? -1),
+    // A transfer is logged in the payer's partition, and an account opening in the account's partition.
+    hadRecord: ({ debitHandle, creditHandle, offset }) =>
+      offset < (sizes[partitionOfHandle(debitHandle || creditHandle)]?.nextOffset ?? -1),
+  };
 }
 
 /** Throws an ApiError if the batch has too many bytes. The caller must have checked the number of items. */
@@ -61,18 +67,10 @@ export function dryRunBatch(items: DryRunItems, reader: LedgerReader, limits: Li
   const records = [...openings, ...commands].flatMap((item) =>
     item instanceof ItemError ? [] : [encodeCommand(item)],
   );
-  if (records.length === 0) return { openings, commands, groups, records: 0, chunk: undefined };
+  if (records.length === 0) return { openings, commands, groups, chunk: undefined };
   const chunk = encodeValues(RecordType.Ledger, records);
   checkBytes(chunk.length, limits, 'transfers');
-  return { openings, commands, groups, records: records.length, chunk };
-}
-
-/** @param rows outcome rows, one per record */
-export function outcomesOf({ openings, commands }: DryRunBatch, rows: Buffer): DryRunOutcome[] {
-  let row = 0;
-  return [...openings, ...commands].map((item) =>
-    item instanceof ItemError ? item : decodeOutcomeRow(rows, OUTCOME_ROW_BYTES * row++),
-  );
+  return { openings, commands, groups, chunk };
 }
 
 /** Handles of the accounts that the outcomes touch; within an outcome, the payer comes first. */

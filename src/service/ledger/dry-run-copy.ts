@@ -5,59 +5,70 @@ import {
   dryRunBatch,
   type DryRunItems,
   handlesIn,
-  outcomesOf,
   splitOutcomes,
   stateBefore,
   type StateBefore,
 } from './dry-run-batch';
 import { type DryRunState } from '../../group/dry-run/dry-run-state';
 import { type Limits } from '../../group/limits';
+import { type Command } from '../../ledger/commands/commands';
+import { localHandle, partitionOfHandle } from '../../partitions/account-placement';
+import { dryRunCommands } from '../../partitions/ledger-dry-run';
+import { PartitionedReader } from '../../partitions/ledger-reader';
+import { ItemError } from './item-error';
 import { type ReadPosition } from './reads';
-import { checkCount } from './submit-items';
+import { checkCount, mergeOutcomes } from './submit-items';
 
 const INITIAL_CAPACITY = 1024;
 
 export class DryRunCopy {
+  private readonly reader: PartitionedReader;
   private readonly before: StateBefore;
   private readonly touched = new TouchedAccounts();
   private reported = 0;
 
   constructor(
-    private readonly copy: DryRunState,
+    private readonly partitions: readonly DryRunState[],
     private readonly limits: Limits,
     /** Position of the state that was copied. */
     private readonly position: ReadPosition,
   ) {
-    this.before = stateBefore(copy.nextOffset, copy.reader.counts().accounts);
+    const readers = partitions.map(({ reader }) => reader);
+    this.reader = new PartitionedReader({ partitionCount: readers.length, reader: (number) => readers[number]! });
+    this.before = stateBefore(readers);
   }
 
   /**
-   * Applies the next batch of writes, which sees the effects of the earlier ones. Rejects with an ApiError, without
+   * Applies the next batch of writes, which sees the effects of the earlier ones. Throws an ApiError, without
    * applying anything, if the batch exceeds the limits.
    */
-  async applyBatch(items: DryRunItems): Promise<DryRunResult> {
+  applyBatch(items: DryRunItems): DryRunResult {
     checkCount(items.accounts.length + items.transfers.length, this.limits, 'transfers');
-    const batch = dryRunBatch(items, this.copy.reader, this.limits);
-    const rows = batch.chunk ? await this.copy.apply(batch.chunk, batch.records) : Buffer.alloc(0);
-    const outcomes = outcomesOf(batch, rows);
+    const { partitions, reader } = this;
+    const batch = dryRunBatch(items, reader, this.limits);
+    if (batch.chunk) for (const partition of partitions) partition.prepare(batch.chunk);
+    const candidates: readonly (Command | ItemError)[] = [...batch.openings, ...batch.commands];
+    const commands = candidates.filter((item): item is Command => !(item instanceof ItemError));
+    const outcomes = mergeOutcomes(candidates, dryRunCommands(commands, partitions, reader), 'transfers');
     for (const handle of handlesIn(outcomes)) this.touched.add(handle);
     return { ...splitOutcomes(batch, outcomes, this.before), balances: [], position: this.position };
   }
 
   /** Returns the next page of balances of the affected accounts, or undefined after the last page. */
   nextBalances(): DryRunResult | undefined {
-    const { touched, reported, copy, before, position } = this;
+    const { touched, reported, reader, before, position } = this;
     if (reported >= touched.count) return undefined;
     this.reported = Math.min(reported + this.limits.pageItems, touched.count);
-    const balances = balancesOf(touched.between(reported, this.reported), copy.reader, before);
+    const balances = balancesOf(touched.between(reported, this.reported), reader, before);
     return { accounts: [], transfers: [], groups: [], balances, position };
   }
 }
 
-/** A set of handles in insertion order. It uses five bytes per existing account, however large the dry run is. */
+/** A set of handles in insertion order. It uses nine bytes per existing account, however large the dry run is. */
 class TouchedAccounts {
-  private order = new Uint32Array(INITIAL_CAPACITY);
-  private isKnown = new Uint8Array(INITIAL_CAPACITY);
+  private order = new Float64Array(INITIAL_CAPACITY);
+  /** By partition, one byte for each local handle. */
+  private readonly isKnown: Uint8Array[] = [];
   private used = 0;
 
   get count(): number {
@@ -65,22 +76,24 @@ class TouchedAccounts {
   }
 
   add(handle: number): void {
-    if (handle >= this.isKnown.length) {
-      const larger = new Uint8Array(Math.max(handle + 1, this.isKnown.length * 2));
-      larger.set(this.isKnown);
-      this.isKnown = larger;
+    const [partition, local] = [partitionOfHandle(handle), localHandle(handle)];
+    let isKnown = this.isKnown[partition] ?? new Uint8Array(0);
+    if (local >= isKnown.length) {
+      const larger = new Uint8Array(Math.max(local + 1, isKnown.length * 2));
+      larger.set(isKnown);
+      this.isKnown[partition] = isKnown = larger;
     }
-    if (this.isKnown[handle] === 1) return;
-    this.isKnown[handle] = 1;
+    if (isKnown[local] === 1) return;
+    isKnown[local] = 1;
     if (this.used === this.order.length) {
-      const larger = new Uint32Array(this.order.length * 2);
+      const larger = new Float64Array(this.order.length * 2);
       larger.set(this.order);
       this.order = larger;
     }
     this.order[this.used++] = handle;
   }
 
-  between(from: number, to: number): Uint32Array {
+  between(from: number, to: number): Float64Array {
     return this.order.subarray(from, to);
   }
 }

@@ -1,7 +1,6 @@
 /** Evaluates account openings and transfers against this node's state without committing them. */
 import { type Command } from '../../ledger/commands/commands';
 import { type LedgerReader } from '../../ledger/reader';
-import { localHandle, partitionOfHandle } from '../../partitions/account-placement';
 import { type Access } from '../../security/access';
 import { accountObject, EVERYTHING } from '../../security/permissions/objects';
 import { authorizeDryRun } from '../../security/permissions/write-authorization';
@@ -14,7 +13,6 @@ import {
   handlesIn,
   splitOutcomes,
   stateBefore,
-  type StateBefore,
 } from './dry-run-batch';
 import { concealDryRunOutcomes } from './foreign-results';
 import { ItemError } from './item-error';
@@ -53,7 +51,9 @@ function evaluate(
   const batch = dryRunBatch(items, reader, limits);
   const candidates: readonly (Command | ItemError)[] = [...batch.openings, ...batch.commands];
   const commands = authorizeDryRun(access, writesIn(candidates), reader);
-  const before = currentState(ledger);
+  const before = stateBefore(
+    Array.from({ length: ledger.partitionCount }, (_, number) => ledger.partition(number).reader),
+  );
   const { outcomes, balances } = ledger.dryRun(commands, (results) => {
     const decided = mergeOutcomes(candidates, results, 'transfers');
     return { outcomes: decided, balances: balancesOf(new Set(handlesIn(decided)), reader, before) };
@@ -66,17 +66,4 @@ function evaluate(
     throw access.refusal('read', EVERYTHING, 'A dry run needs that permission for all accounts that it involves.');
   }
   return { ...splitOutcomes(batch, concealDryRunOutcomes(reader, access, candidates, outcomes), before), balances };
-}
-
-function currentState(ledger: Ledger): StateBefore {
-  const states = Array.from({ length: ledger.partitionCount }, (_, partition) => {
-    const group = ledger.partition(partition);
-    return stateBefore(group.position().offset + 1, group.reader.counts().accounts);
-  });
-  const stateFor = (handle: number): StateBefore | undefined => states[partitionOfHandle(handle)];
-  return {
-    hadAccount: (handle) => stateFor(handle)?.hadAccount(localHandle(handle)) ?? false,
-    // A transfer is logged in the payer's partition, and an account opening in the account's partition.
-    hadRecord: (outcome) => stateFor(outcome.debitHandle || outcome.creditHandle)?.hadRecord(outcome) ?? false,
-  };
 }

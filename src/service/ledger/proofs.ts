@@ -1,6 +1,5 @@
 /** Inclusion proofs for transfers, signed heads of the log, and consistency proofs between two heads. */
 import { formatId, normaliseId } from '../../ledger/commands/identifiers';
-import { type TransferView } from '../../ledger/reader';
 import { partitionOfAccount } from '../../partitions/account-placement';
 import { type SignedHead } from '../../proof/signed-head';
 import { type TransferProof } from '../../proof/transfer-proof';
@@ -8,7 +7,6 @@ import { EVERYTHING } from '../../security/permissions/objects';
 import { type CallContext } from '../call-context';
 import { type Budget, withTimeout } from '../deadline';
 import { ApiError, errorForResult, invalid, refusalInfo } from '../errors';
-import { singlePartitionOnly } from '../../errors/node-error';
 import { type Consistency } from '../../group/node-port';
 import { type Continuation } from '../../proof/consistency-proof';
 import { readableTransfer } from './readable';
@@ -27,18 +25,11 @@ export async function proofOf(
   const { value } = await readAt(ledger, consistency, budget, (reader) =>
     readableTransfer(reader, access, reader.transferById(id)),
   );
-  const log = ledger.partition(partitionOf(value, ledger.partitionCount));
+  const log = ledger.partition(partitionOfAccount(value.debitAccount, ledger.partitionCount));
   if (log.prove === undefined) throw proofsUnimplemented();
   // A batch holds other callers' transfers and produced values, which only the permission to read the log covers.
   const kind = access.grants.allows('consume', EVERYTHING) ? 'batch' : 'excerpt';
   return withTimeout(log.prove(formatId(id), value.offset, kind), budget.timeoutMs, 'read');
-}
-
-/** Returns the partition whose log holds the transfer as a single record. Throws for a cross-partition transfer. */
-function partitionOf({ creditAccount, debitAccount }: TransferView, count: number): number {
-  const partition = partitionOfAccount(debitAccount, count);
-  if (partitionOfAccount(creditAccount, count) === partition) return partition;
-  throw singlePartitionOnly('Proofs of transfers between two partitions');
 }
 
 /**

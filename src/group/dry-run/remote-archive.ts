@@ -1,0 +1,65 @@
+import { type ArchivedRow, type RowArchive } from '../../ledger/tables/row-archive';
+import { type ArchiveRequest, type ArchiveResponses, type PartitionSetup } from './dry-run-protocol';
+import { unpackFound } from './found-rows';
+
+const ID_WORDS = 4;
+
+/** Sends a request to the node, and blocks until the response has arrived. */
+export type ReadArchive = <Request extends ArchiveRequest>(request: Request) => ArchiveResponses[Request['read']];
+
+/** The archived transfers of a partition, as the dry-run thread sees them. They are not copied, but read from the node. */
+export class RemoteArchive implements RowArchive {
+  readonly rows: number;
+  readonly chain: Uint8Array;
+  private readonly rowsById = new Map<string, ArchivedRow[]>();
+
+  constructor(
+    { archived, chain }: PartitionSetup,
+    private readonly read: ReadArchive,
+  ) {
+    this.rows = archived;
+    this.chain = chain;
+  }
+
+  /**
+   * Returns the rows that have these ids. It asks the node once for all ids that are not cached.
+   * @param ids four words per id
+   */
+  lookUp(ids: Uint32Array): readonly ArchivedRow[] {
+    const keys: string[] = [];
+    const missing: number[] = [];
+    for (let at = 0; at < ids.length; at += ID_WORDS) {
+      const key = keyOf(ids, at);
+      keys.push(key);
+      if (this.rowsById.has(key)) continue;
+      this.rowsById.set(key, []);
+      missing.push(...ids.subarray(at, at + ID_WORDS));
+    }
+    if (missing.length > 0) {
+      const found = unpackFound(this.read({ read: 'ids', ids: Uint32Array.from(missing) }));
+      for (const row of found) this.rowsById.get(keyOf(row.words, 0))?.push(row);
+    }
+    return keys.flatMap((key) => this.rowsById.get(key) ?? []);
+  }
+
+  /** Call this between batches, so that the cache never has more than the ids of one batch. */
+  clearCache(): void {
+    this.rowsById.clear();
+  }
+
+  findRows(words: Uint32Array, at: number): readonly number[] {
+    return this.lookUp(words.subarray(at, at + ID_WORDS)).map(({ row }) => row);
+  }
+
+  readRow(row: number): Uint32Array {
+    return this.read({ read: 'row', row });
+  }
+
+  readExtras(row: number): Uint8Array {
+    return this.read({ read: 'extras', row });
+  }
+}
+
+function keyOf(words: Uint32Array, at: number): string {
+  return `${words[at]} ${words[at + 1]} ${words[at + 2]} ${words[at + 3]}`;
+}
