@@ -8,7 +8,7 @@ import type { Configuration, NodeId } from '../raft/core';
 import type { Identity } from '../raft/transport';
 import { createFirstLedger, needsFirstLedger } from '../group/first-ledger';
 import { ClusterView } from './membership/cluster-view';
-import { NEEDS_SERVER, type NodeConfig } from './config/node-config';
+import { type NodeConfig } from './config/node-config';
 import { formatAddress, type HostPort, isLoopback } from './config/units';
 import { DataDirectory, FIRST_GROUP } from './data/data-directory';
 import { NodeCertificates } from './certificates';
@@ -560,12 +560,9 @@ export class LedgerNode {
 }
 
 /** @param actual the number of ledger partitions that the cluster was created with */
-function checkPartitions({ database, partitions }: NodeConfig, actual: number, events: EventLog): void {
+function checkPartitions({ partitions }: NodeConfig, actual: number, events: EventLog): void {
   if (partitions > 1 && partitions !== actual) {
     events.warn({}, `--partitions ${partitions} has no effect: the cluster was created with ${actual}`);
-  }
-  if (actual > 1 && database.kind === 'embedded') {
-    throw new StartupError(`The ledger of this cluster has ${actual} partitions: ${NEEDS_SERVER}`, 2);
   }
 }
 

@@ -5,7 +5,7 @@ import type { HistoryResultOf, AsOf, HistoryQuery } from '../ledger/history';
 import { HistoryRefusal, type HistoryRefusalReason } from '../projection/history/history-service';
 import type { ProjectionTarget } from '../projection/database';
 import { ProjectionProcess } from '../projection/process';
-import type { ProjectionStatus } from '../projection/source';
+import type { FetchResult, ProjectionStatus } from '../projection/source';
 import { ReadRefusedError, type ReadResult, type ReadFailure, type ReadRequest } from '../projection/read-rows';
 import type { EventLog } from '../platform/environment';
 import type { NodeConfig } from './config/node-config';
@@ -75,70 +75,15 @@ interface ProjectionParts {
   readonly events: EventLog;
 }
 
-/** Starts one projection process per ledger partition. Returns undefined with `--database-url off`. */
+/** Starts the projection of all ledger partitions. Returns undefined with `--database-url off`. */
 export function startProjection(parts: ProjectionParts): NodeProjection | undefined {
-  const { config, data, events } = parts;
+  const { config, events } = parts;
   if (config.database.kind === 'off') return undefined;
   const warning = retentionWarning(config);
   if (warning) events.warn({}, warning);
-  const partitions = Array.from(
-    { length: data.partitions },
-    (_, partition) => new PartitionProjection(parts, partition),
-  );
-  for (const { process } of partitions) process.start();
-  return new LedgerProjection(partitions);
-}
-
-/** Feeds the projection process of one partition, and logs its status. */
-class PartitionProjection {
-  readonly process: ProjectionProcess;
-  private lastLogged = '';
-  /** The group whose log is being retained for this projection. */
-  private followed: ProjectedGroup | undefined;
-
-  constructor(
-    private readonly parts: ProjectionParts,
-    readonly partition: number,
-  ) {
-    const { config, data, events } = parts;
-    const { clusterId, partitions } = data;
-    const target = targetOf(config);
-    this.process = new ProjectionProcess({
-      config: { clusterId, group: partition, partitions, projector: config.nodeName, target },
-      source: { fetch: (fromIndex, maxBytes) => this.openGroup().projectionFeed.fetch(fromIndex, maxBytes) },
-      onCrash: (stderr) => events.error({ ...this.logFields, stderr }, 'the process of the projection ended'),
-      onStatus: (status) => this.logStatus(status),
-    });
-    if (parts.group(partition)) this.openGroup();
-  }
-
-  /** Number of records that the projection does not reflect yet. */
-  get lagRecords(): number {
-    const nextOffset = this.parts.group(this.partition)?.machine.nextOffset ?? 0;
-    return Math.max(0, nextOffset - 1 - this.process.status().checkpointOffset);
-  }
-
-  private get logFields(): { readonly partition?: number } {
-    return this.parts.data.partitions > 1 ? { partition: this.partition } : {};
-  }
-
-  private openGroup(): ProjectedGroup {
-    const group = this.parts.group(this.partition);
-    if (!group) throw new Error(`Partition ${this.partition} of the ledger is not open on this node yet.`);
-    if (group !== this.followed) group.unread.setReader('projection', () => this.process.status().checkpointIndex + 1);
-    this.followed = group;
-    return group;
-  }
-
-  private logStatus(status: ProjectionStatus): void {
-    const line = `${status.state} ${status.why}`;
-    if (line === this.lastLogged) return;
-    this.lastLogged = line;
-    const { events } = this.parts;
-    const fields = { ...this.logFields, state: status.state, checkpointOffset: status.checkpointOffset };
-    if (status.state === 'paused') events.warn({ ...fields, why: status.why }, 'the projection is paused');
-    else events.info(fields, 'the projection');
-  }
+  const projection = new LedgerProjection(parts);
+  projection.start();
+  return projection;
 }
 
 function targetOf({ database, dataDir }: NodeConfig): ProjectionTarget {
@@ -148,14 +93,41 @@ function targetOf({ database, dataDir }: NodeConfig): ProjectionTarget {
 }
 
 /**
- * The projection processes of all partitions, which write to one database. If one of them fails, the others continue.
+ * Feeds the projection processes and logs their status. All of them write to one database. On a Postgres server, each
+ * partition has its own process, and the others continue if it fails.
  */
 class LedgerProjection implements NodeProjection {
-  constructor(private readonly partitions: readonly PartitionProjection[]) {}
+  private readonly processes: readonly ProjectionProcess[];
+  private readonly partitions: readonly number[];
+  /** By partition, the group whose log is being retained for the projection. */
+  private readonly followed = new Map<number, ProjectedGroup>();
+  private readonly lastLogged = new Map<number, string>();
+
+  constructor(private readonly parts: ProjectionParts) {
+    const { config, data, events } = parts;
+    const { clusterId, partitions } = data;
+    const target = targetOf(config);
+    this.partitions = Array.from({ length: partitions }, (_, partition) => partition);
+    this.processes = (target.kind === 'embedded' ? [0] : this.partitions).map(
+      (group) =>
+        new ProjectionProcess({
+          config: { clusterId, group, partitions, projector: config.nodeName, target },
+          source: { fetch: (fromIndex, maxBytes, partition) => this.fetch(fromIndex, maxBytes, partition) },
+          onCrash: (stderr) =>
+            events.error({ ...this.logFields(group), stderr }, 'the process of the projection ended'),
+          onStatus: (status, partition) => this.logStatus(status, partition),
+        }),
+    );
+  }
+
+  start(): void {
+    for (const partition of this.partitions) if (this.parts.group(partition)) this.follow(partition);
+    for (const process of this.processes) process.start();
+  }
 
   view(): ReturnType<NodeProjection['view']> {
-    const lagRecords = this.partitions.reduce((sum, partition) => sum + partition.lagRecords, 0);
-    const statuses = this.partitions.map(({ partition, process }) => ({ partition, ...process.status() }));
+    const lagRecords = this.partitions.reduce((sum, partition) => sum + this.lagRecords(partition), 0);
+    const statuses = this.partitions.map((partition) => ({ partition, ...this.statusOf(partition) }));
     const paused = statuses.find(({ state }) => state === 'paused');
     if (paused) {
       const where = this.partitions.length > 1 ? `partition ${paused.partition}: ` : '';
@@ -165,13 +137,13 @@ class LedgerProjection implements NodeProjection {
   }
 
   async reached(positions: readonly GroupPosition[], timeoutMs: number): Promise<void> {
-    await Promise.all(positions.map(({ group, index }) => this.processOf(group).waitForIndex(index, timeoutMs)));
+    await Promise.all(positions.map(({ group, index }) => this.processOf(group).waitForIndex(index, timeoutMs, group)));
   }
 
   /** Every process can read the rows of all partitions. */
   read(request: ReadRequest, signal?: AbortSignal): Promise<ReadResult> {
-    const running = this.partitions.find(({ process }) => process.status().state === 'running');
-    return (running?.process ?? this.processOf(0)).read(request, signal);
+    const running = this.processes.find((process) => process.status().state === 'running');
+    return (running ?? this.processOf(0)).read(request, signal);
   }
 
   async ask<Q extends HistoryQuery>(
@@ -181,20 +153,60 @@ class LedgerProjection implements NodeProjection {
     partition = 0,
   ): Promise<HistoryResultOf<Q>> {
     try {
-      return await this.processOf(partition).queryHistory(question, needs, deadlineMs);
+      return await this.processOf(partition).queryHistory(question, needs, deadlineMs, partition);
     } catch (error) {
       throw toNodeError(error);
     }
   }
 
   async stop(): Promise<void> {
-    await Promise.all(this.partitions.map(({ process }) => process.stop()));
+    await Promise.all(this.processes.map((process) => process.stop()));
   }
 
   private processOf(partition: number): ProjectionProcess {
-    const found = this.partitions[partition];
-    if (!found) throw new Error(`The ledger has ${this.partitions.length} partitions, and no partition ${partition}.`);
-    return found.process;
+    const { processes, partitions } = this;
+    const found = partition < partitions.length ? processes[processes.length === 1 ? 0 : partition] : undefined;
+    if (!found) throw new Error(`The ledger has ${partitions.length} partitions, and no partition ${partition}.`);
+    return found;
+  }
+
+  private statusOf(partition: number): ProjectionStatus {
+    return this.processOf(partition).status(partition);
+  }
+
+  /** Returns the number of records that the projection does not reflect yet. */
+  private lagRecords(partition: number): number {
+    const nextOffset = this.parts.group(partition)?.machine.nextOffset ?? 0;
+    return Math.max(0, nextOffset - 1 - this.statusOf(partition).checkpointOffset);
+  }
+
+  private fetch(fromIndex: number, maxBytes: number, partition: number): Promise<FetchResult> {
+    return this.follow(partition).projectionFeed.fetch(fromIndex, maxBytes);
+  }
+
+  /** Returns the partition's group, and makes it retain the entries that have not been projected yet. */
+  private follow(partition: number): ProjectedGroup {
+    const group = this.parts.group(partition);
+    if (!group) throw new Error(`Partition ${partition} of the ledger is not open on this node yet.`);
+    if (group !== this.followed.get(partition)) {
+      group.unread.setReader('projection', () => this.statusOf(partition).checkpointIndex + 1);
+    }
+    this.followed.set(partition, group);
+    return group;
+  }
+
+  private logFields(partition: number): { readonly partition?: number } {
+    return this.partitions.length > 1 ? { partition } : {};
+  }
+
+  private logStatus(status: ProjectionStatus, partition: number): void {
+    const line = `${status.state} ${status.why}`;
+    if (line === this.lastLogged.get(partition)) return;
+    this.lastLogged.set(partition, line);
+    const { events } = this.parts;
+    const fields = { ...this.logFields(partition), state: status.state, checkpointOffset: status.checkpointOffset };
+    if (status.state === 'paused') events.warn({ ...fields, why: status.why }, 'the projection is paused');
+    else events.info(fields, 'the projection');
   }
 }
 

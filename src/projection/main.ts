@@ -2,9 +2,10 @@
  * Entry point of the projection process, which the node starts through {@link ProjectionProcess}. It communicates only
  * with the node and the database, and exits when the node is gone.
  */
+import { setMaxListeners } from 'node:events';
 import { readdirSync } from 'node:fs';
 import { constants, setPriority } from 'node:os';
-import { type Database, type ProjectionTarget } from './database';
+import { type Database } from './database';
 import { EmbeddedDatabase } from './embedded-database';
 import { EmbeddedFolder } from './embedded-folder';
 import { NodeLink } from './node-link';
@@ -17,10 +18,12 @@ import { PostgresDatabase } from './postgres-database';
 import { Projector } from './projector';
 import { ReadRefusedError } from './read-rows';
 import { EmbeddedReadService, type ReadService, ServerReadService } from './read-service';
-import { type ProjectionConfig } from './protocol';
+import { projectedPartitions, type ProjectionConfig } from './protocol';
 import { NamedSchema } from './schema/named-schema';
+import { SharedDatabase } from './schema/shared-database';
 import { schemaOf, dropOutdatedUnionViews, createUnionViews } from './schema/union-schema';
 import { type MigrationSteps } from './session';
+import { sourceOf } from './source';
 
 /** Bounds of the backoff between projector retries. */
 const MIN_RETRY_MS = 250;
@@ -29,6 +32,9 @@ const MAX_RETRY_MS = 15_000;
  * Time allowed for closing the database after the node has exited. A new node must wait that long at most to open it.
  */
 const ORPHAN_GRACE_MS = 30_000;
+
+/** Opens a connection that does not rewrite schema names. */
+type Connect = () => Promise<Database>;
 
 async function main(): Promise<void> {
   lowerPriority();
@@ -59,67 +65,82 @@ async function main(): Promise<void> {
     await (await EmbeddedDatabase.open(config.target.dir)).close();
     link.requestRestart();
   } else {
-    const opened: { current?: Database } = {};
-    service =
-      config.target.kind === 'postgres'
-        ? new ServerReadService(config.target.url)
-        : new EmbeddedReadService(() => opened.current);
-    await project(config, link, stop.signal, opened);
+    const { target } = config;
+    let connect: Connect;
+    if (target.kind === 'postgres') {
+      connect = () => PostgresDatabase.connect(target.url);
+      service = new ServerReadService(target.url);
+    } else {
+      const shared = new SharedDatabase(() => EmbeddedDatabase.open(target.dir, link));
+      connect = () => shared.connect();
+      service = new EmbeddedReadService(() => shared.current);
+    }
+    await projectAll(config, link, connect, stop.signal);
     await service.close();
   }
   if (process.connected) process.disconnect();
 }
 
-/** @param opened receives the database while it is open */
-async function project(
+async function projectAll(
   config: ProjectionConfig,
   link: NodeLink,
+  connect: Connect,
   signal: AbortSignal,
-  opened: { current?: Database },
 ): Promise<void> {
-  const embedded = new EmbeddedHistory();
+  const projections = new Map(
+    projectedPartitions(config).map((group) => [group, partitionProjection({ ...config, group }, link, connect)]),
+  );
+  // Each projector listens for the signal while it waits.
+  setMaxListeners(0, signal);
+  link.setHistoryHandler((group, question, needs, deadlineMs) => {
+    const projection = projections.get(group);
+    if (!projection) throw new Error(`This process does not project partition ${group}.`);
+    return projection.service.execute(question, needs, deadlineMs);
+  });
+  try {
+    await Promise.all([...projections.values()].map(({ run }) => run(signal)));
+  } finally {
+    link.close();
+  }
+}
+
+interface PartitionProjection {
+  readonly service: HistoryService;
+  readonly run: (signal: AbortSignal) => Promise<void>;
+}
+
+function partitionProjection(config: ProjectionConfig, link: NodeLink, connect: Connect): PartitionProjection {
   const { group, partitions, target } = config;
   const schema = schemaOf(group, partitions);
+  const embedded = new EmbeddedHistory();
   const history = target.kind === 'postgres' ? new ServerHistory(target.url, schema) : embedded;
   const service = new HistoryService(history, config, () => performance.now());
-  link.setHistoryHandler((question, needs, deadlineMs) => service.execute(question, needs, deadlineMs));
+  const connectToSchema: Connect = async () =>
+    schema === 'ledger' ? connect() : new NamedSchema(await connect(), schema);
   const projector = new Projector({
     identity: config,
     openDatabase: async () => {
-      delete opened.current;
-      const database = await openDatabase(target, schema, link);
-      opened.current = database;
+      const database = await connectToSchema();
       embedded.use(database);
       return database;
     },
-    openExtraConnection: target.kind === 'postgres' ? () => openDatabase(target, schema, link) : undefined,
-    onMigration: target.kind === 'postgres' && partitions > 1 ? unionViewSteps(target.url, partitions) : undefined,
-    source: link,
+    openExtraConnection: target.kind === 'postgres' ? connectToSchema : undefined,
+    onMigration: partitions > 1 ? unionViewSteps(connect, partitions) : undefined,
+    source: sourceOf(link, group),
     onStatus: (status) => {
-      link.updateStatus(status);
+      link.updateStatus(group, status);
       service.onStatus(status);
     },
     monotonic: () => performance.now(),
     backoff: new Backoff(MIN_RETRY_MS, MAX_RETRY_MS),
   });
-  try {
-    await projector.run(signal);
-  } finally {
-    await history.close();
-    link.close();
-  }
-}
-
-async function openDatabase(target: ProjectionTarget, schema: string, link: NodeLink): Promise<Database> {
-  if (target.kind === 'embedded') return EmbeddedDatabase.open(target.dir, link);
-  const database = await PostgresDatabase.connect(target.url);
-  return schema === 'ledger' ? database : new NamedSchema(database, schema);
+  return { service, run: (signal) => projector.run(signal).finally(() => history.close()) };
 }
 
 /** Returns migration hooks that drop the views over all partitions beforehand and recreate them afterwards. */
-function unionViewSteps(url: string, partitions: number): MigrationSteps {
+function unionViewSteps(connect: Connect, partitions: number): MigrationSteps {
   const withConnection = async (work: (database: Database) => Promise<void>): Promise<void> => {
-    const database = await PostgresDatabase.connect(url);
+    const database = await connect();
     await work(database).finally(() => database.close());
   };
   return {

@@ -4,7 +4,7 @@ import { type StatementSupervisor } from './embedded-statement';
 import { HistoryRefusal } from './history/history-service';
 import { type FromChild, HEARTBEAT_INTERVAL_MS, type ProjectionConfig, type ToChild } from './protocol';
 import { type ReadResult, ReadRefusedError, type ReadRequest } from './read-rows';
-import { type FetchResult, type ProjectionSource, type ProjectionStatus } from './source';
+import { type FetchResult, type PartitionLogs, type ProjectionStatus } from './source';
 import { messageOf } from '../platform/error-text';
 
 /** Interval between progress reports. It is short because reads may be waiting. State changes are reported at once. */
@@ -12,23 +12,33 @@ const REPORT_INTERVAL_MS = 25;
 const BLOCKED_REASON = 'a long SQL statement is using the embedded Postgres; it is cancelled at its timeout';
 
 /** Runs a history query. Rejects with a {@link HistoryRefusal}. */
-type HistoryHandler = (question: HistoryQuery, needs: AsOf, deadlineMs: number) => Promise<object>;
+type HistoryHandler = (group: number, question: HistoryQuery, needs: AsOf, deadlineMs: number) => Promise<object>;
+
+interface PendingFetch {
+  readonly request: number;
+  readonly resolve: (fetched: FetchResult) => void;
+  readonly reject: (error: Error) => void;
+}
+
+interface PartitionStatus {
+  latest: ProjectionStatus;
+  /** The status to report instead of `latest` while a statement blocks the projector. */
+  blocked?: ProjectionStatus;
+  reported?: ProjectionStatus;
+  reportedAt: number;
+}
 
 /**
  * The projection's end of the IPC channel. It fetches batches from the node, reports progress, and receives queries.
  */
-export class NodeLink implements ProjectionSource, StatementSupervisor {
+export class NodeLink implements PartitionLogs, StatementSupervisor {
   /** Resolves when the node has sent the configuration. */
   readonly configuration: Promise<ProjectionConfig>;
   readonly cancellations = new Cancellations();
   private group = 0;
   private request = 0;
-  private pending: { resolve: (fetched: FetchResult) => void; reject: (error: Error) => void } | undefined;
-  private latest: ProjectionStatus | undefined;
-  private reported: ProjectionStatus | undefined;
-  private reportedAt = 0;
-  /** The status to report instead of `latest` while a statement blocks the projector. */
-  private blocked: ProjectionStatus | undefined;
+  private readonly fetches = new Map<number, PendingFetch>();
+  private readonly statuses = new Map<number, PartitionStatus>();
   /** Resolves when the last message has been written. */
   private sent: Promise<void> = Promise.resolve();
   private readonly timer: NodeJS.Timeout;
@@ -68,18 +78,19 @@ export class NodeLink implements ProjectionSource, StatementSupervisor {
     this.resolveHistoryHandler(historyHandler);
   }
 
-  fetch(fromIndex: number, maxBytes: number): Promise<FetchResult> {
+  fetch(fromIndex: number, maxBytes: number, group: number): Promise<FetchResult> {
     // A late answer to an earlier request is recognised by its number and dropped.
     const request = ++this.request;
     return new Promise((resolve, reject) => {
-      this.pending = { resolve, reject };
-      this.send({ type: 'fetch', request, group: this.group, fromIndex, maxBytes });
+      this.fetches.set(group, { request, resolve, reject });
+      this.send({ type: 'fetch', request, group, fromIndex, maxBytes });
     });
   }
 
-  updateStatus(status: ProjectionStatus): void {
-    this.latest = status;
-    if (status.state !== this.reported?.state || status.why !== this.reported.why) this.report();
+  updateStatus(group: number, latest: ProjectionStatus): void {
+    const status = { reportedAt: 0, ...this.statuses.get(group), latest };
+    this.statuses.set(group, status);
+    if (latest.state !== status.reported?.state || latest.why !== status.reported.why) this.report();
   }
 
   requestRestart(): void {
@@ -97,8 +108,10 @@ export class NodeLink implements ProjectionSource, StatementSupervisor {
   }
 
   reportBlocked(isBlocked: boolean): void {
-    if (!isBlocked) this.blocked = undefined;
-    else if (this.latest) this.blocked ??= { ...this.latest, state: 'paused', why: BLOCKED_REASON, rowsPerSecond: 0 };
+    for (const status of this.statuses.values()) {
+      if (isBlocked) status.blocked ??= { ...status.latest, state: 'paused', why: BLOCKED_REASON, rowsPerSecond: 0 };
+      else delete status.blocked;
+    }
     this.report();
   }
 
@@ -127,21 +140,23 @@ export class NodeLink implements ProjectionSource, StatementSupervisor {
   }
 
   private answer(message: Extract<ToChild, { type: 'fetched' | 'fetchFailed' }>): void {
-    if (message.request !== this.request || !this.pending) return;
-    const { resolve, reject } = this.pending;
-    this.pending = undefined;
-    if (message.type === 'fetched') resolve(message);
-    else reject(new Error(`the node does not have the batches: ${message.message}`));
+    for (const [group, { request, resolve, reject }] of this.fetches) {
+      if (request !== message.request) continue;
+      this.fetches.delete(group);
+      if (message.type === 'fetched') resolve(message);
+      else reject(new Error(`the node does not have the batches: ${message.message}`));
+    }
   }
 
   private async handleHistoryQuery({
     request,
+    group = this.group,
     question,
     needs,
     deadlineMs,
   }: Extract<ToChild, { type: 'ask' }>): Promise<void> {
     try {
-      const answer = JSON.stringify(await (await this.historyHandler)(question, needs, deadlineMs));
+      const answer = JSON.stringify(await (await this.historyHandler)(group, question, needs, deadlineMs));
       this.send({ type: 'answered', request, answer });
     } catch (error) {
       const reason = error instanceof HistoryRefusal ? error.reason : 'FAILED';
@@ -152,11 +167,13 @@ export class NodeLink implements ProjectionSource, StatementSupervisor {
 
   private report(): void {
     const now = performance.now();
-    const status = this.blocked ?? this.latest;
-    if (!status || (status === this.reported && now - this.reportedAt < HEARTBEAT_INTERVAL_MS)) return;
-    this.reported = status;
-    this.reportedAt = now;
-    this.send({ type: 'status', status });
+    for (const [group, partition] of this.statuses) {
+      const status = partition.blocked ?? partition.latest;
+      if (status === partition.reported && now - partition.reportedAt < HEARTBEAT_INTERVAL_MS) continue;
+      partition.reported = status;
+      partition.reportedAt = now;
+      this.send({ type: 'status', group, status });
+    }
   }
 
   private send(message: FromChild): void {

@@ -7,16 +7,22 @@ import { PendingHistoryQueries } from './history/pending-history-queries';
 import { HistoryRefusal } from './history/history-service';
 import { Backoff } from './pause';
 import { PendingReads } from './pending-reads';
-import { type FromChild, HEARTBEAT_INTERVAL_MS, type ProjectionConfig, type ToChild } from './protocol';
+import {
+  type FromChild,
+  HEARTBEAT_INTERVAL_MS,
+  projectedPartitions,
+  type ProjectionConfig,
+  type ToChild,
+} from './protocol';
 import { type ReadResult, ReadRefusedError, type ReadRequest } from './read-rows';
-import { type ProjectionSource, type ProjectionStatus, STANDING_BY } from './source';
+import { type PartitionLogs, type ProjectionStatus, STANDING_BY } from './source';
 
 interface ProjectionProcessOptions {
-  /** The group to project and the target database. */
+  /** The target database, and what to project into it: see {@link projectedPartitions}. */
   readonly config: ProjectionConfig;
-  readonly source: ProjectionSource;
+  readonly source: PartitionLogs;
   /** Called with every status report, for logs and metrics. */
-  readonly onStatus?: (status: ProjectionStatus) => void;
+  readonly onStatus?: (status: ProjectionStatus, partition: number) => void;
   /** Called with the process's stderr output, including stack traces, after it has exited unexpectedly. */
   readonly onCrash?: (stderr: string) => void;
   /** Path of the process's entry point. Defaults to main.js next to this file. */
@@ -40,8 +46,16 @@ const MAX_STDERR_CHARACTERS = 4_096;
  * The child's file descriptor for the control pipe, which closes when the node exits and carries read cancellations.
  */
 const CONTROL_PIPE_FD = 4;
-/** Limit on the child's JavaScript heap. Buffers and WebAssembly memory are limited elsewhere. */
+/** Limit on the child's JavaScript heap, per partition. Buffers and WebAssembly memory are limited elsewhere. */
 const HEAP_LIMIT_MIB = 256;
+
+const NOT_STARTED: ProjectionStatus = {
+  state: 'paused',
+  why: 'it was not started',
+  checkpointIndex: 0,
+  checkpointOffset: -1,
+  rowsPerSecond: 0,
+};
 
 /** Child processes that were told to stop. If the node exits before their stop timeout expires, it kills them. */
 const stopping = new Set<ChildProcess>();
@@ -67,20 +81,18 @@ export class ProjectionProcess {
   private readonly statusWaiters = new Set<() => void>();
   private readonly backoff = new Backoff(MIN_RESTART_DELAY_MS, MAX_RESTART_DELAY_MS);
   private readonly historyQueries = new PendingHistoryQueries(
-    () => `it is ${this.latest.state}${this.latest.why && ` (${this.latest.why})`}`,
+    () => `it is ${this.status().state}${this.status().why && ` (${this.status().why})`}`,
   );
-  private latest: ProjectionStatus = {
-    state: 'paused',
-    why: 'it was not started',
-    checkpointIndex: 0,
-    checkpointOffset: -1,
-    rowsPerSecond: 0,
-  };
+  private readonly statuses = new Map<number, ProjectionStatus>();
 
-  constructor(private readonly options: ProjectionProcessOptions) {}
+  constructor(private readonly options: ProjectionProcessOptions) {
+    for (const partition of projectedPartitions(options.config)) this.statuses.set(partition, NOT_STARTED);
+  }
 
-  status(): ProjectionStatus {
-    return this.latest;
+  status(partition = this.options.config.group): ProjectionStatus {
+    const status = this.statuses.get(partition);
+    if (!status) throw new Error(`This process does not project partition ${partition}.`);
+    return status;
   }
 
   /** The child's process id, or undefined if it is not running. */
@@ -95,7 +107,7 @@ export class ProjectionProcess {
   read(request: ReadRequest, signal?: AbortSignal): Promise<ReadResult> {
     const { child } = this;
     if (!child || !this.shouldRun) {
-      return Promise.reject(new ReadRefusedError('unavailable', `The projection is not running: ${this.latest.why}`));
+      return Promise.reject(new ReadRefusedError('unavailable', `The projection is not running: ${this.status().why}`));
     }
     const timeoutMs = Math.min(request.timeoutMs, MAX_READ_MS[this.options.config.target.kind]);
     return this.reads.add(timeoutMs, signal, (number) =>
@@ -104,12 +116,12 @@ export class ProjectionProcess {
   }
 
   /** Resolves when the batch at `index` has been projected. Rejects with {@link ReadRefusedError} after `timeoutMs`. */
-  async waitForIndex(index: number, timeoutMs: number): Promise<void> {
+  async waitForIndex(index: number, timeoutMs: number, partition = this.options.config.group): Promise<void> {
     const until = performance.now() + timeoutMs;
-    while (this.latest.checkpointIndex < index) {
+    while (this.status(partition).checkpointIndex < index) {
       const remainingMs = until - performance.now();
-      if (remainingMs <= 0) throw this.behindError(index, timeoutMs);
-      const isStandingBy = this.latest.why === STANDING_BY;
+      if (remainingMs <= 0) throw this.behindError(index, timeoutMs, partition);
+      const isStandingBy = this.status(partition).why === STANDING_BY;
       if (isStandingBy && (await this.indexInDatabase(remainingMs)) >= index) return;
       await this.waitForStatus(isStandingBy ? STANDBY_POLL_MS : remainingMs);
     }
@@ -124,15 +136,17 @@ export class ProjectionProcess {
     question: Q,
     needs: AsOf,
     deadlineMs: number,
+    partition = this.options.config.group,
   ): Promise<HistoryResultOf<Q>> {
     const { child, isPlannedRestart } = this;
     if (!child?.connected && !isPlannedRestart) {
-      throw new HistoryRefusal('PAUSED', `The projection is paused: ${this.latest.why}.`);
+      throw new HistoryRefusal('PAUSED', `The projection is paused: ${this.status().why}.`);
     }
-    return this.historyQueries.submit(question, needs, deadlineMs, (message) => {
+    const send = (message: ToChild): void => {
       // During a planned restart there is no child. The query is then sent to the new one when it starts.
       if (child) this.send(child, message);
-    });
+    };
+    return this.historyQueries.submit(question, needs, deadlineMs, send, partition);
   }
 
   start(): void {
@@ -156,7 +170,7 @@ export class ProjectionProcess {
       clearTimeout(killTimer);
       stopping.delete(child);
     }
-    this.setStatus({ ...this.latest, state: 'paused', why: 'it was stopped', rowsPerSecond: 0 });
+    this.setStateOfAll('paused', 'it was stopped');
   }
 
   private async indexInDatabase(timeoutMs: number): Promise<number> {
@@ -166,8 +180,8 @@ export class ProjectionProcess {
     return Number(rows[0]?.[0] ?? 0);
   }
 
-  private behindError(index: number, timeoutMs: number): ReadRefusedError {
-    const { checkpointIndex, state, why } = this.latest;
+  private behindError(index: number, timeoutMs: number, partition: number): ReadRefusedError {
+    const { checkpointIndex, state, why } = this.status(partition);
     const paused = state === 'paused' ? ` It is paused: ${why}` : '';
     return new ReadRefusedError(
       'unavailable',
@@ -191,10 +205,10 @@ export class ProjectionProcess {
   private spawn(): void {
     this.isPlannedRestart = false;
     this.stderrTail = '';
-    this.setStatus({ ...this.latest, state: 'starting', why: 'its process is being started', rowsPerSecond: 0 });
+    this.setStateOfAll('starting', 'its process is being started');
     const child = fork(this.options.entry ?? join(__dirname, 'main.js'), [String(CONTROL_PIPE_FD)], {
       serialization: 'advanced',
-      execArgv: [`--max-old-space-size=${HEAP_LIMIT_MIB}`],
+      execArgv: [`--max-old-space-size=${HEAP_LIMIT_MIB * this.statuses.size}`],
       stdio: ['ignore', 'ignore', 'pipe', 'ipc', 'pipe'],
     });
     this.child = child;
@@ -238,7 +252,7 @@ export class ProjectionProcess {
       if (stderrTail) this.options.onCrash?.(stderrTail);
       const detail = stderrTail ? `: ${extractCrashMessage(stderrTail)}` : '';
       const why = `its process ended (${exitReason}) and is started again in ${wait} ms${detail}`;
-      this.setStatus({ ...this.latest, state: 'paused', why, rowsPerSecond: 0 });
+      this.setStateOfAll('paused', why);
     }
     this.restartTimer = setTimeout(() => this.spawn(), wait);
   }
@@ -247,7 +261,7 @@ export class ProjectionProcess {
     this.lastMessageAt = performance.now();
     if (message.type === 'status') {
       if (message.status.state === 'running') this.backoff.reset();
-      this.setStatus(message.status);
+      this.setStatus(message.group, message.status);
     } else if (message.type === 'readDone' || message.type === 'readFailed') {
       this.reads.settle(message);
     } else if (message.type === 'startAgain') {
@@ -263,9 +277,9 @@ export class ProjectionProcess {
 
   private async handleFetch(child: ChildProcess, fetchMessage: Extract<FromChild, { type: 'fetch' }>): Promise<void> {
     const { request, group, fromIndex, maxBytes } = fetchMessage;
-    const ownGroup = this.options.config.group;
-    if (group !== ownGroup) throw new Error(`The projection of group ${ownGroup} asked for batches of group ${group}.`);
-    const { batches, commitIndex, nextOffset } = await this.options.source.fetch(fromIndex, maxBytes);
+    if (!this.statuses.has(group))
+      throw new Error(`The process asked for batches of group ${group}, which it does not project.`);
+    const { batches, commitIndex, nextOffset } = await this.options.source.fetch(fromIndex, maxBytes, group);
     if (this.child === child) this.send(child, { type: 'fetched', request, batches, commitIndex, nextOffset });
   }
 
@@ -281,9 +295,14 @@ export class ProjectionProcess {
     child.kill('SIGKILL');
   }
 
-  private setStatus(status: ProjectionStatus): void {
-    this.latest = status;
+  private setStateOfAll(state: ProjectionStatus['state'], why: string): void {
+    for (const [partition, status] of this.statuses)
+      this.setStatus(partition, { ...status, state, why, rowsPerSecond: 0 });
+  }
+
+  private setStatus(partition: number, status: ProjectionStatus): void {
+    this.statuses.set(partition, status);
     for (const wake of [...this.statusWaiters]) wake();
-    this.options.onStatus?.(status);
+    this.options.onStatus?.(status, partition);
   }
 }

@@ -12,8 +12,16 @@ import { type FetchResult, type ProjectionStatus } from './source';
 
 export interface ProjectionConfig extends ProjectorIdentity {
   readonly target: ProjectionTarget;
-  /** Number of ledger partitions. If there are several, each has its own process, and the target must be a server. */
+  /** Number of ledger partitions. */
   readonly partitions: number;
+}
+
+/**
+ * Returns the partitions that a process projects. On a Postgres server, each partition has its own process. Only one
+ * process can open the embedded database, so that process projects all of them.
+ */
+export function projectedPartitions({ group, partitions, target }: ProjectionConfig): number[] {
+  return target.kind === 'embedded' && partitions > 1 ? Array.from({ length: partitions }, (_, i) => i) : [group];
 }
 
 export type ToChild =
@@ -26,6 +34,8 @@ export type ToChild =
   | {
       readonly type: 'ask';
       readonly request: number;
+      /** The partition to query. A node of an older version, which may start this process, leaves it out. */
+      readonly group?: number;
       readonly question: HistoryQuery;
       readonly needs: AsOf;
       /** The timeout, in milliseconds from now. */
@@ -35,7 +45,7 @@ export type ToChild =
   | { readonly type: 'stop' };
 
 export type FromChild =
-  /** Requests batches. At most one request is in flight at a time. */
+  /** Requests batches. At most one request per partition is in flight at a time. */
   | {
       readonly type: 'fetch';
       readonly request: number;
@@ -46,7 +56,7 @@ export type FromChild =
   | ({ readonly type: 'readDone'; readonly number: number } & ReadResult)
   | { readonly type: 'readFailed'; readonly number: number; readonly reason: ReadFailure; readonly message: string }
   /** Sent on every status change, and every few seconds as a heartbeat. */
-  | { readonly type: 'status'; readonly status: ProjectionStatus }
+  | { readonly type: 'status'; readonly group: number; readonly status: ProjectionStatus }
   /** The result of a history query as JSON, which is cheaper for the node to decode than a structured clone. */
   | { readonly type: 'answered'; readonly request: number; readonly answer: string }
   | {

@@ -6,7 +6,7 @@ import { EmbeddedDatabase } from './embedded-database';
 import { PostgresDatabase } from './postgres-database';
 import { ProjectionSession } from './session';
 import { NamedSchema } from './schema/named-schema';
-import { createUnionViews, schemaOf } from './schema/union-schema';
+import { createUnionViews, createUnionViewsIn, schemaOf } from './schema/union-schema';
 import { type PartitionLogs } from './source';
 import { type ChangeSet } from './rows/change-set';
 
@@ -84,7 +84,6 @@ async function rebuildServer(options: RebuildOptions, url: string): Promise<Rebu
       results.push(await fill(inShadow(live), group, options, async () => inShadow(await connect())));
     }
     await live.transaction((transaction) => swapSchemas(transaction, schemas));
-    if (schemas.length > 1) await createUnionViews(live, schemas.length);
     for (const schema of allSchemas) await dropSchema(live, schema + REPLACED);
     return totalOf(results);
   } finally {
@@ -109,6 +108,7 @@ async function swapSchemas(transaction: Transaction, schemas: readonly string[])
     DO $switch$ BEGIN
       IF to_regnamespace('ledger') IS NOT NULL THEN ALTER SCHEMA ledger RENAME TO ledger${REPLACED}; END IF;
     END $switch$;`);
+  await createUnionViewsIn(transaction, schemas.length);
 }
 
 function totalOf(results: readonly RebuildResult[]): RebuildResult {

@@ -37,7 +37,6 @@ describe('ledger-node that is wrongly used', () => {
     ['--bootstrap --election-timeout soon', '--election-timeout: "soon" is not a duration'],
     ['--bootstrap --heartbeat-interval 1s', '--heartbeat-interval 1000 ms is too long'],
     ['--bootstrap --log-level loud', '--log-level'],
-    ['--bootstrap --partitions 2', 'the rows of several partitions need a Postgres server'],
     ['--bootstrap --database-url mysql://x', '--database-url: "mysql://x" is not a database'],
     ['--bootstrap --advertise-addr 0.0.0.0:8301', '--advertise-addr: 0.0.0.0:8301 is a wildcard'],
     ['--bootstrap --advertise-rpc-addr [::]:8300', '--advertise-rpc-addr: [::]:8300 is a wildcard'],

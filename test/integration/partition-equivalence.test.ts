@@ -94,16 +94,15 @@ class Ledger {
 
 describe('a ledger of several partitions answers like one of a single partition', () => {
   let server: TestPostgres;
-  let second: TestPostgres;
   let clusters: readonly ClusterProcess[] = [];
   let one: Ledger;
   let several: Ledger;
 
   beforeAll(async () => {
-    [server, second] = await Promise.all([start(), start()]);
+    server = await start();
     clusters = await Promise.all([
       ClusterProcess.start({ nodes: 1, database: server.url }),
-      ClusterProcess.start({ nodes: 1, database: second.url, flags: ['--partitions', String(PARTITIONS)] }),
+      ClusterProcess.start({ nodes: 1, database: 'embedded', flags: ['--partitions', String(PARTITIONS)] }),
     ]);
     [one, several] = (await Promise.all(clusters.map((cluster) => Ledger.on(cluster)))) as [Ledger, Ledger];
   });
@@ -111,7 +110,7 @@ describe('a ledger of several partitions answers like one of a single partition'
   afterAll(async () => {
     await Promise.all([one, several].map((ledger) => ledger?.client.close()));
     await Promise.all(clusters.map((cluster) => cluster.close()));
-    await Promise.all([server?.stop(), second?.stop()]);
+    await server?.stop();
   });
 
   /** Runs the same request on both ledgers, checks that the responses are equal, and returns the response. */
@@ -279,7 +278,7 @@ describe('a ledger of several partitions answers like one of a single partition'
     await Promise.all(clusters.map((cluster) => cluster.stop(0)));
     const node = { dataDir: clusters[1]!.node(0).dataDir, files: new NodeFiles(), onProgress: () => undefined };
     const embedded = { ...node, database: { kind: 'embedded' } } as const;
-    const report = await checkProjection({ ...node, database: { kind: 'postgres', url: second.url } });
+    const report = await checkProjection(embedded);
     expect(report).toMatchObject({ differences: [], comparedFrom: 0 });
     expect(report?.transfers).toBeGreaterThan(20);
     await rebuildProjection(embedded);

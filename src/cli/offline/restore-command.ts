@@ -1,7 +1,6 @@
 import { stat } from 'node:fs/promises';
 import type { Command } from 'commander';
 import { NodeFiles } from '../../platform/node-files';
-import { FIRST_STREAM_GROUP } from '../../ledger/metadata/catalog-table';
 import { StartupError } from '../../platform/startup-error';
 import { restore, type Restored } from '../../offline/restore';
 import { BackupError, BackupReader } from '../../raft/backup';
@@ -53,14 +52,11 @@ async function run({ from, dataDir, nodeName, ...output }: RestoreOptions): Prom
 }
 
 export function newClusterLines({ nodeName, clusterId, verified }: Restored, dataDir: string): string[] {
-  // The embedded Postgres supports only a ledger with one partition.
-  const isPartitioned = verified.groups?.some(({ group }) => group < FIRST_STREAM_GROUP) === true;
-  const flags = isPartitioned ? ' --database-url off' : '';
   return [
     `new cluster ${clusterId}, of which "${nodeName}" is the only voter`,
     `entries ${verified.firstIndex} to ${verified.lastIndex}, next offset ${verified.replayed.nextOffset}, state ${verified.replayed.stateHash}`,
     ...lostLines(verified.elsewhere ?? []),
-    `start it with: ledger-node --node-name ${nodeName} --data-dir ${dataDir}${flags}`,
+    `start it with: ledger-node --node-name ${nodeName} --data-dir ${dataDir}`,
     'then add others with --start-join-addrs, each on an empty directory',
   ];
 }

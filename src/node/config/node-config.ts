@@ -77,10 +77,6 @@ export interface NodeConfig {
   readonly dev: boolean;
 }
 
-/** The embedded database can be used by only one process, and each partition has its own projection process. */
-export const NEEDS_SERVER =
-  'the rows of several partitions need a Postgres server; add --database-url postgres://user@host/name, or --database-url off';
-
 const LOG_LEVELS = ['fatal', 'error', 'warn', 'info', 'debug', 'trace'] as const;
 /** A hundred years. */
 const MAX_DEDUP_AGE_MS = 100 * 366 * 24 * 3600 * 1000;
@@ -312,9 +308,6 @@ function checkCombination(config: NodeConfig, raw: RawOptions): void {
     throw new OptionError('--dev is one throw-away node: it takes no --start-join-addrs, --data-dir or --non-voter');
   }
   checkBootstrap(config);
-  if (config.partitions > 1 && config.database.kind === 'embedded') {
-    throw new OptionError(`--partitions ${config.partitions}: ${NEEDS_SERVER}`);
-  }
   for (const [name, address] of [
     ['advertise-addr', config.advertiseAddr],
     ['advertise-rpc-addr', config.advertiseRpcAddr],

@@ -29,6 +29,7 @@ export class PendingHistoryQueries {
     needs: AsOf,
     deadlineMs: number,
     send: (message: ToChild) => void,
+    group = 0,
   ): Promise<HistoryResultOf<Q>> {
     if (this.pending.size >= MAX_IN_FLIGHT) {
       return Promise.reject(
@@ -44,6 +45,7 @@ export class PendingHistoryQueries {
       const queryMessage: QueryMessage = {
         type: 'ask',
         request,
+        group,
         question,
         needs,
         deadlineMs: deadlineMs * PROCESS_TIMEOUT_FRACTION,

@@ -42,32 +42,35 @@ const COPIED_FUNCTIONS = ['offset_at', 'wait_for_offset'];
  * migrating its own schema.
  * @param database a connection that does not rewrite schema names
  */
-export async function createUnionViews(database: Database, partitions: number): Promise<void> {
-  await database.transaction(async (transaction) => {
-    await transaction.query(SCHEMA_LOCK);
-    const all = Array.from({ length: partitions }, (_, partition) => schemaOf(partition, partitions));
-    for (const schema of all) if ((await appliedVersion(transaction, schema)) < SCHEMA_VERSION) return;
-    const unionVersion = await unionVersionOf(transaction);
-    if (unionVersion !== undefined && unionVersion >= SCHEMA_VERSION) return;
-    if (unionVersion === undefined) await assertSchemaIsEmpty(transaction);
-    else await dropUnion(transaction);
-    await transaction.script(`
+export function createUnionViews(database: Database, partitions: number): Promise<void> {
+  return database.transaction((transaction) => createUnionViewsIn(transaction, partitions));
+}
+
+/** Like {@link createUnionViews}, as part of a larger transaction. */
+export async function createUnionViewsIn(transaction: Transaction, partitions: number): Promise<void> {
+  await transaction.query(SCHEMA_LOCK);
+  const all = Array.from({ length: partitions }, (_, partition) => schemaOf(partition, partitions));
+  for (const schema of all) if ((await appliedVersion(transaction, schema)) < SCHEMA_VERSION) return;
+  const unionVersion = await unionVersionOf(transaction);
+  if (unionVersion !== undefined && unionVersion >= SCHEMA_VERSION) return;
+  if (unionVersion === undefined) await assertSchemaIsEmpty(transaction);
+  else await dropUnion(transaction);
+  await transaction.script(`
       CREATE SCHEMA IF NOT EXISTS ledger;
       CREATE VIEW ledger.migrations AS SELECT * FROM ledger_0.migrations;
       COMMENT ON VIEW ledger.migrations IS 'Of each of the ${partitions} partitions.';
       CREATE VIEW ledger.ledgers AS SELECT * FROM ledger_0.ledgers;`);
-    // The `sagas` view looks up holds by the offset of the transfer that created them.
-    for (const schema of all) {
-      await transaction.script(`CREATE INDEX IF NOT EXISTS holds_made ON ${schema}.holds (log_offset)`);
-    }
-    for (const [name, handles] of Object.entries(UNION_RELATIONS)) {
-      await transaction.script(await unionViewSql(transaction, all, name, handles));
-    }
-    await transaction.script(SAGAS);
-    await transaction.script(await copiedFunctionsSql(transaction));
-    await transaction.script(unionFunctionsSql(all));
-    await transaction.script(`COMMENT ON SCHEMA ledger IS '${versionComment(SCHEMA_VERSION)}'`);
-  });
+  // The `sagas` view looks up holds by the offset of the transfer that created them.
+  for (const schema of all) {
+    await transaction.script(`CREATE INDEX IF NOT EXISTS holds_made ON ${schema}.holds (log_offset)`);
+  }
+  for (const [name, handles] of Object.entries(UNION_RELATIONS)) {
+    await transaction.script(await unionViewSql(transaction, all, name, handles));
+  }
+  await transaction.script(SAGAS);
+  await transaction.script(await copiedFunctionsSql(transaction));
+  await transaction.script(unionFunctionsSql(all));
+  await transaction.script(`COMMENT ON SCHEMA ledger IS '${versionComment(SCHEMA_VERSION)}'`);
 }
 
 /**
@@ -84,7 +87,8 @@ export async function dropOutdatedUnionViews(database: Database): Promise<void> 
 
 async function dropUnion(transaction: Transaction): Promise<void> {
   const { rows } = await transaction.query(
-    `SELECT format('DROP VIEW ledger.%I', c.relname) AS statement FROM pg_class c
+    // One statement drops all views, because some of them depend on others.
+    `SELECT 'DROP VIEW ' || string_agg(format('ledger.%I', c.relname), ', ') AS statement FROM pg_class c
       WHERE c.relnamespace = to_regnamespace('ledger') AND c.relkind = 'v'
       UNION ALL
      SELECT format('DROP ROUTINE %s', p.oid::regprocedure) FROM pg_proc p WHERE p.pronamespace = to_regnamespace('ledger')`,

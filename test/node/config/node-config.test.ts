@@ -159,7 +159,6 @@ describe('the configuration of a node', () => {
       { 'database-url': 'postgres://me:a/b@h/x' },
       '--database-url: the URL cannot be used: there is a "/" before the "@"',
     ],
-    [{ partitions: '2' }, 'the rows of several partitions need a Postgres server'],
     [{ partitions: '65' }, '--partitions: "65" is out of range: 1 to 64 partitions'],
     [{ partitions: '0' }, '--partitions: "0" is out of range'],
     [{ partitions: '1.5' }, '--partitions: "1.5" is not a whole number'],

@@ -1,0 +1,51 @@
+import { type Database } from '../database';
+
+/**
+ * Lets the projectors of all partitions use one database, because the embedded Postgres can be opened only once. It
+ * runs their statements and transactions one at a time. The first user opens the database, and the last one closes it.
+ */
+export class SharedDatabase {
+  private users = 0;
+  private opened: Database | undefined;
+  /** Opening and closing must not overlap, so each waits for the previous one. */
+  private lastChange: Promise<unknown> = Promise.resolve();
+
+  constructor(private readonly open: () => Promise<Database>) {}
+
+  /** The database, or undefined while it is not open. */
+  get current(): Database | undefined {
+    return this.opened;
+  }
+
+  /** Returns a connection to the database. The caller must close it exactly once. */
+  connect(): Promise<Database> {
+    return this.inOrder(async () => {
+      const database = (this.opened ??= await this.open());
+      this.users++;
+      return {
+        persistence: database.persistence,
+        isPooled: database.isPooled,
+        query: (sql, parameters) => database.query(sql, parameters),
+        table: (sql, parameters) => database.table(sql, parameters),
+        script: (sql, timeoutMs) => database.script(sql, timeoutMs),
+        transaction: (work) => database.transaction(work),
+        maintain: (schema) => database.maintain(schema),
+        close: () => this.release(database),
+      };
+    });
+  }
+
+  private release(database: Database): Promise<void> {
+    return this.inOrder(async () => {
+      if (--this.users > 0) return;
+      this.opened = undefined;
+      await database.close();
+    });
+  }
+
+  private inOrder<T>(change: () => Promise<T>): Promise<T> {
+    const result = this.lastChange.then(change, change);
+    this.lastChange = result;
+    return result;
+  }
+}
