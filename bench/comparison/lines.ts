@@ -92,7 +92,7 @@ function versus(
  * Packed rows come last, because they leave a large state behind.
  */
 export const COMPARISONS: readonly Comparison[] = [
-  // PostgreSQL has a process for each client, and more clients than these only wait for locks and for the processors.
+  // PostgreSQL starts a process for each client, so it gets a pool of the usual size instead of 256 connections.
   versus('postgres', 'transaction', 8, ['transaction'], 5),
   versus('postgres', 'balance', 16, ['balance'], 1.5),
   versus('nats', 'write', 256, ['produce', 'transfer-256'], 2),

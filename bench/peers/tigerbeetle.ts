@@ -12,7 +12,7 @@ const run = promisify(execFile);
 const FIRST_RUN_TRANSFERS = 200_000;
 const MAX_RUN_TRANSFERS = 1_000_000;
 const BATCH = 8_190;
-/** A replica's file grows by more than a kilobyte per transfer. Beyond this size, the next run gets a new cluster. */
+/** A replica's file never shrinks. Once it exceeds this size, the next run gets a new cluster. */
 const RENEWAL_BYTES = 3 * 2 ** 30;
 /** A replica exits rather than let its file grow beyond this size. */
 const STORAGE_LIMIT = '8GiB';
