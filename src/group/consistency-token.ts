@@ -24,14 +24,19 @@ export const MAX_TOKEN_LENGTH = Math.ceil(
   ((MULTI_POSITION_HEADER_BYTES + MAX_TOKEN_POSITIONS * POSITION_BYTES) * 4) / 3,
 );
 
-export function encodeToken(clusterId: string, position: GroupPosition): string {
+/** All calls that are answered from the same batch or state get the same token, so the latest one is kept. */
+let latest = { clusterId: '', group: -1, index: -1, token: '' };
+
+export function encodeToken(clusterId: string, { group, index }: GroupPosition): string {
+  if (latest.index === index && latest.group === group && latest.clusterId === clusterId) return latest.token;
   const bytes = Buffer.alloc(TOKEN_BYTES);
   bytes.writeUInt8(TOKEN_VERSION, 0);
-  bytes.writeUInt8(position.group >>> 16, 1);
-  bytes.writeUInt16LE(position.group & 0xffff, 2);
-  bytes.writeBigUInt64LE(BigInt(position.index), 4);
+  bytes.writeUInt8(group >>> 16, 1);
+  bytes.writeUInt16LE(group & 0xffff, 2);
+  bytes.writeBigUInt64LE(BigInt(index), 4);
   bytes.write(clusterId.slice(0, 16), CLUSTER_AT, 'hex');
-  return bytes.toString('base64url');
+  latest = { clusterId, group, index, token: bytes.toString('base64url') };
+  return latest.token;
 }
 
 /**

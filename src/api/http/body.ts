@@ -1,6 +1,7 @@
 /** Reads request bodies within a size limit and parses them as JSON. */
 import { type IncomingMessage } from 'node:http';
 import { ApiError } from '../../service/errors';
+import { type Lease } from '../../service/limits/lease';
 import { JsonTextError, parseJson } from '../../service/text/json-text';
 
 /**
@@ -14,17 +15,21 @@ export function declaredBodyBytes({ headers }: IncomingMessage): number | undefi
   return headers['transfer-encoding'] === undefined ? Number(headers['content-length'] ?? 0) : undefined;
 }
 
-/** Rejects with 413 if the body exceeds `limit` bytes, and with 400 if the caller disconnects. */
-export async function readBody(request: IncomingMessage, limit: number): Promise<Buffer> {
+/**
+ * Rejects with 413 if the body exceeds `limit` bytes, and with 400 if the caller disconnects.
+ * @param lease is told about the progress
+ */
+export async function readBody(request: IncomingMessage, limit: number, lease: Lease): Promise<Buffer> {
   const declared = declaredBodyBytes(request);
   // Copy the parts as they arrive, because a list of very small buffers would use far more memory than their content.
   let body = Buffer.allocUnsafe(Math.min(declared ?? 0, limit));
   let bytes = 0;
   await receive(request, limit, (part) => {
+    lease.onReceived(part.length);
     if (bytes + part.length > body.length) body = Buffer.concat([body], Math.min(limit, 2 * (bytes + part.length)));
     bytes += part.copy(body, bytes);
   });
-  return body.subarray(0, bytes);
+  return bytes === body.length ? body : body.subarray(0, bytes);
 }
 
 /** Like `readBody`, but keeps nothing. */

@@ -9,11 +9,13 @@ import { BufferShare, type Lease, type LeaseHolder, SMALL_MESSAGE_BYTES } from '
 import { type CallClass, type Limiter, mayUseReserve } from '../../service/limits/limiter';
 import { declaredBodyBytes, discardBody, readBody } from './body';
 import { checkJsonSize } from './json-size';
-import { type Reply } from './reply';
+import { type Reply, serialize } from './reply';
 
 const NO_BODY = Buffer.alloc(0);
 
 export class LimitedRequest implements LeaseHolder {
+  /** The size that the headers declare; undefined for a chunked body. */
+  readonly bodyBytes: number | undefined;
   /** Whether reading or discarding the body has started. */
   isBodyConsumed = false;
   private lease: Lease | undefined;
@@ -29,7 +31,8 @@ export class LimitedRequest implements LeaseHolder {
     private readonly connection: Connection,
     private readonly limiter: Limiter,
   ) {
-    response.once('close', () => this.finish());
+    this.bodyBytes = declaredBodyBytes(request);
+    response.on('close', () => this.finish());
   }
 
   /** Rejects if admission refuses the caller, or with RESOURCE_EXHAUSTED if the caller is over a quota. */
@@ -49,7 +52,8 @@ export class LimitedRequest implements LeaseHolder {
 
   /** Reads the body of an admitted request once there is space for it. Rejects like `readBody`, or with RESOURCE_EXHAUSTED. */
   async readBody(lease: Lease, maxBytes: number): Promise<Buffer> {
-    const bytes = declaredBodyBytes(this.request) ?? maxBytes;
+    const bytes = this.bodyBytes ?? maxBytes;
+    if (bytes === 0) return NO_BODY;
     if (this.isRead || bytes > maxBytes) {
       await this.discardBody(maxBytes);
       return NO_BODY;
@@ -57,8 +61,7 @@ export class LimitedRequest implements LeaseHolder {
     if (bytes > SMALL_MESSAGE_BYTES) await claim(lease, BufferShare.RECEIVE, bytes);
     this.isBodyConsumed = true;
     lease.beginReceiving();
-    this.request.on('data', (part: Buffer) => lease.onReceived(part.length));
-    const body = await readBody(this.request, maxBytes);
+    const body = await readBody(this.request, maxBytes, lease);
     lease.endReceiving();
     if (bytes > SMALL_MESSAGE_BYTES) lease.release(bytes - body.length);
     return body;
@@ -71,15 +74,17 @@ export class LimitedRequest implements LeaseHolder {
   }
 
   /** Estimates the memory of the parsed body before it is parsed, and waits until that much is available. */
-  async reserveItems(lease: Lease, body: Buffer, maxItems: number | undefined): Promise<void> {
-    if (body.length > SMALL_MESSAGE_BYTES) await claim(lease, BufferShare.WORK, checkJsonSize(body, maxItems));
+  reserveItems(lease: Lease, body: Buffer, maxItems: number | undefined): Promise<void> | undefined {
+    return body.length > SMALL_MESSAGE_BYTES
+      ? claim(lease, BufferShare.WORK, checkJsonSize(body, maxItems))
+      : undefined;
   }
 
   /** Serializes the reply. Throws RESOURCE_EXHAUSTED if a read has a large response while the buffer is full. */
   encode(reply: Reply): Reply {
-    const body = typeof reply.body === 'string' ? reply.body : JSON.stringify(reply.body);
+    const body = serialize(reply);
     if (this.isRead && body.length > SMALL_MESSAGE_BYTES) this.lease?.requireSpace();
-    return { ...reply, body };
+    return { status: reply.status, body, contentType: reply.contentType, headers: reply.headers };
   }
 
   /** Called when the whole response has been handed to the connection. */

@@ -1,6 +1,7 @@
 /** The replies that route handlers return, and the code that sends them. */
 import { type ServerResponse } from 'node:http';
 import { type ApiError } from '../../service/errors';
+import { SMALL_MESSAGE_BYTES } from '../../service/limits/lease';
 import { type ErrorBody, type Json } from './schemas';
 
 type ReplyHeaders = Readonly<Record<string, string>>;
@@ -9,8 +10,8 @@ export interface Reply<Body = object | string> {
   readonly status: number;
   /** An object is sent as JSON. A string is sent unchanged, with `contentType`. */
   readonly body: Body;
-  readonly contentType?: string;
-  readonly headers?: ReplyHeaders;
+  readonly contentType?: string | undefined;
+  readonly headers?: ReplyHeaders | undefined;
 }
 
 export function ok<Body extends object>(body: Body, status = 200, headers: ReplyHeaders = {}): Reply<Body> {
@@ -46,14 +47,19 @@ export function errorReply(apiError: ApiError, headers: ReplyHeaders = {}): Repl
   };
 }
 
+export function serialize({ body }: Reply): string {
+  return typeof body === 'string' ? body : JSON.stringify(body);
+}
+
 export function send(response: ServerResponse, reply: Reply): void {
-  const body = Buffer.from(typeof reply.body === 'string' ? reply.body : JSON.stringify(reply.body), 'utf8');
-  response.writeHead(reply.status, {
+  const body = serialize(reply);
+  const headers = {
     'Content-Type': reply.contentType ?? 'application/json',
-    'Content-Length': body.length,
+    'Content-Length': Buffer.byteLength(body),
     'Cache-Control': 'no-store',
     'X-Content-Type-Options': 'nosniff',
-    ...reply.headers,
-  });
-  response.end(body);
+  };
+  response.writeHead(reply.status, Object.assign(headers, reply.headers));
+  // Node.js joins a string to the headers, which is cheaper. But it counts unsent characters, and quotas count bytes.
+  response.end(body.length > SMALL_MESSAGE_BYTES ? Buffer.from(body, 'utf8') : body);
 }

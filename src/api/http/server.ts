@@ -4,11 +4,10 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import { type AddressInfo, type Socket } from 'node:net';
 import { type Access } from '../../security/access';
 import { type Admission } from '../../security/admission';
-import { type CallContext } from '../../service/call-context';
-import { type CallTracer, traced } from '../../service/call-trace';
+import { type CallTrace, type CallTracer, traced } from '../../service/call-trace';
 import { type ConnectionCaller } from '../../security/connection-caller';
 import type { LiveCertificates } from '../../security/live-certificates';
-import { budgetOf } from '../../service/deadline';
+import { type Budget, budgetOf } from '../../service/deadline';
 import { truncateEcho } from '../../service/text/echoed-text';
 import { type ApiError, toApiError, type OnUnexpectedError, shuttingDown } from '../../service/errors';
 import { type Lease } from '../../service/limits/lease';
@@ -121,6 +120,7 @@ class HttpApi {
   private readonly cors: ConsoleCors;
   private readonly router = new Router(ROUTES);
   private readonly services: Services;
+  private readonly budget: Budget;
 
   constructor(
     node: Backend,
@@ -129,6 +129,7 @@ class HttpApi {
   ) {
     // Every open event stream adds a listener.
     setMaxListeners(0, this.stop.signal);
+    this.budget = budgetOf(Infinity, limits.deadlineMs);
     this.limiter = options.limiter ?? new Limiter();
     this.sockets = new ClientSockets(this.limiter);
     this.cors = new ConsoleCors(node.cluster);
@@ -153,19 +154,23 @@ class HttpApi {
     for (const [name, value] of Object.entries(this.cors.headersFor(request))) response.setHeader(name, value);
     const { connection, caller } = this.sockets.of(response);
     const limited = new LimitedRequest(request, response, connection, this.limiter);
-    this.handle(limited, caller, awaitsContinue)
-      .catch((error: unknown) => {
-        const apiError = toApiError(error, describeRequest(request), this.options.onUnexpectedError);
-        if (apiError.reason === 'TOO_MANY_CONNECTIONS') response.setHeader('Connection', 'close');
-        return errorReply(apiError, errorHeaders(apiError));
-      })
-      .then((reply) => ('follow' in reply ? this.stream(reply, request, response) : this.respond(reply, limited)))
-      // This is reached only if the reply cannot be written, which makes the connection unusable.
-      .catch((error: unknown) => {
+    const onReply = async (reply: Reply | LeasedEvents): Promise<void> => {
+      try {
+        if ('follow' in reply) await this.stream(reply, request, response);
+        else this.respond(reply, limited);
+      } catch (error) {
+        // This is reached only if the reply cannot be written, which makes the connection unusable.
         this.options.onUnexpectedError(error, describeRequest(request));
         response.destroy();
-      })
-      .finally(() => limited.onResponded());
+      } finally {
+        limited.onResponded();
+      }
+    };
+    this.handle(limited, caller, awaitsContinue).then(onReply, (error: unknown) => {
+      const apiError = toApiError(error, describeRequest(request), this.options.onUnexpectedError);
+      if (apiError.reason === 'TOO_MANY_CONNECTIONS') response.setHeader('Connection', 'close');
+      return onReply(errorReply(apiError, errorHeaders(apiError)));
+    });
   }
 
   /** Refuses a body whose declared size is too large before the caller sends it (RFC 9110, 10.1.1). */
@@ -181,7 +186,7 @@ class HttpApi {
   private respond(reply: Reply, limited: LimitedRequest): void {
     const { request, response } = limited;
     if (this.stopping || (limited.isBodyConsumed && !request.complete)) response.setHeader('Connection', 'close');
-    if (!limited.isBodyConsumed) {
+    if (!limited.isBodyConsumed && limited.bodyBytes !== 0) {
       // Closing the connection while the body is still arriving could destroy the refusal before the caller reads it.
       limited.discardBody(this.limits.bodyBytes).catch(() => {
         if (!request.complete) request.socket.destroy();
@@ -239,7 +244,8 @@ class HttpApi {
     const bytes = await limited.readBody(lease, this.limits.bodyBytes);
     if (route.queryNames) {
       refuseUnknownParameters(query, route.queryNames);
-      refuseLongParameters([...Object.entries(params), ...query]);
+      refuseLongParameters(Object.entries(params));
+      refuseLongParameters(query);
     }
     await limited.reserveItems(lease, bytes, route.maxItems);
     // Recheck access, because a caller could delay its body until its credentials or permissions have been revoked.
@@ -247,25 +253,42 @@ class HttpApi {
     if (this.stopping && !READ_METHODS.has(request.method ?? '')) throw shuttingDown();
     const idempotencyKey = idempotencyKeyOf(request, route);
     const lastEventId = request.headers['last-event-id']?.toString();
-    const context = this.contextOf(request, route.call, access);
-    const reply = await traced(context.trace, () => {
+    const { caller } = access;
+    const trace = this.traceOf(request, route.call);
+    const receivedAt = performance.now();
+    const reply = await traced(trace, () => {
       route.authorize?.(access, params);
       const json = jsonOf(route, bytes, idempotencyKey);
       const body = route.body?.parse(json);
-      return route.handle({ params, query, lastEventId, idempotencyKey, json, body, lease, ...context }, this.services);
+      const owner = quotaOwner(caller, request.socket.remoteAddress);
+      const { budget, services } = this;
+      return route.handle(
+        {
+          params,
+          query,
+          lastEventId,
+          idempotencyKey,
+          json,
+          body,
+          lease,
+          caller,
+          access,
+          quotaOwner: owner,
+          budget,
+          receivedAt,
+          trace,
+        },
+        services,
+      );
     });
     await access.checkBeforeResponse();
     return 'follow' in reply ? { ...reply, lease, access } : limited.encode(reply);
   }
 
-  private contextOf(request: IncomingMessage, call: string, access: Access): CallContext {
-    const budget = budgetOf(Infinity, this.limits.deadlineMs);
-    const { caller } = access;
-    const owner = quotaOwner(caller, request.socket.remoteAddress);
+  private traceOf(request: IncomingMessage, call: string): CallTrace | undefined {
     const { tracer } = this.options;
     const parent = tracer && request.headers['traceparent']?.toString();
-    const trace = parent === undefined ? undefined : tracer?.begin(call, [parent]);
-    return { caller, access, quotaOwner: owner, budget, receivedAt: performance.now(), trace };
+    return parent === undefined ? undefined : tracer?.begin(call, [parent]);
   }
 }
 

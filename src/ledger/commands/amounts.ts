@@ -87,6 +87,9 @@ export function minorFromRest(
 ): { minor: bigint; text: string } | { error: AmountError } {
   assertScale(scale);
   if (text.length > MAX_REST_TEXT_LENGTH) return { error: errorOfLongText(text) };
+  // Most amounts are plain decimals that need no rounding, and decimal.js would be a tenth of the cost of their request.
+  const exact = minorFromText(text, scale, 'reject');
+  if ('minor' in exact) return { minor: exact.minor, text: formatMinor(exact.minor, scale) };
   const trimmed = text.trim();
   if (!WITH_EXPONENT.test(trimmed)) return { error: 'amount_invalid' };
   const value = new ExactDecimal(trimmed);

@@ -143,6 +143,7 @@ test('what the server answers fits what it says it answers', async () => {
     ['get', '/api/v1/accounts/{name}/statement', '/api/v1/accounts/Alice/statement'],
     ['get', '/api/v1/accounts/{name}/statement', '/api/v1/accounts/Alice/statement?from=x'],
     ['get', '/api/v1/transfers', '/api/v1/transfers'],
+    ['post', '/api/v1/transfer-batches', '/api/v1/transfer-batches', JSON.stringify({ transfers: [sale, {}] })],
     ['get', '/api/v1/cluster', '/api/v1/cluster'],
     ['get', '/healthz', '/healthz'],
     ['get', '/readyz', '/readyz'],

@@ -108,7 +108,7 @@ test('no call takes a field that its description does not name, and the refusal 
       const schema = components.schemas[name];
       const where = `${method} ${pattern}`;
       expect([where, schema?.additionalProperties]).toEqual([where, false]);
-      const list = name === 'TransactionRequest' ? { transfers: [] } : {};
+      const list = schema?.properties?.transfers ? { transfers: [] } : {};
       const refusal = await ask(method.toUpperCase(), concrete(pattern), { ...list, max_balanc: '5' });
       expect([where, refusal]).toMatchObject([where, { status: 400, code: 'field_unknown' }]);
       expect(refusal.message).toContain('"max_balanc"');

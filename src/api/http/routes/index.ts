@@ -16,6 +16,7 @@ import { PROOF_ROUTES } from './proofs';
 import { SAGA_ROUTES } from './sagas';
 import { STREAM_ROUTES } from './streams';
 import { TRANSACTION_ROUTES } from './transactions';
+import { TRANSFER_BATCH_ROUTES } from './transfer-batches';
 import { TRANSFER_ROUTES } from './transfers';
 import { WEBHOOK_ROUTES } from './webhooks';
 
@@ -24,6 +25,7 @@ let document: string | undefined;
 
 export const ROUTES: readonly Route[] = [
   ...TRANSFER_ROUTES,
+  ...TRANSFER_BATCH_ROUTES,
   ...TRANSACTION_ROUTES,
   ...LEDGER_ROUTES,
   ...ACCOUNT_ROUTES,

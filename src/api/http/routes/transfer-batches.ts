@@ -1,0 +1,55 @@
+/** `/api/v1/transfer-batches`: many transfers in one request, which succeed or fail one by one. */
+import { z } from 'zod';
+import { type OutcomeRow } from '../../../ledger/commands/outcome-row';
+import { BOTH_ACCOUNTS } from '../../../security/permissions/call-permissions';
+import { ItemError } from '../../../service/ledger/item-error';
+import { checkCount } from '../../../service/ledger/submit-items';
+import { transferBatch } from '../../../service/ledger/transfer-batch';
+import { truncateEcho } from '../../../service/text/echoed-text';
+import * as field from '../fields';
+import { ok } from '../reply';
+import { requestBody } from '../request-body';
+import { route } from '../route';
+import { Integer, type Json, named, POSITION } from '../schemas';
+import { infoOf, ListedTransfer, parseTransfers, TRANSFER_RESULT } from '../transfer-json';
+
+const BatchRequest = requestBody(
+  'TransferBatchRequest',
+  { transfers: field.listOf(ListedTransfer) },
+  { example: { transfers: [{ request_id: 'wage-1', from: 'Shop', to: 'Alice', amount: '10', ledger: 'USD' }] } },
+);
+
+const BatchResult = z.object({
+  ...TRANSFER_RESULT.shape,
+  status: Integer.describe('The status that the transfer would get alone. After 503, send it again.'),
+  replayed: z.boolean().describe('The result is that of an earlier request, so nothing changed this time.'),
+});
+
+const TransferBatch = named('TransferBatch', z.object({ results: z.array(BatchResult), ...POSITION }));
+
+export const TRANSFER_BATCH_ROUTES = [
+  route('POST /api/v1/transfer-batches', {
+    id: 'createTransferBatch',
+    summary: 'Apply several transfers, of which each succeeds or fails by itself',
+    permission: BOTH_ACCOUNTS,
+    body: BatchRequest,
+    responses: {
+      200: ['The result of each transfer, in the order of the request, even if all were refused.', TransferBatch],
+      400: 'The batch is empty or too large, or a field is unknown or has the wrong type. Nothing was recorded.',
+    },
+    async handle(request, { node, limits, transfers }) {
+      checkCount(request.body.transfers.length, limits, 'transfers');
+      const items = parseTransfers(request.body.transfers);
+      const { commands } = transferBatch(items, node.ledger.reader);
+      const { outcomes, position } = await transfers.submit(commands, 'transfers', request);
+      const results = outcomes.map((outcome, i) => resultJson(truncateEcho(items[i]?.id ?? ''), outcome));
+      return ok({ results, offset: position.offset, token: position.token });
+    },
+  }),
+];
+
+function resultJson(id: string, outcome: OutcomeRow | ItemError): Json<typeof BatchResult> {
+  const { name, http } = infoOf(outcome);
+  const replayed = !(outcome instanceof ItemError) && outcome.replayed;
+  return Object.assign(TRANSFER_RESULT.json({ id, outcome }), { status: name === 'ok' ? 201 : http, replayed });
+}
