@@ -8,6 +8,7 @@ import { type Database, type Queries } from '../database';
 import { type ProjectionSource } from '../source';
 import { LogSearch } from './log-search';
 import { rewind } from './rewind';
+import { messageOf } from '../../platform/error-text';
 
 /**
  * Does nothing if the database is empty or already belongs to this cluster. The caller must hold the projector lock.
@@ -23,7 +24,7 @@ export async function adoptRows(
   const log = new LogSearch(source);
   const commitIndex = await log.commitIndex();
   const lastShared = await findLastSharedEntry(database, log, stored, commitIndex).catch((cause: unknown) => {
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = messageOf(cause);
     throw new Error(
       `The database holds the rows of cluster ${stored.clusterId}, this node is of cluster ${clusterId}. ${reason} ` +
         'The rows are left as they are. If they do not belong to this ledger, give the node another database.',
