@@ -44,7 +44,10 @@ export function addComparisonOptions(program: Command): void {
     .option('--lines <name,...>', `measure only these: ${LINE_NAMES.join(', ')}`)
     .option('--embedded <name,...|none>', 'lines to repeat with the embedded Postgres (default: all of --compare)')
     .option('--rounds <n>', `number of rounds (default: ${DEFAULTS.rounds})`)
-    .option('--warm-up <seconds>', `how long each load runs before its first round (default: ${DEFAULTS.warmUp})`);
+    .option(
+      '--warm-up <seconds>',
+      `minimum time that each load runs before its first round (default: ${DEFAULTS.warmUp})`,
+    );
 }
 
 /** Returns whether the flags ask for a comparison. Throws if they only contain options of one. */
@@ -78,7 +81,7 @@ export async function compare(flags: ComparisonFlags, signal: AbortSignal): Prom
   for (const nodes of sizes) tables.push(await runComparisons(nodes, options));
   const { rounds, seconds, warmUpSeconds } = options;
   if (flags.json) return JSON.stringify({ machine: machine(), versions, seconds, warmUpSeconds, rows: tables.flat() });
-  const method = `Medians of ${rounds} alternating ${rounds === 1 ? 'round' : 'rounds'} of ${seconds} s, after ${warmUpSeconds} s of warm-up.`;
+  const method = `Medians of ${rounds} alternating ${rounds === 1 ? 'round' : 'rounds'} of ${seconds} s, after at least ${warmUpSeconds} s of warm-up.`;
   const setting = [machineText(machine()), ...versions].join('; ');
   return [...tables.map(tableText), `${method}\n${setting}.`].join('\n\n');
 }

@@ -13,6 +13,10 @@ const START_SECONDS = 4;
 const SETTLE_SECONDS = 0.3;
 /** Typical time that the embedded Postgres needs to catch up, per second of load. */
 const PROJECTION_SHARE = 0.4;
+/** V8 optimizes code by how often it has run, so a slow load repeats its warm-up until it has made this many calls. */
+const WARM_UP_ITEMS = 30_000;
+const MAX_WARM_UP_RUNS = 3;
+const TYPICAL_WARM_UP_RUNS = 2;
 
 export interface ComparisonOptions extends Rounds {
   readonly comparisons: readonly Comparison[];
@@ -22,7 +26,7 @@ export interface ComparisonOptions extends Rounds {
   readonly commands: Partial<Record<PeerName, string>>;
   readonly baseline: Build | undefined;
   readonly accounts: number;
-  /** Seconds for which each load runs before its first round. */
+  /** Minimum number of seconds for which each load runs before its first round. */
   readonly warmUpSeconds: number;
   readonly onStep: (name: string) => void;
   readonly onRow: (row: Row) => void;
@@ -46,7 +50,7 @@ export function estimateSeconds(options: ComparisonOptions): number {
   const projected = lines.filter((line) => embedded.includes(line)).length;
   const loads = comparisons.length + lines.length + projected * (1 + PROJECTION_SHARE);
   const starts = new Set(comparisons.map(({ peer }) => peer)).size + (projected > 0 ? 2 : 1);
-  return starts * START_SECONDS + loads * (warmUpSeconds + rounds * (seconds + SETTLE_SECONDS));
+  return starts * START_SECONDS + loads * (TYPICAL_WARM_UP_RUNS * warmUpSeconds + rounds * (seconds + SETTLE_SECONDS));
 }
 
 /** Our clusters run throughout. Each peer runs only during its own comparisons. */
@@ -93,7 +97,9 @@ async function compare(
   const loads = [await opponent.prepare(comparison)];
   for (const line of lines) loads.push(await LINES[line].prepare(plain));
   for (const line of projected) loads.push(await projectedLoad(line, withPostgres!));
-  for (const load of loads) await load(options.warmUpSeconds);
+  // A single caller runs code that the loads with many callers have already warmed up.
+  const minItems = comparison.inFlight === 1 ? 0 : WARM_UP_ITEMS;
+  for (const load of loads) await warmUp(load, options.warmUpSeconds, minItems);
   const [theirs = [], ...results] = await runAlternating(loads, options);
   options.signal.throwIfAborted();
   const rows = lines.map((line, i) => ({
@@ -107,6 +113,14 @@ async function compare(
   }));
   for (const row of rows) options.onRow(row);
   return rows;
+}
+
+async function warmUp(load: Load, seconds: number, minItems: number): Promise<void> {
+  let items = 0;
+  for (let run = 0; run < MAX_WARM_UP_RUNS; run++) {
+    items += (await load(seconds)).perSecond * seconds;
+    if (items >= minItems) return;
+  }
 }
 
 /** After each run the projection catches up, so that it does not take processor time from the next load. */
