@@ -2,11 +2,11 @@
  * Measures whether packed rows get slower when the state grows, when one account pays for every transfer, or when ids
  * are random.
  */
-import { existsSync, readFileSync } from 'node:fs';
 import { ClusterProcess } from '../src/bench/cluster-process';
 import { median, medianRatio, type Rounds, runAlternating } from './load/alternating-runs';
 import { type LoadResult } from '../src/bench/load/closed-loop';
 import { untilQuiet } from './load/quiet-machine';
+import { bytesWrittenBy } from './process-usage';
 import { runStep } from '../src/bench/load/suite';
 import { Workload } from '../src/bench/load/workload';
 
@@ -89,13 +89,6 @@ async function withFilledNode<T>(
     await workload?.close();
     await cluster.close();
   }
-}
-
-/** Available only on Linux, and only if the kernel has I/O accounting. */
-function bytesWrittenBy(pid: number | undefined): number | undefined {
-  const path = `/proc/${pid}/io`;
-  const [, bytes] = (existsSync(path) && /^write_bytes: (\d+)$/m.exec(readFileSync(path, 'utf8'))) || [];
-  return bytes === undefined ? undefined : Number(bytes);
 }
 
 export function largeStateText(run: LargeStateRun): string {

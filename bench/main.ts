@@ -17,7 +17,8 @@ import { catchUpText, measureCatchUp } from './faults/catch-up';
 import { failoverText, measureFailover } from './faults/failover';
 import { measureRestart, restartText } from './faults/restart';
 import { MAX_TOKEN_POSITIONS } from '../src/group/consistency-token';
-import { type PartitionRun, partitionsText, runPartitions } from './partition-run';
+import { MEASURED_HEADER, measuredRow, measurePartitionCosts } from './partitions/partition-costs';
+import { type MixResult, PartitionedCluster } from './partitions/partitioned-cluster';
 import { measureProjection, type ProjectionFigures, projectionText } from './projection/measure';
 import { optimiseEarly } from '../src/platform/tuning/early-optimisation';
 import { idleGroupsText, measureIdleGroups } from './groups/idle-groups';
@@ -112,6 +113,14 @@ function addCommands(program: Command, actionFor: ActionFactory): void {
     .option('--transfers <n>', 'transfers in the large state', '50000000')
     .action(actionFor(largeState));
   program
+    .command('partitions')
+    .description('what partitions cost, compared with one partition on three nodes; takes about two minutes')
+    .option('--partitions <n>', 'partitions on three nodes', '4')
+    .option('--wide <n>', 'nodes and partitions of a larger cluster; 0 leaves it out', '9')
+    .option('--rounds <n>', 'rounds, after one that warms up', '3')
+    .option('--seconds <n>', 'seconds per load and round', '3')
+    .action(actionFor(partitionCosts));
+  program
     .command('idle-groups')
     .description('CPU and memory use of three idle nodes, without and with many groups')
     .option('--groups <n>', 'partitions of a stream', '1000')
@@ -185,18 +194,36 @@ async function partitioned(options: Options, counts: string, signal: AbortSignal
   const crossShare = Number(options.crossShare ?? '0.5');
   if (!(crossShare >= 0 && crossShare <= 1))
     throw usageError('--cross-share', String(options.crossShare), 'a share from 0 to 1');
-  const runs: PartitionRun[] = [];
+  const runs: (MixResult & { readonly partitions: number })[] = [];
   const nodes = Math.max(...sizes);
   for (const partitions of counts
     .split(',')
     .map((count) => parseInteger('--partitions', count.trim(), 1, MAX_TOKEN_POSITIONS))) {
     if (signal.aborted) break;
     onStep(`${nodes} nodes, ${partitions} partitions`);
-    runs.push(await runPartitions({ nodes, partitions, crossShare, accounts, inFlight: IN_FLIGHT, seconds, signal }));
+    const mix = { crossShare, inFlight: IN_FLIGHT };
+    await PartitionedCluster.use({ nodes, partitions, accounts }, async (cluster) => {
+      // The first run only warms up.
+      await cluster.run(mix, seconds, signal);
+      runs.push({ partitions, ...(await cluster.run(mix, seconds, signal)) });
+    });
   }
   return options.json
     ? JSON.stringify({ machine: machine(), nodes, crossShare, runs })
-    : partitionsText(runs, nodes, crossShare);
+    : [...MEASURED_HEADER, ...runs.map((run) => measuredRow(`--partitions ${run.partitions}`, [run]))].join('\n');
+}
+
+function partitionCosts(
+  options: Record<'partitions' | 'wide' | 'rounds' | 'seconds', string>,
+  signal: AbortSignal,
+): Promise<string> {
+  return measurePartitionCosts({
+    partitions: parseInteger('--partitions', options.partitions, 2, MAX_TOKEN_POSITIONS),
+    wideNodes: parseInteger('--wide', options.wide, 0, 9),
+    rounds: parseInteger('--rounds', options.rounds, 1, 100),
+    seconds: parseSeconds('--seconds', options.seconds),
+    signal,
+  });
 }
 
 function latency(flags: { lines: string; seconds: string; transfers: string }, signal: AbortSignal): Promise<string> {

@@ -1,13 +1,12 @@
-import { readFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { LedgerClient } from '../../src/client';
 import { ClusterProcess } from '../../src/bench/cluster-process';
 import { memoryOf } from '../process-memory';
+import { cpuSecondsOf } from '../process-usage';
 
 const NODES = 3;
 const STREAM = 'idle';
 const TIMEOUT_MS = 600_000;
-const TICKS_PER_SECOND = 100;
 const POLL_INTERVAL_MS = 1_000;
 
 interface IdleGroupsOptions {
@@ -79,15 +78,6 @@ async function measureIdle(cluster: ClusterProcess, options: IdleGroupsOptions):
     cpu: (100 * (cpuSecondsOf(pid) - before[i]!)) / elapsed,
     memory: memoryOf(pid).now,
   }));
-}
-
-/** Returns the CPU time that the process has used since it started. Works only on Linux. */
-function cpuSecondsOf(pid: number | undefined): number {
-  const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
-  // The program name, in parentheses, may contain spaces.
-  const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-  const [user, system] = [fields[11], fields[12]];
-  return (Number(user) + Number(system)) / TICKS_PER_SECOND;
 }
 
 export function idleGroupsText({ groups, empty, full }: IdleGroupsRun): string {

@@ -1,0 +1,102 @@
+/** Compares partitioned ledgers with one partition on three nodes, in alternating rounds. */
+import { median, medianRatio, type Rounds, runAlternating } from '../load/alternating-runs';
+import { onStep } from '../progress';
+import { type Mix, type MixResult, PartitionedCluster } from './partitioned-cluster';
+
+export interface PartitionCostOptions extends Rounds {
+  readonly partitions: number;
+  /** Size of the larger cluster, which has as many partitions as nodes. With 0, it is left out. */
+  readonly wideNodes: number;
+}
+
+const ACCOUNTS = 1_000;
+const IN_FLIGHT = 4_096;
+const FEW_CROSS: Mix = { crossShare: 0.1, inFlight: IN_FLIGHT };
+const MOST_CROSS: Mix = { crossShare: 0.75, inFlight: IN_FLIGHT };
+const LOCAL_ALONE: Mix = { crossShare: 0, inFlight: 1 };
+const CROSS_ALONE: Mix = { crossShare: 1, inFlight: 1 };
+
+type Results = readonly MixResult[];
+
+/** Returns two Markdown tables: the measurements, and their ratios. */
+export function measurePartitionCosts(options: PartitionCostOptions): Promise<string> {
+  const { partitions, wideNodes } = options;
+  onStep('1 partition on 3 nodes');
+  return PartitionedCluster.use({ nodes: 3, partitions: 1, accounts: ACCOUNTS }, async (one) => {
+    onStep(`${partitions} partitions on 3 nodes`);
+    const [base = [], few = [], most = [], local = [], cross = []] = await PartitionedCluster.use(
+      { nodes: 3, partitions, accounts: ACCOUNTS },
+      (several) =>
+        alternate(
+          [
+            [one, FEW_CROSS],
+            ...[FEW_CROSS, MOST_CROSS, LOCAL_ALONE, CROSS_ALONE].map((mix) => [several, mix] as const),
+          ],
+          options,
+        ),
+    );
+    const name = `${partitions} partitions on 3 nodes`;
+    const measured = [
+      measuredRow('1 partition on 3 nodes', base),
+      measuredRow(`${name}, 10 % crossing`, few),
+      measuredRow(`${name}, 75 % crossing`, most),
+      measuredRow('one local transfer alone', local),
+      measuredRow('one cross-partition transfer alone', cross),
+    ];
+    const ratios = [
+      ratioRow(`${name}, 10 % crossing: rate`, medianRatio(few, base), 'at least 0.7'),
+      ratioRow(`${name}, 75 % crossing: rate`, medianRatio(most, base), 'at least 0.35'),
+      ratioRow(
+        'one cross-partition transfer alone: latency, against a local one',
+        ratioOf(cross, local, 'p50Ms'),
+        'at most 3.5',
+      ),
+    ];
+    if (wideNodes > 0 && !options.signal.aborted) {
+      const wideName = `${wideNodes} partitions on ${wideNodes} nodes, 10 % crossing`;
+      onStep(wideName);
+      const [wide = []] = await PartitionedCluster.use(
+        { nodes: wideNodes, partitions: wideNodes, accounts: ACCOUNTS },
+        (cluster) => alternate([[cluster, FEW_CROSS]], options),
+      );
+      measured.push(measuredRow(wideName, wide));
+      ratios.push(
+        ratioRow(`${wideName}: CPU time of the busiest node`, ratioOf(wide, base, 'busiestCpuMicros'), 'at most 0.5'),
+        ratioRow(`${wideName}: disk bytes of the busiest node`, ratioOf(wide, base, 'busiestDiskBytes'), 'at most 0.5'),
+      );
+    }
+    return [...MEASURED_HEADER, ...measured, '', ...RATIO_HEADER, ...ratios].join('\n');
+  });
+}
+
+/** Runs one round more than it reports, because the code is slow until V8 has optimized it. */
+async function alternate(loads: readonly (readonly [PartitionedCluster, Mix])[], rounds: Rounds): Promise<Results[]> {
+  const runs = loads.map(
+    ([cluster, mix]) =>
+      (seconds: number) =>
+        cluster.run(mix, seconds, rounds.signal),
+  );
+  const results = await runAlternating(runs, { ...rounds, rounds: rounds.rounds + 1 });
+  return results.map((all) => all.slice(1));
+}
+
+function ratioOf(results: Results, base: Results, key: keyof MixResult): number {
+  return median(results, key) / median(base, key);
+}
+
+export const MEASURED_HEADER = [
+  '| load | transfers/s | p50 ms | p99 ms | CPU µs per transfer, all nodes | the same, busiest node | disk bytes per transfer, busiest node |',
+  '| --- | ---: | ---: | ---: | ---: | ---: | ---: |',
+];
+const RATIO_HEADER = ['| against 1 partition on 3 nodes | ratio | target |', '| --- | ---: | --- |'];
+
+export function measuredRow(name: string, results: Results): string {
+  const whole = (key: keyof MixResult): string => Math.round(median(results, key)).toLocaleString('en');
+  const tenths = (key: keyof MixResult): string => median(results, key).toFixed(1);
+  const costs = [tenths('allNodesCpuMicros'), tenths('busiestCpuMicros'), whole('busiestDiskBytes')];
+  return `| ${[name, whole('perSecond'), tenths('p50Ms'), tenths('p99Ms'), ...costs].join(' | ')} |`;
+}
+
+function ratioRow(name: string, ratio: number, target: string): string {
+  return `| ${name} | ${ratio.toFixed(2)} | ${target} |`;
+}

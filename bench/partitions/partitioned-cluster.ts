@@ -1,0 +1,115 @@
+/** A cluster with accounts in every partition, and a load of single transfers within and across its partitions. */
+import { existsSync } from 'node:fs';
+import { ClusterProcess } from '../../src/bench/cluster-process';
+import { type LoadResult, runClosedLoop } from '../../src/bench/load/closed-loop';
+import { LedgerClient, partitionOfKey } from '../../src/client';
+import { expectOk } from '../load/client-calls';
+import { bytesWrittenBy, cpuSecondsOf } from '../process-usage';
+
+export interface ClusterShape {
+  readonly nodes: number;
+  readonly partitions: number;
+  readonly accounts: number;
+}
+
+export interface Mix {
+  /** Fraction of the transfers whose accounts are in different partitions. */
+  readonly crossShare: number;
+  readonly inFlight: number;
+}
+
+/** The costs are per transfer, and NaN if the system does not report them. */
+export interface MixResult extends LoadResult {
+  readonly allNodesCpuMicros: number;
+  readonly busiestCpuMicros: number;
+  readonly busiestDiskBytes: number;
+}
+
+const OPEN_BATCH_SIZE = 1_000;
+const MICROS_PER_SECOND = 1_000_000;
+
+export class PartitionedCluster {
+  private constructor(
+    private readonly cluster: ClusterProcess,
+    private readonly client: LedgerClient,
+    /** The account names of each partition. */
+    private readonly accounts: readonly (readonly string[])[],
+  ) {}
+
+  /** Starts a cluster, passes it to `measure`, and stops it. */
+  static async use<T>(shape: ClusterShape, measure: (cluster: PartitionedCluster) => Promise<T>): Promise<T> {
+    const flags = ['--log-level', 'warn', '--partitions', String(shape.partitions)];
+    const cluster = await ClusterProcess.start({ nodes: shape.nodes, database: 'off', flags });
+    let client: LedgerClient | undefined;
+    try {
+      client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
+      return await measure(new PartitionedCluster(cluster, client, await openAccounts(client, shape)));
+    } catch (error) {
+      throw new Error(`The measurement of ${shape.partitions} partitions failed.\n${cluster.logs()}`, { cause: error });
+    } finally {
+      await client?.close();
+      await cluster.close();
+    }
+  }
+
+  async run({ crossShare, inFlight }: Mix, seconds: number, signal: AbortSignal): Promise<MixResult> {
+    const call = async (n: number): Promise<number> => {
+      const [debitAccount, creditAccount] = accountsOfCall(this.accounts, crossShare, n);
+      return expectOk('transfer', (await this.client.transfer({ debitAccount, creditAccount, amount: '0.01' })).result);
+    };
+    const before = this.usage();
+    const result = await runClosedLoop({ inFlight, seconds, signal, call });
+    const after = this.usage();
+    const perTransfer = (key: 'cpuMicros' | 'diskBytes'): number[] =>
+      after.map((node, i) => (node[key] - before[i]![key]) / result.items);
+    return {
+      ...result,
+      allNodesCpuMicros: perTransfer('cpuMicros').reduce((sum, micros) => sum + micros),
+      busiestCpuMicros: Math.max(...perTransfer('cpuMicros')),
+      busiestDiskBytes: Math.max(...perTransfer('diskBytes')),
+    };
+  }
+
+  private usage(): { readonly cpuMicros: number; readonly diskBytes: number }[] {
+    return this.cluster.nodes.map(({ pid }) => ({
+      cpuMicros: existsSync('/proc') ? cpuSecondsOf(pid) * MICROS_PER_SECOND : Number.NaN,
+      diskBytes: bytesWrittenBy(pid) ?? Number.NaN,
+    }));
+  }
+}
+
+/**
+ * Returns the payer and the payee of call number `n`. Each kind of transfer is numbered separately, so that both kinds
+ * are spread evenly over the partitions, whatever the share is.
+ */
+export function accountsOfCall(
+  accounts: readonly (readonly string[])[],
+  crossShare: number,
+  n: number,
+): [string, string] {
+  const partitions = accounts.length;
+  const crossedBefore = Math.floor(n * crossShare);
+  const crosses = partitions > 1 && Math.floor((n + 1) * crossShare) > crossedBefore;
+  const number = crosses ? crossedBefore : partitions > 1 ? n - crossedBefore : n;
+  const [from, round] = [number % partitions, Math.floor(number / partitions)];
+  const to = crosses ? (from + 1 + (round % (partitions - 1))) % partitions : from;
+  const nameIn = (partition: number, i: number): string => accounts[partition]![i % accounts[partition]!.length]!;
+  return [nameIn(from, round), nameIn(to, round + 1)];
+}
+
+/** @returns the names of the accounts in each partition, at least two per partition */
+async function openAccounts(client: LedgerClient, { accounts, partitions }: ClusterShape): Promise<string[][]> {
+  const byPartition = Array.from({ length: partitions }, (): string[] => []);
+  const perPartition = Math.max(2, Math.ceil(accounts / partitions));
+  for (let i = 0; byPartition.some(({ length }) => length < perPartition); i++) {
+    const names = byPartition[partitionOfKey(`bench-${i}`, partitions)]!;
+    if (names.length < perPartition) names.push(`bench-${i}`);
+  }
+  const names = byPartition.flat();
+  for (let at = 0; at < names.length; at += OPEN_BATCH_SIZE) {
+    const page = names.slice(at, at + OPEN_BATCH_SIZE).map((name) => ({ name, ledger: 'USD', minBalance: null }));
+    const refused = (await client.openAccounts(page)).find(({ result }) => result !== 'ok');
+    if (refused) throw new Error(`An account could not be opened: ${refused.result}: ${refused.message}`);
+  }
+  return byPartition;
+}
