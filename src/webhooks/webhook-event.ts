@@ -4,6 +4,7 @@ import { type LogRecordView } from '../group/node-port';
 import { decodeLogRecord, type LogRecord } from '../ledger/commands/record-value';
 import { RecordType } from '../log/chunk';
 import { type Ledger } from '../partitions/ledger';
+import { ResultCode } from '../ledger/commands/result-codes';
 
 const READ_TIMEOUT_MS = 5_000;
 
@@ -16,7 +17,7 @@ export interface WebhookEvent {
 
 /**
  * Resolves to undefined for a replayed request, because it changed nothing and a receiver could mistake it for a second
- * payment.
+ * payment. The same applies to a record that a split reserved and did not use.
  */
 export async function eventOf(
   ledger: Ledger,
@@ -24,7 +25,7 @@ export async function eventOf(
   record: LogRecordView,
 ): Promise<WebhookEvent | undefined> {
   const content = record.type === RecordType.Ledger ? decodeLogRecord(record.value) : undefined;
-  if (content?.outcome?.replayed) return undefined;
+  if (content?.outcome?.replayed || content?.outcome?.result === ResultCode.RECORD_UNUSED) return undefined;
   const isPartitioned = ledger.partitionCount > 1;
   const start = content && (await findStartRecord(ledger, partition, content));
   const position = isPartitioned ? `${partition}-${record.offset}` : record.offset;

@@ -7,6 +7,7 @@ import { resultName } from '../../ledger/commands/result-codes';
 import { RecordType } from '../../log/chunk';
 import { publishedPackage } from '../../proto/load';
 import { type LogRecordView } from '../../group/node-port';
+import { type LabelChange, type Labels } from '../../proto/ledger-v1';
 
 type JsonScalar = string | number | boolean;
 type WireMessage = Readonly<Record<string, unknown>>;
@@ -51,6 +52,7 @@ function ledgerJson(value: Buffer, start: Buffer | undefined): object {
     fields: {
       ...embeddedTransferFields(start ? decode(start)['start_crossing'] : fields),
       ...scalarFields(fields as WireMessage),
+      ...labelFields(start ? decode(start)['start_crossing'] : fields),
       ...(command === 'undecodable' && bytes),
     },
     ...(isMessage(outcome) && { outcome: outcomeJson(outcome) }),
@@ -62,6 +64,17 @@ function ledgerJson(value: Buffer, start: Buffer | undefined): object {
  */
 function embeddedTransferFields(step: unknown): Record<string, JsonScalar> {
   return isMessage(step) && isMessage(step['transfer']) ? scalarFields(step['transfer']) : {};
+}
+
+/** Returns the labels of a transfer or a new account as `labels`, and likewise a change, with null for a deletion. */
+function labelFields(message: unknown): object {
+  if (!isMessage(message)) return {};
+  if (isMessage(message['transfer'])) return labelFields(message['transfer']);
+  const labels = message['labels'] ?? message['change'];
+  if (!isMessage(labels)) return {};
+  const { own = [], inherited = [], set = [], deleted = [] } = labels as Partial<Labels & LabelChange>;
+  const pairs = [...inherited, ...own, ...set].map(({ key, value }) => [key, value] as const);
+  return { labels: Object.fromEntries<string | null>([...pairs, ...deleted.map(({ key }) => [key, null] as const)]) };
 }
 
 function isMessage(value: unknown): value is WireMessage {

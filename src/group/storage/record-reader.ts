@@ -13,6 +13,7 @@ import {
   type LedgerCodeLookup,
 } from '../../ledger/commands/record-value';
 import { OutcomeDamageError, type OutcomeManager } from './outcome-manager';
+import { decidedRecord } from '../../ledger/splits/leg-records';
 
 interface RecordReaderOptions {
   readonly log: LogStore;
@@ -158,7 +159,7 @@ export class RecordReader {
     outcomes: Buffer,
     row: number,
   ): Pick<LogRecordView, 'type' | 'value' | 'key'> {
-    const bytes = chunk.record(at);
+    const bytes = decidedRecord(chunk, at, outcomes, row);
     if (chunk.type === RecordType.Produced) {
       const { value, key } = decodeProducedRecord(bytes);
       return { type: RecordType.Value, value, ...(key.length > 0 && { key }) };

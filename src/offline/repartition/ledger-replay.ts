@@ -10,6 +10,7 @@ import { partitionOfAccount } from '../../partitions/account-placement';
 import { type NewPartition } from './new-partition';
 import { assertNotReserved, type DecidedTransfer, TransferPlacer } from './transfer-placer';
 import { transferAt } from '../../partitions/packed-rows';
+import { decidedRecord } from '../../ledger/splits/leg-records';
 
 /** Flush threshold per partition. It is far below the entry size limit, even if a transfer becomes several records. */
 const MAX_BUFFERED_BYTES = 512 << 10;
@@ -44,7 +45,8 @@ export class LedgerReplay {
     let at = 0;
     for (const chunk of chunks) {
       for (let i = 0; i < chunk.count; i++, at++) {
-        this.replayRecord(chunk, chunk.record(i), decodeOutcomeRow(outcomes, at * OUTCOME_ROW_BYTES));
+        const row = at * OUTCOME_ROW_BYTES;
+        this.replayRecord(chunk, decidedRecord(chunk, i, outcomes, row), decodeOutcomeRow(outcomes, row));
         const isFull = this.partitions.some(({ bufferedBytes: waitingBytes }) => waitingBytes > MAX_BUFFERED_BYTES);
         if (isFull && this.openTransaction.length === 0) await this.write(kind, time);
       }

@@ -2,7 +2,7 @@ import { NodeError } from '../../errors/node-error';
 import { type Committed, type GroupPosition, type WriteTrace } from '../../group/node-port';
 import { type CrossTransferCommand } from '../../ledger/commands/commands';
 import { encodeCommand } from '../../ledger/commands/command-codec';
-import { decodeOutcomeRow, OUTCOME_ROW_BYTES, OutcomeFlag } from '../../ledger/commands/outcome-row';
+import { decodeOutcomeRow, OUTCOME_ROW_BYTES, OutcomeFlag, replaceOutcome } from '../../ledger/commands/outcome-row';
 import { type SeenOffset } from '../../ledger/commands/seen-offsets';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { type CrossTransferView } from '../../ledger/cross-transfer-views';
@@ -304,7 +304,7 @@ export class CrossTransferDriver implements SeenPartitions {
     // The payers' partition has refused one transfer of the transaction, so the others are not attempted.
     if (first.group !== undefined && first.group.size > crossTransfers.length) return crossTransfers.map(() => failed);
     // Ending a hold needs no reservation, because the hold already reserved the amount at the payee.
-    if (endsHold(first)) return [ResultCode.OK];
+    if (endsHold(first)) return crossTransfers.map(() => ResultCode.OK);
     const { responseTimeoutMs = DEFAULT_RESPONSE_TIMEOUT_MS } = this.options;
     const reserved = await Promise.all(
       crossTransfers.map((crossTransfer) => this.reserve(crossTransfer, responseTimeoutMs)),
@@ -325,12 +325,17 @@ export class CrossTransferDriver implements SeenPartitions {
   private async settle(crossTransfer: CrossTransferView, posts: boolean): Promise<GroupPosition | undefined> {
     const { start, to } = crossTransfer;
     const { partition: from } = this.options;
-    const record = (): CrossTransferCommand | undefined =>
-      settlementOf(crossTransfer, this.referenceTo(crossTransfer), posts);
-    const settled = await this.submitWithRetries(to, () => [record() as CrossTransferCommand]);
-    if (settled?.[0] === undefined) return undefined;
-    assertSettled(settled[0], { from, start, to, posts });
-    return { group: to, index: settled[0].index };
+    // The payee's partition must see the changes of a hold in order, so unfinished earlier ones are repeated first.
+    const records = (): CrossTransferCommand[] => {
+      const ledger = this.options.ledger();
+      const changes = posts ? (ledger.crossTransfer(start)?.earlierChanges ?? []) : [];
+      const steps = [...changes.flatMap((earlier) => ledger.crossTransfer(earlier) ?? []), crossTransfer];
+      return steps.flatMap((step) => settlementOf(step, this.referenceTo(step), posts) ?? []);
+    };
+    const settled = (await this.submitWithRetries(to, records))?.at(-1);
+    if (settled === undefined) return undefined;
+    assertSettled(settled, { from, start, to, posts });
+    return { group: to, index: settled.index };
   }
 
   private referenceTo({ start }: CrossTransferView): {
@@ -434,8 +439,8 @@ function positionsOf(others: ReadonlyMap<number, number>): readonly GroupPositio
  * @param flags outcome flags from the start of the transfer, which are carried over
  */
 export function writeFinalOutcome(row: Buffer, decided: Buffer, flags: number): void {
-  decided.copy(row);
-  row.writeUInt16LE(decided.readUInt16LE(2) | flags, 2);
+  replaceOutcome(row, decided);
+  row.writeUInt16LE(row.readUInt16LE(2) | flags, 2);
   if (row.readUInt8(0) !== (ResultCode.OK as number)) row.fill(0, AMOUNT_AT, AMOUNT_AT + 16);
 }
 

@@ -6,6 +6,7 @@ import { encodeValues, iterateChunks, RecordType } from '../../log/chunk';
 import { type CrossTransferPartition, type TransactionRange } from './cross-transfer';
 import { type CrossTransferDriver } from './cross-transfer-driver';
 import { type LeaderWrite } from '../../group/leader-write';
+import { decodeOutcomeRow, OUTCOME_ROW_BYTES } from '../../ledger/commands/outcome-row';
 
 /** Adapts a ledger partition's port to the interface that the driver needs. */
 export function partitionOf(port: Pick<GroupPort, 'submit'>): CrossTransferPartition {
@@ -17,9 +18,11 @@ export function partitionOf(port: Pick<GroupPort, 'submit'>): CrossTransferParti
   };
 }
 
-/** The record that starts a cross-partition transfer begins with this protobuf tag, a two-byte varint. */
-const TAG = LogRecordField.START_CROSSING * 8 + WireType.BYTES;
-const FIRST_BYTES = [(TAG & 0x7f) | 0x80, TAG >> 7] as const;
+/** The records that can start a cross-partition transfer begin with these protobuf tags, which are two-byte varints. */
+const FIRST_BYTES = [LogRecordField.START_CROSSING, LogRecordField.SPLIT].map((field) => {
+  const tag = field * 8 + WireType.BYTES;
+  return [(tag & 0x7f) | 0x80, tag >> 7] as const;
+});
 
 /** Wraps the write of a partition's leader, so that it returns the final outcomes of cross-partition transfers. */
 export function completingWrite(write: LeaderWrite, driver: CrossTransferDriver, now: () => number): LeaderWrite {
@@ -33,10 +36,14 @@ export function completingWrite(write: LeaderWrite, driver: CrossTransferDriver,
     // whole transaction.
     const own = starts
       .map(({ at, record }) => ({ at, command: decodeCommand(record) }))
-      .filter(({ command }) => command?.kind === 'start_crossing' && !command.multiPayer?.proposal);
+      .filter(({ command }) =>
+        command?.kind === 'split'
+          ? command.request?.partitions !== undefined
+          : command?.kind === 'start_crossing' && !command.multiPayer?.proposal,
+      );
     return own.length === 0
       ? committed
-      : driver.complete(committed, until - now(), transactionRanges(own), request.trace);
+      : driver.complete(committed, until - now(), transactionRanges(own, committed.outcomes), request.trace);
   };
 }
 
@@ -58,15 +65,18 @@ function findStartRecords(chunk: Buffer): readonly StartRecord[] {
     const isSearched = part.type === RecordType.Ledger && part.width === 0;
     for (let i = 0; isSearched && i < part.count; i++) {
       const record = part.record(i);
-      if (record[0] === FIRST_BYTES[0] && record[1] === FIRST_BYTES[1]) starts.push({ at: at + i, record });
+      if (FIRST_BYTES.some(([first, second]) => record[0] === first && record[1] === second))
+        starts.push({ at: at + i, record });
     }
     at += part.count;
   }
   return starts;
 }
 
-function transactionRanges(starts: readonly StartCommand[]): readonly TransactionRange[] {
+function transactionRanges(starts: readonly StartCommand[], outcomes: Buffer): readonly TransactionRange[] {
   return starts.flatMap(({ at, command }) => {
+    const { leg } = decodeOutcomeRow(outcomes, at * OUTCOME_ROW_BYTES);
+    if (leg) return [{ first: at, size: leg.size }];
     const group = command?.kind === 'start_crossing' ? command.transfer.group : undefined;
     return group?.index === 0 ? [{ first: at, size: group.size }] : [];
   });

@@ -12,27 +12,30 @@ import { decodeOutcomeRow, OutcomeFlag } from '../../ledger/commands/outcome-row
 import { ResultCode, resultName } from '../../ledger/commands/result-codes';
 import { type CrossTransferView } from '../../ledger/cross-transfer-views';
 import { invariant } from '../../ledger/invariant';
+import { usesExistingHold } from '../../ledger/tables/cross-transfer-table';
 
 /** Identifies the transfer in the payee's partition. */
 type TransferReference = Pick<SettleCrossTransferCommand, 'from' | 'start' | 'oldest'>;
 
-const HOLD_EFFECTS = OutcomeFlag.POSTS | OutcomeFlag.POSTS_PART | OutcomeFlag.RELEASES;
+const HOLD_EFFECTS = OutcomeFlag.POSTS | OutcomeFlag.POSTS_PART | OutcomeFlag.RELEASES | OutcomeFlag.KEEPS_HOLD;
 /** Byte offset of the amount in an outcome row. */
 export const AMOUNT_AT = 32;
 
+/** Whether the transfer ends or reduces a hold, or changes its timeout. */
 export function endsHold({ kind }: CrossTransferView): boolean {
-  return kind === 'post' || kind === 'void' || kind === 'expiry';
+  return usesExistingHold(kind);
 }
 
 /**
  * Whether the payee's partition settles its side as soon as it has checked the payee. A transfer in a transaction has
- * to wait for the others. The end of a hold is decided by the payer's partition alone.
+ * to wait for the others. A change of a hold is decided by the payer's partition alone.
  */
 export function settlesAtOnce(crossTransfer: CrossTransferView): boolean {
   return (
     crossTransfer.group === undefined &&
     crossTransfer.multiPayer === undefined &&
     crossTransfer.decision === undefined &&
+    crossTransfer.kind !== 'increase' &&
     !endsHold(crossTransfer)
   );
 }
@@ -60,9 +63,11 @@ export function settlementOf(
   reference: TransferReference,
   posts: boolean,
 ): SettleCrossTransferCommand | ResolveCrossTransferCommand | undefined {
-  if (!endsHold(crossTransfer)) return { kind: 'settle_crossing', ...reference, posts };
   const { kind, transfer, holdStart: hold, subject } = crossTransfer;
-  const amount = kind === 'post' ? crossTransfer.amount : 0n;
+  if (!endsHold(crossTransfer))
+    return { kind: 'settle_crossing', ...reference, posts, ...(kind === 'increase' && { hold }) };
+  const releasesAll = kind === 'expiry' || (kind === 'void' && transfer?.amount === undefined);
+  const amount = releasesAll ? 0n : crossTransfer.amount;
   return posts ? { kind: 'resolve_crossing', ...reference, hold, amount, transfer, subject } : undefined;
 }
 
@@ -90,7 +95,8 @@ export function assertSettled(
  */
 export function finalOutcomeOf(crossTransfer: CrossTransferView, decided: Buffer): Buffer {
   const finalOutcome = Buffer.from(decided);
-  const isHeld = crossTransfer.kind === 'pending' && decided.readUInt8(0) === (ResultCode.OK as number);
+  const addsToHold = crossTransfer.kind === 'pending' || crossTransfer.kind === 'increase';
+  const isHeld = addsToHold && decided.readUInt8(0) === (ResultCode.OK as number);
   if (isHeld) u128ToBytes(crossTransfer.amount).copy(finalOutcome, AMOUNT_AT);
   const effect = isHeld ? OutcomeFlag.HOLDS : endsHold(crossTransfer) ? decided.readUInt16LE(2) & HOLD_EFFECTS : 0;
   finalOutcome.writeUInt16LE(OutcomeFlag.ROW_IS_SET | effect, 2);

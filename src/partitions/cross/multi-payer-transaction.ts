@@ -96,11 +96,19 @@ export class MultiPayerTransaction {
     return this.inPayersPartitions(starts, timeoutMs);
   }
 
-  private startOf({ multiPayer: spread, start, subject, to, transfer }: Proposal): StartCrossTransferCommand {
+  private startOf({
+    multiPayer: spread,
+    start,
+    subject,
+    to,
+    transfer,
+    holdStart,
+  }: Proposal): StartCrossTransferCommand {
     const { oldest, partition } = this.options;
     const { digest, from } = spread;
     const proposal = { partition, start, oldest: oldest(start), subject };
-    return { kind: 'start_crossing', transfer, from, to, multiPayer: { digest, proposal } };
+    const reversed = transfer.kind === 'refer' ? holdStart : undefined;
+    return { kind: 'start_crossing', transfer, from, to, reversed, multiPayer: { digest, proposal } };
   }
 
   /**

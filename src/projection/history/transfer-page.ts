@@ -154,9 +154,9 @@ class Page {
   }
 }
 
-function planScans({ account, by, ids, newestFirst = false, side }: PastTransfersQuery): IndexScan[] {
+function planScans({ account, by, ids, labels, newestFirst = false, side }: PastTransfersQuery): IndexScan[] {
   const sides = (['debit', 'credit'] as const).filter((name) => side === undefined || side === name);
-  const indexes: IndexScan['index'][] = ids ? ['ids'] : account === undefined ? ['all'] : sides;
+  const indexes: IndexScan['index'][] = ids ? ['ids'] : labels ? ['labels'] : account === undefined ? ['all'] : sides;
   const orders = by === 'posting' ? [false] : [false, true];
   return indexes.flatMap((name) => orders.map((dated) => ({ index: name, dated, newestFirst })));
 }
@@ -248,7 +248,8 @@ function includesAllMovements({
   maxAmount,
   results,
   ledger,
+  labels,
 }: PastTransfersQuery): boolean {
-  const filters = [side, ids, kinds, codes, minAmount, maxAmount, ledger];
+  const filters = [side, ids, kinds, codes, minAmount, maxAmount, ledger, labels];
   return filters.every((filter) => filter === undefined) && (results === undefined || results.includes('ok'));
 }

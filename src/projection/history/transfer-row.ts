@@ -7,6 +7,7 @@ import { remoteAccountNameSql } from '../schema/cross-transfers';
 import { formatAtScale, parseMinorUnits, parseSafeInteger } from './number-parsing';
 import { microsSql } from './sql-fragments';
 import { TRANSFER_ATTRIBUTES, withAttributes } from '../../ledger/commands/transfer-attributes';
+import { type Labels } from '../../ledger/labels/labels';
 
 const MICROS_PER_MILLI = 1000;
 
@@ -30,7 +31,7 @@ export const COLUMNS = `
        coalesce(t.amount, t.unscaled_amount)::text AS amount,
        t.amount_moved::text AS amount_moved, t.amount_held::text AS amount_held,
        t.amount_released::text AS amount_released, t.code::text AS code, t.user_data::text AS user_data,
-       encode(t.metadata, 'hex') AS metadata, t.balancing::text AS balancing, t.group_id,
+       encode(t.metadata, 'hex') AS metadata, t.balancing::text AS balancing, t.group_id, t.labels::text AS labels,
        (CASE WHEN ${KIND} <> 'expiry' THEN t.refers_to ELSE (
           SELECT p.id FROM ledger.holds e JOIN ledger.transfers p ON p.partition = e.partition AND p.log_offset = e.log_offset
            WHERE e.partition = t.partition AND e.number = t.hold) END) AS refers_to,
@@ -80,6 +81,7 @@ export function transferOf(row: TextRow): PastTransfer {
     ...(row['group_id'] !== null && { group: text('group_id') }),
     ...(row['hold_number'] !== null && { hold: holdOf(row, scale) }),
     subject: text('subject'),
+    ...(row['labels'] !== null && { labels: JSON.parse(text('labels')) as Labels }),
     reversedBy: row['reversed_by'] === null ? [] : (JSON.parse(text('reversed_by')) as string[]),
   };
   return withAttributes(transfer, ({ name }) => optionalInteger(row[name]));

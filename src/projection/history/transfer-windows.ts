@@ -15,7 +15,7 @@ import { COLUMNS, JOINS, KIND } from './transfer-row';
  * that order. Otherwise it is in offset order.
  */
 export interface IndexScan {
-  readonly index: 'all' | 'debit' | 'credit' | 'ids';
+  readonly index: 'all' | 'debit' | 'credit' | 'ids' | 'labels';
   readonly dated: boolean;
   readonly newestFirst: boolean;
 }
@@ -25,10 +25,11 @@ const INDEX_CONDITIONS: Record<IndexScan['index'], string> = {
   debit: 't.debit_account = $2::text::bigint',
   credit: 't.credit_account = $2::text::bigint',
   ids: 't.id = ANY (ARRAY(SELECT jsonb_array_elements_text($2::text::jsonb)))',
+  labels: 't.log_offset = ANY (ARRAY(SELECT ledger.offsets_with_labels($2::text::jsonb)))',
 };
 
 /**
- * The query's filters, which use parameters $9 to $17. Parameters $1 to $8 select the index range and the window size.
+ * The query's filters, which use parameters $9 to $18. Parameters $1 to $8 select the index range and the window size.
  * An incoming cross-partition transfer appears only in lists for its payee.
  */
 const FILTERS = `
@@ -41,7 +42,8 @@ const FILTERS = `
    AND ($14::text IS NULL OR t.code = ANY (ARRAY(SELECT jsonb_array_elements_text($14::text::jsonb)::bigint)))
    AND ($15::text IS NULL OR ${amount()} >= $15::text::numeric)
    AND ($16::text IS NULL OR ${amount()} <= $16::text::numeric)
-   AND ($17::text = 'all' OR t.effective_time IS NULL)`;
+   AND ($17::text = 'all' OR t.effective_time IS NULL) AND
+  ($18::text IS NULL OR t.labels @> $18::text::jsonb)`;
 
 /** Returns SQL for the requested amount or, for a successful balancing transfer, the actual amount. */
 function amount(): string {
@@ -91,7 +93,7 @@ SELECT e.seen::text, ${microsSql(`z.${dated ? 'effective_time' : 'time'}`)} AS s
 }
 
 const STATEMENTS = new Map<string, HistoryStatement>();
-for (const index of ['all', 'debit', 'credit', 'ids'] as const) {
+for (const index of ['all', 'debit', 'credit', 'ids', 'labels'] as const) {
   for (const dated of [false, true]) {
     for (const newestFirst of [false, true]) {
       const scan = { index, dated, newestFirst };
@@ -134,15 +136,20 @@ export async function readWindow(
   const statement = STATEMENTS.get(keyOf(scan));
   if (!statement) throw new Error(`There is no statement that scans the index ${scan.index}.`);
   const { account, side, ledger, kinds, results, codes, minAmount, maxAmount, by } = query;
-  const json = (values: readonly unknown[] | undefined): string | null =>
-    values === undefined ? null : JSON.stringify(values);
+  const json = (values: object | undefined): string | null => (values === undefined ? null : JSON.stringify(values));
   const number = (value: number | undefined): string | null => (value === undefined ? null : String(value));
-  const indexKey = scan.index === 'ids' ? json(query.ids ?? []) : scan.index === 'all' ? null : number(account);
+  const keys = {
+    all: null,
+    ids: json(query.ids),
+    labels: json(query.labels),
+    debit: number(account),
+    credit: number(account),
+  };
   const found = await database.rows(statement, [
-    ...[String(group), indexKey, String(bounds.after.time), String(bounds.after.offset)],
+    ...[String(group), keys[scan.index], String(bounds.after.time), String(bounds.after.offset)],
     ...[number(bounds.until), String(bounds.visible), String(size.scanLimit), String(size.resultLimit)],
     ...[number(account), side ?? null, ledger ?? null, json(kinds), json(results), json(codes?.map(String))],
-    ...[minAmount ?? null, maxAmount ?? null, by === 'posting' || scan.dated ? 'all' : 'undated'],
+    ...[minAmount ?? null, maxAmount ?? null, by === 'posting' || scan.dated ? 'all' : 'undated', keys.labels],
   ]);
   const first = found[0];
   if (!first) throw new Error('The query for a window of transfers returned no row; expected at least one.');

@@ -15,12 +15,14 @@ import { type AccountCache } from './account-cache';
 import { type CachedLedger, type LedgerCache } from './ledger-cache';
 import { type RecordContext } from './record-context';
 import { type NewRows } from './table-rows';
+import { type Labels } from '../../ledger/labels/labels';
 
 /** The fields of a new account other than its limits and closed flag. */
 interface AccountExtras {
   readonly userData: bigint;
   readonly metadata: Buffer;
   readonly importedTime?: number | undefined;
+  readonly labels?: Labels | undefined;
 }
 
 /** Writes rows for ledgers, accounts and account changes. It only records what the outcomes have already decided. */
@@ -135,6 +137,7 @@ export class AccountRows {
     accounts.int8(offset);
     if (extras.importedTime === undefined) accounts.null();
     else accounts.timestamptz(extras.importedTime);
+    accounts.jsonOrNull(extras.labels);
   }
 }
 

@@ -25,6 +25,8 @@ import { type RecordContext } from './record-context';
 import { type FetchedBatch } from '../source';
 import { NewRows, type TableRows, type TransferTableRows } from './table-rows';
 import { TransferRows } from './transfer-rows';
+import { decidedRecord } from '../../ledger/splits/leg-records';
+import { ChangedLabels } from './changed-labels';
 
 const EMPTY_BUFFER = Buffer.alloc(0);
 
@@ -47,6 +49,7 @@ export class ChangeSet {
   readonly holds: ChangedHolds;
   readonly crossTransfers = new ChangedCrossTransfers();
   readonly dated = new DatedTotals();
+  readonly labels = new ChangedLabels();
   /** Number of records added, not counting system records, which have no offset. */
   records = 0;
   /** Total size of the added batches, as stored in the log. */
@@ -79,6 +82,7 @@ export class ChangeSet {
       changed: this.accounts,
       holds: this.holds,
       dated: this.dated,
+      labels: this.labels,
       accountRows: this.accountRows,
     });
     this.crossTransferRows = new CrossTransferRows({
@@ -205,7 +209,13 @@ export class ChangeSet {
           this.addPacked(header, ordinal, chunk, i, outcomes)
         )
           continue;
-        this.addRecord(header, ordinal, outcomes, chunk.record(i), chunk);
+        this.addRecord(
+          header,
+          ordinal,
+          outcomes,
+          decidedRecord(chunk, i, outcomes, ordinal * OUTCOME_ROW_BYTES),
+          chunk,
+        );
       }
     }
     for (; ordinal < header.count; ordinal++) this.addRecord(header, ordinal, outcomes, EMPTY_BUFFER);
@@ -275,26 +285,16 @@ export class ChangeSet {
         break;
       case 'update_account':
         this.accountRows.addAccountChange(command, outcome, context);
+        if (succeeded && command.labels) this.labels.change('account', outcome.creditHandle, command.labels);
+        break;
+      case 'label_transfer':
+        if (succeeded) this.labels.change('transfer', command.offset, command.change);
         break;
       case 'open_account':
         if (succeeded) this.accountRows.addOpenedAccount(command, outcome, context);
         break;
       case 'create_ledger':
         if (succeeded) this.accountRows.addLedger(command, outcome.ledgerNumber, context);
-        break;
-      case 'set_dedup_age':
-      case 'create_access_key':
-      case 'revoke_access_key':
-      case 'set_access_policy':
-      case 'create_stream':
-      case 'delete_stream':
-      case 'place_group':
-      case 'commit_positions':
-      case 'create_webhook':
-      case 'delete_webhook':
-      case 'report_webhook':
-      case 'rotate_webhook_secret':
-      case 'delete_consumer':
         break;
       case 'start_crossing':
       case 'reserve_crossing':
@@ -303,6 +303,9 @@ export class ChangeSet {
       case 'finish_crossings':
       case 'resolve_crossing':
         this.crossTransferRows.add(command, outcome, context, subject);
+        break;
+      default:
+        // System commands have no rows, and neither has a record of a split that did not become a transfer.
         break;
     }
   }
@@ -396,8 +399,8 @@ function findRequiredRows(outcomes: readonly Buffer[], isCached: (handle: number
       const flags = rows.readUInt16LE(position + 2);
       // A retry produces no row, and a record without an outcome has no accounts.
       if ((flags & OutcomeFlag.ROW_IS_SET) === 0 || (flags & OutcomeFlag.REPLAYED) !== 0) continue;
-      const debit = rows.readUInt32LE(position + 12) * TWO_TO_32 + rows.readUInt32LE(position + 8);
-      const credit = rows.readUInt32LE(position + 20) * TWO_TO_32 + rows.readUInt32LE(position + 16);
+      const debit = rows.readUInt16LE(position + 12) * TWO_TO_32 + rows.readUInt32LE(position + 8);
+      const credit = rows.readUInt16LE(position + 20) * TWO_TO_32 + rows.readUInt32LE(position + 16);
       if (debit !== 0 && !isCached(debit)) handles.add(debit);
       if (credit !== 0 && !isCached(credit)) handles.add(credit);
       if ((flags & OutcomeFlag.POSTS_PART) !== 0) {

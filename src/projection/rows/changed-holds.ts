@@ -2,6 +2,7 @@ import { type CopyRows } from './copy-rows';
 import { type Queries } from '../database';
 import { toQuantity, type Quantity } from './exact-sum';
 import { minorUnits } from './ledger-cache';
+import { formatMinor } from '../../ledger/commands/amounts';
 
 export type HoldEnd = 'posted' | 'voided' | 'expired';
 
@@ -18,10 +19,20 @@ interface NewHold {
   readonly expiresAt: number | undefined;
 }
 
-/** The holds that are created or ended in one change set. */
+/** What the posts, voids and adjustments of one change set did to a hold while they left it open. */
+interface HoldChange {
+  /** Minor units that were added; negative if more were taken. */
+  readonly added: bigint;
+  readonly scale: number;
+  /** The new expiry time, or undefined if it stays as it is. */
+  readonly expiresAt: number | undefined;
+}
+
+/** The holds that are created, changed or ended in one change set. */
 export class ChangedHolds {
   private readonly created = new Map<number, NewHold>();
   private readonly ends = new Map<number, { readonly status: HoldEnd; readonly offset: number }>();
+  private readonly changes = new Map<number, HoldChange>();
   /** Amounts of holds that were loaded from the database. */
   private readonly amounts = new Map<number, Quantity>();
 
@@ -40,6 +51,24 @@ export class ChangedHolds {
     this.created.set(hold.number, hold);
   }
 
+  change(number: number, added: bigint, scale: number, expiresAt: number | undefined): void {
+    const before = this.changes.get(number);
+    this.changes.set(number, {
+      added: (before?.added ?? 0n) + added,
+      scale,
+      expiresAt: expiresAt ?? before?.expiresAt,
+    });
+  }
+
+  /** Returns the changes for an UPDATE that runs after the new rows were written. Amounts are decimals. */
+  changeList(): { readonly number: number; readonly added: string; readonly micros: number | undefined }[] {
+    return Array.from(this.changes, ([number, { added, scale, expiresAt }]) => ({
+      number,
+      added: formatMinor(added, scale),
+      micros: expiresAt,
+    }));
+  }
+
   end(number: number, status: HoldEnd, offset: number): void {
     if (this.ends.has(number)) throw new Error(`Hold ${number} is ended by the log for the second time.`);
     this.ends.set(number, { status, offset });
@@ -50,7 +79,8 @@ export class ChangedHolds {
     const amount = this.created.get(number)?.amount ?? this.amounts.get(number);
     if (amount === undefined)
       throw new Error(`An outcome names hold ${number}, which no earlier record of the log created.`);
-    return amount;
+    const change = this.changes.get(number);
+    return change === undefined ? amount : toQuantity(BigInt(amount) + change.added);
   }
 
   /** Loads the amounts of the given holds from the database, where they exist. */

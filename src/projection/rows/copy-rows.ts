@@ -100,6 +100,12 @@ export class CopyRows {
     this.at += this.buffer.write(value, this.at, length, 'utf8');
   }
 
+  /** Writes an object as `jsonb`, whose binary format is the version number 1 followed by the text. */
+  jsonOrNull(value: object | undefined): void {
+    if (value === undefined) this.null();
+    else this.text(`\u0001${JSON.stringify(value)}`);
+  }
+
   /** A faster alternative to {@link text} for ASCII-only values, such as result names, ledger codes and UUIDs. */
   ascii(value: string): void {
     const { length } = value;

@@ -51,6 +51,7 @@ const COLUMNS = {
     'opened_at',
     'opened_offset',
     'imported_time',
+    'labels',
   ],
   balances: [
     'account',
@@ -98,6 +99,7 @@ const COLUMNS = {
     'group_id',
     'group_index',
     'group_size',
+    'labels',
   ],
   usual: [...PLAIN_TRANSFER_COLUMNS, ...PLAIN_TOTAL_COLUMNS],
   usualWithUserData: [...PLAIN_TRANSFER_COLUMNS, 'user_data', ...PLAIN_TOTAL_COLUMNS],

@@ -4,6 +4,7 @@
  * history, and a bulk load can be indexed afterwards by sorting, at a fifth of the cost.
  */
 import { type Database, FULL_SCAN_TIMEOUT_MS, type Queries, type Transaction } from '../database';
+import { LABEL_INDEX } from '../schema/labels';
 
 /** Offsets per part. Smaller parts make queries slower, larger ones make writes slower. */
 const PART_OFFSETS = 2 ** 21;
@@ -15,6 +16,7 @@ CREATE INDEX %_credit_effective ON ledger.% (credit_account, effective_time, log
 CREATE INDEX %_effective ON ledger.% (effective_time, log_offset) WHERE effective_time IS NOT NULL;
 CREATE INDEX %_refers_to ON ledger.% (refers_to, log_offset) WHERE refers_to IS NOT NULL;
 CREATE INDEX %_group ON ledger.% (group_id, log_offset) WHERE group_id IS NOT NULL;
+${LABEL_INDEX}
 `;
 /**
  * The indexes that cover every row, keyed by name suffix. The account indexes also serve balance lookups: the balance

@@ -22,6 +22,7 @@ import { type RecordContext } from './record-context';
 import { type NewRows } from './table-rows';
 import { type PlainTransfer } from './plain-transfer-rows';
 import { TRANSFER_ATTRIBUTES } from '../../ledger/commands/transfer-attributes';
+import { type ChangedLabels } from './changed-labels';
 
 const OK = resultName(ResultCode.OK);
 const TWO_TO_32 = 2 ** 32;
@@ -58,6 +59,7 @@ interface TransferRowsDependencies {
   readonly changed: ChangedAccounts;
   readonly holds: ChangedHolds;
   readonly dated: DatedTotals;
+  readonly labels: ChangedLabels;
   readonly accountRows: AccountRows;
 }
 
@@ -79,9 +81,13 @@ export class TransferRows {
     const stays = step?.stays;
     if (hasEffect && stays === undefined) this.applyEffect(effect, payer, payee, context, command.effectiveTime);
     const isHeld = outcome.effect === 'held' ? step?.kind !== 'crossing' : stays !== undefined;
-    const expiresAt = isHeld ? expiryOf(command, context) : undefined;
+    const adjusts = outcome.keepsHold === true && command.kind === 'refer' && command.action === 'adjust';
+    const expiresAt = isHeld || adjusts ? expiryOf(command, context) : undefined;
     const holds = stays === undefined ? outcome : ({ ...outcome, effect: 'held', amount: stays } as const);
     this.changeHold(holds, 'voided', context.offset, expiresAt);
+    if (outcome.inheritsLabels && command.kind === 'refer') {
+      this.dependencies.labels.inherit(context.offset, formatId(command.id), formatId(command.to));
+    }
     const requested = requestedAmount(command.amount, ledger, outcome);
 
     beginRow(transfers, context);
@@ -145,7 +151,7 @@ export class TransferRows {
     transfers.nulls(4);
     transfers.numeric(effect.released, ledger.scale);
     transfers.int8(outcome.hold);
-    transfers.nulls(8);
+    transfers.nulls(9);
   }
 
   /**
@@ -283,7 +289,8 @@ export class TransferRows {
     const { amount, creditHandle: credit, debitHandle: debit, effect, hold: number, scale } = outcome;
     // The temporary hold of a cross-partition transfer has no number, and therefore no row.
     if (effect === 'none' || number === 0) return;
-    if (effect === 'held')
+    if (outcome.keepsHold) holds.change(number, effect === 'held' ? amount : -amount, scale, expiresAt);
+    else if (effect === 'held')
       holds.create({ number, offset, debit, credit, amount: toQuantity(amount), scale, expiresAt });
     else holds.end(number, effect === 'released' ? end : 'posted', offset);
   }
@@ -333,7 +340,7 @@ function kindOf(command: AnyTransfer): string {
 }
 
 function expiryOf(command: AnyTransfer, { time }: RecordContext): number | undefined {
-  if (command.kind === 'refer' || command.timeoutMs === undefined) return undefined;
+  if (command.timeoutMs === undefined) return undefined;
   return time + command.timeoutMs * MICROS_PER_MILLI;
 }
 
@@ -397,7 +404,7 @@ interface OptionalColumns {
 }
 
 /** Number of optional columns after `balancing`. They are all NULL for a plain packed transfer. */
-const OPTIONAL_COLUMN_COUNT = 12 + TRANSFER_ATTRIBUTES.length;
+const OPTIONAL_COLUMN_COUNT = 13 + TRANSFER_ATTRIBUTES.length;
 
 /** Writes an account's totals after the record, or NULLs if the account does not exist. */
 function writeTotals(rows: CopyRows, account: CachedAccount | undefined): void {
@@ -453,6 +460,8 @@ function writeOptionalColumns(
     rows.int4(group.index);
     rows.int4(group.size);
   }
+  const { labels, inheritedLabels } = command;
+  rows.jsonOrNull(inheritedLabels ? { ...inheritedLabels, ...labels } : labels);
 }
 
 /**

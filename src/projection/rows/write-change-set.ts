@@ -34,11 +34,13 @@ export async function writeChangeSet(
   if (accounts.settingsUpdateCount > 0) {
     assertCount('ledger.accounts', await updateAccountSettings(transaction, accounts), accounts.settingsUpdateCount);
   }
+  await changeHolds(transaction, holds, group);
   if (holds.updates > 0) assertCount('ledger.holds', await endHolds(transaction, holds, group), holds.updates);
   if (crossTransfers.updates > 0) {
     assertCount('ledger.crossings', await endCrossTransfers(transaction, crossTransfers), crossTransfers.updates);
   }
   if (dated.size > 0) assertCount('ledger.dated_totals', await addDatedTotals(transaction, dated), dated.size);
+  await changeSet.labels.write(transaction, group, loadingPart && `ledger.${loadingPart.name}`);
 }
 
 /** Throws on an unexpected row count, which indicates corruption, so that nothing more is written. */
@@ -73,6 +75,20 @@ async function updateAccountSettings(transaction: Transaction, accounts: Changed
     accounts.settingsArrays(),
   );
   return affected;
+}
+
+async function changeHolds(transaction: Transaction, holds: ChangedHolds, group: number): Promise<void> {
+  const changes = holds.changeList();
+  if (changes.length === 0) return;
+  const { affected } = await transaction.query(
+    `UPDATE ledger.holds h
+        SET amount = h.amount + d.added,
+            expires_at = coalesce(timestamptz 'epoch' + d.micros * interval '1 microsecond', h.expires_at)
+       FROM jsonb_to_recordset($1::text::jsonb) AS d (number bigint, added numeric, micros bigint)
+      WHERE h.partition = $2::text::integer AND h.number = d.number`,
+    [JSON.stringify(changes), String(group)],
+  );
+  assertCount('ledger.holds', affected, changes.length);
 }
 
 /** Updates only holds that are still pending, so that another writer's change is never overwritten. */

@@ -15,12 +15,15 @@ export function remoteAccountNameSql(row: string, side: 'debit' | 'credit'): str
 }
 
 /** A cross-partition transfer appears only in the history of its payer's partition. */
-const HISTORY = `${HISTORY_WITH_SUBJECT.trimEnd().replace(/;$/, '')}
+export const HISTORY = `${HISTORY_WITH_SUBJECT.trimEnd().replace(/;$/, '')}
  WHERE t.kind <> 'crossing' AND NOT starts_with(t.kind, 'arrival_');`
   .replace('coalesce(d.name, t.unknown_debit)', `coalesce(${remoteAccountNameSql('t', 'debit')}, d.name)`)
   .replace('coalesce(c.name, t.unknown_credit)', `coalesce(${remoteAccountNameSql('t', 'credit')}, c.name)`);
 
-const STATEMENT = STATEMENT_WITH_SUBJECT.replace('       e.kind,', `       replace(e.kind, 'arrival_', '') AS kind,`)
+export const STATEMENT = STATEMENT_WITH_SUBJECT.replace(
+  '       e.kind,',
+  `       replace(e.kind, 'arrival_', '') AS kind,`,
+)
   .replace('o.name AS other_account', 'coalesce(e.remote COLLATE "C", o.name) AS other_account')
   .replace(
     `credit_account AS other, 'debit'`,

@@ -11,6 +11,7 @@ import { TRANSFER_KIND_TABLES } from './transfer-kind-tables';
 import { TRANSFER_KIND_VIEWS } from './transfer-kind-views';
 import { TRANSFER_PARTS } from './transfer-parts-tables';
 import { VIEWS } from './views';
+import { LABELS } from './labels';
 
 interface SchemaStep {
   readonly name: string;
@@ -156,6 +157,7 @@ export function schemaSteps(persistence: Database['persistence']): readonly Sche
     { name: 'no user data by default', sql: USER_DATA_DEFAULT },
     { name: 'who wrote which records', sql: CALLERS },
     { name: 'transfers between partitions, and tokens of several', sql: CROSS_TRANSFERS },
+    { name: 'labels', sql: LABELS },
   ];
   if (persistence === 'LOGGED') return steps;
   return steps.map(({ name, sql }) => ({ name, sql: sql.replaceAll(TABLE_WITH_ROWS, 'CREATE UNLOGGED TABLE') }));

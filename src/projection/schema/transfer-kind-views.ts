@@ -1,4 +1,4 @@
-/** This view and the next are exported so that later migrations can recreate them. */
+/** This view and the next two are exported so that later migrations can recreate them. */
 export const TRANSFER_HISTORY = `\
 CREATE VIEW ledger.transfer_history AS
 SELECT t.partition,
@@ -69,8 +69,7 @@ SELECT a.name AS account,
  WHERE e.result = 'ok';
 `;
 
-/** Schema migration 4: views for people and reports, with names instead of handles and with derived values. */
-export const TRANSFER_KIND_VIEWS = `
+export const ACCOUNT_BALANCES = `\
 CREATE VIEW ledger.account_balances AS
 SELECT a.name AS account,
        a.ledger,
@@ -88,7 +87,11 @@ SELECT a.name AS account,
        a.handle
   FROM ledger.accounts a
   JOIN ledger.balances b ON b.account = a.handle;
-COMMENT ON COLUMN ledger.account_balances.available IS 'What may still be debited; null: there is no lower limit.';
+`;
+
+/** Schema migration 4: views for people and reports, with names instead of handles and with derived values. */
+export const TRANSFER_KIND_VIEWS = `
+${ACCOUNT_BALANCES}COMMENT ON COLUMN ledger.account_balances.available IS 'What may still be debited; null: there is no lower limit.';
 
 ${TRANSFER_HISTORY}COMMENT ON VIEW ledger.transfer_history IS 'Transfers with names, refused ones too (amount_moved 0), and expiries of holds.';
 COMMENT ON COLUMN ledger.transfer_history.hold_status IS 'What became of the hold that it has to do with.';

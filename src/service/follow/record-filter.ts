@@ -23,6 +23,7 @@ export interface FilterRequest {
 
 const COMMANDS = new Set([
   ...['create_ledger', 'open_account', 'transfer', 'update_account', 'expire_hold', 'set_dedup_age', 'undecodable'],
+  ...['label_transfer', 'split'],
 ]);
 const TYPES: ReadonlySet<number> = new Set([RecordType.Value, RecordType.Ledger]);
 

@@ -1,0 +1,92 @@
+/** Routes splits (see src/ledger/splits/split.ts), and checks that conditions can be evaluated where a write is decided. */
+import { type Command } from '../ledger/commands/commands';
+import { type Condition } from '../ledger/commands/conditions';
+import { ResultCode, type ResultInfo, resultInfo, VALIDATION_ERRORS } from '../ledger/commands/result-codes';
+import { type SplitCommand, type SplitRequest } from '../ledger/splits/split';
+import { isReservedName, partitionOfAccount } from './account-placement';
+import { type PartitionedReader } from './ledger-reader';
+
+export function inOtherPartition(message: string): ResultInfo {
+  return { ...VALIDATION_ERRORS.partitions_must_be_same, message };
+}
+
+const SOURCES_APART = inOtherPartition('The sources of a send must be in the same partition of the ledger.');
+const CONDITION_APART = inOtherPartition(
+  "The account of a condition must be in the same partition of the ledger as every payer. If money crosses partitions, a condition cannot test a payee's balance.",
+);
+
+/** A split with the partitions of its legs, and the partition that decides it. */
+export interface RoutedSplit {
+  readonly partition: number;
+  readonly request: SplitRequest;
+}
+
+/** @param first the first record of the split, which contains `request` */
+export function routeSplit(
+  first: SplitCommand,
+  request: SplitRequest,
+  count: number,
+  reader: PartitionedReader,
+): RoutedSplit | ResultInfo {
+  const { order, conditions } = request;
+  const payers =
+    order.action === 'send' ? order.sources.map(({ account }) => account) : order.targets.map(({ debit }) => debit);
+  const payees =
+    order.action === 'send'
+      ? order.destinations.map(({ account }) => account)
+      : order.targets.map(({ credit }) => credit);
+  if (payers.some(isReservedName)) return VALIDATION_ERRORS.debit_account_invalid;
+  if (payees.some(isReservedName)) return VALIDATION_ERRORS.credit_account_invalid;
+  const [from = 0, ...others] = payers.map((name) => partitionOfAccount(name, count));
+  if (others.some((partition) => partition !== from)) return SOURCES_APART;
+  const known = reader.partitionsWith(first.id);
+  if (known.length > 0 && !known.includes(from)) return resultInfo(ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS);
+  const to = payees.map((name) => partitionOfAccount(name, count));
+  // A transaction that crossed partitions also used that protocol for its transfers within one partition.
+  const crosses =
+    order.action === 'send'
+      ? to.some((partition) => partition !== from)
+      : order.targets.some(({ id }) => reader.transferIn(from, id)?.crossTransfer);
+  if (!canEvaluate(conditions, [from], crosses ? payees : [], count)) return CONDITION_APART;
+  return { partition: from, request: crosses ? { ...request, partitions: { from, to } } : request };
+}
+
+/**
+ * Returns the refusal for a transfer or a transaction whose conditions no single partition can evaluate.
+ * @param routes the transfer, or all transfers of the transaction
+ */
+export function conditionRefusal(
+  routes: readonly { readonly partition: number; readonly command: Command }[],
+  count: number,
+): ResultInfo | undefined {
+  const conditions = routes.flatMap(({ command }) => {
+    const transfer = command.kind === 'start_crossing' ? command.transfer : command;
+    return transfer.kind === 'transfer' || transfer.kind === 'refer' ? (transfer.conditions ?? []) : [];
+  });
+  if (conditions.length === 0) return undefined;
+  const payees = routes.flatMap(({ command }) =>
+    command.kind === 'start_crossing' && 'name' in command.transfer.credit ? [command.transfer.credit.name] : [],
+  );
+  return canEvaluate(
+    conditions,
+    routes.map(({ partition }) => partition),
+    payees,
+    count,
+  )
+    ? undefined
+    : CONDITION_APART;
+}
+
+/** @param latePayees accounts that are credited only after the conditions were evaluated */
+function canEvaluate(
+  conditions: readonly Condition[],
+  partitions: readonly number[],
+  latePayees: readonly string[],
+  count: number,
+): boolean {
+  return conditions.every(
+    ({ account, test }) =>
+      partitions.every((partition) => partition === partitionOfAccount(account, count)) &&
+      (test === 'version' || !latePayees.includes(account)),
+  );
+}

@@ -1,0 +1,79 @@
+/** Keeps the `labels` columns current after rows were written with the labels of their requests. */
+import { type LabelChange, NO_LABELS, withChange } from '../../ledger/labels/labels';
+import { type Queries } from '../database';
+import { TRANSFERS } from './table-rows';
+
+/** Updates that do not depend on each other, so that one statement can make them. */
+interface Step {
+  /** `inherit` adds the labels of the referenced transfer. The other two kinds apply a change. */
+  readonly kind: 'inherit' | 'transfer' | 'account';
+  /** What the updates write, to detect a later update that depends on one of them. */
+  readonly written: Set<string | number>;
+  /** `key` is an offset or a handle. */
+  readonly updates: { readonly key: number; readonly set?: object; readonly deleted?: readonly string[] }[];
+}
+
+const UPDATES = `jsonb_to_recordset($1::text::jsonb) AS u (key bigint, set jsonb, deleted text[])`;
+const CHANGED = `labels = nullif((coalesce(t.labels, '{}') - u.deleted) || u.set, '{}')`;
+
+export class ChangedLabels {
+  private readonly steps: Step[] = [];
+
+  /** @param id,referenced ids of the transfer at `offset` and of the one that it refers to */
+  inherit(offset: number, id: string, referenced: string): void {
+    const step = this.stepFor('inherit', referenced);
+    step.written.add(id);
+    step.updates.push({ key: offset });
+  }
+
+  /** @param key the offset of a transfer, or the handle of an account */
+  change(kind: 'transfer' | 'account', key: number, change: LabelChange): void {
+    const step = this.stepFor(kind, key);
+    step.written.add(key);
+    step.updates.push({ key, set: withChange(NO_LABELS, change), deleted: Object.keys(change) });
+  }
+
+  /**
+   * Applies the updates in log order.
+   * @param loadingPart a table part that has new rows but is not attached yet
+   */
+  async write(queries: Queries, group: number, loadingPart: string | undefined): Promise<void> {
+    const tables = loadingPart === undefined ? [TRANSFERS] : [TRANSFERS, loadingPart];
+    for (const { kind, updates } of this.steps) {
+      let affected = 0;
+      for (const sql of statementsOf(kind, tables, group)) {
+        affected += (await queries.query(sql, [JSON.stringify(updates)])).affected;
+      }
+      if (affected !== updates.length) {
+        throw new Error(`The labels of ${affected} rows were updated where ${updates.length} were expected.`);
+      }
+    }
+  }
+
+  private stepFor(kind: Step['kind'], dependency: string | number): Step {
+    const last = this.steps.at(-1);
+    if (last?.kind === kind && !last.written.has(dependency)) return last;
+    const step = { kind, written: new Set<string | number>(), updates: [] };
+    this.steps.push(step);
+    return step;
+  }
+}
+
+function statementsOf(kind: Step['kind'], tables: readonly string[], group: number): string[] {
+  if (kind === 'account') return [`UPDATE ledger.accounts t SET ${CHANGED} FROM ${UPDATES} WHERE t.handle = u.key`];
+  const isRow = `t.partition = ${group} AND t.log_offset = u.key`;
+  if (kind === 'transfer')
+    return tables.map((table) => `UPDATE ${table} t SET ${CHANGED} FROM ${UPDATES} WHERE ${isRow}`);
+  const columns = 'id, log_offset, kind, result, debit_account, credit_account, labels';
+  const candidates = tables.map((table) => `SELECT ${columns} FROM ${table}`).join(' UNION ALL ');
+  // Payers in several partitions may have used the same id, so the accounts have to match too.
+  return tables.map(
+    (table) => `UPDATE ${table} t SET labels = d.labels || coalesce(t.labels, '{}')
+       FROM (SELECT DISTINCT ON (u.key) u.key, p.labels
+               FROM ${UPDATES} JOIN ${table} t ON ${isRow} JOIN (${candidates}) p ON p.id = t.refers_to
+              WHERE p.result = 'ok' AND p.kind <> 'crossing' AND p.labels IS NOT NULL AND p.log_offset < t.log_offset
+                AND (p.debit_account, p.credit_account) IN ((t.debit_account, t.credit_account), (t.credit_account, t.debit_account))
+              ORDER BY u.key, p.log_offset DESC) d
+      WHERE t.partition = ${group} AND t.log_offset = d.key`,
+  );
+}

@@ -1,0 +1,50 @@
+/** Schema migration 12: labels of transfers and accounts, and holds that change. */
+import { HISTORY, STATEMENT } from './cross-transfers';
+import { ACCOUNT_BALANCES } from './transfer-kind-views';
+
+/** The index of one part of `ledger.transfers`, whose name replaces each `%`. Rows without labels cost nothing. */
+export const LABEL_INDEX =
+  'CREATE INDEX %_labels ON ledger.% USING gin (labels jsonb_path_ops) WHERE labels IS NOT NULL;';
+
+const HISTORY_WITH_LABELS = HISTORY.replace(' AS subject\n', ' AS subject, t.labels\n');
+
+const STATEMENT_WITH_LABELS = STATEMENT.replace(' AS subject\n', ' AS subject, e.labels\n').replaceAll(
+  'code, user_data, result',
+  'code, user_data, labels, result',
+);
+
+const BALANCES_WITH_LABELS = ACCOUNT_BALANCES.replace('CREATE VIEW', 'CREATE OR REPLACE VIEW').replace(
+  'a.handle\n',
+  'a.handle, a.labels\n',
+);
+
+export const LABELS = `
+ALTER TABLE ledger.transfers ADD COLUMN labels jsonb;
+ALTER TABLE ledger.accounts ADD COLUMN labels jsonb;
+COMMENT ON COLUMN ledger.transfers.labels IS 'The current labels, including inherited ones. Null: none. Search with @>.';
+COMMENT ON COLUMN ledger.accounts.labels IS 'The current labels. Null: none. Search with @>.';
+COMMENT ON COLUMN ledger.transfers.kind IS 'plain, pending, post, void, adjust, reversal, or expiry for a hold that timed out.';
+COMMENT ON COLUMN ledger.holds.amount IS 'What is on hold, or what was on hold when the hold ended.';
+CREATE INDEX accounts_labels ON ledger.accounts USING gin (labels jsonb_path_ops) WHERE labels IS NOT NULL;
+
+DO $parts$
+DECLARE
+  part text;
+BEGIN
+  FOR part IN SELECT c.relname FROM pg_inherits i JOIN pg_class c ON c.oid = i.inhrelid
+               WHERE i.inhparent = 'ledger.transfers'::regclass LOOP
+    EXECUTE replace('${LABEL_INDEX}', '%', part);
+  END LOOP;
+END
+$parts$;
+
+${HISTORY_WITH_LABELS}
+${STATEMENT_WITH_LABELS}
+${BALANCES_WITH_LABELS}
+
+-- History queries run with bitmap scans disabled, but a GIN index can only be read that way.
+CREATE FUNCTION ledger.offsets_with_labels(wanted jsonb) RETURNS SETOF bigint
+LANGUAGE sql STABLE PARALLEL SAFE SET enable_bitmapscan = on SET enable_indexscan = off SET enable_seqscan = off AS $function$
+  SELECT log_offset FROM ledger.transfers WHERE labels @> wanted
+$function$;
+`;
