@@ -214,7 +214,7 @@ export class Directory {
   }
 
   private isHealthy(entry: Entry): boolean {
-    return entry.avoidUntil <= this.options.environment.now();
+    return entry.avoidUntil === 0 || entry.avoidUntil <= this.options.environment.now();
   }
 
   /**
@@ -222,7 +222,8 @@ export class Directory {
    * If none is healthy, picks the server whose avoidance period ends first.
    */
   private pick(preferred: (entry: Entry) => boolean): ServerConnection {
-    const healthy = [...this.entries.values()].filter((entry) => this.isHealthy(entry));
+    const healthy: Entry[] = [];
+    for (const entry of this.entries.values()) if (this.isHealthy(entry)) healthy.push(entry);
     const tiers = [preferred, (entry: Entry) => entry.listed !== undefined, () => true];
     for (const tier of tiers) {
       const candidates = healthy.filter(tier);

@@ -121,10 +121,11 @@ export class LedgerCalls {
     name: string,
     options: Timed<BalanceOptions>,
   ): Promise<BalanceView & { readonly position: ReadPosition }> {
-    const at = options.at && { at: pointOut(options.at) };
-    const request = { account: name, consistency: this.consistency(options), ...at };
+    const at = options.at ? pointOut(options.at) : null;
+    const request = { account: name, consistency: this.consistency(options), at };
     const response = await this.batchedRead(options, LEDGER.GetBalance, request);
-    return { ...balanceView(response.balance), position: this.recordPosition(response.position) };
+    // V8 is many times slower at adding a property after a spread.
+    return Object.assign(balanceView(response.balance), { position: this.recordPosition(response.position) });
   }
 
   async balances(

@@ -42,7 +42,7 @@ import {
 } from './errors';
 import { type ResumeOptions } from './streams/resumable-stream';
 import { checkpoint, LedgerCalls, signedHead } from './ledger-calls';
-import { consume, logRange, produce, produceRequest, produceStream, type Values } from './streams/log-calls';
+import { consume, logRange, produce, produceStream, type Values } from './streams/log-calls';
 import { createStream, deleteStream, describeStream, listStreams, LogStream } from './streams/log-stream';
 import { recordStream } from './streams/record-stream';
 import { isReturnedTransfer } from './returned-fields';
@@ -326,7 +326,7 @@ export class LedgerClient {
     const { id = uuidV7(), transfers } = checked(args.transaction, transaction, 'transaction');
     const ids = transferIdsOf(id, transfers);
     const call = this.calls.transaction(id, transfers, ids, this.timed(args.callOptions, options));
-    return adviseOnFailure(call, { ...retryWithId(id), ids });
+    return adviseOnFailure(call, { ids, ...retryWithId(id) });
   }
 
   /**
@@ -559,8 +559,8 @@ export class LedgerClient {
    */
   async produce(value: Value, options: ProduceOptions = {}): Promise<number> {
     const timed = this.timed(args.produceOptions, options);
-    const request = produceRequest({ ...timed, value: checked(args.value, value, 'value') }, '');
-    return (await adviseOnFailure(produce(this.caller, request, timed), CHECK_LOG)).offset;
+    const call = produce(this.caller, '', checked(args.value, value, 'value'), timed);
+    return (await adviseOnFailure(call, CHECK_LOG)).offset;
   }
 
   /**
@@ -1003,7 +1003,7 @@ export class LedgerClient {
   /** Validates the options and adds the default timeout. */
   private timed<T extends CallOptions>(shape: ObjectShape<T>, options: CallOptions): Timed<T> {
     const given = fieldsOf(shape, checked(shape, options as T, 'options'));
-    return { ...this.defaultLimits, ...given };
+    return Object.assign(given, { timeoutMs: given.timeoutMs ?? this.defaultLimits.timeoutMs });
   }
 
   /** Returns a signal that is aborted by either the caller's signal or `close`. */

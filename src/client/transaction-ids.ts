@@ -2,14 +2,19 @@
  * Generates ids for those transfers of a transaction that have none. The ids are derived from the transaction's id, so
  * the transaction can be resent with only its own id, even after a restart.
  */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { timeOfIdMs } from '../ledger/commands/id-time';
-import { formatId, formatUuid, normaliseId } from '../ledger/commands/identifiers';
+import { formatId, normaliseId } from '../ledger/commands/identifiers';
 import { type TransferInput } from './types';
 
 /** @param transaction the id of the transaction */
 export function transferIdsOf(transaction: string, transfers: readonly TransferInput[]): string[] {
-  return transfers.map(({ id }, i) => id ?? deriveTransferId(transaction, i));
+  if (transfers.every(({ id }) => typeof id === 'string')) return transfers.map(({ id }) => id!);
+  // Different spellings of the same transaction id must produce the same transfer ids.
+  const normalised = normaliseId(transaction);
+  const canonical = normalised === undefined ? transaction : formatId(normalised);
+  const timeMs = normalised === undefined ? undefined : timeOfIdMs(normalised);
+  return transfers.map(({ id }, i) => id ?? deriveTransferId(canonical, timeMs, i));
 }
 
 /**
@@ -17,14 +22,10 @@ export function transferIdsOf(transaction: string, transfers: readonly TransferI
  * id contains a timestamp, the result is a version 7 UUID with the same timestamp, which clusters with --dedup-age
  * need. Otherwise it is a version 8 UUID (RFC 9562, 5.7 and 5.8).
  */
-function deriveTransferId(transaction: string, index: number): string {
-  // Different spellings of the same transaction id must produce the same transfer ids.
-  const id = normaliseId(transaction);
-  const canonical = id === undefined ? transaction : formatId(id);
-  const bytes = createHash('sha256').update(`${canonical}\n${index}`).digest().subarray(0, 16);
-  const timeMs = id === undefined ? undefined : timeOfIdMs(id);
-  if (timeMs !== undefined) bytes.writeUIntBE(timeMs, 0, 6);
-  bytes[6] = (bytes[6]! & 0x0f) | (timeMs === undefined ? 0x80 : 0x70);
-  bytes[8] = (bytes[8]! & 0x3f) | 0x80;
-  return formatUuid(bytes);
+function deriveTransferId(transaction: string, timeMs: number | undefined, index: number): string {
+  const hex = hash('sha256', `${transaction}\n${index}`);
+  const head = timeMs === undefined ? hex : timeMs.toString(16).padStart(12, '0');
+  const version = timeMs === undefined ? '8' : '7';
+  const variant = '89ab'[parseInt(hex[16]!, 16) & 3]!;
+  return `${head.slice(0, 8)}-${head.slice(8, 12)}-${version}${hex.slice(13, 16)}-${variant}${hex.slice(17, 20)}-${hex.slice(20, 32)}`;
 }

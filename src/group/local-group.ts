@@ -40,6 +40,8 @@ const WAIT_SLICE_MS = 60_000;
 
 /** A group whose log and state are on this node. */
 export class LocalGroup implements GroupPort {
+  private lastToken: { readonly clusterId: string; readonly index: number; readonly token: string } | undefined;
+
   constructor(private readonly options: LocalGroupOptions) {}
 
   get reader(): LedgerReader {
@@ -66,7 +68,12 @@ export class LocalGroup implements GroupPort {
   }
 
   tokenFor(index: number): string {
-    return encodeToken(this.options.clusterId(), { group: this.options.group, index });
+    const clusterId = this.options.clusterId();
+    // The calls of one batch usually ask for the same token.
+    if (this.lastToken?.index !== index || this.lastToken.clusterId !== clusterId) {
+      this.lastToken = { clusterId, index, token: encodeToken(clusterId, { group: this.options.group, index }) };
+    }
+    return this.lastToken.token;
   }
 
   readRecords(from: number, maxBytes: number, deadlineMs: number): Promise<RecordPage> {

@@ -32,6 +32,8 @@ const reasonOf = (call: Promise<unknown>): Promise<string> =>
   );
 const times = <T>(count: number, call: (i: number) => T): T[] => Array.from({ length: count }, (_, i) => call(i));
 
+const lastOffset = (): number => cluster.shared.position().offset;
+
 function gate(): { readonly opened: Promise<void>; readonly open: () => void } {
   let open = (): void => undefined;
   const opened = new Promise<void>((resolve) => (open = resolve));
@@ -68,19 +70,27 @@ test('a call that waits neither delays the others nor shares its timeout with th
 
 test('more calls than the window holds wait in the client, and are appended in order', async () => {
   const { opened, open } = gate();
-  const server = cluster.door(0);
-  const before = server.writes;
-  server.beforeWrite = () => opened;
+  cluster.door(0).beforeAnswer = () => opened;
+  const before = lastOffset();
   const offsets = times(2100, (i) => client.produce(String(i)));
   const late = reasonOf(client.produce('late', { timeoutMs: 50 }));
-  await eventually('the window to be full', () => server.writes - before === 2048);
+  await eventually('the window to be full', () => lastOffset() - before === 2048);
   // It was never sent, so its outcome is known.
   expect(await late).toBe('DEADLINE');
   expect((await client.balance('B')).posted).toBe('1.00');
-  expect(server.writes - before).toBe(2048);
+  expect(lastOffset() - before).toBe(2048);
   open();
-  const [first, ...others] = await Promise.all(offsets);
-  expect(others).toEqual(times(2099, (i) => first! + 1 + i));
+  expect(await Promise.all(offsets)).toEqual(times(2100, (i) => before + 1 + i));
+});
+
+test('concurrent records share a chunk, except one that may be refused as a duplicate', async () => {
+  const server = cluster.door(0);
+  const [writes, before] = [server.writes, lastOffset()];
+  const options = [{}, {}, { idempotencyKey: 'k' }, { key: 'a' }, { key: 'b' }, { timeoutMs: 30_000, key: 'c' }];
+  const offsets = await Promise.all(options.map((option, i) => client.produce(String(i), option)));
+  expect(offsets).toEqual(times(6, (i) => before + 1 + i));
+  expect(server.writes - writes).toBe(4);
+  expect(await client.consume(offsets[4]!)).toMatchObject({ key: Buffer.from('b'), value: Buffer.from('4') });
 });
 
 test('after a lost connection, a transaction is resent and a produce is not', async () => {
@@ -102,17 +112,17 @@ test('after a lost connection, a transaction is resent and a produce is not', as
 test('a server that stops answers the calls that it has started, and the others are retried', async () => {
   const server = cluster.door(0);
   const { opened, open } = gate();
-  const before = server.writes;
-  server.beforeWrite = () => opened;
+  const before = lastOffset();
+  server.beforeAnswer = () => opened;
   const started = times(300, (i) => client.produce(`started ${i}`));
-  await eventually('the calls to start', () => server.writes - before === 300);
+  await eventually('the calls to start', () => lastOffset() - before === 300);
   const stopped = server.stop(100_000);
   const unstarted = client.produce('unstarted');
   open();
   await Promise.all([...started, stopped]);
   await server.listen();
   expect(await unstarted).toBe((await started.at(-1)!) + 1);
-  expect(server.writes - before).toBe(301);
+  expect(lastOffset() - before).toBe(301);
 });
 
 test('calls are unary if the server does not have BatchCalls', async () => {
@@ -120,11 +130,11 @@ test('calls are unary if the server does not have BatchCalls', async () => {
   const opened = jest.spyOn(Connection.prototype, 'openDuplex').mockImplementation(function (this: Connection, path) {
     return openDuplex.call(this, `${path}OfALaterVersion`);
   });
-  const before = cluster.door(0).writes;
+  const before = lastOffset();
   await Promise.all([client.produce('a'), client.produce('b'), client.balance('A')]);
   await client.produce('c');
   expect(unaryMethods()).toEqual(['Produce', 'Produce', 'GetBalance', 'Produce']);
-  expect(cluster.door(0).writes - before).toBe(3);
+  expect(lastOffset() - before).toBe(3);
   expect(opened).toHaveBeenCalledTimes(1);
 });
 

@@ -47,6 +47,23 @@ test('a key that is revoked ends a connected client, and what it was answered co
   await Promise.all([root.close(), leaver.close()]);
 });
 
+test('each of the calls that are sent together has the permissions of its own method and objects', async () => {
+  await cluster.doors.close();
+  cluster = await guardedCluster(['p, nobody, account/USD/Alice, read']);
+  const [root, reader] = [await connect(cluster.keys.root), await connect(cluster.keys.nobody)];
+  await root.transfer(PAYMENT);
+  const results = await Promise.allSettled([
+    reader.balance('Alice'),
+    reader.balance('Bob'),
+    reader.produce('value'),
+    reader.transaction({ transfers: [PAYMENT] }),
+    reader.consume(0),
+  ]);
+  const refused = { status: 'rejected', reason: { reason: 'NOT_PERMITTED', outcomeUnknown: false } };
+  expect(results).toMatchObject([{ value: { posted: '-1.00' } }, refused, refused, refused, refused]);
+  await Promise.all([root.close(), reader.close()]);
+});
+
 test('a client with TLS is told that the server has none', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'authority-'));
   const caFile = join(folder, 'ca.crt');

@@ -9,7 +9,7 @@ import {
 } from '../../proto/log-v1';
 import { streamObject } from '../../security/permissions/objects';
 import { type GroupPort } from '../../group/node-port';
-import { appendRecords } from '../../service/streams/append-records';
+import { AppendCombiner } from '../../service/streams/append-combiner';
 import { type CallContext } from '../../service/call-context';
 import { withTimeout } from '../../service/deadline';
 import { invalid } from '../../service/errors';
@@ -23,8 +23,9 @@ import { streamCalls } from './stream-calls';
 import { webhookCalls } from './webhook-calls';
 
 export function logService(api: GrpcApi): UntypedServiceImplementation {
+  const appends = new AppendCombiner(api.node);
   return {
-    Produce: api.unary('Produce', (request: ProduceRequest, context) => produce(api, request, context)),
+    Produce: api.unary('Produce', (request: ProduceRequest, context) => produce(api, appends, request, context)),
     Consume: api.unary('Consume', (request: ConsumeRequest, context) => consume(api, request, context)),
     ProduceStream: produceStream(api),
     ConsumeStream: consumeStream(api),
@@ -35,13 +36,16 @@ export function logService(api: GrpcApi): UntypedServiceImplementation {
   };
 }
 
-async function produce(api: GrpcApi, request: ProduceRequest, context: CallContext): Promise<ProduceResponseOut> {
+async function produce(
+  api: GrpcApi,
+  appends: AppendCombiner,
+  request: ProduceRequest,
+  context: CallContext,
+): Promise<ProduceResponseOut> {
   context.access.authorize('produce', streamObject(request.stream));
   const record = producedRecord(request, api.limits);
   const [chosen] = await api.partitions.choose([destinationOf(request, record)], context.budget);
-  const { partition, port } = chosen!;
-  const [place] = await appendRecords(api.node, port, [record], context);
-  return produceResponse(place!, partition);
+  return produceResponse(await appends.append(chosen!, record, context), chosen!.partition);
 }
 
 async function consume(

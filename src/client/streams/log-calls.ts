@@ -9,9 +9,9 @@ import { streamError } from './resumable-stream';
 import { type PartitionName, recordView } from './record-stream';
 import {
   type LogRange,
-  type ProduceOptions,
   type RecordPlace,
   type RecordView,
+  type StreamProduceOptions,
   type StreamValue,
   type Timed,
   type Value,
@@ -27,9 +27,12 @@ export type Values<V> = Iterable<Value | V> | AsyncIterable<Value | V>;
 /** Resolves once the record is committed. */
 export async function produce(
   caller: Caller,
-  request: ProduceRequestOut,
-  { atLeastOnce = false, idempotencyKey, producer, signal, timeoutMs }: Timed<ProduceOptions>,
+  stream: string,
+  value: Value,
+  options: Timed<StreamProduceOptions>,
 ): Promise<RecordPlace> {
+  const { atLeastOnce = false, idempotencyKey, producer, signal, timeoutMs } = options;
+  const request = produceRequest(value, options, stream);
   const kind = atLeastOnce || idempotencyKey !== undefined || producer !== undefined ? 'idempotent' : 'once';
   return toRecordPlace(await caller.batched({ target: 'leader', kind, timeoutMs, signal }, LOG.Produce, request));
 }
@@ -88,7 +91,8 @@ async function pump(
   for await (const value of values) {
     if (stream.destroyed) return;
     window.sent += 1;
-    const canWrite = stream.write(produceRequest(value, name));
+    const record: StreamValue = typeof value === 'string' || !('value' in value) ? { value } : value;
+    const canWrite = stream.write(produceRequest(record.value, record, name));
     if (!canWrite || window.sent - window.acknowledged >= MAX_IN_FLIGHT) await waitForWake();
   }
   stream.end();
@@ -125,20 +129,17 @@ export async function logRange(caller: Caller, limits: CallLimits, log: Partitio
 }
 
 /** @param stream empty for the default stream */
-export function produceRequest(given: Value | StreamValue, stream: string): ProduceRequestOut {
-  const record: StreamValue = typeof given === 'string' || !('value' in given) ? { value: given } : given;
-  const { value, key, partition, idempotencyKey, producer } = record;
-  return {
-    record: { value: bytesOf(value), ...(key !== undefined && { key: bytesOf(key) }) },
-    ...(stream !== '' && { stream }),
-    ...(partition !== undefined && { partition }),
-    ...(idempotencyKey !== undefined && { idempotency_key: idempotencyKey }),
-    ...(producer && {
-      producer_id: String(producer.id),
-      producer_epoch: producer.epoch ?? 0,
-      sequence: producer.sequence,
-    }),
-  };
+function produceRequest(
+  value: Value,
+  { key, partition, idempotencyKey = '', producer }: Omit<StreamValue, 'value'>,
+  stream: string,
+): ProduceRequestOut {
+  const record = key === undefined ? { value: bytesOf(value) } : { value: bytesOf(value), key: bytesOf(key) };
+  const request: ProduceRequestOut = { record, stream, idempotency_key: idempotencyKey };
+  if (partition !== undefined) request.partition = partition;
+  if (!producer) return request;
+  const { id, epoch = 0, sequence } = producer;
+  return { producer_id: String(id), producer_epoch: epoch, sequence, ...request };
 }
 
 function toRecordPlace({ partition, offset, replayed }: ProduceResponse): RecordPlace {

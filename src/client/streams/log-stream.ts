@@ -5,7 +5,7 @@ import { type Caller, type CallLimits } from '../caller';
 import { type ServerConnection } from '../environment';
 import { consumerBatches, consumerStream } from './consumer-stream';
 import { type ResumeOptions } from './resumable-stream';
-import { logRange, produce, produceRequest, produceStream, type Values } from './log-calls';
+import { logRange, produce, produceStream, type Values } from './log-calls';
 import { recordStream } from './record-stream';
 import { checked, type ObjectShape } from '../shape';
 import {
@@ -61,8 +61,8 @@ export class LogStream {
    */
   async produce(value: Value, options: StreamProduceOptions = {}): Promise<RecordPlace> {
     const timed = this.client.timed(args.streamProduceOptions, options);
-    const request = produceRequest({ ...timed, value: checked(args.value, value, 'value') }, this.name);
-    return this.client.adviseOnFailure(produce(this.client.caller, request, timed));
+    const call = produce(this.client.caller, this.name, checked(args.value, value, 'value'), timed);
+    return this.client.adviseOnFailure(call);
   }
 
   /**

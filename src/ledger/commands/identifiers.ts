@@ -20,6 +20,11 @@ export type TransferId =
 // hyphens, in braces, and as a URN.
 const UUID_BODY = '([0-9a-f]{8})(-?)([0-9a-f]{4})\\2([0-9a-f]{4})\\2([0-9a-f]{4})\\2([0-9a-f]{12})';
 const UUID = new RegExp(`^(?:urn:uuid:)?${UUID_BODY}$|^\\{${UUID_BODY.replaceAll('\\2', '\\8')}\\}$`, 'i');
+const HYPHEN = 0x2d;
+/** The value of each ASCII character as a hexadecimal digit, or -1 if it is not one. */
+const HEX_VALUES = Int8Array.from({ length: 128 }, (_, code) =>
+  '0123456789abcdef'.indexOf(String.fromCharCode(code).toLowerCase()),
+);
 const LONE_SURROGATE = /\p{Surrogate}/u;
 /** ASCII without blanks or control characters, which normalising leaves as it is. */
 const VISIBLE_ASCII = /^[!-~]+$/;
@@ -30,12 +35,25 @@ const STREAM_NAME = /^[A-Za-z0-9_.-]{1,128}$/;
  * Returns the 16 bytes of a UUID in any accepted form, including the nil and max UUIDs, or undefined for other text.
  */
 export function parseUuid(text: string): Buffer | undefined {
+  if (text.length === 36) return parseHyphenatedUuid(text);
   if (text.length < 32 || text.length > 45 || !UUID.test(text)) return undefined;
   const bytes = Buffer.allocUnsafe(16);
   // Parse from the end, because the forms differ only in their prefix, their hyphens and a closing brace.
   for (let i = 15, at = text.length - 1; i >= 0; i--, at -= 2) {
     if (text[at] === '-' || text[at] === '}') at--;
     bytes[i] = hexDigit(text.charCodeAt(at - 1)) * 16 + hexDigit(text.charCodeAt(at));
+  }
+  return bytes;
+}
+
+/** Parses the usual form in one pass. No other accepted form has 36 characters. */
+function parseHyphenatedUuid(text: string): Buffer | undefined {
+  const bytes = Buffer.allocUnsafe(16);
+  for (let i = 0, at = 0; i < 16; i++, at += 2) {
+    if ((i === 4 || i === 6 || i === 8 || i === 10) && text.charCodeAt(at++) !== HYPHEN) return undefined;
+    const byte = ((HEX_VALUES[text.charCodeAt(at)] ?? -1) << 4) | (HEX_VALUES[text.charCodeAt(at + 1)] ?? -1);
+    if (byte < 0) return undefined;
+    bytes[i] = byte;
   }
   return bytes;
 }

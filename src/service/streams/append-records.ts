@@ -45,13 +45,36 @@ export async function appendRecords(
   node: Backend,
   to: GroupPort,
   records: readonly ProducedRecord[],
-  { access, caller, budget, trace }: Pick<CallContext, 'access' | 'caller' | 'budget' | 'trace'>,
+  context: Pick<CallContext, 'access' | 'caller' | 'budget' | 'trace'>,
 ): Promise<readonly AppendedRecord[]> {
-  if (records.some(hasKeyOrProducer)) requireRulesVersion(node, STREAMS_VERSION, 'records with keys');
-  const deadline = performance.now() + budget.workMs;
-  const remainingMs = (): number => Math.max(1, deadline - performance.now());
-  const confirming = access.confirm(budget.workMs);
+  const startedAt = performance.now();
+  const confirming = confirmAppend(node, records, context);
   if (confirming) await confirming;
+  return commitRecords(to, records, context, startedAt);
+}
+
+/** The first step of `appendRecords`. Returns undefined if there is nothing to wait for. */
+export function confirmAppend(
+  node: Backend,
+  records: readonly ProducedRecord[],
+  { access, budget }: Pick<CallContext, 'access' | 'budget'>,
+): Promise<void> | undefined {
+  if (records.some(hasKeyOrProducer)) requireRulesVersion(node, STREAMS_VERSION, 'records with keys');
+  return access.confirm(budget.workMs);
+}
+
+/**
+ * The second step of `appendRecords`.
+ * @param startedAt when the budget began to run, from `performance.now()`
+ */
+export function commitRecords(
+  to: GroupPort,
+  records: readonly ProducedRecord[],
+  { caller, budget, trace }: Pick<CallContext, 'caller' | 'budget' | 'trace'>,
+  startedAt: number,
+): Promise<readonly AppendedRecord[]> {
+  const deadline = startedAt + budget.workMs;
+  const remainingMs = (): number => Math.max(1, deadline - performance.now());
   const port: Pick<GroupPort, 'submit'> = trace
     ? { submit: (request, timeoutMs) => to.submit({ ...request, trace }, timeoutMs) }
     : to;

@@ -47,6 +47,16 @@ describe('ConsumeStream', () => {
     stream.call.cancel();
   });
 
+  test('with max_records, sends several records in a response, and does not wait to fill one', async () => {
+    await produce('a', 'b', 'c', Buffer.alloc(200_000), 'e', 'f');
+    const stream = follow(log, ConsumeStream, { offset: 1, max_records: 2 });
+    const offsets = (await stream.first(3)).map(({ records }) => records.map(({ offset }) => Number(offset)));
+    expect(offsets).toEqual([[1, 2], [3], [4, 5]]);
+    await produce('g');
+    expect((await stream.first(4))[3]).toMatchObject({ record: null, records: [{ offset: '6' }] });
+    stream.call.cancel();
+  });
+
   test('waits without asking again and again', async () => {
     const read = port.readRecords.bind(port);
     let reads = 0;

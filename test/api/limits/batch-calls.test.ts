@@ -1,0 +1,92 @@
+/** Each call in a BatchCalls stream counts against the quotas, and fails, like a unary call. */
+import { status } from '@grpc/grpc-js';
+import { type BatchedCallOut } from '../../../src/proto/ledger-v1';
+import { clientDefinition } from '../../../src/proto/load';
+import { decodeRpcStatus } from '../../../src/proto/rpc-status';
+import { type LimiterOptions } from '../../../src/service/limits/limiter';
+import { framed, type RawCall } from '../grpc/raw-call';
+import { eventually } from '../grpc/streams';
+import { LimitedNode } from './limited-node';
+
+const { BatchCalls, GetBalances } = clientDefinition('ledger.v1.Ledger');
+const { Produce, GetServers } = clientDefinition('log.v1.Log');
+const PRODUCE = { method: Produce.path, request: Produce.requestSerialize({ record: { value: Buffer.from('x') } }) };
+
+let node: LimitedNode;
+
+afterEach(() => node.close());
+
+async function open(options: LimiterOptions = {}): Promise<RawCall> {
+  node = await new LimitedNode(options).listen();
+  return node.begin('a', BatchCalls.path);
+}
+
+const batchOf = (calls: readonly BatchedCallOut[], firstId = 0): Buffer =>
+  framed(BatchCalls.requestSerialize({ calls: calls.map((call, i) => ({ id: firstId + i, ...call })) }));
+const responsesOf = ({ messages }: RawCall) => messages.map((bytes) => BatchCalls.responseDeserialize(bytes));
+const reasonOf = (encoded: Buffer): string => decodeRpcStatus(encoded)?.errorInfo?.reason ?? 'ok';
+
+/** The results in the order of their ids. */
+function reasonsOf(stream: RawCall): string[] {
+  const results = responsesOf(stream).flatMap((response) => response.results);
+  return results.sort((a, b) => a.id - b.id).map((result) => reasonOf(result.status));
+}
+
+test('an invalid call fails alone', async () => {
+  const stream = await open();
+  const calls = [
+    { method: GetServers.path },
+    { method: '/cluster.v1.Cluster/SetPolicy' },
+    { method: Produce.path, request: Buffer.from([0x0a, 9]) },
+    { method: Produce.path },
+    PRODUCE,
+  ];
+  expect(await stream.finish(batchOf(calls))).toMatchObject({ code: status.OK });
+  const notBatched = 'METHOD_NOT_BATCHED';
+  expect(reasonsOf(stream)).toEqual([notBatched, notBatched, 'MALFORMED_REQUEST', 'RECORD_REQUIRED', 'ok']);
+});
+
+test.each([
+  ['TOO_MANY_CALLS', { calls: 2 }],
+  ['RATE_LIMITED', { requestRate: 2 }],
+])('calls beyond a quota get %s', async (reason, caller) => {
+  const stream = await open({ quotas: { caller }, now: () => 0 });
+  await stream.finish(batchOf([PRODUCE, PRODUCE, PRODUCE]));
+  expect(reasonsOf(stream)).toEqual(['ok', 'ok', reason]);
+});
+
+test('a batch is not decoded beyond the buffer of its caller', async () => {
+  const stream = await open({ quotas: { caller: { bufferBytes: 1_000_000 } } });
+  const request = GetBalances.requestSerialize({ accounts: Array<string>(1000).fill('a') });
+  await stream.finish(batchOf(Array<BatchedCallOut>(100).fill({ method: GetBalances.path, request })));
+  expect(reasonsOf(stream).slice(4)).toEqual(Array(96).fill('BUFFER_FULL'));
+});
+
+test('the server stops reading from a caller that does not read its results', async () => {
+  const stream = await open();
+  const request = GetBalances.requestSerialize({ accounts: Array<string>(100).fill('a'.repeat(100)) });
+  const batch = batchOf([{ method: GetBalances.path, request }]);
+  let sent = 0;
+  const sendNext = (): void => {
+    if (++sent < 2000) stream.stream.write(batch, sendNext);
+    else stream.stream.end(batch);
+  };
+  sendNext();
+  await eventually('results to pile up', () => node.limiter.node.bufferBytes > 256 * 1024);
+  for (let i = 0; i < 20; i++) await node.ask('b', GetServers, {});
+  expect(node.limiter.node.bufferBytes).toBeLessThan(8_000_000);
+  expect(sent).toBeLessThan(2000);
+  await stream.read().status;
+  await eventually('all results', () => reasonsOf(stream).length === 2000);
+});
+
+test('after a key is revoked, the last response says that the remaining calls were not started', async () => {
+  const stream = (await open()).read();
+  stream.stream.write(batchOf([PRODUCE]));
+  await eventually('the first result', () => stream.messages.length === 1);
+  node.callers.delete('a');
+  expect(await stream.finish(batchOf([PRODUCE], 1))).toMatchObject({ code: status.OK });
+  expect(reasonsOf(stream)).toEqual(['ok']);
+  expect(reasonOf(responsesOf(stream).at(-1)!.closing_status)).toBe('CREDENTIALS_INVALID');
+  expect(node.port.position().offset).toBe(0);
+});
