@@ -62,6 +62,23 @@ export const READ_MUTATIONS: readonly Mutation[] = [
     ],
   },
   {
+    name: 'batched-read-joins-an-earlier-confirmation',
+    source: '6.4',
+    breaks: 'A read in BatchCalls shares a confirmation that began before it, and misses what was committed since.',
+    edits: [
+      {
+        file: 'src/api/grpc/batch-calls.ts',
+        original: `      const request = method.decode(call.request);`,
+        replacement: `      const request = method.decode(call.request);
+      if (method.shortName === 'GetBalance' && request.consistency.level === 0) {
+        const confirm = () => api.node.ledger.barrier({ level: 'LINEARIZABLE' }, context.budget.workMs);
+        await (api.confirming ??= confirm().finally(() => (api.confirming = undefined)));
+        request.consistency.level = 2;
+      }`,
+      },
+    ],
+  },
+  {
     name: 'read-confirmed-by-a-round-given-up',
     source: '6.4',
     breaks: 'The late answer to a round that was given up is taken for that of the round under way.',
