@@ -304,8 +304,20 @@ export interface GroupPort {
   continuation?(from: number, to: number, deadlineMs: number): Promise<Continuation>;
 }
 
-/** The interface for reading from a group, or from a whole ledger. */
-export type ReadPort = Pick<GroupPort, 'reader' | 'barrier' | 'position'>;
+/** What a read has returned, and the position of the state that it saw. */
+export interface ReadResult<T> {
+  readonly value: T;
+  readonly position: NodePosition;
+}
+
+/** The interface for reading the ledger, or some of its accounts. */
+export interface ReadPort {
+  /**
+   * Waits until the state is recent enough, and then calls `read` with one state of the ledger. If `read` looks up a
+   * transfer that is in flight, its result is dropped and it is called again when the transfer has ended.
+   */
+  read<T>(consistency: Consistency, deadlineMs: number, read: (reader: LedgerReader) => T): Promise<ReadResult<T>>;
+}
 
 /** A ReadPort that can also wait for changes. */
 export type WatchPort = ReadPort & Pick<GroupPort, 'waitForOffset'>;

@@ -37,14 +37,17 @@ export class RulesUpgrade {
     return Math.max(this.options.activeVersion(), this.options.replica.isLeader ? this.proposed : 0);
   }
 
-  /** Checks the members once, and proposes at most one version. Called periodically. */
-  async step(): Promise<void> {
+  /**
+   * Checks the members once, and proposes at most one version. Called periodically.
+   * @param agreed a version that group 0 has activated, so that every member supports it and none has to be asked
+   */
+  async step(agreed?: number): Promise<void> {
     const { replica, rules, activeVersion, events } = this.options;
     if (!replica.isLeader) this.proposed = 0;
     if (this.busy || !replica.isLeader || activeVersion() >= rules.newest) return;
     this.busy = true;
     try {
-      await this.upgrade();
+      await this.upgrade(agreed);
     } catch (error) {
       if (!(error instanceof ReplicaError)) throw error;
       // The next step retries, on this node or on the next leader.
@@ -54,13 +57,13 @@ export class RulesUpgrade {
     }
   }
 
-  private async upgrade(): Promise<void> {
+  private async upgrade(agreed: number | undefined): Promise<void> {
     const { replica, events, activeVersion } = this.options;
     // This barrier ensures that the leader has applied every version that an earlier leader committed.
     await replica.linearizable(DEADLINE_MS);
     if (replica.appliedIndex < this.unknownUpTo) return;
     const { configuration, configurationIndex } = replica.status();
-    const version = await this.supportedByAll(configuration.servers);
+    const version = agreed ?? (await this.supportedByAll(configuration.servers));
     const current = replica.status();
     // Give up if the configuration has changed, because a newly added member has not been queried.
     if (!replica.isLeader || current.configurationIndex !== configurationIndex || version <= activeVersion()) return;

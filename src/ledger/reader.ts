@@ -30,6 +30,7 @@ import { labelsOfAccount, labelsOfTransfer } from './labels/stored-labels';
 import { findTransaction, type StoredTransaction } from './transaction-views';
 import { type AttributeKey, attributesByKey, type TransferAttributes } from './commands/transfer-attributes';
 import { ATTRIBUTE_INDEX } from './commands/attribute-values';
+import { InFlightReader } from './in-flight-reader';
 
 export interface LedgerView {
   /** Numbered from 1 in order of creation. Outcome rows refer to ledgers by this number. */
@@ -208,6 +209,7 @@ export interface ProducerReader {
 export interface LedgerReader {
   readonly catalog: CatalogReader;
   readonly producers: ProducerReader;
+  readonly inFlight: InFlightReader;
   ledger(code: string): LedgerView | undefined;
   ledgerByNumber(number: number): LedgerView | undefined;
   /** In the order of creation. */
@@ -269,9 +271,11 @@ const STATUS_NAMES = {
 } as const;
 
 export class StateReader implements LedgerReader {
+  readonly inFlight: InFlightReader;
   private readonly catalogReader: CatalogReader;
 
   constructor(private readonly tables: Tables) {
+    this.inFlight = new InFlightReader(tables);
     this.catalogReader = catalogReader(tables);
   }
 

@@ -40,10 +40,12 @@ import {
   WEBHOOKS_VERSION,
   SECRET_ROTATION_VERSION,
   Tables,
+  PARTITION_GUARANTEES_VERSION,
 } from './tables/tables';
 import { SUBJECT_SHIFT } from './tables/transfer-row';
 import { type TransferTable } from './tables/transfer-table';
 import { labelTransfer } from './labels/label-rules';
+import { readSeenOffsets } from './commands/seen-offsets';
 
 /** In a chunk of width 0 each record is preceded by its length. */
 const LENGTH_BYTES = 4;
@@ -272,6 +274,7 @@ export class LedgerState {
     if (chunk.type === RecordType.Produced && this.tables.rulesVersion >= STREAMS_VERSION) {
       return this.applyProduced(chunk, count);
     }
+    this.moneyRules?.transfers.waiting.reset();
     context.subject = this.tables.subjects.numberOf(chunk.subject) << SUBJECT_SHIFT;
     if (chunk.type === RecordType.Ledger && chunk.width === PACKED_ROW_BYTES) this.applyPackedRows(chunk.body, count);
     else if (chunk.type === RecordType.Ledger && chunk.width === 0) this.applyMessages(chunk.body, count);
@@ -316,6 +319,7 @@ export class LedgerState {
     const { range, fields, context } = this;
     const start = at + LENGTH_BYTES;
     range.find(bytes, start, start + bytes.readUInt32LE(at));
+    if (range.hasSeenOffsets) this.addDependencies(bytes.subarray(start, start + bytes.readUInt32LE(at)));
     if (range.field === LogRecordField.SPLIT) return this.applySplit(bytes, at, remaining);
     if (range.field !== LogRecordField.TRANSFER) this.applyNonTransfer(bytes);
     else if (!decodeTransfer(this.wire, fields, bytes, range.start, range.end)) this.refuseMalformed();
@@ -337,6 +341,13 @@ export class LedgerState {
     if (applied > 0) return applied;
     this.refuseMalformed();
     return 1;
+  }
+
+  private addDependencies(record: Buffer): void {
+    const { crossTransfers, isDryRun, rulesVersion } = this.tables;
+    if (rulesVersion < PARTITION_GUARANTEES_VERSION || isDryRun) return;
+    for (const { partition, nextOffset } of readSeenOffsets(record))
+      crossTransfers.addDependency(partition, nextOffset);
   }
 
   private applySplit(bytes: Buffer, at: number, remaining: number): number {
@@ -375,6 +386,11 @@ export class LedgerState {
         break;
       case 'expire_hold':
         this.rules.crossTransfers.onHoldExpired(this.rules.transfers.holds.expire(context), context);
+        break;
+      case 'claim_id':
+        if (this.tables.rulesVersion < PARTITION_GUARANTEES_VERSION || context.offset >= 0)
+          return this.refuseMalformed();
+        this.rules.claims.apply(command, context);
         break;
       case 'set_dedup_age':
         // Only a system record, which has no offset, may set this.

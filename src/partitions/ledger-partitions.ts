@@ -1,13 +1,21 @@
-import { type Consistency, type GroupPort, type NodePosition, type ReadPort, type WatchPort } from '../group/node-port';
+import {
+  type Consistency,
+  type GroupPort,
+  type NodePosition,
+  type ReadPort,
+  type WatchPort,
+  type ReadResult,
+} from '../group/node-port';
 import { WriteTimes } from '../group/write-times';
 import { type Command } from '../ledger/commands/commands';
 import { type LedgerReader } from '../ledger/reader';
 import { partitionOfAccount } from './account-placement';
-import { AccountsPort } from './accounts-port';
+import { AccountsPort } from './reads/accounts-port';
 import { type CrossTransferClock, systemCrossTransferClock } from './cross/cross-transfer-clock';
 import { type CommandResults, type Ledger, type Outcome, type PackedResult, type WriteOptions } from './ledger';
 import { dryRunCommands, type DryRunPartition } from './ledger-dry-run';
-import { LedgerWriter } from './ledger-writer';
+import { LedgerWrite } from './ledger-write';
+import { IdClaims } from './id-claims';
 import { PartitionSet, type PartitionSource } from './partition-set';
 
 interface PartitionedLedgerOptions extends Pick<Ledger, 'history' | 'readRows' | 'beginDryRun'> {
@@ -23,14 +31,14 @@ export class PartitionedLedger implements Ledger {
   readonly readRows: Ledger['readRows'];
   readonly beginDryRun: Ledger['beginDryRun'];
   private readonly partitions: PartitionSet;
-  private readonly writer: LedgerWriter;
+  private readonly claims: IdClaims;
 
   constructor(options: PartitionedLedgerOptions) {
     this.history = options.history;
     this.readRows = options.readRows;
     this.beginDryRun = options.beginDryRun;
-    this.partitions = new PartitionSet(options.source);
-    this.writer = new LedgerWriter(this.partitions, options.time ?? systemCrossTransferClock);
+    this.partitions = new PartitionSet(options.source, options.time ?? systemCrossTransferClock);
+    this.claims = new IdClaims(this.partitions);
   }
 
   get partitionCount(): number {
@@ -49,6 +57,10 @@ export class PartitionedLedger implements Ledger {
     return this.partitions.barrier(this.partitions.all, consistency, deadlineMs);
   }
 
+  read<T>(consistency: Consistency, deadlineMs: number, read: (reader: LedgerReader) => T): Promise<ReadResult<T>> {
+    return new AccountsPort(this.partitions, this.partitions.all).read(consistency, deadlineMs, read);
+  }
+
   position(): NodePosition {
     return new AccountsPort(this.partitions, this.partitions.all).position();
   }
@@ -60,15 +72,15 @@ export class PartitionedLedger implements Ledger {
   ofAccounts(names: readonly string[]): WatchPort {
     const distinct = new Set(names.map((name) => partitionOfAccount(name, this.partitionCount)));
     const ascending = [...distinct].sort((a, b) => a - b);
-    return new AccountsPort(this.partitions, ascending);
+    return new AccountsPort(this.partitions, ascending, names);
   }
 
   submit(commands: readonly Command[], options: WriteOptions): Promise<CommandResults> {
-    return this.writer.submit(commands, options);
+    return new LedgerWrite(this.partitions, this.claims, options).submit(commands);
   }
 
   submitRows(rows: Buffer, options: WriteOptions): Promise<PackedResult> {
-    return this.writer.submitRows(rows, options);
+    return new LedgerWrite(this.partitions, this.claims, options).submitRows(rows);
   }
 
   dryRun<T>(commands: readonly Command[], inspect: (outcomes: readonly Outcome[]) => T): T {

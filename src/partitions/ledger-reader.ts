@@ -15,6 +15,7 @@ import {
 import { localHandle, globalHandle, partitionOfAccount, partitionOfHandle } from './account-placement';
 import { commonLabels } from '../ledger/transaction-views';
 import { ResultCode } from '../ledger/commands/result-codes';
+import { type InFlightReader } from '../ledger/in-flight-reader';
 
 /**
  * A combined view of this node's applied state of all ledger partitions. Everything except accounts and transfers is
@@ -34,6 +35,14 @@ export class PartitionedReader implements LedgerReader {
 
   get catalog(): CatalogReader {
     return this.at(0).catalog;
+  }
+
+  get inFlight(): InFlightReader {
+    return this.inFlightIn(0);
+  }
+
+  inFlightIn(partition: number): InFlightReader {
+    return this.at(partition).inFlight;
   }
 
   get producers(): ProducerReader {
@@ -125,7 +134,7 @@ export class PartitionedReader implements LedgerReader {
 
   /** The partitions in which a payer has used the id. */
   partitionsWith(id: TransferId): readonly number[] {
-    return this.partitions().filter((partition) => this.at(partition).transferById(id) !== undefined);
+    return this.partitions().filter((partition) => this.inFlightIn(partition).isUsed(id, false));
   }
 
   /** Returns a transfer from one partition, with partition-local handles. */
@@ -205,7 +214,7 @@ export class PartitionedReader implements LedgerReader {
     return this.at(0).incomingTransfers();
   }
 
-  private partitions(): number[] {
+  protected partitions(): number[] {
     return Array.from({ length: this.count }, (_, partition) => partition);
   }
 

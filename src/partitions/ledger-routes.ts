@@ -8,15 +8,14 @@ import {
   type TransferCommand,
   type UpdateAccountCommand,
 } from '../ledger/commands/commands';
-import { formatId } from '../ledger/commands/identifiers';
+import { formatId, type TransferId } from '../ledger/commands/identifiers';
 import { ResultCode, type ResultInfo, resultInfo, VALIDATION_ERRORS } from '../ledger/commands/result-codes';
 import { TransferFlag } from '../ledger/commands/transfer-fields';
 import { MAX_CROSS_TRANSFERS_PER_TRANSACTION } from '../ledger/rules/cross-transfer-rules';
-import { transactionDigest } from './cross/transaction-digest';
+import { transactionDigest } from '../ledger/commands/transaction-digest';
 import { localHandle, isReservedName, globalHandle, partitionOfAccount, partitionOfHandle } from './account-placement';
-import { type CrossTransferLocation, type TransferView } from '../ledger/reader';
+import { type CrossTransferLocation, type TransferView, type AccountView } from '../ledger/reader';
 import { type PartitionedReader } from './ledger-reader';
-import { firstDifference } from './id-conflict';
 import { type OutcomeRow } from '../ledger/commands/outcome-row';
 
 export interface Route {
@@ -46,9 +45,11 @@ export class LedgerRoutes {
    */
   private readonly routedPartitions = new Map<string, number | undefined>();
 
+  /** @param knownOwner returns the partition that has used an id, if the caller knows more than this node's replicas */
   constructor(
     private readonly count: number,
     private readonly reader: PartitionedReader,
+    private readonly knownOwner?: (id: TransferId, isTransaction: boolean) => number | undefined,
   ) {}
 
   /** Whether this node must catch up before it can route the commands. */
@@ -57,30 +58,66 @@ export class LedgerRoutes {
   }
 
   private isUnsure(command: Command): boolean {
-    if (command.kind === 'refer') return this.reader.partitionsWith(command.to).length === 0;
+    if (command.kind === 'refer') {
+      const isMissing = (ref: AccountRef | undefined): boolean => ref !== undefined && !this.accountOf(ref);
+      return (
+        this.reader.partitionsWith(command.to).length === 0 || isMissing(command.debit) || isMissing(command.credit)
+      );
+    }
     if (command.kind !== 'transfer') return false;
     const isUnknownHandle = (ref: AccountRef): boolean => 'handle' in ref && this.nameOf(ref) === undefined;
+    if (isUnknownHandle(command.debit) || isUnknownHandle(command.credit)) return true;
     return (
-      isUnknownHandle(command.debit) ||
-      isUnknownHandle(command.credit) ||
-      this.isIdUsedElsewhere(command, this.partitionOf(command.debit))
+      this.partitionOf(command.debit) !== this.partitionOf(command.credit) && this.payeeRefusal(command) !== undefined
     );
   }
 
-  /**
-   * Whether the id is used only by payers in other partitions. Concurrent uses of an id in two partitions are not
-   * detected.
-   */
-  private isIdUsedElsewhere({ id }: TransferCommand | ReferringCommand, partition: number): boolean {
-    const known = this.reader.partitionsWith(id);
-    return known.length > 0 && !known.includes(partition);
+  isUsedIn(id: TransferId, isTransaction: boolean, partition: number): boolean {
+    return (
+      this.knownOwner?.(id, isTransaction) === partition || this.reader.inFlightIn(partition).isUsed(id, isTransaction)
+    );
   }
 
-  /** Returns the conflict result for a command that can't be a retry, or undefined if no other transfer has its id. */
-  private idConflict(command: TransferCommand | ReferringCommand): ResultInfo | undefined {
-    const [partition] = this.reader.partitionsWith(command.id);
-    const first = partition === undefined ? undefined : this.reader.transferIn(partition, command.id);
-    return first && resultInfo(firstDifference(command, first, (account) => this.nameOf(account)));
+  /** Returns a partition that has used the id, unless one of the `expected` partitions has. */
+  otherOwner(id: TransferId, isTransaction: boolean, ...expected: readonly number[]): number | undefined {
+    for (let partition = 0; partition < this.count; partition++) {
+      if (expected.includes(partition) || !this.isUsedIn(id, isTransaction, partition)) continue;
+      return expected.some((own) => this.isUsedIn(id, isTransaction, own)) ? undefined : partition;
+    }
+    return undefined;
+  }
+
+  /**
+   * If another partition than the expected one has used the id, routes the command there. That partition compares it
+   * with the original transfer, as it does for any retry.
+   */
+  private toIdOwner(
+    command: TransferCommand | ReferringCommand,
+    ...expected: readonly number[]
+  ): TransferRoute | undefined {
+    const partition = this.otherOwner(command.id, false, ...expected);
+    if (partition === undefined) return undefined;
+    const byName = (ref: AccountRef): AccountRef => {
+      const name = this.nameOf(ref);
+      return name === undefined ? toLocalRef(partition, ref) : { name };
+    };
+    const { debit, credit } = command;
+    const named = { ...command, ...(debit && { debit: byName(debit) }), ...(credit && { credit: byName(credit) }) };
+    return { partition, payee: credit ? this.partitionOf(credit) : partition, command: named };
+  }
+
+  /** Returns the refusal that a payee in another partition causes, as far as this node knows that account. */
+  private payeeRefusal({ debit, credit, ledger }: TransferCommand): ResultCode | undefined {
+    const payee = this.accountOf(credit);
+    if (!payee) return this.reader.ledger(ledger)?.autoOpen === true ? undefined : ResultCode.CREDIT_ACCOUNT_NOT_FOUND;
+    const expected = ledger === '' ? (this.accountOf(debit) ?? payee).ledger.code : ledger;
+    if (payee.ledger.code !== expected) return ResultCode.ACCOUNTS_MUST_HAVE_THE_SAME_LEDGER;
+    return payee.closed ? ResultCode.CREDIT_ACCOUNT_CLOSED : undefined;
+  }
+
+  /** Whether the partition understands the fields that rules version 4 has added to `start_crossing`. */
+  private hasNewRules(partition: number): boolean {
+    return this.reader.inFlightIn(partition).supportsClaims;
   }
 
   /** Routes each command. A command that a partitioned ledger can't execute gets a refusal instead of a route. */
@@ -88,7 +125,7 @@ export class LedgerRoutes {
     if (this.count === 1) return commands.map((command) => ({ partition: 0, command }));
     const routes = commands.map((command) => this.routeOf(command));
     for (let at = 0; at < commands.length;) {
-      const size = transactionSize(commands[at]);
+      const size = unitSize(commands[at]);
       if (size > 0) routes.splice(at, size, ...this.routeTransaction(routes.slice(at, at + size)));
       at += Math.max(1, size);
     }
@@ -130,8 +167,8 @@ export class LedgerRoutes {
     if (this.isReserved(credit))
       return 'name' in credit ? VALIDATION_ERRORS.credit_account_invalid : resultInfo(CREDIT_ACCOUNT_CLOSED);
     const [partition, payee] = [this.partitionOf(debit), this.partitionOf(credit)];
-    const conflict = this.isIdUsedElsewhere(command, partition) ? this.idConflict(command) : undefined;
-    if (conflict) return conflict;
+    const retry = this.toIdOwner(command, partition);
+    if (retry) return retry;
     const crosses = partition !== payee;
     this.routedPartitions.set(formatId(command.id), crosses ? undefined : partition);
     if (!crosses) {
@@ -157,11 +194,13 @@ export class LedgerRoutes {
         credit: credit === undefined ? NO_SUCH_ACCOUNT : { name: credit },
       };
     }
+    const payeeRefusal = this.hasNewRules(from) ? this.payeeRefusal(transfer) : undefined;
     return {
       kind: 'start_crossing',
       transfer: { ...transfer, debit: { name: debit }, credit: { name: credit } },
       from,
       to,
+      ...(payeeRefusal !== undefined && { payeeRefusal }),
     };
   }
 
@@ -177,13 +216,44 @@ export class LedgerRoutes {
     if (partition === undefined) return VALIDATION_ERRORS.partitions_must_be_same;
     const other = this.routedPartitions.has(id) ? undefined : this.reader.transferIn(partition, to);
     const target = command.action === 'reverse' ? (other?.crossTransfer?.partition ?? partition) : partition;
-    const conflict = this.isIdUsedElsewhere(command, target) ? this.idConflict(command) : undefined;
-    if (conflict) return conflict;
+    const missing = this.partitionReportingMissing(command);
+    const retry = this.toIdOwner(command, missing ?? target);
+    if (retry) return retry;
+    if (missing !== undefined) return localRoute(missing, command);
     if (other?.crossTransfer !== undefined)
       return this.referToCrossTransfer(command, partition, other, other.crossTransfer);
+    if ([debit, credit].some((ref) => ref && this.partitionOf(ref) !== partition)) {
+      return this.toIdOwner(command) ?? resultInfo(this.mismatchOf(command, other));
+    }
     this.routedPartitions.set(formatId(command.id), partition);
-    const toLocal = (ref: AccountRef | undefined): AccountRef | undefined => ref && toLocalRef(partition, ref);
-    return { partition, command: { ...command, debit: toLocal(debit), credit: toLocal(credit) } };
+    return localRoute(partition, command);
+  }
+
+  /** If the command names an account that does not exist, returns a partition whose rules report that account. */
+  private partitionReportingMissing({ debit, credit, group }: ReferringCommand): number | undefined {
+    const given = [debit, credit].filter((ref) => ref !== undefined);
+    // An earlier transfer of the same call may open the account.
+    const mayBeOpened = group !== undefined || this.routedPartitions.size > 0;
+    return given[0] && !mayBeOpened && given.some((ref) => !this.accountOf(ref))
+      ? this.partitionOf(given[0])
+      : undefined;
+  }
+
+  /** Returns the refusal for a command that names other accounts than those of the transfer that it refers to. */
+  private mismatchOf({ action, debit, credit, to }: ReferringCommand, other: TransferView | undefined): ResultCode {
+    const [one, another] = [debit, credit].map((ref) => ref && this.accountOf(ref)?.ledger.number);
+    if (one && another && one !== another) return ResultCode.ACCOUNTS_MUST_HAVE_THE_SAME_LEDGER;
+    const exists = other !== undefined || this.routedPartitions.has(formatId(to));
+    if (action === 'reverse') {
+      if (!exists) return ResultCode.REVERSED_TRANSFER_NOT_FOUND;
+      return other?.moved === 0n
+        ? ResultCode.REVERSED_TRANSFER_NOT_POSTED
+        : ResultCode.REVERSED_TRANSFER_HAS_DIFFERENT_ACCOUNTS;
+    }
+    if (!exists || (other && other.result !== ResultCode.OK)) return ResultCode.PENDING_TRANSFER_NOT_FOUND;
+    return other && other.kind !== 'pending'
+      ? ResultCode.PENDING_TRANSFER_NOT_PENDING
+      : ResultCode.PENDING_TRANSFER_HAS_DIFFERENT_ACCOUNTS;
   }
 
   /**
@@ -220,13 +290,8 @@ export class LedgerRoutes {
     { partition: payee, start }: CrossTransferLocation,
   ): Routed {
     const isReversal = command.action === 'reverse';
-    if (!this.namesPartiesOf(command, other)) {
-      const { REVERSED_TRANSFER_HAS_DIFFERENT_ACCOUNTS: reversed, PENDING_TRANSFER_HAS_DIFFERENT_ACCOUNTS: pending } =
-        ResultCode;
-      return this.idConflict(command) ?? resultInfo(isReversal ? reversed : pending);
-    }
-    if (isReversal && other.moved === 0n) {
-      return this.idConflict(command) ?? resultInfo(ResultCode.REVERSED_TRANSFER_NOT_POSTED);
+    if (!this.namesPartiesOf(command, other) || (isReversal && other.moved === 0n)) {
+      return this.toIdOwner(command) ?? resultInfo(this.mismatchOf(command, other));
     }
     const [payer, payeeName] = [{ name: other.debitAccount }, { name: other.creditAccount }];
     const [from, to] = isReversal ? [payee, partition] : [partition, payee];
@@ -248,6 +313,10 @@ export class LedgerRoutes {
     const firstRefused = routes.findIndex((route) => !isRoute(route));
     if (firstRefused >= 0) return refuseTransaction(routes, firstRefused, routes[firstRefused] as ResultInfo);
     const [first, ...others] = routes as readonly [Route, ...Route[]];
+    const payers = [first, ...others].map(({ partition }) => partition);
+    const id = transactionIdOf(first.command);
+    if (id && this.otherOwner(id, true, ...payers) !== undefined)
+      return routes.map(() => resultInfo(ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS));
     const hasCrossTransfer = routes.some((route) => isRoute(route) && route.command.kind === 'start_crossing');
     const isMultiPayer = others.some(({ partition }) => partition !== first.partition);
     if (!hasCrossTransfer && !isMultiPayer) return routes;
@@ -262,7 +331,8 @@ export class LedgerRoutes {
     const ids = linked.map(({ command }) => (command.kind === 'start_crossing' ? formatId(command.transfer.id) : ''));
     const firstDuplicate = ids.length === new Set(ids).size ? -1 : ids.findIndex((id, i) => ids.indexOf(id) < i);
     if (firstDuplicate >= 0) return refuseTransaction(routes, firstDuplicate, resultInfo(ResultCode.EXISTS));
-    return isMultiPayer ? proposals(first.partition, linked) : linked;
+    if (isMultiPayer) return proposals(first.partition, linked);
+    return this.hasNewRules(first.partition) ? withDigest(linked) : linked;
   }
 
   private linked(route: TransferRoute): Route {
@@ -273,6 +343,10 @@ export class LedgerRoutes {
       'name' in ref ? ref : { handle: globalHandle(partition, ref.handle) };
     const transfer = { ...command, debit: toGlobalRef(command.debit), credit: toGlobalRef(command.credit) };
     return { partition, command: this.toCrossTransfer(transfer, partition, payee) };
+  }
+
+  private accountOf(ref: AccountRef): AccountView | undefined {
+    return 'name' in ref ? this.reader.account(ref.name) : this.reader.accountByHandle(ref.handle);
   }
 
   private isReserved(ref: AccountRef): boolean {
@@ -317,6 +391,21 @@ function proposals(partition: number, starts: readonly Route[]): readonly Route[
   return commands.map((command) => ({ partition, command: { ...command, multiPayer } }));
 }
 
+function withDigest(starts: readonly Route[]): readonly Route[] {
+  const digest = transactionDigest(starts.map(({ command }) => (command as StartCrossTransferCommand).transfer));
+  return starts.map(({ partition, command }) => ({ partition, command: { ...command, transactionDigest: digest } }));
+}
+
+function transactionIdOf(command: Command): TransferId | undefined {
+  const transfer = command.kind === 'start_crossing' ? command.transfer : command;
+  return transfer.kind === 'transfer' || transfer.kind === 'refer' ? transfer.group?.id : undefined;
+}
+
+function localRoute(partition: number, command: ReferringCommand): Route {
+  const toLocal = (ref: AccountRef | undefined): AccountRef | undefined => ref && toLocalRef(partition, ref);
+  return { partition, command: { ...command, debit: toLocal(command.debit), credit: toLocal(command.credit) } };
+}
+
 function isPlain(transfer: CrossTransferRequest): boolean {
   return transfer.kind === 'transfer' && (transfer.flags & TransferFlag.PENDING) === 0;
 }
@@ -326,8 +415,9 @@ function payerOf({ action, debit, credit }: ReferringCommand): AccountRef | unde
   return action === 'reverse' ? (credit ?? debit) : (debit ?? credit);
 }
 
-/** Returns the size of the transaction that starts with this command, or 0 if the command starts none. */
-function transactionSize(command: Command | undefined): number {
+/** Returns the size of the transaction or split that starts with this command, or 0 if the command starts none. */
+export function unitSize(command: Command | undefined): number {
+  if (command?.kind === 'split') return command.index === 0 ? command.size : 0;
   if (command?.kind !== 'transfer' && command?.kind !== 'refer') return 0;
   return command.group?.index === 0 ? command.group.size : 0;
 }

@@ -50,8 +50,11 @@ export interface PackedResult extends Pick<CommandResults, 'token' | 'baseOffset
   readonly outcomes: Buffer;
 }
 
-/** `reader`, `barrier` and `position` cover all partitions. The offset of a position refers to partition 0. */
-export interface Ledger extends ReadPort {
+/**
+ * `read`, `reader`, `barrier` and `position` cover all partitions. The offset of a position refers to partition 0. Only
+ * `read` shows the balances of several partitions as one state; `reader` shows each replica as it is.
+ */
+export interface Ledger extends ReadPort, Pick<GroupPort, 'reader' | 'barrier' | 'position'> {
   readonly partitionCount: number;
   /** Histogram of write latencies, which the service layer records. */
   readonly writeTimes: WriteTimes;

@@ -7,6 +7,7 @@ import { u128ToBytes } from '../ledger/commands/amounts';
 import { type TransferCommand } from '../ledger/commands/commands';
 import { PACKED_ROW_BYTES, readPackedRow } from '../ledger/commands/packed-rows';
 import { invariant } from '../ledger/invariant';
+import { type TransferId } from '../ledger/commands/identifiers';
 
 /**
  * Byte offsets of the accounts' partitions in a packed row. They are the upper halves of the handles, see
@@ -14,18 +15,19 @@ import { invariant } from '../ledger/invariant';
  */
 const DEBIT_PARTITION = 20;
 const CREDIT_PARTITION = 28;
+const ID_BYTES = 16;
 /** Byte offsets of the debit and credit handles in an outcome row. */
 const OUTCOME_HANDLES = [8, 16] as const;
 
-export interface RowsPart {
+interface RowsPart {
   readonly partition: number;
   /** The index of each row in the original batch. */
   readonly rowIndexes: readonly number[];
-  readonly rows: Buffer;
 }
 
 interface SplitRows {
-  readonly parts: readonly RowsPart[];
+  /** For each partition, the indexes of the rows whose accounts are both in it. */
+  readonly localRows: readonly (readonly number[])[];
   /** Indexes of the rows whose accounts are in two different partitions. */
   readonly crossPartitionRows: readonly number[];
 }
@@ -40,13 +42,11 @@ export function splitRows(rows: Buffer, count: number): SplitRows {
     // If a handle names a partition that doesn't exist, any partition can report the unknown account.
     else rowIndexes[debit < count ? debit : 0]?.push(rowIndex);
   }
-  const parts = rowIndexes.flatMap((own, partition) =>
-    own.length === 0 ? [] : [{ partition, rowIndexes: own, rows: rowsOf(rows, own, partition) }],
-  );
-  return { parts, crossPartitionRows };
+  return { localRows: rowIndexes, crossPartitionRows };
 }
 
-function rowsOf(rows: Buffer, rowIndexes: readonly number[], partition: number): Buffer {
+/** Copies some rows, and makes their handles local to the partition. */
+export function rowsOf(rows: Buffer, rowIndexes: readonly number[], partition: number): Buffer {
   const own = Buffer.allocUnsafe(rowIndexes.length * PACKED_ROW_BYTES);
   rowIndexes.forEach((rowIndex, i) => {
     const at = i * PACKED_ROW_BYTES;
@@ -69,6 +69,10 @@ export function placeOutcomes({ partition, rowIndexes }: RowsPart, outcomes: Buf
       if (batch.readUInt32LE(at + handle) !== 0) batch.writeUInt32LE(partition, at + handle + 4);
     }
   });
+}
+
+export function rowId(rows: Buffer, rowIndex: number): TransferId {
+  return { kind: 'uuid', bytes: rows.subarray(rowIndex * PACKED_ROW_BYTES, rowIndex * PACKED_ROW_BYTES + ID_BYTES) };
 }
 
 export function transferAt(rows: Buffer, rowIndex: number): TransferCommand {

@@ -2,6 +2,7 @@ import { decodePositions, encodePositions, tokenInvalid } from '../group/consist
 import { type Consistency, type GroupPort, type GroupPosition } from '../group/node-port';
 import { type LedgerReader } from '../ledger/reader';
 import { PartitionedReader } from './ledger-reader';
+import { type CrossTransferClock } from './cross/cross-transfer-clock';
 
 /** How a node reaches the partitions of the ledger. */
 export interface PartitionSource {
@@ -19,7 +20,10 @@ export class PartitionSet {
   /** A view of all partitions in which account handles are global. */
   readonly combinedReader: PartitionedReader;
 
-  constructor(private readonly source: PartitionSource) {
+  constructor(
+    readonly source: PartitionSource,
+    readonly time: CrossTransferClock,
+  ) {
     this.combinedReader = new PartitionedReader(source);
   }
 
@@ -44,18 +48,15 @@ export class PartitionSet {
     return this.source.reader(partition);
   }
 
-  appliedPositions(): readonly GroupPosition[] {
-    return this.all.map((group) => ({ group, index: this.port(group).position().appliedIndex }));
+  appliedPositions(partitions = this.all): readonly GroupPosition[] {
+    return partitions.map((group) => ({ group, index: this.port(group).position().appliedIndex }));
   }
 
   /** Returns a consistency token that covers all the positions, of which there is at least one. */
   tokenOf(positions: readonly GroupPosition[]): string {
     const [first] = positions;
     if (first && positions.length === 1) return this.port(first.group).tokenFor(first.index);
-    const newest = new Map<number, number>();
-    for (const { group, index } of positions) newest.set(group, Math.max(index, newest.get(group) ?? 0));
-    const merged = Array.from(newest, ([group, index]) => ({ group, index }));
-    return encodePositions(this.source.clusterId, merged);
+    return encodePositions(this.source.clusterId, newestOf(positions));
   }
 
   /** Waits until these partitions are recent enough. A token imposes no wait on a partition that it does not cover. */
@@ -76,7 +77,7 @@ export class PartitionSet {
 
   /** Waits until this node has applied the logs up to these positions. */
   async reach(positions: readonly GroupPosition[], deadlineMs: number): Promise<void> {
-    const waits = positions.map(async ({ group, index }) => {
+    const waits = newestOf(positions).map(async ({ group, index }) => {
       const port = this.port(group);
       await port.barrier({ level: 'AT_LEAST', token: port.tokenFor(index) }, deadlineMs);
     });
@@ -93,4 +94,11 @@ export class PartitionSet {
     const message = `The token belongs to group ${foreign.group}, which is not a partition of the ledger.`;
     throw tokenInvalid('consistency.token', message);
   }
+}
+
+/** Keeps the highest position in each partition. */
+function newestOf(positions: readonly GroupPosition[]): readonly GroupPosition[] {
+  const newest = new Map<number, number>();
+  for (const { group, index } of positions) newest.set(group, Math.max(index, newest.get(group) ?? 0));
+  return Array.from(newest, ([group, index]) => ({ group, index }));
 }

@@ -270,6 +270,24 @@ export interface BatchedResultOut {
   status?: Buffer;
 }
 
+export interface ClaimId {
+  id: Buffer;
+  text_id: string;
+  is_transaction: boolean;
+  from: number;
+  to: number;
+  generation: number;
+}
+
+export interface ClaimIdOut {
+  id?: Buffer;
+  text_id?: string;
+  is_transaction?: boolean;
+  from?: number;
+  to?: number;
+  generation?: number;
+}
+
 export interface CommitPositions<N = string> {
   consumer: string;
   stream: string;
@@ -914,6 +932,7 @@ export interface LogRecord<N = string> {
   settle_crossing?: SettleCrossing<N> | null;
   finish_crossings?: FinishCrossings<N> | null;
   resolve_crossing?: ResolveCrossing<N> | null;
+  claim_id?: ClaimId | null;
   split?: Split<N> | null;
   label_transfer?: LabelTransfer<N> | null;
 }
@@ -946,6 +965,7 @@ export interface LogRecordOut {
   settle_crossing?: SettleCrossingOut | null;
   finish_crossings?: FinishCrossingsOut | null;
   resolve_crossing?: ResolveCrossingOut | null;
+  claim_id?: ClaimIdOut | null;
   split?: SplitOut | null;
   label_transfer?: LabelTransferOut | null;
 }
@@ -1407,6 +1427,8 @@ export interface StartCrossing<N = string> {
   reversed: N;
   group_digest: Buffer;
   proposal: Proposal<N> | null;
+  transaction_digest: Buffer;
+  payee_refusal: number;
 }
 
 export interface StartCrossingOut {
@@ -1416,6 +1438,8 @@ export interface StartCrossingOut {
   reversed?: Int64;
   group_digest?: Buffer;
   proposal?: ProposalOut | null;
+  transaction_digest?: Buffer;
+  payee_refusal?: number;
 }
 
 export interface StatementEntry {
@@ -1729,6 +1753,7 @@ export interface Messages {
   'ledger.v1.BatchError': MessageTypeDefinition<BatchErrorOut, BatchError>;
   'ledger.v1.BatchedCall': MessageTypeDefinition<BatchedCallOut, BatchedCall>;
   'ledger.v1.BatchedResult': MessageTypeDefinition<BatchedResultOut, BatchedResult>;
+  'ledger.v1.ClaimId': MessageTypeDefinition<ClaimIdOut, ClaimId>;
   'ledger.v1.CommitPositions': MessageTypeDefinition<CommitPositionsOut, CommitPositions>;
   'ledger.v1.Conditions': MessageTypeDefinition<ConditionsOut, Conditions>;
   'ledger.v1.Consistency': MessageTypeDefinition<ConsistencyOut, Consistency>;

@@ -73,8 +73,8 @@ async function expectNothingNew(
     // Handles have changed, so a transfer cannot be retried with the old ones.
     if (!debit || !credit) continue;
     const again: TransferCommand = { ...command, debit, credit, group: undefined };
-    const before = old.dryRun(0, encodeValues(RecordType.Ledger, [encodeCommand(again)]), (rows) =>
-      decodeOutcomeRow(rows),
+    const before = old.runDryRun(0, (apply) =>
+      decodeOutcomeRow(apply(encodeValues(RecordType.Ledger, [encodeCommand(again)]))),
     );
     const [route] = new LedgerRoutes(partitions.length, now).routesOf([again]);
     if (!before.replayed || !route || !isRoute(route)) continue;

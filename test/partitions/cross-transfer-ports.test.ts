@@ -6,7 +6,7 @@ import { encodeValues } from '../../src/log/chunk';
 import { CrossTransferDriver, MAX_CROSS_TRANSFERS } from '../../src/partitions/cross/cross-transfer-driver';
 import { completingWrite, partitionOf } from '../../src/partitions/cross/cross-transfer-ports';
 import { systemCrossTransferClock } from '../../src/partitions/cross/cross-transfer-clock';
-import { transactionDigest } from '../../src/partitions/cross/transaction-digest';
+import { transactionDigest } from '../../src/ledger/commands/transaction-digest';
 import { decodeRows, linked, openAccount, transfer, type TransferOptions } from '../ledger/ledger-under-test';
 import { eventually } from '../node/groups/streams';
 import { SingleNodePort } from '../support/single-node-port';

@@ -9,7 +9,7 @@ import { type OutcomeRow } from '../../src/ledger/commands/outcome-row';
 import { burnsId, ResultCode, resultName } from '../../src/ledger/commands/result-codes';
 import { TransferFlag } from '../../src/ledger/commands/transfer-fields';
 import { type MultiPayerTransaction } from '../../src/ledger/commands/commands';
-import { transactionDigest } from '../../src/partitions/cross/transaction-digest';
+import { transactionDigest } from '../../src/ledger/commands/transaction-digest';
 import { CrossTransferDriver } from '../../src/partitions/cross/cross-transfer-driver';
 import {
   createLedger,

@@ -72,10 +72,10 @@ test('transfers go to the partition of the payer', () => {
   ]);
 });
 
-test('an id belongs to its first payer, also if another one is in another partition', () => {
+test('a transfer whose id is used goes to the partition that has used it, whoever the payer is', () => {
   const repeat = (from: string) => transfer({ id: 't', from, to: b, amount: '1' });
-  expect(route(repeat(a), repeat(c))).toEqual([`0: ${a} to ${b}`, 'exists_with_different_debit_account']);
-  expect(route(pending({ id: 't', from: c, to: b, amount: '1' }))).toEqual(['exists_with_different_flags']);
+  expect(route(repeat(a), repeat(c))).toEqual([`0: ${a} to ${b}`, `0: ${c} to ${b}`]);
+  expect(route(pending({ id: 't', from: c, to: b, amount: '1' }))).toEqual([`0: ${c} to ${b}`]);
 });
 
 test('handles are those of the partition, and never name another account there', () => {

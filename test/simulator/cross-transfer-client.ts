@@ -97,10 +97,7 @@ export class CrossTransferClient {
     await Promise.all(following.map((one) => this.make([one])));
   }
 
-  /**
-   * Two payers in different partitions use the same id at the same time. Both must succeed, and the payee's partition
-   * must tell them apart.
-   */
+  /** Two payers in different partitions use the same id at the same time. At most one of them may pay. */
   private async useOneIdTwice(): Promise<void> {
     const { length } = this.world.accounts;
     const from = this.anyPartition();
@@ -185,5 +182,6 @@ export function isRow(outcome: Outcome): outcome is OutcomeRow {
 /** Both of these results tell the client to retry the request. */
 function isUndecided(outcome: Outcome): boolean {
   const { TRANSFER_UNDER_WAY, PARTITION_UNAVAILABLE } = ResultCode;
-  return isRow(outcome) && (outcome.result === TRANSFER_UNDER_WAY || outcome.result === PARTITION_UNAVAILABLE);
+  const name = isRow(outcome) ? resultName(outcome.result) : outcome.name;
+  return name === resultName(TRANSFER_UNDER_WAY) || name === resultName(PARTITION_UNAVAILABLE);
 }

@@ -4,6 +4,7 @@ import { burnsId, ResultCode, resultName } from '../../src/ledger/commands/resul
 import { TransferFlag } from '../../src/ledger/commands/transfer-fields';
 import type { BalanceView, LedgerReader } from '../../src/ledger/reader';
 import { violated } from './violation';
+import { BalanceReads } from '../support/balance-reads';
 
 export interface Payment {
   readonly id: string;
@@ -34,12 +35,15 @@ export class CrossTransferHistory {
   private readonly totals = new Map<string, Totals>();
   /** Number of transfers that were applied. */
   done = 0;
+  readonly reads: BalanceReads;
+  private readonly doneIds = new Set<string>();
 
   /** @param newest returns the state of the whole ledger, including everything that any node has applied */
   constructor(
     private readonly newest: () => LedgerReader,
     accounts: readonly string[],
   ) {
+    this.reads = new BalanceReads(accounts);
     for (const name of accounts) this.totals.set(name, { credits: 0n, debits: 0n });
   }
 
@@ -75,6 +79,9 @@ export class CrossTransferHistory {
   /** Adds a transfer to the totals. It may be acknowledged only once both accounts reflect it. */
   private count({ id, payer, payee }: Payment, moved: bigint): void {
     this.done += 1;
+    if (this.doneIds.has(id)) violated('one id, one transfer', `${id} was done for two different requests`);
+    this.doneIds.add(id);
+    this.reads.acknowledge(payer, payee, moved);
     const [paying, paid] = [this.totals.get(payer), this.totals.get(payee)];
     if (!paying || !paid) violated('results', `${id} was done, although one of its accounts does not exist`);
     paying.debits += moved;
@@ -91,12 +98,9 @@ export function isDone(reply: Reply | undefined): boolean {
   return typeof reply === 'object' && reply.every(({ result }) => result === ResultCode.OK);
 }
 
-/**
- * Returns true if every retry must get this same reply. A refused transaction may be evaluated again, so its reply is
- * not final.
- */
+/** Returns true if every retry must get this same reply. */
 function isFinal(reply: Reply): reply is readonly OutcomeRow[] {
-  return typeof reply === 'object' && (isDone(reply) || (reply.length === 1 && burnsId(reply[0]!.result)));
+  return typeof reply === 'object' && (isDone(reply) || reply.some(({ result }) => burnsId(result)));
 }
 
 function expectSame(payments: readonly Payment[], first: readonly OutcomeRow[], again: Reply): void {
@@ -127,7 +131,12 @@ function exactAmountOf(command: Command): bigint | undefined {
 
 function shown(reply: Reply): string {
   if (reply === 'not logged') return 'refused before it reached a log';
-  const rows = reply.map((row) => `${resultName(row.result)} of ${row.amountMoved} at ${row.offset}, ${row.timestamp}`);
+  // The other transfers of a refused transaction are not stored, so they have no position of their own.
+  const rows = reply.map(({ result, amountMoved, offset, timestamp }) =>
+    result === ResultCode.LINKED_TRANSFER_FAILED
+      ? resultName(result)
+      : `${resultName(result)} of ${amountMoved} at ${offset}, ${timestamp}`,
+  );
   return rows.join('; ');
 }
 

@@ -13,6 +13,7 @@ import { expectRestorable } from './restore-checks';
 import { expectProjectedBalances } from './row-checks';
 import { RECOVERY_SECONDS, Scenario, SETUP_SECONDS } from './scenario';
 import type { Simulation } from './simulation';
+import { readBalances } from './cross-transfer-reader';
 
 const CLIENTS = 5;
 const LIBRARY_ACCOUNTS = ['a1', 'a2', 'a3', 'a4', 'a5'];
@@ -68,7 +69,8 @@ export class PartitionedScenario extends Scenario {
 
   protected override work(stopped: () => boolean): readonly Promise<void>[] {
     const clients = Array.from({ length: CLIENTS }, (_, at) => this.crossingClient(`x${at + 1}`).run(stopped));
-    return [...clients, this.useLibrary('l1', stopped)];
+    const readers = ['r1', 'r2'].map((name) => readBalances(this.crossing, this.sim.random(`reader ${name}`), stopped));
+    return [...clients, ...readers, this.useLibrary('l1', stopped)];
   }
 
   /** Checks that every request eventually gets a result, and that every transfer completes in all of its partitions. */

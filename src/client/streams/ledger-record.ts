@@ -21,6 +21,7 @@ const COMMANDS = [
   'create_access_key',
   'revoke_access_key',
   'set_access_policy',
+  'claim_id',
   'create_stream',
   'delete_stream',
   'place_group',

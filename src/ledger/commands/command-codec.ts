@@ -38,6 +38,8 @@ import { decodeLabelChange, decodeLabels, encodeLabelChange, encodeLabels, hasLa
 import { decodeSplit, writeSplit } from '../splits/split-codec';
 import { decodeConditions, encodeConditions } from './conditions';
 import { TRANSFER_ATTRIBUTES, withAttributes } from './transfer-attributes';
+import { decodeClaim, encodeClaim } from './claim-codec';
+import { isResultCode, ResultCode } from './result-codes';
 
 export type * from './commands';
 
@@ -61,6 +63,7 @@ export const LogRecordField = {
   SETTLE_CROSSING: 33,
   FINISH_CROSSINGS: 34,
   RESOLVE_CROSSING: 35,
+  CLAIM_ID: 36,
   SPLIT: 40,
   LABEL_TRANSFER: 41,
 } as const;
@@ -100,6 +103,9 @@ export function encodeCommand(command: Command): Buffer {
       break;
     case 'expire_hold':
       record.message(LogRecordField.EXPIRE_HOLD, EMPTY);
+      break;
+    case 'claim_id':
+      record.message(LogRecordField.CLAIM_ID, encodeClaim(command));
       break;
     case 'set_dedup_age':
       record.message(LogRecordField.SET_DEDUP_AGE, encodeSetDedupAge(command));
@@ -275,6 +281,8 @@ function encodeCrossTransferCommand(command: CrossTransferCommand): Buffer {
     out.uint(3, command.to);
     out.uint(4, command.reversed ?? 0);
     if (command.multiPayer) writeMultiPayerTransaction(out, command.multiPayer);
+    if (command.transactionDigest) out.bytes(7, command.transactionDigest);
+    out.uint(8, command.payeeRefusal ?? 0);
   } else if (command.kind === 'decide_crossing') {
     out.uint(1, command.start);
     out.uint(2, command.result);
@@ -315,18 +323,21 @@ export class CommandRange {
   field = 0;
   start = 0;
   end = 0;
+  /** Whether the record says how far its sender had seen other partitions; see seen-offsets.ts. */
+  hasSeenOffsets = false;
   private readonly reader = new WireReader();
 
   /**
-   * A record is invalid if it has no command, two commands, an outcome or an unknown field. SEEN fields are skipped,
-   * because the rules do not use them.
+   * A record is invalid if it has no command, two commands, an outcome or an unknown field. SEEN fields do not count.
    */
   find(bytes: Uint8Array, start: number, end: number): void {
     const reader = this.reader;
     reader.reset(bytes, start, end);
     this.field = 0;
+    this.hasSeenOffsets = false;
     let fields = 0;
     while (reader.next()) {
+      this.hasSeenOffsets ||= reader.field === LogRecordField.SEEN;
       if (reader.field === LogRecordField.SEEN) continue;
       fields++;
       this.field = reader.type === WireType.BYTES ? reader.field : 0;
@@ -352,7 +363,7 @@ export class CommandRange {
 function isCommandField(field: number): boolean {
   if (field <= LogRecordField.SET_ACCESS_POLICY) return field !== LogRecordField.UNDECODABLE;
   if (field === LogRecordField.SPLIT || field === LogRecordField.LABEL_TRANSFER) return true;
-  const isCrossTransfer = field >= LogRecordField.START_CROSSING && field <= LogRecordField.RESOLVE_CROSSING;
+  const isCrossTransfer = field >= LogRecordField.START_CROSSING && field <= LogRecordField.CLAIM_ID;
   return isCrossTransfer || isCatalogField(field) || isWebhookField(field);
 }
 
@@ -463,6 +474,7 @@ export function decodeNonTransfer(
 ): Exclude<Command, { kind: 'transfer' | 'refer' }> | undefined {
   if (isCatalogField(field)) return readCatalogCommand(field, bytes, start, end);
   if (isWebhookField(field)) return readWebhookCommand(field, bytes, start, end);
+  if (field === LogRecordField.CLAIM_ID) return decodeClaim(bytes, start, end);
   if (field === LogRecordField.SPLIT) return decodeSplit(bytes, start, end);
   if (field === LogRecordField.LABEL_TRANSFER) return decodeLabelTransfer(bytes, start, end);
   const message = new MessageFields();
@@ -488,7 +500,7 @@ export function decodeNonTransfer(
         ? { kind: 'set_access_policy', policy: message.text(1) }
         : undefined;
     case LogRecordField.START_CROSSING:
-      return message.read(bytes, start, end, 'bnnnbb') ? decodeStartCrossTransfer(message) : undefined;
+      return message.read(bytes, start, end, 'bnnnbbbn') ? decodeStartCrossTransfer(message) : undefined;
     case LogRecordField.RESERVE_CROSSING:
       return message.read(bytes, start, end, 'nnnnbbnbbn') ? decodeReserveCrossTransfer(message) : undefined;
     case LogRecordField.DECIDE_CROSSING:
@@ -577,7 +589,9 @@ function decodeStartCrossTransfer(message: MessageFields): StartCrossTransferCom
   if (!transfer || !message.areSafeIntegers(2, 3, 4)) return undefined;
   const reverses = transfer.kind === 'refer' && transfer.action === 'reverse';
   const multiPayer = decodeMultiPayerTransaction(message.bytes(5), message.all(6).at(-1));
-  if (multiPayer === 'malformed') return undefined;
+  const [transactionDigest, payeeRefusal] = [message.bytes(7), message.number(8)];
+  const isDigestValid = transactionDigest.length === 0 || transactionDigest.length === DIGEST_BYTES;
+  if (multiPayer === 'malformed' || !isDigestValid || !isResultCode(payeeRefusal)) return undefined;
   return {
     kind: 'start_crossing',
     transfer,
@@ -585,6 +599,8 @@ function decodeStartCrossTransfer(message: MessageFields): StartCrossTransferCom
     to,
     ...(reverses && { reversed }),
     ...(multiPayer && { multiPayer }),
+    ...(transactionDigest.length > 0 && { transactionDigest }),
+    ...(payeeRefusal !== ResultCode.OK && { payeeRefusal }),
   };
 }
 

@@ -7,6 +7,7 @@ import { type LabelChange, type Labels } from '../labels/labels';
 import { type Condition } from './conditions';
 import { type SplitCommand } from './split-command';
 import { type TransferAttributes } from './transfer-attributes';
+import { type ResultCode } from './result-codes';
 
 export interface CreateLedgerCommand {
   readonly kind: 'create_ledger';
@@ -287,6 +288,27 @@ export interface StartCrossTransferCommand {
   /** For a reversal: the offset in partition `to` at which the reversed transfer started. */
   readonly reversed?: number | undefined;
   readonly multiPayer?: MultiPayerTransaction | undefined;
+  /** For a transaction whose payers are all in one partition: its `transactionDigest`. Requires rules version 4. */
+  readonly transactionDigest?: Buffer | undefined;
+  /**
+   * The refusal that the payee's account causes, if the sender of this record has read that account. The rules report it
+   * at the same point as for a local payee. Requires rules version 4.
+   */
+  readonly payeeRefusal?: ResultCode | undefined;
+}
+
+/** A system record that moves the right to use an id; see partitions/id-claims.ts. Requires rules version 4. */
+export interface ClaimIdCommand {
+  readonly kind: 'claim_id';
+  readonly id: TransferId;
+  /** Transfers and transactions have separate ids. */
+  readonly isTransaction: boolean;
+  /** The partition that applies this record. */
+  readonly from: number;
+  /** The partition that wants the id. */
+  readonly to: number;
+  /** How often the id had moved when it reached `from`, as far as the sender knows. */
+  readonly generation: number;
 }
 
 /** Identifies an incoming transfer by the payer's partition and the offset of its `start_crossing` record there. */
@@ -366,6 +388,7 @@ export type Command =
   | SplitCommand
   | ExpireHoldCommand
   | SetDedupAgeCommand
+  | ClaimIdCommand
   | AccessCommand
   | CatalogCommand
   | WebhookCommand

@@ -11,10 +11,16 @@ import { type TransferId } from './identifiers';
 const LENGTH_BYTES = 4;
 const ID_WORDS = 4;
 /**
- * Maximum number of lookup keys per record: the transfer's own id, the pending id, the id of the reversed transfer, and
+ * Maximum number of lookup keys per record: the transfer's own id, its transaction's id, the pending id, the id of the reversed transfer, and
  * the origin key of a reversed cross-partition transfer.
  */
-const MAX_IDS_PER_RECORD = 4;
+const MAX_IDS_PER_RECORD = 5;
+/** The commands besides transfers that look up ids. */
+const OTHER_COMMANDS: ReadonlySet<number> = new Set([
+  LogRecordField.SPLIT,
+  LogRecordField.LABEL_TRANSFER,
+  LogRecordField.CLAIM_ID,
+]);
 
 /**
  * Collects the ids that a batch's transfers use or refer to, so that they can be looked up in the archive before the
@@ -56,7 +62,7 @@ export class IdCollector {
       const start = at + LENGTH_BYTES;
       at = start + body.readUInt32LE(at);
       range.find(body, start, at);
-      if (range.field === LogRecordField.SPLIT || range.field === LogRecordField.LABEL_TRANSFER) {
+      if (OTHER_COMMANDS.has(range.field)) {
         this.addOtherCommand(body, count - i);
         continue;
       }
@@ -66,6 +72,8 @@ export class IdCollector {
       this.addId(fields.id);
       this.addId(fields.pending);
       this.addId(fields.reverses);
+      // The claims of a transaction's id are stored among the transfers.
+      this.addId(fields.group);
     }
   }
 
@@ -85,9 +93,10 @@ export class IdCollector {
   private addOtherCommand(body: Buffer, remaining: number): void {
     const { range } = this;
     const command = decodeNonTransfer(range.field, body, range.start, range.end);
-    if (command?.kind !== 'split' && command?.kind !== 'label_transfer') return;
+    if (command?.kind !== 'split' && command?.kind !== 'label_transfer' && command?.kind !== 'claim_id') return;
     const order = command.kind === 'split' ? command.request?.order : undefined;
     const ids: TransferId[] = order === undefined || order.action === 'send' ? [] : order.targets.map(({ id }) => id);
+    if (command.kind === 'split' && command.request) ids.push(command.request.id);
     this.ensureCapacity(ids.length + remaining * MAX_IDS_PER_RECORD);
     for (const id of [command.id, ...ids]) this.words.set(idFieldsOf(id).id.words, (this.used += ID_WORDS) - ID_WORDS);
     if (command.kind !== 'label_transfer' || command.origin === undefined) return;

@@ -101,7 +101,11 @@ export class CrossTransferPayeeRules {
     const debit = this.inTransit.findOrOpen(to, from, ledger as LedgerEntry, context);
     if (debit === 0) return this.refuseAndReturn(ResultCode.EXISTS_WITH_DIFFERENT_LIMITS, context);
     fromBigInt128(this.amount, 0, command.amount);
-    const limitResult = this.checkLimits(debit, payee, ledger as LedgerEntry);
+    const checked = this.checkLimits(debit, payee, ledger as LedgerEntry);
+    const transaction = transfer.group ? formatId(transfer.group.id) : '';
+    const mustWait =
+      checked === ResultCode.EXCEEDS_MAX_BALANCE && this.rules.waiting.couldCredit(payee, command.amount, transaction);
+    const limitResult = mustWait ? ResultCode.PARTITION_UNAVAILABLE : checked;
     if (limitResult !== ResultCode.OK) {
       // The outcome includes the in-transit account, because this record may have opened it.
       context.write(limitResult, 0, debit, 0, ledger);

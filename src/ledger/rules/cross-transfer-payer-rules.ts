@@ -22,7 +22,7 @@ import {
   type OpenCrossTransfer,
 } from '../tables/cross-transfer-table';
 import { type LedgerEntry } from '../tables/ledger-table';
-import { MONEY_FLOWS_VERSION, type Tables } from '../tables/tables';
+import { MONEY_FLOWS_VERSION, type Tables, PARTITION_GUARANTEES_VERSION } from '../tables/tables';
 import { TransferExtras } from '../tables/transfer-extras';
 import { SUBJECT_SHIFT } from '../tables/transfer-row';
 import { type ApplyContext } from './apply-context';
@@ -33,6 +33,8 @@ import { type TransferRules } from './transfer-rules';
 import { decodeLabels, ownPart } from '../labels/labels';
 import { NoteKind } from '../tables/note-table';
 import { encodeMember } from '../transaction-views';
+import { TransactionIdRules } from './transaction-id-rules';
+import { digestOfEncoded } from '../commands/transaction-digest';
 
 /** The payer's side of cross-partition transfers. It records the decision and stores each transfer under its id. */
 export class CrossTransferPayerRules {
@@ -42,6 +44,7 @@ export class CrossTransferPayerRules {
   private readonly extras = new TransferExtras();
   private readonly inTransit: InTransitAccounts;
   private readonly multiPayer: MultiPayerRules;
+  private readonly transactionIds: TransactionIdRules;
 
   constructor(
     private readonly tables: Tables,
@@ -49,6 +52,7 @@ export class CrossTransferPayerRules {
     private readonly rules: TransferRules,
   ) {
     this.inTransit = new InTransitAccounts(tables);
+    this.transactionIds = new TransactionIdRules(tables, rules);
     this.multiPayer = new MultiPayerRules(tables, rules);
   }
 
@@ -60,7 +64,12 @@ export class CrossTransferPayerRules {
     const { transfer } = command;
     const bytes = encodeTransfer(transfer);
     if (!decodeTransfer(this.wire, fields, bytes, 0, bytes.length)) return false;
+    const hasNewFields = (command.transactionDigest ?? command.payeeRefusal) !== undefined;
+    if (hasNewFields && this.tables.rulesVersion < PARTITION_GUARANTEES_VERSION) return false;
     const group = transactionRangeOf(context.offset, transfer.group);
+    const digest = command.multiPayer?.digest ?? command.transactionDigest;
+    const isDecidedHere = command.multiPayer?.proposal === undefined;
+    if (isDecidedHere && this.transactionIds.answerById(fields, digest, context)) return true;
     if (command.multiPayer === undefined) {
       if (!multiPayer.refuseIfSubset(fields, context)) this.startUncoordinated(command, bytes, group, context);
       return true;
@@ -79,12 +88,16 @@ export class CrossTransferPayerRules {
     return true;
   }
 
-  private decideStart({ from, to, reversed }: StartCrossTransferCommand, context: ApplyContext): ResultCode {
+  private decideStart(
+    { from, to, reversed, payeeRefusal }: StartCrossTransferCommand,
+    context: ApplyContext,
+  ): ResultCode {
     return this.rules.decide(this.fields, context.time, {
       isDebit: false,
       partition: to,
       start: context.offset,
       reversed,
+      refusal: payeeRefusal,
       inTransitAccount: (ledger) => this.inTransit.findOrOpen(from, to, ledger, context),
     });
   }
@@ -98,11 +111,16 @@ export class CrossTransferPayerRules {
     const { fields, rules } = this;
     const result = this.decideStart(command, context);
     const unsettled = result === ResultCode.OK ? this.unsettled(rules.originalRow) : undefined;
-    if (unsettled !== undefined) rules.writeInProgress(unsettled, context);
-    else if (rules.writeRetryOrRefusal(result, fields, context)) return;
-    else if (this.followsRefusal(group, context.offset)) {
+    const conflict = this.transactionIds.conflictOf(fields, result);
+    const isNew = rules.originalRow < 0 && result !== ResultCode.TRANSFER_UNDER_WAY;
+    // Only the first transfer that fails may use up its id. Older rules also stored the refusals of later ones.
+    const yieldsToFailure = result === ResultCode.OK || this.tables.rulesVersion >= PARTITION_GUARANTEES_VERSION;
+    if (conflict !== undefined) rules.writeRefusal(conflict, context);
+    else if (unsettled !== undefined) rules.writeInProgress(unsettled, context);
+    else if (isNew && yieldsToFailure && this.followsRefusal(group, context.offset))
       rules.writeRefusal(ResultCode.LINKED_TRANSFER_FAILED, context);
-    } else this.begin(command, bytes, group, context);
+    else if (!rules.writeRetryOrRefusal(result, fields, context)) this.begin(command, bytes, group, context);
+    else if (isNew) this.transactionIds.rememberRefusal(fields, result, () => command.transactionDigest, context);
   }
 
   /**
@@ -117,6 +135,8 @@ export class CrossTransferPayerRules {
     context: ApplyContext,
   ): void {
     const { fields, rules, multiPayer } = this;
+    // The records of this chunk belong to different calls.
+    rules.waiting.reset();
     const result = this.decideStart(command, context);
     const isBusy =
       result === ResultCode.TRANSFER_UNDER_WAY ||
@@ -239,6 +259,7 @@ export class CrossTransferPayerRules {
   private applyDecision(started: OpenCrossTransfer, requested: ResultCode, context: ApplyContext): void {
     const { fields, rules, multiPayer, tables } = this;
     const proposed = this.resultInTransaction(started, requested);
+    if (started.group !== undefined && burnsId(proposed)) this.rememberRefusal(started, proposed, context);
     if (started.kind === 'proposal') return multiPayer.decide(started, proposed, context);
     const result =
       requested === ResultCode.OK && started.hold !== 0 ? this.checkHolds(started, proposed, context.time) : proposed;
@@ -256,6 +277,25 @@ export class CrossTransferPayerRules {
     tables.count(result);
     const inherits = ownPart(fields.labels).length < fields.labels.length && posts;
     this.writeDecisionOutcome(decided, decision, flags | (inherits ? OutcomeFlag.INHERITS_LABELS : 0), context);
+  }
+
+  /** Remembers the refusal of a transaction that this partition decides. */
+  private rememberRefusal(
+    { group, multiPayer, transfer }: OpenCrossTransfer,
+    result: ResultCode,
+    context: ApplyContext,
+  ): void {
+    const { fields } = this;
+    const { first, size } = group as TransactionRange;
+    decodeTransfer(this.wire, fields, transfer, 0, transfer.length);
+    const members = (): Buffer[] =>
+      Array.from({ length: size }, (_, i) => this.tables.crossTransfers.openAt(first + i)?.transfer ?? []).flat();
+    this.transactionIds.rememberRefusal(
+      fields,
+      result,
+      () => multiPayer?.digest ?? digestOfEncoded(members()),
+      context,
+    );
   }
 
   private store(result: ResultCode, { subject }: OpenCrossTransfer, context: ApplyContext): void {

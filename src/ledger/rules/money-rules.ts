@@ -6,6 +6,7 @@ import { PackedRules } from './packed-rules';
 import { Posting } from './posting';
 import { TransferRules } from './transfer-rules';
 import { SplitRules } from '../splits/split-rules';
+import { ClaimRules } from './claim-rules';
 
 /** The rules for accounts and everything that moves money. */
 export class MoneyRules {
@@ -13,6 +14,7 @@ export class MoneyRules {
   readonly transfers: TransferRules;
   readonly transactions: TransactionRules;
   readonly splits: SplitRules;
+  readonly claims: ClaimRules;
   readonly packed: PackedRules;
   readonly crossTransfers: CrossTransferRules;
 
@@ -22,6 +24,7 @@ export class MoneyRules {
     this.transfers = new TransferRules(tables, this.accounts, posting);
     this.transactions = new TransactionRules(tables, this.transfers);
     this.splits = new SplitRules(tables, this.transfers);
+    this.claims = new ClaimRules(tables, this.transfers);
     this.packed = new PackedRules(tables, posting, this.transfers);
     this.crossTransfers = new CrossTransferRules(tables, this.accounts, posting, this.transfers);
   }

@@ -16,6 +16,7 @@ import { TransferExtras } from '../tables/transfer-extras';
 import { SUBJECT_SHIFT } from '../tables/transfer-row';
 import { type ApplyContext } from './apply-context';
 import { type TransferRules } from './transfer-rules';
+import { isCrossTransactionId } from '../in-flight-reader';
 
 /**
  * Rules for transactions whose payers are in several partitions (src/partitions/cross-transfer.ts describes the
@@ -127,8 +128,8 @@ export class MultiPayerRules {
     const ageResult = this.rules.checkAge(source, group, context.time);
     const known = ageResult === ResultCode.OK ? transactions.find(source, group) : -1;
     if (ageResult !== ResultCode.OK) this.refuse(ageResult, 0, context);
-    else if (known < 0) return false;
-    else if (!transactions.hasDigest(known, wordsOf(digest))) {
+    else if (known < 0 && !isCrossTransactionId(this.tables, group)) return false;
+    else if (known < 0 || !transactions.hasDigest(known, wordsOf(digest))) {
       this.refuse(ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS, 0, context);
     } else if (transactions.failed(known) < 0 || transactions.failed(known) === groupIndex) return false;
     else {

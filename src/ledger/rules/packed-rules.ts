@@ -9,6 +9,7 @@ import { TransferFields } from '../commands/transfer-fields';
 import { type TransferRules } from './transfer-rules';
 import { Row, TRANSFER_PAGE_SHIFT, TRANSFER_WORDS } from '../tables/transfer-row';
 import { word } from '../commands/words';
+import { MAY_BE_CLAIMED } from '../tables/transfer-table';
 
 /** Number of rows to prefetch at a time: enough to overlap cache misses, and few enough to stay in the cache. */
 const PREFETCH_ROWS = 64;
@@ -106,12 +107,14 @@ export class PackedRules {
       // If ids are remembered for a limited time, their age has to be checked first.
       this.tables.dedupAge !== 0 ||
       // The id may belong to a cross-partition transfer that is not decided yet.
-      this.tables.crossTransfers.hasUndecided(hash)
+      this.tables.crossTransfers.hasUndecided(hash) ||
+      this.rules.waiting.isBlocking
     ) {
       return false;
     }
     const first = transfers.findUuid(hash, words, at);
     if (first >= 0) return this.replayIfIdentical(first, words, at, context);
+    if (first === MAY_BE_CLAIMED) return false;
     if (!this.posting.postSmall(debit, credit, amountHigh * 0x1_0000_0000 + amountLow)) return false;
     this.storeTransfer(words, at, hash, context);
     this.tables.transfersByResult[ResultCode.OK] = (this.tables.transfersByResult[ResultCode.OK] as number) + 1;

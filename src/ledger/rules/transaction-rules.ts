@@ -12,6 +12,8 @@ import { MONEY_FLOWS_VERSION, type Tables } from '../tables/tables';
 import { type ApplyContext } from './apply-context';
 import { type TransferRules } from './transfer-rules';
 import { TRANSFER_ATTRIBUTES } from '../commands/transfer-attributes';
+import { transactionIdOf } from './waiting-rules';
+import { isCrossTransactionId } from '../in-flight-reader';
 
 const LENGTH_BYTES = 4;
 const NO_BYTES = new Uint8Array(0);
@@ -54,7 +56,7 @@ export class TransactionRules {
     const ageResult = rules.checkAge(fields.source, fields.group, context.time);
     const known = tables.transactions.find(fields.source, fields.group);
     if (ageResult !== ResultCode.OK) this.refuseAll(size, ageResult, context);
-    else if (known < 0) this.execute(body, size, digest, context);
+    else if (known < 0) this.executeIfIdIsFree(body, size, digest, context);
     else if (!tables.transactions.hasDigest(known, digest) && !this.isSameTransaction(body, known, size, context)) {
       this.refuseAll(size, ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS, context);
     } else if (this.hasSameLabels(body, known)) this.replayOutcomes(known, context);
@@ -110,6 +112,20 @@ export class TransactionRules {
       if (row >= 0 && !this.rules.repeats.hasSameLabels(row, this.fields)) return false;
     }
     return true;
+  }
+
+  private executeIfIdIsFree(body: Buffer, size: number, digest: Uint32Array, context: ApplyContext): void {
+    const { fields, rules, tables } = this;
+    const { crossTransfers } = tables;
+    const isInFlight =
+      crossTransfers.oldest !== undefined &&
+      rules.waiting.isActive &&
+      crossTransfers.hasUndecidedTransaction(transactionIdOf(fields));
+    if (isCrossTransactionId(tables, fields.group))
+      this.refuseAll(size, ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS, context);
+    else if (isInFlight || rules.waiting.isClaimedElsewhere(fields, true))
+      this.refuseAll(size, rules.waiting.postpone(fields, 0, 0), context);
+    else this.execute(body, size, digest, context);
   }
 
   private execute(body: Buffer, size: number, digest: Uint32Array, context: ApplyContext): void {

@@ -29,6 +29,7 @@ import { TransferValidator } from './transfer-validator';
 import { ConditionRules } from './condition-rules';
 import { areWithinLimits, allLabels, encodeLabels, hasLabels, inheritedFrom } from '../labels/labels';
 import { labelsOfTransfer } from '../labels/stored-labels';
+import { WaitingRules } from './waiting-rules';
 
 /** A payee in another partition. */
 export interface RemotePayee extends RemoteSide {
@@ -36,6 +37,8 @@ export interface RemotePayee extends RemoteSide {
   inTransitAccount(ledger: LedgerEntry): number;
   /** For a reversal: the offset in the payee's partition at which the reversed transfer started. */
   readonly reversed?: number | undefined;
+  /** The refusal that the payee's account is known to cause. */
+  readonly refusal?: ResultCode | undefined;
 }
 
 /**
@@ -49,6 +52,7 @@ export class TransferRules {
   readonly holds: HoldRules;
   readonly repeats: RepeatRules;
   readonly conditions: ConditionRules;
+  readonly waiting: WaitingRules;
   /** Set by `decide`: the row of the original transfer with this id, or -1 if the id is new. */
   originalRow = -1;
   readonly plan = new TransferPlan(this.decimal);
@@ -59,6 +63,7 @@ export class TransferRules {
   /** Hash of the id. */
   private hash = 0;
   private reversedStart: number | undefined;
+  private payeeRefusal: ResultCode | undefined;
   private readonly extras = new TransferExtras();
 
   constructor(
@@ -70,6 +75,7 @@ export class TransferRules {
     this.holds = new HoldRules(tables, posting);
     this.reversals = new ReversalRules(tables);
     this.conditions = new ConditionRules(tables);
+    this.waiting = new WaitingRules(tables);
     this.repeats = new RepeatRules(tables, this.decimal);
     this.crossTransferRepeats = new CrossTransferRepeats(tables, this.decimal);
   }
@@ -114,13 +120,19 @@ export class TransferRules {
       return this.repeats.compare(this.originalRow, fields, validator.debit, validator.credit, validator.ledger);
     this.inProgress = this.crossTransferRepeats.find(this.hash, fields.id);
     if (this.inProgress !== undefined) return this.crossTransferRepeats.compare(this.inProgress, fields, validator);
+    const { waiting } = this;
+    const { debit, credit } = validator;
+    if (waiting.followsWaitingTransfer(fields, debit, credit) || waiting.isClaimedElsewhere(fields, false))
+      return waiting.postpone(fields, debit, credit);
     this.reversedStart = payee?.reversed;
+    this.payeeRefusal = payee?.refusal;
     if (payee !== undefined && plan.ledger !== undefined) {
       plan.remote = payee;
       plan.credit = payee.inTransitAccount(plan.ledger);
       if (plan.credit === 0) return ResultCode.EXISTS_WITH_DIFFERENT_LIMITS;
     }
     const result = this.checkNew(fields, time);
+    if (waiting.dependsOnTransfersInFlight(result, fields, plan)) return waiting.postpone(fields, debit, credit);
     if (result === ResultCode.OK && plan.referenced >= 0 && !this.inheritLabels(fields))
       return ResultCode.LABELS_TOO_LARGE;
     return fields.conditions.length === 0 ? result : this.conditions.check(fields, plan, result);
@@ -169,7 +181,7 @@ export class TransferRules {
     if (plan.debit !== 0 && accounts.isClosed(plan.debit)) return ResultCode.DEBIT_ACCOUNT_CLOSED;
     // In-transit accounts are marked as closed, but cross-partition transfers may use them.
     const isClosed = plan.credit !== 0 && plan.remote === undefined && accounts.isClosed(plan.credit);
-    if (isClosed) return ResultCode.CREDIT_ACCOUNT_CLOSED;
+    if (isClosed || this.payeeRefusal === ResultCode.CREDIT_ACCOUNT_CLOSED) return ResultCode.CREDIT_ACCOUNT_CLOSED;
     return this.checkLimits(fields, plan.ledger as LedgerEntry);
   }
 
@@ -188,11 +200,13 @@ export class TransferRules {
     const { accounts } = this.tables;
     const { debit, credit, ledger } = this.plan;
     if (debit === 0 && this.isMissing(fields, fields.debit)) return ResultCode.DEBIT_ACCOUNT_NOT_FOUND;
-    if (credit === 0 && this.isMissing(fields, fields.credit)) return ResultCode.CREDIT_ACCOUNT_NOT_FOUND;
+    const hasNoPayee = credit === 0 || this.payeeRefusal === ResultCode.CREDIT_ACCOUNT_NOT_FOUND;
+    if (hasNoPayee && this.isMissing(fields, fields.credit)) return ResultCode.CREDIT_ACCOUNT_NOT_FOUND;
     // A transfer that refers to another one may omit both the accounts and the ledger.
     if (ledger === undefined && fields.hasReference && fields.ledgerLength === 0) return ResultCode.OK;
     const differs =
       ledger === undefined ||
+      this.payeeRefusal === ResultCode.ACCOUNTS_MUST_HAVE_THE_SAME_LEDGER ||
       (debit !== 0 && accounts.ledgerOf(debit) !== ledger.number) ||
       (credit !== 0 && accounts.ledgerOf(credit) !== ledger.number);
     return differs ? ResultCode.ACCOUNTS_MUST_HAVE_THE_SAME_LEDGER : ResultCode.OK;

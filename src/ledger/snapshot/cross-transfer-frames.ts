@@ -30,6 +30,7 @@ import { readInteger, writeInteger } from '../commands/int64';
  * MULTI_PAYER  u64 start of the OPEN  u8 1 for a proposal, else 0  u32 the payer's partition
  *              32 bytes digest of the transaction
  * RESPONSE     u32 the coordinating partition  u64 offset of the proposal  i64 start, or -1  u8 result
+ * DEPENDENCY   u32 another partition  u64 the offset in it that steps applied here depend on (rules version 4)
  * ```
  */
 export const CrossTransferFrame = {
@@ -40,6 +41,7 @@ export const CrossTransferFrame = {
   HOLD: 34,
   MULTI_PAYER: 35,
   RESPONSE: 36,
+  DEPENDENCY: 37,
 } as const;
 const OPEN_BYTES = 98;
 const INCOMING_BYTES = 42;
@@ -55,12 +57,8 @@ const STATUSES: readonly IncomingStatus[] = ['held', 'refused', 'posted', 'cance
  */
 export function* crossTransferFrames({ crossTransfers }: Tables): Generator<readonly [kind: number, body: Buffer]> {
   for (const crossTransfer of crossTransfers.open()) yield [CrossTransferFrame.OPEN, encodeOpen(crossTransfer)];
-  for (const [partition, offset] of crossTransfers.finished()) {
-    const body = Buffer.alloc(12);
-    body.writeUInt32LE(partition, 0);
-    writeInteger(body, offset, 4);
-    yield [CrossTransferFrame.FINISHED, body];
-  }
+  for (const [partition, offset] of crossTransfers.finished())
+    yield [CrossTransferFrame.FINISHED, encodeOffset(partition, offset)];
   for (const crossTransfer of crossTransfers.incoming())
     yield [CrossTransferFrame.INCOMING, encodeIncoming(crossTransfer)];
   for (const crossTransfer of crossTransfers.open()) {
@@ -74,6 +72,15 @@ export function* crossTransferFrames({ crossTransfers }: Tables): Generator<read
   }
   for (const response of crossTransfers.proposals.responses())
     yield [CrossTransferFrame.RESPONSE, encodeResponse(response)];
+  for (const [partition, offset] of crossTransfers.dependencies)
+    yield [CrossTransferFrame.DEPENDENCY, encodeOffset(partition, offset)];
+}
+
+function encodeOffset(partition: number, offset: number): Buffer {
+  const body = Buffer.alloc(12);
+  body.writeUInt32LE(partition, 0);
+  writeInteger(body, offset, 4);
+  return body;
 }
 
 /** Restores one frame. Returns false if the body is truncated or the frame kind is not one of the kinds above. */
@@ -83,6 +90,8 @@ export function restoreCrossTransfer({ crossTransfers }: Tables, kind: number, b
     crossTransfers.putIncoming(decodeIncoming(body));
   else if (kind === CrossTransferFrame.FINISHED && body.length === 12) {
     crossTransfers.finishBefore(body.readUInt32LE(0), readInteger(body, 4));
+  } else if (kind === CrossTransferFrame.DEPENDENCY && body.length === 12) {
+    crossTransfers.addDependency(body.readUInt32LE(0), readInteger(body, 4));
   } else if (kind === CrossTransferFrame.HOLD && body.length === HOLD_BYTES) crossTransfers.putHold(decodeHold(body));
   else if (kind === CrossTransferFrame.REFERENCE && body.length === REFERENCE_BYTES) {
     const crossTransfer = crossTransfers.openAt(readInteger(body, 0));

@@ -2,6 +2,7 @@ import { type TransactionPosition, type ReferringCommand, type TransferCommand }
 import { type ResultCode } from '../commands/result-codes';
 import { TransferFlag } from '../commands/transfer-fields';
 import { ProposalTable } from './proposal-table';
+import { TemporaryHolds } from './temporary-holds';
 
 /** The decision on a cross-partition transfer, with the offset and time of the record that made it. */
 export interface CrossTransferDecision {
@@ -130,6 +131,11 @@ export class CrossTransferTable {
   /** Total amount of the undecided reversals, by the row of the transfer that they reverse. */
   private readonly undecidedReversals = new Map<number, bigint>();
   readonly proposals = new ProposalTable();
+  /** The undecided transfers that have started here, and the incoming ones that are on hold. */
+  readonly outgoingHolds = new TemporaryHolds<OpenCrossTransfer>();
+  readonly incomingReservations = new TemporaryHolds<IncomingCrossTransfer>();
+  /** For each partition, the highest offset that the sender of a step applied here had seen; see seen-offsets.ts. */
+  readonly dependencies = new Map<number, number>();
 
   /** @param hashOf computes the hash of an id; see TransferTable */
   constructor(private readonly hashOf: (id: Uint32Array) => number) {}
@@ -176,6 +182,8 @@ export class CrossTransferTable {
     const { start, id } = crossTransfer;
     this.countReversal(this.openByStart.get(start), -1n);
     this.countReversal(crossTransfer, 1n);
+    this.outgoingHolds.remove(this.openByStart.get(start));
+    this.indexOpen(crossTransfer);
     this.openByStart.set(start, crossTransfer);
     const hash = this.hashOf(id);
     const others = this.undecidedWith(hash).filter((other) => other.start !== start);
@@ -186,6 +194,21 @@ export class CrossTransferTable {
       this.proposals.begin(crossTransfer.multiPayer?.id ?? '', start);
     if (all.length > 0) this.undecided.set(hash, all);
     else this.undecided.delete(hash);
+  }
+
+  private indexOpen(crossTransfer: OpenCrossTransfer): void {
+    const { decision, kind, group, multiPayer } = crossTransfer;
+    if (decision === undefined && kind !== 'proposal')
+      this.outgoingHolds.add(crossTransfer, (group ?? multiPayer) !== undefined);
+  }
+
+  /** @param id the canonical id of a transaction */
+  hasUndecidedTransaction(id: string): boolean {
+    return this.outgoingHolds.hasTransaction(id) || this.proposals.firstOf(id) !== undefined;
+  }
+
+  addDependency(partition: number, nextOffset: number): void {
+    this.dependencies.set(partition, Math.max(nextOffset, this.dependencies.get(partition) ?? 0));
   }
 
   private countReversal(crossTransfer: OpenCrossTransfer | undefined, sign: bigint): void {
@@ -230,6 +253,7 @@ export class CrossTransferTable {
   finish(start: number): void {
     const { group, kind, multiPayer } = this.openByStart.get(start) ?? {};
     if (kind === 'proposal' && group?.first === start) this.proposals.end(multiPayer?.id ?? '');
+    this.outgoingHolds.remove(this.openByStart.get(start));
     this.openByStart.delete(start);
   }
 
@@ -248,6 +272,8 @@ export class CrossTransferTable {
 
   putIncoming(crossTransfer: IncomingCrossTransfer): void {
     const rows = this.incomingByPartition.get(crossTransfer.from) ?? new Map<number, IncomingCrossTransfer>();
+    this.incomingReservations.remove(rows.get(crossTransfer.start));
+    if (crossTransfer.status === 'held') this.incomingReservations.add(crossTransfer, true);
     this.incomingByPartition.set(crossTransfer.from, rows.set(crossTransfer.start, crossTransfer));
   }
 
@@ -280,6 +306,11 @@ export class CrossTransferTable {
       refill(finishedBefore, finished);
       refill(incomingByPartition, incoming);
       restoreProposals();
+      this.outgoingHolds.clear();
+      this.incomingReservations.clear();
+      for (const crossTransfer of this.open()) this.indexOpen(crossTransfer);
+      for (const arrival of this.incoming())
+        if (arrival.status === 'held') this.incomingReservations.add(arrival, true);
     };
   }
 

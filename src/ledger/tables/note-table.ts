@@ -15,6 +15,8 @@ export const NoteKind = {
   SPLIT: 4,
   /** One decided transfer of a cross-partition transaction. The key is the transaction's id. */
   TRANSACTION_MEMBER: 5,
+  /** The permanent refusal of a cross-partition transaction that this partition decided. The key is the transaction's id. */
+  TRANSACTION_REFUSAL: 30,
 } as const;
 export type NoteKind = (typeof NoteKind)[keyof typeof NoteKind];
 

@@ -40,6 +40,9 @@ export const KEY_DIGESTS_VERSION = 4;
 /** First rules version with labels, conditions, splits, and holds that are posted in parts or adjusted. */
 export const MONEY_FLOWS_VERSION = 4;
 
+/** First rules version in which ids are unique across partitions, and transfers wait for those in flight. */
+export const PARTITION_GUARANTEES_VERSION = 4;
+
 /** The sizes of the tables at one moment, to roll back to. */
 interface Savepoint {
   readonly accounts: number;

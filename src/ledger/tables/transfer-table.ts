@@ -27,6 +27,9 @@ import { highWord, joinSigned, joinWords, lowWord, toBigInt128, word } from '../
 
 /** Number of rows whose index slots are prefetched at a time while the index is built. */
 const INDEX_BLOCK = 64;
+/** No transfer has the id, but another row has the same hash, which may be a claim of the id; see claim-rows.ts. */
+export const MAY_BE_CLAIMED = -2;
+const NO_ROWS: readonly number[] = [];
 
 /**
  * The stored transfers by id, in log order: successful transfers, and refused transfers whose ids are used up. The
@@ -76,22 +79,39 @@ export class TransferTable {
     return this.ids.slotsOf(hash);
   }
 
-  /** Row of the transfer with this UUID, given as four words at `from`, or -1. */
+  /** Row of the transfer with this UUID, given as four words at `from`, or else -1 or MAY_BE_CLAIMED. */
   findUuid(hash: number, words: Uint32Array, from: number): number {
     const slots = this.ids.slotsOf(hash);
     const mask = (slots.length >>> 1) - 1;
+    let missing = -1;
     for (let slot = hash & mask; ; slot = (slot + 1) & mask) {
       const number = (slots[slot * 2 + 1] as number) >>> 0;
-      if (number === 0) return this.rows.first === 0 ? -1 : this.findArchivedUuid(hash, words, from);
-      if (slots[slot * 2] === hash && number > this.rows.first && this.hasUuid(number - 1, words, from)) {
-        return number - 1;
-      }
+      if (number === 0) return this.rows.first === 0 ? missing : this.findArchivedUuid(hash, words, from, missing);
+      if (slots[slot * 2] !== hash || number <= this.rows.first) continue;
+      if (this.hasUuid(number - 1, words, from)) return number - 1;
+      missing = MAY_BE_CLAIMED;
     }
   }
 
-  private findArchivedUuid(hash: number, words: Uint32Array, from: number): number {
-    for (const row of this.candidates(hash, words, from)) if (this.hasUuid(row, words, from)) return row;
-    return -1;
+  private findArchivedUuid(hash: number, words: Uint32Array, from: number, missing: number): number {
+    const candidates = this.candidates(hash, words, from);
+    for (const row of candidates) if (this.hasUuid(row, words, from)) return row;
+    return candidates.length > 0 ? MAY_BE_CLAIMED : missing;
+  }
+
+  /** Returns all rows that are stored under these four words, whether they are transfers or claims. */
+  rowsWithKey(words: Uint32Array): readonly number[] {
+    const hash = this.hashOf(words, 0);
+    const slots = this.ids.slotsOf(hash);
+    const mask = (slots.length >>> 1) - 1;
+    let rows = this.rows.first === 0 ? NO_ROWS : this.candidates(hash, words, 0);
+    for (let slot = hash & mask; slots[slot * 2 + 1] !== 0; slot = (slot + 1) & mask) {
+      const number = (slots[slot * 2 + 1] as number) >>> 0;
+      if (slots[slot * 2] === hash && number > this.rows.first) rows = [...rows, number - 1];
+    }
+    return rows.length === 0
+      ? rows
+      : rows.filter((row) => words.every((part, i) => this.wordOf(row, Row.ID + i) === part));
   }
 
   /**
@@ -116,7 +136,7 @@ export class TransferTable {
 
   /** Row of the transfer with this id, or -1. Text ids are compared byte by byte, not just by hash. */
   find(hash: number, source: Uint8Array, id: IdFields): number {
-    if (id.kind === IdKind.UUID) return this.findUuid(hash, id.words, 0);
+    if (id.kind === IdKind.UUID) return Math.max(-1, this.findUuid(hash, id.words, 0));
     const slots = this.ids.slotsOf(hash);
     const mask = (slots.length >>> 1) - 1;
     for (let slot = hash & mask; ; slot = (slot + 1) & mask) {

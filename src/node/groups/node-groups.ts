@@ -284,10 +284,13 @@ export class NodeGroups {
     void this.placer.step();
     void this.led.step();
     const members = new Map<NodeId, Server>();
-    for (const { machine, replica, rulesUpgrade } of this.set.all()) {
+    for (const { id, machine, replica, rulesUpgrade } of this.set.all()) {
       // Group 0 activates new rules first. Until it has, polling the members of each group would only keep quiescent
       // groups awake.
-      if (machine.rulesVersion < this.options.first.machine.rulesVersion) void rulesUpgrade.step();
+      const { rulesVersion } = this.options.first.machine;
+      // Writes wait until all partitions of the ledger have the same rules, so these follow even if a member is down.
+      if (machine.rulesVersion < rulesVersion)
+        void rulesUpgrade.step(id < this.options.data.partitions ? rulesVersion : undefined);
       for (const server of replica.status().configuration.servers)
         if (server.rpcAddr !== '') members.set(server.id, server);
     }

@@ -343,6 +343,7 @@ const COMMANDS_WITHOUT_ROWS: ReadonlySet<Command['kind']> = new Set<Command['kin
   'create_access_key',
   'revoke_access_key',
   'set_access_policy',
+  'claim_id',
   'create_stream',
   'delete_stream',
   'place_group',

@@ -21,6 +21,7 @@ const CHECK_INTERVAL_MS = 10;
 const CHECK_MS_PER_ACCOUNT = 0.1;
 /** Interval between heartbeats while nothing changes, in milliseconds. */
 const HEARTBEAT_MS = 10_000;
+const ANY_AGE: Consistency = { level: 'STALE', maxStalenessMs: 0 };
 
 export interface WatchedBalance {
   /** The account name that was requested. */
@@ -67,15 +68,15 @@ export async function* watchBalances(
 ): AsyncGenerator<BalanceChanges, never, undefined> {
   const port = ledger.ofAccounts(names);
   const seen = new Map<string, string>();
-  let latest = await readAt(port, consistency, budget, (reader) => changesSince(seen, names, reader, access));
-  access.require('balances', () => names.forEach((name) => findReadableAccount(port.reader, access, name)));
+  const readChanges = (reader: LedgerReader): WatchedBalance[] => changesSince(seen, names, reader, access);
+  let latest = await readAt(port, consistency, budget, readChanges);
+  access.require('balances', () => names.forEach((name) => findReadableAccount(ledger.reader, access, name)));
   yield { balances: latest.value, position: latest.position };
   let lastSentAt = performance.now();
   for (;;) {
     const timeoutMs = Math.max(1, lastSentAt + HEARTBEAT_MS - performance.now());
     const hasAdvanced = await waitForRecord(port, latest.position.offset + 1, timeoutMs, signal);
-    const { token, offset } = port.position();
-    latest = { value: changesSince(seen, names, port.reader, access), position: { token, offset } };
+    latest = await readAt(port, ANY_AGE, budget, readChanges);
     if (latest.value.length > 0 || !hasAdvanced) {
       yield { balances: latest.value, position: latest.position };
       lastSentAt = performance.now();

@@ -18,7 +18,7 @@ export interface Read<T> {
 }
 
 /**
- * Calls `read` once, in the same event-loop turn in which the position is taken, so that both describe the same state.
+ * Calls `read` in the same event-loop turn in which the position is taken, so that both describe the same state.
  */
 export async function readAt<T>(
   port: ReadPort,
@@ -26,9 +26,8 @@ export async function readAt<T>(
   budget: Budget,
   read: (reader: LedgerReader) => T,
 ): Promise<Read<T>> {
-  await withTimeout(port.barrier(consistency, budget.workMs), budget.timeoutMs, 'read');
-  const { token, offset } = port.position();
-  return { value: read(port.reader), position: { token, offset } };
+  const { value, position } = await withTimeout(port.read(consistency, budget.workMs, read), budget.timeoutMs, 'read');
+  return { value, position: { token: position.token, offset: position.offset } };
 }
 
 /** Returns the port for reading one account, which involves only that account's partition. */

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
-import { encodeTransfer } from '../../ledger/commands/command-codec';
-import { type CrossTransferRequest } from '../../ledger/commands/commands';
+import { encodeTransfer } from './command-codec';
+import { type CrossTransferRequest } from './commands';
 
 const DOMAIN = 'ledger-node/spread-group/v1\0';
 
@@ -9,9 +9,13 @@ const DOMAIN = 'ledger-node/spread-group/v1\0';
  * so this format must never change. The accounts must be given by name.
  */
 export function transactionDigest(transfers: readonly CrossTransferRequest[]): Buffer {
+  return digestOfEncoded(transfers.map(encodeTransfer));
+}
+
+/** Like `transactionDigest`, for transfers that are already encoded. */
+export function digestOfEncoded(transfers: readonly Buffer[]): Buffer {
   const hash = createHash('sha256').update(DOMAIN);
-  for (const transfer of transfers) {
-    const bytes = encodeTransfer(transfer);
+  for (const bytes of transfers) {
     const length = Buffer.alloc(4);
     length.writeUInt32LE(bytes.length);
     hash.update(length).update(bytes);

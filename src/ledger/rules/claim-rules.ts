@@ -1,0 +1,57 @@
+import { type ClaimIdCommand } from '../commands/commands';
+import { ResultCode } from '../commands/result-codes';
+import { InFlightReader } from '../in-flight-reader';
+import { type Claim, findClaim, storeClaim } from '../tables/claim-rows';
+import { type Tables } from '../tables/tables';
+import { type ApplyContext } from './apply-context';
+import { type TransferRules } from './transfer-rules';
+import { idFieldsOf } from '../commands/transfer-fields';
+
+/**
+ * Moves the right to use an id from this partition to another one, unless the id is in use here
+ * (src/partitions/id-claims.ts describes the protocol). The outcome is one of:
+ *
+ * - OK: the debit handle is the partition that received the id, and the credit handle is the generation of that move.
+ * - EXISTS: this partition has used the id.
+ * - TRANSFER_UNDER_WAY: a transfer with this id is in flight here, and may or may not use it up.
+ * - ID_EXPIRED or ID_MUST_CARRY_TIME: no partition accepts the id.
+ */
+export class ClaimRules {
+  private readonly reader: InFlightReader;
+
+  constructor(
+    private readonly tables: Tables,
+    private readonly rules: TransferRules,
+  ) {
+    this.reader = new InFlightReader(tables);
+  }
+
+  apply(command: ClaimIdCommand, context: ApplyContext): void {
+    const claim = this.decide(command, context.time);
+    if (typeof claim === 'number') context.writeResult(claim);
+    else context.write(ResultCode.OK, 0, claim.owner, claim.generation, undefined);
+  }
+
+  private decide(command: ClaimIdCommand, time: number): Claim | ResultCode {
+    const { reader, tables } = this;
+    const { isTransaction, from, to } = command;
+    const { source, id } = idFieldsOf(command.id);
+    // Nodes forget old rows at different times, so the result must not depend on them.
+    const ageResult = this.rules.checkAge(source, id, time);
+    if (ageResult !== ResultCode.OK) return ageResult;
+    const known = findClaim(tables.transfers, id, isTransaction);
+    if (known?.isElsewhere === true && known.generation > command.generation) return known;
+    // This partition has the id. It may have given the id away earlier, and be receiving it back now.
+    const generation = Math.max(command.generation, known?.generation ?? 0);
+    if (to === from) {
+      const claim = { generation, owner: to, isElsewhere: false };
+      if (known?.isElsewhere === true) storeClaim(tables.transfers, id, isTransaction, claim, time);
+      return claim;
+    }
+    if (reader.isUsed(command.id, isTransaction)) return ResultCode.EXISTS;
+    if (reader.isInFlight(command.id, isTransaction)) return ResultCode.TRANSFER_UNDER_WAY;
+    const claim = { generation: generation + 1, owner: to, isElsewhere: true };
+    storeClaim(tables.transfers, id, isTransaction, claim, time);
+    return claim;
+  }
+}

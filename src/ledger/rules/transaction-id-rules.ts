@@ -1,0 +1,95 @@
+import { OutcomeFlag } from '../commands/outcome-row';
+import { burnsId, ResultCode } from '../commands/result-codes';
+import { type TransferFields } from '../commands/transfer-fields';
+import { NoteKind } from '../tables/note-table';
+import { PARTITION_GUARANTEES_VERSION, type Tables } from '../tables/tables';
+import { type ApplyContext } from './apply-context';
+import { type TransferRules } from './transfer-rules';
+import { transactionIdOf } from './waiting-rules';
+
+/** The layout of a TRANSACTION_REFUSAL note, which begins with the transaction's digest. */
+const Refusal = { INDEX: 32, RESULT: 34, OFFSET: 35, TIME: 43, BYTES: 51 } as const;
+
+/**
+ * Binds the id of a cross-partition transaction in the partition that decides it, so that the id cannot be used for
+ * other transfers and a permanent refusal is never decided again.
+ */
+export class TransactionIdRules {
+  constructor(
+    private readonly tables: Tables,
+    private readonly rules: TransferRules,
+  ) {}
+
+  /**
+   * Writes the outcome of a transfer if the id of its transaction determines it, and returns whether it did.
+   * @param digest identifies the transfers of the transaction; undefined if the record has none
+   */
+  answerById(fields: TransferFields, digest: Buffer | undefined, context: ApplyContext): boolean {
+    const { notes } = this.tables;
+    if (!this.appliesTo(fields)) return false;
+    if (this.rules.waiting.isClaimedElsewhere(fields, true)) {
+      context.writeResult(this.rules.waiting.postpone(fields, 0, 0));
+      return true;
+    }
+    const refusal = digest && notes.find(NoteKind.TRANSACTION_REFUSAL, fields.group.words);
+    if (!refusal) return false;
+    if (!digest.equals(refusal.subarray(0, Refusal.INDEX))) {
+      context.writeResult(ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS);
+      this.tables.count(ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS);
+      return true;
+    }
+    const distance = fields.groupIndex - refusal.readUInt16LE(Refusal.INDEX);
+    const result = distance === 0 ? refusal.readUInt8(Refusal.RESULT) : ResultCode.LINKED_TRANSFER_FAILED;
+    context.writeResult(result, OutcomeFlag.REPLAYED | OutcomeFlag.REFUSED_BEFORE);
+    context.setOffsetAndTime(refusal.readDoubleLE(Refusal.OFFSET) + distance, refusal.readDoubleLE(Refusal.TIME));
+    this.tables.replayed++;
+    return true;
+  }
+
+  /**
+   * Checks a transfer of a transaction whose payers are all in this partition against an earlier transaction with the
+   * same id. Call this right after `TransferRules.decide`. Returns a refusal, or undefined if the transfer may go on.
+   */
+  conflictOf(fields: TransferFields, result: ResultCode): ResultCode | undefined {
+    const { crossTransfers, notes } = this.tables;
+    if (!this.appliesTo(fields)) return undefined;
+    // The newest note describes the last transfer of the earlier transaction, whose rows are consecutive.
+    const last = notes.find(NoteKind.TRANSACTION_MEMBER, fields.group.words);
+    if (last === undefined) {
+      const isNew = this.rules.originalRow < 0 && result !== ResultCode.TRANSFER_UNDER_WAY;
+      const isTaken =
+        isNew && fields.groupIndex === 0 && crossTransfers.hasUndecidedTransaction(transactionIdOf(fields));
+      return isTaken ? this.rules.waiting.postpone(fields, 0, 0) : undefined;
+    }
+    // A refused transaction has a note only for the transfer that failed, and `answerById` has dealt with it.
+    if (notes.find(NoteKind.TRANSACTION_REFUSAL, fields.group.words) !== undefined) return undefined;
+    const [row, index, size] = [last.readUInt32LE(0), last.readUInt16LE(4), last.readUInt16LE(6)];
+    const isSameRow = size === fields.groupSize && this.rules.originalRow === row - index + fields.groupIndex;
+    if (isSameRow && result === ResultCode.EXISTS_WITH_DIFFERENT_LABELS) return result;
+    return isSameRow && result === ResultCode.OK ? undefined : ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS;
+  }
+
+  /** Remembers that this transfer has failed its transaction, if the result is permanent. */
+  rememberRefusal(
+    fields: TransferFields,
+    result: ResultCode,
+    digest: () => Buffer | undefined,
+    context: ApplyContext,
+  ): void {
+    const known = burnsId(result) && this.appliesTo(fields) ? digest() : undefined;
+    if (known === undefined) return;
+    const note = Buffer.alloc(Refusal.BYTES);
+    known.copy(note);
+    note.writeUInt16LE(fields.groupIndex, Refusal.INDEX);
+    note.writeUInt8(result, Refusal.RESULT);
+    note.writeDoubleLE(context.offset, Refusal.OFFSET);
+    note.writeDoubleLE(context.time, Refusal.TIME);
+    this.tables.notes.add(NoteKind.TRANSACTION_REFUSAL, fields.group.words, note);
+  }
+
+  private appliesTo(fields: TransferFields): boolean {
+    return (
+      this.tables.rulesVersion >= PARTITION_GUARANTEES_VERSION && fields.groupSize > 0 && fields.isIdValid(fields.group)
+    );
+  }
+}

@@ -1,0 +1,123 @@
+import { formatUuid } from '../commands/identifiers';
+import { ResultCode } from '../commands/result-codes';
+import { IdKind, type TransferFields } from '../commands/transfer-fields';
+import { toBigInt128 } from '../commands/words';
+import { findClaim } from '../tables/claim-rows';
+import { PARTITION_GUARANTEES_VERSION, type Tables } from '../tables/tables';
+import { type TransferPlan } from './transfer-plan';
+
+/**
+ * Finds the transfers that a partition cannot decide yet: those whose id it has given to another partition, and those
+ * whose result depends on how a cross-partition transfer ends. They get PARTITION_UNAVAILABLE, which changes nothing
+ * and leaves the id free, and the node that received the call submits them again. None of this applies to a ledger with
+ * one partition, which has neither claims nor transfers in flight.
+ */
+export class WaitingRules {
+  /** Whether a transfer of the current chunk has to wait. */
+  isBlocking = false;
+  /** The accounts of those transfers. Later transfers of these accounts wait too, so that the call keeps its order. */
+  private readonly blockedAccounts = new Set<number>();
+  private blocksAll = false;
+
+  constructor(private readonly tables: Tables) {}
+
+  /** Call this when the records of another call begin. */
+  reset(): void {
+    if (!this.isBlocking) return;
+    this.isBlocking = this.blocksAll = false;
+    this.blockedAccounts.clear();
+  }
+
+  /** Makes the transfer wait, and returns its result. */
+  postpone(fields: TransferFields, debit: number, credit: number): ResultCode {
+    this.isBlocking = true;
+    // The other transfers of a transaction, and a transfer that refers to another one, may involve any account.
+    this.blocksAll ||= fields.groupSize > 0 || fields.hasReference;
+    for (const handle of [debit, credit]) if (handle !== 0) this.blockedAccounts.add(handle);
+    return ResultCode.PARTITION_UNAVAILABLE;
+  }
+
+  /** Whether the transfer may depend on an earlier one of its call that has to wait. */
+  followsWaitingTransfer(fields: TransferFields, debit: number, credit: number): boolean {
+    if (!this.isBlocking) return false;
+    return this.blocksAll || fields.hasReference || this.blockedAccounts.has(debit) || this.blockedAccounts.has(credit);
+  }
+
+  /** Whether this partition has given the id of the transfer, or of its transaction, to another partition. */
+  isClaimedElsewhere(fields: TransferFields, isTransaction: boolean): boolean {
+    const id = isTransaction ? fields.group : fields.id;
+    return this.isActive && findClaim(this.tables.transfers, id, isTransaction)?.isElsewhere === true;
+  }
+
+  /** Whether a transfer with this result could get another one, or move more, once the transfers in flight have ended. */
+  dependsOnTransfersInFlight(result: ResultCode, fields: TransferFields, plan: TransferPlan): boolean {
+    if (result === ResultCode.OK) return plan.isBalancing && this.isCappedByTemporaryHold(fields, plan);
+    if (result === ResultCode.INSUFFICIENT_FUNDS) {
+      return this.couldDebit(plan.debit, plan.isBalancing ? 1n : toBigInt128(plan.moved, 0), transactionIdOf(fields));
+    }
+    if (result === ResultCode.EXCEEDS_MAX_BALANCE) {
+      return this.couldCredit(plan.credit, toBigInt128(plan.moved, 0), transactionIdOf(fields));
+    }
+    return false;
+  }
+
+  /**
+   * Whether the account could receive the amount after the best outcome of the transfers in flight.
+   * @param transaction the id of the credit's own transaction, which it must not wait for; empty if it has none
+   */
+  couldCredit(handle: number, amount: bigint, transaction: string): boolean {
+    const { accounts, limits } = this.tables;
+    if (handle === 0 || !this.isActive || !accounts.hasHolds(handle)) return false;
+    const maximum = limits.maximum(accounts.limitsOf(handle)) ?? 0n;
+    const balance = accounts.creditsPosted(handle) + accounts.creditsPending(handle) - accounts.debitsPosted(handle);
+    return reaches(this.amountsInFlight(handle, transaction), balance + amount - maximum);
+  }
+
+  private couldDebit(handle: number, amount: bigint, transaction: string): boolean {
+    const { accounts, limits } = this.tables;
+    if (handle === 0 || !this.isActive || !accounts.hasHolds(handle)) return false;
+    const minimum = limits.minimum(accounts.limitsOf(handle)) ?? 0n;
+    const balance = accounts.creditsPosted(handle) - accounts.debitsPosted(handle) - accounts.debitsPending(handle);
+    return reaches(this.amountsInFlight(handle, transaction), minimum - (balance - amount));
+  }
+
+  private isCappedByTemporaryHold(fields: TransferFields, { debit, amount, moved }: TransferPlan): boolean {
+    const outgoing = this.tables.crossTransfers.outgoingHolds.of(debit);
+    if (outgoing.size === 0 || !this.isActive || toBigInt128(moved, 0) === toBigInt128(amount, 0)) return false;
+    const own = transactionIdOf(fields);
+    for (const transaction of outgoing.values()) if (own === '' || transaction !== own) return true;
+    return false;
+  }
+
+  /** Yields the amounts by which other transfers in flight may still change what the account can pay or receive. */
+  private *amountsInFlight(handle: number, own: string): Generator<bigint> {
+    const { crossTransfers, holds } = this.tables;
+    for (const [{ hold, moved }, transaction] of crossTransfers.outgoingHolds.of(handle)) {
+      if (own === '' || transaction !== own) yield hold === 0 ? moved : holds.amount(hold);
+    }
+    for (const [{ amount }, transaction] of crossTransfers.incomingReservations.of(handle)) {
+      if (own === '' || transaction !== own) yield amount;
+    }
+  }
+
+  /** A dry run cannot wait, so it decides on the state as it is. */
+  get isActive(): boolean {
+    return this.tables.rulesVersion >= PARTITION_GUARANTEES_VERSION && !this.tables.isDryRun;
+  }
+}
+
+function reaches(amounts: Iterable<bigint>, needed: bigint): boolean {
+  let sum = 0n;
+  for (const amount of amounts) {
+    sum += amount;
+    if (sum >= needed) return true;
+  }
+  return false;
+}
+
+/** Returns the canonical id of the transfer's transaction, or an empty string if it has none. */
+export function transactionIdOf(fields: TransferFields): string {
+  const { group } = fields;
+  if (group.kind === IdKind.TEXT) return fields.text(group.textStart, group.textLength);
+  return group.kind === IdKind.UUID ? formatUuid(new Uint8Array(group.words.buffer, group.words.byteOffset, 16)) : '';
+}

@@ -1,0 +1,61 @@
+/**
+ * Claims record which partition may use an id. They are stored as rows of the transfer table under the id itself, so
+ * they are hashed, archived and preloaded like transfers. A claim row is marked as having a text id but has no text, so
+ * no lookup of a transfer matches it. Rows never change; the newest claim of an id counts.
+ */
+import { ResultCode } from '../commands/result-codes';
+import { type IdFields } from '../commands/transfer-fields';
+import { Row, RowFlag } from './transfer-row';
+import { type TransferTable } from './transfer-table';
+
+export interface Claim {
+  /** How often the id has moved. */
+  readonly generation: number;
+  /** The partition that received the id in that move. */
+  readonly owner: number;
+  /** Whether that is another partition than this one. */
+  readonly isElsewhere: boolean;
+}
+
+/** A result that no transfer is stored with, because it does not use up an id. */
+const CLAIM_RESULT: number = ResultCode.PARTITION_UNAVAILABLE;
+/** The words of a claim row. */
+const Word = { KIND: Row.CODE, GENERATION: Row.USER_DATA, OWNER: Row.USER_DATA + 1, IS_ELSEWHERE: Row.AMOUNT } as const;
+
+export function findClaim(transfers: TransferTable, id: IdFields, isTransaction: boolean): Claim | undefined {
+  let newest = -1;
+  for (const row of transfers.rowsWithKey(id.words)) {
+    const isMatch =
+      transfers.result(row) === CLAIM_RESULT && transfers.wordOf(row, Word.KIND) === kindOf(id, isTransaction);
+    if (isMatch) newest = Math.max(newest, row);
+  }
+  if (newest < 0) return undefined;
+  return {
+    generation: transfers.wordOf(newest, Word.GENERATION),
+    owner: transfers.wordOf(newest, Word.OWNER),
+    isElsewhere: transfers.wordOf(newest, Word.IS_ELSEWHERE) !== 0,
+  };
+}
+
+export function storeClaim(
+  transfers: TransferTable,
+  id: IdFields,
+  isTransaction: boolean,
+  claim: Claim,
+  time: number,
+): void {
+  const row = transfers.appendEmpty(transfers.hashOf(id.words, 0));
+  const page = transfers.rows.pageOf(row);
+  const at = transfers.rows.startOf(row);
+  page.set(id.words, at + Row.ID);
+  page[at + Word.KIND] = kindOf(id, isTransaction);
+  page[at + Word.GENERATION] = claim.generation;
+  page[at + Word.OWNER] = claim.owner;
+  page[at + Word.IS_ELSEWHERE] = claim.isElsewhere ? 1 : 0;
+  transfers.setOutcome(row, CLAIM_RESULT, RowFlag.TEXT_ID, -1, time);
+}
+
+/** Separates UUIDs from the hashes of text ids, and transfers from transactions. */
+function kindOf(id: IdFields, isTransaction: boolean): number {
+  return 2 * id.kind + (isTransaction ? 1 : 0);
+}

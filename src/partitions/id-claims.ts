@@ -1,0 +1,133 @@
+/**
+ * Makes ids unique across the partitions of a ledger. At any time, exactly one partition has the right to use an id. At
+ * first that is the id's home (see id-placement.ts), so a transfer whose payer is in the home needs no extra step.
+ *
+ * Any other partition claims the id before the transfer is written. A claim is a system record in the partition that
+ * has the id. If the id is unused there, that partition stores who receives it, and from then on postpones transfers
+ * with this id. A refusal can leave an id unused, so it may move again, and the stored claims form a chain from the home
+ * to the current owner. Each move has a generation number, which tells a partition that receives an id back from a late
+ * message. Claims are idempotent and need no cleanup, so a node can fail at any step.
+ */
+import { type Committed } from '../group/node-port';
+import { type ClaimIdCommand } from '../ledger/commands/commands';
+import { encodeCommand } from '../ledger/commands/command-codec';
+import { type TransferId } from '../ledger/commands/identifiers';
+import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../ledger/commands/outcome-row';
+import { ResultCode } from '../ledger/commands/result-codes';
+import { encodeValues, RecordType } from '../log/chunk';
+import { homeOfId } from './id-placement';
+import { type PartitionSet } from './partition-set';
+import { NodeError } from '../errors/node-error';
+import { pause } from './cross/cross-transfer-clock';
+
+export interface WantedId {
+  readonly id: TransferId;
+  readonly isTransaction: boolean;
+  /** The partition that wants to use the id. */
+  readonly partition: number;
+}
+
+/** Why a partition did not get an id. */
+export type Denial =
+  | { readonly kind: 'used'; readonly partition: number }
+  /** PARTITION_UNAVAILABLE if the claim should be repeated later. */
+  | { readonly kind: 'refused'; readonly result: ResultCode };
+
+interface Step {
+  readonly wanted: WantedId;
+  readonly command: ClaimIdCommand;
+}
+
+/** A chain is this long only if an id was refused in many partitions, or while callers compete for it. */
+const MAX_STEPS = 256;
+const MAX_CLAIMS_PER_WRITE = 4_096;
+/** The other partitions activate new rules shortly after partition 0. */
+const RULES_POLL_MS = 20;
+
+export class IdClaims {
+  private isActive = false;
+
+  constructor(private readonly partitions: PartitionSet) {}
+
+  /**
+   * Resolves to whether all partitions support claims. Ids that were used without a claim, under older rules or by
+   * `repartition`, are found only in this node's replicas. So this catches up once, or before every write until the
+   * rules are active.
+   */
+  async prepare(remainingMs: () => number): Promise<boolean> {
+    const { partitions } = this;
+    const supportsClaims = (partition: number): boolean => partitions.reader(partition).inFlight.supportsClaims;
+    while (!this.isActive) {
+      await partitions.catchUp(remainingMs());
+      if (!supportsClaims(0)) return false;
+      if (partitions.all.every(supportsClaims)) this.isActive = true;
+      else if (remainingMs() > RULES_POLL_MS) await pause(partitions.time, RULES_POLL_MS);
+      else {
+        const message = 'The partitions of the ledger are switching to newer rules. The write was not done; try again.';
+        throw new NodeError('NOT_READY', message, { retryAfterMs: 200 });
+      }
+    }
+    return true;
+  }
+
+  /**
+   * Gets each id for the partition that wants it. Resolves to the ids that were denied.
+   * @param isRetry whether a partition has postponed these transfers, perhaps because it had given their ids away
+   */
+  async claim(
+    ids: readonly WantedId[],
+    isRetry: boolean,
+    remainingMs: () => number,
+  ): Promise<ReadonlyMap<WantedId, Denial>> {
+    const denials = new Map<WantedId, Denial>();
+    const follow = (wanted: WantedId, from: number, generation: number): Step[] => {
+      const { id, isTransaction, partition: to } = wanted;
+      return from === to && !isRetry
+        ? []
+        : [{ wanted, command: { kind: 'claim_id', id, isTransaction, from, to, generation } }];
+    };
+    let steps = ids.flatMap((wanted) => follow(wanted, homeOfId(wanted.id, this.partitions.count), 0));
+    for (let round = 0; steps.length > 0 && round < MAX_STEPS; round++) {
+      steps = (await this.submit(steps, remainingMs())).flatMap(([{ wanted, command }, outcome]) => {
+        if (outcome.result !== ResultCode.OK) {
+          denials.set(wanted, denialOf(outcome.result, command.from));
+          return [];
+        }
+        const { debitHandle: owner, creditHandle: generation } = outcome;
+        return owner === command.from ? [] : follow(wanted, owner, generation);
+      });
+    }
+    for (const { wanted } of steps) denials.set(wanted, { kind: 'refused', result: ResultCode.PARTITION_UNAVAILABLE });
+    return denials;
+  }
+
+  private async submit(steps: readonly Step[], deadlineMs: number): Promise<readonly (readonly [Step, OutcomeRow])[]> {
+    const writes = this.partitions.all.flatMap((partition) => {
+      const own = steps.filter(({ command }) => command.from === partition);
+      return Array.from({ length: Math.ceil(own.length / MAX_CLAIMS_PER_WRITE) }, async (_, i) => {
+        const some = own.slice(i * MAX_CLAIMS_PER_WRITE, (i + 1) * MAX_CLAIMS_PER_WRITE);
+        const { outcomes } = await this.commit(partition, some, deadlineMs);
+        return some.map((step, at) => [step, decodeOutcomeRow(outcomes, at * OUTCOME_ROW_BYTES)] as const);
+      });
+    });
+    return (await Promise.all(writes)).flat();
+  }
+
+  private commit(partition: number, steps: readonly Step[], deadlineMs: number): Promise<Committed> {
+    const chunk = encodeValues(
+      RecordType.Ledger,
+      steps.map(({ command }) => encodeCommand(command)),
+    );
+    return this.partitions
+      .port(partition)
+      .submit({ type: 1, kind: 'system', chunk, count: steps.length, subject: '' }, deadlineMs);
+  }
+}
+
+function denialOf(result: ResultCode, partition: number): Denial {
+  if (result === ResultCode.EXISTS) return { kind: 'used', partition };
+  return {
+    kind: 'refused',
+    result: result === ResultCode.TRANSFER_UNDER_WAY ? ResultCode.PARTITION_UNAVAILABLE : result,
+  };
+}

@@ -1,0 +1,321 @@
+/** The write path of the ledger: routes the commands of a call, encodes them once, and commits them in their partitions. */
+import { NodeError } from '../errors/node-error';
+import { type Committed, type GroupPosition, type SubmitRequest } from '../group/node-port';
+import { encodeCommand } from '../ledger/commands/command-codec';
+import { type Command } from '../ledger/commands/commands';
+import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../ledger/commands/outcome-row';
+import { PACKED_ROW_BYTES } from '../ledger/commands/packed-rows';
+import { ResultCode, resultCodeByName, resultInfo } from '../ledger/commands/result-codes';
+import { encodeRows, encodeValues, RecordType } from '../log/chunk';
+import { idKey, nextRound, type RoutedUnit, type Unit, unitsOf } from './call-rounds';
+import { pause } from './cross/cross-transfer-clock';
+import { findReplayedTransactions, refusalsOf } from './cross/transaction-replays';
+import { type IdClaims, type WantedId } from './id-claims';
+import { type CommandResults, type Outcome, type PackedResult, type WriteOptions } from './ledger';
+import { isRoute, LedgerRoutes, type Route, withGlobalHandles } from './ledger-routes';
+import { copyLedgers } from './ledger-setup';
+import { placeOutcomes, rowId, rowsOf, splitRows, transferAt, writeOutcome } from './packed-rows';
+import { type PartitionSet } from './partition-set';
+
+/** The commands of one round that go to the same partition. */
+interface Part {
+  readonly partition: number;
+  /** The index of each command in the call. */
+  readonly callIndexes: number[];
+  readonly routes: Route[];
+}
+
+/** The pause before transfers that had to wait are submitted again. It doubles with each attempt. */
+const MIN_RETRY_DELAY_MS = 2;
+const MAX_RETRY_DELAY_MS = 250;
+const NOT_DONE = resultInfo(ResultCode.PARTITION_UNAVAILABLE);
+
+/** One call that writes to the ledger. */
+export class LedgerWrite {
+  private readonly until: number;
+  private readonly positions: GroupPosition[] = [];
+  /** The partitions that have used ids of this call, as learned from claims. See `idKey`. */
+  private readonly idOwners = new Map<string, number>();
+  private chunks = 0;
+  private baseOffset = -1;
+  private time = 0;
+  private last = { callIndex: -1, offset: -1 };
+
+  constructor(
+    private readonly partitions: PartitionSet,
+    private readonly claims: IdClaims,
+    private readonly options: WriteOptions,
+  ) {
+    this.until = partitions.time.now() + options.deadlineMs;
+  }
+
+  async submit(commands: readonly Command[]): Promise<CommandResults> {
+    const outcomes = await this.guarded(
+      this.partitions.count === 1 ? this.writeUnrouted(commands) : this.writeInRounds(commands, false),
+    );
+    return { outcomes, offset: this.last.offset, ...this.summary() };
+  }
+
+  async submitRows(rows: Buffer): Promise<PackedResult> {
+    // With nothing to split, the caller's rows and the leader's outcomes are passed on as they are.
+    const outcomes =
+      this.partitions.count === 1
+        ? (await this.commitRows(0, rows)).outcomes
+        : await this.guarded(this.writeRows(rows));
+    return { outcomes, ...this.summary() };
+  }
+
+  /** A ledger with one partition needs no routing, no claims and no second round. */
+  private async writeUnrouted(commands: readonly Command[]): Promise<readonly Outcome[]> {
+    const { outcomes, baseOffset } = await this.commit(0, this.encode(commands), commands.length);
+    this.last = { callIndex: commands.length - 1, offset: baseOffset + commands.length - 1 };
+    return commands.map((_, i) => decodeOutcomeRow(outcomes, i * OUTCOME_ROW_BYTES));
+  }
+
+  /** Rows whose accounts and id belong to one partition stay packed. The others are written as commands. */
+  private async writeRows(rows: Buffer): Promise<Buffer> {
+    const { partitions, claims } = this;
+    const usesClaims = await claims.prepare(() => this.remainingMs());
+    const { localRows, crossPartitionRows } = splitRows(rows, partitions.count);
+    const outcomes = Buffer.alloc((rows.length / PACKED_ROW_BYTES) * OUTCOME_ROW_BYTES);
+    const unpack = async (rowIndexes: readonly number[], isRetry: boolean): Promise<void> => {
+      if (rowIndexes.length === 0) return;
+      const written = await this.writeInRounds(
+        rowIndexes.map((rowIndex) => transferAt(rows, rowIndex)),
+        isRetry,
+      );
+      rowIndexes.forEach((rowIndex, i) => writeOutcome(outcomes, rowIndex, written[i] as Outcome));
+    };
+    const writePacked = async (own: readonly number[], partition: number): Promise<void> => {
+      const ids = own.map((rowIndex): WantedId => ({ id: rowId(rows, rowIndex), isTransaction: false, partition }));
+      const router = this.router();
+      const free = new Set(ids.filter(({ id }) => router.otherOwner(id, false, partition) === undefined));
+      const denials = usesClaims ? await claims.claim([...free], false, () => this.remainingMs()) : undefined;
+      for (const wanted of denials?.keys() ?? []) free.delete(wanted);
+      const rowIndexes = own.filter((_, i) => free.has(ids[i] as WantedId));
+      if (rowIndexes.length > 0) {
+        const committed = await this.commitRows(partition, rowsOf(rows, rowIndexes, partition));
+        placeOutcomes({ partition, rowIndexes }, committed.outcomes, outcomes);
+      }
+      const isLeft = (rowIndex: number, i: number): boolean =>
+        !free.has(ids[i] as WantedId) || mustRepeat(outcomes.readUInt8(rowIndex * OUTCOME_ROW_BYTES));
+      await unpack(own.filter(isLeft), true);
+    };
+    await allOf([...localRows.map(writePacked), unpack(crossPartitionRows, false)]);
+    return outcomes;
+  }
+
+  /** Writes rounds until every command has a final outcome, or until the deadline. */
+  private async writeInRounds(commands: readonly Command[], isRetry: boolean): Promise<readonly Outcome[]> {
+    const { partitions } = this;
+    const hasIds = commands.some((command) => 'id' in command);
+    const usesClaims = hasIds && (await this.claims.prepare(() => this.remainingMs()));
+    const outcomes: Outcome[] = commands.map(() => NOT_DONE);
+    let pending: readonly Unit[] = unitsOf(commands);
+    for (let delayMs = 0; pending.length > 0;) {
+      if (this.router().needsCatchUp(pending.flatMap((unit) => unit.commands)))
+        await partitions.catchUp(this.remainingMs());
+      const round = nextRound(pending, this.router());
+      const claimed = usesClaims ? await this.claimIds(round, outcomes, isRetry || delayMs > 0) : round;
+      await this.writeRound(claimed, outcomes);
+      const unfinished = round.filter((unit) =>
+        outcomesOf(unit, outcomes).some((outcome) => mustRepeat(resultOf(outcome))),
+      );
+      pending = [...unfinished, ...pending.slice(round.length)];
+      if (pending.length === 0) break;
+      // The pause differs between callers, so that two transactions that wait for each other do not meet again.
+      delayMs = unfinished.length === 0 ? 0 : Math.min(Math.max(MIN_RETRY_DELAY_MS, 2 * delayMs), MAX_RETRY_DELAY_MS);
+      const pauseMs = Math.ceil(delayMs * (1 + (this.until % 1)));
+      if (this.remainingMs() <= pauseMs + MIN_RETRY_DELAY_MS) break;
+      // Later rounds are routed by what the earlier ones have done.
+      await partitions.reach(this.positions, this.remainingMs());
+      if (pauseMs > 0) await pause(partitions.time, pauseMs);
+    }
+    if (commands.some(({ kind }) => kind === 'create_ledger')) await this.copyLedgers();
+    return outcomes;
+  }
+
+  /**
+   * Returns the units that can be written now. The first unit that is denied an id has to be routed again, and the later
+   * ones wait with it so that the call keeps its order.
+   */
+  private async claimIds(
+    round: readonly RoutedUnit[],
+    outcomes: Outcome[],
+    isRetry: boolean,
+  ): Promise<readonly RoutedUnit[]> {
+    const router = this.router();
+    // An id that is already used needs no claim. Every payer's partition remembers a multi-payer transaction.
+    const wanted = round.flatMap(({ ids }) =>
+      ids.filter(
+        (one) =>
+          !(one.isTransaction ? ids : [one]).some(({ partition }) =>
+            router.isUsedIn(one.id, one.isTransaction, partition),
+          ),
+      ),
+    );
+    const denials = await this.claims.claim(wanted, isRetry, () => this.remainingMs());
+    if (denials.size === 0) return round;
+    const claimed: RoutedUnit[] = [];
+    let isWaiting = false;
+    for (const unit of round) {
+      const own = unit.ids.flatMap((id) => denials.get(id) ?? []);
+      for (const one of unit.ids) {
+        const denial = denials.get(one);
+        if (denial?.kind === 'used') this.idOwners.set(idKey(one.id, one.isTransaction), denial.partition);
+      }
+      const refusal = own.find((denial) => denial.kind === 'refused' && !mustRepeat(denial.result));
+      if (refusal?.kind === 'refused')
+        outcomes.fill(resultInfo(refusal.result), unit.first, unit.first + unit.commands.length);
+      else if (own.length > 0) isWaiting = true;
+      else if (!isWaiting) claimed.push(unit);
+    }
+    return claimed;
+  }
+
+  private async writeRound(round: readonly RoutedUnit[], outcomes: Outcome[]): Promise<void> {
+    const parts = new Map<number, Part>();
+    for (const { first, routes } of round) {
+      routes.forEach((route, i) => {
+        if (!isRoute(route)) return void (outcomes[first + i] = route);
+        const part = parts.get(route.partition) ?? { partition: route.partition, callIndexes: [], routes: [] };
+        parts.set(route.partition, part);
+        part.callIndexes.push(first + i);
+        part.routes.push(route);
+      });
+    }
+    // Encode all parts first, so that a call that is too large is refused before anything is written.
+    const chunks = Array.from(parts.values(), ({ routes }) => this.encode(routes.map(({ command }) => command)));
+    await allOf(Array.from(parts.values(), (part, i) => this.writePart(part, chunks[i] as Buffer, outcomes)));
+    for (const unit of round) if (unit.ids[0]?.isTransaction) await this.verifyReplay(unit, outcomes);
+  }
+
+  private async writePart({ partition, callIndexes, routes }: Part, chunk: Buffer, outcomes: Outcome[]): Promise<void> {
+    const committed = await this.commit(partition, chunk, routes.length);
+    callIndexes.forEach((callIndex, i) => {
+      const row = withGlobalHandles(
+        routes[i] as Route,
+        decodeOutcomeRow(committed.outcomes, i * OUTCOME_ROW_BYTES),
+        this.partitions.combinedReader,
+      );
+      outcomes[callIndex] = afterRetry(row, outcomes[callIndex] as Outcome);
+      if (callIndex >= this.last.callIndex) this.last = { callIndex, offset: committed.baseOffset + i };
+    });
+  }
+
+  /**
+   * Checks a transaction whose transfers were all replayed. If it is not a retry of the original one, its outcomes are
+   * replaced with refusals.
+   */
+  private async verifyReplay(unit: RoutedUnit, outcomes: Outcome[]): Promise<void> {
+    const { partitions } = this;
+    const [replay] = findReplayedTransactions(unit.routes, outcomesOf(unit, outcomes));
+    if (replay === undefined) return;
+    const { partition, transfers } = replay;
+    // The leader may have applied transfers that this node has not.
+    await partitions.reach(this.positions, this.remainingMs());
+    const starts = transfers.map(({ id }) => partitions.reader(partition).transferById(id)?.crossTransfer?.start);
+    const [start] = starts;
+    if (start === undefined) return;
+    const { records } = await partitions.port(partition).readRecords(start, 1, this.remainingMs());
+    const refusals = records[0] ? refusalsOf(transfers, starts, records[0].value) : [];
+    refusals.forEach((result, i) => (outcomes[unit.first + i] = resultInfo(result)));
+  }
+
+  /** Copies new ledgers from partition 0, which has decided their outcomes, to the other partitions. */
+  private async copyLedgers(): Promise<void> {
+    const { partitions } = this;
+    await partitions.reach(this.positions, this.remainingMs());
+    const copies = partitions.all.slice(1).map(async (group) => {
+      const copied = await copyLedgers(partitions.reader(0), partitions.port(group), this.remainingMs());
+      if (copied) this.positions.push({ group, index: copied.index });
+    });
+    await Promise.all(copies);
+  }
+
+  private encode(commands: readonly Command[]): Buffer {
+    const chunk = encodeValues(RecordType.Ledger, commands.map(encodeCommand));
+    if (this.chunks === 0) this.options.checkSize?.(chunk.length);
+    return chunk;
+  }
+
+  private commitRows(partition: number, rows: Buffer): Promise<Committed> {
+    return this.commit(partition, encodeRows(rows), rows.length / PACKED_ROW_BYTES);
+  }
+
+  /** Commits one chunk of ledger records, and notes where it ended up. */
+  private async commit(group: number, chunk: Buffer, count: number): Promise<Committed> {
+    const { subject, trace } = this.options;
+    const request: SubmitRequest = { type: 1, kind: 'records', chunk, count, subject, ...(trace && { trace }) };
+    const committed = await this.partitions.port(group).submit(request, this.remainingMs());
+    if (committed.outcomes.length !== count * OUTCOME_ROW_BYTES) {
+      throw new Error(`The node answered ${committed.outcomes.length} bytes of outcomes for ${count} records.`);
+    }
+    this.positions.push({ group, index: committed.index }, ...(committed.others ?? []));
+    // Several chunks have no common first offset.
+    this.baseOffset = this.chunks++ === 0 ? committed.baseOffset : -1;
+    this.time = Math.max(this.time, committed.time);
+    return committed;
+  }
+
+  private summary(): Pick<CommandResults, 'token' | 'baseOffset' | 'time'> {
+    const { partitions, positions, baseOffset, time } = this;
+    return {
+      token: partitions.tokenOf(positions.length > 0 ? positions : partitions.appliedPositions()),
+      baseOffset,
+      time,
+    };
+  }
+
+  /** Once a part of the call is committed, an error must not tell the caller that nothing was done. */
+  private async guarded<T>(work: Promise<T>): Promise<T> {
+    try {
+      return await work;
+    } catch (error) {
+      throw this.chunks > 0 ? partlyDone(error) : error;
+    }
+  }
+
+  private router(): LedgerRoutes {
+    return new LedgerRoutes(this.partitions.count, this.partitions.combinedReader, (id, isTransaction) =>
+      this.idOwners.size === 0 ? undefined : this.idOwners.get(idKey(id, isTransaction)),
+    );
+  }
+
+  private remainingMs(): number {
+    return Math.max(1, this.until - this.partitions.time.now());
+  }
+}
+
+function outcomesOf({ first, commands }: Unit, outcomes: readonly Outcome[]): readonly Outcome[] {
+  return outcomes.slice(first, first + commands.length);
+}
+
+function resultOf(outcome: Outcome): ResultCode | undefined {
+  return 'result' in outcome ? outcome.result : resultCodeByName(outcome.name);
+}
+
+/** Whether the transfer had to wait, or was still in flight when its leader changed. */
+function mustRepeat(result: ResultCode | undefined): boolean {
+  return result === ResultCode.PARTITION_UNAVAILABLE || result === ResultCode.TRANSFER_UNDER_WAY;
+}
+
+/** A transfer that an earlier round of this call has started is not reported as a replay. */
+function afterRetry(row: OutcomeRow, earlier: Outcome): OutcomeRow {
+  const wasInFlight = 'result' in earlier && earlier.result === ResultCode.TRANSFER_UNDER_WAY;
+  return wasInFlight ? { ...row, replayed: earlier.replayed && row.replayed } : row;
+}
+
+/** Waits for all writes, also if one of them fails, because the others may succeed. */
+async function allOf(writes: readonly Promise<void>[]): Promise<void> {
+  const reasons = (await Promise.allSettled(writes)).flatMap((write): unknown[] =>
+    write.status === 'rejected' ? [write.reason] : [],
+  );
+  if (reasons.length > 0) throw reasons.length === 1 ? reasons[0] : partlyDone(reasons[0]);
+}
+
+function partlyDone(error: unknown): unknown {
+  if (!(error instanceof NodeError) || error.reason === 'OUTCOME_UNKNOWN') return error;
+  const message = `Part of the call failed (${error.message}) The rest may have been done; repeat all of it with the same ids.`;
+  return new NodeError('OUTCOME_UNKNOWN', message, { retryAfterMs: 200, cause: error });
+}

@@ -1,0 +1,155 @@
+import { NodeError } from '../../errors/node-error';
+import { type Consistency, type NodePosition, type ReadResult, type WatchPort } from '../../group/node-port';
+import { type LedgerReader } from '../../ledger/reader';
+import { partitionOfAccount } from '../account-placement';
+import { pause } from '../cross/cross-transfer-clock';
+import { type PartitionSet } from '../partition-set';
+import { CommittedView } from './committed-view';
+
+/** How long a stale read waits for a replica that lags behind another one, before it shows them as they are. */
+const STALE_WAIT_MS = 500;
+const MIN_LOOKUP_PAUSE_MS = 2;
+const MAX_LOOKUP_PAUSE_MS = 50;
+
+/**
+ * Reads some partitions of the ledger as one state. It waits only for those partitions, and for the ones that decide
+ * the transfers in flight of its accounts.
+ */
+export class AccountsPort implements WatchPort {
+  /** The last offset in each partition, as of the most recent read. */
+  private reportedOffsets: readonly number[] = [];
+
+  /**
+   * @param partitions in ascending order; at least one
+   * @param names the accounts that are read, if `partitions` are only theirs
+   */
+  constructor(
+    private readonly set: PartitionSet,
+    private readonly partitions: readonly number[],
+    private readonly names: readonly string[] = [],
+  ) {}
+
+  async read<T>(
+    consistency: Consistency,
+    deadlineMs: number,
+    read: (reader: LedgerReader) => T,
+  ): Promise<ReadResult<T>> {
+    const { set, partitions } = this;
+    const until = set.time.now() + deadlineMs;
+    const remainingMs = (): number => Math.max(1, until - set.time.now());
+    // The policy that decides who may read these accounts is in partition 0.
+    const needsPolicy =
+      consistency.level === 'LINEARIZABLE' && partitions[0] !== 0 && set.reader(0).accessPolicy() !== '';
+    await set.barrier(needsPolicy ? [0, ...partitions] : partitions, consistency, deadlineMs);
+    if (set.count === 1) return { position: this.position(), value: read(set.reader(0)) };
+    const deciding = this.involved().filter((partition) => !partitions.includes(partition));
+    if (deciding.length > 0) await set.barrier(deciding, consistency, remainingMs());
+    /** Dependencies up to these offsets were already waited for. */
+    const awaited = new Map<number, number>();
+    for (let pauseMs = MIN_LOOKUP_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, MAX_LOOKUP_PAUSE_MS)) {
+      const involved = this.involved();
+      const lagging = this.lagging(involved, awaited);
+      if (lagging.length === 0) {
+        const result = this.tryRead(involved, read);
+        if (result) return result;
+        if (remainingMs() <= pauseMs) throw stillInFlight();
+        await pause(set.time, pauseMs);
+      } else if (set.time.now() >= until) throw stillLagging();
+      else await this.catchUp(lagging, consistency, remainingMs());
+    }
+  }
+
+  /** The offset refers to the first of the partitions. The consistency token covers all involved ones. */
+  position(involved = this.partitions): NodePosition {
+    const { partitions, set } = this;
+    const positions = partitions.map((partition) => set.port(partition).position());
+    this.reportedOffsets = positions.map(({ offset }) => offset);
+    const first = positions[0] as NodePosition;
+    return involved.length === 1 ? first : { ...first, token: set.tokenOf(set.appliedPositions(involved)) };
+  }
+
+  /** Resolves when any of the partitions has a record after the most recent read. The offset argument is ignored. */
+  async waitForOffset(_offset: number, signal: AbortSignal): Promise<void> {
+    const controller = new AbortController();
+    const onAbort = (): void => controller.abort(signal.reason);
+    signal.addEventListener('abort', onAbort, { once: true });
+    try {
+      signal.throwIfAborted();
+      const waits = this.partitions.map((partition, i) =>
+        this.set.port(partition).waitForOffset((this.reportedOffsets[i] ?? -1) + 1, controller.signal),
+      );
+      await Promise.race(waits);
+    } finally {
+      signal.removeEventListener('abort', onAbort);
+      controller.abort();
+    }
+  }
+
+  /** Returns undefined if `read` looked up a transfer that is in flight, whatever it made of not finding it. */
+  private tryRead<T>(involved: readonly number[], read: (reader: LedgerReader) => T): ReadResult<T> | undefined {
+    const view = new CommittedView(this.set.source);
+    try {
+      const result = { position: this.position(involved), value: read(view) };
+      return view.mustWait ? undefined : result;
+    } catch (error) {
+      if (!view.mustWait) throw error;
+      return undefined;
+    }
+  }
+
+  /** Returns the partitions whose state determines the balances of the accounts. */
+  private involved(): readonly number[] {
+    const { set, partitions } = this;
+    if (partitions.length === set.count) return partitions;
+    const involved = new Set(partitions);
+    for (const name of this.names) {
+      const reader = set.reader(partitionOfAccount(name, set.count));
+      const handle = reader.account(name)?.handle ?? 0;
+      // Any partition may be the one that decides about a pending credit or a multi-payer transaction.
+      if ((reader.balance(handle)?.creditsPending ?? 0n) > 0n) return set.all;
+      for (const { to, multiPayer } of reader.inFlight.outgoing(handle)) {
+        if (multiPayer) return set.all;
+        involved.add(to);
+      }
+    }
+    return [...involved];
+  }
+
+  /**
+   * Returns the replicas that lack records on which another replica depends, and notes these dependencies in `awaited`.
+   * One that is still missing after the wait is ignored, because its records were lost in a forced recovery.
+   */
+  private lagging(involved: readonly number[], awaited: Map<number, number>): readonly number[] {
+    const { set } = this;
+    return involved.filter((partition) => {
+      const needed = Math.max(...involved.map((other) => set.reader(other).inFlight.dependencies.get(partition) ?? 0));
+      if (needed <= Math.max(set.reader(partition).nextOffset, awaited.get(partition) ?? 0)) return false;
+      awaited.set(partition, needed);
+      return true;
+    });
+  }
+
+  private async catchUp(lagging: readonly number[], { level }: Consistency, deadlineMs: number): Promise<void> {
+    const isStale = level === 'STALE';
+    try {
+      await this.set.barrier(
+        lagging,
+        { level: 'LINEARIZABLE' },
+        isStale ? Math.min(STALE_WAIT_MS, deadlineMs / 2) : deadlineMs,
+      );
+    } catch (error) {
+      // A stale read is answered even if this node cannot reach a leader.
+      if (!isStale || !(error instanceof NodeError)) throw error;
+    }
+  }
+}
+
+function stillInFlight(): NodeError {
+  const message = 'The transfer is in flight between two partitions and may still succeed. Look it up again.';
+  return new NodeError('OUTCOME_UNKNOWN', message, { retryAfterMs: 200 });
+}
+
+function stillLagging(): NodeError {
+  const message = 'One partition of the ledger lags behind the others on this node. Try again, or ask another node.';
+  return new NodeError('STALE_READ', message, { retryAfterMs: 200 });
+}

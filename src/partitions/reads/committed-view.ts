@@ -1,0 +1,150 @@
+/**
+ * Shows the partitions of a ledger as if every cross-partition transfer took effect at its commit point (see
+ * cross/cross-transfer.ts). Before that point the amounts that it has put on hold are hidden. After it, both accounts
+ * show the transfer, even if one of their partitions has not applied its step yet.
+ */
+import { type TransferId } from '../../ledger/commands/identifiers';
+import { ResultCode } from '../../ledger/commands/result-codes';
+import { type HeldAmount } from '../../ledger/in-flight-reader';
+import { type BalanceView, type TransferView, type TransactionView } from '../../ledger/reader';
+import { type OpenCrossTransfer, usesExistingHold } from '../../ledger/tables/cross-transfer-table';
+import { globalHandle, localHandle, partitionOfHandle } from '../account-placement';
+import { PartitionedReader } from '../ledger-reader';
+import { decodeTransferCommand } from '../../ledger/commands/command-codec';
+
+/** What has to be added to the totals of a transfer's two accounts in one partition. */
+interface Correction {
+  readonly debit: number;
+  readonly pending: bigint;
+  readonly posted: bigint;
+  /** Whether the amount is hidden, and with it the version that putting it on hold has produced. */
+  readonly isHidden: boolean;
+}
+
+/** Valid for one turn of the event loop, in which no replica lacks a record that another one depends on. */
+export class CommittedView extends PartitionedReader {
+  /** Whether the read has looked up a transfer or transaction that is in flight, so that it has to be repeated. */
+  mustWait = false;
+  private changedHolds: ReadonlyMap<number, readonly Correction[]> | undefined;
+
+  override transferById(id: TransferId): TransferView | undefined {
+    return super.transferById(id) ?? this.noteIfInFlight(id, false);
+  }
+
+  override transactionById(id: TransferId): TransactionView | undefined {
+    return super.transactionById(id) ?? this.noteIfInFlight(id, true);
+  }
+
+  override balance(handle: number): BalanceView | undefined {
+    const balance = super.balance(handle);
+    if (!balance || (balance.debitsPending === 0n && balance.creditsPending === 0n)) return balance;
+    let corrected = balance;
+    for (const correction of this.correctionsOf(handle)) corrected = withCorrection(corrected, correction);
+    return corrected;
+  }
+
+  private noteIfInFlight(id: TransferId, isTransaction: boolean): undefined {
+    this.mustWait ||= this.partitions().some((partition) => this.inFlightIn(partition).isInFlight(id, isTransaction));
+    return undefined;
+  }
+
+  private *correctionsOf(handle: number): Generator<Correction> {
+    const [partition, local] = [partitionOfHandle(handle), localHandle(handle)];
+    const state = this.inFlightIn(partition);
+    for (const transfer of state.outgoing(local)) {
+      const isCommitted = this.isCommitted(partition, transfer);
+      if (!usesExistingHold(transfer.kind))
+        yield reservation(transfer.debit, transfer.moved, transfer.kind, isCommitted);
+      else if (isCommitted) yield holdChange(state.hold(transfer.hold), transfer);
+    }
+    for (const { from, start, debit, amount } of state.incoming(local)) {
+      const transfer = this.inFlightIn(from).openAt(start);
+      yield reservation(debit, amount, transfer?.kind, transfer !== undefined && this.isCommitted(from, transfer));
+    }
+    yield* (this.changedHolds ??= this.findChangedHolds()).get(handle) ?? [];
+  }
+
+  /** Finds the holds that have changed for the payer but not yet for the payee, by the accounts on the payee's side. */
+  private findChangedHolds(): ReadonlyMap<number, readonly Correction[]> {
+    const corrections = new Map<number, Correction[]>();
+    /** The holds after the changes that were found so far. */
+    const changed = new Map<string, HeldAmount>();
+    for (const from of this.partitions()) {
+      for (const transfer of this.inFlightIn(from).open()) {
+        if (transfer.holdStart === 0 || transfer.kind === 'proposal' || !this.isCommitted(from, transfer)) continue;
+        const key = `${from} ${transfer.holdStart}`;
+        const payee = this.inFlightIn(transfer.to);
+        const hold = changed.get(key) ?? payee.incomingHold(from, transfer.holdStart);
+        if (!hold || payee.hasSettled(from, transfer.start)) continue;
+        // The payee's partition has reserved an increase, so it is among the incoming transfers.
+        const correction = transfer.kind === 'increase' ? undefined : holdChange(hold, transfer);
+        changed.set(key, { ...hold, amount: hold.amount + (correction?.pending ?? transfer.moved) });
+        if (!correction) continue;
+        for (const local of [hold.debit, hold.credit]) {
+          const handle = globalHandle(transfer.to, local);
+          const known = corrections.get(handle) ?? [];
+          known.push(correction);
+          corrections.set(handle, known);
+        }
+      }
+    }
+    return corrections;
+  }
+
+  private isCommitted(from: number, transfer: OpenCrossTransfer): boolean {
+    const { decision, multiPayer, group, start, to } = transfer;
+    if (decision) return decision.result === ResultCode.OK;
+    if (multiPayer) return this.partitions().some((partition) => this.inFlightIn(partition).hasCommitted(multiPayer));
+    return group === undefined && this.inFlightIn(to).incomingAt(from, start)?.status === 'posted';
+  }
+}
+
+/** The correction for an amount that is on hold only until its transfer is decided. */
+function reservation(
+  debit: number,
+  amount: bigint,
+  kind: OpenCrossTransfer['kind'] | undefined,
+  isCommitted: boolean,
+): Correction {
+  const staysOnHold = isCommitted && (kind === 'pending' || kind === 'increase');
+  return {
+    debit,
+    isHidden: !isCommitted,
+    pending: staysOnHold ? 0n : -amount,
+    posted: isCommitted && !staysOnHold ? amount : 0n,
+  };
+}
+
+/** The correction for a post, void, expiry or decrease of a hold that is committed but not yet applied. */
+function holdChange(
+  { debit, amount: held }: HeldAmount,
+  { kind, amount, moved, transfer }: OpenCrossTransfer,
+): Correction {
+  const command = transfer.length === 0 ? undefined : decodeTransferCommand(transfer, 0, transfer.length);
+  const keepsRest = command?.kind === 'refer' && command.keepRest === true;
+  const remaining = kind === 'adjust' ? amount : keepsRest ? held - moved : 0n;
+  return { debit, isHidden: false, pending: remaining - held, posted: kind === 'post' ? moved : 0n };
+}
+
+function withCorrection(balance: BalanceView, { debit, pending, posted, isHidden }: Correction): BalanceView {
+  const { available } = balance;
+  const version = balance.version - (isHidden ? 1 : 0);
+  if (debit === localHandle(balance.handle)) {
+    return {
+      ...balance,
+      version,
+      debitsPending: balance.debitsPending + pending,
+      debitsPosted: balance.debitsPosted + posted,
+      posted: balance.posted - posted,
+      available: available === undefined ? undefined : available - pending - posted,
+    };
+  }
+  return {
+    ...balance,
+    version,
+    creditsPending: balance.creditsPending + pending,
+    creditsPosted: balance.creditsPosted + posted,
+    posted: balance.posted + posted,
+    available: available === undefined ? undefined : available + posted,
+  };
+}
