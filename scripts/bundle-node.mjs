@@ -9,9 +9,15 @@ import { rolldown } from 'rolldown';
  * Modules that stay outside the bundle, because other code checks their error classes with `instanceof` and must see
  * the same classes.
  */
-const SHARED = ['platform/startup-error', 'node/config/units', 'ledger/invariant', 'security/refused'];
+const SHARED = [
+  'platform/startup-error',
+  'node/config/units',
+  'ledger/invariant',
+  'security/refused',
+  'archive/archive-error',
+];
 /** Modules that stay outside the bundle because only some nodes load them. */
-const ON_DEMAND = ['security/issuer-tokens'];
+const ON_DEMAND = ['security/issuer-tokens', 'archive/store/s3-store'];
 
 export async function bundleNode(root) {
   const source = join(root, 'src');

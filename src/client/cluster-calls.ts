@@ -49,6 +49,10 @@ export interface NodeStatus {
   readonly groups: readonly GroupStatus[];
   readonly projectionLagRecords: number;
   readonly projection: string;
+  /** `off`, `running`, or `failing: ` and the reason. */
+  readonly archive: string;
+  /** Upper bound for the age of the oldest write that is not archived, in the groups that this node leads. */
+  readonly archiveLagMs: number;
   /** True if the disk of the data directory is full. If the node is the leader, it rejects writes. */
   readonly diskFull: boolean;
   readonly diskFreeBytes: number;
@@ -217,6 +221,8 @@ function nodeStatus(response: wire.StatusResponse): NodeStatus {
     nodeId: node_id,
     version,
     projection,
+    archive: response.archive || 'off',
+    archiveLagMs: Number(response.archive_lag_ms),
     projectionLagRecords: Number(response.projection_lag_records),
     diskFull: response.disk_full,
     diskFreeBytes: Number(response.disk_free_bytes),

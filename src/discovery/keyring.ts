@@ -14,7 +14,7 @@ export class KeyringError extends Error {
 }
 
 /**
- * The gossip keys, for AES-256-GCM (NIST SP 800-38D). The first key encrypts, and all of them decrypt. To replace a key without
+ * The keys of gossip or of the archive, for AES-256-GCM (NIST SP 800-38D). The first key encrypts, and all of them decrypt. To replace a key without
  * interruption, add the new one as the second on all nodes, then move it to the first place on all nodes, then remove the old
  * one, with a rolling restart each time.
  *
@@ -49,8 +49,8 @@ export class Keyring {
     return new Keyring(keys);
   }
 
-  /** Reads the file of `--encrypt-key-file`. Rejects with a `KeyringError` that names the file. */
-  static async fromFile(path: string): Promise<Keyring> {
+  /** Reads a key file. Rejects with a `KeyringError` that names the file. */
+  static async fromFile(path: string, purpose: 'gossip' | 'archive' = 'gossip'): Promise<Keyring> {
     let text: string;
     try {
       text = await readFile(path, 'utf8');
@@ -58,12 +58,12 @@ export class Keyring {
       if (/^[A-Za-z0-9+/]{43}=/.test(path)) {
         throw new KeyringError('this is a key, not the name of a file: write the key into a file, and name that file');
       }
-      throw new KeyringError(`the gossip key file ${path} cannot be read: ${messageOf(error)}`, { cause: error });
+      throw new KeyringError(`the ${purpose} key file ${path} cannot be read: ${messageOf(error)}`, { cause: error });
     }
     try {
       return Keyring.parse(text);
     } catch (error) {
-      throw new KeyringError(`the gossip key file ${path} is not a keyring: ${messageOf(error)}`, { cause: error });
+      throw new KeyringError(`the ${purpose} key file ${path} is not a keyring: ${messageOf(error)}`, { cause: error });
     }
   }
 

@@ -1,6 +1,9 @@
 import type { KeyObject } from 'node:crypto';
 import { DiskSpace, reserveFor, type WatchedDisk } from '../platform/disk-space';
 import { FIRST_STREAM_GROUP } from '../ledger/metadata/catalog-table';
+import type { LogBoundary } from '../log/log-store';
+import type { FetchedBatch } from '../projection/source';
+import type { AttachmentStore, SnapshotStore } from '../raft/snapshot';
 import type { SegmentedLog } from '../log/segmented-log';
 import type { NodeId, Server } from '../raft/core';
 import { CatchUpThrottle } from '../raft/replica/catch-up-throttle';
@@ -19,7 +22,8 @@ import type { UnreadLog } from '../raft/replica/unread-log';
 import type { CallHandler, IncomingCall, PeerTransport } from '../raft/transport';
 import { ChangeSignal } from './change-signal';
 import { FullDiskHandover } from './storage/full-disk';
-import { GroupBackup, type GroupBackupOptions } from './storage/group-backup';
+import { archiveUnavailable, type GroupArchive } from './storage/group-archive';
+import { GroupBackup, type GroupBackupOptions, startOf } from './storage/group-backup';
 import { type GroupEnvironment, systemEnvironment } from './group-environment';
 import type { GroupDirectory } from './storage/group-recovery';
 import { GroupStorage, type GroupStorageOptions } from './storage/group-storage';
@@ -69,6 +73,8 @@ export interface GroupOptions extends Omit<GroupStorageOptions, 'space'> {
   readonly disk?: WatchedDisk | undefined;
   /** Wraps the write of the leader. A partition of the ledger completes its cross-partition transfers this way. */
   readonly wrapWrite?: ((write: LeaderWrite) => LeaderWrite) | undefined;
+  /** Opens the group's part of the archive, given the start of the local log. Undefined without an archive. */
+  readonly openArchive?: ((localStart: () => LogBoundary) => GroupArchive) | undefined;
   /** Resumes the traces of a forwarded write. Undefined if tracing is off. */
   readonly resumeTraces?: ResumeTraces | undefined;
   /** The size limit that the proposal queues of several groups on this node share. */
@@ -126,6 +132,7 @@ export class GroupRuntime {
   readonly proofs: TransferProofs | undefined;
   readonly outcomes: OutcomeManager;
   private readonly environment: GroupEnvironment;
+  private readonly archive: GroupArchive | undefined;
   private readonly peerRecords: PeerRecords;
   private readonly snapshotTransfer: SnapshotTransfer;
   private readonly fullDiskHandover: FullDiskHandover;
@@ -147,6 +154,8 @@ export class GroupRuntime {
     this.id = group;
     this.log = log;
     this.machine = machine;
+    this.archive = options.openArchive?.(() => startOf(log));
+    if (this.archive) storage.unread.keepUnarchived(this.archive.archivedIndex);
     this.snapshotTransfer = this.makeSnapshotTransfer();
     this.replica = this.makeReplica();
     const { replica } = this;
@@ -168,7 +177,7 @@ export class GroupRuntime {
     this.stateMonitor = this.makeStateMonitor();
     this.holdExpiry = new HoldExpiry({ replica, reader: () => machine.reader, events, environment });
     this.peerRecords = new PeerRecords({ peers: livePeers, call, events, now });
-    const fromPeers = (fromIndex: number, maxBytes: number) => this.peerRecords.batches(fromIndex, maxBytes);
+    const fromPeers = (fromIndex: number, maxBytes: number) => this.batchesFromElsewhere(fromIndex, maxBytes);
     const outcomeManager = new OutcomeManager({ log, outcomes, fromPeers, events });
     this.outcomes = outcomeManager;
     const shared = {
@@ -185,6 +194,7 @@ export class GroupRuntime {
       ledgerCodes: (number) => machine.reader.ledgerByNumber(number)?.code,
       holds: (number) => machine.reader.hold(number),
       accountNames: (handle) => machine.reader.accountByHandle(handle)?.name,
+      history: this.archive?.history,
       fromPeers: (from, maxBytes, deadlineMs) => this.peerRecords.records(from, maxBytes, deadlineMs),
     });
     this.projectionFeed = new ProjectionFeed({ ...shared, signal: this.appliedSignal, fromPeers });
@@ -195,6 +205,14 @@ export class GroupRuntime {
 
   get unread(): UnreadLog {
     return this.storage.unread;
+  }
+
+  get snapshots(): SnapshotStore {
+    return this.storage.snapshots;
+  }
+
+  get attachments(): AttachmentStore {
+    return this.storage.ids.receiver;
   }
 
   get quarantine(): Quarantine {
@@ -276,6 +294,24 @@ export class GroupRuntime {
 
   takeSnapshot(): Promise<number> {
     return this.storage.snapshotter.take();
+  }
+
+  /** Returns 1 if this node or a peer that answers has the whole log, and otherwise where the local log begins. */
+  async firstAvailableIndex(): Promise<number> {
+    if (this.log.firstIndex === 1) return 1;
+    const [fromPeers] = await Promise.allSettled([this.peerRecords.batches(1, 1)]);
+    return fromPeers.status === 'fulfilled' ? 1 : this.log.firstIndex;
+  }
+
+  /** Reads entries that this node lacks from a peer, or else from the archive. */
+  private async batchesFromElsewhere(fromIndex: number, maxBytes: number): Promise<readonly FetchedBatch[]> {
+    try {
+      return await this.peerRecords.batches(fromIndex, maxBytes);
+    } catch (error) {
+      const archived = (await this.archive?.history.batches(fromIndex, maxBytes)) ?? [];
+      if (archived.length === 0) throw error;
+      return archived;
+    }
   }
 
   async stop(): Promise<void> {
@@ -475,11 +511,15 @@ export class GroupRuntime {
 
   private makeProofs(): TransferProofs | undefined {
     const { data, signingKey } = this.options;
-    const { log, machine, projectionFeed } = this;
+    const { log, machine, projectionFeed, archive } = this;
     if (!signingKey) return undefined;
+    const indexOfOffset = (offset: number): Promise<number | undefined> =>
+      archive && offset < log.firstOffset
+        ? archive.history.indexOfOffset(offset).catch(archiveUnavailable)
+        : log.indexOfOffset(offset);
     return new TransferProofs({
       group: this.id,
-      log,
+      log: { indexOfOffset },
       key: signingKey,
       nodeId: data.nodeId,
       clusterId: () => data.clusterId,

@@ -1,5 +1,7 @@
 import { type GrpcServer } from '../api/grpc/server';
 import { type HttpServer } from '../api/http/server';
+import { Archive } from '../archive/archive';
+import { NodeArchiver } from '../archive/node-archiver';
 import { Gossip } from '../discovery/gossip';
 import { Rules } from '../ledger/rules-versions';
 import { LedgerState } from '../ledger/state';
@@ -51,7 +53,7 @@ export interface ProgramParts extends Pick<GroupOptions, 'rules' | 'ids'> {
   readonly alone?: boolean;
   readonly dryRuns?: Partial<DryRunOptions>;
   /**
-   * The environment from which OpenTelemetry's variables are read. A ledger that is embedded in another program reads
+   * The environment from which OpenTelemetry's variables and the archive's credentials are read. A ledger that is embedded in another program reads
    * none.
    */
   readonly environment?: NodeJS.ProcessEnv;
@@ -86,6 +88,7 @@ export class LedgerNode {
   private group: GroupRuntime | undefined;
   private groups: NodeGroups | undefined;
   private projection: NodeProjection | undefined;
+  private archiver: NodeArchiver | undefined;
   private webhooks: WebhookDispatcher | undefined;
   private readonly spans: SpanExporter | undefined;
   private readonly tracer: NodeTracer | undefined;
@@ -115,6 +118,7 @@ export class LedgerNode {
       others: () => this.groups,
       ledgerPartitions: () => this.data?.partitions ?? 1,
       projection: () => this.projection,
+      archive: () => this.archiver?.status(),
       gossip: () => this.gossip,
       certificateEnds: () => this.certificates?.ends() ?? [],
       callsRefused: () => this.apiServers.refused(),
@@ -137,6 +141,7 @@ export class LedgerNode {
       webhookTargets: config.webhookTargets,
       metricsText: () => this.metrics.text(),
       projection: () => this.projection,
+      archiveStatus: () => this.archiver?.status(),
       projectionStatus: () =>
         this.projection?.view() ?? { state: config.database.kind === 'off' ? 'off' : 'starting', lagRecords: 0 },
     });
@@ -172,6 +177,7 @@ export class LedgerNode {
     const certificates = await this.unlessStopping(this.openCertificates());
     const stopAdmission = await this.unlessStopping(this.apiServers.openAdmission(certificates));
     this.lifecycle.started('admission', stopAdmission);
+    const archive = config.archive && (await Archive.open(config.archive, this.parts.environment ?? {}));
     const data = await this.unlessStopping(this.openData());
     const grpc = this.openGrpc();
     const rpc = await this.unlessStopping(this.openRpc(data, grpc, certificates));
@@ -181,6 +187,7 @@ export class LedgerNode {
     await this.unlessStopping(this.enterCluster(data, desk, rpc, gossip));
     checkPartitions(config, data.partitions, events);
     gossip.setTags(gossipTags(config, data, this.rpcAddr, this.rules.newest));
+    this.archiver = archive && this.createArchiver(archive, data);
     const addresses = new PeerAddresses(data.nodeId, rpc.transport);
     const group = await this.unlessStopping(this.openGroup(data, rpc, gossip, addresses));
     await this.unlessStopping(this.makeFirstLedger(data, group, gossip, addresses));
@@ -189,6 +196,7 @@ export class LedgerNode {
     group.quarantine.onEnter(() => grpc.setServing(false));
     this.startMembership(data, group, gossip, rpc, addresses);
     this.startProjection(data);
+    this.startArchiver();
     this.startWebhooks(group);
     // Registered last so that the servers close first, while pending calls can still be forwarded to the next leader.
     const close = (server?: GrpcServer | HttpServer): Promise<void> | undefined => server?.close(SERVER_CLOSE_GRACE_MS);
@@ -220,6 +228,7 @@ export class LedgerNode {
     this.stopAsked.abort();
     // Wait for a start in progress. It ends after its current step, which still needs the parts that are already open.
     await this.starting?.catch(() => undefined);
+    this.archiver?.beginStop();
     const others = this.groups?.handOverBeforeStop(HANDOVER_TIMEOUT_MS);
     try {
       await this.group?.handOverBeforeStop(HANDOVER_TIMEOUT_MS);
@@ -415,6 +424,7 @@ export class LedgerNode {
       onMember: (server) => addresses.named(server),
       livePeers: () => cluster.livePeers(data.nodeId),
       resumeTraces: this.tracer?.resume,
+      openArchive: this.archiver?.opener(number),
     });
     const group = await GroupRuntime.open(optionsOf(FIRST_GROUP));
     this.group = group;
@@ -525,6 +535,27 @@ export class LedgerNode {
     this.projection = startProjection({ config: this.config, data, group, events: this.events });
     const { projection } = this;
     if (projection) this.lifecycle.started('projection', () => projection.stop());
+  }
+
+  private createArchiver(archive: Archive, { clusterId, nodeId, nodeName, partitions }: DataDirectory): NodeArchiver {
+    const { clusterName, retentionBytes, retentionAge, archiveInterval: intervalMs } = this.config;
+    return new NodeArchiver({
+      archive,
+      clusterId,
+      owner: { clusterName, nodeId, nodeName, partitions },
+      groups: () => (this.group ? [this.group, ...(this.groups?.all() ?? [])] : []),
+      intervalMs,
+      hasRetention: retentionBytes !== undefined || retentionAge !== undefined,
+      scheduler: maintenanceTimers,
+      now: () => systemClock.monotonicMs(),
+      events: this.events,
+    });
+  }
+
+  private startArchiver(): void {
+    const { archiver } = this;
+    archiver?.start();
+    if (archiver) this.lifecycle.started('archive', () => archiver.stop());
   }
 
   private startWebhooks(group: GroupRuntime): void {

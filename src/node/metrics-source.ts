@@ -13,6 +13,7 @@ interface MeasuredParts {
   readonly ledgerPartitions: () => number;
   readonly projection: () => NodeProjection | undefined;
   readonly gossip: () => Pick<Gossip, 'dropped'> | undefined;
+  readonly archive: NonNullable<MetricsSource['archive']>;
   readonly cluster: MetricsSource['cluster'];
   readonly certificateEnds: MetricsSource['certificateEnds'];
   readonly callsRefused: MetricsSource['callsRefused'];
@@ -27,6 +28,7 @@ export function metricsSource({
   ledgerPartitions,
   projection,
   gossip,
+  archive,
   cluster,
   certificateEnds,
   callsRefused,
@@ -34,6 +36,7 @@ export function metricsSource({
   webhookPosts,
 }: MeasuredParts): MetricsSource {
   return {
+    archive,
     cluster,
     certificateEnds,
     callsRefused,

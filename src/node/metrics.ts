@@ -1,5 +1,6 @@
 import { Counter, Gauge, Registry, collectDefaultMetrics } from 'prom-client';
 import { addEventLoopLag, NEVER_MS } from './event-loop-lag';
+import type { ArchiveStatus } from '../archive/node-archiver';
 import type { ConsumerLag } from './consumer-lag';
 import type { WriteTimes } from '../group/write-times';
 import type { PostCounts } from '../webhooks/webhook-dispatcher';
@@ -14,6 +15,8 @@ export interface MetricsSource {
   writeTimes(): Pick<WriteTimes, 'bounds' | 'counts' | 'sum'>;
   /** Undefined until the node has opened its storage. */
   disk(): { readonly full: boolean; readonly freeBytes: number } | undefined;
+  /** Undefined without an archive. */
+  archive?(): ArchiveStatus | undefined;
   /** Undefined until the node belongs to a cluster. */
   cluster(): { readonly id: string; readonly name: string } | undefined;
   /** Consumer lag in the partitions that this node leads. */
@@ -82,6 +85,22 @@ const GAUGES: readonly [GroupMetricName, string, string][] = [
   ['queuedBytes', 'ledger_proposals_queued_bytes', 'Bytes of writes that wait to be proposed.'],
 ];
 
+const ARCHIVE_METRICS: readonly [typeof Gauge | typeof Counter, string, string, (status: ArchiveStatus) => number][] = [
+  [
+    Gauge,
+    'ledger_archive_lag_seconds',
+    'Upper bound for the age of the oldest write that is not archived, in the groups that this node leads.',
+    ({ lagMs }) => lagMs / 1_000,
+  ],
+  [
+    Counter,
+    'ledger_archive_bytes_total',
+    'Bytes that this node has stored in the archive.',
+    ({ storedBytes }) => storedBytes,
+  ],
+  [Counter, 'ledger_archive_failures_total', 'Failed attempts to archive.', ({ failures }) => failures],
+];
+
 /** The metrics of a node in Prometheus format. */
 export class NodeMetrics {
   readonly close: () => void;
@@ -93,6 +112,7 @@ export class NodeMetrics {
     collectDefaultMetrics({ register: this.registry, eventLoopMonitoringPrecision: NEVER_MS });
     this.close = addEventLoopLag(this.registry);
     this.addDisk(source);
+    this.addArchive(source);
     this.addCluster(source);
     this.addConsumers(source);
     this.addWebhooks(source);
@@ -183,6 +203,22 @@ export class NodeMetrics {
         },
       });
       this.registry.registerMetric(gauge);
+    }
+  }
+
+  private addArchive(source: MetricsSource): void {
+    for (const [Metric, name, help, field] of ARCHIVE_METRICS) {
+      const metric: Gauge | Counter = new Metric({
+        name,
+        help,
+        registers: [],
+        collect() {
+          const status = source.archive?.();
+          metric.remove();
+          if (status) metric.inc(field(status));
+        },
+      });
+      this.registry.registerMetric(metric);
     }
   }
 

@@ -50,11 +50,14 @@ export function retentionWarning({
   database,
   retentionBytes,
   retentionAge,
-}: Pick<NodeConfig, 'database' | 'retentionBytes' | 'retentionAge'>): string | undefined {
+  archive,
+}: Pick<NodeConfig, 'database' | 'retentionBytes' | 'retentionAge'> & Partial<Pick<NodeConfig, 'archive'>>):
+  string | undefined {
+  if (archive) return undefined;
   if (database.kind !== 'embedded' || (retentionBytes === undefined && retentionAge === undefined)) return undefined;
   return (
     'the embedded database is made again from the log after a crash, and with --retention-bytes or --retention-age the log may ' +
-    'not go back so far: use a Postgres server (--database-url), which keeps its rows'
+    'not go back so far: use a Postgres server (--database-url), which keeps its rows, or an archive (--archive-url)'
   );
 }
 

@@ -1,4 +1,6 @@
 import { join } from 'node:path';
+import type { GroupHistory } from '../group/storage/group-archive';
+import type { LogBoundary } from '../log/log-store';
 import { firstMissingOutcome } from '../group/storage/outcome-manager';
 import type { FileSystem } from '../platform/files';
 import { firstCorruptOutcome, OUTCOME_ROW_BYTES } from '../ledger/commands/outcome-row';
@@ -15,6 +17,7 @@ export class ProjectionLog implements ProjectionSource {
   private next = 1;
   private doneBytes = 0;
   private readonly totalBytes: number;
+  private readonly firstLocalIndex: number;
 
   private constructor(
     files: FileSystem,
@@ -23,35 +26,42 @@ export class ProjectionLog implements ProjectionSource {
     private readonly committed: number,
     private readonly outcomes: OutcomeFileReader,
     private readonly onProgress: OnProgress,
+    /** The entries before `firstLocalIndex`. */
+    private readonly history: GroupHistory | undefined,
   ) {
+    this.firstLocalIndex = segments[0]?.firstIndex ?? 1;
     this.totalBytes = segments.reduce((sum, { bytes }) => sum + bytes, 0);
     this.items = auditLog({ files, group, segments });
   }
 
-  /** @throws StartupError if the log no longer starts at its first entry */
+  /** @throws StartupError if the log no longer starts at its first entry, and there is no archive */
   static async open(
     baseFiles: FileSystem,
     dataDir: string,
     group: number,
     onProgress: OnProgress,
+    openHistory?: (localStart: LogBoundary) => GroupHistory,
   ): Promise<ProjectionLog> {
     const files = new ReadOnlyFiles(baseFiles);
     const folder = join(dataDir, 'groups', String(group), 'log');
     const { segments } = await listSegments(files, folder);
     const first = segments[0]?.firstIndex ?? 1;
-    if (first !== 1) {
+    const start = first === 1 ? undefined : await startOfLog(files, group, segments);
+    const history = start && openHistory?.(start);
+    if (first !== 1 && !history) {
       throw new StartupError(
-        `${folder} begins with entry ${first}, but the projection can only be rebuilt from the whole log. Use the directory of a node that still has its first entry`,
+        `${folder} begins with entry ${first}, but the projection can only be rebuilt from the whole log. Use the directory of a node that still has its first entry, or add --archive-url`,
         1,
       );
     }
     const committed = await findCommitIndex({ files, group, segments });
-    return new ProjectionLog(files, group, segments, committed, new OutcomeFileReader(files), onProgress);
+    return new ProjectionLog(files, group, segments, committed, new OutcomeFileReader(files), onProgress, history);
   }
 
   /** Must be called in order, once for each entry. */
   async fetch(fromIndex: number, maxBytes: number): Promise<FetchResult> {
     if (fromIndex !== this.next) throw new Error(`Entry ${fromIndex} was requested, but the next one is ${this.next}.`);
+    if (fromIndex < this.firstLocalIndex) return this.fetchArchived(maxBytes);
     const batches: FetchedBatch[] = [];
     for (let bytes = 0; bytes < maxBytes && this.next <= this.committed;) {
       const batch = await this.nextBatch();
@@ -66,6 +76,16 @@ export class ProjectionLog implements ProjectionSource {
   async close(): Promise<void> {
     await this.items.return();
     await this.outcomes.close();
+  }
+
+  private async fetchArchived(maxBytes: number): Promise<FetchResult> {
+    const archived = (await this.history?.batches(this.next, maxBytes)) ?? [];
+    if (archived.length === 0) {
+      throw new StartupError(`The archive does not have entry ${this.next}, so the projection cannot be rebuilt`, 1);
+    }
+    const batches = archived.slice(0, this.firstLocalIndex - this.next);
+    this.next += batches.length;
+    return { batches, commitIndex: this.committed, nextOffset: 0 };
   }
 
   private async nextBatch(): Promise<FetchedBatch | undefined> {
@@ -97,4 +117,14 @@ export class ProjectionLog implements ProjectionSource {
       1,
     );
   }
+}
+
+/** Returns the boundary before the first entry, or undefined if the first segment's header is damaged. */
+async function startOfLog(
+  files: FileSystem,
+  group: number,
+  segments: readonly SegmentFileInfo[],
+): Promise<LogBoundary | undefined> {
+  for await (const item of auditLog({ files, group, segments })) if (item.kind === 'segment') return item.before;
+  return undefined;
 }

@@ -1,5 +1,9 @@
 /** Rebuilds the projection of a stopped node from its log, or compares the projection with the log. */
 import { join } from 'node:path';
+import type { Archive } from '../archive/archive';
+import { ArchivedHistory } from '../archive/archived-history';
+import { ArchivedLog } from '../archive/archived-log';
+import type { LogBoundary } from '../log/log-store';
 import type { FileSystem } from '../platform/files';
 import { compareCheckpoint } from '../projection/compare/checkpoint';
 import { compareDatedTotals } from '../projection/compare/dated-totals';
@@ -34,14 +38,19 @@ export interface ProjectionOptions {
   readonly onProgress: OnProgress;
 }
 
-export async function rebuildProjection(options: ProjectionOptions): Promise<RebuildResult> {
+/** @param archive has the entries that the data directory has dropped */
+export async function rebuildProjection(options: ProjectionOptions, archive?: Archive): Promise<RebuildResult> {
   const { dataDir, files, onProgress } = options;
   const { clusterId, nodeName, partitions } = await readIdentity(files, dataDir);
   const logs: ProjectionLog[] = [];
   const source: PartitionLogs = { fetch: (fromIndex, maxBytes, group) => logs[group]!.fetch(fromIndex, maxBytes) };
   try {
-    for (let group = 0; group < partitions; group++)
-      logs.push(await ProjectionLog.open(files, dataDir, group, onProgress));
+    for (let group = 0; group < partitions; group++) {
+      const openHistory =
+        archive &&
+        ((start: LogBoundary) => new ArchivedHistory(new ArchivedLog(archive, clusterId, group), () => start));
+      logs.push(await ProjectionLog.open(files, dataDir, group, onProgress, openHistory));
+    }
     const identity = { clusterId, projector: nodeName };
     return await rebuild({ identity, partitions, target: targetOf(options), source, onProgress: () => undefined });
   } catch (error) {

@@ -254,6 +254,8 @@ export interface StatusResponse<N = string> {
   disk_full: boolean;
   disk_free_bytes: N;
   public_key: Buffer;
+  archive: string;
+  archive_lag_ms: N;
 }
 
 export interface StatusResponseOut {
@@ -267,6 +269,8 @@ export interface StatusResponseOut {
   disk_full?: boolean;
   disk_free_bytes?: Int64;
   public_key?: Buffer;
+  archive?: string;
+  archive_lag_ms?: Int64;
 }
 
 export type TakeSnapshotRequest = object;

@@ -3,6 +3,7 @@
  *
  * `deadlineMs` is the time that is left, in milliseconds. A method that takes longer rejects with a `NodeError`.
  */
+import type { ArchiveStatus } from '../archive/node-archiver';
 import {
   type ConsumerChange,
   type ConsumerMembership,
@@ -17,6 +18,11 @@ import {
 } from '../group/node-port';
 import { type Ledger } from '../partitions/ledger';
 import { type TargetRules } from '../security/allowed-targets';
+
+export interface NodeStatus extends StatusView {
+  /** Undefined without an archive. */
+  readonly archive?: Pick<ArchiveStatus, 'state' | 'lagMs'> | undefined;
+}
 
 /** The logs of streams and their named consumers. */
 export interface Streams {
@@ -44,7 +50,7 @@ export interface Cluster {
   servers(): readonly ServerView[];
   members(): readonly MemberView[];
   leaderName(): string | undefined;
-  status(options?: StatusOptions): StatusView;
+  status(options?: StatusOptions): NodeStatus;
   readiness(): Readiness;
   /** Prometheus text exposition format 0.0.4. */
   metricsText(): Promise<string>;

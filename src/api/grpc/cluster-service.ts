@@ -91,6 +91,8 @@ function status(api: GrpcApi, request: StatusRequest, access: Access): StatusRes
     groups: view.groups.map(groupOut),
     projection_lag_records: view.projectionLagRecords,
     projection: view.projection,
+    archive: view.archive?.state ?? 'off',
+    archive_lag_ms: view.archive?.lagMs ?? 0,
     disk_full: view.disk?.full ?? false,
     disk_free_bytes: view.disk?.freeBytes ?? 0,
     public_key: info.publicKey ?? Buffer.alloc(0),

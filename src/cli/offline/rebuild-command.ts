@@ -1,10 +1,14 @@
 import type { Command } from 'commander';
+import type { Archive } from '../../archive/archive';
+import { OptionError } from '../../node/config/units';
 import { NodeFiles } from '../../platform/node-files';
 import { withDirectoryLock } from '../../offline/locked-directory';
+import { addArchiveKeyOption, type ArchiveOptions, withArchive } from './archive-options';
 import { addDatabaseOption, databaseOf } from './database-option';
 import { addOutputOptions, type OutputOptions, Printer } from './printer';
 
-interface RebuildOptions extends OutputOptions {
+interface RebuildOptions extends OutputOptions, ArchiveOptions {
+  readonly archiveUrl?: string;
   readonly dataDir: string;
   readonly databaseUrl?: string;
 }
@@ -15,26 +19,38 @@ export function addRebuildCommand(program: Command): void {
     .description(
       'rebuild the SQL projection of a stopped node from its log; the old rows are kept until the new ones are complete',
     )
-    .requiredOption('--data-dir <DIR>', 'the data directory');
-  addOutputOptions(addDatabaseOption(command)).action(async ({ dataDir, databaseUrl, ...output }: RebuildOptions) => {
-    const printer = new Printer(output);
-    const database = databaseOf(databaseUrl);
-    // Loaded lazily, so that it does not slow down node startup.
-    const { rebuildProjection } = await import('../../offline/projection.js');
-    const startedAt = performance.now();
-    const rebuilt = await withDirectoryLock(dataDir, () =>
-      rebuildProjection({
+    .requiredOption('--data-dir <DIR>', 'the data directory')
+    .option('--archive-url <DIR|URL>', 'the archive, if the node has dropped the beginning of its log');
+  addOutputOptions(addArchiveKeyOption(addDatabaseOption(command))).action(async (options: RebuildOptions) => {
+    const { archiveUrl, archiveKeyFile } = options;
+    if (archiveUrl !== undefined)
+      return withArchive('--archive-url', archiveUrl, options, (archive) => run(options, archive));
+    if (archiveKeyFile !== undefined) throw new OptionError('--archive-key-file needs --archive-url');
+    return run(options);
+  });
+}
+
+async function run({ dataDir, databaseUrl, ...output }: RebuildOptions, archive?: Archive): Promise<void> {
+  const printer = new Printer(output);
+  const database = databaseOf(databaseUrl);
+  // Loaded lazily, so that it does not slow down node startup.
+  const { rebuildProjection } = await import('../../offline/projection.js');
+  const startedAt = performance.now();
+  const rebuilt = await withDirectoryLock(dataDir, () =>
+    rebuildProjection(
+      {
         dataDir,
         files: new NodeFiles(),
         database,
         onProgress: (done, total, label) => printer.progress(done, total, label),
-      }),
-    );
-    const seconds = (performance.now() - startedAt) / 1000;
-    const { index, offset, records } = rebuilt;
-    printer.print(
-      { type: 'summary', index, offset, records, seconds: Number(seconds.toFixed(3)) },
-      `${records} records in ${seconds.toFixed(1)} s; the rows reflect entry ${index}, offset ${offset}`,
-    );
-  });
+      },
+      archive,
+    ),
+  );
+  const seconds = (performance.now() - startedAt) / 1000;
+  const { index, offset, records } = rebuilt;
+  printer.print(
+    { type: 'summary', index, offset, records, seconds: Number(seconds.toFixed(3)) },
+    `${records} records in ${seconds.toFixed(1)} s; the rows reflect entry ${index}, offset ${offset}`,
+  );
 }

@@ -4,28 +4,46 @@ import { NodeFiles } from '../../platform/node-files';
 import { StartupError } from '../../platform/startup-error';
 import { restore, type Restored } from '../../offline/restore';
 import { BackupError, BackupReader } from '../../raft/backup';
+import { OptionError } from '../../node/config/units';
+import { addArchiveOptions, isArchive } from './archive-options';
+import { type ArchiveRestoreOptions, restoreFromArchive } from './archive-restore';
 import { backupBytes, STDIO_PATH, unreadableBackupError } from './backup-file';
 import { addOutputOptions, type OutputOptions, Printer } from './printer';
 
-interface RestoreOptions extends OutputOptions {
-  readonly from: string;
-  readonly dataDir: string;
-  readonly nodeName?: string;
-}
+type RestoreOptions = OutputOptions & ArchiveRestoreOptions;
 
 export function addRestoreCommand(program: Command): void {
   const command = program
     .command('restore')
-    .description('create a data directory from a backup, for the first node of a new cluster')
-    .requiredOption('--from <FILE>', 'backup file, or - for stdin')
+    .description('create a data directory from a backup or an archive, for the first node of a new cluster')
+    .requiredOption('--from <FILE>', 'backup file, - for stdin, or the folder or URL of an archive')
     .requiredOption('--data-dir <DIR>', 'a new or empty directory')
-    .option('--node-name <NAME>', 'name of the node (default: as in the backup)');
-  addOutputOptions(command).action((options: RestoreOptions) => run(options));
+    .option('--node-name <NAME>', 'name of the node (default: as in the backup)')
+    .option('--until <TIME|OFFSET>', 'from an archive: restore what is before this time, offset or PARTITION:OFFSET');
+  addOutputOptions(addArchiveOptions(command)).action(async (options: RestoreOptions) =>
+    options.from !== STDIO_PATH && (await isArchive(options.from)) ? restoreArchive(options) : restoreBackup(options),
+  );
 }
 
-async function run({ from, dataDir, nodeName, ...output }: RestoreOptions): Promise<void> {
-  const printer = new Printer(output);
+async function restoreArchive(options: RestoreOptions): Promise<void> {
+  const { dataDir } = options;
+  const printer = new Printer(options);
+  const { restored, lines, ...origin } = await restoreFromArchive(options, printer).finally(() => printer.end());
+  const advice = 'give every node the same --archive-url as before, because older history is read from there';
+  printer.print(
+    { type: 'summary', dataDir, ...origin, ...restored },
+    [...lines, ...newClusterLines(restored, dataDir), advice].join('\n'),
+  );
+}
+
+async function restoreBackup({ from, dataDir, nodeName, ...options }: RestoreOptions): Promise<void> {
+  const printer = new Printer(options);
   const expectedBytes = await sizeOf(from);
+  if ((options.until ?? options.cluster ?? options.archiveKeyFile) !== undefined) {
+    throw new OptionError(
+      'restore: --until, --cluster and --archive-key-file need an archive; a backup is restored whole',
+    );
+  }
   try {
     const source = await BackupReader.open(backupBytes(from, () => undefined));
     const restored = await restore({

@@ -2,6 +2,9 @@ import type { Command } from 'commander';
 import { NodeFiles } from '../../platform/node-files';
 import { withDirectoryLock } from '../../offline/locked-directory';
 import { verifyDirectory, type VerifyReport } from '../../offline/verify';
+import { OptionError } from '../../node/config/units';
+import { addArchiveOptions, type ArchiveOptions } from './archive-options';
+import { printArchiveCheck } from './archive-verify';
 import { addDatabaseOption, databaseOf } from './database-option';
 import { addOutputOptions, type OutputOptions, Printer } from './printer';
 
@@ -13,17 +16,38 @@ interface VerifyArguments extends OutputOptions {
   readonly databaseUrl?: string;
 }
 
+interface VerifyOptions extends Omit<VerifyArguments, 'dataDir'>, ArchiveOptions {
+  readonly dataDir?: string;
+  readonly from?: string;
+}
+
 export function addVerifyCommand(program: Command): void {
   const command = program
     .command('verify')
     .description(
-      'check the data directory of a stopped node without changing it; exits with 0 if it is intact and 1 if it is damaged',
+      'check the data directory of a stopped node, or an archive, without changing it; exits with 0 if it is intact and 1 if it is damaged',
     )
-    .requiredOption('--data-dir <DIR>', 'the data directory')
+    .option('--data-dir <DIR>', 'the data directory')
+    .option('--from <DIR|URL>', 'the archive')
     .option('--projection', 'compare the rows in Postgres with the log instead', false);
-  addOutputOptions(addDatabaseOption(command)).action((options: VerifyArguments) =>
-    options.projection ? verifyRows(options) : verifyData(options),
-  );
+  addOutputOptions(addArchiveOptions(addDatabaseOption(command))).action((options: VerifyOptions) => run(options));
+}
+
+async function run({ dataDir, from, ...options }: VerifyOptions): Promise<void> {
+  if (from !== undefined) {
+    if (dataDir !== undefined || options.projection || options.databaseUrl !== undefined) {
+      throw new OptionError(
+        'verify: --from checks an archive, and takes no --data-dir, --projection or --database-url',
+      );
+    }
+    if (!(await printArchiveCheck(from, options, new Printer(options)))) process.exitCode = EXIT_DAMAGED;
+    return;
+  }
+  if (dataDir === undefined) throw new OptionError('verify: give --data-dir DIR, or --from URL for an archive');
+  if (options.cluster !== undefined || options.archiveKeyFile !== undefined) {
+    throw new OptionError('verify: --cluster and --archive-key-file need --from');
+  }
+  return options.projection ? verifyRows({ ...options, dataDir }) : verifyData({ ...options, dataDir });
 }
 
 async function verifyData({ dataDir, ...output }: VerifyArguments): Promise<void> {

@@ -2,7 +2,7 @@
  * The call with which a node that has no replica of a group queries a member's log position. Request and response are
  * JSON.
  */
-import type { LogStore } from '../../log/log-store';
+import type { RecordReader } from '../storage/record-reader';
 import type { Replica } from '../../raft/replica/replica';
 import type { ChangeSignal } from '../change-signal';
 import type { LedgerMachine } from '../ledger-machine';
@@ -36,7 +36,7 @@ interface QueriedGroup {
   readonly barrier: Pick<ReadBarrier, 'wait'>;
   readonly replica: Pick<Replica, 'leaderId' | 'appliedIndex' | 'configurationAt'>;
   readonly machine: Pick<LedgerMachine, 'nextOffset'>;
-  readonly log: Pick<LogStore, 'firstOffset'>;
+  readonly records: Pick<RecordReader, 'firstOffset'>;
   readonly appliedSignal: Pick<ChangeSignal, 'next'>;
 }
 
@@ -48,7 +48,7 @@ export async function localPosition(
 ): Promise<MemberPosition> {
   const until = performance.now() + deadlineMs;
   if (consistency) await group.barrier.wait(consistency, deadlineMs);
-  const { machine, replica, log, appliedSignal } = group;
+  const { machine, replica, records, appliedSignal } = group;
   while (machine.nextOffset <= offset && performance.now() < until) await appliedSignal.next(until - performance.now());
   const { servers } = replica.configurationAt(replica.appliedIndex);
   return {
@@ -56,7 +56,7 @@ export async function localPosition(
     names: servers.map(({ name }) => name),
     leader: replica.leaderId,
     appliedIndex: replica.appliedIndex,
-    firstOffset: log.firstOffset,
+    firstOffset: records.firstOffset,
     nextOffset: machine.nextOffset,
   };
 }

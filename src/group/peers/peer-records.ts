@@ -62,7 +62,7 @@ export class PeerRecords {
   async serveRecords(reader: RecordReader, body: Buffer): Promise<Buffer> {
     const request = decodeJson(body);
     const maxBytes = Math.min(numberField(request, 'maxBytes'), MAX_PEER_BYTES);
-    return encodeRecordPage(await reader.readLocal(numberField(request, 'from'), maxBytes));
+    return encodeRecordPage(await reader.readForPeer(numberField(request, 'from'), maxBytes));
   }
 
   async serveBatches(feed: ProjectionFeed, body: Buffer): Promise<Buffer> {

@@ -248,7 +248,7 @@ function logReplaced(cause?: unknown): NodeError {
 }
 
 /** Returns the position just before the first entry of the log. */
-function startOf(log: SegmentedLog): LogBoundary {
+export function startOf(log: SegmentedLog): LogBoundary {
   const [first] = log.segmentViews();
   if (!first) throw new Error('An open log must have a segment.');
   return first.before;

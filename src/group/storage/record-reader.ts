@@ -12,16 +12,14 @@ import {
   type HoldLookup,
   type LedgerCodeLookup,
 } from '../../ledger/commands/record-value';
-import { OutcomeDamageError, type OutcomeManager } from './outcome-manager';
+import { archivedRecords, type GroupHistory, type RecordSource } from './group-archive';
+import { OutcomeDamageError } from './outcome-manager';
 import { decidedRecord } from '../../ledger/splits/leg-records';
 
-interface RecordReaderOptions {
+interface RecordReaderOptions extends RecordSource {
   readonly log: LogStore;
-  /**
-   * Reads outcome rows. Rejects with OutcomeDamageError if they are corrupt, and with LogRangeError if the log has
-   * dropped the records.
-   */
-  readonly readOutcomes: OutcomeManager['read'];
+  /** The entries in the archive, if there is one. */
+  readonly history?: GroupHistory | undefined;
   /** Replaces corrupt outcomes with a peer's copy. Resolves to false if no peer provided one. */
   readonly repairOutcomes: (damage: OutcomeDamageError) => Promise<boolean>;
   /** Returns the error for a missing outcome. */
@@ -44,14 +42,21 @@ const RETRY_AFTER_MS = 500;
 export class RecordReader {
   constructor(private readonly options: RecordReaderOptions) {}
 
-  /** Reads the records from `from` on, from this node's log or from a peer. Rejects with NodeError. */
+  /** The offset of the oldest record in this node's log or in the archive. */
+  get firstOffset(): number {
+    return Math.min(this.options.log.firstOffset, this.options.history?.firstOffset ?? Infinity);
+  }
+
+  /** Reads the records from `from` on, from this node's log, a peer or the archive. Rejects with NodeError. */
   async page(from: number, maxBytes: number, deadlineMs: number): Promise<RecordPage> {
     const nextOffset = this.options.nextOffset();
-    if (from >= nextOffset) return { records: [], firstOffset: this.options.log.firstOffset, nextOffset };
+    if (from >= nextOffset) return { records: [], firstOffset: this.firstOffset, nextOffset };
     const found =
-      (await this.readLocalWithRepair(from, maxBytes)) ?? (await this.options.fromPeers(from, maxBytes, deadlineMs));
+      (await this.readLocalWithRepair(from, maxBytes)) ??
+      (await this.options.fromPeers(from, maxBytes, deadlineMs)) ??
+      (await this.readArchived(from, maxBytes));
     if (found) return found;
-    const { firstOffset } = this.options.log;
+    const { firstOffset } = this;
     if (from < firstOffset) return { records: [], firstOffset, nextOffset };
     // Fail instead of returning an empty page, which would make a client that tails the log retry in a tight loop.
     throw new NodeError(
@@ -81,19 +86,32 @@ export class RecordReader {
     }
   }
 
+  /** Reads records from this node's log or the archive. The page is empty if both start after `from`. */
+  async readForPeer(from: number, maxBytes: number): Promise<RecordPage> {
+    return (await this.readArchived(from, maxBytes)) ?? this.readLocal(from, maxBytes);
+  }
+
+  /** Resolves to undefined unless the local log has dropped the record and the archive has it. */
+  private async readArchived(from: number, maxBytes: number): Promise<RecordPage | undefined> {
+    const { history, log } = this.options;
+    if (!history || from >= log.firstOffset) return undefined;
+    const page = await this.read(archivedRecords(history, log), from, maxBytes);
+    return page.records.length > 0 ? page : undefined;
+  }
+
   /** Reads records from this node's log. The page is empty if the log starts after `from`. */
   async readLocal(from: number, maxBytes: number): Promise<RecordPage> {
     try {
-      return await this.read(from, maxBytes);
+      return await this.read(this.options, from, maxBytes);
     } catch (error) {
       if (!(error instanceof LogRangeError)) throw error;
       // The records were dropped during the read.
-      return { records: [], firstOffset: this.options.log.firstOffset, nextOffset: this.options.nextOffset() };
+      return { records: [], firstOffset: this.firstOffset, nextOffset: this.options.nextOffset() };
     }
   }
 
-  private async read(from: number, maxBytes: number): Promise<RecordPage> {
-    const { log } = this.options;
+  private async read(source: RecordSource, from: number, maxBytes: number): Promise<RecordPage> {
+    const { log } = source;
     const nextOffset = this.options.nextOffset();
     const records: LogRecordView[] = [];
     let bytes = 0;
@@ -105,14 +123,14 @@ export class RecordReader {
       for (const batch of batches) {
         const header = readHeader(batch);
         index = header.index + 1;
-        if (header.index > this.options.appliedIndex()) return { records, firstOffset: log.firstOffset, nextOffset };
+        if (header.index > this.options.appliedIndex()) return { records, firstOffset: this.firstOffset, nextOffset };
         if (header.count === 0) continue;
-        bytes += await this.addRecords(batch, header, offset, maxBytes - bytes, records);
+        bytes += await this.addRecords(source, batch, header, offset, maxBytes - bytes, records);
         offset = header.baseOffset + header.count;
         if (bytes >= maxBytes) break;
       }
     }
-    return { records, firstOffset: log.firstOffset, nextOffset };
+    return { records, firstOffset: this.firstOffset, nextOffset };
   }
 
   /**
@@ -120,6 +138,7 @@ export class RecordReader {
    * number of bytes added.
    */
   private async addRecords(
+    source: RecordSource,
     batch: Buffer,
     header: BatchHeader,
     from: number,
@@ -127,7 +146,7 @@ export class RecordReader {
     into: LogRecordView[],
   ): Promise<number> {
     const skip = Math.max(0, from - header.baseOffset);
-    const outcomes = await this.options.readOutcomes(header.baseOffset + skip, header.count - skip, [batch]);
+    const outcomes = await source.readOutcomes(header.baseOffset + skip, header.count - skip, [batch]);
     let ordinal = 0;
     let bytes = 0;
     for (const chunk of chunksOf(batch, header)) {

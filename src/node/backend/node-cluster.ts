@@ -8,15 +8,15 @@ import type {
   RunningBackup,
   ServerView,
   StatusOptions,
-  StatusView,
 } from '../../group/node-port';
-import type { Cluster } from '../../service/backend';
+import type { Cluster, NodeStatus } from '../../service/backend';
 import { backupOfNode } from '../groups/node-backup';
 import type { ServingState } from './serving-state';
 
 export interface NodeClusterOptions {
   readonly metricsText: () => Promise<string>;
   readonly projectionStatus: () => { readonly state: string; readonly lagRecords: number };
+  readonly archiveStatus?: () => NodeStatus['archive'];
 }
 
 const LEADER_POLL_INTERVAL_MS = 20;
@@ -52,7 +52,7 @@ export class NodeCluster implements Cluster {
     return this.options.metricsText();
   }
 
-  status(options: StatusOptions = {}): StatusView {
+  status(options: StatusOptions = {}): NodeStatus {
     const projection = this.options.projectionStatus();
     const { parts } = this.state;
     if (!parts) return { groups: [], projectionLagRecords: 0, projection: projection.state };
@@ -62,6 +62,7 @@ export class NodeCluster implements Cluster {
       groups: [first, ...others].map((group) => this.statusOf(group, options)),
       projectionLagRecords: projection.lagRecords,
       projection: projection.state,
+      archive: this.options.archiveStatus?.(),
       disk: { full: first.space.full, freeBytes: first.space.freeBytes },
     };
   }

@@ -2,6 +2,8 @@ import { isIP } from 'node:net';
 import { hostname } from 'node:os';
 import { join, resolve } from 'node:path';
 import { z } from 'zod';
+import type { ArchiveSettings } from '../../archive/archive';
+import { type ArchiveLocation, parseArchiveUrl } from '../../archive/store/archive-url';
 import type { QuotaOverrides } from '../../service/limits/quotas';
 import { parsePostgresUrl, PostgresUrlError } from '../../projection/postgres-url';
 import { MAX_TOKEN_POSITIONS } from '../../group/consistency-token';
@@ -50,6 +52,9 @@ export interface NodeConfig {
   readonly retentionBytes: number | undefined;
   readonly retentionAge: number | undefined;
   readonly snapshotBytes: number;
+  /** Undefined without `--archive-url`. */
+  readonly archive: ArchiveSettings | undefined;
+  readonly archiveInterval: number;
   /** Maximum bytes per second sent to each member that is catching up. */
   readonly catchUpBytes: number;
   /** How long ids are remembered, if this node bootstraps the cluster. Undefined for no limit. */
@@ -153,6 +158,12 @@ function parseEndpoint(text: string): string {
   throw new OptionError(`"${text}" is not the URL of a collector, such as http://localhost:4318`);
 }
 
+function parseArchive(text: string): ArchiveLocation {
+  const location = parseArchiveUrl(text);
+  if (typeof location === 'string') throw new OptionError(location);
+  return location;
+}
+
 const HOST_NAME = /^(\*\.)?[a-z0-9_]([a-z0-9_.-]*[a-z0-9_])?$/;
 
 const hostNames = parsed((text) => {
@@ -197,6 +208,9 @@ const SCHEMA = z.strictObject({
   'retention-bytes': bounded(parseSize, 1 << 20, Number.MAX_SAFE_INTEGER, 'bytes').optional(),
   'retention-age': bounded(parseDuration, 10_000, Number.MAX_SAFE_INTEGER / 1_000, 'milliseconds').optional(),
   'snapshot-bytes': bounded(parseSize, 1 << 20, Number.MAX_SAFE_INTEGER, 'bytes'),
+  'archive-url': parsed(parseArchive).optional(),
+  'archive-interval': bounded(parseDuration, 1_000, 3_600_000, 'milliseconds'),
+  'archive-key-file': z.string().min(1).optional(),
   'catch-up-bytes': bounded(parseSize, 1 << 20, Number.MAX_SAFE_INTEGER, 'bytes'),
   'dedup-age': bounded(parseDuration, 1_000, MAX_DEDUP_AGE_MS, 'milliseconds').optional(),
   'refusal-quota': parsed(quota),
@@ -258,6 +272,8 @@ export function nodeConfig(raw: RawOptions, isTerminal: boolean): NodeConfig {
     retentionBytes: options['retention-bytes'],
     retentionAge: options['retention-age'],
     snapshotBytes: options['snapshot-bytes'],
+    archive: archiveOf(options),
+    archiveInterval: options['archive-interval'],
     catchUpBytes: options['catch-up-bytes'],
     dedupAge: options['dedup-age'],
     refusalQuota: options['refusal-quota'],
@@ -279,6 +295,12 @@ export function nodeConfig(raw: RawOptions, isTerminal: boolean): NodeConfig {
   };
   checkCombination(config, raw);
   return config;
+}
+
+function archiveOf(options: z.output<typeof SCHEMA>): NodeConfig['archive'] {
+  const { 'archive-url': location, 'archive-key-file': keyFile } = options;
+  if (!location && keyFile !== undefined) throw new OptionError('--archive-key-file needs --archive-url');
+  return location && { location, keyFile };
 }
 
 /**

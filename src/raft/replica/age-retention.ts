@@ -37,10 +37,10 @@ export class AgeRetention {
   async enforce(now: number): Promise<void> {
     const { log, store, age, appliedIndex, takeSnapshot, unread } = this.options;
     await log.rollBefore(now - age / SEGMENTS_PER_AGE);
-    const upTo = lastExpired(
-      log.segmentViews(),
-      (lastIndex) => now - (unread?.has(lastIndex) ? age * UNREAD_RETENTION_FACTOR : age),
-    );
+    const upTo = lastExpired(log.segmentViews(), (lastIndex) => {
+      if (unread?.isUnarchived(lastIndex)) return -Infinity;
+      return now - (unread?.has(lastIndex) ? age * UNREAD_RETENTION_FACTOR : age);
+    });
     if (upTo === 0 || upTo > appliedIndex()) return;
     if ((store.newest?.meta.index ?? 0) < upTo) await takeSnapshot();
     const { newest } = store;

@@ -348,6 +348,7 @@ export class Snapshotter {
     let total = segments.reduce((sum, segment) => sum + segment.bytes, 0);
     let upTo = 0;
     for (const segment of segments) {
+      if (unread?.isUnarchived(segment.lastIndex)) break;
       const bound = unread?.has(segment.lastIndex) ? retentionBytes * UNREAD_RETENTION_FACTOR : retentionBytes;
       if (total - segment.bytes < bound || segment.lastIndex > index) break;
       total -= segment.bytes;

@@ -5,6 +5,17 @@
  */
 export class UnreadLog {
   private readonly readers = new Map<string, () => number | undefined>();
+  private archivedIndex = (): number => Infinity;
+
+  /** Makes retention keep every entry until it is archived, however large the log grows. */
+  keepUnarchived(archivedIndex: () => number): void {
+    this.archivedIndex = archivedIndex;
+  }
+
+  /** Whether an entry at or below `lastIndex` must be kept because it is not archived yet. */
+  isUnarchived(lastIndex: number): boolean {
+    return lastIndex > this.archivedIndex();
+  }
 
   /**
    * Adds a reader, or replaces the one with this name.

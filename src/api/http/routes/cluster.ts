@@ -56,6 +56,7 @@ export const Cluster = named(
     members: z.array(z.object(MEMBER.shape)),
     groups: z.array(z.object(GROUP.shape)),
     projection: z.object({ state: Text, lag_records: Integer }),
+    archive: z.object({ state: Text, lag_ms: Integer }),
     write_seconds: WriteSeconds.optional(),
     disk: z.object({ full: z.boolean(), free_bytes: Integer }).optional(),
   }),
@@ -81,7 +82,7 @@ export const CLUSTER_ROUTES = [
     responses: { 200: ['The cluster as this node sees it.', Cluster] },
     handle(_, { node: { cluster, ledger } }) {
       const { clusterId, nodeName, nodeId, version, publicKey } = cluster.info;
-      const { groups, projection, projectionLagRecords, disk } = cluster.status({ allGroups: true });
+      const { groups, projection, projectionLagRecords, archive, disk } = cluster.status({ allGroups: true });
       const times = ledger.writeTimes;
       return ok({
         cluster_id: clusterId,
@@ -90,6 +91,7 @@ export const CLUSTER_ROUTES = [
         members: cluster.members().map(MEMBER.json),
         groups: groups.map(GROUP.json),
         projection: { state: projection, lag_records: projectionLagRecords },
+        archive: { state: archive?.state ?? 'off', lag_ms: archive?.lagMs ?? 0 },
         write_seconds: times && { bounds: times.bounds, counts: [...times.counts], sum: times.sum },
         disk: disk && { full: disk.full, free_bytes: disk.freeBytes },
       });

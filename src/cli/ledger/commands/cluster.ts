@@ -89,18 +89,26 @@ async function status(session: Session, options: StatusOptions): Promise<void> {
     'next offset',
     'rules',
   ];
-  const trailingColumns = ['projection', 'disk free', ...(stateHash ? ['state hash'] : [])];
+  const hasArchive = servers.some(({ status }) => status !== undefined && status.archive !== 'off');
+  const trailingColumns = [
+    'projection',
+    ...(hasArchive ? ['archive'] : []),
+    'disk free',
+    ...(stateHash ? ['state hash'] : []),
+  ];
   session.output.list(
     { servers: json },
     [...leadingColumns, ...trailingColumns],
-    servers.flatMap((server) => statusRows(server, options)),
+    servers.flatMap((server) => statusRows(server, options, hasArchive)),
   );
 }
 
-function statusRows(server: ServerStatus, options: StatusOptions): Cell[][] {
+function statusRows(server: ServerStatus, options: StatusOptions, hasArchive: boolean): Cell[][] {
   const { stateHash } = options;
   if (!server.status) return [['-', server.address, server.error.reason.toLowerCase()]];
   const { nodeName, groups, projection, projectionLagRecords, diskFull, diskFreeBytes } = server.status;
+  const { archive, archiveLagMs } = server.status;
+  const archiveText = archiveLagMs >= 1_000 ? `${Math.floor(archiveLagMs / 1_000)} s behind, ${archive}` : archive;
   const shown = options.groups ? groups : groups.slice(0, 1);
   return shown.map((group) => [
     ...[
@@ -116,6 +124,7 @@ function statusRows(server: ServerStatus, options: StatusOptions): Cell[][] {
     ...[group.firstIndex, group.snapshotIndex, group.nextOffset],
     `${group.rulesVersion} of ${group.rulesKnown}`,
     projectionLagRecords > 0 ? `${projection}, ${projectionLagRecords} behind` : projection,
+    ...(hasArchive ? [archiveText] : []),
     diskFull ? `FULL, ${mebibytes(diskFreeBytes)}` : mebibytes(diskFreeBytes),
     ...(stateHash ? [group.stateHash] : []),
   ]);

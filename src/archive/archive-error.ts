@@ -1,0 +1,4 @@
+/** The archive cannot be reached, or an object in it is missing or damaged. The message names the object. */
+export class ArchiveError extends Error {
+  override readonly name = 'ArchiveError';
+}

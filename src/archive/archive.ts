@@ -1,0 +1,167 @@
+/**
+ * An archive holds sealed objects, in one folder for each cluster. An object begins with
+ *
+ *   0 u32 magic "LNAR"   4 u16 format version = 1   6 u16 1 if it is encrypted, else 0
+ *
+ * A plain object continues with its content, and a SHA-256 over those 8 bytes, its key and its content. An encrypted
+ * one continues with a 12-byte nonce, and its content and tag in AES-256-GCM, with those 8 bytes and its key as
+ * associated data. Because the key is covered, an object is not accepted under another name.
+ */
+import { createHash, randomBytes } from 'node:crypto';
+import { type z } from 'zod';
+import { Keyring, KeyringError, NONCE_BYTES } from '../discovery/keyring';
+import { StartupError } from '../platform/startup-error';
+import { ArchiveError } from './archive-error';
+import { type ArchiveLocation, describeLocation } from './store/archive-url';
+import { FolderStore } from './store/folder-store';
+import { LIST_PAGE_SIZE, type ObjectStore } from './store/object-store';
+
+export interface ArchiveSettings {
+  readonly location: ArchiveLocation;
+  /** Undefined if the archive is not encrypted. */
+  readonly keyFile: string | undefined;
+}
+
+const MAGIC = 0x52414e4c;
+const VERSION = 1;
+const PREFACE_BYTES = 8;
+const HASH_BYTES = 32;
+const CLUSTER_ID = /^[0-9a-f]{32}$/;
+const DEFAULT_REGION = 'us-east-1';
+
+/** All methods reject with ArchiveError. */
+export class Archive {
+  constructor(
+    readonly store: ObjectStore,
+    /** The URL or path of the root, with a trailing slash. */
+    readonly url: string,
+    private readonly keyring: Keyring | undefined,
+  ) {}
+
+  /** Sends no request, so an archive that is down does not keep a node from starting. Rejects with StartupError. */
+  static async open({ location, keyFile }: ArchiveSettings, environment: NodeJS.ProcessEnv): Promise<Archive> {
+    const keyring = keyFile === undefined ? undefined : await loadKeys(keyFile);
+    return new Archive(await openStore(location, environment), describeLocation(location), keyring);
+  }
+
+  async clusters(): Promise<readonly string[]> {
+    return (await this.store.folders('')).filter((name) => CLUSTER_ID.test(name));
+  }
+
+  async groups(clusterId: string): Promise<readonly number[]> {
+    const names = await this.store.folders(`${clusterId}/`);
+    return names
+      .filter((name) => /^\d+$/.test(name))
+      .map(Number)
+      .sort((a, b) => a - b);
+  }
+
+  /** Yields the names in a folder that are greater than `after`, in ascending order. */
+  async *names(folder: string, after = ''): AsyncGenerator<string, void, undefined> {
+    for (let last: string | undefined = after; last !== undefined;) {
+      const page: readonly string[] = await this.store.list(folder, last);
+      yield* page;
+      last = page.length < LIST_PAGE_SIZE ? undefined : page.at(-1);
+    }
+  }
+
+  /** @returns the size of the stored object */
+  async write(key: string, content: readonly Buffer[]): Promise<number> {
+    const preface = Buffer.alloc(PREFACE_BYTES);
+    preface.writeUInt32LE(MAGIC, 0);
+    preface.writeUInt16LE(VERSION, 4);
+    preface.writeUInt16LE(this.keyring ? 1 : 0, 6);
+    const label = labelOf(preface, key);
+    const nonce = randomBytes(NONCE_BYTES);
+    const sealed = this.keyring
+      ? [nonce, this.keyring.encrypt(nonce, label, Buffer.concat(content))]
+      : [...content, hashOf([label, ...content])];
+    const bytes = Buffer.concat([preface, ...sealed]);
+    await this.store.put(key, bytes);
+    return bytes.length;
+  }
+
+  /** Resolves to undefined if there is no such object. */
+  async find(key: string): Promise<Buffer | undefined> {
+    const bytes = await this.store.get(key);
+    return bytes && this.unseal(key, bytes);
+  }
+
+  async read(key: string): Promise<Buffer> {
+    const content = await this.find(key);
+    if (!content) throw this.error(key, 'is missing');
+    return content;
+  }
+
+  parseJson<T>(key: string, content: Buffer, schema: z.ZodType<T>): T {
+    try {
+      return schema.parse(JSON.parse(content.toString('utf8')));
+    } catch (cause) {
+      throw this.error(key, 'does not have the content that its name promises', cause);
+    }
+  }
+
+  error(key: string, problem: string, cause?: unknown): ArchiveError {
+    return new ArchiveError(`${this.url}${key} ${problem}.`, { cause });
+  }
+
+  close(): void {
+    this.store.close();
+  }
+
+  private unseal(key: string, bytes: Buffer): Buffer {
+    if (bytes.length < PREFACE_BYTES + NONCE_BYTES || bytes.readUInt32LE(0) !== MAGIC) {
+      throw this.error(key, 'is truncated, or is not an object of an archive');
+    }
+    const version = bytes.readUInt16LE(4);
+    if (version !== VERSION) throw this.error(key, `has format ${version}; it is damaged, or needs a newer program`);
+    const isEncrypted = bytes.readUInt16LE(6) !== 0;
+    if (isEncrypted && !this.keyring) throw this.error(key, 'is encrypted; give its key with --archive-key-file');
+    // Otherwise anyone who can write to the store could replace an encrypted object with a plain one.
+    if (!isEncrypted && this.keyring) throw this.error(key, 'is not encrypted, although --archive-key-file is given');
+    const label = labelOf(bytes.subarray(0, PREFACE_BYTES), key);
+    const sealed = bytes.subarray(PREFACE_BYTES);
+    if (this.keyring) {
+      const decrypted = this.keyring.decrypt(sealed.subarray(0, NONCE_BYTES), label, sealed.subarray(NONCE_BYTES));
+      if (!decrypted) throw this.error(key, 'is truncated or altered, or was encrypted with another key');
+      return decrypted;
+    }
+    const content = sealed.subarray(0, -HASH_BYTES);
+    if (!hashOf([label, content]).equals(sealed.subarray(-HASH_BYTES))) {
+      throw this.error(key, 'is truncated or altered: its checksum does not match');
+    }
+    return content;
+  }
+}
+
+function labelOf(preface: Buffer, key: string): Buffer {
+  return Buffer.concat([preface, Buffer.from(`${key}\n`)]);
+}
+
+function hashOf(parts: readonly Buffer[]): Buffer {
+  const hash = createHash('sha256');
+  for (const part of parts) hash.update(part);
+  return hash.digest();
+}
+
+async function loadKeys(path: string): Promise<Keyring> {
+  try {
+    return await Keyring.fromFile(path, 'archive');
+  } catch (error) {
+    if (error instanceof KeyringError) throw new StartupError(`--archive-key-file: ${error.message}`, 2);
+    throw error;
+  }
+}
+
+async function openStore(location: ArchiveLocation, environment: NodeJS.ProcessEnv): Promise<ObjectStore> {
+  if (location.kind === 'folder') return new FolderStore(location.path);
+  const { AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey } = environment;
+  if (!accessKeyId || !secretAccessKey) {
+    const message = `${describeLocation(location)} needs credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY`;
+    throw new StartupError(message, 2);
+  }
+  const { S3Store } = await import('./store/s3-store.js');
+  const region = location.region ?? (environment['AWS_REGION'] || DEFAULT_REGION);
+  const sessionToken = environment['AWS_SESSION_TOKEN'] || undefined;
+  return new S3Store(location, { accessKeyId, secretAccessKey, sessionToken, region });
+}

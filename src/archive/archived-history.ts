@@ -1,0 +1,135 @@
+import { type BatchHeader } from '../log/batch';
+import { type LogBoundary } from '../log/log-store';
+import { type FetchedBatch } from '../projection/source';
+import { ArchiveError } from './archive-error';
+import { ArchivedLog, type Head } from './archived-log';
+import { type LogObject, type LogObjectName, withOutcomes } from './log-object';
+
+/** The part of a group's history that one cluster has archived. */
+interface Span {
+  readonly log: ArchivedLog;
+  readonly first: Head['first'];
+  /** The cluster's later entries are not part of this history, because a restore went back to this one. */
+  readonly lastIndex: number;
+}
+
+/** A few objects are kept, because several readers may be at different places in the history. */
+const MAX_CACHED_OBJECTS = 4;
+
+/** The log objects that were read last. All groups of a node share one cache. */
+export class LogObjectCache {
+  private readonly recent: { readonly folder: string; readonly object: LogObject }[] = [];
+
+  find({ folder }: ArchivedLog, contains: (first: BatchHeader, last: BatchHeader) => boolean): LogObject | undefined {
+    return this.recent.find(({ folder: cached, object: { entries } }) => {
+      return cached === folder && contains(entries[0].header, (entries.at(-1) ?? entries[0]).header);
+    })?.object;
+  }
+
+  async load(log: ArchivedLog, name: LogObjectName): Promise<LogObject> {
+    const object = await log.load(name);
+    this.recent.unshift({ folder: log.folder, object });
+    this.recent.splice(MAX_CACHED_OBJECTS);
+    return object;
+  }
+}
+
+/**
+ * Reads old entries of a group. The archive of a restored cluster begins where the restore began. Older entries are in
+ * the folder of the cluster that it was restored from, which is recognized by the hash chain. All methods reject with
+ * ArchiveError.
+ */
+export class ArchivedHistory {
+  /** No record before this offset is in the archive. It is 0 until a read has found out more. */
+  firstOffset = 0;
+  /** Newest first. */
+  private readonly spans: Span[] = [];
+
+  /** @param localStart returns the boundary before the first entry that is on the local disk */
+  constructor(
+    private readonly own: ArchivedLog,
+    private readonly localStart: () => LogBoundary,
+    private readonly cache = new LogObjectCache(),
+  ) {}
+
+  /** Returns about `maxBytes` of entries, or none if the archive begins after `fromIndex`. */
+  async batches(fromIndex: number, maxBytes: number): Promise<readonly FetchedBatch[]> {
+    const span = await this.findSpan(({ index }) => index <= fromIndex);
+    if (!span) return [];
+    const { log, lastIndex } = span;
+    const { entries } =
+      this.cache.find(log, (first, last) => first.index <= fromIndex && fromIndex <= last.index) ??
+      (await this.cache.load(log, await log.objectWith(fromIndex)));
+    const found: FetchedBatch[] = [];
+    let bytes = 0;
+    for (const entry of entries.slice(fromIndex - entries[0].header.index)) {
+      if (entry.header.index > lastIndex || (bytes >= maxBytes && found.length > 0)) break;
+      found.push(await withOutcomes(entry));
+      bytes += entry.batch.length;
+    }
+    return found;
+  }
+
+  /** Returns the index of the entry with a record, or undefined if the archive begins after it. */
+  async indexOfOffset(offset: number): Promise<number | undefined> {
+    const span = await this.findSpan((first) => first.offset <= offset);
+    if (!span) return undefined;
+    const isAfter = ({ baseOffset, count }: BatchHeader): boolean => baseOffset + count > offset;
+    const cached = this.cache.find(span.log, (first, last) => first.baseOffset <= offset && isAfter(last));
+    const { entries } = cached ?? (await this.loadOffset(span, offset));
+    const header = entries.find((entry) => isAfter(entry.header))?.header;
+    if (!header || header.baseOffset > offset) throw span.log.missing(entries[0].header.index - 1, undefined);
+    return header.index;
+  }
+
+  private async loadOffset({ log }: Span, offset: number): Promise<LogObject> {
+    const lastIndex = (await log.head())?.last.index ?? 0;
+    const name = await log.firstObject(lastIndex, ({ nextOffset }) => nextOffset > offset);
+    if (!name) throw log.archive.error(log.folder, `does not have the record at offset ${offset}`);
+    return this.cache.load(log, name);
+  }
+
+  private async findSpan(beginsEarlyEnough: (first: Head['first']) => boolean): Promise<Span | undefined> {
+    for (let at = 0; ; at++) {
+      const newer = this.spans[at - 1];
+      const span = this.spans[at] ?? (newer ? await this.spanBefore(newer.first) : await this.newestSpan());
+      if (!span) {
+        if (newer) this.firstOffset = newer.first.offset;
+        return undefined;
+      }
+      this.spans[at] = span;
+      this.firstOffset = Math.min(this.firstOffset, span.first.offset);
+      if (beginsEarlyEnough(span.first)) return span;
+    }
+  }
+
+  /** A cluster that has not archived anything yet gets an empty span at the start of its local log. */
+  private async newestSpan(): Promise<Span> {
+    const { index, nextOffset, time, hash } = this.localStart();
+    const local = { index: index + 1, offset: nextOffset, time, previousHash: hash.toString('hex') };
+    return { log: this.own, first: (await this.own.head())?.first ?? local, lastIndex: Infinity };
+  }
+
+  /** Finds the cluster whose archived log has the entry that `next` follows. */
+  private async spanBefore(next: Head['first']): Promise<Span | undefined> {
+    const { archive, group } = this.own;
+    const lastIndex = next.index - 1;
+    let failure: ArchiveError | undefined;
+    for (const clusterId of await archive.clusters()) {
+      const log = new ArchivedLog(archive, clusterId, group);
+      try {
+        const head = await log.head();
+        if (!head || head.first.index > lastIndex || head.last.index < lastIndex) continue;
+        const name = await log.objectWith(lastIndex);
+        const entry = (await log.load(name)).entries[lastIndex - name.firstIndex];
+        if (entry?.header.hash.toString('hex') === next.previousHash) return { log, first: head.first, lastIndex };
+      } catch (error) {
+        // An unrelated cluster may use another key. Its error matters only if no other cluster has the entry.
+        if (!(error instanceof ArchiveError)) throw error;
+        failure ??= error;
+      }
+    }
+    if (failure) throw failure;
+    return undefined;
+  }
+}

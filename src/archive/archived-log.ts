@@ -1,0 +1,154 @@
+import { z } from 'zod';
+import { boundaryAfter, continuityViolation } from '../log/continuity';
+import { type LogBoundary } from '../log/log-store';
+import { errorText } from '../platform/error-text';
+import { type Archive } from './archive';
+import { type ArchiveError } from './archive-error';
+import {
+  type ArchivedEntry,
+  COUNT,
+  decodeLogObject,
+  formatLogObjectName,
+  type LogObject,
+  type LogObjectName,
+  paddedIndex,
+  parseLogObjectName,
+  SEEN_OFFSETS,
+} from './log-object';
+import { LIST_PAGE_SIZE } from './store/object-store';
+
+export const BOUNDARY = z.object({
+  index: COUNT,
+  term: COUNT,
+  nextOffset: COUNT,
+  time: COUNT,
+  hash: z.codec(z.string().regex(/^[0-9a-f]{64}$/), z.custom<Buffer>(), {
+    decode: (text) => Buffer.from(text, 'hex'),
+    encode: (bytes) => bytes.toString('hex'),
+  }),
+});
+
+const HEAD = z.object({
+  clusterName: z.string(),
+  /** The node that wrote this head. */
+  nodeName: z.string(),
+  partitions: COUNT,
+  /** The first archived entry, with the hash of the entry before it. */
+  first: z.object({ index: COUNT, offset: COUNT, time: COUNT, previousHash: z.string() }),
+  last: BOUNDARY,
+  /** Every write that was acknowledged before this time is in the archive. */
+  completeUntil: COUNT,
+  /** The offsets in other partitions that the archived entries depend on. */
+  needed: SEEN_OFFSETS,
+});
+
+/** Says how far a group's log is archived. It is the only object that is ever replaced with other content. */
+export type Head = z.output<typeof HEAD>;
+
+/**
+ * The log of one group of one cluster in the archive. Objects may overlap, because a former leader may still upload.
+ * That is harmless, since all of them hold committed entries. All methods reject with ArchiveError.
+ */
+export class ArchivedLog {
+  readonly folder: string;
+  readonly headKey: string;
+  private readonly logFolder: string;
+
+  constructor(
+    readonly archive: Archive,
+    readonly clusterId: string,
+    readonly group: number,
+  ) {
+    this.folder = `${clusterId}/${group}/`;
+    this.headKey = `${this.folder}head`;
+    this.logFolder = `${this.folder}log/`;
+  }
+
+  async head(): Promise<Head | undefined> {
+    const content = await this.archive.find(this.headKey);
+    return content && this.archive.parseJson(this.headKey, content, HEAD);
+  }
+
+  writeHead(head: Head): Promise<number> {
+    return this.archive.write(this.headKey, [Buffer.from(JSON.stringify(z.encode(HEAD, head)))]);
+  }
+
+  keyOf(name: LogObjectName): string {
+    return this.logFolder + formatLogObjectName(name);
+  }
+
+  /** Yields the objects that end at or after an index, ordered by their last index. */
+  async *objects(fromIndex: number): AsyncGenerator<LogObjectName, void, undefined> {
+    for await (const name of this.archive.names(this.logFolder, paddedIndex(fromIndex))) {
+      const parsed = parseLogObjectName(name);
+      if (parsed) yield parsed;
+    }
+  }
+
+  /** Binary search for the first object that satisfies a monotonic condition, one page of names at a time. */
+  async firstObject(
+    lastIndex: number,
+    satisfies: (name: LogObjectName) => boolean,
+  ): Promise<LogObjectName | undefined> {
+    let found: LogObjectName | undefined;
+    for (let [low, high, from] = [0, lastIndex, 0]; low <= high; from = Math.floor((low + high) / 2)) {
+      const names = await this.archive.store.list(this.logFolder, paddedIndex(from));
+      const page = names.flatMap((name) => parseLogObjectName(name) ?? []);
+      const at = page.findIndex(satisfies);
+      found = page[at] ?? found;
+      if (at > 0) break;
+      if (at === 0 || names.length < LIST_PAGE_SIZE) high = from - 1;
+      else low = (page.at(-1)?.lastIndex ?? from) + 1;
+    }
+    return found;
+  }
+
+  async objectWith(index: number): Promise<LogObjectName> {
+    let next: LogObjectName | undefined;
+    let seen = 0;
+    // Among overlapping objects, a later one may begin earlier.
+    for await (const name of this.objects(index)) {
+      if (name.firstIndex <= index) return name;
+      next ??= name;
+      if (++seen === LIST_PAGE_SIZE) break;
+    }
+    throw this.missing(index, next && next.firstIndex - 1);
+  }
+
+  async load(name: LogObjectName): Promise<LogObject> {
+    const key = this.keyOf(name);
+    const content = await this.archive.read(key);
+    try {
+      return decodeLogObject(content, name, this.group);
+    } catch (cause) {
+      throw this.archive.error(key, `is damaged: ${errorText(cause).replace(/\.$/, '')}`, cause);
+    }
+  }
+
+  /** Yields the entries after `before` up to `lastIndex`, and checks that each continues the hash chain. */
+  async *entries(before: LogBoundary, lastIndex: number): AsyncGenerator<ArchivedEntry, void, undefined> {
+    let end = before;
+    if (end.index >= lastIndex) return;
+    for await (const listed of this.objects(end.index + 1)) {
+      while (end.index < Math.min(listed.lastIndex, lastIndex)) {
+        const name = listed.firstIndex <= end.index + 1 ? listed : await this.objectWith(end.index + 1);
+        const { entries } = await this.load(name);
+        for (const entry of entries.slice(end.index + 1 - name.firstIndex, lastIndex + 1 - name.firstIndex)) {
+          const problem = continuityViolation(end, entry.header, this.group);
+          if (problem) throw this.archive.error(this.keyOf(name), `does not continue the log: ${problem}`);
+          end = boundaryAfter(entry.header);
+          yield entry;
+        }
+      }
+      if (end.index >= lastIndex) return;
+    }
+    throw this.missing(end.index + 1, lastIndex);
+  }
+
+  /** Names a missing object as far as its name can be known. */
+  missing(fromIndex: number, toIndex: number | undefined): ArchiveError {
+    const name = `${toIndex === undefined ? '*' : paddedIndex(toIndex)}-*`;
+    const entries = toIndex === undefined ? `entry ${fromIndex}` : `entries ${fromIndex} to ${toIndex}`;
+    return this.archive.error(this.logFolder + name, `is missing: no object has ${entries}`);
+  }
+}

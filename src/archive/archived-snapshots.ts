@@ -1,0 +1,76 @@
+import { z } from 'zod';
+import { type Attachment } from '../raft/snapshot';
+import { type ArchivedLog, BOUNDARY } from './archived-log';
+import { COUNT, paddedIndex } from './log-object';
+
+const FILE = z.object({ name: z.string().regex(/^[0-9a-z][0-9a-z.-]{0,199}$/), bytes: COUNT });
+const MANIFEST = z.object({ last: BOUNDARY, file: FILE, attachments: z.array(FILE) });
+
+/** Lists the files of a snapshot. It is written after them, so a snapshot with a manifest is complete. */
+export type SnapshotManifest = z.output<typeof MANIFEST>;
+
+const PART_BYTES = 4 << 20;
+
+/**
+ * The snapshots of one group in the archive. Files are stored in parts. Attachments never change, so later snapshots
+ * share those of earlier ones. All methods reject with ArchiveError.
+ */
+export class ArchivedSnapshots {
+  constructor(private readonly log: ArchivedLog) {}
+
+  /** Yields the last index of each snapshot, in ascending order. */
+  async *indexes(): AsyncGenerator<number, void, undefined> {
+    for await (const name of this.log.archive.names(`${this.log.folder}snapshots/`)) {
+      if (/^\d{16}$/.test(name)) yield Number(name);
+    }
+  }
+
+  /** Returns the newest snapshot that is not after `lastIndex`. */
+  async newest(lastIndex = Infinity): Promise<SnapshotManifest | undefined> {
+    let newest: number | undefined;
+    for await (const index of this.indexes()) {
+      if (index > lastIndex) break;
+      newest = index;
+    }
+    return newest === undefined ? undefined : this.manifest(newest);
+  }
+
+  async manifest(index: number): Promise<SnapshotManifest> {
+    const { archive } = this.log;
+    const key = this.manifestKey(index);
+    return archive.parseJson(key, await archive.read(key), MANIFEST);
+  }
+
+  writeManifest(manifest: SnapshotManifest): Promise<number> {
+    const json = JSON.stringify(z.encode(MANIFEST, manifest));
+    return this.log.archive.write(this.manifestKey(manifest.last.index), [Buffer.from(json)]);
+  }
+
+  async *readFile({ name, bytes }: Attachment): AsyncGenerator<Buffer, void, undefined> {
+    const { archive } = this.log;
+    for (let at = 0; at < bytes; at += PART_BYTES) {
+      const key = this.partKey(name, at);
+      const part = await archive.read(key);
+      if (part.length !== Math.min(PART_BYTES, bytes - at)) throw archive.error(key, 'has the wrong length');
+      yield part;
+    }
+  }
+
+  /** Yields the size of each part after it was stored. */
+  async *writeFile(
+    { name, bytes }: Attachment,
+    read: (position: number, length: number) => Promise<Buffer>,
+  ): AsyncGenerator<number, void, undefined> {
+    for (let at = 0; at < bytes; at += PART_BYTES) {
+      yield await this.log.archive.write(this.partKey(name, at), [await read(at, Math.min(PART_BYTES, bytes - at))]);
+    }
+  }
+
+  manifestKey(index: number): string {
+    return `${this.log.folder}snapshots/${paddedIndex(index)}`;
+  }
+
+  private partKey(name: string, position: number): string {
+    return `${this.log.folder}files/${name}.${position / PART_BYTES}`;
+  }
+}

@@ -1,0 +1,100 @@
+import { type GroupRuntime } from '../group/group-runtime';
+import { FIRST_STREAM_GROUP } from '../ledger/metadata/catalog-table';
+import { type ArchivedLog } from './archived-log';
+import { GroupUploader, LOG_OBJECT_BYTES, type Uploader } from './group-uploader';
+
+export interface GroupArchiverOptions {
+  readonly uploader: Uploader;
+  readonly intervalMs: number;
+  /** Whether this node drops old segments, for which it must know how far the archive has come. */
+  readonly hasRetention: boolean;
+  /** A monotonic clock, in milliseconds. */
+  readonly now: () => number;
+}
+
+/** `log` and `snapshot` are uploads by the leader. `head` is a follower's check of their progress. */
+export type ArchiveJob = 'log' | 'snapshot' | 'head';
+
+const BARRIER_TIMEOUT_MS = 10_000;
+
+/** Decides what is due for one group on this node, and tracks how far its log is archived. */
+export class GroupArchiver {
+  /** The last entry that is known to be in the archive. */
+  archivedIndex = 0;
+  private readonly uploader: GroupUploader;
+  /** When the last successful upload of the log began, or this node became the leader. */
+  private currentAt: number;
+  private uploadedAt = -Infinity;
+  private checkedAt = -Infinity;
+  /** The log's byte counter at the last upload. */
+  private bytesAtUpload = 0;
+
+  constructor(
+    readonly group: GroupRuntime,
+    private readonly log: ArchivedLog,
+    private readonly options: GroupArchiverOptions,
+  ) {
+    const { projectionFeed, snapshots, attachments } = group;
+    const read = async (fromIndex: number, maxBytes: number) =>
+      (await projectionFeed.fetch(fromIndex, maxBytes)).batches;
+    const firstAvailableIndex = (): Promise<number> => group.firstAvailableIndex();
+    this.uploader = new GroupUploader(log, { firstAvailableIndex, read, snapshots, attachments }, options.uploader);
+    this.currentAt = options.now();
+  }
+
+  /** A leader whose state has diverged must not archive its outcomes and snapshots. */
+  get isLeader(): boolean {
+    return this.group.replica.isLeader && this.group.quarantine.reason === undefined;
+  }
+
+  get isBehind(): boolean {
+    return this.group.replica.appliedIndex > this.archivedIndex;
+  }
+
+  /** An upper bound for the age of the oldest write that is not archived. It is 0 on a follower. */
+  get lagMs(): number {
+    return this.isLeader && this.isBehind ? this.options.now() - this.currentAt : 0;
+  }
+
+  /** Must be called about once a second. */
+  dueJobs(): readonly ArchiveJob[] {
+    const { intervalMs, hasRetention, now } = this.options;
+    const { id, log } = this.group;
+    if (!this.isLeader || !this.isBehind) this.currentAt = now();
+    if (!this.isLeader) {
+      this.uploadedAt = -Infinity;
+      const hasFullSegments = hasRetention && (log.segmentViews().at(-2)?.lastIndex ?? 0) > this.archivedIndex;
+      return hasFullSegments && now() - this.checkedAt >= intervalMs ? ['head'] : [];
+    }
+    // The head of an idle ledger partition is renewed too, because a restore must know that nothing is missing from it.
+    const isTime = now() - this.uploadedAt >= intervalMs && (this.isBehind || id < FIRST_STREAM_GROUP);
+    // Under load, entries are uploaded while they are still in the log's cache.
+    const isLarge = log.stats().bytes - this.bytesAtUpload >= LOG_OBJECT_BYTES;
+    const hasSnapshot = this.archivedIndex > 0 && this.uploader.hasNewSnapshot;
+    return [...(isTime || isLarge ? (['log'] as const) : []), ...(hasSnapshot ? (['snapshot'] as const) : [])];
+  }
+
+  async run(job: ArchiveJob): Promise<void> {
+    if (job === 'snapshot') return this.uploader.uploadSnapshot();
+    const startedAt = this.options.now();
+    if (job === 'head') {
+      this.archivedIndex = (await this.log.head())?.last.index ?? 0;
+      this.checkedAt = startedAt;
+      return;
+    }
+    const { replica, log } = this.group;
+    const [time, { bytes }] = [replica.logMicros(), log.stats()];
+    // After the barrier, this node has applied every write that any leader acknowledged before `time`.
+    await replica.linearizable(BARRIER_TIMEOUT_MS);
+    await this.uploadApplied(time);
+    this.uploadedAt = this.currentAt = startedAt;
+    this.bytesAtUpload = bytes;
+  }
+
+  /** Uploads all applied entries. Any member may do that, since they are committed. */
+  async uploadApplied(completeUntil = 0): Promise<void> {
+    for await (const index of this.uploader.uploadLog(this.group.replica.appliedIndex, completeUntil)) {
+      this.archivedIndex = index;
+    }
+  }
+}

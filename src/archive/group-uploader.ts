@@ -1,0 +1,170 @@
+import { type SeenOffset } from '../ledger/commands/seen-offsets';
+import { type BatchHeader, readHeader } from '../log/batch';
+import { boundaryAfter, continuityViolation } from '../log/continuity';
+import { dependentEntry } from '../partitions/consistent-cut';
+import { type FetchedBatch } from '../projection/source';
+import { type Attachment, type AttachmentStore, type SnapshotStore } from '../raft/snapshot';
+import { type ArchivedLog, type Head } from './archived-log';
+import { ArchivedSnapshots } from './archived-snapshots';
+import { encodeEntry, encodeLogObjectStart } from './log-object';
+
+/** What an uploader reads from a group on this node. */
+export interface UploadSource {
+  /** The first index from which this node or a peer has the log. */
+  firstAvailableIndex(): Promise<number>;
+  /** Reads one or more applied entries. Rejects if they are nowhere to be found. */
+  read(fromIndex: number, maxBytes: number): Promise<readonly FetchedBatch[]>;
+  readonly snapshots: Pick<SnapshotStore, 'newest' | 'newestValid' | 'read'>;
+  readonly attachments: Pick<AttachmentStore, 'check' | 'read'>;
+}
+
+export interface Uploader extends Pick<Head, 'clusterName' | 'nodeName' | 'partitions'> {
+  readonly nodeId: string;
+  /** Called with the size of each stored object. */
+  readonly onStored: (bytes: number) => void;
+  readonly signal: AbortSignal;
+}
+
+/** A log object ends with the read that reaches this size. Hashing it blocks the event loop for a few milliseconds. */
+export const LOG_OBJECT_BYTES = 4 << 20;
+const READ_BYTES = 512 << 10;
+
+/**
+ * Uploads the log and the snapshots of one group. Each upload begins at the head in the archive, so a new leader needs
+ * nothing from the old one.
+ */
+export class GroupUploader {
+  private readonly snapshots: ArchivedSnapshots;
+  /** Index of the newest snapshot that is known to be archived. */
+  private snapshotIndex = 0;
+  private readonly archivedAttachments = new Set<string>();
+
+  constructor(
+    private readonly log: ArchivedLog,
+    private readonly source: UploadSource,
+    private readonly uploader: Uploader,
+  ) {
+    this.snapshots = new ArchivedSnapshots(log);
+  }
+
+  get hasNewSnapshot(): boolean {
+    return (this.source.snapshots.newest?.meta.index ?? 0) > this.snapshotIndex;
+  }
+
+  /**
+   * Uploads the applied entries up to `lastIndex`, and yields the archived index after each step.
+   * @param completeUntil a log time before which no write after `lastIndex` was acknowledged; 0 if none is known
+   */
+  async *uploadLog(lastIndex: number, completeUntil: number): AsyncGenerator<number, void, undefined> {
+    let head = await this.log.head();
+    if (head) await this.assertSameHistory(head, lastIndex);
+    else this.forgetSnapshots();
+    let next = head ? head.last.index + 1 : await this.source.firstAvailableIndex();
+    do {
+      this.uploader.signal.throwIfAborted();
+      if (next <= lastIndex) head = await this.uploadObject(head, next, lastIndex);
+      if (!head) return;
+      next = head.last.index + 1;
+      const until = Math.max(head.completeUntil, head.last.time, next > lastIndex ? completeUntil : 0);
+      head = { ...head, completeUntil: until };
+      this.uploader.onStored(await this.log.writeHead(head));
+      yield head.last.index;
+    } while (next <= lastIndex);
+  }
+
+  /** Uploads the newest snapshot, with those of its attachments that the archive does not have. */
+  async uploadSnapshot(): Promise<void> {
+    const { snapshots, attachments } = this.source;
+    const archived = await this.snapshots.newest();
+    for (const { name } of archived?.attachments ?? []) this.archivedAttachments.add(name);
+    this.snapshotIndex = archived?.last.index ?? 0;
+    const newest = this.hasNewSnapshot ? await snapshots.newestValid() : undefined;
+    if (!newest) return;
+    const reader = await snapshots.read(newest.meta.index);
+    try {
+      const { index, term, nextOffset, time, hash, attachments: needed = [] } = reader.meta;
+      for (const attachment of needed.filter(({ name }) => !this.archivedAttachments.has(name))) {
+        await attachments.check(attachment.name);
+        await this.uploadFile(attachment, (at, length) => attachments.read(attachment.name, at, length));
+        this.archivedAttachments.add(attachment.name);
+      }
+      // The name has the node's id, so that parts of two nodes' files for the same index are never mixed.
+      const file = { name: `${index}-${this.uploader.nodeId}.snap`, bytes: reader.bytes };
+      await this.uploadFile(file, (at, length) => reader.read(at, length));
+      const last = { index, term, nextOffset, time, hash };
+      this.uploader.onStored(await this.snapshots.writeManifest({ last, file, attachments: [...needed] }));
+      this.snapshotIndex = index;
+    } finally {
+      await reader.close();
+    }
+  }
+
+  /** The archive is new or was emptied. */
+  private forgetSnapshots(): void {
+    this.snapshotIndex = 0;
+    this.archivedAttachments.clear();
+  }
+
+  /** Copies of a cluster's disks have its id but another history, and must not write to its archive. */
+  private async assertSameHistory({ last }: Head, lastIndex: number): Promise<void> {
+    // If there is a next entry, its link in the hash chain is checked when it is uploaded.
+    if (last.index < lastIndex) return;
+    if (last.index > lastIndex) throw this.otherHistory(`it ends with entry ${last.index}, this log with ${lastIndex}`);
+    const [entry] = await this.source.read(lastIndex, 1);
+    if (!entry || !readHeader(entry.batch).hash.equals(last.hash)) throw this.otherHistory('its last entry differs');
+  }
+
+  private otherHistory(problem: string): Error {
+    const advice = 'If this cluster was started from a copy of its disks, give it another --archive-url';
+    return this.log.archive.error(this.log.headKey, `does not match this node's log: ${problem}. ${advice}`);
+  }
+
+  private async uploadObject(head: Head | undefined, firstIndex: number, lastIndex: number): Promise<Head> {
+    const parts = encodeLogObjectStart(head?.needed ?? []);
+    let { first, last, needed = [] } = head ?? {};
+    let bytes = 0;
+    for (let next = firstIndex; next <= lastIndex && bytes < LOG_OBJECT_BYTES;) {
+      const read = await this.source.read(next, READ_BYTES);
+      if (read.length === 0) throw new Error(`Entry ${next} is not applied on this node.`);
+      for (const entry of read.slice(0, lastIndex + 1 - next)) {
+        const header = readHeader(entry.batch);
+        const problem = last && continuityViolation(last, header, this.log.group);
+        if (problem) throw this.otherHistory(problem);
+        first ??= firstOf(header);
+        last = boundaryAfter(header);
+        if (this.uploader.partitions > 1) needed = merged(needed, dependentEntry(entry.batch)?.seen ?? []);
+        for (const part of encodeEntry(entry)) {
+          parts.push(part);
+          bytes += part.length;
+        }
+        next += 1;
+      }
+    }
+    if (!first || !last) throw new Error(`There are no entries from ${firstIndex} to ${lastIndex}.`);
+    const key = this.log.keyOf({ firstIndex, lastIndex: last.index, nextOffset: last.nextOffset, lastTime: last.time });
+    this.uploader.onStored(await this.log.archive.write(key, parts));
+    const { clusterName, nodeName, partitions } = this.uploader;
+    return { clusterName, nodeName, partitions, first, last, needed, completeUntil: head?.completeUntil ?? 0 };
+  }
+
+  private async uploadFile(file: Attachment, read: (at: number, length: number) => Promise<Buffer>): Promise<void> {
+    for await (const bytes of this.snapshots.writeFile(file, read)) {
+      this.uploader.onStored(bytes);
+      this.uploader.signal.throwIfAborted();
+    }
+  }
+}
+
+function firstOf({ index, baseOffset, time, previousHash }: BatchHeader): Head['first'] {
+  return { index, offset: baseOffset, time, previousHash: previousHash.toString('hex') };
+}
+
+/** Keeps the highest offset for each partition. */
+function merged(needed: SeenOffset[], seen: readonly SeenOffset[]): SeenOffset[] {
+  if (seen.length === 0) return needed;
+  const highest = new Map<number, number>();
+  for (const { partition, nextOffset } of [...needed, ...seen]) {
+    highest.set(partition, Math.max(nextOffset, highest.get(partition) ?? 0));
+  }
+  return Array.from(highest, ([partition, nextOffset]) => ({ partition, nextOffset }));
+}

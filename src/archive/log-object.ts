@@ -1,0 +1,116 @@
+/**
+ * A log object holds consecutive committed entries. Its name is `<last index>-<first index>-<next offset>-<last time>`,
+ * so that a listing alone finds the object with a given index, offset or time. Its content is
+ *
+ *   u32 length, JSON: the offsets in other partitions that all earlier entries depend on
+ *   for each entry: the batch; u32 number of runs of outcomes; for each run u32 first record, u32 rows, the rows
+ *
+ * As on disk, the outcomes that follow from the batch itself are left out.
+ */
+import { z } from 'zod';
+import { OUTCOME_ROW_BYTES } from '../ledger/commands/outcome-row';
+import { type SeenOffset } from '../ledger/commands/seen-offsets';
+import { readExpandedRows, rowsToStore } from '../group/storage/plain-outcomes';
+import { type BatchHeader, readHeader, verifyBatch } from '../log/batch';
+import { boundaryAfter, continuityViolation } from '../log/continuity';
+import { type FetchedBatch } from '../projection/source';
+
+/** What the name of a log object says. Times are in microseconds since the Unix epoch. */
+export interface LogObjectName {
+  readonly firstIndex: number;
+  readonly lastIndex: number;
+  readonly nextOffset: number;
+  readonly lastTime: number;
+}
+
+export interface ArchivedEntry {
+  readonly header: BatchHeader;
+  readonly batch: Buffer;
+  /** The stored runs of outcome rows, by the position of their first record in the batch. */
+  readonly runs: ReadonlyMap<number, Buffer>;
+}
+
+export interface LogObject {
+  readonly neededBefore: readonly SeenOffset[];
+  readonly entries: readonly [ArchivedEntry, ...ArchivedEntry[]];
+}
+
+export const COUNT = z.number().int().min(0);
+export const SEEN_OFFSETS = z.array(z.object({ partition: COUNT, nextOffset: COUNT }));
+const INDEX_DIGITS = 16;
+
+/** Pads an index with zeros, so that names sort by it. */
+export function paddedIndex(index: number): string {
+  return String(index).padStart(INDEX_DIGITS, '0');
+}
+
+export function formatLogObjectName({ firstIndex, lastIndex, nextOffset, lastTime }: LogObjectName): string {
+  return `${paddedIndex(lastIndex)}-${firstIndex}-${nextOffset}-${lastTime}`;
+}
+
+export function parseLogObjectName(name: string): LogObjectName | undefined {
+  const [, last, first, offset, time] = /^(\d{16})-(\d+)-(\d+)-(\d+)$/.exec(name) ?? [];
+  if (last === undefined) return undefined;
+  return { firstIndex: Number(first), lastIndex: Number(last), nextOffset: Number(offset), lastTime: Number(time) };
+}
+
+export function encodeLogObjectStart(neededBefore: readonly SeenOffset[]): Buffer[] {
+  const json = Buffer.from(JSON.stringify(neededBefore));
+  const padded = Buffer.concat([json, Buffer.alloc(-json.length & 3, ' ')]);
+  return [words(padded.length), padded];
+}
+
+export function encodeEntry({ batch, outcomes }: FetchedBatch): Buffer[] {
+  const { baseOffset } = readHeader(batch);
+  const runs = rowsToStore(batch, outcomes);
+  // The rows are copied, because a view would keep all the outcomes of the batch in memory.
+  const encoded = runs.map(({ offset, rows }) =>
+    Buffer.concat([words(offset - baseOffset, rows.length / OUTCOME_ROW_BYTES), rows]),
+  );
+  return [batch, words(runs.length), ...encoded];
+}
+
+/** Verifies each batch, the hash chain, and that the content matches the name. Throws if anything is wrong. */
+export function decodeLogObject(content: Buffer, name: LogObjectName, group: number): LogObject {
+  let at = 0;
+  const take = (length: number): Buffer => {
+    if (at + length > content.length) throw new Error('it ends within an entry');
+    return content.subarray(at, (at += length));
+  };
+  const word = (): number => take(4).readUInt32LE(0);
+  const neededBefore = SEEN_OFFSETS.parse(JSON.parse(take(word()).toString('utf8')));
+  const entries: ArchivedEntry[] = [];
+  while (at < content.length) {
+    const batch = take(readHeader(content, at).length);
+    const header = verifyBatch(batch);
+    const previous = entries.at(-1);
+    const problem = previous && continuityViolation(boundaryAfter(previous.header), header, group);
+    if (problem) throw new Error(`entry ${header.index} does not continue the log: ${problem}`);
+    const runs = new Map<number, Buffer>();
+    for (let left = word(); left > 0; left--) runs.set(word(), take(word() * OUTCOME_ROW_BYTES));
+    entries.push({ header, batch, runs });
+  }
+  const [first, ...rest] = entries;
+  if (first?.header.index !== name.firstIndex || entries.at(-1)?.header.index !== name.lastIndex) {
+    throw new Error('it does not have the entries that its name promises');
+  }
+  return { neededBefore, entries: [first, ...rest] };
+}
+
+/** Returns the entry with an outcome row for each of its records. */
+export async function withOutcomes({ header, batch, runs }: ArchivedEntry): Promise<FetchedBatch> {
+  const { baseOffset, count } = header;
+  const stored = Buffer.alloc(count * OUTCOME_ROW_BYTES);
+  for (const [record, rows] of runs) rows.copy(stored, record * OUTCOME_ROW_BYTES);
+  const read = (offset: number, rows: number): Promise<Buffer> => {
+    const from = (offset - baseOffset) * OUTCOME_ROW_BYTES;
+    return Promise.resolve(stored.subarray(from, from + rows * OUTCOME_ROW_BYTES));
+  };
+  return { batch, outcomes: await readExpandedRows(baseOffset, count, [batch], read) };
+}
+
+function words(...values: number[]): Buffer {
+  const bytes = Buffer.alloc(4 * values.length);
+  values.forEach((value, i) => bytes.writeUInt32LE(value, 4 * i));
+  return bytes;
+}

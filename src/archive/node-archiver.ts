@@ -1,0 +1,190 @@
+import { type GroupRuntime } from '../group/group-runtime';
+import { type GroupArchive, type GroupHistory } from '../group/storage/group-archive';
+import { type LogBoundary } from '../log/log-store';
+import { type EventLog, type Scheduler } from '../platform/environment';
+import { errorText } from '../platform/error-text';
+import { type Archive } from './archive';
+import { ArchivedHistory, LogObjectCache } from './archived-history';
+import { ArchivedLog } from './archived-log';
+import { type ArchiveJob, GroupArchiver, type GroupArchiverOptions } from './group-archiver';
+import { type Uploader } from './group-uploader';
+
+interface NodeArchiverOptions extends Omit<GroupArchiverOptions, 'uploader'> {
+  readonly archive: Archive;
+  readonly clusterId: string;
+  readonly owner: Omit<Uploader, 'onStored' | 'signal'>;
+  /** The groups that are open on this node. */
+  readonly groups: () => Iterable<GroupRuntime>;
+  readonly scheduler: Pick<Scheduler, 'every'>;
+  readonly events: EventLog;
+}
+
+export interface ArchiveStatus {
+  /** `running`, or `failing: ` and the reason. */
+  readonly state: string;
+  /** An upper bound for the age of the oldest write that is not archived, in the groups that this node leads. */
+  readonly lagMs: number;
+  /** Bytes that this node has stored, and jobs that have failed, since it started. */
+  readonly storedBytes: number;
+  readonly failures: number;
+}
+
+interface JobState {
+  running: Promise<void> | undefined;
+  failure: string | undefined;
+  retryAt: number;
+}
+
+interface ArchivedGroup {
+  readonly archiver: GroupArchiver;
+  readonly jobs: Readonly<Record<ArchiveJob, JobState>>;
+}
+
+const TICK_MS = 250;
+const MAX_RETRY_DELAY_MS = 5_000;
+/** Each job holds a few objects in memory. The limits are separate, so that large snapshots never hold up the log. */
+const MAX_RUNNING: Readonly<Record<ArchiveJob, number>> = { log: 4, snapshot: 1, head: 2 };
+const FLUSH_TIMEOUT_MS = 2_000;
+
+/** Archives the groups that this node leads, in the background. No write ever waits for it. */
+export class NodeArchiver {
+  /** Ordered by when a job of the group last started, so that all groups get their turn. */
+  private readonly groups = new Map<number, ArchivedGroup>();
+  private readonly running: Record<ArchiveJob, number> = { log: 0, snapshot: 0, head: 0 };
+  private readonly cache = new LogObjectCache();
+  private readonly stopped = new AbortController();
+  private stopTicking: (() => void) | undefined;
+  private ledAtStop: readonly ArchivedGroup[] = [];
+  private storedBytes = 0;
+  private failures = 0;
+  private lastReadFailure = '';
+
+  constructor(private readonly options: NodeArchiverOptions) {}
+
+  /** Returns `GroupOptions.openArchive` for a group. */
+  opener(group: number): (localStart: () => LogBoundary) => GroupArchive {
+    return (localStart) => this.archiveOf(group, localStart);
+  }
+
+  private archiveOf(group: number, localStart: () => LogBoundary): GroupArchive {
+    const archived = new ArchivedHistory(this.logOf(group), localStart, this.cache);
+    const logAndRethrow = (error: unknown): never => {
+      const why = errorText(error);
+      if (why !== this.lastReadFailure) this.options.events.warn({ group, why }, 'the archive cannot be read');
+      this.lastReadFailure = why;
+      throw error;
+    };
+    const history: GroupHistory = {
+      get firstOffset() {
+        return archived.firstOffset;
+      },
+      batches: (fromIndex, maxBytes) => archived.batches(fromIndex, maxBytes).catch(logAndRethrow),
+      indexOfOffset: (offset) => archived.indexOfOffset(offset).catch(logAndRethrow),
+    };
+    return { archivedIndex: () => this.groups.get(group)?.archiver.archivedIndex ?? 0, history };
+  }
+
+  start(): void {
+    this.stopTicking = this.options.scheduler.every(TICK_MS, () => this.tick());
+  }
+
+  status(): ArchiveStatus {
+    const groups = [...this.groups.values()];
+    const failure = groups.flatMap(({ jobs }) => Object.values(jobs)).find((job) => job.failure !== undefined)?.failure;
+    const lagMs = Math.round(Math.max(0, ...groups.map(({ archiver }) => archiver.lagMs)));
+    const { storedBytes, failures } = this;
+    return { state: failure === undefined ? 'running' : `failing: ${failure}`, lagMs, storedBytes, failures };
+  }
+
+  /** Call this before the node hands over its leadership. No more jobs are started. */
+  beginStop(): void {
+    this.stopTicking?.();
+    this.stopTicking = undefined;
+    this.ledAtStop = [...this.groups.values()].filter(({ archiver }) => archiver.isLeader);
+  }
+
+  /** Tries for a short time to upload the rest of the log, since the whole cluster may be stopping. */
+  async stop(): Promise<void> {
+    this.stopTicking?.();
+    let timer: NodeJS.Timeout | undefined;
+    const timeout = new Promise((resolve) => (timer = setTimeout(resolve, FLUSH_TIMEOUT_MS)));
+    const waiting = [...this.ledAtStop];
+    await Promise.race([Promise.all(Array.from({ length: MAX_RUNNING.log }, () => this.flush(waiting))), timeout]);
+    clearTimeout(timer);
+    this.stopped.abort();
+    this.options.archive.close();
+    if (this.ledAtStop.some(({ archiver }) => archiver.isBehind)) {
+      this.options.events.warn({}, 'the newest entries are not archived yet; the next leader uploads them');
+    }
+  }
+
+  private async flush(waiting: ArchivedGroup[]): Promise<void> {
+    for (let next = waiting.pop(); next && !this.stopped.signal.aborted; next = waiting.pop()) {
+      const { archiver, jobs } = next;
+      await jobs.log.running;
+      if (!archiver.isBehind) continue;
+      await archiver.uploadApplied().catch((error: unknown) => this.failed(archiver, jobs.log, error));
+    }
+  }
+
+  private tick(): void {
+    const open = new Set(this.options.groups());
+    for (const [id, { archiver }] of this.groups) if (!open.has(archiver.group)) this.groups.delete(id);
+    for (const group of open) if (!this.groups.has(group.id)) this.groups.set(group.id, this.track(group));
+    this.startDueJobs();
+  }
+
+  private startDueJobs(): void {
+    for (const group of [...this.groups.values()]) {
+      const { archiver, jobs } = group;
+      const due = archiver.dueJobs();
+      // The failure of a job that is no longer this node's task must not stay in the status.
+      for (const job of archiver.isLeader ? [jobs.head] : [jobs.log, jobs.snapshot]) job.failure = undefined;
+      for (const kind of due) {
+        const job = jobs[kind];
+        if (job.running || job.retryAt > this.options.now() || this.running[kind] >= MAX_RUNNING[kind]) continue;
+        this.groups.delete(archiver.group.id);
+        this.groups.set(archiver.group.id, group);
+        job.running = this.run(archiver, kind, job);
+      }
+    }
+  }
+
+  private async run(archiver: GroupArchiver, kind: ArchiveJob, job: JobState): Promise<void> {
+    const wasAtLimit = (this.running[kind] += 1) === MAX_RUNNING[kind];
+    try {
+      await archiver.run(kind);
+      if (job.failure !== undefined) this.options.events.info({ group: archiver.group.id }, 'archiving works again');
+      job.failure = undefined;
+    } catch (error) {
+      this.failed(archiver, job, error);
+    } finally {
+      job.running = undefined;
+      this.running[kind] -= 1;
+    }
+    // With many groups, the jobs that are waiting must not have to wait for the next tick.
+    if (wasAtLimit && kind !== 'snapshot' && this.stopTicking) this.startDueJobs();
+  }
+
+  private failed({ group }: GroupArchiver, job: JobState, error: unknown): void {
+    const { events, intervalMs, now } = this.options;
+    if (this.stopped.signal.aborted) return;
+    const why = errorText(error);
+    if (job.failure === undefined) events.warn({ group: group.id, why }, 'archiving failed; trying again');
+    job.failure = why;
+    job.retryAt = now() + Math.min(intervalMs, MAX_RETRY_DELAY_MS);
+    this.failures += 1;
+  }
+
+  private track(group: GroupRuntime): ArchivedGroup {
+    const onStored = (bytes: number): void => void (this.storedBytes += bytes);
+    const uploader = { ...this.options.owner, onStored, signal: this.stopped.signal };
+    const idle = (): JobState => ({ running: undefined, failure: undefined, retryAt: 0 });
+    const archiver = new GroupArchiver(group, this.logOf(group.id), { ...this.options, uploader });
+    return { archiver, jobs: { log: idle(), snapshot: idle(), head: idle() } };
+  }
+
+  private logOf(group: number): ArchivedLog {
+    return new ArchivedLog(this.options.archive, this.options.clusterId, group);
+  }
+}

@@ -1,0 +1,111 @@
+/** Finds where the log of each group ends in a restore. All functions reject with ArchiveError. */
+import { type SeenOffset } from '../ledger/commands/seen-offsets';
+import { type BatchHeader } from '../log/batch';
+import { consistentCut, dependentEntry, type PartitionEnd, type PartitionLog } from '../partitions/consistent-cut';
+import { ArchiveError } from './archive-error';
+import { type ArchivedLog, type Head } from './archived-log';
+import { type LogObjectName } from './log-object';
+
+/** The first thing that a restore leaves out: a log time in microseconds, or a record of a ledger partition. */
+export type Until = { readonly time: number } | { readonly partition: number; readonly offset: number };
+
+export interface ArchivedGroup {
+  readonly log: ArchivedLog;
+  readonly head: Head;
+}
+
+/** Formats a log time in ISO 8601, with microseconds. */
+export function timeText(micros: number): string {
+  return new Date(Math.floor(micros / 1_000)).toISOString().replace('Z', `${String(micros % 1_000).padStart(3, '0')}Z`);
+}
+
+/** Returns the log time before which entries are restored. An entry is restored completely or not at all. */
+export async function timeLimit(partitions: readonly ArchivedGroup[], until: Until | undefined): Promise<number> {
+  if (!until) return Infinity;
+  const limit = 'time' in until ? until.time : await timeOfOffset(partitions, until.partition, until.offset);
+  for (const { log, head } of partitions) {
+    if (head.completeUntil >= limit) continue;
+    throw new ArchiveError(
+      `Partition ${log.group} is archived only until ${timeText(head.completeUntil)}, not until ${timeText(limit)}. ` +
+        'Give an earlier --until, or leave it out to restore everything that is archived.',
+    );
+  }
+  return limit;
+}
+
+async function timeOfOffset(partitions: readonly ArchivedGroup[], partition: number, offset: number): Promise<number> {
+  const group = partitions[partition];
+  if (!group) throw new ArchiveError(`The ledger has no partition ${partition}.`);
+  const { first, last } = group.head;
+  if (offset < first.offset || offset >= last.nextOffset) {
+    throw new ArchiveError(
+      `The archive of partition ${partition} has the offsets ${first.offset} to ${last.nextOffset - 1}, but not ${offset}.`,
+    );
+  }
+  const isAfter = ({ nextOffset }: { readonly nextOffset: number }): boolean => nextOffset > offset;
+  const header = await firstEntry(group, isAfter, ({ baseOffset, count }) => baseOffset + count > offset);
+  return header.time;
+}
+
+/** Returns the end of a log that keeps the entries before a time. */
+export async function endBefore(group: ArchivedGroup, limit: number): Promise<PartitionEnd> {
+  const { index, nextOffset, time } = group.head.last;
+  if (time < limit) return { lastIndex: index, nextOffset };
+  const header = await firstEntry(
+    group,
+    ({ lastTime }) => lastTime >= limit,
+    (entry) => entry.time >= limit,
+  );
+  return { lastIndex: header.index - 1, nextOffset: header.baseOffset };
+}
+
+/** Finds the first entry that satisfies a monotonic condition, which the last archived entry must satisfy. */
+async function firstEntry(
+  { log, head }: ArchivedGroup,
+  isInOrBefore: (name: LogObjectName) => boolean,
+  satisfies: (header: BatchHeader) => boolean,
+): Promise<BatchHeader> {
+  let name = await log.firstObject(head.last.index, isInOrBefore);
+  name ??= await log.objectWith(head.last.index);
+  for (;;) {
+    const { entries } = await log.load(name);
+    const header = entries.find((entry) => satisfies(entry.header))?.header;
+    if (!header) throw log.archive.error(log.keyOf(name), 'does not have the entries that its name promises');
+    if (header.index > name.firstIndex || header.index <= head.first.index) return header;
+    // The entry before it must be seen, or a missing object could move the result.
+    const before: LogObjectName = await log.objectWith(header.index - 1);
+    if (before.lastIndex >= header.index || isInOrBefore(before)) name = before;
+    else return header;
+  }
+}
+
+/** Moves the ends back until no kept entry depends on an entry of another partition that is left out. */
+export async function consistentEnds(
+  partitions: readonly ArchivedGroup[],
+  latest: readonly PartitionEnd[],
+): Promise<readonly PartitionEnd[]> {
+  if (partitions.length === 1) return latest;
+  for (let ends = latest; ;) {
+    const logs: PartitionLog[] = [];
+    for (const [partition, group] of partitions.entries()) logs.push(await lastDependents(group, partition, ends));
+    const cut = consistentCut(logs);
+    if (cut.every(({ lastIndex }, partition) => lastIndex === ends[partition]?.lastIndex)) return cut;
+    ends = cut;
+  }
+}
+
+/** Reads only the object in which a log ends, since it says what all the entries before it depend on. */
+async function lastDependents(
+  { log, head }: ArchivedGroup,
+  partition: number,
+  ends: readonly PartitionEnd[],
+): Promise<PartitionLog> {
+  const end = ends[partition] as PartitionEnd;
+  if (end.lastIndex < head.first.index) return { ...end, dependents: [] };
+  const { entries, neededBefore } = await log.load(await log.objectWith(end.lastIndex));
+  const isKept = (seen: SeenOffset): boolean => seen.nextOffset <= (ends[seen.partition]?.nextOffset ?? 0);
+  if (neededBefore.every(isKept))
+    return { ...end, dependents: entries.flatMap(({ batch }) => dependentEntry(batch) ?? []) };
+  const { index, baseOffset } = entries[0].header;
+  return { lastIndex: index - 1, nextOffset: baseOffset, dependents: [] };
+}

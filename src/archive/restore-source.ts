@@ -1,0 +1,130 @@
+/** Presents the archive as a backup, so that a restore from it is written and verified like any other. */
+import { FIRST_STREAM_GROUP } from '../ledger/metadata/catalog-table';
+import { INITIAL_BOUNDARY } from '../log/continuity';
+import { type PartitionEnd } from '../partitions/consistent-cut';
+import { type BackedUpEntries, type BackupHeader, type BackupSource } from '../raft/backup';
+import { EMPTY_CONFIGURATION } from '../raft/core';
+import { type Archive } from './archive';
+import { ArchiveError } from './archive-error';
+import { ArchivedLog } from './archived-log';
+import { ArchivedSnapshots, type SnapshotManifest } from './archived-snapshots';
+import { withOutcomes } from './log-object';
+import { type ArchivedGroup, consistentEnds, endBefore, timeLimit, timeText, type Until } from './restore-point';
+
+/** What is restored of one group. */
+export interface GroupPlan extends ArchivedGroup {
+  readonly end: PartitionEnd;
+  /** Undefined if the log is replayed from its first entry. */
+  readonly snapshot: SnapshotManifest | undefined;
+}
+
+export type RestorePlan = readonly [GroupPlan, ...GroupPlan[]];
+
+/** Returns the only cluster in the archive, or the one that is wanted. Rejects with ArchiveError. */
+export async function chooseCluster(archive: Archive, wanted: string | undefined): Promise<string> {
+  const clusters = await archive.clusters();
+  const [only, ...others] = wanted === undefined ? clusters : clusters.filter((id) => id === wanted);
+  if (only !== undefined && others.length === 0) return only;
+  if (clusters.length === 0) throw new ArchiveError(`There is no archive in ${archive.url}.`);
+  const described: string[] = [];
+  for (const id of clusters) described.push(`${id} (${await describeCluster(new ArchivedLog(archive, id, 0))})`);
+  const problem = wanted === undefined ? 'holds several clusters' : `does not hold cluster ${wanted}`;
+  throw new ArchiveError(`${archive.url} ${problem}. Choose one with --cluster: ${described.join('; ')}`);
+}
+
+async function describeCluster(log: ArchivedLog): Promise<string> {
+  try {
+    const { clusterName, completeUntil } = (await requireHead(log)).head;
+    return `${clusterName === '' ? '' : `"${clusterName}", `}archived until ${timeText(completeUntil)}`;
+  } catch (error) {
+    if (error instanceof ArchiveError) return error.message;
+    throw error;
+  }
+}
+
+export async function requireHead(log: ArchivedLog): Promise<ArchivedGroup> {
+  const head = await log.head();
+  if (!head) throw log.archive.error(log.headKey, 'is missing');
+  return { log, head };
+}
+
+/** Chooses the end and the snapshot of each group. Rejects with ArchiveError. */
+export async function planRestore(archive: Archive, clusterId: string, until: Until | undefined): Promise<RestorePlan> {
+  const open = (group: number): Promise<ArchivedGroup> => requireHead(new ArchivedLog(archive, clusterId, group));
+  const first = await open(0);
+  const partitions = [first];
+  while (partitions.length < first.head.partitions) partitions.push(await open(partitions.length));
+  const limit = await timeLimit(partitions, until);
+  const latest: PartitionEnd[] = [];
+  for (const partition of partitions) latest.push(await endBefore(partition, limit));
+  const ends = await consistentEnds(partitions, latest);
+  const plan: [GroupPlan, ...GroupPlan[]] = [await planGroup(first, ends[0] as PartitionEnd)];
+  for (const partition of partitions.slice(1)) plan.push(await planGroup(partition, ends[plan.length] as PartitionEnd));
+  for (const group of await archive.groups(clusterId)) {
+    if (group < FIRST_STREAM_GROUP) continue;
+    const log = new ArchivedLog(archive, clusterId, group);
+    const head = await log.head();
+    // The catalog in partition 0 does not know a later stream. A known one without a head is reported as lost.
+    if (!head || head.first.time >= Math.min(limit, first.head.completeUntil)) continue;
+    plan.push(await planGroup({ log, head }, await endBefore({ log, head }, limit)));
+  }
+  return plan;
+}
+
+async function planGroup({ log, head }: ArchivedGroup, end: PartitionEnd): Promise<GroupPlan> {
+  const snapshot = await new ArchivedSnapshots(log).newest(end.lastIndex);
+  if (end.lastIndex > 0 && (snapshot?.last.index ?? 0) + 1 >= head.first.index) return { log, head, end, snapshot };
+  const advice = head.first.index === 1 ? '' : ', or the --cluster that this one was restored from';
+  throw log.archive.error(
+    log.folder,
+    `begins with entry ${head.first.index} at ${timeText(head.first.time)}, and has no state to start from before ` +
+      `that point. Choose a later --until${advice}`,
+  );
+}
+
+/** The groups of a plan as a backup. Reading it rejects with ArchiveError. */
+export class RestoreSource implements BackupSource {
+  readonly header: BackupHeader;
+  private readonly group: GroupPlan;
+
+  constructor(
+    private readonly plan: RestorePlan,
+    private readonly at = 0,
+  ) {
+    this.group = plan[at] as GroupPlan;
+    const { log, head, end, snapshot } = this.group;
+    const before = snapshot?.last ?? INITIAL_BOUNDARY;
+    const { index, term } = before;
+    this.header = {
+      ...end,
+      clusterId: log.clusterId,
+      group: log.group,
+      nodeName: head.nodeName,
+      // The archive is written by all nodes, and the restored node replaces them all.
+      nodeId: '',
+      configuration: EMPTY_CONFIGURATION,
+      partitions: head.partitions,
+      createdAt: head.completeUntil,
+      before,
+      commitIndex: end.lastIndex,
+      snapshot: snapshot && { index, term, bytes: snapshot.file.bytes, attachments: snapshot.attachments },
+    };
+  }
+
+  async *snapshot(): AsyncGenerator<Buffer, void, undefined> {
+    const { log, snapshot } = this.group;
+    if (!snapshot) return;
+    for (const file of [snapshot.file, ...snapshot.attachments]) yield* new ArchivedSnapshots(log).readFile(file);
+  }
+
+  async *entries(): AsyncGenerator<BackedUpEntries, void, undefined> {
+    for await (const entry of this.group.log.entries(this.header.before, this.header.lastIndex)) {
+      const { batch, outcomes } = await withOutcomes(entry);
+      yield { batches: [batch], outcomes };
+    }
+  }
+
+  next(): Promise<BackupSource | undefined> {
+    return Promise.resolve(this.at + 1 < this.plan.length ? new RestoreSource(this.plan, this.at + 1) : undefined);
+  }
+}

@@ -1,0 +1,62 @@
+import { resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+export interface FolderLocation {
+  readonly kind: 'folder';
+  readonly path: string;
+}
+
+export interface BucketLocation {
+  readonly kind: 's3';
+  readonly bucket: string;
+  /** Empty, or ends with a slash. */
+  readonly prefix: string;
+  /** Undefined for Amazon S3. */
+  readonly endpoint: string | undefined;
+  readonly region: string | undefined;
+}
+
+export type ArchiveLocation = FolderLocation | BucketLocation;
+
+const FORMS = 'write a folder, or s3://bucket/prefix with an optional ?endpoint=URL&region=NAME';
+const BUCKET = /^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$/;
+const PREFIX = /^([\w-][\w.-]*\/)*$/;
+
+/** Whether the text begins with a URL scheme, unlike a path. */
+export function hasScheme(text: string): boolean {
+  return /^[a-z][a-z0-9+.-]+:\/\//i.test(text);
+}
+
+/** Returns the location, or an error message. The message never repeats the text, which may contain a secret. */
+export function parseArchiveUrl(text: string): ArchiveLocation | string {
+  if (text.trim() === '') return FORMS;
+  if (!hasScheme(text)) return { kind: 'folder', path: resolve(text) };
+  if (!URL.canParse(text)) return `it is not a URL: ${FORMS}`;
+  const url = new URL(text);
+  if (url.protocol === 's3:') return parseBucketUrl(url);
+  if (url.protocol !== 'file:') return `the scheme ${url.protocol} is not supported: ${FORMS}`;
+  if (url.host !== '' || url.search !== '' || url.hash !== '') return 'a folder is written file:///path/to/folder';
+  return { kind: 'folder', path: fileURLToPath(url) };
+}
+
+function parseBucketUrl(url: URL): BucketLocation | string {
+  if (url.username !== '' || url.password !== '') {
+    return 'credentials do not belong in the URL: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY';
+  }
+  if (!BUCKET.test(url.host) || url.hash !== '') return `it does not name a bucket: ${FORMS}`;
+  const path = url.pathname.replace(/^\/|\/$/g, '');
+  const prefix = path === '' ? '' : `${path}/`;
+  if (!PREFIX.test(prefix)) return 'the prefix may have letters, digits, "_", "-", "." and "/"';
+  const unknown = [...url.searchParams.keys()].find((name) => name !== 'endpoint' && name !== 'region');
+  if (unknown !== undefined) return `the parameter "${unknown}" is unknown: ${FORMS}`;
+  const endpoint = url.searchParams.get('endpoint') ?? undefined;
+  if (endpoint !== undefined && !(/^https?:\/\/[^@]+$/.test(endpoint) && URL.canParse(endpoint))) {
+    return 'the endpoint must be a URL such as https://s3.example.com';
+  }
+  return { kind: 's3', bucket: url.host, prefix, endpoint, region: url.searchParams.get('region') || undefined };
+}
+
+/** Returns the URL or path of the archive's root, with a trailing slash, for messages. */
+export function describeLocation(location: ArchiveLocation): string {
+  return location.kind === 'folder' ? `${location.path}/` : `s3://${location.bucket}/${location.prefix}`;
+}

@@ -1,0 +1,102 @@
+import { randomBytes } from 'node:crypto';
+import { type Dirent } from 'node:fs';
+import { mkdir, open, readdir, readFile, rename, rm } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { reasonOf } from '../../platform/error-text';
+import { NodeFiles } from '../../platform/node-files';
+import { ArchiveError } from '../archive-error';
+import { LIST_PAGE_SIZE, type ObjectStore } from './object-store';
+
+const TEMPORARY_SUFFIX = '.tmp';
+
+/**
+ * Objects as files in a folder that all nodes share. Operations run one at a time, because a network file system that
+ * hangs would otherwise block all the threads that the log needs for its own writes.
+ */
+export class FolderStore implements ObjectStore {
+  private readonly files = new NodeFiles();
+  private queue: Promise<unknown> = Promise.resolve();
+
+  /** @param root must exist. It is not created, so that a missing mount does not go unnoticed. */
+  constructor(private readonly root: string) {}
+
+  put(key: string, bytes: Buffer): Promise<void> {
+    return this.run(key, 'written', async () => {
+      const path = join(this.root, key);
+      await this.makeFolder(dirname(key));
+      const temporary = `${path}.${randomBytes(4).toString('hex')}${TEMPORARY_SUFFIX}`;
+      try {
+        await writeDurably(temporary, bytes);
+        await rename(temporary, path);
+      } catch (error) {
+        await rm(temporary, { force: true });
+        throw error;
+      }
+      await this.files.syncDirectory(dirname(path));
+    });
+  }
+
+  get(key: string): Promise<Buffer | undefined> {
+    return this.run(key, 'read', () => this.unlessMissing(readFile(join(this.root, key))));
+  }
+
+  async list(folder: string, after: string): Promise<readonly string[]> {
+    const names = (await this.entries(folder)).filter((entry) => entry.isFile()).map(({ name }) => name);
+    return names
+      .filter((name) => name > after && !name.endsWith(TEMPORARY_SUFFIX))
+      .sort()
+      .slice(0, LIST_PAGE_SIZE);
+  }
+
+  async folders(folder: string): Promise<readonly string[]> {
+    return (await this.entries(folder)).filter((entry) => entry.isDirectory()).map(({ name }) => name);
+  }
+
+  /** File operations cannot be aborted, and no file stays open. */
+  close(): void {}
+
+  private async entries(folder: string): Promise<Dirent[]> {
+    const read = () => this.unlessMissing(readdir(join(this.root, folder), { withFileTypes: true }));
+    return (await this.run(folder, 'listed', read)) ?? [];
+  }
+
+  private async makeFolder(folder: string): Promise<void> {
+    const path = join(this.root, folder);
+    if (folder === '.' || (await this.files.exists(path))) return;
+    await this.makeFolder(dirname(folder));
+    await mkdir(path, { mode: 0o700 }).catch((error: NodeJS.ErrnoException) => {
+      // Another node may have just created it.
+      if (error.code !== 'EEXIST') throw error;
+    });
+    await this.files.syncDirectory(dirname(path));
+  }
+
+  private async unlessMissing<T>(reading: Promise<T>): Promise<T | undefined> {
+    try {
+      return await reading;
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
+      if (await this.files.exists(this.root)) return undefined;
+      throw new ArchiveError(`There is no folder ${this.root}. Create it, or mount it.`);
+    }
+  }
+
+  private run<T>(key: string, verb: string, operation: () => Promise<T>): Promise<T> {
+    const result = this.queue.then(operation).catch((cause: unknown) => {
+      if (cause instanceof ArchiveError) throw cause;
+      throw new ArchiveError(`${join(this.root, key)} cannot be ${verb}: ${reasonOf(cause)}.`, { cause });
+    });
+    this.queue = Promise.allSettled([result]).then(() => undefined);
+    return result;
+  }
+}
+
+async function writeDurably(path: string, bytes: Buffer): Promise<void> {
+  const file = await open(path, 'wx', 0o600);
+  try {
+    await file.writeFile(bytes);
+    await file.sync();
+  } finally {
+    await file.close();
+  }
+}

@@ -1,0 +1,19 @@
+/** A flat store of small objects whose keys are paths. All methods reject with ArchiveError. */
+export interface ObjectStore {
+  /** Stores an object atomically and durably, replacing any with the same key. */
+  put(key: string, bytes: Buffer): Promise<void>;
+  /** Resolves to undefined if there is no such object. */
+  get(key: string): Promise<Buffer | undefined>;
+  /**
+   * Lists the names of the objects directly in a folder, in ascending order, at most {@link LIST_PAGE_SIZE}.
+   * @param folder ends with a slash
+   * @param after only greater names are listed
+   */
+  list(folder: string, after: string): Promise<readonly string[]>;
+  /** Lists the names of all subfolders. The root folder is the empty string. */
+  folders(folder: string): Promise<readonly string[]>;
+  /** Aborts the requests in flight. */
+  close(): void;
+}
+
+export const LIST_PAGE_SIZE = 1_000;

@@ -1,0 +1,117 @@
+/** This module is loaded on demand, because the SDK takes time and memory that most nodes do not need to spend. */
+import { GetObjectCommand, ListObjectsV2Command, NoSuchKey, PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
+import { errorText } from '../../platform/error-text';
+import { ArchiveError } from '../archive-error';
+import { type BucketLocation, describeLocation } from './archive-url';
+import { LIST_PAGE_SIZE, type ObjectStore } from './object-store';
+
+export interface BucketAccess {
+  readonly accessKeyId: string;
+  readonly secretAccessKey: string;
+  readonly sessionToken: string | undefined;
+  readonly region: string;
+}
+
+/** Covers a request with its retries and its body. An object has a few MiB. */
+const REQUEST_TIMEOUT_MS = 60_000;
+const CONNECT_TIMEOUT_MS = 5_000;
+
+/** Objects in an S3-compatible bucket. */
+export class S3Store implements ObjectStore {
+  private readonly client: S3Client;
+  private readonly requests = new Set<AbortController>();
+
+  constructor(
+    private readonly location: BucketLocation,
+    { region, sessionToken, ...key }: BucketAccess,
+  ) {
+    const { endpoint } = location;
+    // The SDK warns that its future versions need a newer Node.js. This one is pinned, so operators cannot act on that.
+    process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??= 'true';
+    // Credentials, region and defaults mode are all explicit, so the SDK never asks an instance metadata service.
+    this.client = new S3Client({
+      credentials: { ...key, ...(sessionToken !== undefined && { sessionToken }) },
+      region,
+      defaultsMode: 'standard',
+      ignoreConfiguredEndpointUrls: true,
+      ...(endpoint !== undefined && { endpoint, forcePathStyle: true }),
+      // Objects carry their own checksum, and not every compatible server knows the SDK's newer checksum headers.
+      requestChecksumCalculation: 'WHEN_REQUIRED',
+      responseChecksumValidation: 'WHEN_REQUIRED',
+      requestHandler: { connectionTimeout: CONNECT_TIMEOUT_MS },
+    });
+  }
+
+  put(key: string, bytes: Buffer): Promise<void> {
+    return this.request(key, 'written', async (abortSignal) => {
+      await this.client.send(new PutObjectCommand({ ...this.objectAt(key), Body: bytes }), { abortSignal });
+    });
+  }
+
+  get(key: string): Promise<Buffer | undefined> {
+    return this.request(key, 'read', async (abortSignal) => {
+      try {
+        const { Body } = await this.client.send(new GetObjectCommand(this.objectAt(key)), { abortSignal });
+        const bytes = (await Body?.transformToByteArray()) ?? new Uint8Array();
+        return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+      } catch (error) {
+        if (error instanceof NoSuchKey) return undefined;
+        throw error;
+      }
+    });
+  }
+
+  async list(folder: string, after: string): Promise<readonly string[]> {
+    const names: string[] = [];
+    for await (const page of this.pages(folder, after)) {
+      names.push(...page.objects);
+      if (names.length >= LIST_PAGE_SIZE) break;
+    }
+    return names.slice(0, LIST_PAGE_SIZE);
+  }
+
+  async folders(folder: string): Promise<readonly string[]> {
+    const names: string[] = [];
+    for await (const page of this.pages(folder, '')) names.push(...page.folders);
+    return names;
+  }
+
+  close(): void {
+    for (const request of this.requests) request.abort();
+    this.client.destroy();
+  }
+
+  private async *pages(folder: string, after: string): AsyncGenerator<Record<'objects' | 'folders', string[]>> {
+    const { Bucket, Key: Prefix } = this.objectAt(folder);
+    const query = { Bucket, Prefix, Delimiter: '/', StartAfter: after === '' ? undefined : Prefix + after };
+    let ContinuationToken: string | undefined;
+    do {
+      const command = new ListObjectsV2Command({ ...query, ContinuationToken });
+      const page = await this.request(folder, 'listed', (abortSignal) => this.client.send(command, { abortSignal }));
+      yield {
+        objects: (page.Contents ?? []).map(({ Key = '' }) => Key.slice(Prefix.length)).filter((name) => name !== ''),
+        folders: (page.CommonPrefixes ?? []).map((found) => (found.Prefix ?? '').slice(Prefix.length, -1)),
+      };
+      ContinuationToken = page.IsTruncated === true ? page.NextContinuationToken : undefined;
+    } while (ContinuationToken !== undefined);
+  }
+
+  private objectAt(key: string): { readonly Bucket: string; readonly Key: string } {
+    return { Bucket: this.location.bucket, Key: this.location.prefix + key };
+  }
+
+  private async request<T>(key: string, verb: string, send: (signal: AbortSignal) => Promise<T>): Promise<T> {
+    const request = new AbortController();
+    const timer = setTimeout(() => request.abort(), REQUEST_TIMEOUT_MS);
+    this.requests.add(request);
+    try {
+      return await send(request.signal);
+    } catch (cause) {
+      const reason = request.signal.aborted ? 'there was no answer in time' : errorText(cause).replace(/\.$/, '');
+      throw new ArchiveError(`${describeLocation(this.location)}${key} cannot be ${verb}: ${reason}.`, { cause });
+    } finally {
+      clearTimeout(timer);
+      this.requests.delete(request);
+    }
+  }
+}

@@ -1,0 +1,87 @@
+import { timeText, type Until } from '../../archive/restore-point';
+import { chooseCluster, type GroupPlan, planRestore, RestoreSource } from '../../archive/restore-source';
+import { FIRST_STREAM_GROUP } from '../../ledger/metadata/catalog-table';
+import { OptionError } from '../../node/config/units';
+import { restore, type Restored } from '../../offline/restore';
+import { NodeFiles } from '../../platform/node-files';
+import { readPoint } from '../../service/text/time-text';
+import { type ArchiveOptions, withArchive } from './archive-options';
+import type { Printer } from './printer';
+
+export interface ArchiveRestoreOptions extends ArchiveOptions {
+  readonly from: string;
+  readonly dataDir: string;
+  readonly nodeName?: string;
+  readonly until?: string;
+}
+
+interface RestoredGroup {
+  readonly group: number;
+  /** The last entry of the snapshot that the restore began with; 0 if there was none. */
+  readonly snapshotIndex: number;
+  readonly lastIndex: number;
+  readonly nextOffset: number;
+  /** Records that the archive has after the restored ones. */
+  readonly recordsLeftOut: number;
+  /** Every write that was acknowledged before this time was in the archive. */
+  readonly archivedUntil: string;
+}
+
+export interface ArchiveRestore {
+  readonly restored: Restored;
+  readonly oldClusterId: string;
+  readonly groups: readonly RestoredGroup[];
+  /** What was restored, for people. */
+  readonly lines: readonly string[];
+}
+
+export function restoreFromArchive(options: ArchiveRestoreOptions, printer: Printer): Promise<ArchiveRestore> {
+  const until = options.until === undefined ? undefined : parseUntil(options.until);
+  return withArchive('--from', options.from, options, async (archive) => {
+    const oldClusterId = await chooseCluster(archive, options.cluster);
+    const plan = await planRestore(archive, oldClusterId, until);
+    const source = new RestoreSource(plan);
+    const restored = await restore({
+      source,
+      dataDir: options.dataDir,
+      expectedBytes: 0,
+      files: new NodeFiles(),
+      nodeName: options.nodeName ?? source.header.nodeName,
+      onProgress: (done, total, label) => printer.progress(done, total, label),
+    });
+    const groups = plan.map(restoredGroup);
+    const lines = [`restored cluster ${oldClusterId} from ${archive.url}`, ...groups.map(groupLine)];
+    return { restored, oldClusterId, groups, lines };
+  });
+}
+
+function parseUntil(text: string): Until {
+  const [, partition, offset] = /^(\d{1,4}):(\d{1,15})$/.exec(text) ?? [];
+  if (offset !== undefined) return { partition: Number(partition), offset: Number(offset) };
+  const point = readPoint(text, 'to');
+  if (typeof point === 'string') throw new OptionError(`--until: ${point}`);
+  return 'time' in point ? point : { partition: 0, offset: point.offset };
+}
+
+function restoredGroup({ log, head, end, snapshot }: GroupPlan): RestoredGroup {
+  return {
+    group: log.group,
+    snapshotIndex: snapshot?.last.index ?? 0,
+    ...end,
+    recordsLeftOut: head.last.nextOffset - end.nextOffset,
+    archivedUntil: timeText(head.completeUntil),
+  };
+}
+
+function groupLine({
+  group,
+  snapshotIndex,
+  lastIndex,
+  nextOffset,
+  recordsLeftOut,
+  archivedUntil,
+}: RestoredGroup): string {
+  const name = group < FIRST_STREAM_GROUP ? `partition ${group}` : `stream group ${group}`;
+  const start = snapshotIndex === 0 ? 'the log' : `the snapshot at entry ${snapshotIndex} and the log`;
+  return `${name}: ${start} up to entry ${lastIndex}, next offset ${nextOffset}; ${recordsLeftOut} later records left out; archived until ${archivedUntil}`;
+}

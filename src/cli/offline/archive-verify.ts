@@ -1,0 +1,42 @@
+import { timeText } from '../../archive/restore-point';
+import { chooseCluster } from '../../archive/restore-source';
+import { type ArchivedGroupReport, verifyArchive } from '../../archive/verify-archive';
+import { FIRST_STREAM_GROUP } from '../../ledger/metadata/catalog-table';
+import { type ArchiveOptions, withArchive } from './archive-options';
+import type { Printer } from './printer';
+
+/** Checks an archive and prints the result. Resolves to true if it is intact. */
+export function printArchiveCheck(from: string, options: ArchiveOptions, printer: Printer): Promise<boolean> {
+  return withArchive('--from', from, options, async (archive) => {
+    const clusterId = await chooseCluster(archive, options.cluster);
+    const damage = new Set<string>();
+    const groups = await verifyArchive(archive, clusterId, {
+      onDamage: (what) => {
+        if (!damage.has(what)) printer.print({ type: 'damage', what }, `damage: ${what}`);
+        damage.add(what);
+      },
+      onProgress: (done, total, what) => printer.progress(done, total, what),
+    });
+    const clean = damage.size === 0;
+    const range = clean ? restorableRange(groups) : undefined;
+    const lines = [
+      `cluster ${clusterId} in ${archive.url}`,
+      ...groups.map(groupLine),
+      ...(range ? [`it can be restored to any time from ${range.from} until ${range.until}`] : []),
+      clean ? 'clean' : `DAMAGED: ${damage.size} faults`,
+    ];
+    printer.print({ type: 'summary', clean, damaged: damage.size, clusterId, ...range, groups }, lines.join('\n'));
+    return clean;
+  });
+}
+
+function restorableRange(groups: readonly ArchivedGroupReport[]): Record<'from' | 'until', string> {
+  const partitions = groups.filter(({ group }) => group < FIRST_STREAM_GROUP);
+  // A restore keeps what is before its time, so the earliest time is just after the first entry.
+  const from = Math.max(...partitions.map((partition) => partition.from ?? 0)) + 1;
+  return { from: timeText(from), until: timeText(Math.min(...partitions.map(({ until }) => until ?? 0))) };
+}
+
+function groupLine({ group, firstIndex, lastIndex, nextOffset, objects, snapshots }: ArchivedGroupReport): string {
+  return `group ${group}: entries ${firstIndex} to ${lastIndex} in ${objects} objects, next offset ${nextOffset}, ${snapshots} snapshots`;
+}

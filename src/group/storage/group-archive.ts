@@ -1,0 +1,65 @@
+import { NodeError } from '../../errors/node-error';
+import { OUTCOME_ROW_BYTES } from '../../ledger/commands/outcome-row';
+import { readHeader } from '../../log/batch';
+import type { LogStore } from '../../log/log-store';
+import type { FetchedBatch } from '../../projection/source';
+import type { OutcomeManager } from './outcome-manager';
+
+/** Old entries of a group in the archive. Reads reject if the archive is unreachable or damaged. */
+export interface GroupHistory {
+  /** No record before this offset is in the archive. */
+  readonly firstOffset: number;
+  /** Returns about `maxBytes` of entries, or none if the archive begins after `fromIndex`. */
+  batches(fromIndex: number, maxBytes: number): Promise<readonly FetchedBatch[]>;
+  /** Returns the index of the entry with a record, or undefined if the archive begins after it. */
+  indexOfOffset(offset: number): Promise<number | undefined>;
+}
+
+/** What a group needs from the archive. See src/archive. */
+export interface GroupArchive {
+  /** The last entry that is known to be archived. Retention keeps everything after it. */
+  readonly archivedIndex: () => number;
+  readonly history: GroupHistory;
+}
+
+/** Entries with their outcomes, from which records are read. */
+export interface RecordSource {
+  readonly log: Pick<LogStore, 'firstOffset' | 'indexOfOffset' | 'read'>;
+  /**
+   * Reads outcome rows. Rejects with OutcomeDamageError if they are corrupt, and with LogRangeError if the log has
+   * dropped the records.
+   */
+  readonly readOutcomes: OutcomeManager['read'];
+}
+
+const RETRY_AFTER_MS = 5_000;
+
+/** Turns a failed read from the archive into the error for a caller, who is not told where the archive is. */
+export function archiveUnavailable(cause: unknown): never {
+  const message =
+    'This part of the log is only in the archive, which cannot be read now; the log of the node says why.';
+  throw new NodeError('NOT_READY', message, { retryAfterMs: RETRY_AFTER_MS, cause });
+}
+
+/** Presents the archived entries before the local log as a source for one read. */
+export function archivedRecords(history: GroupHistory, local: Pick<LogStore, 'firstIndex'>): RecordSource {
+  const outcomesOf = new Map<Buffer | undefined, Buffer>();
+  return {
+    log: {
+      firstOffset: 0,
+      indexOfOffset: (offset) => history.indexOfOffset(offset).catch(archiveUnavailable),
+      async read(fromIndex, maxBytes) {
+        const found =
+          fromIndex < local.firstIndex ? await history.batches(fromIndex, maxBytes).catch(archiveUnavailable) : [];
+        for (const { batch, outcomes } of found) outcomesOf.set(batch, outcomes);
+        return found.map(({ batch }) => batch);
+      },
+    },
+    async readOutcomes(offset, count, [batch]) {
+      const outcomes = outcomesOf.get(batch);
+      if (!batch || !outcomes) throw new Error(`The batch with offset ${offset} was not read from the archive.`);
+      const from = (offset - readHeader(batch).baseOffset) * OUTCOME_ROW_BYTES;
+      return outcomes.subarray(from, from + count * OUTCOME_ROW_BYTES);
+    },
+  };
+}

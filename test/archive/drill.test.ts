@@ -1,0 +1,258 @@
+/** The drill of docs/archive.md against a real S3 server: lose every node, and come back to just before a bad import. */
+import { randomBytes } from 'node:crypto';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
+import { LedgerClient, type TransferInput, verifyProof } from '../../src/client';
+import { PostgresDatabase } from '../../src/projection/postgres-database';
+import { schemaOf } from '../../src/projection/schema/union-schema';
+import { runCommand } from '../cli/node-command';
+import { eventually } from '../node/groups/streams';
+import { ClusterProcess, STEADY } from '../support/cluster-process';
+import { describeUnless } from '../support/optional-tests';
+import { start as startPostgres, type TestPostgres } from '../support/postgres';
+import { dumpRows } from '../support/projected-rows';
+import { S3_ENVIRONMENT, S3_MISSING, S3Server } from '../support/s3-server';
+import { testSize } from '../support/test-size';
+import { fillLog, firstIndexes, restoreInto, SHORT_RETENTION, TIMEOUT_MS, withNode } from './restored-node';
+
+const ACCOUNTS = Array.from({ length: 6 }, (_, i) => `account-${i}`);
+const FAULT_ROUNDS = testSize(1, 10);
+const DRILL_TIMEOUT_MS = 5 * TIMEOUT_MS * FAULT_ROUNDS;
+
+let s3: S3Server;
+let postgres: TestPostgres;
+let folder: string;
+
+/** Every ordered pair of accounts occurs, so with several partitions most payments cross them. */
+function payment(n: number): TransferInput {
+  const [from, step] = [n % 6, 1 + (Math.floor(n / 6) % 5)];
+  const accounts = { debitAccount: ACCOUNTS[from]!, creditAccount: ACCOUNTS[(from + step) % 6]! };
+  return { id: `payment ${n}`, ...accounts, amount: `${1 + (n % 7)}.25`, ...(n % 11 === 10 && { kind: 'pending' }) };
+}
+
+/** Pays in rounds until it is stopped. */
+function startLoad(client: LedgerClient): { readonly sent: TransferInput[]; stop(): Promise<void> } {
+  const sent: TransferInput[] = [];
+  let isStopped = false;
+  const running = (async () => {
+    while (!isStopped) {
+      const round = Array.from({ length: 30 }, (_, i) => payment(sent.length + i));
+      for (const { result } of await client.transfers(round)) expect(result).toBe('ok');
+      sent.push(...round);
+      await setTimeout(300);
+    }
+  })();
+  return { sent, stop: () => ((isStopped = true), running) };
+}
+
+async function books(client: LedgerClient): Promise<unknown[]> {
+  const found: unknown[] = [];
+  for (const account of ACCOUNTS) {
+    const { posted, available } = await client.balance(account);
+    const transfers: unknown[] = [];
+    for (let pageToken: string | undefined = ''; pageToken !== undefined;) {
+      const page = await eventually('the rows', () => client.listTransfers({ account, pageSize: 500, pageToken }));
+      transfers.push(...page.transfers);
+      pageToken = page.nextPageToken || undefined;
+    }
+    expect(transfers.length).toBeGreaterThan(0);
+    found.push({ account, posted, available, transfers });
+  }
+  return found;
+}
+
+async function inDatabase<T>(url: string, work: (database: PostgresDatabase) => Promise<T>): Promise<T> {
+  const database = await PostgresDatabase.connect(url);
+  return work(database).finally(() => database.close());
+}
+
+async function newDatabase(name: string): Promise<string> {
+  await inDatabase(postgres.url, (database) => database.script(`CREATE DATABASE ${name}`));
+  return Object.assign(new URL(postgres.url), { pathname: `/${name}` }).href;
+}
+
+/** Kills the leader, and then the S3 server, while the log grows beyond its retention limit. */
+async function injectFaults(cluster: ClusterProcess, client: LedgerClient): Promise<void> {
+  await fillLog(client, 2);
+  const leader = await cluster.leader();
+  await cluster.kill9(leader);
+  await cluster.restart(leader);
+  await s3.kill9();
+  const { commitIndex } = (await client.status()).find(({ status }) => status)!.status!.groups[0]!;
+  await fillLog(client, 4);
+  const isFailing = async () =>
+    (await client.status()).some(({ status }) => status?.archive.startsWith('failing: s3://'));
+  await eventually('the failure in the status', isFailing);
+  expect(Math.max(...(await firstIndexes(client)))).toBeLessThanOrEqual(commitIndex + 2);
+  await s3.restart();
+  await eventually(
+    'retention on every node',
+    async () => {
+      await fillLog(client, 0.25);
+      await setTimeout(300);
+      return Math.min(...(await firstIndexes(client))) > commitIndex + 2;
+    },
+    TIMEOUT_MS,
+  );
+}
+
+describeUnless(S3_MISSING, 'a cluster that archives to S3', () => {
+  beforeAll(async () => {
+    Object.assign(process.env, S3_ENVIRONMENT);
+    folder = mkdtempSync(join(tmpdir(), 'ledger-drill-'));
+    writeFileSync(join(folder, 'key'), randomBytes(32).toString('base64'), { mode: 0o600 });
+    [s3, postgres] = await Promise.all([S3Server.start(), startPostgres()]);
+  }, 2 * TIMEOUT_MS);
+  afterAll(async () => {
+    await Promise.all([s3?.close(), postgres?.stop()]);
+    rmSync(folder, { recursive: true, force: true });
+  }, TIMEOUT_MS);
+
+  test.each([1, 4])(
+    'with %i partitions comes back to the moment before a bad import',
+    async (partitions) => {
+      const drill = new Drill(partitions, await newDatabase(`rows_${partitions}`));
+      const past = await drill.runAndLoseEverything();
+      await drill.restoreBeforeImport(past);
+      await drill.restoreAmidPayments(past);
+    },
+    DRILL_TIMEOUT_MS,
+  );
+});
+
+interface Past {
+  readonly clusterId: string;
+  readonly sent: readonly TransferInput[];
+  readonly books: unknown[];
+  readonly proof: Awaited<ReturnType<LedgerClient['proof']>>;
+  /** Log times, in microseconds. */
+  readonly importedAt: number;
+  readonly amidPayments: number;
+}
+
+class Drill {
+  private readonly key: readonly string[];
+  private readonly url: string;
+  private readonly flags: readonly string[];
+
+  constructor(
+    private readonly partitions: number,
+    private readonly database: string,
+  ) {
+    this.key = partitions > 1 ? ['--archive-key-file', join(folder, 'key')] : [];
+    this.url = s3.url(`drill/${partitions}`);
+    this.flags = ['--archive-url', this.url, '--archive-interval', '1s', ...this.key, ...SHORT_RETENTION];
+  }
+
+  async runAndLoseEverything(): Promise<Past> {
+    const flags = [...this.flags, ...STEADY, '--partitions', String(this.partitions)];
+    const cluster = await ClusterProcess.start({ nodes: 3, databases: [this.database, 'off', 'off'], flags });
+    const client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS });
+    const reader = await LedgerClient.connect({ addresses: cluster.addresses.slice(0, 1), timeoutMs: TIMEOUT_MS });
+    try {
+      await client.openAccounts(ACCOUNTS.map((name) => ({ name, ledger: 'USD', minBalance: null })));
+      const load = startLoad(client);
+      for (let round = 0; round < FAULT_ROUNDS; round++) await injectFaults(cluster, client);
+      await load.stop();
+      const before = { books: await books(reader), proof: await client.proof('payment 0') };
+      const bad = await client.transfers(load.sent.slice(0, 30).map((one) => ({ ...one, id: `bad ${one.id}` })));
+      expect(bad.map(({ result }) => result)).toEqual(Array(30).fill('ok'));
+      await books(reader);
+      const times = await this.batchTimes();
+      await eventually(
+        'the import in the archive',
+        async () => {
+          const { stdout } = await runCommand(['verify', '--from', this.url, '--json', ...this.key]);
+          return Date.parse((JSON.parse(stdout) as { until: string }).until) * 1_000 > times.importedAt;
+        },
+        TIMEOUT_MS,
+      );
+      return { clusterId: client.clusterId!, sent: load.sent, ...before, ...times };
+    } finally {
+      await Promise.all([client.close(), reader.close()]);
+      await cluster.close();
+    }
+  }
+
+  /** With several partitions, the second time is one at which a transfer between two of them is in flight. */
+  private async batchTimes(): Promise<Pick<Past, 'importedAt' | 'amidPayments'>> {
+    const micros = (time: string): string => `round(extract(epoch FROM ${time}) * 1000000)::bigint`;
+    const sql = `SELECT (SELECT ${micros('min(time)')} FROM ledger.transfers WHERE id LIKE 'bad %') AS imported,
+                        (SELECT ${micros('max(time)')} FROM ledger.transfers WHERE id IN ('payment 40', 'payment 41')) AS amid`;
+    const [row] = (await inDatabase(this.database, (database) => database.query(sql))).rows;
+    return { importedAt: Number(row?.['imported']), amidPayments: Number(row?.['amid']) };
+  }
+
+  async restoreBeforeImport(past: Past): Promise<void> {
+    const name = `before-import-${this.partitions}`;
+    const { groups } = await restoreInto(folder, name, [
+      '--from',
+      this.url,
+      '--until',
+      String(past.importedAt),
+      ...this.key,
+    ]);
+    expect(groups).toHaveLength(this.partitions);
+    expect(groups[0]?.snapshotIndex).toBeGreaterThan(0);
+    await withNode(folder, name, [...this.flags, '--database-url', this.database], async (client) => {
+      expect(await books(client)).toEqual(past.books);
+      const repeats = await client.transfers(past.sent.slice(-1_000));
+      expect(repeats.filter(({ result, replayed }) => result !== 'ok' || !replayed)).toEqual([]);
+      const proof = await client.proof('payment 0');
+      expect(proof.batch).toEqual(past.proof.batch);
+      const { clusterId, nodeId, publicKey } = (await client.status())[0]!.status!;
+      const keys = new Map([[nodeId, Buffer.from(publicKey, 'base64')]]);
+      expect(verifyProof(proof, { clusterId, keys }).id).toBe('payment 0');
+      const { rows } = await client.sql(`SELECT count(*) FROM ledger.transfers WHERE id LIKE 'bad %'`);
+      expect(rows).toEqual([['0']]);
+    });
+  }
+
+  /** Restores further back, and compares the rows that were taken back with rows that are rebuilt from the archive. */
+  async restoreAmidPayments({ clusterId, amidPayments }: Past): Promise<void> {
+    const name = `amid-payments-${this.partitions}`;
+    await restoreInto(folder, name, [
+      '--from',
+      this.url,
+      '--until',
+      String(amidPayments),
+      '--cluster',
+      clusterId,
+      ...this.key,
+    ]);
+    await withNode(folder, name, [...this.flags, '--database-url', this.database], async (client) => {
+      await eventually('the end of the transfers in flight', async () => (await client.sagas()).length === 0);
+      const balances = await Promise.all(ACCOUNTS.map((account) => client.balance(account)));
+      expect(balances.reduce((sum, { posted }) => sum + BigInt(posted.replace('.', '')), 0n)).toBe(0n);
+      await eventually('the rows', async () => {
+        const { projection, projectionLagRecords } = (await client.status())[0]!.status!;
+        return projection === 'running' && projectionLagRecords === 0;
+      });
+    });
+    const compared = await runCommand([
+      'verify',
+      '--data-dir',
+      join(folder, name),
+      '--projection',
+      '--database-url',
+      this.database,
+    ]);
+    expect(compared).toMatchObject({ code: 0, stderr: '' });
+    const rebuilt = await newDatabase(`rebuilt_${this.partitions}`);
+    const dump = (url: string) =>
+      inDatabase(url, async (database) => {
+        const dumps: unknown[] = [];
+        for (let i = 0; i < this.partitions; i++) dumps.push(await dumpRows(database, schemaOf(i, this.partitions)));
+        return dumps;
+      });
+    await withNode(
+      folder,
+      name,
+      [...this.flags, '--database-url', rebuilt],
+      async (client) => void (await books(client)),
+    );
+    expect(await dump(this.database)).toEqual(await dump(rebuilt));
+  }
+}

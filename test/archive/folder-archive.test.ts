@@ -1,0 +1,214 @@
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type LedgerClient } from '../../src/client';
+import { RowMaker } from '../../src/bench/load/row-maker';
+import { runCommand } from '../cli/node-command';
+import { eventually } from '../node/groups/streams';
+import { fillLog, firstIndexes, restoreInto, SHORT_RETENTION, TIMEOUT_MS, withNode } from './restored-node';
+
+const folder = mkdtempSync(join(tmpdir(), 'ledger-archive-'));
+const archive = join(folder, 'archive');
+/** The archive as the first cluster left it. */
+const original = join(folder, 'original');
+const flagsFor = (url: string): string[] => ['--archive-url', url, '--archive-interval', '1s', ...SHORT_RETENTION];
+const NO_ROWS = ['--database-url', 'off'];
+const PACKED_ROWS = 300;
+
+let clusterId: string;
+let oldRecords: unknown[];
+let badOffset: number;
+
+const pay = (client: LedgerClient, id: string, amount: string) =>
+  client.transfer({ id, debitAccount: 'bank', creditAccount: 'alice', amount });
+
+async function firstRecords(client: LedgerClient): Promise<unknown[]> {
+  const records: unknown[] = [];
+  for await (const record of client.consumeStream(0)) if (records.push(record) === 5 + PACKED_ROWS) break;
+  return records;
+}
+
+async function untilTrimmed(client: LedgerClient, beyond: number): Promise<void> {
+  await fillLog(client, 3);
+  await eventually(
+    'retention',
+    async () => {
+      await fillLog(client, 0.25);
+      await new Promise((resolve) => setTimeout(resolve, 200));
+      return (await firstIndexes(client))[0]! > beyond;
+    },
+    TIMEOUT_MS,
+  );
+}
+
+beforeAll(async () => {
+  await withNode(folder, 'first', ['--bootstrap', ...flagsFor(archive), ...NO_ROWS], async (client, node) => {
+    clusterId = client.clusterId!;
+    await client.openAccounts(['bank', 'alice', 'x', 'y'].map((name) => ({ name, ledger: 'USD', minBalance: null })));
+    await pay(client, 'old', '5');
+    const handles = (await client.accountHandles(['x', 'y'])).map(({ handle }) => handle);
+    await client.submitRows(new RowMaker(Buffer.alloc(8, 1), handles).rows(0, PACKED_ROWS));
+    await client.createStream('events');
+    await client.stream('events').produce('before');
+    oldRecords = await firstRecords(client);
+
+    // The folder does not exist yet, as if it were not mounted.
+    await fillLog(client, 4);
+    await eventually('the failure', async () =>
+      (await client.status())[0]?.status?.archive.includes('There is no folder'),
+    );
+    expect(await node.metrics()).toMatch(/^ledger_archive_failures_total [1-9]/m);
+    expect(await firstIndexes(client)).toEqual([1]);
+    mkdirSync(archive);
+    await untilTrimmed(client, 12);
+
+    expect((await client.status())[0]?.status?.archive).toBe('running');
+    expect(await firstRecords(client)).toEqual(oldRecords);
+    expect((await client.logRange()).firstOffset).toBe(0);
+    await pay(client, 'good', '7');
+    badOffset = (await pay(client, 'bad', '1000')).offset!;
+    await client.stream('events').produce('after');
+  });
+  cpSync(archive, original, { recursive: true });
+}, 3 * TIMEOUT_MS);
+
+afterAll(() => rmSync(folder, { recursive: true, force: true }));
+
+test(
+  'a clean stop archives the rest of the log, and a restore without --until has all of it',
+  async () => {
+    const { groups } = await restoreInto(folder, 'everything', ['--from', original]);
+    expect(groups).toMatchObject([{ group: 0, nextOffset: badOffset + 1, recordsLeftOut: 0 }, { nextOffset: 2 }]);
+  },
+  TIMEOUT_MS,
+);
+
+test(
+  "a restored cluster reads old records, proofs and rows from the old cluster's archive",
+  async () => {
+    const { groups } = await restoreInto(folder, 'second', ['--from', archive, '--until', String(badOffset)]);
+    expect(groups).toMatchObject([
+      { nextOffset: badOffset, recordsLeftOut: 1 },
+      { nextOffset: 1, recordsLeftOut: 1 },
+    ]);
+    await withNode(folder, 'second', [...flagsFor(archive), ...NO_ROWS], async (client) => {
+      const [firstIndex = 0] = await firstIndexes(client);
+      expect(firstIndex).toBeGreaterThan(12);
+      expect((await client.balance('alice')).posted).toBe('12.00');
+      expect(await firstRecords(client)).toEqual(oldRecords);
+      expect((await client.proof('old')).id).toBe('old');
+      // This takes the offset of the bad transfer, which the old cluster's archive still has.
+      expect((await pay(client, 'new', '1')).offset).toBe(badOffset);
+      await untilTrimmed(client, firstIndex + 12);
+      expect((await client.proof('new')).id).toBe('new');
+    });
+    const dataDir = ['--data-dir', join(folder, 'second')];
+    expect((await runCommand(['rebuild-projection', ...dataDir])).stderr).toContain('--archive-url');
+    expect(await runCommand(['rebuild-projection', ...dataDir, '--archive-url', archive])).toMatchObject({ code: 0 });
+    expect(await runCommand(['verify', ...dataDir, '--projection'])).toMatchObject({ code: 0 });
+    const { code, stderr } = await runCommand(['verify', '--from', archive]);
+    expect([code, stderr]).toEqual([
+      1,
+      expect.stringMatching(`several clusters. Choose one with --cluster: .*${clusterId}`),
+    ]);
+  },
+  3 * TIMEOUT_MS,
+);
+
+test(
+  'a copy of the old disk does not write into the archive of a cluster that has moved on',
+  async () => {
+    const url = join(folder, 'contested');
+    cpSync(original, url, { recursive: true });
+    for (const copy of ['a', 'b']) cpSync(join(folder, 'first'), join(folder, copy, 'first'), { recursive: true });
+    const state = async (client: LedgerClient) => (await client.status())[0]?.status?.archive;
+    await withNode(join(folder, 'a'), 'first', [...flagsFor(url), ...NO_ROWS], async (client, node) => {
+      await pay(client, 'a', '1');
+      await eventually('an upload', async () => /^ledger_archive_bytes_total [1-9]/m.test(await node.metrics()));
+    });
+    await withNode(join(folder, 'b'), 'first', [...flagsFor(url), ...NO_ROWS], async (client) => {
+      await eventually('the refusal', async () => (await state(client))?.includes("does not match this node's log"));
+    });
+    expect(await runCommand(['verify', '--from', url])).toMatchObject({ code: 0 });
+  },
+  3 * TIMEOUT_MS,
+);
+
+describe('damage is named, and nothing is restored', () => {
+  const last = (group: string, below: string): string => join(below, readdirSync(join(group, below)).sort().at(-1)!);
+  const newestSnapshotPart = (group: string): string => {
+    const index = Number(last(group, 'snapshots').slice('snapshots/'.length));
+    return join(
+      'files',
+      readdirSync(join(group, 'files')).find((name) => name.startsWith(`${index}-`))!,
+    );
+  };
+  const flip = (path: string): void => {
+    const bytes = readFileSync(path);
+    bytes[bytes.length >> 1]! ^= 1;
+    writeFileSync(path, bytes);
+  };
+
+  test.each([
+    ['a missing log object', (group: string) => last(group, 'log'), rmSync],
+    ['a truncated log object', (group: string) => last(group, 'log'), (path: string) => truncateSync(path, 100)],
+    ['an altered part of a snapshot', newestSnapshotPart, flip],
+    ['a missing head', () => 'head', rmSync],
+  ])(
+    '%s',
+    async (name, choose, damage) => {
+      const url = join(folder, name);
+      cpSync(original, url, { recursive: true });
+      const group = join(url, clusterId, '0');
+      const object = choose(group);
+      damage(join(group, object));
+      // Of a missing log object, only the beginning of the name is known.
+      const named = expect.stringContaining(join(group, object.replace(/^(log\/\d+)-.*/, '$1'))) as string;
+      const dataDir = join(folder, 'never');
+      expect(await runCommand(['verify', '--from', url])).toMatchObject({ code: 1, stdout: named });
+      expect(await runCommand(['restore', '--from', url, '--data-dir', dataDir])).toMatchObject({
+        code: 1,
+        stderr: named,
+      });
+      expect(existsSync(dataDir)).toBe(false);
+    },
+    TIMEOUT_MS,
+  );
+});
+
+test(
+  'a restore needs no log before its snapshot, but verify misses it',
+  async () => {
+    const url = join(folder, 'headless');
+    cpSync(original, url, { recursive: true });
+    const log = join(url, clusterId, '0', 'log');
+    rmSync(join(log, readdirSync(log).sort()[0]!));
+    await restoreInto(folder, 'short', ['--from', url]);
+    expect((await runCommand(['verify', '--from', url])).stdout).toContain('is missing: no object has entries 1 to');
+  },
+  TIMEOUT_MS,
+);
+
+test.each([
+  [['--until', '2200-01-01'], 1, 'is archived only until'],
+  [['--until', '2001-01-01'], 1, 'Choose a later --until'],
+  [['--until', '3:5'], 1, 'no partition 3'],
+  [['--until', 'noon'], 2, 'is not a valid time or offset'],
+])(
+  'restore %j is refused',
+  async (flags, code, message) => {
+    const ended = await runCommand(['restore', '--from', original, '--data-dir', join(folder, 'never'), ...flags]);
+    expect(ended).toMatchObject({ code, stderr: expect.stringContaining(message) as string });
+  },
+  TIMEOUT_MS,
+);

@@ -1,0 +1,60 @@
+import { join } from 'node:path';
+import { freePorts } from '../../src/bench/free-ports';
+import { NodeProcess } from '../../src/bench/node-process';
+import { LedgerClient } from '../../src/client';
+import { runCommand } from '../cli/node-command';
+
+export const TIMEOUT_MS = 180_000;
+/** With these flags, a node drops its log after a few MiB. */
+export const SHORT_RETENTION = ['--segment-bytes', '1MiB', '--snapshot-bytes', '1MiB', '--retention-bytes', '1MiB'];
+
+export interface RestoreSummary {
+  readonly clusterId: string;
+  readonly groups: readonly { group: number; snapshotIndex: number; nextOffset: number; recordsLeftOut: number }[];
+}
+
+/** Runs `ledger-node restore` into `folder/name`, and expects it to succeed. */
+export async function restoreInto(folder: string, name: string, flags: readonly string[]): Promise<RestoreSummary> {
+  const ended = await runCommand([
+    'restore',
+    '--data-dir',
+    join(folder, name),
+    '--node-name',
+    name,
+    '--json',
+    ...flags,
+  ]);
+  expect(ended).toMatchObject({ code: 0, stderr: '' });
+  return JSON.parse(ended.stdout) as RestoreSummary;
+}
+
+/** Runs the node of `folder/name` for the duration of `work`. */
+export async function withNode(
+  folder: string,
+  name: string,
+  flags: readonly string[],
+  work: (client: LedgerClient, node: NodeProcess) => Promise<void>,
+): Promise<void> {
+  const [rpc = '', gossip = '', http = ''] = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
+  const node = new NodeProcess(name, { rpc, gossip, http }, folder, flags, { first: [], again: [] });
+  node.start();
+  try {
+    await node.untilReady(TIMEOUT_MS);
+    const client = await LedgerClient.connect({ addresses: [rpc], timeoutMs: TIMEOUT_MS });
+    await work(client, node).finally(() => client.close());
+  } catch (error) {
+    throw new Error(`The test failed with this log of ${name}:\n${node.log(3_000)}`, { cause: error });
+  } finally {
+    await node.stop();
+  }
+}
+
+/** Adds about this many MiB to the log of partition 0. */
+export async function fillLog(client: LedgerClient, mebibytes: number): Promise<void> {
+  for (let i = 0; i < 4 * mebibytes; i++) await client.produce(Buffer.alloc(256 << 10, i));
+}
+
+/** Returns the first entry of partition 0 that each node still has on its disk. */
+export async function firstIndexes(client: LedgerClient): Promise<number[]> {
+  return (await client.status()).map(({ status }) => status?.groups[0]?.firstIndex ?? 0);
+}
