@@ -227,6 +227,8 @@ export interface LedgerReader {
   transferById(id: TransferId): TransferView | undefined;
   /** Finds a transaction that succeeded, or that was refused with a result that uses up its id. */
   transactionById(id: TransferId): TransactionView | undefined;
+  /** The version of the rules that is active. */
+  rulesVersion(): number;
   /** Finds an incoming transfer that was posted in this partition and started at offset `start` of partition `from`. */
   incomingTransfer(from: number, start: number, id: string): TransferView | undefined;
   hold(number: number): HoldView | undefined;
@@ -362,6 +364,10 @@ export class StateReader implements LedgerReader {
   transferById(id: TransferId): TransferView | undefined {
     const row = this.tables.transfers.findId(id);
     return row < 0 ? undefined : this.transferView(row);
+  }
+
+  rulesVersion(): number {
+    return this.tables.rulesVersion;
   }
 
   transactionById(id: TransferId): TransactionView | undefined {

@@ -69,9 +69,11 @@ export class LedgerDryRun {
         run.map(({ command }) => command),
       ),
     );
-    if (first.command.kind !== 'start_crossing') return rows;
+    if (!crossesPartitions(first)) return rows;
+    // A split may leave some of its records unused.
+    const size = first.split ? (decodeOutcomeRow(rows).leg?.size ?? 0) : run.length;
     const started = this.startedBy(first.partition, rows);
-    const areAllStarted = started.length === run.length;
+    const areAllStarted = started.length === size;
     const results = areAllStarted
       ? this.reserve(first.partition, started)
       : started.map(() => ResultCode.LINKED_TRANSFER_FAILED);
@@ -91,7 +93,7 @@ export class LedgerDryRun {
       );
       writeFinalOutcome(row, finalOutcome, openedDebit ? OutcomeFlag.OPENED_DEBIT : 0);
     }
-    if (run.length > 1) linkOutcomes(rows);
+    if (size > 1) linkOutcomes(rows.subarray(0, size * OUTCOME_ROW_BYTES));
     return rows;
   }
 
@@ -140,11 +142,16 @@ function runFrom(routes: readonly Route[], from: number): readonly Route[] {
   if (first.command.kind === 'start_crossing') {
     return routes.slice(from, from + (first.command.transfer.group?.size ?? 1));
   }
+  if (first.command.kind === 'split') return routes.slice(from, from + first.command.size);
   const continuesRun = (route: Route | undefined): boolean =>
-    route?.partition === first.partition && route.command.kind !== 'start_crossing';
+    route?.partition === first.partition && !crossesPartitions(route);
   let end = from + 1;
   while (continuesRun(routes[end])) end++;
   return routes.slice(from, end);
+}
+
+function crossesPartitions({ command, split }: Route): boolean {
+  return command.kind === 'start_crossing' || split?.partitions !== undefined;
 }
 
 /** Finds the outcome row of the record at `offset`. */

@@ -113,6 +113,13 @@ export class PartitionedReader implements LedgerReader {
    * Combines what the payers' partitions know of a transaction. While only some of them have posted their transfers, the
    * transaction is not found.
    */
+  rulesVersion(): number {
+    let lowest = Infinity;
+    for (let partition = 0; partition < this.count; partition++)
+      lowest = Math.min(lowest, this.at(partition).rulesVersion());
+    return lowest;
+  }
+
   transactionById(id: TransferId): TransactionView | undefined {
     const parts = this.partitions().flatMap((partition): TransactionView[] => {
       const part = this.at(partition).transactionById(id);

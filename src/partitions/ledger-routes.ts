@@ -3,6 +3,7 @@ import {
   type AccountRef,
   type Command,
   type CrossTransferRequest,
+  type LabelTransferCommand,
   type ReferringCommand,
   type StartCrossTransferCommand,
   type TransferCommand,
@@ -17,11 +18,15 @@ import { localHandle, isReservedName, globalHandle, partitionOfAccount, partitio
 import { type CrossTransferLocation, type TransferView, type AccountView } from '../ledger/reader';
 import { type PartitionedReader } from './ledger-reader';
 import { type OutcomeRow } from '../ledger/commands/outcome-row';
+import { legCommand, type SplitCommand, type SplitRequest } from '../ledger/splits/split';
+import { conditionRefusal, routeSplit } from './split-routes';
 
 export interface Route {
   readonly partition: number;
   /** The command with partition-local handles. */
   readonly command: Command;
+  /** For every record of a split, the request that its first record carries. */
+  readonly split?: SplitRequest;
 }
 
 /** The route of a transfer, before it is checked against the rest of its transaction. */
@@ -123,13 +128,45 @@ export class LedgerRoutes {
   /** Routes each command. A command that a partitioned ledger can't execute gets a refusal instead of a route. */
   routesOf(commands: readonly Command[]): readonly Routed[] {
     if (this.count === 1) return commands.map((command) => ({ partition: 0, command }));
-    const routes = commands.map((command) => this.routeOf(command));
-    for (let at = 0; at < commands.length;) {
-      const size = unitSize(commands[at]);
-      if (size > 0) routes.splice(at, size, ...this.routeTransaction(routes.slice(at, at + size)));
-      at += Math.max(1, size);
+    const routes: Routed[] = [];
+    while (routes.length < commands.length) {
+      const unit = commands.slice(routes.length, routes.length + Math.max(1, unitSize(commands[routes.length])));
+      for (const route of this.routeUnit(unit)) routes.push(route);
     }
     return routes;
+  }
+
+  /** @param unit a single command, or all commands of a transaction or a split */
+  private routeUnit(unit: readonly Command[]): readonly Routed[] {
+    const [first] = unit;
+    if (first?.kind === 'split' && first.request) return this.split(unit as readonly SplitCommand[], first.request);
+    const own = unit.map((command) => this.routeOf(command));
+    const routes = unitSize(first) > 0 ? this.routeTransaction(own) : own;
+    const refusal = routes.every(isRoute) ? conditionRefusal(routes, this.count) : undefined;
+    return refusal === undefined ? routes : refuseTransaction(routes, 0, refusal);
+  }
+
+  private split(records: readonly SplitCommand[], original: SplitRequest): readonly Routed[] {
+    const routed = routeSplit(original, this.count, this.reader);
+    if (!('partition' in routed)) return records.map(() => routed);
+    const { partition, request } = routed;
+    const isUsedElsewhere = (id: TransferId, isTransaction: boolean): boolean =>
+      this.otherOwner(id, isTransaction, partition) !== undefined;
+    if (isUsedElsewhere(request.id, true) || records.some(({ id }) => isUsedElsewhere(id, false))) {
+      return records.map(() => resultInfo(ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS));
+    }
+    return records.map((record, i) => ({
+      partition,
+      command: i === 0 ? { ...record, request } : record,
+      split: request,
+    }));
+  }
+
+  /** The payer's partition has the transfer, and the payee's partition has its own copy, which `origin` identifies. */
+  private label(command: LabelTransferCommand): Route {
+    const [payer = 0] = this.reader.partitionsWith(command.id);
+    const payee = command.origin && this.reader.transferIn(payer, command.id)?.crossTransfer?.partition;
+    return { partition: payee ?? payer, command };
   }
 
   private routeOf(command: Command): Routed {
@@ -146,6 +183,8 @@ export class LedgerRoutes {
         return this.transfer(command);
       case 'refer':
         return this.refer(command);
+      case 'label_transfer':
+        return this.label(command);
       default:
         throw new Error(`A command of the kind ${command.kind} has no partition.`);
     }
@@ -323,9 +362,9 @@ export class LedgerRoutes {
     if (routes.length > MAX_CROSS_TRANSFERS_PER_TRANSACTION)
       return refuseTransaction(routes, 0, VALIDATION_ERRORS.partitions_must_be_same);
     const linked = (routes as readonly TransferRoute[]).map((route) => this.linked(route));
-    const firstUnsupported = linked.findIndex(
-      ({ command }) => !(command.kind === 'start_crossing' && isPlain(command.transfer)),
-    );
+    const steps = linked.map(({ command }) => (command.kind === 'start_crossing' ? stepOf(command.transfer) : 'local'));
+    const allowed = allowedSteps(steps[0], isMultiPayer, this.hasNewRules(first.partition));
+    const firstUnsupported = steps.findIndex((step) => !allowed.includes(step));
     if (firstUnsupported >= 0)
       return refuseTransaction(routes, firstUnsupported, VALIDATION_ERRORS.partitions_must_be_same);
     const ids = linked.map(({ command }) => (command.kind === 'start_crossing' ? formatId(command.transfer.id) : ''));
@@ -337,8 +376,7 @@ export class LedgerRoutes {
 
   private linked(route: TransferRoute): Route {
     const { command, partition, payee } = route;
-    const isHold = command.kind === 'transfer' && (command.flags & TransferFlag.PENDING) !== 0;
-    if (command.kind !== 'transfer' || isHold) return route;
+    if (command.kind !== 'transfer') return route;
     const toGlobalRef = (ref: AccountRef): AccountRef =>
       'name' in ref ? ref : { handle: globalHandle(partition, ref.handle) };
     const transfer = { ...command, debit: toGlobalRef(command.debit), credit: toGlobalRef(command.credit) };
@@ -366,10 +404,12 @@ export class LedgerRoutes {
 
 /** Converts the partition-local handles of an outcome to global handles. */
 export function withGlobalHandles(
-  { partition, command }: Route,
+  { partition, command: routed, split }: Route,
   row: OutcomeRow,
   reader: PartitionedReader,
 ): OutcomeRow {
+  const command =
+    split && row.leg ? legCommand(split, row.leg, { id: split.id, index: 0, size: row.leg.size }) : routed;
   if (command.kind !== 'start_crossing') {
     if (partition === 0) return row;
     const [debitHandle, creditHandle] = [
@@ -406,8 +446,19 @@ function localRoute(partition: number, command: ReferringCommand): Route {
   return { partition, command: { ...command, debit: toLocal(command.debit), credit: toLocal(command.credit) } };
 }
 
-function isPlain(transfer: CrossTransferRequest): boolean {
-  return transfer.kind === 'transfer' && (transfer.flags & TransferFlag.PENDING) === 0;
+function stepOf(transfer: CrossTransferRequest): string {
+  if (transfer.kind === 'refer') return transfer.action;
+  return (transfer.flags & TransferFlag.PENDING) === 0 ? 'plain' : 'pending';
+}
+
+/**
+ * Returns the steps that a cross-partition transaction may contain. Posts and voids need no reservation by the payee,
+ * so they could not fail together with the other steps.
+ */
+function allowedSteps(first: string | undefined, isMultiPayer: boolean, hasNewRules: boolean): readonly string[] {
+  if (!hasNewRules) return ['plain'];
+  if (isMultiPayer) return ['plain', 'reverse'];
+  return first === 'post' || first === 'void' ? ['post', 'void'] : ['plain', 'pending', 'reverse'];
 }
 
 /** Returns the payer of the referenced transfer if the command names it, and otherwise the payee if it names that. */

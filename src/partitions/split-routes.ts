@@ -1,12 +1,12 @@
 /** Routes splits (see src/ledger/splits/split.ts), and checks that conditions can be evaluated where a write is decided. */
 import { type Command } from '../ledger/commands/commands';
 import { type Condition } from '../ledger/commands/conditions';
-import { ResultCode, type ResultInfo, resultInfo, VALIDATION_ERRORS } from '../ledger/commands/result-codes';
-import { type SplitCommand, type SplitRequest } from '../ledger/splits/split';
+import { type ResultInfo, VALIDATION_ERRORS } from '../ledger/commands/result-codes';
+import { type SplitRequest } from '../ledger/splits/split';
 import { isReservedName, partitionOfAccount } from './account-placement';
 import { type PartitionedReader } from './ledger-reader';
 
-export function inOtherPartition(message: string): ResultInfo {
+function inOtherPartition(message: string): ResultInfo {
   return { ...VALIDATION_ERRORS.partitions_must_be_same, message };
 }
 
@@ -21,13 +21,7 @@ export interface RoutedSplit {
   readonly request: SplitRequest;
 }
 
-/** @param first the first record of the split, which contains `request` */
-export function routeSplit(
-  first: SplitCommand,
-  request: SplitRequest,
-  count: number,
-  reader: PartitionedReader,
-): RoutedSplit | ResultInfo {
+export function routeSplit(request: SplitRequest, count: number, reader: PartitionedReader): RoutedSplit | ResultInfo {
   const { order, conditions } = request;
   const payers =
     order.action === 'send' ? order.sources.map(({ account }) => account) : order.targets.map(({ debit }) => debit);
@@ -39,8 +33,7 @@ export function routeSplit(
   if (payees.some(isReservedName)) return VALIDATION_ERRORS.credit_account_invalid;
   const [from = 0, ...others] = payers.map((name) => partitionOfAccount(name, count));
   if (others.some((partition) => partition !== from)) return SOURCES_APART;
-  const known = reader.partitionsWith(first.id);
-  if (known.length > 0 && !known.includes(from)) return resultInfo(ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS);
+
   const to = payees.map((name) => partitionOfAccount(name, count));
   // A transaction that crossed partitions also used that protocol for its transfers within one partition.
   const crosses =

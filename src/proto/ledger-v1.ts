@@ -112,6 +112,7 @@ export const TransferKind = {
   POST: 2,
   VOID: 3,
   EXPIRY: 4,
+  ADJUST: 5,
 } as const;
 
 export interface Account<N = string> {
@@ -125,6 +126,7 @@ export interface Account<N = string> {
   metadata: Buffer;
   opened_at: N;
   imported_time: N;
+  labels: Label[];
 }
 
 export interface AccountOut {
@@ -138,6 +140,7 @@ export interface AccountOut {
   metadata?: Buffer;
   opened_at?: Int64;
   imported_time?: Int64;
+  labels?: LabelOut[];
 }
 
 export interface AccountSpec<N = string> {
@@ -149,6 +152,7 @@ export interface AccountSpec<N = string> {
   user_data: N;
   metadata: Buffer;
   imported_time: N;
+  labels: Label[];
 }
 
 export interface AccountSpecOut {
@@ -160,6 +164,7 @@ export interface AccountSpecOut {
   user_data?: Int64;
   metadata?: Buffer;
   imported_time?: Int64;
+  labels?: LabelOut[];
 }
 
 export interface AccountUpdate<N = string> {
@@ -170,6 +175,8 @@ export interface AccountUpdate<N = string> {
   max_change: number;
   max_balance: string;
   closed?: boolean;
+  labels: Label[];
+  delete_labels: string[];
 }
 
 export interface AccountUpdateOut {
@@ -180,6 +187,8 @@ export interface AccountUpdateOut {
   max_change?: number;
   max_balance?: string;
   closed?: boolean;
+  labels?: LabelOut[];
+  delete_labels?: string[];
 }
 
 export interface Balance<N = string> {
@@ -298,6 +307,22 @@ export interface CommitPositionsOut {
   consumer?: string;
   stream?: string;
   positions?: ConsumerPositionOut[];
+}
+
+export interface Condition<N = string> {
+  account: string;
+  version?: N;
+  available_gte?: string;
+  posted_gte?: string;
+  posted_lte?: string;
+}
+
+export interface ConditionOut {
+  account?: string;
+  version?: Int64;
+  available_gte?: string;
+  posted_gte?: string;
+  posted_lte?: string;
 }
 
 export interface Conditions {
@@ -510,6 +535,34 @@ export interface FinishCrossingsOut {
   starts?: Int64[];
 }
 
+export interface FollowUpRequest<N = string> {
+  transaction: string;
+  id: string;
+  amount?: string;
+  keep_rest: boolean;
+  code: number;
+  user_data: N;
+  metadata: Buffer;
+  effective_time: N;
+  labels: Label[];
+  conditions: Condition<N>[];
+  dry_run: boolean;
+}
+
+export interface FollowUpRequestOut {
+  transaction?: string;
+  id?: string;
+  amount?: string;
+  keep_rest?: boolean;
+  code?: number;
+  user_data?: Int64;
+  metadata?: Buffer;
+  effective_time?: Int64;
+  labels?: LabelOut[];
+  conditions?: ConditionOut[];
+  dry_run?: boolean;
+}
+
 export interface GetAccountRequest<N = string> {
   name: string;
   consistency: Consistency<N> | null;
@@ -650,6 +703,38 @@ export interface GetProofResponseOut {
   head?: SignedHeadOut | null;
 }
 
+export interface GetTransactionRequest<N = string> {
+  id: string;
+  consistency: Consistency<N> | null;
+}
+
+export interface GetTransactionRequestOut {
+  id?: string;
+  consistency?: ConsistencyOut | null;
+}
+
+export interface GetTransactionResponse<N = string> {
+  id: string;
+  result: string;
+  labels: Label[];
+  offset: N;
+  timestamp: N;
+  transfers: TransactionMember<N>[];
+  totals: TransactionTotals | null;
+  position: ReadPosition<N> | null;
+}
+
+export interface GetTransactionResponseOut {
+  id?: string;
+  result?: string;
+  labels?: LabelOut[];
+  offset?: Int64;
+  timestamp?: Int64;
+  transfers?: TransactionMemberOut[];
+  totals?: TransactionTotalsOut | null;
+  position?: ReadPositionOut | null;
+}
+
 export interface GetTransferRequest<N = string> {
   id: string;
   consistency: Consistency<N> | null;
@@ -692,6 +777,7 @@ export interface Hold<N = string> {
   status: number;
   expires_at: N;
   resolved_by: string;
+  changed_by: string[];
 }
 
 export interface HoldOut {
@@ -700,6 +786,7 @@ export interface HoldOut {
   status?: number;
   expires_at?: Int64;
   resolved_by?: string;
+  changed_by?: string[];
 }
 
 export interface ItemResult<N = string> {
@@ -756,6 +843,18 @@ export interface LabelTransferOut {
   start?: Int64;
 }
 
+export interface LabelTransferRequest {
+  id: string;
+  labels: Label[];
+  delete_labels: string[];
+}
+
+export interface LabelTransferRequestOut {
+  id?: string;
+  labels?: LabelOut[];
+  delete_labels?: string[];
+}
+
 export interface Labels {
   own: Label[];
   inherited: Label[];
@@ -792,6 +891,7 @@ export interface ListAccountsRequest<N = string> {
   ledger: string;
   consistency: Consistency<N> | null;
   name_prefix: string;
+  labels: Label[];
 }
 
 export interface ListAccountsRequestOut {
@@ -800,6 +900,7 @@ export interface ListAccountsRequestOut {
   ledger?: string;
   consistency?: ConsistencyOut | null;
   name_prefix?: string;
+  labels?: LabelOut[];
 }
 
 export interface ListAccountsResponse<N = string> {
@@ -855,6 +956,7 @@ export interface ListTransfersRequest<N = string> {
   page_token: string;
   consistency: Consistency<N> | null;
   newest_first: boolean;
+  labels: Label[];
 }
 
 export interface ListTransfersRequestOut {
@@ -876,6 +978,7 @@ export interface ListTransfersRequestOut {
   page_token?: string;
   consistency?: ConsistencyOut | null;
   newest_first?: boolean;
+  labels?: LabelOut[];
 }
 
 export interface ListTransfersResponse<N = string> {
@@ -1272,6 +1375,62 @@ export interface SeenOffsetOut {
   next_offset?: Int64;
 }
 
+export interface SendDestination {
+  account: string;
+  amount?: string;
+  share?: string;
+}
+
+export interface SendDestinationOut {
+  account?: string;
+  amount?: string;
+  share?: string;
+}
+
+export interface SendRequest<N = string> {
+  id: string;
+  amount: string;
+  from: SendSource[];
+  to: SendDestination[];
+  pending: boolean;
+  timeout_ms: N;
+  ledger: string;
+  code: number;
+  user_data: N;
+  metadata: Buffer;
+  effective_time: N;
+  labels: Label[];
+  conditions: Condition<N>[];
+  dry_run: boolean;
+}
+
+export interface SendRequestOut {
+  id?: string;
+  amount?: string;
+  from?: SendSourceOut[];
+  to?: SendDestinationOut[];
+  pending?: boolean;
+  timeout_ms?: Int64;
+  ledger?: string;
+  code?: number;
+  user_data?: Int64;
+  metadata?: Buffer;
+  effective_time?: Int64;
+  labels?: LabelOut[];
+  conditions?: ConditionOut[];
+  dry_run?: boolean;
+}
+
+export interface SendSource {
+  account: string;
+  max?: string;
+}
+
+export interface SendSourceOut {
+  account?: string;
+  max?: string;
+}
+
 export interface SetAccessPolicy {
   policy: string;
 }
@@ -1496,6 +1655,58 @@ export interface SubmitBatchResponseOut {
   amounts?: RowAmountOut[];
 }
 
+export interface TransactionLeg<N = string> {
+  id: string;
+  debit_account: string;
+  credit_account: string;
+  result: TransferResult<N> | null;
+}
+
+export interface TransactionLegOut {
+  id?: string;
+  debit_account?: string;
+  credit_account?: string;
+  result?: TransferResultOut | null;
+}
+
+export interface TransactionMember<N = string> {
+  transfer: TransferView<N> | null;
+  totals: TransactionTotals | null;
+}
+
+export interface TransactionMemberOut {
+  transfer?: TransferViewOut | null;
+  totals?: TransactionTotalsOut | null;
+}
+
+export interface TransactionResponse<N = string> {
+  id: string;
+  result: ItemResult<N> | null;
+  transfers: TransactionLeg<N>[];
+  balances: Balance<N>[];
+  position: ReadPosition<N> | null;
+}
+
+export interface TransactionResponseOut {
+  id?: string;
+  result?: ItemResultOut | null;
+  transfers?: TransactionLegOut[];
+  balances?: BalanceOut[];
+  position?: ReadPositionOut | null;
+}
+
+export interface TransactionTotals {
+  held: string;
+  posted: string;
+  reversed: string;
+}
+
+export interface TransactionTotalsOut {
+  held?: string;
+  posted?: string;
+  reversed?: string;
+}
+
 export interface Transfer<N = string> {
   id: string;
   debit_account: string;
@@ -1515,6 +1726,10 @@ export interface Transfer<N = string> {
   effective_time: N;
   imported_time: N;
   group: string;
+  labels: Label[];
+  conditions: Condition<N>[];
+  keep_rest: boolean;
+  group_conditions: Condition<N>[];
 }
 
 export interface TransferOut {
@@ -1536,6 +1751,10 @@ export interface TransferOut {
   effective_time?: Int64;
   imported_time?: Int64;
   group?: string;
+  labels?: LabelOut[];
+  conditions?: ConditionOut[];
+  keep_rest?: boolean;
+  group_conditions?: ConditionOut[];
 }
 
 export interface TransferCommand<N = string> {
@@ -1632,6 +1851,7 @@ export interface TransferView<N = string> {
   hold: Hold<N> | null;
   reversed_by: string[];
   subject: string;
+  labels: Label[];
 }
 
 export interface TransferViewOut {
@@ -1658,6 +1878,7 @@ export interface TransferViewOut {
   hold?: HoldOut | null;
   reversed_by?: string[];
   subject?: string;
+  labels?: LabelOut[];
 }
 
 export interface UpdateAccount<N = string> {
@@ -1733,13 +1954,19 @@ export interface LedgerDefinition extends ServiceDefinition {
   GetConsistencyProof: MethodDefinition<GetConsistencyProofRequestOut, GetConsistencyProofResponse>;
   GetHead: MethodDefinition<GetHeadRequestOut, SignedHead>;
   GetProof: MethodDefinition<GetProofRequestOut, GetProofResponse>;
+  GetTransaction: MethodDefinition<GetTransactionRequestOut, GetTransactionResponse>;
   GetTransfer: MethodDefinition<GetTransferRequestOut, GetTransferResponse>;
+  LabelTransfer: MethodDefinition<LabelTransferRequestOut, GetTransferResponse>;
   ListAccounts: MethodDefinition<ListAccountsRequestOut, ListAccountsResponse>;
   ListSagas: MethodDefinition<ListSagasRequestOut, ListSagasResponse>;
   ListTransfers: MethodDefinition<ListTransfersRequestOut, ListTransfersResponse>;
   OpenAccounts: MethodDefinition<OpenAccountsRequestOut, OpenAccountsResponse>;
+  PostTransaction: MethodDefinition<FollowUpRequestOut, TransactionResponse>;
+  ReverseTransaction: MethodDefinition<FollowUpRequestOut, TransactionResponse>;
+  Send: MethodDefinition<SendRequestOut, TransactionResponse>;
   SubmitBatches: MethodDefinition<SubmitBatchRequestOut, SubmitBatchResponse>;
   UpdateAccounts: MethodDefinition<UpdateAccountsRequestOut, UpdateAccountsResponse>;
+  VoidTransaction: MethodDefinition<FollowUpRequestOut, TransactionResponse>;
   WatchBalances: MethodDefinition<WatchBalancesRequestOut, WatchBalancesResponse>;
 }
 
@@ -1755,6 +1982,7 @@ export interface Messages {
   'ledger.v1.BatchedResult': MessageTypeDefinition<BatchedResultOut, BatchedResult>;
   'ledger.v1.ClaimId': MessageTypeDefinition<ClaimIdOut, ClaimId>;
   'ledger.v1.CommitPositions': MessageTypeDefinition<CommitPositionsOut, CommitPositions>;
+  'ledger.v1.Condition': MessageTypeDefinition<ConditionOut, Condition>;
   'ledger.v1.Conditions': MessageTypeDefinition<ConditionsOut, Conditions>;
   'ledger.v1.Consistency': MessageTypeDefinition<ConsistencyOut, Consistency>;
   'ledger.v1.ConsumerPosition': MessageTypeDefinition<ConsumerPositionOut, ConsumerPosition>;
@@ -1774,6 +2002,7 @@ export interface Messages {
   'ledger.v1.DryRunResponse': MessageTypeDefinition<DryRunResponseOut, DryRunResponse>;
   'ledger.v1.ExpireHold': MessageTypeDefinition<ExpireHoldOut, ExpireHold>;
   'ledger.v1.FinishCrossings': MessageTypeDefinition<FinishCrossingsOut, FinishCrossings>;
+  'ledger.v1.FollowUpRequest': MessageTypeDefinition<FollowUpRequestOut, FollowUpRequest>;
   'ledger.v1.GetAccountRequest': MessageTypeDefinition<GetAccountRequestOut, GetAccountRequest>;
   'ledger.v1.GetAccountResponse': MessageTypeDefinition<GetAccountResponseOut, GetAccountResponse>;
   'ledger.v1.GetBalanceRequest': MessageTypeDefinition<GetBalanceRequestOut, GetBalanceRequest>;
@@ -1787,6 +2016,8 @@ export interface Messages {
   'ledger.v1.GetHeadRequest': MessageTypeDefinition<GetHeadRequestOut, GetHeadRequest>;
   'ledger.v1.GetProofRequest': MessageTypeDefinition<GetProofRequestOut, GetProofRequest>;
   'ledger.v1.GetProofResponse': MessageTypeDefinition<GetProofResponseOut, GetProofResponse>;
+  'ledger.v1.GetTransactionRequest': MessageTypeDefinition<GetTransactionRequestOut, GetTransactionRequest>;
+  'ledger.v1.GetTransactionResponse': MessageTypeDefinition<GetTransactionResponseOut, GetTransactionResponse>;
   'ledger.v1.GetTransferRequest': MessageTypeDefinition<GetTransferRequestOut, GetTransferRequest>;
   'ledger.v1.GetTransferResponse': MessageTypeDefinition<GetTransferResponseOut, GetTransferResponse>;
   'ledger.v1.GroupResult': MessageTypeDefinition<GroupResultOut, GroupResult>;
@@ -1795,6 +2026,7 @@ export interface Messages {
   'ledger.v1.Label': MessageTypeDefinition<LabelOut, Label>;
   'ledger.v1.LabelChange': MessageTypeDefinition<LabelChangeOut, LabelChange>;
   'ledger.v1.LabelTransfer': MessageTypeDefinition<LabelTransferOut, LabelTransfer>;
+  'ledger.v1.LabelTransferRequest': MessageTypeDefinition<LabelTransferRequestOut, LabelTransferRequest>;
   'ledger.v1.Labels': MessageTypeDefinition<LabelsOut, Labels>;
   'ledger.v1.LedgerSpec': MessageTypeDefinition<LedgerSpecOut, LedgerSpec>;
   'ledger.v1.ListAccountsRequest': MessageTypeDefinition<ListAccountsRequestOut, ListAccountsRequest>;
@@ -1824,6 +2056,9 @@ export interface Messages {
   'ledger.v1.RowResult': MessageTypeDefinition<RowResultOut, RowResult>;
   'ledger.v1.Saga': MessageTypeDefinition<SagaOut, Saga>;
   'ledger.v1.SeenOffset': MessageTypeDefinition<SeenOffsetOut, SeenOffset>;
+  'ledger.v1.SendDestination': MessageTypeDefinition<SendDestinationOut, SendDestination>;
+  'ledger.v1.SendRequest': MessageTypeDefinition<SendRequestOut, SendRequest>;
+  'ledger.v1.SendSource': MessageTypeDefinition<SendSourceOut, SendSource>;
   'ledger.v1.SetAccessPolicy': MessageTypeDefinition<SetAccessPolicyOut, SetAccessPolicy>;
   'ledger.v1.SetDedupAge': MessageTypeDefinition<SetDedupAgeOut, SetDedupAge>;
   'ledger.v1.SettleCrossing': MessageTypeDefinition<SettleCrossingOut, SettleCrossing>;
@@ -1837,6 +2072,10 @@ export interface Messages {
   'ledger.v1.StatementEntry': MessageTypeDefinition<StatementEntryOut, StatementEntry>;
   'ledger.v1.SubmitBatchRequest': MessageTypeDefinition<SubmitBatchRequestOut, SubmitBatchRequest>;
   'ledger.v1.SubmitBatchResponse': MessageTypeDefinition<SubmitBatchResponseOut, SubmitBatchResponse>;
+  'ledger.v1.TransactionLeg': MessageTypeDefinition<TransactionLegOut, TransactionLeg>;
+  'ledger.v1.TransactionMember': MessageTypeDefinition<TransactionMemberOut, TransactionMember>;
+  'ledger.v1.TransactionResponse': MessageTypeDefinition<TransactionResponseOut, TransactionResponse>;
+  'ledger.v1.TransactionTotals': MessageTypeDefinition<TransactionTotalsOut, TransactionTotals>;
   'ledger.v1.Transfer': MessageTypeDefinition<TransferOut, Transfer>;
   'ledger.v1.TransferCommand': MessageTypeDefinition<TransferCommandOut, TransferCommand>;
   'ledger.v1.TransferResult': MessageTypeDefinition<TransferResultOut, TransferResult>;

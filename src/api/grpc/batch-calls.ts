@@ -24,7 +24,7 @@ import { encodeFailure, type GrpcApi, requireDecoded } from './grpc-api';
 /** The methods that programs call at a high rate. */
 const BATCHED_METHODS = {
   'log.v1.Log': ['Produce', 'Consume'],
-  'ledger.v1.Ledger': ['CreateTransfers', 'GetAccount', 'GetBalance', 'GetBalances', 'GetTransfer'],
+  'ledger.v1.Ledger': ['CreateTransfers', 'Send', 'GetAccount', 'GetBalance', 'GetBalances', 'GetTransfer'],
 } as const;
 
 /** A response is closed at this size. The stream also stops reading while this much is waiting to be sent. */

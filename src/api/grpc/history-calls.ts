@@ -123,6 +123,7 @@ function parseListRequest(request: ListTransfersRequest): TransferListRequest {
     codes,
     minAmount: request.min_amount,
     maxAmount: request.max_amount,
+    labels: request.labels,
     by: parseTimeBasis(request.by),
     newestFirst: request.newest_first,
     fromOffset: parseOffset(request.from_offset, 'from_offset'),

@@ -2,7 +2,7 @@
 import { formatMinor } from '../../ledger/commands/amounts';
 import { type OutcomeRow } from '../../ledger/commands/outcome-row';
 import { type HoldView, type LedgerView, type TransferView } from '../../ledger/reader';
-import { ResultCode, resultInfo, resultName } from '../../ledger/commands/result-codes';
+import { ResultCode, resultName } from '../../ledger/commands/result-codes';
 import {
   type Account,
   type Balance,
@@ -18,11 +18,12 @@ import {
 } from '../../proto/ledger-v1';
 import { type Int64 } from '../../proto/log-v1';
 import { invalid } from '../../service/errors';
-import { ItemError } from '../../service/ledger/item-error';
+import { infoOf, ItemError } from '../../service/ledger/item-error';
 import { type Consistency } from '../../group/node-port';
 import { atLeast, type AccountState } from '../../service/ledger/reads';
 import { decidingMember, type TransactionSpan } from '../../service/ledger/transfer-batch';
 import { attributesByName } from '../../ledger/commands/transfer-attributes';
+import { labelList } from '../../service/ledger/label-items';
 
 export function decodeConsistency(message: ConsistencyMessage | null): Consistency {
   const level = message?.level ?? ConsistencyLevel.LINEARIZABLE;
@@ -43,7 +44,7 @@ export function itemResult(outcome: OutcomeRow | ItemError): ItemResult<Int64> {
     const { name, message } = outcome.info;
     return { result: name, message, offset: -1, timestamp: 0, replayed: false };
   }
-  const { name, message } = resultInfo(outcome.result);
+  const { name, message } = infoOf(outcome);
   const { offset, timestamp, replayed } = outcome;
   return { result: name, message, offset, timestamp, replayed };
 }
@@ -91,6 +92,7 @@ export function accountOut({ account }: AccountState): Account<Int64> {
     metadata: account.metadata,
     opened_at: account.openedAt,
     imported_time: account.importedTime ?? 0,
+    labels: labelList(account.labels),
   };
 }
 
@@ -122,7 +124,7 @@ const KINDS: Record<TransferView['kind'], number> = {
   pending: TransferKind.PENDING,
   post: TransferKind.POST,
   void: TransferKind.VOID,
-  adjust: TransferKind.PENDING,
+  adjust: TransferKind.ADJUST,
   expiry: TransferKind.EXPIRY,
 };
 
@@ -158,6 +160,7 @@ export function transferOut(view: TransferView): TransferMessage<Int64> {
     hold: hold === undefined ? null : holdOut(hold, ledger),
     reversed_by: [...view.reversedBy],
     subject: view.subject,
+    labels: labelList(view.labels),
   };
 }
 
@@ -168,5 +171,6 @@ function holdOut(hold: HoldView, ledger: LedgerView | undefined): TransferMessag
     status: HOLD_STATUSES[hold.status],
     expires_at: hold.expiresAt ?? 0,
     resolved_by: hold.resolvedBy ?? '',
+    changed_by: [...(hold.changedBy ?? [])],
   };
 }

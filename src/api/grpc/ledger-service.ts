@@ -60,6 +60,8 @@ import { getPastBalance, listTransfers } from './history-calls';
 import { getCheckpoint, getConsistencyProof, getHead, getProof } from './proofs';
 import { submitBatches } from './submit-batches';
 import { watchBalancesStream } from './watch-balances';
+import { labelFilterOf } from '../../service/ledger/label-items';
+import { flowCalls } from './flow-calls';
 
 export function ledgerService(api: GrpcApi): UntypedServiceImplementation {
   return {
@@ -87,6 +89,7 @@ export function ledgerService(api: GrpcApi): UntypedServiceImplementation {
     WatchBalances: watchBalancesStream(api),
     SubmitBatches: submitBatches(api),
     BatchCalls: batchCalls(api),
+    ...flowCalls(api),
   };
 }
 
@@ -224,6 +227,7 @@ async function listAccounts(
     token: request.page_token,
     ledger: request.ledger,
     prefix: request.name_prefix,
+    labels: labelFilterOf(request.labels),
   };
   const { from, size } = checkPage(page, api.limits);
   const { value, position } = await readAt(

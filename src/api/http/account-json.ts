@@ -4,6 +4,7 @@ import { formatMinor } from '../../ledger/commands/amounts';
 import { type LedgerView } from '../../ledger/reader';
 import { type AccountState } from '../../service/ledger/reads';
 import { Decimal, Integer, type Json, Limit, Metadata, Microseconds, named, Text, UserData, view } from './schemas';
+import { LabelsJson } from './label-json';
 
 export function formatLimit(minor: bigint | undefined, { scale }: LedgerView): string | null {
   return minor === undefined ? null : formatMinor(minor, scale);
@@ -42,6 +43,7 @@ export const ACCOUNT = view<AccountState>()({
   closed: [z.boolean(), ({ account }) => account.closed],
   user_data: [UserData, ({ account }) => account.userData.toString()],
   metadata: [Metadata, ({ account }) => account.metadata.toString('base64')],
+  labels: [LabelsJson, ({ account }) => account.labels ?? {}],
   opened_at: [Microseconds, ({ account }) => account.openedAt],
   imported_time: [Microseconds.nullable(), ({ account }) => account.importedTime ?? null],
 });

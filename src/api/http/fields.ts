@@ -7,6 +7,8 @@ import { MAX_TEXT_BYTES } from '../../proto/field-limits';
 import { fieldTooLarge } from './query';
 import { failWith, type RequestBody } from './request-body';
 import { NAMED_SCHEMAS } from './schemas';
+import { ApiError } from '../../service/errors';
+import { invalidJson } from './body';
 
 /** Text whose validator checks the size first and has its own error code for it, such as an id or an amount. */
 export function unboundedText(example = 'text'): z.ZodString {
@@ -54,6 +56,18 @@ export const metadata = base64('dmlw').default(Buffer.alloc(0)).describe('At mos
 export function listOf(item: RequestBody<unknown>): z.ZodType<readonly unknown[]> {
   const $ref = `#/components/schemas/${NAMED_SCHEMAS.get(item.schema)?.id}`;
   return z.custom<readonly unknown[]>(Array.isArray, 'must be a list').meta({ type: 'array', items: { $ref } });
+}
+
+/** Parses the items of a `listOf` field. Errors name the position of the item. */
+export function parseList<Body>(item: RequestBody<Body>, list: readonly unknown[], path: string): Body[] {
+  return list.map((value, i) => {
+    try {
+      return item.parse(value, `in ${path}[${i}]`);
+    } catch (error) {
+      if (!(error instanceof ApiError) || error.detail === undefined) throw error;
+      throw invalidJson(`${path}[${i}]: ${error.detail}`);
+    }
+  });
 }
 
 /** An object that is validated like a body. @param where its location for error messages, such as `in filter` */

@@ -4,7 +4,8 @@ import { type HistoryPoint, type TimeBasis } from '../../ledger/history';
 import { invalid } from '../../service/errors';
 import { momentOf, type TransferListRequest } from '../../service/history/history-queries';
 import { type Point, readPoint, timeInsteadOfOffset } from '../../service/text/time-text';
-import { CONSISTENCY, optionalList, optionalText, PAGE, wholeNumber } from './query';
+import { CONSISTENCY, LABEL_FILTER, optionalList, optionalText, PAGE, wholeNumber } from './query';
+import { labelsInQuery } from './label-json';
 
 const MAX_CODE = 0xffff_ffff;
 
@@ -21,6 +22,7 @@ export const RANGE = {
   to: optionalText('End of the range: only entries before it are returned.'),
   by: TimeBasisParameter,
   newest_first: z.boolean().default(false).describe('Reverses the order.'),
+  ...LABEL_FILTER,
   ...CONSISTENCY,
 };
 
@@ -31,7 +33,7 @@ export const TRANSFER_FILTERS = {
   min_amount: optionalText('Minimum amount, inclusive.'),
   max_amount: optionalText('Maximum amount, inclusive.'),
   id: optionalList('Only transfers with one of these ids; at most 1,000.'),
-  kind: optionalList('Only these kinds: plain, pending, post, void, reversal, expiry.'),
+  kind: optionalList('Only these kinds: plain, pending, post, void, adjust, reversal, expiry.'),
   result: optionalList('Names of results, or `any`; `ok` if omitted.'),
   code: optionalList('Only transfers with one of these codes.'),
 };
@@ -67,6 +69,7 @@ export function parseListRequest(query: URLSearchParams, account: string | undef
     codes: query.getAll('code').map(parseCode),
     minAmount: text('min_amount'),
     maxAmount: text('max_amount'),
+    labels: labelsInQuery(query),
     by: parseTimeBasis(query),
     newestFirst: parseNewestFirst(query),
     fromOffset: from && 'offset' in from ? from.offset : undefined,

@@ -32,6 +32,16 @@ export const PAGE = {
 
 export const PARTITION = { partition: Integer.min(0).default(0).describe('Number of the partition.') };
 
+export const LABEL_PREFIX = 'label.';
+/** This name stands for every parameter with its prefix. */
+const LABEL_PARAMETER = `${LABEL_PREFIX}{key}`;
+
+export const LABEL_FILTER = {
+  [LABEL_PARAMETER]: optionalText(
+    'Only what has this label now, as in `label.order=1234`. Several labels must all match.',
+  ),
+};
+
 /** For probes, some of which add parameters of their own. */
 export const ANY_PARAMETERS = 'any';
 
@@ -46,7 +56,7 @@ export interface QueryNames {
 export function refuseUnknownParameters(query: URLSearchParams, { once, lists }: QueryNames): void {
   for (const name of query.keys()) {
     if (lists.includes(name)) continue;
-    if (!once.includes(name)) {
+    if (!once.includes(name.startsWith(LABEL_PREFIX) ? LABEL_PARAMETER : name)) {
       const known = [...once, ...lists];
       const hint = known.length === 0 ? '; this call takes none' : `, only ${known.join(', ')}`;
       throw invalid(name, 'QUERY_INVALID', `There is no parameter ${quoted(name)} here${hint}.`);
@@ -61,7 +71,7 @@ const MAX_PARAMETER_LENGTH = 1024;
 /** Refuses path and query parameters that are longer than any valid one, before a handler looks at them. */
 export function refuseLongParameters(parameters: Iterable<readonly [string, string]>): void {
   for (const [name, value] of parameters) {
-    const limit = name.endsWith('token') ? MAX_TEXT_BYTES : MAX_PARAMETER_LENGTH;
+    const limit = name.endsWith('token') || name.startsWith(LABEL_PREFIX) ? MAX_TEXT_BYTES : MAX_PARAMETER_LENGTH;
     if (value.length > limit) throw fieldTooLarge(name, limit);
   }
 }

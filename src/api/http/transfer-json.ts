@@ -4,23 +4,25 @@ import { formatMinor } from '../../ledger/commands/amounts';
 import { formatId } from '../../ledger/commands/identifiers';
 import { type OutcomeRow } from '../../ledger/commands/outcome-row';
 import { type HoldView, type LedgerReader, type TransferView } from '../../ledger/reader';
-import { type ResultInfo, resultInfo, resultName } from '../../ledger/commands/result-codes';
+import { resultName } from '../../ledger/commands/result-codes';
 import { attributesByName } from '../../ledger/commands/transfer-attributes';
 import { TransferFlag } from '../../ledger/commands/transfer-fields';
 import { type Transfer, TransferKind } from '../../proto/ledger-v1';
 import { ApiError, errorForResult, refusalInfo } from '../../service/errors';
-import { ItemError } from '../../service/ledger/item-error';
+import { infoOf, ItemError } from '../../service/ledger/item-error';
 import { type TransferItem } from '../../service/ledger/transfer-item';
 import { invalidJson, type JsonObject } from './body';
 import * as field from './fields';
 import { type BodyOptions, type RequestBody, requestBody } from './request-body';
 import { Decimal, Integer, Metadata, Microseconds, Text, UserData, view } from './schemas';
+import { conditionsField, labelPairs, labelsField, LabelsJson, parseConditions } from './label-json';
 
 const KINDS = {
   plain: TransferKind.PLAIN,
   pending: TransferKind.PENDING,
   post: TransferKind.POST,
   void: TransferKind.VOID,
+  adjust: TransferKind.ADJUST,
 };
 
 const textField = (description: string, example?: string): z.ZodDefault<z.ZodString> =>
@@ -38,27 +40,35 @@ const BASIC_FIELDS = {
 };
 
 /** Fields that the ledger stores without interpreting them. */
-const STORED_FIELDS = {
+export const STORED_FIELDS = {
   code: field.wholeNumber.max(0xffff_ffff, 'must be below 2^32').default(0),
   user_data: field.userData,
   metadata: field.metadata,
+  labels: labelsField,
   ...attributesByName(({ help }) => field.wholeNumberAsText.describe(`In microseconds since the Unix epoch: ${help}.`)),
 };
 
 /** A field that has the name and type of one in the proto message `Transfer` needs nothing but its line here. */
 const FIELDS = {
   ...BASIC_FIELDS,
-  kind: field.oneOf(['plain', 'pending', 'post', 'void']).default('plain'),
-  timeout_ms: field.wholeNumberAsText.describe('A pending transfer expires this long after its timestamp.'),
+  kind: field.oneOf(['plain', 'pending', 'post', 'void', 'adjust']).default('plain'),
+  timeout_ms: field.wholeNumberAsText.describe(
+    'A pending transfer or an adjusted hold expires this long after this request.',
+  ),
   balancing: field.flag.default(false).describe('Move or hold as much as the payer has available, up to the amount.'),
   ...STORED_FIELDS,
-  pending_id: field.unboundedText().optional().describe('For a post or a void: the id of the pending transfer.'),
+  pending_id: field
+    .unboundedText()
+    .optional()
+    .describe('For a post, void or adjustment: the id of the pending transfer.'),
   reverses: field.unboundedText().optional().describe('The id of the transfer that is reversed.'),
+  keep_rest: field.flag.default(false).describe('For a post or a void with an amount: the rest stays on hold.'),
+  if: conditionsField,
 };
 
 export type TransferBody = z.output<z.ZodObject<typeof FIELDS>>;
 
-export const FOLLOW_UP_FIELDS = Object.keys({ ...BASIC_FIELDS, ...STORED_FIELDS });
+export const FOLLOW_UP_FIELDS = [...Object.keys({ ...BASIC_FIELDS, ...STORED_FIELDS }), 'if'];
 
 export function transferBody(name: string, options?: BodyOptions<never>): RequestBody<TransferBody> {
   const first = ['request_id', 'from', 'to', 'amount', 'ledger', 'code', 'user_data', 'metadata'] as const;
@@ -67,7 +77,18 @@ export function transferBody(name: string, options?: BodyOptions<never>): Reques
 }
 
 export function transferOf(body: TransferBody): Transfer {
-  const { request_id, from, to, ledger = '', kind, pending_id, reverses, ...sameInProto } = body;
+  const {
+    request_id,
+    from,
+    to,
+    ledger = '',
+    kind,
+    pending_id,
+    reverses,
+    labels,
+    if: conditions,
+    ...sameInProto
+  } = body;
   // An empty id must not count as absent, or the reversal would be treated as an ordinary payment.
   if (reverses === '') throw errorForResult(refusalInfo('reverses_invalid'), 'reverses');
   if (pending_id === '') throw errorForResult(refusalInfo('pending_id_invalid'), 'pending_id');
@@ -82,6 +103,9 @@ export function transferOf(body: TransferBody): Transfer {
     pending_id: pending_id ?? '',
     reverses: reverses ?? '',
     group: '',
+    labels: labelPairs(labels),
+    conditions: parseConditions(conditions),
+    group_conditions: [],
     ...sameInProto,
   };
 }
@@ -103,11 +127,6 @@ export function parseTransfers(transfers: readonly unknown[]): Transfer[] {
 /** Whether a payment uses more than the basic fields, and so gets the detailed response. */
 export function hasExtendedFields(json: JsonObject): boolean {
   return Object.keys(json).some((name) => !Object.hasOwn(BASIC_FIELDS, name) && json[name] !== null);
-}
-
-/** Returns the description of a transfer's result. */
-export function infoOf(outcome: OutcomeRow | ItemError): ResultInfo {
-  return outcome instanceof ItemError ? outcome.info : resultInfo(outcome.result);
 }
 
 const Kind = z.enum(['plain', 'pending', 'post', 'void', 'reversal', 'adjust', 'expiry']);
@@ -172,6 +191,10 @@ const HOLD = view<HoldView & { readonly scale: number }>()({
     (hold) => hold.expiresAt ?? null,
   ],
   resolved_by: [TextOrNull.describe('The transfer that posted or voided it.'), (hold) => hold.resolvedBy ?? null],
+  changed_by: [
+    z.array(Text).describe('The transfers that changed it and left it open.'),
+    (hold) => hold.changedBy ?? [],
+  ],
 });
 
 /** A transfer as a lookup or a list returns it. */
@@ -188,6 +211,7 @@ export const STORED_TRANSFER = view<TransferView>()({
   code: [Integer, (transfer) => transfer.code],
   user_data: [UserData, (transfer) => transfer.userData.toString()],
   metadata: [Metadata, (transfer) => transfer.metadata.toString('base64')],
+  labels: [LabelsJson, (transfer) => transfer.labels ?? {}],
   offset: [OwnOffset, (transfer) => transfer.offset],
   timestamp: [Microseconds, (transfer) => transfer.timestamp],
   ...attributesByName(

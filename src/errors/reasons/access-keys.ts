@@ -40,7 +40,7 @@ export const ACCESS_KEYS = {
   ],
   RULES_TOO_OLD: [
     'FAILED_PRECONDITION',
-    'Some nodes run an older version that does not support access keys, streams, or records with keys.',
+    'Some nodes run an older version that does not support this feature.',
     'Upgrade all nodes.',
   ],
 } satisfies Reasons;

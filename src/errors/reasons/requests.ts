@@ -24,6 +24,11 @@ export const REQUESTS = {
     'Create it (`ledger create-ledger`), or check its code.',
   ],
   TRANSFER_NOT_FOUND: ['NOT_FOUND', 'No transfer has this id.', 'The id is free to use.'],
+  TRANSACTION_NOT_FOUND: [
+    'NOT_FOUND',
+    'No transaction has this id.',
+    'Check the id. A transaction is stored once it has a final result.',
+  ],
   SERVICE_UNKNOWN: ['NOT_FOUND', 'The server has no service of this name.', 'Use reflection to list the services.'],
   CONSISTENCY_INVALID: [
     'INVALID_ARGUMENT',

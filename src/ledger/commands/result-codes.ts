@@ -67,7 +67,12 @@ const VALIDATION_MESSAGES = {
   batch_empty: 'A batch needs at least one item.',
   batch_too_large: 'A batch has at most 8,190 items.',
   partitions_must_be_same:
-    'A transaction that spans several ledger partitions can contain at most 1,000 transfers, and only plain ones. To post, void or reverse a cross-partition transfer, send a separate call after the one that creates it.',
+    'A transaction that spans several ledger partitions can contain at most 1,000 transfers. Its holds need payers in one partition, and its posts and voids cannot be mixed with other transfers. To post, void or reverse a cross-partition transfer, send a separate call after the one that creates it.',
+  labels_invalid: 'Labels are pairs of text without NUL characters. Each key has 1 to 64 bytes and appears only once.',
+  condition_invalid:
+    'A condition names an account and at least one of version, available_gte, posted_gte and posted_lte.',
+  send_invalid: 'A send needs 1 to 32 different sources and 1 to 250 destinations, whose shares sum to 100%.',
+  keep_rest_invalid: 'Only a post or a void of a hold can keep the rest, and it needs an amount.',
   id_ambiguous: 'Payers in several partitions of the ledger have used this id. Specify the accounts of the transfer.',
   // The REST endpoint for transfers reports some of the errors above under these names, with its own messages.
   request_id_invalid: 'transfer request ID must be valid UUID',

@@ -64,6 +64,12 @@ export const CALL_PERMISSIONS: Readonly<Record<string, CallPermission>> = {
   'ledger.v1.Ledger/UpdateAccounts': ACCOUNTS_TO_OPEN,
   'ledger.v1.Ledger/CreateTransfers': BOTH_ACCOUNTS,
   'ledger.v1.Ledger/SubmitBatches': BOTH_ACCOUNTS,
+  'ledger.v1.Ledger/Send': BOTH_ACCOUNTS,
+  'ledger.v1.Ledger/PostTransaction': BOTH_ACCOUNTS,
+  'ledger.v1.Ledger/VoidTransaction': BOTH_ACCOUNTS,
+  'ledger.v1.Ledger/ReverseTransaction': BOTH_ACCOUNTS,
+  'ledger.v1.Ledger/LabelTransfer': BOTH_ACCOUNTS,
+  'ledger.v1.Ledger/GetTransaction': READ_EITHER_ACCOUNT,
   'ledger.v1.Ledger/BatchCalls': on(
     'each call needs the permissions of its method',
     'transfer',

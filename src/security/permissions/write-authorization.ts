@@ -2,6 +2,7 @@
 import {
   type AccountRef,
   type Command,
+  type LabelTransferCommand,
   type ReferringCommand,
   type TransferCommand,
 } from '../../ledger/commands/commands';
@@ -13,6 +14,8 @@ import { type Access } from '../access';
 import { type RefusedError } from '../refused';
 import { accountObject, actionOf, type AccountOperation, EVERYTHING, ledgerObject, objectInAnyLedger } from './objects';
 import { type Grants } from './permissions';
+import { type Condition } from '../../ledger/commands/conditions';
+import { type SplitCommand } from '../../ledger/splits/split';
 
 /** The ledger state in which accounts are looked up. */
 export interface LedgerState {
@@ -116,6 +119,7 @@ class WriteAuthorizer {
     const refers = !mayTransferAll && commands.some((command) => command.kind === 'refer');
     return commands.map((command) => {
       if (command.kind !== 'transfer' && command.kind !== 'refer') return this.other(command);
+      if (command.conditions) this.conditions(command.conditions);
       if (mayTransferAll) return command;
       if (command.kind === 'refer') return this.refer(command);
       this.authorizeTransfer(command);
@@ -141,9 +145,45 @@ class WriteAuthorizer {
     else if (command.kind === 'update_account') this.account('open', command.account, '');
     else if (command.kind === 'open_account')
       this.authorize('open', accountObject('open', command.ledger, command.name));
+    else if (command.kind === 'split') this.split(command);
+    else if (command.kind === 'label_transfer') this.labelTransfer(command);
     // Only the node itself writes the other commands.
     else throw this.access.refusal('admin', EVERYTHING);
     return command;
+  }
+
+  /** The result of a condition reveals the balance, so the caller must be allowed to read it. */
+  private conditions(conditions: readonly Condition[]): void {
+    for (const { account } of conditions) this.account('read', { name: account }, '');
+  }
+
+  /** Every account that the state machine can choose is authorized. It refuses a target that has other accounts. */
+  private split({ request }: SplitCommand): void {
+    if (request === undefined) return;
+    const { order, ledger, conditions } = request;
+    this.conditions(conditions);
+    const use = (operation: 'debit' | 'credit', name: string): void => {
+      if (!this.account(operation, { name }, ledger)) this.authorizeAutoOpen({ name }, ledger);
+    };
+    if (order.action === 'send') {
+      for (const { account } of order.sources) use('debit', account);
+      for (const { account } of order.destinations) use('credit', account);
+      return;
+    }
+    for (const { debit, credit } of order.targets) {
+      use('debit', debit);
+      use('credit', credit);
+    }
+  }
+
+  /** Whoever may make a transfer may change its labels. The refusal names no account, because the request did not. */
+  private labelTransfer({ id }: LabelTransferCommand): void {
+    if (this.grants.allowsAll('transfer')) return;
+    const view = this.reader.transferById(id);
+    const payer = view && this.reader.accountByHandle(view.debitHandle);
+    const payee = view && this.reader.accountByHandle(view.creditHandle);
+    if (payer && payee && this.allows('debit', payer) && this.allows('credit', payee)) return;
+    throw this.access.refusal('transfer', EVERYTHING, 'The permissions do not cover the accounts of this transfer.');
   }
 
   private authorizeTransfer({ debit, credit, ledger }: TransferCommand): void {

@@ -10,6 +10,8 @@ import { DEFAULT_PAGE_ITEMS, type Limits } from '../../group/limits';
 import { encodeHistoryPageToken, decodeHistoryPageToken } from './history-page-token';
 import { readableAccount } from '../ledger/readable';
 import { type AccountState } from '../ledger/reads';
+import { type Label } from '../../proto/ledger-v1';
+import { labelFilterOf } from '../ledger/label-items';
 
 export const PAST_KINDS = ['plain', 'pending', 'post', 'void', 'reversal', 'adjust', 'expiry'] as const;
 /** Filter value that matches every result. */
@@ -27,6 +29,7 @@ export interface TransferListRequest {
   readonly codes: readonly number[];
   readonly minAmount: string;
   readonly maxAmount: string;
+  readonly labels?: readonly Label[];
   readonly by: TimeBasis;
   readonly newestFirst: boolean;
   readonly fromOffset: number | undefined;
@@ -77,7 +80,7 @@ export function checkTransferQuery(request: TransferListRequest, limits: Limits)
 
 type Filters = Pick<
   PastTransfersQuery,
-  'side' | 'ids' | 'ledger' | 'kinds' | 'results' | 'codes' | 'minAmount' | 'maxAmount'
+  'side' | 'ids' | 'ledger' | 'kinds' | 'results' | 'codes' | 'minAmount' | 'maxAmount' | 'labels'
 >;
 
 function filtersOf(request: TransferListRequest, limits: Limits): Filters {
@@ -96,6 +99,7 @@ function filtersOf(request: TransferListRequest, limits: Limits): Filters {
   const minAmount = parseAmount(request.minAmount, 'min_amount');
   const maxAmount = parseAmount(request.maxAmount, 'max_amount');
   const wanted = parseResults(results);
+  const labels = labelFilterOf(request.labels);
   return {
     ...(side !== '' && { side: side as 'debit' | 'credit' }),
     ...(ids.length > 0 && { ids: ids.map(parseId) }),
@@ -105,6 +109,7 @@ function filtersOf(request: TransferListRequest, limits: Limits): Filters {
     ...(codes.length > 0 && { codes: [...codes] }),
     ...(minAmount !== undefined && { minAmount }),
     ...(maxAmount !== undefined && { maxAmount }),
+    ...(labels && { labels }),
   };
 }
 

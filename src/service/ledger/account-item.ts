@@ -13,6 +13,7 @@ import { isPlausibleMicros } from '../../ledger/commands/time-numbers';
 import { type LedgerReader } from '../../ledger/reader';
 import { type AccountSpec, type AccountUpdate, type LedgerSpec, LimitChange } from '../../proto/ledger-v1';
 import { ItemError, itemError } from './item-error';
+import { labelChangeOf, labelsOf } from './label-items';
 
 /** Valid values of `Rounding` in ledger.proto: reject and half up. */
 const ROUNDINGS = [0, 1];
@@ -30,9 +31,21 @@ export function openAccountCommand(spec: AccountSpec, reader: LedgerReader): Ope
   const importedTime = Number(spec.imported_time ?? '0');
   if (!isPlausibleMicros(importedTime)) return itemError('time_invalid', 'imported_time');
   if (spec.metadata.length > METADATA_MAX_BYTES) return itemError('metadata_too_large', 'metadata');
+  const labels = labelsOf(spec.labels);
+  if (labels instanceof ItemError) return labels;
   const { ledger, metadata } = spec;
   const imported = importedTime === 0 ? {} : { importedTime };
-  return { kind: 'open_account', name, ledger, min, max, userData: BigInt(spec.user_data), metadata, ...imported };
+  return {
+    kind: 'open_account',
+    name,
+    ledger,
+    min,
+    max,
+    userData: BigInt(spec.user_data),
+    metadata,
+    ...imported,
+    ...(labels && { labels }),
+  };
 }
 
 export function updateAccountCommand(update: AccountUpdate, reader: LedgerReader): UpdateAccountCommand | ItemError {
@@ -46,9 +59,11 @@ export function updateAccountCommand(update: AccountUpdate, reader: LedgerReader
   if (min instanceof ItemError) return refused(min);
   const max = limitChange(update.max_change, update.max_balance, 'max', scale);
   if (max instanceof ItemError) return refused(max);
+  const labels = labelChangeOf(update.labels, update.delete_labels);
+  if (labels instanceof ItemError) return labels;
   const { closed } = update;
-  if (min === undefined && max === undefined && closed === undefined) return itemError('change_empty', 'closed');
-  return { kind: 'update_account', account, min, max, closed };
+  if ((min ?? max ?? closed ?? labels) === undefined) return itemError('change_empty', 'closed');
+  return { kind: 'update_account', account, min, max, closed, ...(labels && { labels }) };
 }
 
 function updatedAccount({ account: text, handle }: AccountUpdate): AccountRef | ItemError {

@@ -6,6 +6,8 @@ import { errorForResult, invalid, notFound, refusalInfo } from '../errors';
 import { isLedgerCode, NAME_MAX_BYTES } from '../../ledger/commands/identifiers';
 import { DEFAULT_PAGE_ITEMS, type Limits } from '../../group/limits';
 import { type AccountState, stateOf } from './reads';
+import { type Labels } from '../../ledger/labels/labels';
+import { labelList } from './label-items';
 
 export interface PageRequest {
   /** Page size; 0 selects the default. */
@@ -15,6 +17,8 @@ export interface PageRequest {
   readonly ledger: string;
   /** Only accounts whose name starts with this prefix are listed. An empty string matches all names. */
   readonly prefix: string;
+  /** Only accounts that have all of these labels are listed. */
+  readonly labels?: Labels | undefined;
 }
 
 export interface AccountPage {
@@ -70,15 +74,17 @@ export function accountPage(
   const prefix = prefixOf(page);
   // Always check the permission, because even an empty page must be authorized.
   const canReadAll = access.grants.allowsAll('read');
+  const labels = Object.entries(page.labels ?? {});
+  const hasLabels = (account: AccountView): boolean => labels.every(([key, value]) => account.labels?.[key] === value);
   const { found, next } =
-    prefix === '' && canReadAll
+    prefix === '' && labels.length === 0 && canReadAll
       ? readAccounts(reader, from, size, ledger)
       : scanAccounts(
           reader,
           from,
           size,
           ledger,
-          (account) => account.name.startsWith(prefix) && access.mayRead(account),
+          (account) => account.name.startsWith(prefix) && hasLabels(account) && access.mayRead(account),
         );
   return {
     accounts: found.map((account) => stateOf(reader, account)),
@@ -145,9 +151,9 @@ function decodePageToken(page: PageRequest): number {
   throw invalid('page_token', 'PAGE_TOKEN_INVALID', message);
 }
 
-function digestOf({ ledger, prefix }: PageRequest): Buffer {
+function digestOf({ ledger, prefix, labels }: PageRequest): Buffer {
   return createHash('sha256')
-    .update(JSON.stringify([ledger, prefix]))
+    .update(JSON.stringify([ledger, prefix, ...labelList(labels)]))
     .digest()
     .subarray(0, 8);
 }

@@ -1,5 +1,10 @@
 import { type OutcomeRow } from '../../ledger/commands/outcome-row';
-import { type ResultInfo, VALIDATION_ERRORS, type ValidationErrorName } from '../../ledger/commands/result-codes';
+import {
+  type ResultInfo,
+  resultInfo,
+  VALIDATION_ERRORS,
+  type ValidationErrorName,
+} from '../../ledger/commands/result-codes';
 import { type AccountUse } from '../../security/permissions/write-authorization';
 import { errorForResult } from '../errors';
 
@@ -27,4 +32,19 @@ export function singleOutcome([outcome]: readonly (OutcomeRow | ItemError)[]): O
 
 export function itemError(error: ValidationErrorName, field: string, lookedUp?: readonly AccountUse[]): ItemError {
   return new ItemError(VALIDATION_ERRORS[error], field, lookedUp);
+}
+
+/** An outcome with a message that says more than the general one of its result. */
+export type ExplainedOutcome = OutcomeRow & { readonly message?: string };
+
+export function infoOf(outcome: ExplainedOutcome | ItemError): ResultInfo {
+  if (outcome instanceof ItemError) return outcome.info;
+  const info = resultInfo(outcome.result);
+  return outcome.message === undefined ? info : { ...info, message: outcome.message };
+}
+
+/** Returns the value, or throws the error of an invalid one. */
+export function valid<T>(value: T | ItemError): T {
+  if (value instanceof ItemError) throw errorForResult(value.info, value.field);
+  return value;
 }

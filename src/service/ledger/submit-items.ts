@@ -3,12 +3,16 @@ import { type Command } from '../../ledger/commands/command-codec';
 import { type OutcomeRow } from '../../ledger/commands/outcome-row';
 import { type CallContext } from '../call-context';
 import { type Budget, withTimeout } from '../deadline';
-import { errorForResult, invalid } from '../errors';
+import { ApiError, errorForResult, invalid } from '../errors';
 import { ItemError } from './item-error';
 import { type Limits } from '../../group/limits';
 import { type Committed } from '../../group/node-port';
 import { authorizeWrites, type LedgerState, type Writes } from '../../security/permissions/write-authorization';
 import { type Outcome, type WriteOptions, type Ledger } from '../../partitions/ledger';
+import { usesMoneyFlows } from '../../ledger/commands/money-flows';
+import { type LedgerReader } from '../../ledger/reader';
+import { MONEY_FLOWS_VERSION } from '../../ledger/tables/tables';
+import { withFailedCondition } from './condition-items';
 
 /** The position of a write in the log, which a later read can wait for. */
 export interface WritePosition {
@@ -41,6 +45,10 @@ export async function submitItems(
   if (commands.length === 0) {
     return { outcomes: items as readonly ItemError[], committed: undefined, position: ledger.position() };
   }
+  if (ledger.reader.rulesVersion() < MONEY_FLOWS_VERSION && commands.some(usesMoneyFlows)) {
+    await knownState(ledger, context.budget).catchUp();
+    requireMoneyFlows(ledger.reader);
+  }
   const checkSize = (bytes: number): void => checkBytes(bytes, limits, field);
   const submitted = ledger.submit(commands, { ...writeOptions(context), checkSize });
   const { outcomes, token, offset, baseOffset, time } = await withTimeout(submitted, context.budget.timeoutMs, 'write');
@@ -65,7 +73,10 @@ export function mergeOutcomes(
   return items.map((item) => {
     if (item instanceof ItemError) return item;
     const outcome = outcomes[next++] as Outcome;
-    return 'result' in outcome ? outcome : new ItemError(outcome, field);
+    if (!('result' in outcome)) return new ItemError(outcome, field);
+    return outcome.condition !== undefined && 'conditions' in item
+      ? withFailedCondition(outcome, item.conditions)
+      : outcome;
   });
 }
 
@@ -109,4 +120,10 @@ export function checkBytes(bytes: number, limits: Limits, field: string): void {
     const message = `The batch takes ${bytes} bytes in the log; at most ${limits.batchBytes} are allowed. Send it in parts.`;
     throw invalid(field, 'BATCH_TOO_LARGE', message);
   }
+}
+
+/** Refuses a feature that older nodes would treat as malformed, until its rules version is active. */
+export function requireMoneyFlows(reader: LedgerReader): void {
+  if (reader.rulesVersion() >= MONEY_FLOWS_VERSION) return;
+  throw new ApiError('RULES_TOO_OLD', 'Labels, conditions, sends and changes of holds need all nodes to be upgraded.');
 }

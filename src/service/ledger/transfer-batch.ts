@@ -7,6 +7,8 @@ import { type Transfer } from '../../proto/ledger-v1';
 import { truncateEcho } from '../text/echoed-text';
 import { ItemError, itemError } from './item-error';
 import { transferCommand, transferId, type TransferItem } from './transfer-item';
+import { conditionsOfMember } from '../../ledger/commands/conditions';
+import { conditionsOf, joinConditions } from './condition-items';
 
 /** Consecutive transfers of a call that belong to the same transaction. */
 export interface TransactionSpan {
@@ -27,10 +29,13 @@ export interface TransferBatch {
  * error, and the others report that the transaction failed.
  */
 export function transferBatch(items: readonly Transfer[], reader: LedgerReader): TransferBatch {
-  const commands = items.map((item) => transferCommand(item, reader));
+  const commands = items.map((item) =>
+    item.group_conditions?.length && !item.group ? itemError('group_invalid', 'group') : transferCommand(item, reader),
+  );
   const groups = transactionSpans(items);
   const seen = new Set<string>();
   for (const group of groups) {
+    addTransactionConditions(commands, group, items);
     linkTransaction(
       commands,
       group,
@@ -58,6 +63,25 @@ function transactionIdOf(item: Transfer | undefined): string {
   const text = item?.group ?? '';
   const id = text === '' ? undefined : normaliseId(text);
   return id === undefined ? truncateEcho(text) : formatId(id);
+}
+
+/** Gives the conditions of a transaction to its first and last transfer, which check them. */
+function addTransactionConditions(
+  commands: (TransferItem | ItemError)[],
+  { first, count }: TransactionSpan,
+  items: readonly Transfer[],
+): void {
+  const members = items.slice(first, first + count);
+  if (!members.some((item) => item.group_conditions?.length)) return;
+  const all = conditionsOf(members.flatMap((item) => item.group_conditions ?? []));
+  for (const index of new Set([0, count - 1])) {
+    const member = commands[first + index];
+    if (member === undefined || member instanceof ItemError) continue;
+    const conditions =
+      all instanceof ItemError ? all : joinConditions(member.conditions, conditionsOfMember(all, index, count));
+    if (conditions instanceof ItemError) commands[first + index] = conditions;
+    else if (conditions.length > 0) commands[first + index] = { ...member, conditions };
+  }
 }
 
 function linkTransaction(

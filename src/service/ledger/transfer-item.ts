@@ -17,6 +17,9 @@ import { type Transfer, TransferKind } from '../../proto/ledger-v1';
 import { type AccountUse } from '../../security/permissions/write-authorization';
 import { ItemError, itemError } from './item-error';
 import { TRANSFER_ATTRIBUTES, withAttributes } from '../../ledger/commands/transfer-attributes';
+import { conditionsOf } from './condition-items';
+import { labelsOf } from './label-items';
+import { VALIDATION_ERRORS } from '../../ledger/commands/result-codes';
 
 /** A transfer command that is not yet linked into its transaction, because linking needs the whole batch. */
 export type TransferItem = TransferCommand | ReferringCommand;
@@ -38,7 +41,7 @@ export function transferCommand(item: Transfer, reader: LedgerReader): TransferI
   if (debit instanceof ItemError) return debit;
   const credit = accountRef(item.credit_account, item.credit_handle, 'credit_account', refers);
   if (credit instanceof ItemError) return credit;
-  const amount = amountOf(item.amount, kind, refers);
+  const amount = amountOf(item, kind, refers);
   if (amount instanceof ItemError) return amount;
   const command = commandFromParts(item, { id, debit, credit, amount });
   if (command instanceof ItemError) return command;
@@ -63,7 +66,17 @@ export function commandFromParts(item: Transfer, parts: TransferParts): Transfer
   const kind = item.kind ?? TransferKind.PLAIN;
   const validationError =
     validateKind(item, kind) ?? validateParties(parts.debit, parts.credit) ?? validateRemainingFields(item, kind);
-  return validationError ?? withAttributes(validCommand(item, parts, kind), ({ name }) => numberOf(item[name]));
+  if (validationError !== undefined) return validationError;
+  const command = withAttributes(validCommand(item, parts, kind), ({ name }) => numberOf(item[name]));
+  return item.labels?.length || item.conditions?.length ? withLabelsAndConditions(command, item) : command;
+}
+
+function withLabelsAndConditions(command: TransferItem, item: Transfer): TransferItem | ItemError {
+  const labels = labelsOf(item.labels);
+  if (labels instanceof ItemError) return labels;
+  const conditions = conditionsOf(item.conditions ?? []);
+  if (conditions instanceof ItemError) return conditions;
+  return { ...command, labels, conditions: conditions.length === 0 ? undefined : conditions };
 }
 
 function validCommand(item: Transfer, { id, debit, credit, amount }: TransferParts, kind: number): TransferItem {
@@ -75,6 +88,8 @@ function validCommand(item: Transfer, { id, debit, credit, amount }: TransferPar
       kind: 'refer',
       action: actionOf(kind),
       to: referencedId(item, kind),
+      keepRest: item.keep_rest || undefined,
+      timeoutMs: numberOf(item.timeout_ms),
       id,
       debit,
       credit,
@@ -111,11 +126,16 @@ export function transferId(text: string, reader: LedgerReader, field = 'id'): Tr
 }
 
 function refersTo(item: Transfer, kind: number): boolean {
-  return kind === TransferKind.POST || kind === TransferKind.VOID || (item.reverses ?? '') !== '';
+  return changesHold(kind) || (item.reverses ?? '') !== '';
+}
+
+function changesHold(kind: number): boolean {
+  return kind === TransferKind.POST || kind === TransferKind.VOID || kind === TransferKind.ADJUST;
 }
 
 function actionOf(kind: number): ReferringCommand['action'] {
   if (kind === TransferKind.POST) return 'post';
+  if (kind === TransferKind.ADJUST) return 'adjust';
   return kind === TransferKind.VOID ? 'void' : 'reverse';
 }
 
@@ -142,16 +162,29 @@ function accountRef(
   return normalised === undefined ? itemError(`${side}_invalid`, side) : { name: normalised };
 }
 
-function amountOf(text: string, kind: number, refers: boolean): NormalisedAmount | undefined | ItemError {
+function amountOf(
+  { amount: text, keep_rest }: Transfer,
+  kind: number,
+  refers: boolean,
+): NormalisedAmount | undefined | ItemError {
   if (text === '' && refers) return undefined;
-  if (kind === TransferKind.VOID) return itemError('amount_not_allowed', 'amount');
+  if (kind === TransferKind.VOID && !keep_rest) return itemError('amount_not_allowed', 'amount');
   const amount = normaliseAmount(text);
   return 'error' in amount ? itemError(amount.error, 'amount') : amount;
 }
 
 function validateKind(item: Transfer, kind: number): ItemError | undefined {
   const reverses = item.reverses ?? '';
-  if (kind > TransferKind.VOID) return itemError('flags_invalid', 'kind');
+  if (kind > TransferKind.VOID && kind !== TransferKind.ADJUST) return itemError('flags_invalid', 'kind');
+  if (item.keep_rest && (item.amount === '' || (kind !== TransferKind.POST && kind !== TransferKind.VOID))) {
+    return itemError('keep_rest_invalid', 'keep_rest');
+  }
+  if (kind === TransferKind.ADJUST && item.amount === '' && numberOf(item.timeout_ms) === undefined) {
+    return new ItemError(
+      { ...VALIDATION_ERRORS.change_empty, message: 'An adjustment needs an amount or a timeout.' },
+      'amount',
+    );
+  }
   const isNew = kind === TransferKind.PLAIN || kind === TransferKind.PENDING;
   if (item.balancing && !(isNew && reverses === '')) return itemError('balancing_not_allowed', 'balancing');
   return undefined;
@@ -169,9 +202,10 @@ function validateParties(debit: Party, credit: Party): ItemError | undefined {
 /** Checks timeouts, references and the fields that the ledger only stores. */
 function validateRemainingFields(item: Transfer, kind: number): ItemError | undefined {
   const { pending_id: pending = '', reverses = '', timeout_ms: timeout = '0', imported_time: imported = '0' } = item;
-  const resolves = kind === TransferKind.POST || kind === TransferKind.VOID;
+  const resolves = changesHold(kind);
+  const hasTimeout = kind === TransferKind.PENDING || kind === TransferKind.ADJUST;
   // Timeouts count from the ledger's time, which means nothing for an imported hold.
-  const mayTimeOut = kind === TransferKind.PENDING && imported === '0' && Number(timeout) <= MAX_TIMEOUT_MS;
+  const mayTimeOut = hasTimeout && imported === '0' && Number(timeout) <= MAX_TIMEOUT_MS;
   if (timeout !== '0' && !mayTimeOut) return itemError('timeout_invalid', 'timeout_ms');
   if (resolves ? normaliseId(pending) === undefined : pending !== '')
     return itemError('pending_id_invalid', 'pending_id');

@@ -17,11 +17,13 @@ import { refuseItem, submitItems } from '../../../service/ledger/submit-items';
 import { ACCOUNT } from '../account-json';
 import * as field from '../fields';
 import { DEFAULT_LEDGER } from '../payment-ledger';
-import { CONSISTENCY, consistencyOf, optionalText, PAGE, wholeNumber } from '../query';
+import { CONSISTENCY, consistencyOf, LABEL_FILTER, optionalText, PAGE, wholeNumber } from '../query';
 import { ok, replayHeaders, type Reply } from '../reply';
 import { failWith, requestBody } from '../request-body';
 import { type HttpRequest, route, type Services } from '../route';
 import { type Json, named, NextPageToken, POSITION } from '../schemas';
+import { labelFilterOf } from '../../../service/ledger/label-items';
+import { labelChangeField, labelChangeFields, labelPairs, labelsField, labelsInQuery } from '../label-json';
 
 const openingLimit = (bound: string): z.ZodOptional<z.ZodNullable<z.ZodString>> =>
   field.text().nullish().describe(`${bound}, or null for no limit. The ledger's default if omitted.`);
@@ -36,6 +38,7 @@ const AccountRequest = requestBody(
     max_balance: openingLimit('At least zero'),
     user_data: field.userData,
     metadata: field.metadata,
+    labels: labelsField,
     imported_time: field.wholeNumberAsText.describe('For imports: when it was opened in the source system.'),
   },
   {
@@ -66,6 +69,7 @@ const AccountUpdate = requestBody(
       .meta({ type: 'boolean', description: 'true closes the account, false opens it again.' }),
     min_balance: changedLimit,
     max_balance: changedLimit,
+    labels: labelChangeField,
   },
   { errorOrder: ['min_balance', 'max_balance'], example: { closed: true, max_balance: null } },
 );
@@ -101,6 +105,7 @@ export const ACCOUNT_ROUTES = [
       const { min_balance: min, max_balance: max, ...rest } = request.body;
       const spec = {
         ...rest,
+        labels: labelPairs(rest.labels),
         no_min_balance: rest.no_min_balance || min === null,
         ...(typeof min === 'string' && { min_balance: min }),
         ...(typeof max === 'string' && { max_balance: max }),
@@ -113,7 +118,7 @@ export const ACCOUNT_ROUTES = [
   }),
   route('PATCH /api/v1/accounts/{name}', {
     id: 'updateAccount',
-    summary: 'Close or reopen an account, or change its limits; omitted fields stay unchanged',
+    summary: 'Close or reopen an account, or change its limits or labels; omitted fields stay unchanged',
     permission: ACCOUNTS_TO_OPEN,
     body: AccountUpdate,
     responses: {
@@ -126,7 +131,16 @@ export const ACCOUNT_ROUTES = [
       const [min_change, min_balance] = limitChangeOf(body.min_balance);
       const [max_change, max_balance] = limitChangeOf(body.max_balance);
       const closed = typeof body.closed === 'boolean' && { closed: body.closed };
-      const update = { account: params.name, handle: '0', ...closed, min_change, min_balance, max_change, max_balance };
+      const update = {
+        account: params.name,
+        handle: '0',
+        ...closed,
+        min_change,
+        min_balance,
+        max_change,
+        max_balance,
+        ...labelChangeFields(body.labels),
+      };
       const command = updateAccountCommand(update, ledger.reader);
       if (command instanceof ItemError) return refuseItem(ledger, command, request);
       return writeAccount(services, request, command, params.name);
@@ -140,6 +154,7 @@ export const ACCOUNT_ROUTES = [
       ...PAGE,
       ledger: optionalText('Only accounts of this ledger.'),
       prefix: optionalText('Only names with this prefix. Pages may then be short.'),
+      ...LABEL_FILTER,
       ...CONSISTENCY,
     },
     responses: { 200: ['One page.', AccountPage] },
@@ -149,6 +164,7 @@ export const ACCOUNT_ROUTES = [
         token: query.get('page_token') ?? '',
         ledger: query.get('ledger') ?? '',
         prefix: query.get('prefix') ?? '',
+        labels: labelFilterOf(labelsInQuery(query)),
       };
       const { from, size } = checkPage(page, limits);
       const { value, position } = await readAt(node.ledger, consistencyOf(query), budget, (reader) =>

@@ -37,6 +37,7 @@ import {
   view,
 } from '../schemas';
 import { STORED_TRANSFER } from '../transfer-json';
+import { LabelsJson } from '../label-json';
 
 /** Row limit of a CSV response, which is built in memory on the main thread. */
 const MAX_CSV_ROWS = 10_000;
@@ -72,6 +73,7 @@ const STATEMENT_LINE = view<PastTransfer>()({
   kind: [Text, (past) => past.kind],
   code: [Integer, (past) => past.code],
   user_data: [UserData, (past) => past.userData],
+  labels: [LabelsJson, (past) => past.labels ?? {}],
 });
 
 const RangeBalance = named('PastBalance', z.object(PAST_BALANCE.shape)).optional();

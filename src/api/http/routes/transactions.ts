@@ -1,34 +1,53 @@
 /** `/api/v1/transactions`: several transfers, all or nothing. */
 import { z } from 'zod';
 import { type OutcomeRow } from '../../../ledger/commands/outcome-row';
+import { resultName } from '../../../ledger/commands/result-codes';
+import { type FollowUp } from '../../../ledger/splits/split';
 import { type Transfer } from '../../../proto/ledger-v1';
-import { BOTH_ACCOUNTS } from '../../../security/permissions/call-permissions';
+import { BOTH_ACCOUNTS, READ_EITHER_ACCOUNT } from '../../../security/permissions/call-permissions';
 import { type CallContext } from '../../../service/call-context';
-import { truncateEcho } from '../../../service/text/echoed-text';
 import { errorForResult, refusalInfo } from '../../../service/errors';
+import { followUp } from '../../../service/flows/follow-up';
+import { type FlowResult } from '../../../service/flows/run-flow';
+import { send } from '../../../service/flows/send';
+import { readableTransaction } from '../../../service/flows/transaction-state';
 import { dryRun } from '../../../service/ledger/dry-run';
-import { ItemError } from '../../../service/ledger/item-error';
+import { type ItemError } from '../../../service/ledger/item-error';
 import { readAt } from '../../../service/ledger/reads';
 import { checkCount } from '../../../service/ledger/submit-items';
 import { decidingMember, type TransactionSpan, transferBatch } from '../../../service/ledger/transfer-batch';
 import { type TransferItem } from '../../../service/ledger/transfer-item';
-import { NamedBalance, namedBalanceJson } from '../account-json';
+import { invalidJson } from '../body';
 import * as field from '../fields';
-import { errorReply, ok, replayHeaders, type Reply } from '../reply';
-import { requestBody } from '../request-body';
-import { route, type Services } from '../route';
-import { ErrorBody, type Json, named, POSITION, Text } from '../schemas';
-import { COMPLETED_TRANSFER, infoOf, ListedTransfer, parseTransfers, TRANSFER_RESULT } from '../transfer-json';
+import { labelPairs, LabelsJson, parseConditions } from '../label-json';
+import { CONSISTENCY, consistencyOf } from '../query';
+import { ok } from '../reply';
+import { type BodyOf, requestBody } from '../request-body';
+import { type HttpRequest, type Route, route, type Services } from '../route';
+import { Integer, Microseconds, named, POSITION, Text } from '../schemas';
+import { FLOW_FIELDS, flowFieldsOf, SendBody, sendFieldsOf } from '../send-json';
+import {
+  committedReply,
+  dryRunReply,
+  flowReply,
+  TOTALS,
+  TRANSACTION_RESPONSES,
+  type TransactionReply,
+} from '../transaction-json';
+import { ListedTransfer, parseTransfers, STORED_TRANSFER, TRANSFER_RESULT } from '../transfer-json';
 
 const TransactionRequest = requestBody(
   'TransactionRequest',
   {
     id: field.unboundedText().default('').describe('A UUID in any spelling, or another text of 1 to 64 bytes.'),
-    transfers: field.listOf(ListedTransfer),
-    dry_run: field.flag.default(false).describe('Return the result without committing anything.'),
+    transfers: field.listOf(ListedTransfer).optional().describe('Give either this or `send`.'),
+    send: field.objectOf(SendBody, 'in send').optional(),
+    kind: field.oneOf(['plain', 'pending']).default('plain').describe('With `send`: `pending` makes holds.'),
+    timeout_ms: field.wholeNumberAsText.describe('With `send`: the holds expire this long after this request.'),
+    ...FLOW_FIELDS,
   },
   {
-    required: ['id', 'transfers'],
+    required: ['id'],
     errorOrder: ['dry_run'],
     example: {
       id: 'sale-1',
@@ -40,113 +59,178 @@ const TransactionRequest = requestBody(
   },
 );
 
-const Transaction = named(
-  'Transaction',
-  z.object({ id: Text, result: z.enum(['ok']), transfers: z.array(z.object(COMPLETED_TRANSFER.shape)), ...POSITION }),
+/** Fields that `transfers` have for themselves. */
+const SEND_ONLY = ['kind', 'timeout_ms', 'code', 'user_data', 'metadata', 'effective_time'];
+
+const FollowUpRequest = requestBody(
+  'TransactionFollowUp',
+  {
+    request_id: field
+      .unboundedText()
+      .default('')
+      .describe('The id of the new transaction. It makes the request safe to repeat.'),
+    amount: field
+      .unboundedText('10.00')
+      .optional()
+      .describe('Divided in proportion to what each transfer has left. Defaults to everything.'),
+    keep_rest: field.flag.default(false).describe('For a post with an amount: the rest stays on hold.'),
+    ...FLOW_FIELDS,
+  },
+  { required: ['request_id'], example: { request_id: 'sale-1-refund', amount: '5.00' } },
 );
 
-const TransactionError = named(
-  'TransactionError',
-  z.object({
-    ...ErrorBody.shape,
-    id: Text.optional(),
-    transfers: z.array(z.object({ request_id: Text, result: Text, message: Text })).optional(),
-  }),
-);
-
-const TransactionDryRun = named(
-  'TransactionDryRun',
+const StoredTransaction = named(
+  'StoredTransaction',
   z.object({
     id: Text,
-    dry_run: z.literal(true),
-    result: Text.describe('The result that the transaction would have: `ok`, or the `code` of its refusal.'),
-    message: Text,
-    replayed: z.boolean().describe('The transaction was already processed, so nothing would change.'),
-    transfers: z.array(z.object(TRANSFER_RESULT.shape)),
-    balances: z.array(NamedBalance).describe('The resulting balance of every named account that would exist.'),
-    ...POSITION,
+    result: Text,
+    labels: LabelsJson.describe('The labels that all of its transfers have.'),
+    offset: Integer,
+    timestamp: Microseconds,
+    ...TOTALS.shape,
+    transfers: z
+      .array(z.object({ ...STORED_TRANSFER.shape, ...TOTALS.shape }))
+      .describe('Those that the caller may read.'),
+    as_of: z.object(POSITION),
   }),
 );
 
 export const TRANSACTION_ROUTES = [
   route('POST /api/v1/transactions', {
     id: 'createTransaction',
-    summary: 'Apply several transfers of any kind atomically',
+    summary:
+      'Apply several transfers of any kind atomically, or send an amount from several accounts to several others',
     permission: BOTH_ACCOUNTS,
     body: TransactionRequest,
     idempotencyKey: 'id',
-    responses: {
-      200: ['With `dry_run`: the result that it would have, even a refusal. Nothing was committed.', TransactionDryRun],
-      201: ['Completed, by this request or by an identical earlier one.', Transaction],
-      400: ['The request is invalid.', TransactionError],
-      409: ['The transaction id or a transfer id was already used with different content.', TransactionError],
-      422: ['Refused by the rules of the ledger.', TransactionError],
-    },
-    handle(request, services) {
-      const { id: group, transfers, dry_run } = request.body;
-      if (group === '') throw errorForResult(refusalInfo('group_invalid'), 'id');
-      const items = parseTransfers(transfers).map((transfer) => ({ ...transfer, group }));
+    responses: TRANSACTION_RESPONSES,
+    async handle(request, services) {
+      const { body } = request;
+      const { ledger } = services.node;
+      if (body.id === '') throw errorForResult(refusalInfo('group_invalid'), 'id');
+      if (body.send !== undefined) {
+        if (body.transfers !== undefined) throw invalidJson('a transaction has either transfers or send, not both');
+        const order = {
+          ...flowFieldsOf(body),
+          ...sendFieldsOf(body.send),
+          id: body.id,
+          pending: body.kind === 'pending',
+          timeout_ms: body.timeout_ms,
+        };
+        return flowReply(
+          ledger,
+          await send({ ledger, transfers: services.transfers }, order, request),
+          body.dry_run,
+          request,
+        );
+      }
+      const items = membersOf(request);
       checkCount(items.length, services.limits, 'transfers');
-      return dry_run ? tryTransaction(services, items, request) : commitTransaction(services, items, request);
+      return body.dry_run ? tryTransaction(services, items, request) : commitTransaction(services, items, request);
     },
   }),
+  route('GET /api/v1/transactions/{id}', {
+    id: 'getTransaction',
+    summary: 'Get the transfers of a transaction, and how much is on hold, posted and reversed',
+    permission: READ_EITHER_ACCOUNT,
+    query: CONSISTENCY,
+    responses: { 200: ['The transaction.', StoredTransaction], 404: 'There is no such transaction.' },
+    async handle({ params, query, budget, access }, { node }) {
+      const { value, position } = await readAt(node.ledger, consistencyOf(query), budget, (reader) =>
+        readableTransaction(reader, access, params.id),
+      );
+      const { id, result, labels = {}, offset, timestamp } = value;
+      const transfers = value.transfers.map(({ transfer, totals }) => ({
+        ...STORED_TRANSFER.json(transfer),
+        ...TOTALS.json(totals),
+      }));
+      return ok({
+        id,
+        result: resultName(result),
+        labels,
+        offset,
+        timestamp,
+        ...TOTALS.json(value.totals),
+        transfers,
+        as_of: position,
+      });
+    },
+  }),
+  followUpRoute('post', 'Post the holds of a transaction, in full or in part'),
+  followUpRoute('void', 'Release the holds of a transaction, in full or in part'),
+  followUpRoute('reverse', 'Refund a transaction, in full or in part'),
 ];
+
+function followUpRoute(action: FollowUp['action'], summary: string): Route {
+  return route(`POST /api/v1/transactions/{id}/${action}`, {
+    id: `${action}Transaction`,
+    summary,
+    permission: BOTH_ACCOUNTS,
+    body: FollowUpRequest,
+    idempotencyKey: 'request_id',
+    responses: { ...TRANSACTION_RESPONSES, 404: 'There is no such transaction.' },
+    async handle(request, { node: { ledger }, transfers }) {
+      const { request_id: id, amount, keep_rest, dry_run } = request.body;
+      const order = {
+        ...flowFieldsOf(request.body),
+        id,
+        transaction: request.params.id,
+        keep_rest,
+        ...(amount !== undefined && { amount }),
+      };
+      return flowReply(ledger, await followUp({ ledger, transfers }, action, order, request), dry_run, request);
+    },
+  });
+}
+
+/** The transfers get the labels of the transaction, except for keys that they set themselves. */
+function membersOf({ body, json }: HttpRequest<BodyOf<typeof TransactionRequest>>): Transfer[] {
+  if (body.transfers === undefined) throw invalidJson('transfers must be a list');
+  const misplaced = SEND_ONLY.find((name) => (json[name] ?? null) !== null);
+  if (misplaced !== undefined) throw invalidJson(`${misplaced} belongs to a send, or into each of the transfers`);
+  const shared = labelPairs(body.labels);
+  const conditions = parseConditions(body.if);
+  return parseTransfers(body.transfers).map((transfer, i) => ({
+    ...transfer,
+    group: body.id,
+    labels: [...shared.filter(({ key }) => !transfer.labels.some((own) => own.key === key)), ...transfer.labels],
+    group_conditions: i === 0 ? conditions : [],
+  }));
+}
 
 async function commitTransaction(
   { node: { ledger }, transfers }: Services,
   items: readonly Transfer[],
   context: CallContext,
-): Promise<Reply<Json<typeof Transaction | typeof TransactionError>>> {
+): Promise<TransactionReply> {
   const { commands, groups } = transferBatch(items, ledger.reader);
   const { outcomes, position } = await transfers.submit(commands, 'transfers', context);
-  const { id, info, replayed } = resultOf(groups, outcomes);
-  if (info.name !== 'ok') {
-    const reply = errorReply(errorForResult(info), replayHeaders(replayed));
-    const results = outcomes.map((outcome, i) => ({
-      request_id: truncateEcho(items[i]?.id ?? ''),
-      result: infoOf(outcome).name,
-      message: infoOf(outcome).message,
-    }));
-    return { ...reply, body: { ...reply.body, id, transfers: results } };
-  }
-  // The leader has applied the write; wait until this node has too, so that it can look up the account names.
-  const { offset, token } = position;
-  const { value } = await readAt(ledger, { level: 'AT_LEAST', token }, context.budget, (reader) =>
-    outcomes.map((outcome, i) =>
-      COMPLETED_TRANSFER.json({ command: commands[i] as TransferItem, outcome: outcome as OutcomeRow, reader }),
-    ),
-  );
-  return ok({ id, result: 'ok', transfers: value, offset, token }, 201, replayHeaders(replayed));
+  const legs = outcomes.map((outcome, i) => ({
+    id: items[i]?.id ?? '',
+    command: commands[i] as TransferItem,
+    outcome,
+  }));
+  return committedReply(ledger, { ...resultOf(groups, outcomes), legs, position }, context);
 }
 
 async function tryTransaction(
   { node, limits }: Services,
   transfers: readonly Transfer[],
   context: CallContext,
-): Promise<Reply<Json<typeof TransactionDryRun>>> {
+): Promise<TransactionReply> {
   const answer = await dryRun(node.ledger, limits, { accounts: [], transfers }, { level: 'LINEARIZABLE' }, context);
-  const { id, info, replayed } = resultOf(answer.groups, answer.transfers);
-  return ok({
-    id,
-    dry_run: true,
-    result: info.name,
-    message: info.message,
-    replayed,
-    transfers: answer.transfers.map((outcome, i) => TRANSFER_RESULT.json({ id: transfers[i]?.id ?? '', outcome })),
-    balances: answer.balances.map(namedBalanceJson),
-    ...answer.position,
-  });
+  const results = answer.transfers.map((outcome, i) => TRANSFER_RESULT.json({ id: transfers[i]?.id ?? '', outcome }));
+  return dryRunReply(
+    { ...resultOf(answer.groups, answer.transfers), balances: answer.balances, position: answer.position },
+    results,
+  );
 }
 
 function resultOf(
   [transaction]: readonly TransactionSpan[],
   outcomes: readonly (OutcomeRow | ItemError)[],
-): { id: string; info: ReturnType<typeof infoOf>; replayed: boolean } {
-  const deciding = transaction && outcomes[decidingMember(transaction, outcomes)];
-  if (transaction === undefined || deciding === undefined) throw new Error('The transfers do not form a transaction.');
-  return {
-    id: transaction.id,
-    info: infoOf(deciding),
-    replayed: !(deciding instanceof ItemError) && deciding.replayed,
-  };
+): Pick<FlowResult, 'id' | 'outcome'> {
+  const outcome = transaction && outcomes[decidingMember(transaction, outcomes)];
+  if (transaction === undefined || outcome === undefined) throw new Error('The transfers do not form a transaction.');
+  return { id: transaction.id, outcome };
 }

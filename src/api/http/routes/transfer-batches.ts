@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { type OutcomeRow } from '../../../ledger/commands/outcome-row';
 import { BOTH_ACCOUNTS } from '../../../security/permissions/call-permissions';
-import { ItemError } from '../../../service/ledger/item-error';
+import { infoOf, ItemError } from '../../../service/ledger/item-error';
 import { checkCount } from '../../../service/ledger/submit-items';
 import { transferBatch } from '../../../service/ledger/transfer-batch';
 import { truncateEcho } from '../../../service/text/echoed-text';
@@ -11,7 +11,7 @@ import { ok } from '../reply';
 import { requestBody } from '../request-body';
 import { route } from '../route';
 import { Integer, type Json, named, POSITION } from '../schemas';
-import { infoOf, ListedTransfer, parseTransfers, TRANSFER_RESULT } from '../transfer-json';
+import { ListedTransfer, parseTransfers, TRANSFER_RESULT } from '../transfer-json';
 
 const BatchRequest = requestBody(
   'TransferBatchRequest',

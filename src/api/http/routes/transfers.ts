@@ -17,7 +17,7 @@ import { BOTH_ACCOUNTS, READ_EITHER_ACCOUNT } from '../../../security/permission
 import { type CallContext } from '../../../service/call-context';
 import { type Budget, withTimeout } from '../../../service/deadline';
 import { type ApiError, errorForResult, refusalInfo } from '../../../service/errors';
-import { singleOutcome, ItemError } from '../../../service/ledger/item-error';
+import { infoOf, singleOutcome, ItemError } from '../../../service/ledger/item-error';
 import { readableTransfer } from '../../../service/ledger/readable';
 import { readAt } from '../../../service/ledger/reads';
 import { refuseItem, type SubmittedItems } from '../../../service/ledger/submit-items';
@@ -37,12 +37,25 @@ import {
   type TransferBody,
   transferOf,
 } from '../transfer-json';
+import { labelTransfer } from '../../../service/flows/label-transfer';
+import { labelChangeField, labelChangeFields } from '../label-json';
+import { type RequestBody, requestBody } from '../request-body';
 
 const TransferRequest = transferBody('TransferRequest', {
   description: 'from, to and amount are required, except in a post, void or reversal.',
   example: { from: 'Alice', to: 'Bob', amount: '0.5', request_id: EXAMPLE_ID },
 });
-const FollowRequest = transferBody('FollowRequest', { only: FOLLOW_UP_FIELDS, example: { request_id: 'order-7-end' } });
+const followRequest = (name: string, more: readonly string[] = [], example = {}): RequestBody<TransferBody> =>
+  transferBody(name, { only: [...FOLLOW_UP_FIELDS, ...more], example: { request_id: 'order-7-end', ...example } });
+const FollowRequest = followRequest('FollowRequest');
+const ResolveRequest = followRequest('ResolveRequest', ['keep_rest']);
+const AdjustRequest = followRequest('AdjustRequest', ['timeout_ms'], { amount: '80.00' });
+
+const TransferUpdate = requestBody(
+  'TransferUpdate',
+  { labels: labelChangeField },
+  { required: ['labels'], example: { labels: { order: '1234', note: null } } },
+);
 
 const Payment = named('Payment', z.object({ request_id: Text, from: Text, amount: Decimal, to: Text }));
 const DoneTransfer = named('DoneTransfer', z.object({ ...COMPLETED_TRANSFER.shape, token: POSITION.token }));
@@ -80,18 +93,39 @@ export const TRANSFER_ROUTES = [
       return ok({ ...STORED_TRANSFER.json(value), as_of: position });
     },
   }),
-  followUpRoute('post', 'Post a hold in full or in part'),
-  followUpRoute('void', 'Void a hold'),
-  followUpRoute('reverse', 'Reverse a transfer in full or in part'),
+  route('PATCH /api/v1/transfers/{request_id}', {
+    id: 'labelTransfer',
+    summary: 'Set and delete labels of a transfer',
+    permission: BOTH_ACCOUNTS,
+    body: TransferUpdate,
+    responses: {
+      200: ['The transfer.', TransferView],
+      404: 'There is no such transfer.',
+      422: 'The transfer would have too many labels.',
+    },
+    async handle(request, { node, transfers }) {
+      const change = { id: request.params.request_id, ...labelChangeFields(request.body.labels) };
+      const { value, position } = await labelTransfer({ ledger: node.ledger, transfers }, change, request);
+      return ok({ ...STORED_TRANSFER.json(value), as_of: position });
+    },
+  }),
+  followUpRoute('post', 'Post a hold in full or in part', ResolveRequest),
+  followUpRoute('void', 'Void a hold', ResolveRequest),
+  followUpRoute('adjust', 'Change the amount or the timeout of a hold', AdjustRequest),
+  followUpRoute('reverse', 'Reverse a transfer in full or in part', FollowRequest),
 ];
 
-/** Posts, voids or reverses the transfer that the path names. */
-function followUpRoute(action: 'post' | 'void' | 'reverse', summary: string): Route {
+/** Posts, voids, adjusts or reverses the transfer that the path names. */
+function followUpRoute(
+  action: 'post' | 'void' | 'adjust' | 'reverse',
+  summary: string,
+  body: RequestBody<TransferBody>,
+): Route {
   return route(`POST /api/v1/transfers/{request_id}/${action}`, {
     id: `${action}Transfer`,
     summary,
     permission: BOTH_ACCOUNTS,
-    body: FollowRequest,
+    body,
     idempotencyKey: 'request_id',
     responses: { 201: [COMPLETED, DoneTransfer], ...REFUSALS },
     handle(request, services) {
@@ -113,7 +147,8 @@ async function createTransfer(
   // The id is checked first for all kinds of transfers.
   const id = normaliseId(item.id);
   if (id?.kind !== 'uuid') throw errorForResult(refusalInfo('request_id_invalid'), 'request_id');
-  const refersToAnother = item.kind === TransferKind.POST || item.kind === TransferKind.VOID || item.reverses !== '';
+  const refersToAnother =
+    (item.kind !== TransferKind.PLAIN && item.kind !== TransferKind.PENDING) || item.reverses !== '';
   if (refersToAnother) return submitFollowUp(services, request, item);
   const explicitLedger = request.body.ledger;
   const ledger = explicitLedger ?? (await ledgerOfAccounts(node, item, request));
@@ -128,7 +163,7 @@ async function createTransfer(
   if (hasExtendedFields(request.json)) return detailedReply(node, request, command, submitted);
   const outcome = singleOutcome(submitted.outcomes);
   const replayed = replayHeaders(outcome.replayed);
-  if (outcome.result !== ResultCode.OK) return errorReply(errorForResult(resultInfo(outcome.result)), replayed);
+  if (outcome.result !== ResultCode.OK) return errorReply(errorForResult(infoOf(outcome)), replayed);
   const { debit, credit } = command;
   const answer = {
     request_id: formatId(id),
@@ -157,7 +192,7 @@ async function detailedReply(
 ): Promise<DetailedReply> {
   const outcome = singleOutcome(outcomes);
   const replayed = replayHeaders(outcome.replayed);
-  if (outcome.result !== ResultCode.OK) return errorReply(errorForResult(resultInfo(outcome.result)), replayed);
+  if (outcome.result !== ResultCode.OK) return errorReply(errorForResult(infoOf(outcome)), replayed);
   // The leader has applied the write; wait until this node has too, so that it can look up the account names.
   const { value } = await readAt(node.ledger, { level: 'AT_LEAST', token: position.token }, context.budget, (reader) =>
     COMPLETED_TRANSFER.json({ command, outcome, reader }),

@@ -1,0 +1,83 @@
+/** Labels and conditions in request bodies, query parameters and responses. */
+import { z } from 'zod';
+import { type LabelChange } from '../../ledger/labels/labels';
+import { type Condition, type Label } from '../../proto/ledger-v1';
+import * as field from './fields';
+import { LABEL_PREFIX } from './query';
+import { requestBody } from './request-body';
+import { Text } from './schemas';
+
+export const LabelsJson = z.record(Text, Text).describe('The current labels.');
+
+/** The object is kept as it is, because zod would silently drop a key named `__proto__`. */
+function labelObject<Value>(
+  isValue: (value: unknown) => boolean,
+  expected: string,
+  type: string | string[],
+): z.ZodType<Readonly<Record<string, Value>>> {
+  const isObject = (value: unknown): boolean =>
+    typeof value === 'object' && value !== null && !Array.isArray(value) && Object.values(value).every(isValue);
+  return z
+    .custom<Record<string, Value>>(isObject, `must be an object whose values are ${expected}`)
+    .meta({ type: 'object', additionalProperties: { type } });
+}
+
+export const labelsField = labelObject<string>(
+  (value) => typeof value === 'string',
+  'text, such as {"order": "1234"}',
+  'string',
+)
+  .optional()
+  .describe('Up to 32 pairs of text, with keys of up to 64 bytes and 2 KiB in all.');
+
+export const labelChangeField = labelObject<string | null>(
+  (value) => typeof value === 'string' || value === null,
+  'text, or null to delete a label',
+  ['string', 'null'],
+)
+  .optional()
+  .describe('Labels to set. Null deletes a label, and other labels stay as they are.');
+
+export function labelPairs(labels: LabelChange | undefined): Label[] {
+  if (labels === undefined) return [];
+  return Object.entries(labels).flatMap(([key, value]) => (value === null ? [] : [{ key, value }]));
+}
+
+export function labelChangeFields(change: LabelChange = {}): { labels: Label[]; delete_labels: string[] } {
+  return { labels: labelPairs(change), delete_labels: Object.keys(change).filter((key) => change[key] === null) };
+}
+
+export function labelsInQuery(query: URLSearchParams): Label[] {
+  return [...query]
+    .filter(([name]) => name.startsWith(LABEL_PREFIX))
+    .map(([name, value]) => ({ key: name.slice(LABEL_PREFIX.length), value }));
+}
+
+const bound = (description: string): z.ZodOptional<z.ZodString> => field.text('10.00').optional().describe(description);
+
+const ConditionBody = requestBody(
+  'Condition',
+  {
+    account: field.text().default(''),
+    version: field.wholeNumber.optional().describe('The version of its balance before the request.'),
+    available_gte: bound('The least that must be available afterwards.'),
+    posted_gte: bound('The lowest posted balance afterwards.'),
+    posted_lte: bound('The highest posted balance afterwards.'),
+  },
+  { required: ['account'] },
+);
+
+export const conditionsField = field.listOf(ConditionBody).optional().describe('Conditions that must all be met.');
+
+export function parseConditions(conditions: readonly unknown[] | undefined): Condition[] {
+  if (conditions === undefined) return [];
+  return field
+    .parseList(ConditionBody, conditions, 'if')
+    .map(({ account, version, available_gte, posted_gte, posted_lte }) => ({
+      account,
+      ...(version !== undefined && { version: String(version) }),
+      ...(available_gte !== undefined && { available_gte }),
+      ...(posted_gte !== undefined && { posted_gte }),
+      ...(posted_lte !== undefined && { posted_lte }),
+    }));
+}

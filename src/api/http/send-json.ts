@@ -1,0 +1,85 @@
+/** The field `send` of a transaction, and the fields that it shares with follow-ups (docs/money-flows.md). */
+import { type z } from 'zod';
+import { type SendRequest } from '../../proto/ledger-v1';
+import * as field from './fields';
+import { type BodyOf, requestBody } from './request-body';
+import { type SharedFields } from '../../service/flows/split-request';
+import { conditionsField, labelPairs, parseConditions } from './label-json';
+import { STORED_FIELDS } from './transfer-json';
+
+const account = field.text().default('');
+
+const SourceBody = requestBody(
+  'SendSource',
+  { account, max: field.text('20.00').optional().describe('The most that this source gives.') },
+  { required: ['account'] },
+);
+
+const DestinationBody = requestBody(
+  'SendDestination',
+  {
+    account,
+    amount: field.text('4.90').optional().describe('A fixed amount, which is taken before the shares.'),
+    share: field.text('85%').optional().describe('A share of the rest: `85%`, `1/3` or `remaining`.'),
+  },
+  { required: ['account'] },
+);
+
+export const SendBody = requestBody(
+  'Send',
+  {
+    amount: field
+      .text('100.00')
+      .default('')
+      .describe('Decimal text, or `all` for whatever the sources have available.'),
+    from: field.listOf(SourceBody).describe('The sources, which are drained in order.'),
+    to: field.listOf(DestinationBody),
+    ledger: field.text().default('').describe('Defaults to the ledger of the accounts.'),
+  },
+  { required: ['amount', 'from', 'to'] },
+);
+
+export function sendFieldsOf({
+  amount,
+  from,
+  to,
+  ledger,
+}: BodyOf<typeof SendBody>): Pick<SendRequest, 'amount' | 'from' | 'to' | 'ledger'> {
+  return {
+    amount,
+    ledger,
+    from: field
+      .parseList(SourceBody, from, 'send.from')
+      .map(({ account: name, max }) => ({ account: name, ...(max !== undefined && { max }) })),
+    to: field.parseList(DestinationBody, to, 'send.to').map(({ account: name, amount: fixed, share }) => ({
+      account: name,
+      ...(fixed !== undefined && { amount: fixed }),
+      ...(share !== undefined && { share }),
+    })),
+  };
+}
+
+export const FLOW_FIELDS = {
+  code: STORED_FIELDS.code,
+  user_data: STORED_FIELDS.user_data,
+  metadata: STORED_FIELDS.metadata,
+  effective_time: STORED_FIELDS.effective_time,
+  labels: STORED_FIELDS.labels,
+  if: conditionsField,
+  dry_run: field.flag.default(false).describe('Return the result without committing anything.'),
+};
+
+export function flowFieldsOf(
+  body: z.output<z.ZodObject<typeof FLOW_FIELDS>>,
+): Omit<SharedFields, 'id'> & { dry_run: boolean } {
+  const { code, user_data, metadata, effective_time, dry_run } = body;
+  return {
+    code,
+    user_data,
+    metadata,
+    effective_time,
+    dry_run,
+    labels: labelPairs(body.labels),
+    conditions: parseConditions(body.if),
+  };
+}

@@ -1,0 +1,130 @@
+/** The responses to a transaction, a send, or a post, void or reversal of a whole transaction. */
+import { z } from 'zod';
+import { formatId } from '../../ledger/commands/identifiers';
+import { type OutcomeRow } from '../../ledger/commands/outcome-row';
+import { type Ledger } from '../../partitions/ledger';
+import { type CallContext } from '../../service/call-context';
+import { errorForResult } from '../../service/errors';
+import { type FlowLeg, type FlowResult, isOk, partiesOf } from '../../service/flows/run-flow';
+import { type Totals } from '../../service/flows/transaction-state';
+import { infoOf, ItemError } from '../../service/ledger/item-error';
+import { readAt } from '../../service/ledger/reads';
+import { truncateEcho } from '../../service/text/echoed-text';
+import { NamedBalance, namedBalanceJson } from './account-json';
+import { errorReply, ok, replayHeaders, type Reply } from './reply';
+import { ErrorBody, type Json, named, POSITION, Text, view } from './schemas';
+import { COMPLETED_TRANSFER, TRANSFER_RESULT } from './transfer-json';
+
+const Transaction = named(
+  'Transaction',
+  z.object({ id: Text, result: z.enum(['ok']), transfers: z.array(z.object(COMPLETED_TRANSFER.shape)), ...POSITION }),
+);
+
+const TransactionError = named(
+  'TransactionError',
+  z.object({
+    ...ErrorBody.shape,
+    id: Text.optional(),
+    transfers: z.array(z.object({ request_id: Text, result: Text, message: Text })).optional(),
+  }),
+);
+
+const ComputedParty = Text.optional().describe('Only for transfers that the ledger has computed.');
+
+const TransactionDryRun = named(
+  'TransactionDryRun',
+  z.object({
+    id: Text,
+    dry_run: z.literal(true),
+    result: Text.describe('The result that the transaction would have: `ok`, or the `code` of its refusal.'),
+    message: Text,
+    replayed: z.boolean().describe('The transaction was already processed, so nothing would change.'),
+    transfers: z.array(z.object({ ...TRANSFER_RESULT.shape, from: ComputedParty, to: ComputedParty })),
+    balances: z.array(NamedBalance).describe('The resulting balance of every named account that would exist.'),
+    ...POSITION,
+  }),
+);
+
+export const TRANSACTION_RESPONSES = {
+  200: ['With `dry_run`: the result that it would have, even a refusal. Nothing was committed.', TransactionDryRun],
+  201: ['Completed, by this request or by an identical earlier one.', Transaction],
+  400: ['The request is invalid.', TransactionError],
+  409: ['The transaction id or a transfer id was already used with different content.', TransactionError],
+  422: ['Refused by the rules of the ledger.', TransactionError],
+} as const;
+
+export type TransactionReply = Reply<Json<typeof Transaction | typeof TransactionError | typeof TransactionDryRun>>;
+
+const total = (description: string): z.ZodNullable<typeof Text> =>
+  Text.nullable().describe(`${description} Null if it was refused or spans several ledgers.`);
+
+export const TOTALS = view<Totals | undefined>()({
+  held: [total('What is still on hold.'), (totals) => totals?.held ?? null],
+  posted: [total('What was moved, directly or by posting a hold.'), (totals) => totals?.posted ?? null],
+  reversed: [total('What was refunded.'), (totals) => totals?.reversed ?? null],
+});
+
+export function flowReply(
+  ledger: Ledger,
+  result: FlowResult,
+  isDryRun: boolean,
+  context: CallContext,
+): TransactionReply | Promise<TransactionReply> {
+  const legs = result.legs.map((leg) => ({ ...leg, id: formatId(leg.command.id) }));
+  if (!isDryRun) return committedReply(ledger, { ...result, legs }, context);
+  return dryRunReply(
+    result,
+    legs.map((leg) => {
+      const [from, to] = partiesOf(leg);
+      return { ...TRANSFER_RESULT.json(leg), from, to };
+    }),
+  );
+}
+
+interface Committed extends Pick<FlowResult, 'id' | 'outcome' | 'position'> {
+  readonly legs: readonly (FlowLeg & { readonly id: string })[];
+}
+
+export async function committedReply(
+  ledger: Ledger,
+  { id, outcome, legs, position }: Committed,
+  context: CallContext,
+): Promise<TransactionReply> {
+  const headers = replayHeaders(isReplay(outcome));
+  if (!isOk(outcome)) {
+    const reply = errorReply(errorForResult(infoOf(outcome)), headers);
+    const results = legs.map((leg) => ({
+      request_id: truncateEcho(leg.id),
+      result: infoOf(leg.outcome).name,
+      message: infoOf(leg.outcome).message,
+    }));
+    return { ...reply, body: { ...reply.body, id, transfers: results } };
+  }
+  // The leader has applied the write; wait until this node has too, so that it can look up the account names.
+  const { offset, token } = position;
+  const { value } = await readAt(ledger, { level: 'AT_LEAST', token }, context.budget, (reader) =>
+    legs.map((leg) => COMPLETED_TRANSFER.json({ command: leg.command, outcome: leg.outcome as OutcomeRow, reader })),
+  );
+  return ok({ id, result: 'ok', transfers: value, offset, token }, 201, headers);
+}
+
+export function dryRunReply(
+  { id, outcome, balances, position }: Omit<FlowResult, 'legs'>,
+  transfers: Json<typeof TransactionDryRun>['transfers'],
+): TransactionReply {
+  const { name: result, message } = infoOf(outcome);
+  return ok({
+    id,
+    dry_run: true,
+    result,
+    message,
+    replayed: isReplay(outcome),
+    transfers,
+    balances: balances.map(namedBalanceJson),
+    ...position,
+  });
+}
+
+function isReplay(outcome: OutcomeRow | ItemError): boolean {
+  return !(outcome instanceof ItemError) && outcome.replayed;
+}

@@ -1,0 +1,80 @@
+/**
+ * Reverses a transaction that crossed partitions. Each payee's partition knows how much of its own transfers is left,
+ * so no single state machine can divide the amount. This node divides it from a linearizable read, by the same rule,
+ * and submits an ordinary transaction. The payees' partitions still refuse it if it would take more than is left.
+ */
+import { conditionsOfMember } from '../../ledger/commands/conditions';
+import { derivedId } from '../../ledger/commands/derived-id';
+import { formatId, type TransferId } from '../../ledger/commands/identifiers';
+import { ResultCode } from '../../ledger/commands/result-codes';
+import { type LedgerReader, type TransferView } from '../../ledger/reader';
+import { followUpLegs, type Remainder } from '../../ledger/splits/follow-up-legs';
+import { type FollowUp, type Leg, legTransfer, type SplitRequest, targetChoice } from '../../ledger/splits/split';
+import { requestDigest } from '../../ledger/splits/split-codec';
+import { type CallContext } from '../call-context';
+import { ApiError } from '../errors';
+import { type FlowResult, type FlowServices, refusedFlow, runTransaction } from './run-flow';
+import { reversedOf } from './transaction-state';
+
+/** @param payments the transfer of each target */
+export function reverseAcrossPartitions(
+  services: FlowServices,
+  request: SplitRequest & { readonly order: FollowUp },
+  payments: readonly TransferView[],
+  isDryRun: boolean,
+  context: CallContext,
+): Promise<FlowResult> | FlowResult {
+  const { ledger } = services;
+  // The ids depend on the whole request, so only an exact retry finds the transfers of the first attempt.
+  const digest = requestDigest(request).toString('hex');
+  const ids = payments.map((_, target) => derivedId(request.id, `${digest} ${target}`));
+  const earlier = ids.flatMap((id) => ledger.reader.transferById(id) ?? []);
+  const refused = earlier.find(({ result }) => result !== ResultCode.OK);
+  if (refused !== undefined) return refusedFlow(ledger, request.id, refused.result, refused);
+  const legs =
+    earlierLegs(ledger.reader, request.id, ids, earlier.length > 0) ??
+    followUpLegs(
+      request.order,
+      request.amount,
+      payments.map((payment) => remainderOf(ledger.reader, payment)),
+    );
+  if (typeof legs === 'number') return refusedFlow(ledger, request.id, legs);
+  const size = legs.length;
+  const commands = legs.map((leg, index) => {
+    const conditions = conditionsOfMember(request.conditions, index, size);
+    const position = { id: ids[leg.choice >>> 1] as TransferId, index, size };
+    return legTransfer(request, leg, position, conditions.length === 0 ? undefined : conditions);
+  });
+  return runTransaction(services, request, commands, isDryRun, context);
+}
+
+/** Returns the legs of an earlier attempt, or undefined if there was none. */
+function earlierLegs(
+  reader: LedgerReader,
+  id: TransferId,
+  ids: readonly TransferId[],
+  hasTransfers: boolean,
+): readonly Leg[] | ResultCode | undefined {
+  const transaction = reader.transactionById(id);
+  if (transaction === undefined && hasTransfers) {
+    const message =
+      'An earlier attempt of this reversal is still in progress. Retry with the same id to get its result.';
+    throw new ApiError('OUTCOME_UNKNOWN', message, { retryAfterMs: 100 });
+  }
+  if (transaction === undefined) return undefined;
+  if (!hasTransfers) return ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS;
+  const texts = ids.map(formatId);
+  return transaction.members.map(({ transfer }) => ({
+    choice: targetChoice(texts.indexOf(transfer.id)),
+    amount: transfer.moved,
+  }));
+}
+
+function remainderOf(reader: LedgerReader, payment: TransferView): Remainder {
+  const { number = 0, scale = 0, rounding = 'reject' } = payment.ledger ?? {};
+  return {
+    ledger: { number, scale, halfUp: rounding === 'half_up' },
+    left: payment.moved - reversedOf(reader, payment),
+    refusal: ResultCode.REVERSED_TRANSFER_AMOUNT_EXCEEDED,
+  };
+}

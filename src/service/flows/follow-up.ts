@@ -1,0 +1,120 @@
+/** Posts, voids or reverses a whole transaction (docs/money-flows.md). */
+import { normaliseId, type TransferId } from '../../ledger/commands/identifiers';
+import { ResultCode } from '../../ledger/commands/result-codes';
+import { type LedgerReader, type TransactionView, type TransferView } from '../../ledger/reader';
+import { type FollowUp, MAX_TARGETS, type Target } from '../../ledger/splits/split';
+import { type FollowUpRequest } from '../../proto/ledger-v1';
+import { type Access } from '../../security/access';
+import { EVERYTHING } from '../../security/permissions/objects';
+import { type CallContext } from '../call-context';
+import { invalid } from '../errors';
+import { mayReadTransfer } from '../ledger/readable';
+import { knownState } from '../ledger/submit-items';
+import { reverseAcrossPartitions } from './cross-partition-reversal';
+import { type FlowResult, type FlowServices, refusedFlow, runSplit } from './run-flow';
+import { fieldError, positiveDecimalOf, sharedFieldsOf } from './split-request';
+import { paymentsOf, transactionNotFound } from './transaction-state';
+
+type Action = FollowUp['action'];
+
+/** A transfer to post, void or reverse, and the index of its leg in the transaction. */
+interface Found {
+  readonly leg: number;
+  readonly transfer: TransferView;
+}
+
+export async function followUp(
+  services: FlowServices,
+  action: Action,
+  request: FollowUpRequest,
+  context: CallContext,
+): Promise<FlowResult> {
+  const { ledger } = services;
+  const shared = sharedFieldsOf(request, ledger.reader);
+  const transaction = normaliseId(request.transaction);
+  if (transaction === undefined) throw fieldError('id_invalid', 'transaction');
+  if (request.amount !== undefined) positiveDecimalOf(request.amount, 'amount', undefined);
+  if (request.keep_rest && (action !== 'post' || request.amount === undefined))
+    throw fieldError('keep_rest_invalid', 'keep_rest');
+  // The holds of a transaction never change, but a reversal has to know all posts of them.
+  if (action === 'reverse' || !ledger.reader.transactionById(transaction))
+    await knownState(ledger, context.budget).catchUp();
+  const { reader } = ledger;
+  const found = targetsOf(reader, action, usableTransaction(reader, context.access, action, transaction));
+  const [first] = found;
+  if (first === undefined) {
+    const result =
+      action === 'reverse' ? ResultCode.REVERSED_TRANSFER_NOT_POSTED : ResultCode.PENDING_TRANSFER_NOT_PENDING;
+    return refusedFlow(ledger, shared.id, result);
+  }
+  const amount =
+    request.amount === undefined ? undefined : positiveDecimalOf(request.amount, 'amount', first.transfer.ledger);
+  const order = {
+    action,
+    transaction,
+    keepRest: request.keep_rest,
+    targets: found.map((one) => targetOf(action, one)),
+  };
+  const split = { ...shared, order, amount, ledger: '' };
+  if (action === 'reverse' && found.some(({ transfer }) => transfer.crossTransfer)) {
+    return reverseAcrossPartitions(
+      services,
+      split,
+      found.map(({ transfer }) => transfer),
+      request.dry_run,
+      context,
+    );
+  }
+  return runSplit(services, split, request.dry_run, context);
+}
+
+/**
+ * The caller has to be allowed to make every transfer. The refusal names no account, because the request did not.
+ * Another tenant's transaction gets the same answer as an unknown one.
+ */
+function usableTransaction(reader: LedgerReader, access: Access, action: Action, id: TransferId): TransactionView {
+  const { grants } = access;
+  const found = reader.transactionById(id);
+  if (grants.allowsAll('transfer') && found !== undefined) return found;
+  const transfers = found?.members.map(({ transfer }) => transfer) ?? [];
+  const allows = (side: 'debit' | 'credit', handle: number): boolean => {
+    const account = reader.accountByHandle(handle);
+    return account !== undefined && grants.allowsAccount(side, account);
+  };
+  const mayMake = ({ debitHandle, creditHandle }: TransferView): boolean =>
+    action === 'reverse'
+      ? allows('debit', creditHandle) && allows('credit', debitHandle)
+      : allows('debit', debitHandle) && allows('credit', creditHandle);
+  if (found !== undefined && transfers.length > 0 && transfers.every(mayMake)) return found;
+  const isOwn = (transfer: TransferView): boolean =>
+    mayReadTransfer(reader, access, transfer) || allows('debit', transfer.debitHandle);
+  if (!transfers.some(isOwn)) throw transactionNotFound();
+  throw access.refusal(
+    'transfer',
+    EVERYTHING,
+    'The permissions do not cover the accounts of every transfer in the transaction.',
+  );
+}
+
+function targetsOf(reader: LedgerReader, action: Action, { members }: TransactionView): Found[] {
+  const found = members.flatMap(({ index: leg, transfer }) => {
+    const transfers = action === 'reverse' ? paymentsOf(reader, transfer) : transfer.hold ? [transfer] : [];
+    return transfers.map((one) => ({ leg, transfer: one }));
+  });
+  if (found.length > MAX_TARGETS) {
+    const message = `The transaction has ${found.length} transfers to ${action}; at most ${MAX_TARGETS} are possible at once. Use the ids of its transfers instead.`;
+    throw invalid('transaction', 'BATCH_TOO_LARGE', message);
+  }
+  // Holds are posted in the partition of their one payer, so the offsets of posts can be compared.
+  const position = ({ transfer }: Found): number => (transfer.kind === 'post' ? transfer.offset : -1);
+  return found.sort((a, b) => position(a) - position(b));
+}
+
+function targetOf(action: Action, { leg, transfer }: Found): Target {
+  const { debitAccount, creditAccount } = transfer;
+  const id = normaliseId(transfer.id);
+  if (id === undefined) throw new Error(`The stored transfer at offset ${transfer.offset} has an invalid id.`);
+  return action === 'reverse'
+    ? { id, leg, debit: creditAccount, credit: debitAccount }
+    : { id, leg, debit: debitAccount, credit: creditAccount };
+}

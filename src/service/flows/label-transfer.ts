@@ -1,0 +1,51 @@
+/** Sets and deletes labels of a stored transfer. */
+import { type LabelTransferCommand } from '../../ledger/commands/commands';
+import { normaliseId } from '../../ledger/commands/identifiers';
+import { ResultCode, resultInfo } from '../../ledger/commands/result-codes';
+import { type LedgerReader, type TransferView } from '../../ledger/reader';
+import { partitionOfAccount } from '../../partitions/account-placement';
+import { type Ledger } from '../../partitions/ledger';
+import { type LabelTransferRequest } from '../../proto/ledger-v1';
+import { type CallContext } from '../call-context';
+import { errorForResult } from '../errors';
+import { infoOf, valid } from '../ledger/item-error';
+import { labelChangeOf } from '../ledger/label-items';
+import { readableTransfer } from '../ledger/readable';
+import { type Read, readAt } from '../ledger/reads';
+import { type FlowServices, isOk } from './run-flow';
+import { fieldError } from './split-request';
+
+/** Resolves to the transfer with its new labels. */
+export async function labelTransfer(
+  { ledger, transfers }: FlowServices,
+  request: LabelTransferRequest,
+  context: CallContext,
+): Promise<Read<TransferView>> {
+  const { access, budget } = context;
+  const id = normaliseId(request.id);
+  if (id === undefined) throw fieldError('id_invalid', 'id');
+  const change = valid(labelChangeOf(request.labels, request.delete_labels));
+  if (change === undefined)
+    throw fieldError('labels_invalid', 'labels', 'Give at least one label to set or to delete.');
+  const find = (reader: LedgerReader): TransferView => readableTransfer(reader, access, reader.transferById(id));
+  const { value: transfer } = await readAt(ledger, { level: 'LINEARIZABLE' }, budget, find);
+  const command: LabelTransferCommand = { kind: 'label_transfer', id, offset: transfer.offset, change };
+  const { outcomes, position } = await transfers.submit(
+    [command, ...forPayee(ledger, transfer, command)],
+    'labels',
+    context,
+  );
+  const refused = outcomes.find((outcome) => !isOk(outcome));
+  if (refused !== undefined) throw errorForResult(infoOf(refused), 'labels');
+  return readAt(ledger, { level: 'AT_LEAST', token: position.token }, budget, find);
+}
+
+/** The payee's partition has its own copy of a cross-partition transfer, for statements and reversals. */
+function forPayee(ledger: Ledger, transfer: TransferView, command: LabelTransferCommand): LabelTransferCommand[] {
+  const { crossTransfer, debitAccount, id, result } = transfer;
+  if (crossTransfer === undefined || result !== ResultCode.OK) return [];
+  const origin = { partition: partitionOfAccount(debitAccount, ledger.partitionCount), start: crossTransfer.start };
+  const arrived = ledger.partition(crossTransfer.partition).reader.incomingTransfer(origin.partition, origin.start, id);
+  if (arrived === undefined) throw errorForResult(resultInfo(ResultCode.TRANSFER_UNDER_WAY));
+  return [{ ...command, offset: arrived.offset, origin }];
+}

@@ -1,0 +1,157 @@
+/** Commits or dry-runs a transaction whose transfers are computed, and reports the transfers that it made. */
+import { type AccountRef, type Command } from '../../ledger/commands/commands';
+import { derivedId } from '../../ledger/commands/derived-id';
+import { formatId, type TransferId } from '../../ledger/commands/identifiers';
+import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../../ledger/commands/outcome-row';
+import { ResultCode } from '../../ledger/commands/result-codes';
+import { legTransfer, maxLegsOf, type SplitCommand, type SplitRequest } from '../../ledger/splits/split';
+import { type Ledger } from '../../partitions/ledger';
+import { authorizeDryRun } from '../../security/permissions/write-authorization';
+import { type CallContext } from '../call-context';
+import { withFailedCondition } from '../ledger/condition-items';
+import { handlesIn } from '../ledger/dry-run-batch';
+import { ItemError } from '../ledger/item-error';
+import { type AccountState, readAt, type ReadPosition, stateOf } from '../ledger/reads';
+import { mergeOutcomes, requireMoneyFlows } from '../ledger/submit-items';
+import { decidingMember } from '../ledger/transfer-batch';
+import { type TransferItem } from '../ledger/transfer-item';
+import { type TransferWrites } from '../ledger/transfer-writes';
+import { type TransferView } from '../../ledger/reader';
+
+export interface FlowServices {
+  readonly ledger: Ledger;
+  readonly transfers: TransferWrites;
+}
+
+type Outcome = OutcomeRow | ItemError;
+
+export interface FlowLeg {
+  readonly command: TransferItem;
+  readonly outcome: Outcome;
+}
+
+export interface FlowResult {
+  /** Id of the transaction, in canonical form. */
+  readonly id: string;
+  /** The outcome of the transfer that failed, of the last transfer, or of the request if it made no transfer. */
+  readonly outcome: Outcome;
+  /** Empty if the request was refused as a whole or had nothing to move. */
+  readonly legs: readonly FlowLeg[];
+  /** In a dry run, the resulting balances. */
+  readonly balances: readonly AccountState[];
+  readonly position: ReadPosition;
+}
+
+interface Applied extends Pick<FlowResult, 'balances' | 'position'> {
+  readonly outcomes: readonly Outcome[];
+}
+
+export async function runSplit(
+  services: FlowServices,
+  request: SplitRequest,
+  isDryRun: boolean,
+  context: CallContext,
+): Promise<FlowResult> {
+  const size = maxLegsOf(request.order);
+  const records: SplitCommand[] = [];
+  for (let index = 0; index < size; index++) {
+    records.push({
+      kind: 'split',
+      id: derivedId(request.id, index),
+      index,
+      size,
+      request: index === 0 ? request : undefined,
+    });
+  }
+  const { outcomes, ...rest } = await apply(services, records, isDryRun, context);
+  const explained = outcomes.map((outcome) =>
+    outcome instanceof ItemError ? outcome : withFailedCondition(outcome, request.conditions),
+  );
+  const legs = records.flatMap(({ id, index }): FlowLeg[] => {
+    const outcome = explained[index];
+    if (outcome === undefined || outcome instanceof ItemError || outcome.leg === undefined) return [];
+    return [{ command: legTransfer(request, outcome.leg, { id, index, size: outcome.leg.size }), outcome }];
+  });
+  const outcome = decidingOutcome(legs.length === 0 ? explained.slice(0, 1) : legs.map((leg) => leg.outcome));
+  return { id: formatId(request.id), outcome, legs, ...rest };
+}
+
+/** Like `runSplit`, for a transaction whose transfers are already known. */
+export async function runTransaction(
+  services: FlowServices,
+  { id }: SplitRequest,
+  commands: readonly TransferItem[],
+  isDryRun: boolean,
+  context: CallContext,
+): Promise<FlowResult> {
+  const { outcomes, ...rest } = await apply(services, commands, isDryRun, context);
+  const legs = commands.map((command, i) => ({ command, outcome: outcomes[i] as Outcome }));
+  return { id: formatId(id), outcome: decidingOutcome(outcomes), legs, ...rest };
+}
+
+/**
+ * The result of a request that was refused without writing a record.
+ * @param earlier the transfer of an earlier attempt that was refused with this result
+ */
+export function refusedFlow(ledger: Ledger, id: TransferId, result: ResultCode, earlier?: TransferView): FlowResult {
+  const { offset = -1, timestamp = 0 } = earlier ?? {};
+  const outcome = {
+    ...decodeOutcomeRow(Buffer.alloc(OUTCOME_ROW_BYTES)),
+    result,
+    offset,
+    timestamp,
+    replayed: earlier !== undefined,
+  };
+  return { id: formatId(id), outcome, legs: [], balances: [], position: ledger.position() };
+}
+
+/** Returns the names of the payer and the payee. */
+export function partiesOf({ command }: FlowLeg): [string, string] {
+  const nameOf = (ref: AccountRef | undefined): string => (ref && 'name' in ref ? ref.name : '');
+  return [nameOf(command.debit), nameOf(command.credit)];
+}
+
+export function isOk(outcome: Outcome): boolean {
+  return !(outcome instanceof ItemError) && outcome.result === ResultCode.OK;
+}
+
+function decidingOutcome(outcomes: readonly Outcome[]): Outcome {
+  return outcomes[decidingMember({ id: '', first: 0, count: outcomes.length }, outcomes)] as Outcome;
+}
+
+async function apply(
+  { ledger, transfers }: FlowServices,
+  commands: readonly Command[],
+  isDryRun: boolean,
+  context: CallContext,
+): Promise<Applied> {
+  if (!isDryRun) {
+    const { outcomes, position } = await transfers.submit(commands, 'id', context);
+    return { outcomes, position, balances: [] };
+  }
+  const { value, position } = await readAt(ledger, { level: 'LINEARIZABLE' }, context.budget, (reader) => {
+    requireMoneyFlows(reader);
+    const authorized = authorizeDryRun(context.access, { commands, lookedUp: [] }, reader);
+    const { outcomes, states } = ledger.dryRun(authorized, (results) => {
+      const decided = mergeOutcomes(commands, results, 'id');
+      const accounts = [...new Set(handlesIn(decided))].flatMap((handle) => reader.accountByHandle(handle) ?? []);
+      return {
+        outcomes: decided,
+        states: accounts
+          .filter((account) => context.access.mayRead(account))
+          .map((account) => stateOf(reader, account)),
+      };
+    });
+    // An account that only the dry run opened has no handle.
+    const balances = states.map(({ account, balance }) => ({
+      account: { ...account, handle: reader.account(account.name)?.handle ?? 0 },
+      balance,
+    }));
+    return { outcomes: outcomes.map(withoutProvisionalPosition), balances };
+  });
+  return { ...value, position };
+}
+
+function withoutProvisionalPosition(outcome: Outcome): Outcome {
+  return outcome instanceof ItemError || outcome.replayed ? outcome : { ...outcome, offset: -1, timestamp: 0 };
+}

@@ -1,0 +1,117 @@
+/** Turns the request of a send into a split (docs/money-flows.md). */
+import { isLedgerCode, normaliseName } from '../../ledger/commands/identifiers';
+import { type LedgerReader, type LedgerView } from '../../ledger/reader';
+import { MAX_TIMEOUT_MS } from '../../ledger/rules/transfer-validator';
+import { parseShare, REMAINING, weightsOf } from '../../ledger/splits/shares';
+import { type Destination, MAX_DESTINATIONS, MAX_SOURCES, type Send, type Source } from '../../ledger/splits/split';
+import { type SendDestination, type SendRequest } from '../../proto/ledger-v1';
+import { type Access } from '../../security/access';
+import { type CallContext } from '../call-context';
+import { knownState } from '../ledger/submit-items';
+import { type FlowResult, type FlowServices, runSplit } from './run-flow';
+import { decimalOf, fieldError, positiveDecimalOf, sharedFieldsOf } from './split-request';
+
+/** The amount that stands for everything that the sources have available. */
+const ALL = 'all';
+
+export async function send(services: FlowServices, request: SendRequest, context: CallContext): Promise<FlowResult> {
+  const { reader } = services.ledger;
+  const shared = sharedFieldsOf(request, reader);
+  checkLength(request.from, MAX_SOURCES, 'from');
+  checkLength(request.to, MAX_DESTINATIONS, 'to');
+  if (request.ledger !== '' && !isLedgerCode(request.ledger)) throw fieldError('ledger_code_invalid', 'ledger');
+  const known = ledgerOf(request, reader, context.access);
+  const checked = orderOf(request, known);
+  // This node may not have applied the opening of the accounts yet.
+  if (known === undefined) await knownState(services.ledger, context.budget).catchUp();
+  const ledger = known ?? ledgerOf(request, services.ledger.reader, context.access);
+  const { order, amount } = ledger === known ? checked : orderOf(request, ledger);
+  const split = { ...shared, order, amount, ledger: ledger?.code ?? request.ledger };
+  return runSplit(services, split, request.dry_run, context);
+}
+
+/** An account that the caller may not use counts as missing, so that no error reveals its ledger. */
+function ledgerOf({ ledger, from, to }: SendRequest, reader: LedgerReader, { grants }: Access): LedgerView | undefined {
+  if (ledger !== '') return reader.ledger(ledger);
+  for (const [side, parties] of [
+    ['debit', from],
+    ['credit', to],
+  ] as const) {
+    for (const { account: name } of parties) {
+      const account = reader.account(normaliseName(name) ?? '');
+      if (account && grants.allowsAccount(side, account)) return account.ledger;
+    }
+  }
+  return undefined;
+}
+
+function checkLength(list: readonly unknown[], limit: number, field: string): void {
+  if (list.length === 0 || list.length > limit) {
+    throw fieldError('send_invalid', field, `The list needs 1 to ${limit} accounts, not ${list.length}.`);
+  }
+}
+
+function orderOf(request: SendRequest, ledger: LedgerView | undefined): { order: Send; amount: string | undefined } {
+  const amount = request.amount === ALL ? undefined : positiveDecimalOf(request.amount, 'amount', ledger);
+  const sources = sourcesOf(request, ledger);
+  const destinations = request.to.map((destination, i) =>
+    destinationOf(destination, `to[${i}]`, request.to.length === 1, ledger),
+  );
+  const repeated = destinations.findIndex(({ account }) => sources.some((source) => source.account === account));
+  if (repeated >= 0)
+    throw fieldError('accounts_must_be_different', `to[${repeated}].account`, 'This account is also a source.');
+  checkShares(destinations, amount);
+  const timeoutMs = Number(request.timeout_ms);
+  if (timeoutMs > (request.pending ? MAX_TIMEOUT_MS : 0)) throw fieldError('timeout_invalid', 'timeout_ms');
+  return { amount, order: { action: 'send', sources, destinations, isPending: request.pending, timeoutMs } };
+}
+
+function sourcesOf({ from }: SendRequest, ledger: LedgerView | undefined): Source[] {
+  const sources: Source[] = [];
+  for (const [i, { account: name, max }] of from.entries()) {
+    const account = normaliseName(name);
+    if (account === undefined) throw fieldError('debit_account_invalid', `from[${i}].account`);
+    if (sources.some((source) => source.account === account)) {
+      throw fieldError('send_invalid', `from[${i}].account`, 'An account can be a source only once.');
+    }
+    sources.push({ account, max: max === undefined ? undefined : decimalOf(max, `from[${i}].max`, ledger) });
+  }
+  return sources;
+}
+
+/** @param isOnly whether it is the only destination, which needs neither an amount nor a share */
+function destinationOf(
+  { account: name, amount, share }: SendDestination,
+  field: string,
+  isOnly: boolean,
+  ledger: LedgerView | undefined,
+): Destination {
+  const account = normaliseName(name);
+  if (account === undefined) throw fieldError('credit_account_invalid', `${field}.account`);
+  if (amount !== undefined && share === undefined) {
+    return { account, amount: decimalOf(amount, `${field}.amount`, ledger), share };
+  }
+  if (amount !== undefined || (share === undefined && !isOnly)) {
+    throw fieldError('send_invalid', field, 'A destination needs either an amount or a share.');
+  }
+  if (share === undefined || share === REMAINING) return { account, amount, share: REMAINING };
+  const fraction = parseShare(share);
+  if (fraction === undefined) {
+    throw fieldError(
+      'send_invalid',
+      `${field}.share`,
+      'A share is a percentage such as 2.9%, a ratio such as 1/3, or "remaining".',
+    );
+  }
+  return { account, amount, share: `${fraction.numerator}/${fraction.denominator}` };
+}
+
+function checkShares(destinations: readonly Destination[], amount: string | undefined): void {
+  const shares = destinations.flatMap(({ share }) => share ?? []);
+  if (shares.length === 0 && amount === undefined) {
+    throw fieldError('send_invalid', 'to', 'To send everything, at least one destination needs a share.');
+  }
+  if (shares.length > 0 && weightsOf(shares) === undefined) {
+    throw fieldError('send_invalid', 'to', 'The shares must sum to 100%, and at most one share can be "remaining".');
+  }
+}

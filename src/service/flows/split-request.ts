@@ -1,0 +1,59 @@
+/** Validates the fields that sends and follow-ups of transactions have in common. Errors name the field. */
+import { minorFromText, normaliseAmount } from '../../ledger/commands/amounts';
+import { isPlausibleMicros } from '../../ledger/commands/time-numbers';
+import { type ValidationErrorName } from '../../ledger/commands/result-codes';
+import { type LedgerReader, type LedgerView } from '../../ledger/reader';
+import { METADATA_MAX_BYTES } from '../../ledger/rules/account-rules';
+import { type SplitRequest } from '../../ledger/splits/split';
+import { type SendRequest } from '../../proto/ledger-v1';
+import { type ApiError, errorForResult, refusalInfo } from '../errors';
+import { conditionsOf } from '../ledger/condition-items';
+import { valid } from '../ledger/item-error';
+import { labelsOf } from '../ledger/label-items';
+import { transferId } from '../ledger/transfer-item';
+
+export type SharedFields = Pick<
+  SendRequest,
+  'id' | 'code' | 'user_data' | 'metadata' | 'effective_time' | 'labels' | 'conditions'
+>;
+
+export function fieldError(error: ValidationErrorName, field: string, message = refusalInfo(error).message): ApiError {
+  return errorForResult(refusalInfo(error), field, `${field}: ${message}`);
+}
+
+export function sharedFieldsOf(
+  request: SharedFields,
+  reader: LedgerReader,
+): Omit<SplitRequest, 'order' | 'amount' | 'ledger'> {
+  const id = valid(transferId(request.id, reader));
+  const effectiveTime = Number(request.effective_time);
+  if (!isPlausibleMicros(effectiveTime)) throw fieldError('time_invalid', 'effective_time');
+  if (request.metadata.length > METADATA_MAX_BYTES) throw fieldError('metadata_too_large', 'metadata');
+  return {
+    id,
+    code: request.code,
+    userData: BigInt(request.user_data),
+    metadata: request.metadata,
+    effectiveTime: effectiveTime === 0 ? undefined : effectiveTime,
+    labels: valid(labelsOf(request.labels)),
+    conditions: valid(conditionsOf(request.conditions)),
+  };
+}
+
+/**
+ * Normalises a decimal, which may be zero.
+ * @param ledger the ledger whose scale it must fit, if this node knows it. The state machine checks that either way.
+ */
+export function decimalOf(text: string, field: string, ledger: LedgerView | undefined): string {
+  const amount = normaliseAmount(text);
+  const minor =
+    'error' in amount || ledger === undefined ? amount : minorFromText(amount.text, ledger.scale, ledger.rounding);
+  if ('error' in minor && minor.error !== 'amount_must_not_be_zero') throw fieldError(minor.error, field);
+  return 'error' in amount ? '0' : amount.text;
+}
+
+export function positiveDecimalOf(text: string, field: string, ledger: LedgerView | undefined): string {
+  const amount = decimalOf(text, field, ledger);
+  if (amount === '0') throw fieldError('amount_must_not_be_zero', field);
+  return amount;
+}

@@ -1,0 +1,79 @@
+/** Looks up a transaction with what has happened to its transfers since. */
+import { normaliseId } from '../../ledger/commands/identifiers';
+import { ResultCode } from '../../ledger/commands/result-codes';
+import { formatMinor } from '../../ledger/commands/amounts';
+import { type LedgerReader, type TransactionView, type TransferView } from '../../ledger/reader';
+import { sumOf } from '../../ledger/splits/shares';
+import { type Access } from '../../security/access';
+import { type ApiError, notFound } from '../errors';
+import { mayReadTransfer } from '../ledger/readable';
+import { fieldError } from './split-request';
+
+/** Decimals at the ledger's scale. */
+export interface Totals {
+  /** What is still on hold. */
+  readonly held: string;
+  /** What was moved, directly or by posting a hold. Reversals do not reduce it. */
+  readonly posted: string;
+  readonly reversed: string;
+}
+
+export interface TransactionState extends Omit<TransactionView, 'members' | 'size'> {
+  readonly transfers: readonly { readonly transfer: TransferView; readonly totals: Totals | undefined }[];
+  /** Undefined unless the transfers that moved or hold money are in exactly one ledger. */
+  readonly totals: Totals | undefined;
+}
+
+/** Shows only the transfers that the caller may read. Throws NOT_FOUND if there are none, as for an unknown id. */
+export function readableTransaction(reader: LedgerReader, access: Access, text: string): TransactionState {
+  const id = normaliseId(text);
+  if (id === undefined) throw fieldError('id_invalid', 'id');
+  const readsAll = access.grants.allowsAll('read');
+  const found = reader.transactionById(id);
+  const visible =
+    found?.members.map(({ transfer }) => transfer).filter((transfer) => mayReadTransfer(reader, access, transfer)) ??
+    [];
+  if (found === undefined || (visible.length === 0 && !readsAll)) throw transactionNotFound();
+  const { result, labels, offset, timestamp } = found;
+  const transfers = visible.map((transfer) => ({ transfer, totals: totalsOf(reader, [transfer]) }));
+  return { id: found.id, result, labels, offset, timestamp, transfers, totals: totalsOf(reader, visible) };
+}
+
+export function transactionNotFound(): ApiError {
+  return notFound(
+    'TRANSACTION_NOT_FOUND',
+    'No transaction with this id was completed or permanently refused on the accounts that you may use.',
+  );
+}
+
+/** Returns the transfers that moved the money of this one: itself, or the posts of its hold. */
+export function paymentsOf(reader: LedgerReader, transfer: TransferView): TransferView[] {
+  const { hold } = transfer;
+  const ids = [...(hold?.changedBy ?? []), ...(hold?.resolvedBy === undefined ? [] : [hold.resolvedBy])];
+  return [transfer, ...transfersWithIds(reader, ids)].filter(({ moved }) => moved > 0n);
+}
+
+export function reversedOf(reader: LedgerReader, payment: TransferView): bigint {
+  return sumOf(transfersWithIds(reader, payment.reversedBy).map(({ moved }) => moved));
+}
+
+function transfersWithIds(reader: LedgerReader, ids: readonly string[]): TransferView[] {
+  return ids.flatMap((text) => {
+    const id = normaliseId(text);
+    return (id && reader.transferById(id)) ?? [];
+  });
+}
+
+function totalsOf(reader: LedgerReader, transfers: readonly TransferView[]): Totals | undefined {
+  const ledger = transfers[0]?.ledger;
+  const isComparable = (transfer: TransferView): boolean =>
+    transfer.result === ResultCode.OK && transfer.ledger?.code === ledger?.code;
+  if (ledger === undefined || !transfers.every(isComparable)) return undefined;
+  const payments = transfers.flatMap((transfer) => paymentsOf(reader, transfer));
+  const format = (amounts: readonly bigint[]): string => formatMinor(sumOf(amounts), ledger.scale);
+  return {
+    held: format(transfers.map(({ hold }) => (hold?.status === 'pending' ? hold.amount : 0n))),
+    posted: format(payments.map(({ moved }) => moved)),
+    reversed: format(payments.map((payment) => reversedOf(reader, payment))),
+  };
+}

@@ -1,0 +1,54 @@
+/** Validates the conditions of a request, and explains the one that failed. */
+import { type Condition, CONDITION_TESTS, isConditionValue, MAX_CONDITIONS } from '../../ledger/commands/conditions';
+import { normaliseName } from '../../ledger/commands/identifiers';
+import { type OutcomeRow } from '../../ledger/commands/outcome-row';
+import { VALIDATION_ERRORS } from '../../ledger/commands/result-codes';
+import { type Condition as ConditionMessage } from '../../proto/ledger-v1';
+import { type ExplainedOutcome, ItemError } from './item-error';
+
+/** Returns one condition for each test that the messages contain. */
+export function conditionsOf(messages: readonly ConditionMessage[]): Condition[] | ItemError {
+  const conditions: Condition[] = [];
+  for (const [i, message] of messages.entries()) {
+    const account = normaliseName(message.account);
+    if (account === undefined) return conditionError(`The account of condition ${i + 1} is not a valid name.`);
+    const tests = CONDITION_TESTS.filter((test) => message[test] !== undefined);
+    if (tests.length === 0) return conditionError(`Condition ${i + 1} needs one of ${CONDITION_TESTS.join(', ')}.`);
+    for (const test of tests) {
+      const value = message[test] ?? '';
+      if (!isConditionValue(value))
+        return conditionError(`${test} of condition ${i + 1} must be a decimal, such as 10.00 or -5.`);
+      conditions.push({ account, test, value, number: conditions.length + 1 });
+    }
+    if (conditions.length > MAX_CONDITIONS) return tooMany();
+  }
+  return conditions;
+}
+
+/** Numbers the conditions anew, so that all have different numbers. */
+export function joinConditions(
+  own: readonly Condition[] = [],
+  more: readonly Condition[] = [],
+): Condition[] | ItemError {
+  const all = [...own, ...more].map((condition, i) => ({ ...condition, number: i + 1 }));
+  return all.length > MAX_CONDITIONS ? tooMany() : all;
+}
+
+function tooMany(): ItemError {
+  return conditionError(`A request has at most ${MAX_CONDITIONS} conditions.`);
+}
+
+function conditionError(message: string): ItemError {
+  return new ItemError({ ...VALIDATION_ERRORS.condition_invalid, message }, 'conditions');
+}
+
+/** Adds a message that names the failed condition. A retry with other conditions keeps the general message. */
+export function withFailedCondition(outcome: OutcomeRow, conditions: readonly Condition[] = []): ExplainedOutcome {
+  const failed = conditions.find(({ number }) => number === outcome.condition);
+  if (failed === undefined) return outcome;
+  const { account, test, value } = failed;
+  return {
+    ...outcome,
+    message: `The condition ${test} ${value} on the account ${JSON.stringify(account)} was not met.`,
+  };
+}

@@ -1,0 +1,46 @@
+/** Validates the labels of a request. */
+import { areValidPairs, areWithinLimits, type LabelChange, type Labels, MAX_LABELS } from '../../ledger/labels/labels';
+import { ResultCode, resultInfo } from '../../ledger/commands/result-codes';
+import { type Label } from '../../proto/ledger-v1';
+import { ItemError, itemError, valid } from './item-error';
+
+/** Returns undefined if there are no labels. */
+export function labelsOf(pairs: readonly Label[] = []): Labels | undefined | ItemError {
+  return pairs.length === 0 ? undefined : checked(pairs.map(({ key, value }) => [key, value]));
+}
+
+/** Returns undefined if nothing is to change. */
+export function labelChangeOf(
+  set: readonly Label[] = [],
+  deleted: readonly string[] = [],
+): LabelChange | undefined | ItemError {
+  if (set.length + deleted.length === 0) return undefined;
+  return checked<string | null>([
+    ...set.map(({ key, value }) => [key, value] as const),
+    ...deleted.map((key) => [key, null] as const),
+  ]);
+}
+
+/** Like `labelsOf`, for the filter of a list. Throws INVALID_ARGUMENT. */
+export function labelFilterOf(pairs: readonly Label[] | undefined): Labels | undefined {
+  return valid(labelsOf(pairs));
+}
+
+/** Returns the labels in the order of their keys. */
+export function labelList(labels: Labels | undefined): Label[] {
+  if (labels === undefined) return [];
+  return Object.keys(labels)
+    .sort()
+    .map((key) => ({ key, value: labels[key] ?? '' }));
+}
+
+function checked<Value extends string | null>(
+  pairs: readonly (readonly [string, Value])[],
+): Record<string, Value> | ItemError {
+  const labels = Object.fromEntries(pairs.slice(0, MAX_LABELS + 1));
+  if (pairs.length > MAX_LABELS || !areWithinLimits(labels))
+    return new ItemError(resultInfo(ResultCode.LABELS_TOO_LARGE), 'labels');
+  return Object.keys(labels).length === pairs.length && areValidPairs(labels)
+    ? labels
+    : itemError('labels_invalid', 'labels');
+}
