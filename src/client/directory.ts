@@ -54,6 +54,8 @@ interface DirectoryOptions {
 }
 
 export class Directory {
+  /** The number of partitions of the ledger. It stays 1 with servers that do not report it. */
+  ledgerPartitions = 1;
   private readonly entries = new Map<string, Entry>();
   private readonly stopRefreshing: () => void;
   private refreshing: Promise<void> | undefined;
@@ -254,6 +256,7 @@ export class Directory {
     try {
       const response: GetServersResponse = await entry.connection.unary(GET_SERVERS, {}, DISCOVERY_TIMEOUT_MS);
       this.answered(entry.connection);
+      if (response.ledger_partitions > 1) this.ledgerPartitions = response.ledger_partitions;
       return response.servers.slice(0, MAX_SERVERS).map((server) => ({
         id: server.id,
         address: server.rpc_addr,

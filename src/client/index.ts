@@ -25,6 +25,7 @@ export {
 } from '../proof/consistency-proof';
 export type { SignedHead } from '../proof/signed-head';
 export { newKsuid } from './ksuid';
+export { uuidForPartition } from './transfer-ids';
 export { uuidV7 } from './uuid-v7';
 export { decodeLedgerRecord, type LedgerRecord } from './streams/ledger-record';
 export { resultName } from '../ledger/commands/result-codes';

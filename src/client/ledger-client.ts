@@ -170,7 +170,12 @@ export class LedgerClient {
       maxInFlight: options.transferBatchesInFlight ?? 4,
     });
     const maxQueued = options.maxQueuedTransfers ?? 65_536;
-    this.transferBatcher = new TransferBatcher({ ...shared, pipe: this.transferPipe, maxQueued });
+    this.transferBatcher = new TransferBatcher({
+      ...shared,
+      pipe: this.transferPipe,
+      maxQueued,
+      ledgerPartitions: () => directory.ledgerPartitions,
+    });
     this.rowPipe = new BatchPipe({
       directory,
       now,

@@ -155,10 +155,12 @@ export type GetServersRequestOut = object;
 
 export interface GetServersResponse {
   servers: Server[];
+  ledger_partitions: number;
 }
 
 export interface GetServersResponseOut {
   servers?: ServerOut[];
+  ledger_partitions?: number;
 }
 
 export interface JoinConsumerRequest<N = string> {

@@ -1,7 +1,7 @@
 import { NodeError } from '../errors/node-error';
 import { type ConsumerChange } from '../group/node-port';
 import { type PartitionPosition } from '../ledger/commands/commands';
-import { ResultCode } from '../ledger/commands/result-codes';
+import { type ResultCode } from '../ledger/commands/result-codes';
 import { type CatalogReader } from '../ledger/reader';
 import { MAX_POSITIONS } from '../ledger/metadata/position-rules';
 import { type CoreStatus } from '../raft/core';
@@ -9,6 +9,7 @@ import { ReplicaError } from '../raft/replica/errors';
 import { type Replica } from '../raft/replica/replica';
 import { type ConsumerHeartbeat, MAX_CONSUMER_MEMBERS, PartitionAssignor } from './partition-assignor';
 import { PositionWriter } from './position-writer';
+import { MetadataResult } from '../ledger/metadata/metadata-result';
 
 /** The leader's response to a heartbeat, with the member's current assignment. */
 export interface HeartbeatResponse {
@@ -115,8 +116,8 @@ export class ConsumerSessions {
       if (!this.options.catalog().consumer(consumer, stream)) throw consumerNotFound(consumer);
       if (to === 'delete') {
         const result = await this.writer.write({ kind: 'delete_consumer', consumer, stream }, session.term);
-        if (result === ResultCode.ACCOUNT_NOT_FOUND) throw consumerNotFound(consumer);
-        if (result !== ResultCode.OK) throw notCommitted(result, consumer, stream);
+        if (result === MetadataResult.UNKNOWN_NAME) throw consumerNotFound(consumer);
+        if (result !== MetadataResult.OK) throw notCommitted(result, consumer, stream);
       } else {
         // Each position is committed twice: the first one raises the epoch, and the second one sets the offset.
         const positions = session.assignor.fence(to);
@@ -198,11 +199,11 @@ export class ConsumerSessions {
       const positions = [...done, ...claims];
       result = await this.writer.write({ kind: 'commit_positions', consumer, stream, positions }, term);
     } finally {
-      assignor.resolveClaims(claims, result === ResultCode.OK);
+      assignor.resolveClaims(claims, result === MetadataResult.OK);
     }
-    if (result === ResultCode.OK) return;
+    if (result === MetadataResult.OK) return;
     // This node's view of the epochs is stale. Resetting the term forces the sessions to be rebuilt.
-    if (result === ResultCode.EXISTS) this.term = 0;
+    if (result === MetadataResult.STALE_EPOCH) this.term = 0;
     throw notCommitted(result, consumer, stream);
   }
 
@@ -254,14 +255,14 @@ function consumerActive(consumer: string, sessionTimeoutMs: number): NodeError {
 
 function notCommitted(result: ResultCode, consumer: string, stream: string): NodeError {
   switch (result) {
-    case ResultCode.ACCOUNT_NOT_FOUND:
+    case MetadataResult.UNKNOWN_NAME:
       return streamNotFound(stream);
-    case ResultCode.LIMIT_VIOLATED:
+    case MetadataResult.TOO_MANY:
       return new NodeError(
         'TOO_MANY_CONSUMERS',
         `The cluster keeps ${MAX_POSITIONS} positions, one for each consumer and partition, which is the limit.`,
       );
-    case ResultCode.MALFORMED_RECORD:
+    case MetadataResult.MALFORMED:
       return new NodeError(
         'RULES_TOO_OLD',
         'Not every node of the cluster runs a version that knows named consumers. Upgrade all of them, then try again.',

@@ -23,7 +23,7 @@ afterAll(async () => {
 });
 
 test('random transfers through every door of three nodes are decided, and shown, as the model says', async () => {
-  const history = new ApiHistory(cluster, SEED);
+  const history = new ApiHistory(cluster, SEED, 1);
   try {
     await history.run(CALLS);
     await expectEverywhere(history);

@@ -3,7 +3,7 @@ import type { ClientEnvironment } from '../../src/client/environment';
 import { LedgerError } from '../../src/client/errors';
 import type { TransferOutcome } from '../../src/client/types';
 import { resultCodeByName } from '../../src/ledger/commands/result-codes';
-import { decodePositions, decodeToken } from '../../src/group/consistency-token';
+import { decodePositions } from '../../src/group/consistency-token';
 import { partitionOfKey } from '../../src/partitions/key-partition';
 import type { SeededRandom } from '../support/seeded-random';
 import type { TransferOperation } from './client-history';
@@ -88,11 +88,13 @@ export class LibraryClient {
     const { history, accounts, requests, trace, clusterId } = this.world;
     const account = accounts[this.random.below(accounts.length)]!;
     const called = history.moment();
-    const floor = history.floorAt(requests.time.now, partitionOfKey(account, this.world.partitions));
+    const partition = partitionOfKey(account, this.world.partitions);
+    const floor = history.floorAt(requests.time.now, partition);
     const answer = await this.answered(this.client.balance(account));
     if (!answer) return;
-    const position = decodeToken(clusterId, answer.position.token);
-    if (typeof position === 'string' || position.index < floor) {
+    const positions = decodePositions(clusterId, answer.position.token);
+    const position = typeof positions === 'string' ? positions : positions.find(({ group }) => group === partition);
+    if (typeof position !== 'object' || position.index < floor) {
       violated('freshness', `a read of ${account} shows ${JSON.stringify(position)}; ${floor} was acknowledged before`);
     }
     const posted = BigInt(answer.posted.replace('.', ''));

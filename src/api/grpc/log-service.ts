@@ -77,5 +77,9 @@ async function consumeOne(api: GrpcApi, log: GroupPort, offset: number, workMs: 
 
 function getServers(api: GrpcApi): GetServersResponse {
   const servers = api.node.cluster.servers();
-  return { servers: servers.map(({ id, rpcAddr, isLeader }) => ({ id, rpc_addr: rpcAddr, is_leader: isLeader })) };
+  const { partitionCount } = api.node.ledger;
+  return {
+    servers: servers.map(({ id, rpcAddr, isLeader }) => ({ id, rpc_addr: rpcAddr, is_leader: isLeader })),
+    ledger_partitions: partitionCount > 1 ? partitionCount : 0,
+  };
 }

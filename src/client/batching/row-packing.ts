@@ -5,14 +5,21 @@ import * as args from '../arguments';
 import { invalidArgument } from '../errors';
 import { checked } from '../shape';
 import { type PackableTransfer } from '../types';
-import { uuidV7 } from '../uuid-v7';
+import { uuidForHandle } from '../transfer-ids';
 
 /** Packs transfers into rows for `submitRows`, in the given order. */
 export function packTransfers(transfers: readonly PackableTransfer[]): Buffer {
   checked(args.packableTransfers, transfers, 'transfers');
   const rows = Buffer.alloc(transfers.length * PACKED_ROW_BYTES);
   transfers.forEach((transfer, i) => {
-    const { id = uuidV7(), debitHandle, creditHandle, amountMinor, code = 0, userData = 0n } = transfer;
+    const {
+      debitHandle,
+      id = uuidForHandle(debitHandle),
+      creditHandle,
+      amountMinor,
+      code = 0,
+      userData = 0n,
+    } = transfer;
     const bytes = parseUuid(id);
     if (bytes === undefined) {
       throw invalidArgument(`Only a UUID fits a packed row, not the id "${id}".`, { field: `transfers[${i}].id` });

@@ -20,9 +20,9 @@ import {
 } from '../errors';
 import { ProtobufWriter } from '../../proto/codec/protobuf-writer';
 import { fieldsOf } from '../shape';
-import { uuidV7 } from '../uuid-v7';
 import { WaitQueue } from './wait-queue';
 import { type TransferInput, type TransferOutcome } from '../types';
+import { newTransferId } from '../transfer-ids';
 
 /**
  * The server accepts 8,190 items and 1 MiB per batch. MAX_BYTES is lower because items take slightly more space in the
@@ -40,6 +40,8 @@ interface TransferBatcherOptions {
   readonly now: () => number;
   readonly timers: Timers;
   readonly nextSequence: () => number;
+  /** Returns the number of the ledger's partitions, for which ids are generated. Defaults to 1. */
+  readonly ledgerPartitions?: () => number;
   /** Maximum number of transfers that are encoded but not yet sent. Further transfers wait for capacity. */
   readonly maxQueued: number;
   /** Maximum number of transfers that wait for capacity. Further transfers are rejected. */
@@ -97,7 +99,7 @@ export class TransferBatcher {
     { timeoutMs, signal }: CallLimits,
     traceparent?: string,
   ): Promise<TransferOutcome> {
-    const id = transfer.id ?? uuidV7();
+    const id = transfer.id ?? newTransferId(transfer, this.options.ledgerPartitions?.() ?? 1);
     const deadline = this.options.now() + timeoutMs;
     if (signal === undefined && !this.closing && this.queued < this.options.maxQueued && this.waitQueue.size === 0) {
       return this.enqueue(id, transfer, deadline, timeoutMs, traceparent);

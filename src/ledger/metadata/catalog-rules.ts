@@ -1,10 +1,10 @@
 import { type CreateStreamCommand, type DeleteStreamCommand, type PlaceGroupCommand } from '../commands/commands';
 import { isStreamName } from '../commands/identifiers';
 import { OutcomeFlag } from '../commands/outcome-row';
-import { ResultCode } from '../commands/result-codes';
 import { type CatalogTable, FIRST_STREAM_GROUP } from './catalog-table';
 import { type PositionTable } from './position-table';
 import { type ApplyContext } from '../rules/apply-context';
+import { MetadataResult } from './metadata-result';
 
 export const MAX_STREAMS = 10_000;
 export const MAX_STREAM_PARTITIONS = 1_024;
@@ -13,11 +13,7 @@ export const MAX_GROUPS = 16_384;
 export const MAX_GROUP_MEMBERS = 16;
 const NODE_ID_MAX_BYTES = 128;
 
-/**
- * Applies the catalog commands. They reuse existing result codes, because the number of codes is part of the state
- * hash: EXISTS means that the name is taken, LIMIT_VIOLATED that there are too many streams or groups, and
- * ACCOUNT_NOT_FOUND that the stream or group is unknown.
- */
+/** Applies the catalog commands. */
 export class CatalogRules {
   constructor(
     private readonly catalog: CatalogTable,
@@ -28,23 +24,23 @@ export class CatalogRules {
   createStream({ name, partitions }: CreateStreamCommand, context: ApplyContext): void {
     const { catalog } = this;
     if (!isStreamName(name) || !(partitions >= 1 && partitions <= MAX_STREAM_PARTITIONS)) {
-      return context.writeResult(ResultCode.MALFORMED_RECORD);
+      return context.writeResult(MetadataResult.MALFORMED);
     }
     const existing = catalog.stream(name);
-    if (existing?.partitions.length === partitions) return context.writeResult(ResultCode.OK, OutcomeFlag.REPLAYED);
-    if (existing) return context.writeResult(ResultCode.EXISTS);
+    if (existing?.partitions.length === partitions) return context.writeResult(MetadataResult.OK, OutcomeFlag.REPLAYED);
+    if (existing) return context.writeResult(MetadataResult.NAME_TAKEN);
     if (catalog.streamCount >= MAX_STREAMS || catalog.groupCount + partitions > MAX_GROUPS) {
-      return context.writeResult(ResultCode.LIMIT_VIOLATED);
+      return context.writeResult(MetadataResult.TOO_MANY);
     }
     catalog.create(name, partitions, context.time);
-    context.writeResult(ResultCode.OK);
+    context.writeResult(MetadataResult.OK);
   }
 
   deleteStream({ name }: DeleteStreamCommand, context: ApplyContext): void {
-    if (!this.catalog.stream(name)) return context.writeResult(ResultCode.ACCOUNT_NOT_FOUND);
+    if (!this.catalog.stream(name)) return context.writeResult(MetadataResult.UNKNOWN_NAME);
     this.catalog.delete(name);
     this.positions.deleteStream(name);
-    context.writeResult(ResultCode.OK);
+    context.writeResult(MetadataResult.OK);
   }
 
   /** A ledger partition is added to the catalog by its first placement. A stream's partition must already be there. */
@@ -53,15 +49,15 @@ export class CatalogRules {
     const sorted = [...new Set(members)].sort();
     const areValid = sorted.every((id) => id !== '' && Buffer.byteLength(id) <= NODE_ID_MAX_BYTES);
     if (group < 1 || sorted.length === 0 || sorted.length > MAX_GROUP_MEMBERS || !areValid) {
-      return context.writeResult(ResultCode.MALFORMED_RECORD);
+      return context.writeResult(MetadataResult.MALFORMED);
     }
     const existing = catalog.group(group);
-    if (!existing && group >= FIRST_STREAM_GROUP) return context.writeResult(ResultCode.ACCOUNT_NOT_FOUND);
-    if (!existing && catalog.groupCount >= MAX_GROUPS) return context.writeResult(ResultCode.LIMIT_VIOLATED);
+    if (!existing && group >= FIRST_STREAM_GROUP) return context.writeResult(MetadataResult.UNKNOWN_NAME);
+    if (!existing && catalog.groupCount >= MAX_GROUPS) return context.writeResult(MetadataResult.TOO_MANY);
     const placement = existing ?? { group, stream: '', partition: group, members: [] };
-    if (areEqualLists(placement.members, sorted)) return context.writeResult(ResultCode.OK, OutcomeFlag.REPLAYED);
+    if (areEqualLists(placement.members, sorted)) return context.writeResult(MetadataResult.OK, OutcomeFlag.REPLAYED);
     catalog.setGroup({ ...placement, members: sorted, isBootstrap: placement.members.length === 0 });
-    context.writeResult(ResultCode.OK);
+    context.writeResult(MetadataResult.OK);
   }
 }
 

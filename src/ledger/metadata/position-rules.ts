@@ -1,9 +1,10 @@
 import { type CommitPositionsCommand, type DeleteConsumerCommand, type PartitionPosition } from '../commands/commands';
 import { isStreamName } from '../commands/identifiers';
-import { ResultCode } from '../commands/result-codes';
+import { type ResultCode } from '../commands/result-codes';
 import { type CatalogTable } from './catalog-table';
 import { type PositionTable } from './position-table';
 import { type ApplyContext } from '../rules/apply-context';
+import { MetadataResult } from './metadata-result';
 
 /** Maximum number of stored positions (one per consumer and partition), across all streams. */
 export const MAX_POSITIONS = 100_000;
@@ -27,23 +28,23 @@ export class PositionRules {
 
   commit({ consumer, stream, positions }: CommitPositionsCommand, context: ApplyContext): void {
     const partitions = stream === '' ? ledgerPartitions(positions) : this.catalog.partitionsOf(stream);
-    if (!isStreamName(consumer)) return context.writeResult(ResultCode.MALFORMED_RECORD);
-    if (partitions === undefined) return context.writeResult(ResultCode.ACCOUNT_NOT_FOUND);
+    if (!isStreamName(consumer)) return context.writeResult(MetadataResult.MALFORMED);
+    if (partitions === undefined) return context.writeResult(MetadataResult.UNKNOWN_NAME);
     const isValid = ({ partition, epoch, nextOffset }: PartitionPosition): boolean =>
       partition < partitions && epoch <= MAX_EPOCH && Number.isSafeInteger(nextOffset);
-    if (!positions.every(isValid)) return context.writeResult(ResultCode.MALFORMED_RECORD);
+    if (!positions.every(isValid)) return context.writeResult(MetadataResult.MALFORMED);
     const known = this.table.find(consumer, stream);
     const addedPartitions = partitions - (known?.epochs.length ?? 0);
     if (addedPartitions > 0 && this.table.partitions + addedPartitions > MAX_POSITIONS) {
-      return context.writeResult(ResultCode.LIMIT_VIOLATED);
+      return context.writeResult(MetadataResult.TOO_MANY);
     }
     const { epochs, offsets } = known
       ? this.table.extend(known, partitions)
       : this.table.add(consumer, stream, partitions);
-    let result = ResultCode.OK;
+    let result: ResultCode = MetadataResult.OK;
     for (const { partition, epoch, nextOffset } of positions) {
       const current = epochs[partition] as number;
-      if (epoch < current) result = ResultCode.EXISTS;
+      if (epoch < current) result = MetadataResult.STALE_EPOCH;
       else if (epoch > current) epochs[partition] = epoch;
       else offsets[partition] = nextOffset;
     }
@@ -51,9 +52,9 @@ export class PositionRules {
   }
 
   delete({ consumer, stream }: DeleteConsumerCommand, context: ApplyContext): void {
-    if (!this.table.find(consumer, stream)) return context.writeResult(ResultCode.ACCOUNT_NOT_FOUND);
+    if (!this.table.find(consumer, stream)) return context.writeResult(MetadataResult.UNKNOWN_NAME);
     this.table.delete(consumer, stream);
-    context.writeResult(ResultCode.OK);
+    context.writeResult(MetadataResult.OK);
   }
 }
 

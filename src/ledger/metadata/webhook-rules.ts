@@ -7,11 +7,11 @@ import {
 } from '../commands/commands';
 import { isStreamName } from '../commands/identifiers';
 import { OutcomeFlag } from '../commands/outcome-row';
-import { ResultCode } from '../commands/result-codes';
 import { type Tables } from '../tables/tables';
 import { type Webhook, WebhookState } from './webhook-table';
 import { type ApplyContext } from '../rules/apply-context';
 import { MAX_LEDGER_PARTITIONS, MAX_POSITIONS } from './position-rules';
+import { MetadataResult } from './metadata-result';
 
 export const MAX_WEBHOOKS = 100;
 export const WEBHOOK_NAME_MAX = 100;
@@ -36,10 +36,7 @@ export function isConsumerOfWebhook(consumer: string): boolean {
   return consumer.startsWith(CONSUMER_PREFIX);
 }
 
-/**
- * Applies the webhook commands. They reuse existing result codes: EXISTS means that the name is taken, LIMIT_VIOLATED
- * that there are too many webhooks, and ACCOUNT_NOT_FOUND that the name is unknown.
- */
+/** Applies the webhook commands. */
 export class WebhookRules {
   constructor(private readonly tables: Tables) {}
 
@@ -53,14 +50,17 @@ export class WebhookRules {
   private create(command: CreateWebhookCommand, context: ApplyContext): void {
     const { webhooks, positions, nextOffset } = this.tables;
     const { name, url, secret, filter, from, others = [], createdBy } = command;
-    if (!isValid(command)) return context.writeResult(ResultCode.MALFORMED_RECORD);
+    if (!isValid(command)) return context.writeResult(MetadataResult.MALFORMED);
     const existing = webhooks.find(name);
     if (existing) {
       const isRepeat = existing.secret.equals(secret);
-      return context.writeResult(isRepeat ? ResultCode.OK : ResultCode.EXISTS, isRepeat ? OutcomeFlag.REPLAYED : 0);
+      return context.writeResult(
+        isRepeat ? MetadataResult.OK : MetadataResult.NAME_TAKEN,
+        isRepeat ? OutcomeFlag.REPLAYED : 0,
+      );
     }
     if (webhooks.count >= MAX_WEBHOOKS || positions.partitions + others.length >= MAX_POSITIONS) {
-      return context.writeResult(ResultCode.LIMIT_VIOLATED);
+      return context.writeResult(MetadataResult.TOO_MANY);
     }
     const { time } = context;
     webhooks.set({
@@ -84,43 +84,43 @@ export class WebhookRules {
     position.epochs.forEach(
       (previousEpoch, partition) => (position.epochs[partition] = Math.max(previousEpoch, epoch)),
     );
-    context.writeResult(ResultCode.OK);
+    context.writeResult(MetadataResult.OK);
   }
 
   private delete({ name }: DeleteWebhookCommand, context: ApplyContext): void {
     const { webhooks, positions } = this.tables;
-    if (!webhooks.find(name)) return context.writeResult(ResultCode.ACCOUNT_NOT_FOUND);
+    if (!webhooks.find(name)) return context.writeResult(MetadataResult.UNKNOWN_NAME);
     webhooks.remove(name);
     positions.delete(consumerOfWebhook(name), '');
-    context.writeResult(ResultCode.OK);
+    context.writeResult(MetadataResult.OK);
   }
 
   /** Keeps all unexpired secrets, because the receiver may never have received the latest one. */
   private rotate({ name, secret, overlapMs }: RotateWebhookSecretCommand, context: ApplyContext): void {
     if (secret.length !== WEBHOOK_SECRET_BYTES || overlapMs > MAX_SECRET_OVERLAP_MS) {
-      return context.writeResult(ResultCode.MALFORMED_RECORD);
+      return context.writeResult(MetadataResult.MALFORMED);
     }
     const webhook = this.tables.webhooks.find(name);
-    if (!webhook) return context.writeResult(ResultCode.ACCOUNT_NOT_FOUND);
-    if (webhook.secret.equals(secret)) return context.writeResult(ResultCode.OK, OutcomeFlag.REPLAYED);
+    if (!webhook) return context.writeResult(MetadataResult.UNKNOWN_NAME);
+    if (webhook.secret.equals(secret)) return context.writeResult(MetadataResult.OK, OutcomeFlag.REPLAYED);
     const end = context.time + overlapMs * MICROS_PER_MS;
     const oldSecrets = [{ secret: webhook.secret, expiresAt: end }, ...webhook.oldSecrets]
       .map((old) => ({ ...old, expiresAt: Math.min(old.expiresAt, end) }))
       .filter(({ expiresAt }) => expiresAt > context.time)
       .slice(0, MAX_OLD_SECRETS);
     this.tables.webhooks.set({ ...webhook, secret, oldSecrets });
-    context.writeResult(ResultCode.OK);
+    context.writeResult(MetadataResult.OK);
   }
 
   private report({ name, state, reason }: ReportWebhookCommand, context: ApplyContext): void {
     const webhook = this.tables.webhooks.find(name);
     if (!STATES.has(state) || Buffer.byteLength(reason) > WEBHOOK_REASON_MAX_BYTES) {
-      return context.writeResult(ResultCode.MALFORMED_RECORD);
+      return context.writeResult(MetadataResult.MALFORMED);
     }
-    if (!webhook) return context.writeResult(ResultCode.ACCOUNT_NOT_FOUND);
+    if (!webhook) return context.writeResult(MetadataResult.UNKNOWN_NAME);
     const since = webhook.state === state ? webhook.since : context.time;
     this.tables.webhooks.set({ ...webhook, state: state as Webhook['state'], reason, since });
-    context.writeResult(ResultCode.OK);
+    context.writeResult(MetadataResult.OK);
   }
 }
 

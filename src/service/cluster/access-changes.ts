@@ -1,7 +1,7 @@
 /** Changes to access keys and the access policy. They are replicated through the log as system records. */
 import { type Command } from '../../ledger/commands/command-codec';
 import { normaliseName } from '../../ledger/commands/identifiers';
-import { ResultCode } from '../../ledger/commands/result-codes';
+import { type ResultCode } from '../../ledger/commands/result-codes';
 import { MAX_ACCESS_KEYS, POLICY_MAX_BYTES } from '../../ledger/metadata/access-rules';
 import { type AccessKey } from '../../ledger/metadata/access-table';
 import { ACCESS_CONTROL_VERSION } from '../../ledger/tables/tables';
@@ -14,6 +14,7 @@ import { type Budget, withTimeout } from '../deadline';
 import { ApiError, invalid, notFound } from '../errors';
 import { changeSystem, requireRulesVersion } from './system-changes';
 import { type Backend } from '../backend';
+import { MetadataResult } from '../../ledger/metadata/metadata-result';
 
 /** @returns the new key. Only its hash is stored, so the key cannot be retrieved later. */
 export async function createAccessKey(node: Backend, text: string, context: CallContext): Promise<string> {
@@ -25,8 +26,8 @@ export async function createAccessKey(node: Backend, text: string, context: Call
     { kind: 'create_access_key', name, hash: accessKeyHash(key), createdBy },
     context,
   );
-  if (result === ResultCode.OK) return key;
-  if (result === ResultCode.LIMIT_VIOLATED) {
+  if (result === MetadataResult.OK) return key;
+  if (result === MetadataResult.TOO_MANY) {
     const message = `The cluster has reached the limit of ${MAX_ACCESS_KEYS} access keys. Revoke unused keys first.`;
     throw new ApiError('TOO_MANY_ACCESS_KEYS', message);
   }
@@ -47,7 +48,7 @@ export async function revokeAccessKey(
     context.caller === RESCUE_CALLER || admission.hasAdmin(keyNames(node).filter((other) => other !== without));
   if (key && !hasAdmin(name)) throw lastAdminKeyError(name);
   const result = await submitChange(node, { kind: 'revoke_access_key', name }, context);
-  if (result !== ResultCode.OK) throw notFound('ACCESS_KEY_NOT_FOUND', `There is no access key "${name}".`);
+  if (result !== MetadataResult.OK) throw notFound('ACCESS_KEY_NOT_FOUND', `There is no access key "${name}".`);
   if (!key || hasAdmin()) return;
   // A concurrent change to the keys or the policy made this the last admin key, so restore it.
   await undo(node, { kind: 'create_access_key', name, hash: key.hash, createdBy: key.createdBy }, context);

@@ -1,7 +1,6 @@
 /** Creates, shows and deletes streams, for all APIs. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { isStreamName } from '../../ledger/commands/identifiers';
-import { ResultCode } from '../../ledger/commands/result-codes';
 import { MAX_GROUPS, MAX_STREAM_PARTITIONS, MAX_STREAMS } from '../../ledger/metadata/catalog-rules';
 import { type CatalogPartition, type CatalogStream } from '../../ledger/metadata/catalog-table';
 import { STREAMS_VERSION } from '../../ledger/tables/tables';
@@ -14,6 +13,7 @@ import { ApiError, invalid } from '../errors';
 import { type Partitions, streamNotFound } from './partitions';
 import { changeSystem, requireRulesVersion } from '../cluster/system-changes';
 import { type Backend } from '../backend';
+import { MetadataResult } from '../../ledger/metadata/metadata-result';
 
 /** Polling interval while a partition is not open yet, in milliseconds. */
 const READY_POLL_MS = 20;
@@ -78,12 +78,12 @@ export async function createStream(
   }
   requireRulesVersion(node, STREAMS_VERSION, 'streams');
   const { result } = await changeSystem(node, { kind: 'create_stream', name, partitions: partitions || 1 }, context);
-  if (result === ResultCode.EXISTS) {
+  if (result === MetadataResult.NAME_TAKEN) {
     const count = node.ledger.reader.catalog.stream(name)?.partitions.length ?? 0;
     const message = `There is a stream "${name}" with ${count} partitions. Their number never changes.`;
     throw new ApiError('STREAM_EXISTS', message);
   }
-  if (result === ResultCode.LIMIT_VIOLATED) {
+  if (result === MetadataResult.TOO_MANY) {
     const message = `A cluster has at most ${MAX_STREAMS} streams, and ${MAX_GROUPS} partitions in all.`;
     throw new ApiError('TOO_MANY_PARTITIONS', message);
   }
@@ -116,7 +116,7 @@ export async function deleteStream(node: Backend, name: string, context: CallCon
   checkName(name);
   requireRulesVersion(node, STREAMS_VERSION, 'streams');
   const { result } = await changeSystem(node, { kind: 'delete_stream', name }, context);
-  if (result !== ResultCode.OK) throw streamNotFound(name);
+  if (result !== MetadataResult.OK) throw streamNotFound(name);
 }
 
 /** Lists the streams on which the caller has a permission, sorted by name. */

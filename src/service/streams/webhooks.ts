@@ -4,7 +4,7 @@ import { isIP } from 'node:net';
 import { DEFAULT_LIMITS } from '../../group/limits';
 import { type Command } from '../../ledger/commands/commands';
 import { isStreamName } from '../../ledger/commands/identifiers';
-import { ResultCode } from '../../ledger/commands/result-codes';
+import { type ResultCode } from '../../ledger/commands/result-codes';
 import {
   consumerOfWebhook,
   MAX_SECRET_OVERLAP_MS,
@@ -25,6 +25,7 @@ import { ApiError, invalid, notFound } from '../errors';
 import { type FilterRequest, RecordFilter } from '../follow/record-filter';
 import { changeSystem, requireRulesVersion } from '../cluster/system-changes';
 import { type Backend } from '../backend';
+import { MetadataResult } from '../../ledger/metadata/metadata-result';
 
 export interface NewWebhook {
   readonly name: string;
@@ -81,8 +82,8 @@ export async function createWebhook(node: Backend, spec: NewWebhook, context: Ca
     createdBy,
   };
   const result = await submitChange(node, { kind: 'create_webhook', ...fields }, context);
-  if (result === ResultCode.OK) return secretText(secret);
-  if (result === ResultCode.LIMIT_VIOLATED) {
+  if (result === MetadataResult.OK) return secretText(secret);
+  if (result === MetadataResult.TOO_MANY) {
     const message = `The cluster has reached the limit of ${MAX_WEBHOOKS} webhooks.`;
     throw new ApiError('TOO_MANY_WEBHOOKS', message);
   }
@@ -189,7 +190,7 @@ async function submitChange(node: Backend, command: Command, context: CallContex
 }
 
 function requireFound(name: string, result: ResultCode): void {
-  if (result !== ResultCode.OK) throw notFound('WEBHOOK_NOT_FOUND', `There is no webhook "${name}".`);
+  if (result !== MetadataResult.OK) throw notFound('WEBHOOK_NOT_FOUND', `There is no webhook "${name}".`);
 }
 
 function checkName(name: string): void {

@@ -1,5 +1,5 @@
 import { type ClusterProcess } from '../../../src/bench/cluster-process';
-import { type Command } from '../../../src/ledger/commands/commands';
+import { type Command, type AccountRef } from '../../../src/ledger/commands/commands';
 import { clientDefinition } from '../../../src/proto/load';
 import { BURNS, type ModelOutcome } from '../../ledger/model/facts';
 import { Model } from '../../ledger/model/model';
@@ -8,9 +8,9 @@ import { changeAccount, openSome, start } from './accounts';
 import { type Answer, Apis, type Row } from './apis';
 import { Draw } from './random-transfers';
 import { commandsOf, isUuid, type TransferRequest, type Unit } from './transfer-request';
+import { comparableUnits } from './partition-limits';
 
 const LEDGER = clientDefinition('ledger.v1.Ledger');
-const NODES = 3;
 /** Results for which `POST /api/v1/transfers` uses a different name. */
 const OF_PAYMENTS: Readonly<Record<string, string>> = {
   amount_must_not_be_zero: 'amount_lt_min',
@@ -33,13 +33,17 @@ export class ApiHistory {
   /** The posted balance of each account after the record at `offset`. */
   readonly past: { readonly offset: number; readonly posted: ReadonlyMap<string, bigint> }[] = [];
   readonly ids = new Set<string>();
+  /** The handles that the cluster has given to the accounts of the model. */
+  private readonly handles = new Map<string, number>();
 
   constructor(
     cluster: ClusterProcess,
     private readonly seed: number,
+    /** With several partitions, offsets, times and handles are not those of the model. */
+    readonly partitions: number,
   ) {
     this.draw = new Draw(seed);
-    this.doors = new Apis(cluster, this.draw, (name) => this.account(name));
+    this.doors = new Apis(cluster, this.draw, (name) => this.handles.get(name) ?? 0);
   }
 
   async run(calls: number): Promise<void> {
@@ -55,7 +59,7 @@ export class ApiHistory {
 
   /** Picks the node for the next call. */
   node(): number {
-    return this.draw.below(NODES);
+    return this.draw.below(this.doors.cluster.nodes.length);
   }
 
   count(what: string): void {
@@ -70,7 +74,9 @@ export class ApiHistory {
   }
 
   private async transfers(call: number): Promise<void> {
-    const units = this.units();
+    const units = this.partitions === 1 ? this.units() : comparableUnits(this.units(), this.model, this.partitions);
+    if (units.length === 0) return;
+    await this.learnHandles();
     for (const { transfers } of units) for (const { id } of transfers) this.ids.add(id);
     const node = this.node();
     const door = this.doorFor(units);
@@ -84,9 +90,12 @@ export class ApiHistory {
       .map((fault) => fault && ((door === 'payment' && OF_PAYMENTS[fault]) || fault));
     expectEqual(answers.length, faults.length, `the number of answers to ${where}`);
     const commands =
-      door === 'rows' ? said.flatMap(commandsOf).map((one, i) => inRow(one, rows[i]!)) : said.flatMap(commandsOf);
+      door === 'rows'
+        ? said.flatMap(commandsOf).map((one, i) => inRow(one, rows[i]!, (name) => this.account(name)))
+        : said.flatMap(commandsOf);
     const logged = commands.filter((_, i) => faults[i] === undefined);
-    if (logged.length > 0) await this.learnTime(answers, commands, node);
+    if (this.partitions > 1) this.time = Date.now() * 1000;
+    else if (logged.length > 0) await this.learnTime(answers, commands, node);
     const outcomes = this.decide(logged);
     answers.forEach((answer, i) => {
       this.count(answer.replayed === true ? 'replayed' : answer.result);
@@ -137,6 +146,14 @@ export class ApiHistory {
     return door === 'command' ? doors.command(node, units[0]!) : doors.http(node, units[0]!);
   }
 
+  private async learnHandles(): Promise<void> {
+    for (const { name } of this.model.facts.accounts.slice(this.handles.size)) {
+      const { json } = await this.doors.request(0, 'GET', `/api/v1/accounts/${encodeURIComponent(name)}`);
+      this.handles.set(name, Number(json['handle']));
+      if (this.partitions === 1) expectEqual(this.handles.get(name), this.account(name), `the handle of ${name}`);
+    }
+  }
+
   private account(name: string): number {
     return this.model.facts.accounts.findIndex((account) => account.name === name) + 1;
   }
@@ -159,8 +176,8 @@ export class ApiHistory {
       const [whole = '', digits = ''] = said.amount.split('.');
       const minor = BigInt(whole + digits.padEnd(scale, '0'));
       bytes.write(said.id.replaceAll('-', ''), 'hex');
-      bytes.writeBigUInt64LE(BigInt(this.account(said.from)), 16);
-      bytes.writeBigUInt64LE(BigInt(this.account(said.to)), 24);
+      bytes.writeBigUInt64LE(BigInt(this.handles.get(said.from)!), 16);
+      bytes.writeBigUInt64LE(BigInt(this.handles.get(said.to)!), 24);
       bytes.writeBigUInt64LE(minor & (2n ** 64n - 1n), 32);
       bytes.writeBigUInt64LE(minor >> 64n, 40);
       bytes.writeBigUInt64LE(said.userData, 48);
@@ -199,8 +216,8 @@ export class ApiHistory {
       replayed: answer.replayed === undefined ? undefined : replayed,
       moved: answer.moved ? moved : undefined,
       held: answer.held ? held : undefined,
-      offset: answer.offset === undefined ? undefined : offset,
-      timestamp: answer.timestamp === undefined ? undefined : time,
+      offset: answer.offset === undefined || this.partitions > 1 ? answer.offset : offset,
+      timestamp: answer.timestamp === undefined || this.partitions > 1 ? answer.timestamp : time,
     };
     const found = { ...answer, moved: minorOf(answer.moved), held: minorOf(answer.held) };
     const { moved: m, held: h, offset: o, timestamp: t } = found;
@@ -235,10 +252,16 @@ function faultsOf({ group, transfers }: Unit): (string | undefined)[] {
   return faults.map((fault) => fault ?? 'linked_transfer_failed');
 }
 
-function inRow(command: Command, { bytes, minor }: Row): Command {
+function inRow(command: Command, { minor }: Row, handleOf: (name: string) => number): Command {
   if (command.kind !== 'transfer') throw new Error('Only plain and pending transfers travel in rows.');
-  const handle = (at: number): { handle: number } => ({ handle: Number(bytes.readBigUInt64LE(at)) });
-  return { ...command, debit: handle(16), credit: handle(24), amount: { minor }, ledger: '' };
+  const byHandle = (ref: AccountRef): AccountRef => ('name' in ref ? { handle: handleOf(ref.name) } : ref);
+  return {
+    ...command,
+    debit: byHandle(command.debit),
+    credit: byHandle(command.credit),
+    amount: { minor },
+    ledger: '',
+  };
 }
 
 /** Converts to minor units. Amounts have all decimal places of their ledger, and are empty if not reported. */

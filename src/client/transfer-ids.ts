@@ -1,0 +1,34 @@
+/**
+ * Generates ids that the payer's partition can use at once. On a ledger with several partitions, any other id has to be
+ * claimed from the partition that it belongs to, which costs one more commit.
+ */
+import { normaliseName } from '../ledger/commands/identifiers';
+import { partitionOfAccount, partitionOfHandle } from '../partitions/account-placement';
+import { type TransferInput } from './types';
+import { uuidV7 } from './uuid-v7';
+
+/**
+ * Returns a new UUIDv7 for a transfer whose payer is in this partition of the ledger. Its last byte is the partition.
+ *
+ * @example
+ * const id = uuidForPartition(partitionOfKey('Alice', 4));
+ */
+export function uuidForPartition(partition: number): string {
+  if (!Number.isInteger(partition) || partition < 0 || partition > 0xff) {
+    throw new RangeError(`A partition is an integer from 0 to 255, but it is ${partition}.`);
+  }
+  return uuidV7().slice(0, -2) + partition.toString(16).padStart(2, '0');
+}
+
+/** Returns a new id for a transfer of this account. The handle has not been validated yet. */
+export function uuidForHandle(handle: unknown): string {
+  const partition = partitionOfHandle(Number(handle));
+  return partition >= 0 && partition <= 0xff ? uuidForPartition(partition) : uuidV7();
+}
+
+/** Returns a new id for a transfer that has not been validated yet. */
+export function newTransferId({ debitAccount, debitHandle }: TransferInput, partitions: number): string {
+  if (partitions <= 1) return uuidV7();
+  const name = typeof debitAccount === 'string' ? normaliseName(debitAccount) : undefined;
+  return name === undefined ? uuidForHandle(debitHandle) : uuidForPartition(partitionOfAccount(name, partitions));
+}

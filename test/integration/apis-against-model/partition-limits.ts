@@ -1,0 +1,48 @@
+/** Recognizes the requests that docs/partitions.md lists under "What differs from one partition". */
+import { normaliseId } from '../../../src/ledger/commands/identifiers';
+import { partitionOfKey } from '../../../src/partitions/key-partition';
+import { keyOf } from '../../ledger/model/facts';
+import { type Model } from '../../ledger/model/model';
+import { type TransferRequest, type Unit } from './transfer-request';
+
+/** Returns the units, without those that a ledger with several partitions may decide differently than the model. */
+export function comparableUnits(units: readonly Unit[], model: Model, partitions: number): Unit[] {
+  const touched = new Set<string>();
+  return units.filter((unit) => {
+    const parties = unit.transfers.map((transfer) => partiesOf(transfer, model));
+    if (unit.group !== '' && !isComparableTransaction(unit, parties, model, partitions)) return false;
+    // Transfers of one call that share an account are in no particular order if several partitions decide them.
+    const names = parties.flat();
+    if (names.some((name) => touched.has(name))) return false;
+    for (const name of names) touched.add(name);
+    return true;
+  });
+}
+
+/** Returns the payer and the payee, or nothing for a transfer that refers to an unknown one and names no accounts. */
+function partiesOf({ from, to, refersTo, kind }: TransferRequest, { facts }: Model): readonly string[] {
+  if (from !== '') return [from, to];
+  const id = normaliseId(refersTo);
+  const { debit, credit } = (id && facts.transfers.get(keyOf(id))) ?? {};
+  if (!debit || !credit) return [];
+  return kind === 'reverse' ? [credit.name, debit.name] : [debit.name, credit.name];
+}
+
+function isComparableTransaction(
+  unit: Unit,
+  parties: readonly (readonly string[])[],
+  model: Model,
+  partitions: number,
+): boolean {
+  if (unit.transfers.some(({ fault }) => fault !== undefined)) return true;
+  const partitionsOf = (names: readonly string[]): number =>
+    new Set(names.map((name) => partitionOfKey(name, partitions))).size;
+  const names = parties.flat();
+  if (parties.some(({ length }) => length === 0)) return unit.transfers.length === 1;
+  if (partitionsOf(names) === 1 && unit.transfers.every(({ refersTo }) => refersTo === '')) return true;
+  const [payers, payees] = [parties.map(([payer]) => payer!), parties.map(([, payee]) => payee!)];
+  const opensAccounts = names.some(
+    (name) => name.startsWith('DEV') && !model.facts.accounts.some((account) => account.name === name),
+  );
+  return !opensAccounts && !payers.some((payer) => payees.includes(payer));
+}
