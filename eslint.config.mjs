@@ -2,7 +2,7 @@ import js from '@eslint/js';
 import { defineConfig, globalIgnores } from 'eslint/config';
 import tseslint from 'typescript-eslint';
 import { houseRules } from './scripts/lint/house-rules.mjs';
-import { pureRoomRules } from './scripts/lint/pure-rooms.mjs';
+import { pureModuleRules } from './scripts/lint/pure-modules.mjs';
 
 export default defineConfig([
   globalIgnores(['node_modules/', 'dist/', 'coverage/', 'data/', 'src/proto/*-v1.ts']),
@@ -71,7 +71,7 @@ export default defineConfig([
   },
   {
     files: ['src/raft/core/**/*.ts', 'src/ledger/**/*.ts'],
-    rules: pureRoomRules,
+    rules: pureModuleRules,
   },
   {
     files: ['**/*.mjs', '**/*.cjs', '**/*.js'],

@@ -1,4 +1,4 @@
-# Two stages: one builds, the other holds what runs. The build is the one of a checkout: npm ci, npm run build.
+# The first stage builds with `npm ci` and `npm run build`. The second contains only the runtime files.
 FROM node:22-bookworm-slim AS build
 WORKDIR /src
 COPY package.json package-lock.json .npmrc ./

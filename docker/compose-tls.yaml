@@ -1,6 +1,6 @@
 # Three nodes with certificates. From the root of the checkout:
 #   docker compose -f docker/compose-tls.yaml up --build
-# Every start renews the certificates, and keeps the authorities that signed them.
+# Every start renews the certificates and keeps the CAs that signed them.
 name: ledger-tls
 
 x-image: &image

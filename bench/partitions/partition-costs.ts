@@ -38,14 +38,14 @@ export function measurePartitionCosts(options: PartitionCostOptions): Promise<st
     const name = `${partitions} partitions on 3 nodes`;
     const measured = [
       measuredRow('1 partition on 3 nodes', base),
-      measuredRow(`${name}, 10 % crossing`, few),
-      measuredRow(`${name}, 75 % crossing`, most),
+      measuredRow(`${name}, 10 % cross-partition`, few),
+      measuredRow(`${name}, 75 % cross-partition`, most),
       measuredRow('one local transfer alone', local),
       measuredRow('one cross-partition transfer alone', cross),
     ];
     const ratios = [
-      ratioRow(`${name}, 10 % crossing: rate`, medianRatio(few, base), 'at least 0.7'),
-      ratioRow(`${name}, 75 % crossing: rate`, medianRatio(most, base), 'at least 0.35'),
+      ratioRow(`${name}, 10 % cross-partition: rate`, medianRatio(few, base), 'at least 0.7'),
+      ratioRow(`${name}, 75 % cross-partition: rate`, medianRatio(most, base), 'at least 0.35'),
       ratioRow(
         'one cross-partition transfer alone: latency, against a local one',
         ratioOf(cross, local, 'p50Ms'),
@@ -53,7 +53,7 @@ export function measurePartitionCosts(options: PartitionCostOptions): Promise<st
       ),
     ];
     if (wideNodes > 0 && !options.signal.aborted) {
-      const wideName = `${wideNodes} partitions on ${wideNodes} nodes, 10 % crossing`;
+      const wideName = `${wideNodes} partitions on ${wideNodes} nodes, 10 % cross-partition`;
       onStep(wideName);
       const [wide = []] = await PartitionedCluster.use(
         { nodes: wideNodes, partitions: wideNodes, accounts: ACCOUNTS },

@@ -6,14 +6,14 @@ image:
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
-# Three or five; with more, the further nodes are learners.
+# Three or five. Any additional nodes are learners.
 replicas: 3
-# How many nodes begin the cluster together. Never change it afterwards.
+# The number of nodes that bootstrap the cluster. Never change it afterwards.
 bootstrapExpect: 3
-# Keeps clusters apart that can reach each other. Default: the release's name.
+# Separates clusters that share a network. Default: the release's name.
 clusterName: ''
 clusterDomain: cluster.local
-# Further host names by which programs reach the nodes, such as that of a load balancer.
+# Additional host names that clients use to reach the nodes, such as that of a load balancer.
 extraHosts: []
 
 # Set `secret` or `certManager`; see docs/deployment.md.
@@ -22,13 +22,13 @@ tls:
   secret: ''
   certManager:
     enabled: false
-    # Signs the certificates that nodes show to clients. Every client certificate of its authority is accepted.
+    # Signs the certificates that nodes present to clients. Every client certificate from this CA is accepted.
     serverIssuer: { name: '', kind: Issuer, group: cert-manager.io }
-    # Signs the certificates that nodes show to each other. Use it for nothing else.
+    # Signs the certificates that nodes present to each other. Use it for nothing else.
     peerIssuer: { name: '', kind: Issuer, group: cert-manager.io }
     # A Secret whose key `gossip.key` is the output of `ledger-node keygen`.
     gossipSecret: ''
-    # Gets each pod's keys from cert-manager's CSI driver, so that they are in no Secret.
+    # Gets each pod's keys from cert-manager's CSI driver, so that they are not stored in a Secret.
     csi: false
 # Allows a cluster without TLS, on a network where you trust every pod.
 insecure: false
@@ -40,12 +40,12 @@ database:
   # so it replaces $(NODE_NAME) with its name.
   secret: ''
 
-# Further settings of ledger-node, by the name of their flag, such as `retention-age: 90d` or `non-voter: false`.
+# Additional ledger-node settings by flag name, such as `retention-age: 90d` or `non-voter: false`.
 settings: {}
 
 storage:
   size: 20Gi
-  # A local disk answers faster than one over the network. Default: the cluster's default class.
+  # Local disks are faster than network disks. Default: the cluster's default class.
   className: ''
 
 resources:
@@ -68,5 +68,5 @@ serviceMonitor:
   # Under TLS: a Secret with `tls.crt`, `tls.key` and `ca.crt` of the client certificate for Prometheus. By default, that is
   # NAME-metrics, which cert-manager fills if it is enabled.
   clientSecret: ''
-  # Further fields of the endpoint, such as `authorization` for a token instead of the certificate.
+  # Additional endpoint fields, such as `authorization` to use a token instead of the certificate.
   endpoint: {}

@@ -16,14 +16,14 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} does not answer. One more loss may stop writes.'
+          summary: '{{ $labels.instance }} is not responding. Writes may stop if another node fails.'
           runbook: 'docs/operations.md#when-something-fails'
 
       - alert: LedgerStateDiverged
         expr: ledger_state_diverged == 1
         labels: { severity: critical }
         annotations:
-          summary: The state of {{ $labels.instance }} differs from that of the majority, so it serves nothing.
+          summary: The state of {{ $labels.instance }} differs from that of the majority, so it has stopped serving requests.
           runbook: 'docs/operations.md#a-node-whose-state-is-wrong'
 
       - alert: LedgerDiskFull
@@ -38,7 +38,7 @@ groups:
         for: 30m
         labels: { severity: warning }
         annotations:
-          summary: At today's rate, the disk of {{ $labels.instance }} is full within a day.
+          summary: At the current rate, the disk of {{ $labels.instance }} will be full within a day.
           runbook: 'docs/operations.md#bound-the-log'
 
       - alert: LedgerLogDamaged
@@ -60,7 +60,7 @@ groups:
         for: 2m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} is {{ $value }} entries behind with applying the log, so its reads are late.'
+          summary: '{{ $labels.instance }} is {{ $value }} entries behind in applying the log, so its reads are delayed.'
           runbook: 'docs/operations.md#monitoring'
 
       - alert: LedgerWritesQueue
@@ -68,7 +68,7 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: Writes wait on {{ $labels.instance }}. Beyond 64 MiB it refuses them with OVERLOADED.
+          summary: Writes are queuing on {{ $labels.instance }}. Beyond 64 MiB it refuses them with OVERLOADED.
           runbook: 'docs/operations.md#monitoring'
 
       - alert: LedgerWritesAreSlow
@@ -84,7 +84,7 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: The rows of {{ $labels.instance }} in Postgres are {{ $value }} records behind and do not catch up.
+          summary: The projection of {{ $labels.instance }} is {{ $value }} records behind and is not catching up.
           runbook: 'docs/projection.md'
 
       - alert: LedgerCertificateExpires
@@ -98,5 +98,5 @@ groups:
         expr: increase(ledger_gossip_dropped_total{reason=~"foreign_cluster|other_cluster_name"}[10m]) > 10
         labels: { severity: warning }
         annotations:
-          summary: Nodes of another cluster talk to {{ $labels.instance }}. Its log names the address.
+          summary: Nodes of another cluster are contacting {{ $labels.instance }}. Its log shows their address.
           runbook: 'docs/operations.md#name-a-cluster'

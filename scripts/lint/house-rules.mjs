@@ -122,11 +122,11 @@ const noPackedProperties = {
   meta: {
     type: 'suggestion',
     schema: [],
-    messages: { packed: 'Spreading an object literal only saves lines. Write its properties directly.' },
+    messages: { packed: 'Spreading a literal only saves lines. Write its properties or elements directly.' },
   },
   create: (context) => ({
     /** @param {RuleNode} node */
-    'ObjectExpression > SpreadElement > ObjectExpression'(node) {
+    'ObjectExpression > SpreadElement > ObjectExpression, SpreadElement > ArrayExpression'(node) {
       context.report({ node, messageId: 'packed' });
     },
   }),

@@ -93,8 +93,16 @@ export class NodeProcess {
   private commandLine(): string[] {
     const { rpc, gossip, http } = this.addresses;
     return [
-      ...['--node-name', this.name, '--data-dir', this.dataDir],
-      ...['--rpc-addr', rpc, '--bind-addr', gossip, '--http-addr', http],
+      '--node-name',
+      this.name,
+      '--data-dir',
+      this.dataDir,
+      '--rpc-addr',
+      rpc,
+      '--bind-addr',
+      gossip,
+      '--http-addr',
+      http,
       ...(this.startedBefore ? this.joining.again : this.joining.first),
       ...this.flags,
     ];

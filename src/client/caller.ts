@@ -26,7 +26,10 @@ const CONNECT_TIMEOUT_MS = 500;
  * not help.
  */
 const SERVER_SPECIFIC_REASONS: ReadonlySet<string> = new Set([
-  ...['STALE_READ', 'NO_PROJECTION', 'PROJECTION_PAUSED', 'PROJECTION_FAILED'],
+  'STALE_READ',
+  'NO_PROJECTION',
+  'PROJECTION_PAUSED',
+  'PROJECTION_FAILED',
 ]);
 /** The error of a server that is still catching up and will soon be able to answer. */
 const CATCHING_UP_REASON = 'PROJECTION_BEHIND';

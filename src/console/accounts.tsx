@@ -48,7 +48,10 @@ export function Accounts({ start = '' }: { start?: string | undefined }) {
                 rows={all
                   .flatMap(({ accounts }) => accounts)
                   .map(({ name, ledger, balance }) => [
-                    ...[<AccountLink name={name} />, ledger, balance.posted, balance.available ?? 'no limit'],
+                    <AccountLink name={name} />,
+                    ledger,
+                    balance.posted,
+                    balance.available ?? 'no limit',
                   ])}
                 empty="No account has such a name."
               />

@@ -87,7 +87,10 @@ function Members({ cluster: { members }, action }: MembersProps) {
       rows={members.map((member) => {
         const canLead = member.suffrage === 'voter' && member.liveness === 'alive' && !member.is_leader;
         return [
-          ...[member.name, member.is_leader ? 'leads' : member.suffrage, member.liveness, member.rpc_addr],
+          member.name,
+          member.is_leader ? 'leads' : member.suffrage,
+          member.liveness,
+          member.rpc_addr,
           member.page_url && <a href={`${member.page_url}/#/cluster`}>{member.page_url}</a>,
           ...(action ? [canLead ? action(member) : member.is_leader ? 'leads' : undefined] : []),
         ];
@@ -102,11 +105,10 @@ function Snapshots({ nodes }: { nodes: readonly Cluster[] }) {
       caption="The newest snapshot of each node that answers"
       head={['Node', 'As of', 'Size#', 'Entries since#']}
       rows={nodes.map(({ node, groups: [first] }) => [
-        ...[node.name, first?.snapshot && <Time micros={first.snapshot.time} />],
-        ...[
-          first?.snapshot && <Size bytes={first.snapshot.bytes} />,
-          first && first.applied_index - first.snapshot_index,
-        ],
+        node.name,
+        first?.snapshot && <Time micros={first.snapshot.time} />,
+        first?.snapshot && <Size bytes={first.snapshot.bytes} />,
+        first && first.applied_index - first.snapshot_index,
       ])}
     />
   );

@@ -61,8 +61,11 @@ export function Log({ nextOffset }: { nextOffset: number }) {
         caption="Records, newest first"
         head={['Offset#', 'Time', 'What', 'Result', 'Content']}
         rows={records.map((record) => [
-          ...[record.offset, <Time micros={record.timestamp} />, record.command ?? 'value'],
-          ...[record.outcome?.result, <code>{contentOf(record)}</code>],
+          record.offset,
+          <Time micros={record.timestamp} />,
+          record.command ?? 'value',
+          record.outcome?.result,
+          <code>{contentOf(record)}</code>,
         ])}
       />
     </>

@@ -52,7 +52,10 @@ export function Overview({ samples }: MonitorState) {
         caption="Nodes"
         head={['Name', 'Role', 'State', 'Address']}
         rows={cluster.members.map((member) => [
-          ...[member.name, member.is_leader ? 'leads' : member.suffrage, member.liveness, member.rpc_addr],
+          member.name,
+          member.is_leader ? 'leads' : member.suffrage,
+          member.liveness,
+          member.rpc_addr,
         ])}
       />
     </>

@@ -59,11 +59,11 @@ export function Statement({ account }: { account: Account }) {
         rows={shown
           .flatMap(({ entries }) => entries)
           .map((entry) => [
-            ...[
-              <Time micros={entry.timestamp} />,
-              entry.request_id === null ? entry.kind : <TransferLink id={entry.request_id} />,
-            ],
-            ...[<AccountLink name={entry.other_account} />, entry.change, entry.balance],
+            <Time micros={entry.timestamp} />,
+            entry.request_id === null ? entry.kind : <TransferLink id={entry.request_id} />,
+            <AccountLink name={entry.other_account} />,
+            entry.change,
+            entry.balance,
           ])}
       />
       <p class="actions">

@@ -28,11 +28,9 @@ export function StreamList({ cluster }: { cluster: Cluster }) {
             caption="Streams"
             head={['Name', 'Partitions#', 'Created']}
             rows={found.map(({ name, partitions, created_at }) => [
-              ...[
-                <a href={`#/streams/${encodeURIComponent(name)}`}>{name}</a>,
-                partitions,
-                <Time micros={created_at} />,
-              ],
+              <a href={`#/streams/${encodeURIComponent(name)}`}>{name}</a>,
+              partitions,
+              <Time micros={created_at} />,
             ])}
           />
         )}

@@ -139,9 +139,12 @@ function TransferTable({ caption, transfers }: { caption: string; transfers: rea
       caption={caption}
       head={['Time', 'Id', 'From', 'To', 'Amount#', 'Result']}
       rows={transfers.map((one) => [
-        ...[<Time micros={one.timestamp} />, <TransferLink id={one.request_id} />],
-        ...[<AccountLink name={one.from} />, <AccountLink name={one.to} />],
-        ...[amountOf(one), one.result],
+        <Time micros={one.timestamp} />,
+        <TransferLink id={one.request_id} />,
+        <AccountLink name={one.from} />,
+        <AccountLink name={one.to} />,
+        amountOf(one),
+        one.result,
       ])}
     />
   );

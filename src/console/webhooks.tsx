@@ -13,7 +13,13 @@ export function WebhookList() {
             caption="URLs that records are posted to"
             head={['Name', 'URL', 'State', 'Since', 'Last error', 'Next record#', 'Records behind#']}
             rows={found.map(({ name, url, state, reason, since, next_offsets, lag }) => [
-              ...[name, url, state, <Time micros={since} />, reason, next_offsets.join(', '), lag],
+              name,
+              url,
+              state,
+              <Time micros={since} />,
+              reason,
+              next_offsets.join(', '),
+              lag,
             ])}
             empty="No webhooks. Create one with the command ledger webhook create."
           />

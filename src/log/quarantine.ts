@@ -7,7 +7,7 @@ import type { FileSystem, RandomAccessFile } from '../platform/files';
 import { BATCH_HEADER_BYTES, BATCH_MAGIC } from './batch';
 import { FLUSH_MARK_BYTES, FLUSH_MARK_MAGIC, isAllZero, readFlushMark, SEGMENT_ID_BYTES } from './flush-mark';
 import { recordedLoss, recordLoss } from './lost-entries';
-import { OUTCOMES_SUFFIX, RESET_NAME, SegmentFiles } from './segment-files';
+import { OUTCOMES_SUFFIX, RESET_MARKER_FILE, SegmentFiles } from './segment-files';
 import { firstIndexOf, SEGMENT_HEADER_BYTES } from './segment-header';
 import { intactBatchAt, SegmentWindow } from './segment-window';
 
@@ -36,7 +36,7 @@ export async function quarantineSegments(options: QuarantineOptions): Promise<st
   const names = await files.list(dir);
   const number = Math.max(0, ...names.map((name) => Number(QUARANTINED_NAME_PATTERN.exec(name)?.[1] ?? 0))) + 1;
   const moved: string[] = [];
-  const toQuarantine = names.filter((name) => name === RESET_NAME || (firstIndexOf(name) ?? 0) >= fromIndex);
+  const toQuarantine = names.filter((name) => name === RESET_MARKER_FILE || (firstIndexOf(name) ?? 0) >= fromIndex);
   for (const name of toQuarantine.sort(byFirstIndex).reverse()) {
     // Remove the segment's outcomes, or they could be mistaken for those of a later segment with the same name.
     if (names.includes(name + OUTCOMES_SUFFIX)) await segments.removeFile(join(dir, name + OUTCOMES_SUFFIX));

@@ -11,7 +11,7 @@ import { LogDamageError, LogVersionError } from './log-errors';
 import type { LogBoundary } from './log-store';
 import { recordedLoss, recordLoss } from './lost-entries';
 import { Segment } from './segment';
-import { isOrphan, RESET_NAME, type SegmentFiles, SPARE_SUFFIX } from './segment-files';
+import { isOrphan, RESET_MARKER_FILE, type SegmentFiles, SPARE_SUFFIX } from './segment-files';
 import {
   decodeSegmentHeader,
   firstIndexOf,
@@ -24,7 +24,7 @@ import { analyzeTail, adjustForShortFile } from './tail-analysis';
 import { TermRuns } from './term-runs';
 import { keepCopy, keepCopyIfSpace } from './torn-files';
 
-/** What was found and done when the log was opened. */
+/** The problems that were found and repaired when the log was opened. */
 export interface LogRecovery {
   /** The torn tail that was removed. `keptAs` is the path of a copy of it, which is missing if the disk was full. */
   readonly torn?: {
@@ -95,7 +95,7 @@ class Recovery {
 
   /** Completes a reset that was interrupted after its commit point. The old segments are no longer part of the log. */
   private async finishReset(): Promise<void> {
-    const path = join(this.files.directory, RESET_NAME);
+    const path = join(this.files.directory, RESET_MARKER_FILE);
     if (!(await this.files.files.exists(path))) return;
     const { before } = await this.withFile(path, (file) => this.readSegmentHeader(file, undefined));
     await this.files.finishReset(join(this.files.directory, segmentName(before.index + 1)));

@@ -36,7 +36,7 @@ import {
 export const SPARE_SUFFIX = '.spare';
 
 /** Temporary name of the new segment during a reset. Once a file has this name, the old segments must be removed. */
-export const RESET_NAME = 'reset.pending';
+export const RESET_MARKER_FILE = 'reset.pending';
 
 export const OUTCOMES_SUFFIX = '.outcomes';
 
@@ -161,18 +161,18 @@ export class SegmentFiles {
    * disk was full, only the last of the old segments may be left.
    */
   async restart(segment: SegmentFile): Promise<RandomAccessFile> {
-    const path = join(this.directory, RESET_NAME);
+    const path = join(this.directory, RESET_MARKER_FILE);
     await this.install(segment, path, undefined, () => this.removeCoveredSegments(segment.header.before.index));
     await this.finishReset(segment.path);
     return this.files.open(segment.path, 'update');
   }
 
-  /** Completes a reset after the new segment has the name {@link RESET_NAME}. */
+  /** Completes a reset after the new segment has the name {@link RESET_MARKER_FILE}. */
   async finishReset(path: string): Promise<void> {
     for (const name of await this.files.list(this.directory)) {
       if (firstIndexOf(name) !== undefined) await this.removeSegment(join(this.directory, name));
     }
-    await this.rename(join(this.directory, RESET_NAME), path);
+    await this.rename(join(this.directory, RESET_MARKER_FILE), path);
   }
 
   /** Stops preparing files. */
@@ -208,7 +208,7 @@ export class SegmentFiles {
     if (await this.files.exists(outcomes)) await this.removeFile(outcomes);
   }
 
-  /** Creates a complete segment under its final name. If the disk is full, waits until there is room. */
+  /** Creates a complete segment under its final name. If the disk is full, waits for free space. */
   private async install(
     segment: SegmentFile,
     path: string,

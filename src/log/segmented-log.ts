@@ -95,7 +95,7 @@ export function withDefaults(userOptions: SegmentedLogOptions): CompleteLogOptio
 
 /** The log of a Raft group, stored as segment files in one folder. See docs/internals/log.md. */
 export class SegmentedLog implements LogStore {
-  /** What was found and done when the log was opened. */
+  /** The problems that were found and repaired when the log was opened. */
   readonly recovery: LogRecovery;
   /** Reports damage that is found while the log is open. */
   readonly damage = new DamageMonitor();

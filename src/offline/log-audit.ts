@@ -4,7 +4,7 @@ import { FLUSH_MARK_BYTES, readFlushMark, SEGMENT_ID_BYTES } from '../log/flush-
 import { LogVersionError } from '../log/log-errors';
 import type { LogBoundary } from '../log/log-store';
 import { INITIAL_BOUNDARY } from '../log/continuity';
-import { RESET_NAME } from '../log/segment-files';
+import { RESET_MARKER_FILE } from '../log/segment-files';
 import { decodeSegmentHeader, firstIndexOf, SEGMENT_HEADER_BYTES, type SegmentHeader } from '../log/segment-header';
 import { recordedLoss } from '../log/lost-entries';
 import type { Finding } from './finding';
@@ -42,8 +42,8 @@ export async function listSegments(files: FileSystem, directory: string): Promis
     const what = `An earlier start cut off entries up to ${lost} that may have been acknowledged, and the node has not got them back from a leader yet.`;
     findings.push({ kind: 'note', file: directory, position: 0, what });
   }
-  if (names.includes(RESET_NAME)) {
-    const path = join(directory, RESET_NAME);
+  if (names.includes(RESET_MARKER_FILE)) {
+    const path = join(directory, RESET_MARKER_FILE);
     const what =
       'A crash interrupted the replacement of the log after a snapshot was installed; the next start completes it. The old segments are not read.';
     findings.push({ kind: 'note', file: path, position: 0, what });

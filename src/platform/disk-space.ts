@@ -160,7 +160,7 @@ export class DiskSpace implements WatchedDisk {
     this.checkCount += 1;
     this.updateAlarm();
     const ready = this.waiters.filter((waiter) => this.mayRetry(waiter));
-    // The alarm remains until the next check, which shows whether these writes succeeded.
+    // The waiters retry their writes now. The alarm stays on until the next check, in case those writes fail again.
     this.waiters = this.waiters.filter((waiter) => !ready.includes(waiter));
     for (const waiter of ready) waiter.resolve();
   }

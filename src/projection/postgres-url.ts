@@ -72,11 +72,33 @@ type ParameterLookup = (name: Parameter) => string | undefined;
  * configure another driver's pool, or something that this program sets itself.
  */
 const IGNORED_PARAMETERS = new Set([
-  ...['application_name', 'fallback_application_name', 'load_balance_hosts', 'sslsni', 'sslcompression'],
-  ...['keepalives', 'keepalives_idle', 'keepalives_interval', 'keepalives_count', 'tcp_user_timeout'],
-  ...['statement_timeout', 'lock_timeout', 'idle_in_transaction_session_timeout', 'query_timeout', 'uselibpqcompat'],
-  ...['pgbouncer', 'schema', 'connection_limit', 'pool_timeout', 'pool_size', 'max_overflow', 'socket_timeout'],
-  ...['statement_cache_size', 'prepared_statements', 'prepareThreshold', 'supa', 'workaround'],
+  'application_name',
+  'fallback_application_name',
+  'load_balance_hosts',
+  'sslsni',
+  'sslcompression',
+  'keepalives',
+  'keepalives_idle',
+  'keepalives_interval',
+  'keepalives_count',
+  'tcp_user_timeout',
+  'statement_timeout',
+  'lock_timeout',
+  'idle_in_transaction_session_timeout',
+  'query_timeout',
+  'uselibpqcompat',
+  'pgbouncer',
+  'schema',
+  'connection_limit',
+  'pool_timeout',
+  'pool_size',
+  'max_overflow',
+  'socket_timeout',
+  'statement_cache_size',
+  'prepared_statements',
+  'prepareThreshold',
+  'supa',
+  'workaround',
 ]);
 
 /** @throws PostgresUrlError if the URL is invalid or a certificate file cannot be read */

@@ -34,7 +34,7 @@ export interface PublishedKeys {
   readonly keys: ReadonlyMap<string, Buffer>;
 }
 
-/** What a valid proof shows. */
+/** The facts that a valid proof establishes. */
 export interface ProvenTransfer {
   readonly kind: ProofKind;
   readonly id: string;

@@ -50,7 +50,7 @@ interface FieldShape {
   readonly maxBytes: number;
 }
 
-/** What the wire format of one message type must look like, by field number. */
+/** The expected wire format of one message type, by field number. */
 export type WireShape = ReadonlyMap<number, FieldShape>;
 
 const WIRE_OF_TYPE: Readonly<Record<string, number>> = {

@@ -1,5 +1,5 @@
 /**
- * What the service layer and the APIs need from a node. `src/node/backend` implements it.
+ * The interface through which the service layer and the APIs use a node. `src/node/backend` implements it.
  *
  * `deadlineMs` is the time that is left, in milliseconds. A method that takes longer rejects with a `NodeError`.
  */

@@ -101,8 +101,14 @@ const OF_TRANSFERS: readonly Case[] = [
 
 /** Results that transfers never have, and those that need `--dedup-age`. Each has its own test below. */
 const OF_OTHERS = [
-  ...['exists_with_different_scale', 'exists_with_different_options', 'exists_with_different_limits'],
-  ...['ledger_not_found', 'account_not_found', 'limit_violated', 'id_expired', 'id_must_carry_time'],
+  'exists_with_different_scale',
+  'exists_with_different_options',
+  'exists_with_different_limits',
+  'ledger_not_found',
+  'account_not_found',
+  'limit_violated',
+  'id_expired',
+  'id_must_carry_time',
 ];
 /** No API lets a malformed record reach the log, and the other two results need several partitions. */
 const NEVER = ['malformed_record', 'transfer_under_way', 'partition_unavailable'];
@@ -175,7 +181,9 @@ describe('of ledgers and accounts', () => {
     ];
     const { response } = await call(ledger, CreateLedgers, { ledgers });
     expect(response.results.map(({ result }) => result)).toEqual([
-      ...['exists_with_different_scale', 'exists_with_different_options', 'exists_with_different_limits'],
+      'exists_with_different_scale',
+      'exists_with_different_options',
+      'exists_with_different_limits',
     ]);
   });
 

@@ -161,10 +161,30 @@ describe('the answer to a batch', () => {
 
   test('passes over fields that this version does not know', () => {
     const unknown = Buffer.from([
-      ...[0xf8, 0x01, 0x05], // field 31, a number
-      ...[0xf9, 0x01, 1, 2, 3, 4, 5, 6, 7, 8], // field 31, eight bytes
-      ...[0xfa, 0x01, 0x02, 1, 2], // field 31, a text
-      ...[0xfd, 0x01, 1, 2, 3, 4], // field 31, four bytes
+      0xf8,
+      0x01,
+      0x05, // field 31, a number
+      0xf9,
+      0x01,
+      1,
+      2,
+      3,
+      4,
+      5,
+      6,
+      7,
+      8, // field 31, eight bytes
+      0xfa,
+      0x01,
+      0x02,
+      1,
+      2, // field 31, a text
+      0xfd,
+      0x01,
+      1,
+      2,
+      3,
+      4, // field 31, four bytes
     ]);
     expect(decodeBatchResponse(Buffer.concat([unknown, answerBytes({ count: 3 }), unknown])).count).toBe(3);
   });

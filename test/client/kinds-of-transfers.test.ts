@@ -73,7 +73,9 @@ describe('a transaction', () => {
     const refused = await client.transaction({ id: 'g', transfers: [...transfers, { ...pay, id: 'c', amount: '5' }] });
     expect(refused).toMatchObject({ result: 'insufficient_funds', failed: 2 });
     expect(refused.transfers.map(({ result }) => result)).toEqual([
-      ...['linked_transfer_failed', 'linked_transfer_failed', 'insufficient_funds'],
+      'linked_transfer_failed',
+      'linked_transfer_failed',
+      'insufficient_funds',
     ]);
   });
 

@@ -3,8 +3,13 @@ import { type Browser, chromium } from 'playwright-core';
 
 /** Without the last four flags, Chromium contacts its vendor's servers at every start. */
 const FLAGS = [
-  ...['--disable-gpu', '--disable-quic', '--no-first-run'],
-  ...['--disable-background-networking', '--disable-component-update', '--disable-sync', '--disable-extensions'],
+  '--disable-gpu',
+  '--disable-quic',
+  '--no-first-run',
+  '--disable-background-networking',
+  '--disable-component-update',
+  '--disable-sync',
+  '--disable-extensions',
 ];
 
 const START_MS = 120_000;

@@ -191,14 +191,12 @@ test('repeats that come together, and at the next leader, are appended once', as
   const sent = [numbered(0), numbered(0), numbered(1), numbered(0), keyed('a'), keyed('a')];
   const answers = await Promise.all(sent.map((record) => write(old, record)));
   expect(answers.map(({ baseOffset, replayed }) => [baseOffset, replayed === true])).toEqual([
-    ...[
-      [0, false],
-      [0, true],
-      [1, false],
-      [0, true],
-      [2, false],
-      [2, true],
-    ],
+    [0, false],
+    [0, true],
+    [1, false],
+    [0, true],
+    [2, false],
+    [2, true],
   ]);
   await expect(write(old, numbered(9))).rejects.toMatchObject({ reason: 'SEQUENCE_GAP' });
   cluster.cut.add(old.id);

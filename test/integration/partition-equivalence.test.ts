@@ -44,10 +44,8 @@ class Ledger {
     const opened = await client.openAccounts([
       ...[payer, other].map((name) => ({ name, ledger: 'USD', minBalance: '-1000' })),
       ...[shop, near, closed, poor].map((name) => ({ name, ledger: 'USD' })),
-      ...[
-        { name: small, ledger: 'USD', maxBalance: '5' },
-        { name: euro, ledger: 'EUR' },
-      ],
+      { name: small, ledger: 'USD', maxBalance: '5' },
+      { name: euro, ledger: 'EUR' },
     ]);
     expect(opened.map(({ result }) => result)).toEqual(opened.map(() => 'ok'));
     expect((await ledger.call(`accounts/${closed}`, { closed: true }, 'PATCH')).status).toBe(200);
@@ -125,13 +123,11 @@ describe('a ledger of several partitions answers like one of a single partition'
       const request_id = ledger.id();
       const again = { ...PAYMENT, request_id };
       return ledger.send(
-        ...[
-          again,
-          again,
-          { ...again, amount: '2' },
-          { ...again, from: other },
-          { ...again, from: other, kind: 'pending' },
-        ],
+        again,
+        again,
+        { ...again, amount: '2' },
+        { ...again, from: other },
+        { ...again, from: other, kind: 'pending' },
         ...[
           { from: 'nobody' },
           { to: 'nobody' },
@@ -143,7 +139,10 @@ describe('a ledger of several partitions answers like one of a single partition'
       );
     });
     expect(results.slice(0, 4)).toEqual([
-      ...['201 ok', '201 ok again', '409 exists_with_different_amount', '409 exists_with_different_debit_account'],
+      '201 ok',
+      '201 ok again',
+      '409 exists_with_different_amount',
+      '409 exists_with_different_debit_account',
     ]);
   });
 
@@ -155,18 +154,17 @@ describe('a ledger of several partitions answers like one of a single partition'
         { reverses: request_id, request_id: back, amount: '1' },
       ];
       return ledger.send(
-        ...[
-          { ...PAYMENT, request_id: hold, kind: 'pending', amount: '5' },
-          { ...post, amount: '6' },
-          { ...post, from: other },
-        ],
-        ...[
-          { ...post, request_id, amount: '2' },
-          { ...post, request_id, amount: '2' },
-          { ...post, request_id, from: other },
-          post,
-        ],
-        ...[{ reverses: hold }, again, again, { ...again, request_id: ledger.id(), amount: '1.01' }],
+        { ...PAYMENT, request_id: hold, kind: 'pending', amount: '5' },
+        { ...post, amount: '6' },
+        { ...post, from: other },
+        { ...post, request_id, amount: '2' },
+        { ...post, request_id, amount: '2' },
+        { ...post, request_id, from: other },
+        post,
+        { reverses: hold },
+        again,
+        again,
+        { ...again, request_id: ledger.id(), amount: '1.01' },
         { reverses: request_id, from: payer, to: shop },
       );
     });
@@ -177,31 +175,21 @@ describe('a ledger of several partitions answers like one of a single partition'
     const results = await alike(async (ledger) => {
       const [hold, paid, posted, back, away] = Array.from({ length: 5 }, () => ledger.id());
       const first = await ledger.send(
-        ...[
-          { ...PAYMENT, request_id: hold, kind: 'pending' },
-          { ...PAYMENT, request_id: paid },
-        ],
-        ...[
-          { request_id: posted, kind: 'post', pending_id: hold },
-          { request_id: back, reverses: paid, amount: '0.50' },
-        ],
-        ...[
-          { request_id: away, from: other, to: near, amount: '1' },
-          { ...PAYMENT, kind: 'pending', request_id: ledger.id() },
-        ],
+        { ...PAYMENT, request_id: hold, kind: 'pending' },
+        { ...PAYMENT, request_id: paid },
+        { request_id: posted, kind: 'post', pending_id: hold },
+        { request_id: back, reverses: paid, amount: '0.50' },
+        { request_id: away, from: other, to: near, amount: '1' },
+        { ...PAYMENT, kind: 'pending', request_id: ledger.id() },
       );
       expect(first).toEqual(first.map(() => '201 ok'));
       const pending_id = ledger.id();
       await ledger.send({ ...PAYMENT, request_id: pending_id, kind: 'pending' });
       const seconds = [hold, paid, posted, back, away].flatMap((request_id) => [
-        ...[
-          { request_id, kind: 'post', pending_id },
-          { request_id, kind: 'void', pending_id },
-        ],
-        ...[
-          { request_id, reverses: paid, amount: '0.10' },
-          { request_id, from: other, to: shop, amount: '1' },
-        ],
+        { request_id, kind: 'post', pending_id },
+        { request_id, kind: 'void', pending_id },
+        { request_id, reverses: paid, amount: '0.10' },
+        { request_id, from: other, to: shop, amount: '1' },
       ]);
       return ledger.send(...seconds);
     });
@@ -214,10 +202,16 @@ describe('a ledger of several partitions answers like one of a single partition'
       const alone = { ...PAYMENT, request_id: ledger.id() };
       const [a, b, c] = [first!, second!, third!];
       return [
-        ...[await ledger.link('whole', a, b, c), await ledger.link('whole', a, b, c), await ledger.link('whole', a, b)],
-        ...[await ledger.link('whole', a), await ledger.link('whole', b, c), await ledger.link('whole', b, a, c)],
-        ...[await ledger.link('other', a, b, c), await ledger.link('twice', alone, alone)],
-        ...[...(await ledger.send(alone)), await ledger.link('alone', alone)],
+        await ledger.link('whole', a, b, c),
+        await ledger.link('whole', a, b, c),
+        await ledger.link('whole', a, b),
+        await ledger.link('whole', a),
+        await ledger.link('whole', b, c),
+        await ledger.link('whole', b, a, c),
+        await ledger.link('other', a, b, c),
+        await ledger.link('twice', alone, alone),
+        ...(await ledger.send(alone)),
+        await ledger.link('alone', alone),
       ];
     });
     const differs = '409 exists_with_different_transfers';

@@ -107,8 +107,16 @@ test('a trace leads from the program to the applied record', async () => {
     return id;
   });
   const names = [
-    ...['order', 'transfer', 'ledger.v1.Ledger/SubmitBatches', 'replicate', 'apply'],
-    ...['log.v1.Log/Produce', 'log.v1.Log/Produce', 'replicate', 'apply', 'GET /api/v1/accounts/{name}'],
+    'order',
+    'transfer',
+    'ledger.v1.Ledger/SubmitBatches',
+    'replicate',
+    'apply',
+    'log.v1.Log/Produce',
+    'log.v1.Log/Produce',
+    'replicate',
+    'apply',
+    'GET /api/v1/accounts/{name}',
   ];
   const end = performance.now() + 120_000;
   while (spans.length < names.length && performance.now() < end) await pause(20);

@@ -79,7 +79,13 @@ test('a webhook posts the records of all partitions, those of each in their orde
 
 test('members of a named consumer share the partitions of the ledger', async () => {
   const consumed = await ledger([
-    ...['--addr', cluster.addresses.join(','), '--output', 'json', 'consume', '--group', 'audit'],
+    '--addr',
+    cluster.addresses.join(','),
+    '--output',
+    'json',
+    'consume',
+    '--group',
+    'audit',
   ]);
   const ends = await endsOf();
   expect(consumed.json()).toHaveLength(ends.reduce((sum, end) => sum + end, 0));

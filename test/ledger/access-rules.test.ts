@@ -36,7 +36,10 @@ test('a key is found by its hash until it is revoked, and its name is free again
 test('a name and a key are taken once; the same command again changes nothing', () => {
   const ledger = new LedgerUnderTest();
   expect(results(ledger, create('a'), create('a'), create('a', 2), create('b'))).toEqual([
-    ...['ok', 'ok', 'exists', 'exists'],
+    'ok',
+    'ok',
+    'exists',
+    'exists',
   ]);
   expect(ledger.state.reader.accessKeys()).toHaveLength(1);
 });
@@ -47,7 +50,8 @@ test('there is a limit on keys, on names and on the policy', () => {
   expect(results(ledger, ...many).slice(-2)).toEqual(['ok', 'limit_violated']);
   expect(results(ledger, create(''), create('x'.repeat(129)))).toEqual(['malformed_record', 'malformed_record']);
   expect(results(ledger, policy('x'.repeat(POLICY_MAX_BYTES)), policy('x'.repeat(POLICY_MAX_BYTES + 1)))).toEqual([
-    ...['ok', 'malformed_record'],
+    'ok',
+    'malformed_record',
   ]);
   expect(ledger.state.reader.accessPolicy()).toHaveLength(POLICY_MAX_BYTES);
 });
@@ -78,7 +82,9 @@ test('only the system writes them, and only under rules that know them', () => {
   expect(ledger.results(create('shop'), revoke('shop'), policy('x'))).toEqual(Array(3).fill('malformed_record'));
   const older = new LedgerUnderTest(new Tables(0), 2);
   expect(results(older, createLedger('USD'), create('shop'), policy('x'))).toEqual([
-    ...['ok', 'malformed_record', 'malformed_record'],
+    'ok',
+    'malformed_record',
+    'malformed_record',
   ]);
   expect(older.state.reader.accessKeys()).toEqual([]);
 });

@@ -40,7 +40,9 @@ test('a stream has groups of its own, whose numbers are never used again', () =>
   });
   expect(catalog.streams().map(({ name }) => name)).toEqual(['orders', 'mail']);
   expect(results(ledger, remove('orders'), remove('orders'), create('orders'))).toEqual([
-    ...['ok', 'account_not_found', 'ok'],
+    'ok',
+    'account_not_found',
+    'ok',
   ]);
   expect(catalog.group(FIRST)).toBeUndefined();
   expect(catalog.groups().map(({ group }) => group)).toEqual([FIRST + 2, FIRST + 3]);
@@ -75,7 +77,9 @@ test('only the first members of a group may begin it', () => {
 test('a partition of the ledger comes into the catalog when it is placed', () => {
   const ledger = new LedgerUnderTest();
   expect(results(ledger, place(1, 'a'), place(0, 'a'), place(FIRST, 'a'))).toEqual([
-    ...['ok', 'malformed_record', 'account_not_found'],
+    'ok',
+    'malformed_record',
+    'account_not_found',
   ]);
   const { catalog } = ledger.state.reader;
   expect(catalog.groups()).toEqual([{ group: 1, stream: '', partition: 1, members: ['a'], isBootstrap: true }]);
@@ -94,7 +98,9 @@ test('names, partitions, groups and members have limits', () => {
     create(`s${n}`, MAX_STREAM_PARTITIONS),
   );
   expect(results(ledger, ...full, create('one more'), create('more')).slice(-3)).toEqual([
-    ...['ok', 'malformed_record', 'limit_violated'],
+    'ok',
+    'malformed_record',
+    'limit_violated',
   ]);
   expect(results(ledger, place(1, 'a'), remove('s0'), place(1, 'a'))).toEqual(['limit_violated', 'ok', 'ok']);
   const many = new LedgerUnderTest();

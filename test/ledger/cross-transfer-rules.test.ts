@@ -283,7 +283,7 @@ test('what is not built is malformed: oversized transactions, handles, one parti
   for (const options of [{ group }, { from: 1 }]) expect(both.start(options)).toBe('malformed_record');
   const command = asTransfer({ id: 'x', from: 'alice', to: 'bob', amount: '4' });
   expect(both.payers.results({ kind: 'start_crossing', transfer: command, from: 3, to: 3 })).toEqual([
-    ...['malformed_record'],
+    'malformed_record',
   ]);
   const all = crossTransferCommands(command);
   const bySystem = both.payers.apply(encodeValues(1, all.map(encodeCommand)), 'system');
@@ -351,7 +351,8 @@ describe('linked groups', () => {
     const other = new TwoPartitions().payers;
     other.do(...group({}, {}));
     expect(other.results(decide(b, ResultCode.CREDIT_ACCOUNT_CLOSED), decide(a, 0))).toEqual([
-      ...['credit_account_closed', 'linked_transfer_failed'],
+      'credit_account_closed',
+      'linked_transfer_failed',
     ]);
     for (const { state } of [payers, other]) state.assertInvariants();
   });
@@ -359,7 +360,9 @@ describe('linked groups', () => {
   test('after one was refused none can be posted', () => {
     const { payers } = new TwoPartitions();
     expect(payers.results(...group({}, { amount: '7' }, { amount: '1' }))).toEqual([
-      ...['transfer_under_way', 'insufficient_funds', 'linked_transfer_failed'],
+      'transfer_under_way',
+      'insufficient_funds',
+      'linked_transfer_failed',
     ]);
     const [start] = payers.state.reader.crossTransferStarts();
     const restored = LedgerState.restore(payers.state.snapshot());

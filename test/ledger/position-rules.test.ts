@@ -47,10 +47,8 @@ test('each consumer of each stream has positions of its own; they go with their 
   results(ledger, commit('b', 'orders', at(0, 0, 4)));
   const { catalog } = ledger.state.reader;
   expect(catalog.consumers('orders').map(({ consumer, offsets }) => [consumer, offsets[0]])).toEqual([
-    ...[
-      ['a', 1],
-      ['b', 4],
-    ],
+    ['a', 1],
+    ['b', 4],
   ]);
   results(ledger, { kind: 'delete_stream', name: 'orders' }, create('orders', 1));
   expect(catalog.consumers('orders')).toEqual([]);
@@ -69,7 +67,8 @@ test('unknown streams and partitions, odd names and too many positions are refus
     commit('a', 'orders', at(0, 0, 2 ** 60)),
   ];
   expect(results(ledger, commit('a', 'other'), ...refused)).toEqual([
-    ...['account_not_found', ...refused.map(() => 'malformed_record')],
+    'account_not_found',
+    ...refused.map(() => 'malformed_record'),
   ]);
   expect(ledger.state.reader.catalog.consumers('orders')).toEqual([]);
   results(ledger, create('wide', 1_000));

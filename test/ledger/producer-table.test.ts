@@ -42,7 +42,9 @@ test('producers and keys are forgotten after a day', () => {
   write(ledger, from(3n, 0), record({ idempotencyKey: 'new' }));
   expect([producers.find(1n)?.next, producers.find(2n)]).toEqual([2, undefined]);
   expect(['key 6', 'key 7', 'new'].map((key) => producers.keys.find(key, ledger.time))).toEqual([
-    ...[undefined, 5_003, 5_005],
+    undefined,
+    5_003,
+    5_005,
   ]);
   expect(producers.keys.count).toBeLessThan(2_500);
 });

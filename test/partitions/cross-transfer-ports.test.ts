@@ -101,7 +101,9 @@ test('a linked group is done in all partitions or in none', async () => {
     return linked(id, ...members).map((member, i) => start(to[i]?.[1] ?? 0, {}, member));
   };
   expect((await write(...group('a', 'nobody'))).results).toEqual([
-    ...['linked_transfer_failed', 'linked_transfer_failed', 'credit_account_not_found'],
+    'linked_transfer_failed',
+    'linked_transfer_failed',
+    'credit_account_not_found',
   ]);
   expect([at(0).posted('alice'), at(1).posted('bob')]).toEqual(['10.00', '0.00']);
   expect((await write(...group('b', 'dora'))).results).toEqual(['ok', 'ok', 'ok']);

@@ -67,7 +67,9 @@ describe('a connection to Postgres', () => {
       const settings = { ssl: 'on', ssl_cert_file: 'a.pem', ssl_key_file: 'a.key', ssl_ca_file: 'ca.pem' };
       await asAdministrator(
         server.url,
-        ...[write(CERTIFICATE, 'a.pem'), write(KEY, 'a.key'), write(AUTHORITY, 'ca.pem')],
+        write(CERTIFICATE, 'a.pem'),
+        write(KEY, 'a.key'),
+        write(AUTHORITY, 'ca.pem'),
         ...Object.entries(settings).map(([name, value]) => `ALTER SYSTEM SET ${name} = '${value}'`),
       );
       await server.restart();

@@ -14,8 +14,16 @@ const PORTS_PER_NODE = 5;
 const START_TIMEOUT_MS = 120_000;
 /** Small limits, so that segments roll and snapshots are taken constantly. Retention is long enough for LogFollower. */
 const FLAGS = [
-  ...['--database-url', 'off', '--log-level', 'info'],
-  ...['--segment-bytes', '1MiB', '--snapshot-bytes', '1MiB', '--retention-bytes', '16MiB'],
+  '--database-url',
+  'off',
+  '--log-level',
+  'info',
+  '--segment-bytes',
+  '1MiB',
+  '--snapshot-bytes',
+  '1MiB',
+  '--retention-bytes',
+  '16MiB',
 ];
 
 /** The state into which the soak test has put a node. */

@@ -17,12 +17,12 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 {{- end }}
 
-{{/* What comes after a pod's name in its host name. */}}
+{{/* The suffix that turns a pod's name into its host name. */}}
 {{- define "ledger.peerDomain" -}}
 {{ include "ledger.name" . }}-peers.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
 {{- end }}
 
-{{- define "ledger.founders" -}}
+{{- define "ledger.bootstrapAddresses" -}}
 {{- $addresses := list }}
 {{- range $i := until (int .Values.bootstrapExpect) }}
 {{- $addresses = append $addresses (printf "%s-%d.%s:8301" (include "ledger.name" $) $i (include "ledger.peerDomain" $)) }}

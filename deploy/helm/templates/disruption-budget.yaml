@@ -1,4 +1,4 @@
-# Writes need a majority, so nodes go one at a time.
+# Writes need a majority, so only one node may be evicted at a time.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

@@ -11,7 +11,7 @@ metadata:
 spec:
   replicas: {{ .Values.replicas }}
   serviceName: {{ $name }}-peers
-  # The nodes that begin the cluster wait for each other, so they have to start together.
+  # The bootstrap members wait for each other, so they have to start together.
   podManagementPolicy: Parallel
   selector:
     matchLabels: {{- include "ledger.selector" . | nindent 6 }}
@@ -23,7 +23,7 @@ spec:
       {{- end }}
     spec:
       automountServiceAccountToken: false
-      # Otherwise every Service of the namespace becomes variables of the process.
+      # Otherwise Kubernetes sets environment variables for every Service in the namespace.
       enableServiceLinks: false
       terminationGracePeriodSeconds: 30
       securityContext:
@@ -67,7 +67,7 @@ spec:
             - --cluster-name={{ .Values.clusterName | default $name }}
             - --data-dir=/var/lib/ledger-node/data
             - --bootstrap-expect={{ .Values.bootstrapExpect }}
-            - --start-join-addrs={{ include "ledger.founders" . }}
+            - --start-join-addrs={{ include "ledger.bootstrapAddresses" . }}
             - --bind-addr=0.0.0.0:8301
             - --advertise-addr=$(NODE_NAME).{{ include "ledger.peerDomain" . }}:8301
             - --rpc-addr=0.0.0.0:8300

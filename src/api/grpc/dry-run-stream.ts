@@ -153,7 +153,7 @@ class DryRunSession {
   }
 }
 
-/** Without a limit, a client that sends one request a minute would hold the only slot for ever. */
+/** Without a limit, a client that sends one request a minute would hold the only slot forever. */
 function tooLongError(ms: number): ApiError {
   const message = `A dry run lasts at most ${ms} ms, because other dry runs on this node wait for it; nothing was changed. Try fewer items.`;
   return new ApiError('DRY_RUN_TOO_LONG', message);

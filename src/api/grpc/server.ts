@@ -26,7 +26,7 @@ import { type Backend } from '../../service/backend';
 const MAX_CONCURRENT_STREAMS = 1024;
 /**
  * Idle connections are pinged after this time and closed if no answer comes within a third of it. That also ends connections
- * that stalled in the middle of a frame, which node:http2 would keep for ever.
+ * that stalled in the middle of a frame, which node:http2 would keep forever.
  */
 const KEEPALIVE_MS = 30_000;
 

@@ -20,7 +20,7 @@ import { type Reply } from './reply';
 import { type RequestBody } from './request-body';
 import { type ErrorBody, type Json } from './schemas';
 
-/** What the handlers of one server share. */
+/** The dependencies that all handlers of a server share. */
 export interface Services {
   readonly node: Backend;
   readonly limits: Limits;

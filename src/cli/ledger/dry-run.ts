@@ -40,7 +40,9 @@ export function printBalances(
     {},
     ['account', 'ledger', 'posted', 'available', 'held'],
     balances.map(({ account, ledger, posted, available, debitsPending }) => [
-      ...[account, ledger, posted],
+      account,
+      ledger,
+      posted,
       available ?? 'no limit',
       debitsPending,
     ]),

@@ -147,28 +147,24 @@ export class Session {
 
 /** Commands that support CSV output: read-only commands that print a table or a single record. */
 const CSV_COMMANDS = [
-  ...[
-    'account get',
-    'account list',
-    'balance',
-    'context list',
-    'errors',
-    'lookup',
-    'members',
-    'saga list',
-    'saga show',
-  ],
-  ...[
-    'sql',
-    'statement',
-    'status',
-    'stream describe',
-    'stream list',
-    'token list',
-    'transfers',
-    'webhook list',
-    'webhook describe',
-  ],
+  'account get',
+  'account list',
+  'balance',
+  'context list',
+  'errors',
+  'lookup',
+  'members',
+  'saga list',
+  'saga show',
+  'sql',
+  'statement',
+  'status',
+  'stream describe',
+  'stream list',
+  'token list',
+  'transfers',
+  'webhook list',
+  'webhook describe',
 ];
 
 /** Rejects `--output csv` for a command that does not support it, before the command has any effect. */

@@ -52,9 +52,16 @@ export interface LedgerRecord {
 
 /** Fields that are empty for a plain transfer, and are omitted when empty. */
 const OMITTED_WHEN_EMPTY = new Set([
-  ...['timeout_ms', 'pending_id', 'pending_text_id', 'reverses', 'reverses_text_id'],
+  'timeout_ms',
+  'pending_id',
+  'pending_text_id',
+  'reverses',
+  'reverses_text_id',
   ...TRANSFER_ATTRIBUTES.map(({ name }) => name),
-  ...['group_id', 'group_text_id', 'group_index', 'group_size'],
+  'group_id',
+  'group_text_id',
+  'group_index',
+  'group_size',
 ]);
 const ID_FIELDS = new Set(['id', 'pending_id', 'reverses', 'group_id']);
 

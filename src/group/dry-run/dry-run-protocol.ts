@@ -5,7 +5,7 @@ import { NodeError } from '../../errors/node-error';
 import type { FoundRows } from './found-rows';
 import { type Reason } from '../../errors/catalogue';
 
-/** What the worker thread must know about a partition before it receives its state. */
+/** The description of a partition that the worker thread needs before it receives the partition's state. */
 export interface PartitionSetup {
   readonly hashSeed: number;
   /** Number of archived transfer rows, which are not copied. `chain` is the chained hash of those rows. */

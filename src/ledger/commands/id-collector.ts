@@ -89,7 +89,7 @@ export class IdCollector {
     range.findInner(body, 1);
   }
 
-  /** @param remaining number of records left in the chunk, for which there must still be room afterwards */
+  /** @param remaining the number of records left in the chunk, for which capacity must remain */
   private addOtherCommand(body: Buffer, remaining: number): void {
     const { range } = this;
     const command = decodeNonTransfer(range.field, body, range.start, range.end);

@@ -5,7 +5,7 @@ import { toBigInt128 } from '../commands/words';
 import { type Tables } from '../tables/tables';
 import { type TransferPlan } from './transfer-plan';
 
-/** What a transfer would do to the account of a condition, in minor units. */
+/** The changes that a transfer would make to the account of a condition, in minor units. */
 interface Change {
   readonly posted: bigint;
   readonly debitsPending: bigint;

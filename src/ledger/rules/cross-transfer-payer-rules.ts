@@ -424,7 +424,7 @@ export class CrossTransferPayerRules {
     const effect = hasNoEffect ? 0 : posts ? this.effectOf(crossTransfer, flags) : OutcomeFlag.RELEASES;
     context.write(decision.result, effect | flags, debit, credit, this.ledgerOf(crossTransfer));
     fromBigInt128(this.amount, 0, hasNoEffect ? 0n : moved);
-    // What a decrease released is only known while it is being decided.
+    // The amount that a decrease releases is known only while the decrease is being decided.
     const isNewAdjustment = posts && kind === 'adjust' && (flags & OutcomeFlag.REPLAYED) === 0;
     context.setAmount(isNewAdjustment ? this.rules.plan.moved : this.amount, 0);
     context.setHold(posts ? hold : 0);

@@ -8,7 +8,7 @@ import { minorIn } from './send-legs';
 import { divide, smaller, sumOf } from './shares';
 import { type FollowUp, type Leg, targetChoice } from './split';
 
-/** What is left of a target. */
+/** The remaining amount of a target. */
 export interface Remainder {
   readonly ledger: Pick<LedgerEntry, 'number' | 'scale' | 'halfUp'>;
   /** Minor units that are still on hold, or that have not been reversed. */

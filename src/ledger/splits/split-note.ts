@@ -1,5 +1,5 @@
 /**
- * What the state remembers of a split, so that a retry gets the first answer although balances have changed.
+ * The stored form of a split. It lets a retry return the original result even after balances have changed.
  *
  * ```
  *  0 16 bytes of the request's digest   16 u48 offset   22 u64 time in µs   30 u8 result   31 u8 failed condition

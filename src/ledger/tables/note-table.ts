@@ -3,7 +3,7 @@ import { type ByteArena } from './byte-arena';
 import { HashIndex, hashWords } from './hash-index';
 import { PagedRows } from './paged-rows';
 
-/** What a note is about. The numbers are stored in snapshots. */
+/** The kinds of notes. The numbers are stored in snapshots. */
 export const NoteKind = {
   /** The labels that an account was opened with. The key is its handle. */
   FIRST_ACCOUNT_LABELS: 1,

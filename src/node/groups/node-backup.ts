@@ -20,8 +20,8 @@ interface BackedUpNode {
 }
 
 /**
- * Backs up the ledger and then all streams. In this order, the catalog in the backup cannot name a group that did not
- * exist yet when the streams were read. Rejects with a NodeError.
+ * Backs up the ledger first and the streams second, so that every stream in the backed-up catalog already exists when
+ * the streams are read. Rejects with a NodeError.
  */
 export async function backupOfNode(node: BackedUpNode, deadlineMs: number): Promise<RunningBackup> {
   const { ledger } = node;

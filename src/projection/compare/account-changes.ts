@@ -9,8 +9,17 @@ import { type Expected, minorOrNull, numberOrNull } from './text';
 import { type RecordContext } from './transfer-row';
 
 const COLUMNS = [
-  ...['partition', 'time', 'result', 'account', 'unknown_account', 'min_balance_before', 'max_balance_before'],
-  ...['closed_before', 'min_balance', 'max_balance', 'closed'],
+  'partition',
+  'time',
+  'result',
+  'account',
+  'unknown_account',
+  'min_balance_before',
+  'max_balance_before',
+  'closed_before',
+  'min_balance',
+  'max_balance',
+  'closed',
 ];
 
 export const CHANGE_TABLE: ComparedTable = {
@@ -67,7 +76,11 @@ export class AccountChanges {
     const { account: accountRef } = command;
     const unknown = handle !== 0 ? null : 'name' in accountRef ? accountRef.name : `#${accountRef.handle}`;
     const values = [
-      ...[String(context.group), context.time, resultName(result), numberOrNull(handle), unknown],
+      String(context.group),
+      context.time,
+      resultName(result),
+      numberOrNull(handle),
+      unknown,
       ...columnsOf(before),
       ...columnsOf(after),
     ];

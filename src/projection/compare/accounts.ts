@@ -100,7 +100,13 @@ function ledgerColumns(ledger: LedgerView | undefined): Columns {
 }
 
 const BALANCE_COLUMNS = new Set([
-  ...['debits_posted', 'credits_posted', 'debits_pending', 'credits_pending', 'posted', 'version', 'as_of_offset'],
+  'debits_posted',
+  'credits_posted',
+  'debits_pending',
+  'credits_pending',
+  'posted',
+  'version',
+  'as_of_offset',
 ]);
 
 function tableAliasOf(column: string): string {

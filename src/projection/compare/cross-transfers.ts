@@ -49,7 +49,7 @@ interface Side {
   readonly subject: string | undefined;
 }
 
-/** What one record contributes to the tables. */
+/** The rows that one record contributes to the tables. */
 export interface Step {
   readonly row?: StepRow;
   /** The caller on whose behalf a node wrote the record. */

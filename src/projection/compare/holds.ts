@@ -51,7 +51,7 @@ function compareHold(
   const [, account, amount = null, expiresAt = null, status = null, endedOffset = null] = row;
   // The account is not checked here: a wrong one is reported with the transfer that created the hold.
   const { ledger, name = '' } = reader.accountByHandle(Number(account)) ?? {};
-  // Only the payer's partition expires a hold, so the state of the payee's partition does not have the time.
+  // The payee's partition does not store a hold's expiry time, because only the payer's partition expires holds.
   const isIncoming = hold.expiresAt === undefined && name.startsWith('in-transit:');
   const columns = [
     ['amount', amount, ledger === undefined ? amount : formatMinor(hold.amount, ledger.scale)],

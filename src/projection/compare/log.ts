@@ -88,8 +88,12 @@ export class LogComparison {
     const open = (table: ComparedTable): Promise<TableComparison> =>
       TableComparison.open(queries, table, group, from, differences);
     return new LogComparison(
-      ...[group, from],
-      ...[await open(TRANSFER_TABLE), await open(CHANGE_TABLE), await open(BATCH_TABLE), await open(MALFORMED_TABLE)],
+      group,
+      from,
+      await open(TRANSFER_TABLE),
+      await open(CHANGE_TABLE),
+      await open(BATCH_TABLE),
+      await open(MALFORMED_TABLE),
       await open(CALLER_TABLE),
       await open(ENDED_SIDE_TABLE),
       new CrossTransferSteps(group, initial),

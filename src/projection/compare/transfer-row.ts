@@ -17,20 +17,42 @@ import { amountOrNull, bytesText, type Expected, numberOrNull, timeOrNull } from
 import { releasedAmount, type SideTotals } from './totals';
 
 const TRANSFER_COLUMNS = [
-  ...['partition', 'time', 'id', 'kind', 'result', 'spends_id', 'debit_account', 'credit_account', 'ledger', 'amount'],
-  ...['amount_moved', 'code', 'user_data', 'balancing', 'unknown_debit', 'unknown_credit', 'unscaled_amount'],
-  ...[
-    'amount_held',
-    'amount_released',
-    'hold',
-    'expires_at',
-    'metadata',
-    'effective_time',
-    'imported_time',
-    'refers_to',
-  ],
-  ...['group_id', 'group_index', 'group_size', 'payer_debits', 'payer_credits', 'payer_debits_pending'],
-  ...['payer_credits_pending', 'payee_debits', 'payee_credits', 'payee_debits_pending', 'payee_credits_pending'],
+  'partition',
+  'time',
+  'id',
+  'kind',
+  'result',
+  'spends_id',
+  'debit_account',
+  'credit_account',
+  'ledger',
+  'amount',
+  'amount_moved',
+  'code',
+  'user_data',
+  'balancing',
+  'unknown_debit',
+  'unknown_credit',
+  'unscaled_amount',
+  'amount_held',
+  'amount_released',
+  'hold',
+  'expires_at',
+  'metadata',
+  'effective_time',
+  'imported_time',
+  'refers_to',
+  'group_id',
+  'group_index',
+  'group_size',
+  'payer_debits',
+  'payer_credits',
+  'payer_debits_pending',
+  'payer_credits_pending',
+  'payee_debits',
+  'payee_credits',
+  'payee_debits_pending',
+  'payee_credits_pending',
 ];
 /** Columns of the hold that the transfer created or ended. */
 const HOLD_COLUMNS = ['log_offset', 'debit_account', 'credit_account', 'ended_offset'];
@@ -74,10 +96,14 @@ export function transferColumns(
   const requested =
     transfer === 'expiry' ? formatMinor(outcome.amount, scale) : requestedAmount(transfer.amount, ledger, outcome);
   return [
-    ...[String(group), time],
+    String(group),
+    time,
     ...identityColumns(transfer, outcome.result, () => spendsId(transfer, offset, outcome, reader), step?.role),
-    ...[debit, credit, ledger?.code ?? null],
-    ...[typeof requested === 'string' ? requested : null, formatMinor(outcome.amountMoved, scale)],
+    debit,
+    credit,
+    ledger?.code ?? null,
+    typeof requested === 'string' ? requested : null,
+    formatMinor(outcome.amountMoved, scale),
     ...detailColumns(transfer, { ...outcome, ...(step && { [`${step.remote}Handle`]: 0 }) }),
     typeof requested === 'bigint' ? String(requested) : null,
     ...holdAmountColumns(shown, scale, reader, step),
@@ -139,8 +165,11 @@ function detailColumns(transfer: AnyTransfer | 'expiry', { creditHandle, debitHa
   const unknown = (handle: number, accountRef: AccountRef | undefined): string | null =>
     handle !== 0 || accountRef === undefined ? null : 'name' in accountRef ? accountRef.name : `#${accountRef.handle}`;
   return [
-    ...[String(code), String(userData), isBalancing ? 't' : 'f'],
-    ...[unknown(debitHandle, debit), unknown(creditHandle, credit)],
+    String(code),
+    String(userData),
+    isBalancing ? 't' : 'f',
+    unknown(debitHandle, debit),
+    unknown(creditHandle, credit),
   ];
 }
 
@@ -183,7 +212,8 @@ function optionalColumns(transfer: AnyTransfer): Expected[] {
   const { effectiveTime, group, importedTime, metadata } = transfer;
   return [
     metadata.length === 0 ? null : bytesText(metadata),
-    ...[timeOrNull(effectiveTime), timeOrNull(importedTime)],
+    timeOrNull(effectiveTime),
+    timeOrNull(importedTime),
     transfer.kind === 'refer' ? formatId(transfer.to) : null,
     ...(group === undefined ? [null, null, null] : [formatId(group.id), String(group.index), String(group.size)]),
   ];
@@ -194,8 +224,10 @@ function totalsColumns(side: SideTotals | undefined): Expected[] {
   if (side === undefined) return [null, null, null, null];
   const { credits, creditsPending, debits, debitsPending, scale } = side;
   return [
-    ...[formatMinor(debits, scale), formatMinor(credits, scale)],
-    ...[amountOrNull(debitsPending, scale), amountOrNull(creditsPending, scale)],
+    formatMinor(debits, scale),
+    formatMinor(credits, scale),
+    amountOrNull(debitsPending, scale),
+    amountOrNull(creditsPending, scale),
   ];
 }
 

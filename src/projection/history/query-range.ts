@@ -60,7 +60,9 @@ export async function resolveQueryRange(
   const position = by === 'effective' && !newestFirst ? after?.place : undefined;
   const time = position?.time ?? fromTime;
   const [row] = await database.rows(RANGE_QUERY, [
-    ...[String(group), time === undefined ? null : String(time), String(position?.offset ?? -1)],
+    String(group),
+    time === undefined ? null : String(time),
+    String(position?.offset ?? -1),
     toTime === undefined ? null : String(toTime),
   ]);
   if (!row) return undefined;

@@ -146,10 +146,24 @@ export async function readWindow(
     credit: number(account),
   };
   const found = await database.rows(statement, [
-    ...[String(group), keys[scan.index], String(bounds.after.time), String(bounds.after.offset)],
-    ...[number(bounds.until), String(bounds.visible), String(size.scanLimit), String(size.resultLimit)],
-    ...[number(account), side ?? null, ledger ?? null, json(kinds), json(results), json(codes?.map(String))],
-    ...[minAmount ?? null, maxAmount ?? null, by === 'posting' || scan.dated ? 'all' : 'undated', keys.labels],
+    String(group),
+    keys[scan.index],
+    String(bounds.after.time),
+    String(bounds.after.offset),
+    number(bounds.until),
+    String(bounds.visible),
+    String(size.scanLimit),
+    String(size.resultLimit),
+    number(account),
+    side ?? null,
+    ledger ?? null,
+    json(kinds),
+    json(results),
+    json(codes?.map(String)),
+    minAmount ?? null,
+    maxAmount ?? null,
+    by === 'posting' || scan.dated ? 'all' : 'undated',
+    keys.labels,
   ]);
   const first = found[0];
   if (!first) throw new Error('The query for a window of transfers returned no row; expected at least one.');

@@ -19,7 +19,7 @@ interface NewHold {
   readonly expiresAt: number | undefined;
 }
 
-/** What the posts, voids and adjustments of one change set did to a hold while they left it open. */
+/** The combined effect of one change set's posts, voids and adjustments on a hold that stays open. */
 interface HoldChange {
   /** Minor units that were added; negative if more were taken. */
   readonly added: bigint;

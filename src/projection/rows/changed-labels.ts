@@ -7,7 +7,7 @@ import { TRANSFERS } from './table-rows';
 interface Step {
   /** `inherit` adds the labels of the referenced transfer. The other two kinds apply a change. */
   readonly kind: 'inherit' | 'transfer' | 'account';
-  /** What the updates write, to detect a later update that depends on one of them. */
+  /** The targets of the updates, to detect a later update that depends on one of them. */
   readonly written: Set<string | number>;
   /** `key` is an offset or a handle. */
   readonly updates: { readonly key: number; readonly set?: object; readonly deleted?: readonly string[] }[];

@@ -22,7 +22,15 @@ export const TRANSFERS = 'ledger.transfers';
  * between this list and the next.
  */
 const PLAIN_TRANSFER_COLUMNS = [
-  ...['partition', 'log_offset', 'time', 'id', 'debit_account', 'credit_account', 'ledger', 'amount', 'amount_moved'],
+  'partition',
+  'log_offset',
+  'time',
+  'id',
+  'debit_account',
+  'credit_account',
+  'ledger',
+  'amount',
+  'amount_moved',
   'code',
 ] as const;
 const PLAIN_TOTAL_COLUMNS = ['payer_debits', 'payer_credits', 'payee_debits', 'payee_credits'] as const;

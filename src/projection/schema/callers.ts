@@ -27,10 +27,10 @@ CREATE TABLE ledger.callers (
   subject text COLLATE "C" NOT NULL,
   PRIMARY KEY (partition, last_offset)
 );
-COMMENT ON TABLE ledger.callers IS 'Who wrote the records of a range. Records of nobody who was authenticated are in none.';
+COMMENT ON TABLE ledger.callers IS 'The caller that wrote each range of records. Records from unauthenticated callers are not listed.';
 
 ${HISTORY_WITH_SUBJECT}
 ${STATEMENT_WITH_SUBJECT}
-COMMENT ON COLUMN ledger.transfer_history.subject IS 'Who asked for it. Null: nobody who was authenticated.';
-COMMENT ON COLUMN ledger.account_statement.subject IS 'Who asked for it. Null: nobody who was authenticated.';
+COMMENT ON COLUMN ledger.transfer_history.subject IS 'The caller that requested the transfer. Null if it was not authenticated.';
+COMMENT ON COLUMN ledger.account_statement.subject IS 'The caller that requested the transfer. Null if it was not authenticated.';
 `;

@@ -70,16 +70,17 @@ CREATE TABLE ledger.crossings (
 ) WITH (fillfactor = 80);
 CREATE INDEX crossings_open ON ledger.crossings (start_offset) WHERE command IS NOT NULL;
 CREATE INDEX crossings_id ON ledger.crossings (id);
-COMMENT ON TABLE ledger.crossings IS 'What this partition has of transfers between partitions. A ledger with one partition has none.';
-COMMENT ON COLUMN ledger.crossings.start_offset IS 'Of the record in the payer''s partition that began it.';
+COMMENT ON TABLE ledger.crossings IS 'This partition''s side of each cross-partition transfer. Empty if the ledger has one partition.';
+COMMENT ON COLUMN ledger.crossings.start_offset IS 'The offset of the record in the payer''s partition that started the transfer.';
 COMMENT ON COLUMN ledger.crossings.command IS 'Null once this side has ended.';
 
 ${HISTORY}
 ${STATEMENT}
 
--- A token is base64url of u8 1, the group in 3 bytes (the highest one first, then u16), u64 Raft index, and the first 8 bytes of the
--- cluster id, little-endian. One of several partitions is u8 2, the 8 bytes of the cluster id, and u16 partition and u48 index for each,
--- big-endian. Each round is a transaction of its own, so that it sees what was committed meanwhile.
+-- A consistency token is base64url of: u8 1, the group in 3 bytes (the highest byte, then a u16), the u64 Raft index
+-- and the first 8 bytes of the cluster id, all little-endian. A token for several partitions has u8 2, those 8 bytes,
+-- and a big-endian u16 partition and u48 index for each. Each poll runs in its own transaction, so that it sees new
+-- commits.
 CREATE OR REPLACE PROCEDURE ledger.wait_for_offset(token text, timeout interval DEFAULT '5 seconds')
 LANGUAGE plpgsql AS $procedure$
 DECLARE

@@ -21,7 +21,7 @@ UPDATE ledger.dated_totals d SET debits = t.debits, credits = t.credits
  WHERE d.account = t.account AND d.by_effective = t.by_effective AND d.level = t.level AND d.at = t.at;
 ALTER TABLE ledger.dated_totals ALTER COLUMN debits SET NOT NULL, ALTER COLUMN credits SET NOT NULL, DROP COLUMN net;
 
--- Days before that day, hours before that hour, and what is left.
+-- Sums the whole days before the given time, then the whole hours, then the remainder.
 CREATE FUNCTION ledger.dated_totals_until(of_account bigint, effective boolean, moment timestamptz)
 RETURNS TABLE (debits numeric, credits numeric)
 LANGUAGE sql STABLE PARALLEL SAFE ROWS 1 AS $function$
@@ -43,7 +43,7 @@ LANGUAGE sql STABLE PARALLEL SAFE AS $function$
   SELECT t.credits - t.debits FROM ledger.dated_totals_until(of_account, effective, moment) t
 $function$;
 
--- No row: the account was not open yet. Each half is one look into the index of each part, from the last one on.
+-- Returns no row if the account was not open yet. Each half needs one index lookup per table part, newest part first.
 CREATE OR REPLACE FUNCTION ledger.balance_at_offset(of_account bigint, at_offset bigint)
 RETURNS TABLE (debits_posted numeric, credits_posted numeric, debits_pending numeric, credits_pending numeric,
                posted numeric, as_of_offset bigint)

@@ -8,9 +8,9 @@ CREATE TABLE ledger.dated_totals (
   net numeric NOT NULL,
   PRIMARY KEY (account, by_effective, level, at)
 );
-COMMENT ON TABLE ledger.dated_totals IS 'What transfers with an effective time of their own moved on an account.';
-COMMENT ON COLUMN ledger.dated_totals.by_effective IS 'Summed up by when they count, or by when they were posted.';
-COMMENT ON COLUMN ledger.dated_totals.level IS '0: of one moment; 1: of an hour; 2: of a day (UTC), from its begin on.';
+COMMENT ON TABLE ledger.dated_totals IS 'Totals per account of the transfers that have an explicit effective time.';
+COMMENT ON COLUMN ledger.dated_totals.by_effective IS 'True if the row is grouped by effective time, false if by posting time.';
+COMMENT ON COLUMN ledger.dated_totals.level IS 'The length of the period: 0 for an instant, 1 for an hour, 2 for a day (UTC).';
 
 INSERT INTO ledger.dated_totals (account, by_effective, level, at, net)
 SELECT account, by_effective, level,
@@ -26,7 +26,7 @@ SELECT account, by_effective, level,
  WHERE moment <> 'infinity'
  GROUP BY 1, 2, 3, 4;
 
--- Days before that day, hours before that hour, and what is left.
+-- Sums the whole days before the given time, then the whole hours, then the remainder.
 CREATE FUNCTION ledger.dated_sum(of_account bigint, effective boolean, moment timestamptz) RETURNS numeric
 LANGUAGE sql STABLE PARALLEL SAFE AS $function$
   SELECT coalesce(sum(net), 0) FROM (
@@ -49,5 +49,5 @@ LANGUAGE sql STABLE PARALLEL SAFE AS $function$
     FROM ledger.accounts a WHERE a.name = account_name
 $function$;
 COMMENT ON FUNCTION ledger.effective_balance(text, timestamptz) IS
-  'The posted balance of an account of all that counts up to a moment, whenever it was posted. Null: no such account.';
+  'The posted balance of an account as of an effective time, regardless of posting time. Null if the account does not exist.';
 `;

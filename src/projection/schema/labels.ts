@@ -24,7 +24,7 @@ ALTER TABLE ledger.accounts ADD COLUMN labels jsonb;
 COMMENT ON COLUMN ledger.transfers.labels IS 'The current labels, including inherited ones. Null: none. Search with @>.';
 COMMENT ON COLUMN ledger.accounts.labels IS 'The current labels. Null: none. Search with @>.';
 COMMENT ON COLUMN ledger.transfers.kind IS 'plain, pending, post, void, adjust, reversal, or expiry for a hold that timed out.';
-COMMENT ON COLUMN ledger.holds.amount IS 'What is on hold, or what was on hold when the hold ended.';
+COMMENT ON COLUMN ledger.holds.amount IS 'The amount on hold. For an ended hold, the amount that was on hold when it ended.';
 CREATE INDEX accounts_labels ON ledger.accounts USING gin (labels jsonb_path_ops) WHERE labels IS NOT NULL;
 
 DO $parts$

@@ -40,11 +40,11 @@ CREATE TABLE ledger.checkpoint (
   projector text NOT NULL,
   updated_at timestamptz NOT NULL DEFAULT now()
 ) WITH (fillfactor = 10);
-COMMENT ON TABLE ledger.checkpoint IS 'How far the rows have come; written in the transaction of the rows.';
+COMMENT ON TABLE ledger.checkpoint IS 'The progress of the projection. It is updated in the same transaction as the rows.';
 COMMENT ON COLUMN ledger.checkpoint.raft_index IS 'The last batch that the rows reflect; 0: none.';
 COMMENT ON COLUMN ledger.checkpoint.log_offset IS 'The last record that the rows reflect; -1: none.';
-COMMENT ON COLUMN ledger.checkpoint.batch_hash IS 'SHA-256 of that batch: the next one names it.';
-COMMENT ON COLUMN ledger.checkpoint.epoch IS 'Grows with every projector; one with an older epoch cannot write.';
+COMMENT ON COLUMN ledger.checkpoint.batch_hash IS 'The SHA-256 of that batch. The next batch must refer to it.';
+COMMENT ON COLUMN ledger.checkpoint.epoch IS 'Incremented by each new projector. A projector with an older epoch cannot write.';
 
 CREATE TABLE ledger.ledgers (
   code text COLLATE "C" PRIMARY KEY,
@@ -58,7 +58,7 @@ CREATE TABLE ledger.ledgers (
   created_offset bigint NOT NULL
 );
 COMMENT ON COLUMN ledger.ledgers.default_min_balance IS 'Null: no limit.';
-COMMENT ON COLUMN ledger.ledgers.created_offset IS 'The record''s offset; -1 for one that the system made.';
+COMMENT ON COLUMN ledger.ledgers.created_offset IS 'The offset of the record that created the ledger; -1 if the system created it.';
 
 CREATE TABLE ledger.accounts (
   handle bigint PRIMARY KEY,
@@ -74,7 +74,7 @@ CREATE TABLE ledger.accounts (
 );
 COMMENT ON COLUMN ledger.accounts.min_balance IS 'Null: no limit.';
 
--- Room in each page, so that an update stays in it and no index has to be touched.
+-- Free space in each page lets an update stay in that page, so that no index has to change.
 CREATE TABLE ledger.balances (
   account bigint PRIMARY KEY REFERENCES ledger.accounts (handle),
   debits_posted numeric NOT NULL,
@@ -85,10 +85,10 @@ CREATE TABLE ledger.balances (
   version bigint NOT NULL,
   as_of_offset bigint NOT NULL
 ) WITH (fillfactor = 60, autovacuum_vacuum_scale_factor = 0.05);
-COMMENT ON COLUMN ledger.balances.as_of_offset IS 'The record that changed the balance last; -1: none has.';
+COMMENT ON COLUMN ledger.balances.as_of_offset IS 'The last record that changed the balance; -1 if there is none.';
 
--- No foreign keys to accounts: they would be looked up twice for each of millions of rows, and the one who writes here
--- has just looked.
+-- There are no foreign keys to accounts. They would cost two lookups for each of millions of rows, and the projector
+-- has already checked the accounts.
 CREATE TABLE ledger.transfers (
   log_offset bigint NOT NULL,
   debit_account bigint,
@@ -109,10 +109,10 @@ CREATE TABLE ledger.transfers (
   unscaled_amount numeric,
   PRIMARY KEY (partition, log_offset)
 );
-COMMENT ON COLUMN ledger.transfers.spends_id IS 'The id is answered with this row for ever: it was done, or refused for good.';
-COMMENT ON COLUMN ledger.transfers.amount IS 'As asked for. Null: only minor units are known, and no scale (unscaled_amount), or it has more than 128 digits.';
-COMMENT ON COLUMN ledger.transfers.unknown_debit IS 'What the refused command called the account, where there is none.';
--- One row may spend an id; others that name it are told apart by their offset. By id alone it finds all of them.
+COMMENT ON COLUMN ledger.transfers.spends_id IS 'True if every retry of the id returns this row: the transfer succeeded or was permanently refused.';
+COMMENT ON COLUMN ledger.transfers.amount IS 'The requested amount. Null if its scale is unknown (see unscaled_amount) or it has more than 128 digits.';
+COMMENT ON COLUMN ledger.transfers.unknown_debit IS 'The debit account as given in a refused command, if that account does not exist.';
+-- Only one row may spend an id. Other rows with that id differ by offset. A lookup by id finds all of them.
 CREATE UNIQUE INDEX transfers_id ON ledger.transfers
   (id, partition, (CASE WHEN spends_id THEN -1 ELSE log_offset END));
 CREATE INDEX transfers_debit ON ledger.transfers (debit_account, log_offset);
@@ -126,7 +126,7 @@ CREATE TABLE ledger.malformed_records (
   bytes bytea NOT NULL,
   PRIMARY KEY (partition, log_offset)
 );
-COMMENT ON TABLE ledger.malformed_records IS 'Records of the ledger that nobody could decode; they changed nothing.';
+COMMENT ON TABLE ledger.malformed_records IS 'Ledger records that could not be decoded. They had no effect.';
 `;
 
 /**

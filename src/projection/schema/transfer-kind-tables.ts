@@ -9,7 +9,7 @@ ALTER TABLE ledger.transfers RENAME TO plain_transfers;
 ALTER TABLE ledger.plain_transfers RENAME CONSTRAINT transfers_pkey TO plain_transfers_pkey;
 
 ALTER TABLE ledger.accounts ADD COLUMN imported_time timestamptz;
-COMMENT ON COLUMN ledger.accounts.imported_time IS 'When it was opened in the books that it was imported from.';
+COMMENT ON COLUMN ledger.accounts.imported_time IS 'When the account was opened in the system that it was imported from.';
 
 CREATE TABLE ledger.transfers (
   log_offset bigint NOT NULL,
@@ -50,19 +50,19 @@ CREATE TABLE ledger.transfers (
   unknown_credit text,
   unscaled_amount numeric
 );
-COMMENT ON COLUMN ledger.transfers.kind IS 'plain, pending, post, void, reversal; expiry: of a hold, which the ledger let go of by itself.';
-COMMENT ON COLUMN ledger.transfers.id IS 'Null: an expiry.';
-COMMENT ON COLUMN ledger.transfers.spends_id IS 'The id is answered with this row for ever: it was done, or refused for good.';
-COMMENT ON COLUMN ledger.transfers.effective_time IS 'When it counts as having happened, where that was said; null: at its time.';
-COMMENT ON COLUMN ledger.transfers.amount IS 'As asked for. Null: only minor units are known, and no scale (unscaled_amount); or it has more than 128 digits; or it was refused and had left the amount to the transfer that it refers to.';
-COMMENT ON COLUMN ledger.transfers.amount_held IS 'What was put on hold. Null: nothing.';
-COMMENT ON COLUMN ledger.transfers.amount_released IS 'What of a hold was let go. Null: nothing.';
-COMMENT ON COLUMN ledger.transfers.hold IS 'The hold that it made, posted, voided, or that expired: see holds.';
+COMMENT ON COLUMN ledger.transfers.kind IS 'plain, pending, post, void, reversal, or expiry for a hold that timed out.';
+COMMENT ON COLUMN ledger.transfers.id IS 'Null for the expiry of a hold.';
+COMMENT ON COLUMN ledger.transfers.spends_id IS 'True if every retry of the id returns this row: the transfer succeeded or was permanently refused.';
+COMMENT ON COLUMN ledger.transfers.effective_time IS 'The effective time, if one was given. If null, the posting time applies.';
+COMMENT ON COLUMN ledger.transfers.amount IS 'The requested amount. Null if its scale is unknown (see unscaled_amount), if it has more than 128 digits, or if a refused transfer omitted it to inherit it from the transfer that it refers to.';
+COMMENT ON COLUMN ledger.transfers.amount_held IS 'The amount put on hold, or null.';
+COMMENT ON COLUMN ledger.transfers.amount_released IS 'The amount released from a hold, or null.';
+COMMENT ON COLUMN ledger.transfers.hold IS 'The hold that this record created, posted, voided or expired; see ledger.holds.';
 COMMENT ON COLUMN ledger.transfers.refers_to IS 'Id of the transfer that it posts, voids or reverses.';
-COMMENT ON COLUMN ledger.transfers.payer_debits IS 'Of the debit account, the total of all debits after this record, whether or not it moved anything. Null: no such account.';
+COMMENT ON COLUMN ledger.transfers.payer_debits IS 'The debit account''s total debits after this record, even if it moved nothing. Null if the account does not exist.';
 COMMENT ON COLUMN ledger.transfers.payer_debits_pending IS 'Null: zero, or no such account.';
-COMMENT ON COLUMN ledger.transfers.payee_debits IS 'Of the credit account, likewise.';
-COMMENT ON COLUMN ledger.transfers.unknown_debit IS 'What the refused command called the account, where there is none.';
+COMMENT ON COLUMN ledger.transfers.payee_debits IS 'The same total for the credit account.';
+COMMENT ON COLUMN ledger.transfers.unknown_debit IS 'The debit account as given in a refused command, if that account does not exist.';
 
 INSERT INTO ledger.transfers
   (log_offset, debit_account, credit_account, time, code, partition, spends_id, balancing, kind, id, ledger, result,
@@ -90,7 +90,7 @@ SELECT t.log_offset, t.debit_account, t.credit_account, t.time, t.code, t.partit
   LEFT JOIN totals r ON r.partition = t.partition AND r.log_offset = t.log_offset AND NOT r.pays
  ORDER BY t.partition, t.log_offset;
 
--- Which offsets have which time: far fewer rows than an index over the times of transfers has entries.
+-- Maps times to offsets. This is much smaller than an index on the times of all transfers.
 CREATE TABLE ledger.batches (
   partition integer NOT NULL,
   last_offset bigint NOT NULL,
@@ -98,7 +98,7 @@ CREATE TABLE ledger.batches (
   time timestamptz NOT NULL,
   PRIMARY KEY (partition, last_offset)
 );
-COMMENT ON TABLE ledger.batches IS 'The time of each batch of records; it grows with the offset.';
+COMMENT ON TABLE ledger.batches IS 'The time of each batch of records. It increases with the offset.';
 INSERT INTO ledger.batches (partition, last_offset, first_offset, time)
 SELECT partition, max(log_offset), min(log_offset), time
   FROM (SELECT partition, log_offset, time FROM ledger.plain_transfers
@@ -109,14 +109,14 @@ CREATE UNIQUE INDEX batches_time ON ledger.batches (partition, time);
 DROP TABLE ledger.plain_transfers;
 
 ALTER TABLE ledger.transfers ADD PRIMARY KEY (partition, log_offset);
--- One row may spend an id; others that name it are told apart by their offset. By id alone it finds all of them.
+-- Only one row may spend an id. Other rows with that id differ by offset. A lookup by id finds all of them.
 CREATE UNIQUE INDEX transfers_id ON ledger.transfers
   (id, partition, (CASE WHEN spends_id THEN -1 ELSE log_offset END)) WHERE id IS NOT NULL;
--- These two find the balance of an account at any offset, too: it stands in the last row before it.
+-- These two indexes also find an account's balance at any offset, which is stored in the last row before it.
 CREATE INDEX transfers_debit ON ledger.transfers (debit_account, log_offset);
 CREATE INDEX transfers_credit ON ledger.transfers (credit_account, log_offset);
 CREATE INDEX transfers_time ON ledger.transfers USING brin (time);
--- Only of transfers that say when they count: all others are in the order of their offsets.
+-- Indexes only transfers with an explicit effective time. The others are already ordered by offset.
 CREATE INDEX transfers_debit_effective ON ledger.transfers
   (debit_account, effective_time, log_offset) WHERE effective_time IS NOT NULL;
 CREATE INDEX transfers_credit_effective ON ledger.transfers
@@ -136,10 +136,10 @@ CREATE TABLE ledger.holds (
   ended_offset bigint,
   PRIMARY KEY (partition, number)
 ) WITH (fillfactor = 80);
-COMMENT ON COLUMN ledger.holds.number IS 'Given in the order in which holds were made.';
-COMMENT ON COLUMN ledger.holds.log_offset IS 'Of the pending transfer that made it.';
+COMMENT ON COLUMN ledger.holds.number IS 'Holds are numbered in order of creation.';
+COMMENT ON COLUMN ledger.holds.log_offset IS 'The offset of the pending transfer that created the hold.';
 COMMENT ON COLUMN ledger.holds.status IS 'pending, posted, voided, expired.';
-COMMENT ON COLUMN ledger.holds.ended_offset IS 'Of the transfer that posted or voided it, or of its expiry. Null: pending.';
+COMMENT ON COLUMN ledger.holds.ended_offset IS 'The offset of the record that posted, voided or expired the hold. Null while it is pending.';
 
 CREATE TABLE ledger.account_changes (
   partition integer NOT NULL,
@@ -157,6 +157,6 @@ CREATE TABLE ledger.account_changes (
   PRIMARY KEY (partition, log_offset)
 );
 CREATE INDEX account_changes_account ON ledger.account_changes (account, log_offset);
-COMMENT ON TABLE ledger.account_changes IS 'Accounts closed, opened again, and given other limits; refused changes, too.';
-COMMENT ON COLUMN ledger.account_changes.min_balance IS 'After it; null: no limit.';
+COMMENT ON TABLE ledger.account_changes IS 'Every request to close or reopen an account or to change its limits, including refused ones.';
+COMMENT ON COLUMN ledger.account_changes.min_balance IS 'The minimum balance after the change. Null: no limit.';
 `;

@@ -91,23 +91,23 @@ SELECT a.name AS account,
 
 /** Schema migration 4: views for people and reports, with names instead of handles and with derived values. */
 export const TRANSFER_KIND_VIEWS = `
-${ACCOUNT_BALANCES}COMMENT ON COLUMN ledger.account_balances.available IS 'What may still be debited; null: there is no lower limit.';
+${ACCOUNT_BALANCES}COMMENT ON COLUMN ledger.account_balances.available IS 'The amount that can still be debited. Null if there is no lower limit.';
 
-${TRANSFER_HISTORY}COMMENT ON VIEW ledger.transfer_history IS 'Transfers with names, refused ones too (amount_moved 0), and expiries of holds.';
-COMMENT ON COLUMN ledger.transfer_history.hold_status IS 'What became of the hold that it has to do with.';
+${TRANSFER_HISTORY}COMMENT ON VIEW ledger.transfer_history IS 'Transfers with account names, including refused transfers (amount_moved 0) and expiries of holds.';
+COMMENT ON COLUMN ledger.transfer_history.hold_status IS 'The current status of the hold that the transfer created or refers to.';
 
--- The two halves have no conditions of their own, so that each is read by its index.
-${ACCOUNT_STATEMENT}COMMENT ON VIEW ledger.account_statement IS 'What moved on an account or was held, with its balance after each. Name the account.';
-COMMENT ON COLUMN ledger.account_statement.pending_change IS 'Of debits pending (side debit) or credits pending (side credit).';
+-- The two halves have no conditions of their own, so that each can use its index.
+${ACCOUNT_STATEMENT}COMMENT ON VIEW ledger.account_statement IS 'The movements and holds of an account, with the balance after each. Always filter by account.';
+COMMENT ON COLUMN ledger.account_statement.pending_change IS 'The change in pending debits (side debit) or pending credits (side credit).';
 
 CREATE FUNCTION ledger.offset_at(moment timestamptz, of_partition integer DEFAULT 0) RETURNS bigint
 LANGUAGE sql STABLE PARALLEL SAFE AS $function$
   SELECT coalesce((SELECT last_offset FROM ledger.batches
                     WHERE partition = of_partition AND time <= moment ORDER BY time DESC LIMIT 1), -1)
 $function$;
-COMMENT ON FUNCTION ledger.offset_at(timestamptz, integer) IS 'The last record up to a time of the ledger; -1: there was none.';
+COMMENT ON FUNCTION ledger.offset_at(timestamptz, integer) IS 'The offset of the last record at or before a posting time; -1 if there is none.';
 
--- No row: the account was not open yet. Each half is one look into its index.
+-- Returns no row if the account was not open yet. Each half needs one index lookup.
 CREATE FUNCTION ledger.balance_at_offset(of_account bigint, at_offset bigint)
 RETURNS TABLE (debits_posted numeric, credits_posted numeric, debits_pending numeric, credits_pending numeric,
                posted numeric, as_of_offset bigint)
@@ -130,7 +130,7 @@ $function$;
 COMMENT ON FUNCTION ledger.balance_at_offset(bigint, bigint) IS
   'The totals of an account (by its handle) after the record at an offset.';
 
--- As by a token, for whoever has the offset of an answer.
+-- The same as waiting for a consistency token, for callers that have an offset instead.
 CREATE PROCEDURE ledger.wait_for_offset(wanted bigint, timeout interval DEFAULT '5 seconds', of_partition integer DEFAULT 0)
 LANGUAGE plpgsql AS $procedure$
 DECLARE
@@ -150,7 +150,7 @@ BEGIN
 END
 $procedure$;
 COMMENT ON PROCEDURE ledger.wait_for_offset(bigint, interval, integer) IS
-  'Returns when the rows reflect the record at an offset; to be called outside a transaction.';
+  'Waits until the record at an offset has been projected. Call it outside a transaction.';
 
 CREATE FUNCTION ledger.balance_at(account_name text, moment timestamptz)
 RETURNS TABLE (debits_posted numeric, credits_posted numeric, debits_pending numeric, credits_pending numeric,
@@ -159,5 +159,5 @@ LANGUAGE sql STABLE PARALLEL SAFE ROWS 1 AS $function$
   SELECT b.* FROM ledger.accounts a, ledger.balance_at_offset(a.handle, ledger.offset_at(moment)) b
    WHERE a.name = account_name
 $function$;
-COMMENT ON FUNCTION ledger.balance_at(text, timestamptz) IS 'The totals of an account at a time of the ledger (posting time).';
+COMMENT ON FUNCTION ledger.balance_at(text, timestamptz) IS 'The totals of an account at a posting time.';
 `;

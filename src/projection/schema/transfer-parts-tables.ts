@@ -37,8 +37,8 @@ ALTER INDEX ledger.transfers_group RENAME TO transfers_0_group;
 
 CREATE TABLE ledger.transfers (LIKE ledger.transfers_0 INCLUDING DEFAULTS INCLUDING CONSTRAINTS INCLUDING COMMENTS)
   PARTITION BY RANGE (log_offset);
-COMMENT ON TABLE ledger.transfers IS 'Every transfer, and every expiry of a hold, in parts by offset: each part has the indexes.';
--- What nearly every row has need not be sent for each.
+COMMENT ON TABLE ledger.transfers IS 'Every transfer and every expiry of a hold, partitioned by offset. The indexes are on the individual parts.';
+-- These defaults apply to nearly every row, so the projector does not have to send them.
 ALTER TABLE ledger.transfers
   ALTER COLUMN kind SET DEFAULT 'plain', ALTER COLUMN result SET DEFAULT 'ok',
   ALTER COLUMN spends_id SET DEFAULT true, ALTER COLUMN balancing SET DEFAULT false;
@@ -48,7 +48,7 @@ DECLARE
   beyond bigint;
   may record;
 BEGIN
-  -- Whoever may read it may go on to.
+  -- Copy the privileges of the old table to the new one.
   FOR may IN SELECT a.privilege_type, a.grantee FROM pg_class c, aclexplode(c.relacl) a
               WHERE c.oid = 'ledger.transfers_0'::regclass AND a.grantee <> c.relowner LOOP
     EXECUTE format('GRANT %s ON ledger.transfers TO %s', may.privilege_type,

@@ -58,7 +58,7 @@ export async function createUnionViewsIn(transaction: Transaction, partitions: n
   await transaction.script(`
       CREATE SCHEMA IF NOT EXISTS ledger;
       CREATE VIEW ledger.migrations AS SELECT * FROM ledger_0.migrations;
-      COMMENT ON VIEW ledger.migrations IS 'Of each of the ${partitions} partitions.';
+      COMMENT ON VIEW ledger.migrations IS 'The migrations of each of the ${partitions} partitions.';
       CREATE VIEW ledger.ledgers AS SELECT * FROM ledger_0.ledgers;`);
   // The `sagas` view looks up holds by the offset of the transfer that created them.
   for (const schema of all) {
@@ -166,7 +166,7 @@ SELECT p.id,
     ON q.side = 'payee' AND q.payer_partition = p.payer_partition AND q.start_offset = p.start_offset
   LEFT JOIN ledger.holds h ON h.partition = p.payer_partition AND h.log_offset = p.ended_offset
  WHERE p.side = 'payer';
-COMMENT ON VIEW ledger.sagas IS 'Transfers between partitions, with what both sides have done.';
+COMMENT ON VIEW ledger.sagas IS 'Cross-partition transfers, with the progress of both sides.';
 `;
 
 async function copiedFunctionsSql(transaction: Transaction): Promise<string> {

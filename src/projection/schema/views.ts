@@ -17,7 +17,7 @@ SELECT a.name AS account,
        a.handle
   FROM ledger.accounts a
   JOIN ledger.balances b ON b.account = a.handle;
-COMMENT ON COLUMN ledger.account_balances.available IS 'What may still be debited; null: there is no lower limit.';
+COMMENT ON COLUMN ledger.account_balances.available IS 'The amount that can still be debited. Null if there is no lower limit.';
 
 CREATE VIEW ledger.transfer_history AS
 SELECT t.partition,
@@ -36,10 +36,10 @@ SELECT t.partition,
   FROM ledger.transfers t
   LEFT JOIN ledger.accounts d ON d.handle = t.debit_account
   LEFT JOIN ledger.accounts c ON c.handle = t.credit_account;
-COMMENT ON VIEW ledger.transfer_history IS 'Transfers with names, refused ones too (amount_moved 0).';
+COMMENT ON VIEW ledger.transfer_history IS 'Transfers with account names, including refused transfers (amount_moved 0).';
 
--- The window is over the name, not the handle, so that a condition on the name is applied before it; and the two halves
--- have no conditions of their own, so that each is read by its index.
+-- The window is partitioned by name, not by handle, so that a filter on the name is applied first. The two halves have
+-- no conditions of their own, so that each can use its index.
 CREATE VIEW ledger.account_statement AS
 SELECT a.name AS account,
        a.ledger,
@@ -63,10 +63,10 @@ SELECT a.name AS account,
   JOIN ledger.accounts a ON a.handle = e.account
   JOIN ledger.accounts o ON o.handle = e.other
  WHERE e.result = 'ok';
-COMMENT ON VIEW ledger.account_statement IS 'What moved on an account, with its running balance. Name the account.';
+COMMENT ON VIEW ledger.account_statement IS 'The movements of an account, with its running balance. Always filter by account.';
 
--- A token: base64url of u8 version (1), u8 reserved, u16 partition, u64 Raft index, the first 8 bytes of the cluster id;
--- all little-endian. Each round is a transaction of its own, so that it sees what was committed meanwhile.
+-- A consistency token is base64url of: u8 version (1), u8 reserved, u16 partition, u64 Raft index and the first 8 bytes
+-- of the cluster id, all little-endian. Each poll runs in its own transaction, so that it sees new commits.
 CREATE PROCEDURE ledger.wait_for_offset(token text, timeout interval DEFAULT '5 seconds')
 LANGUAGE plpgsql AS $procedure$
 DECLARE
@@ -101,5 +101,5 @@ BEGIN
 END
 $procedure$;
 COMMENT ON PROCEDURE ledger.wait_for_offset(text, interval) IS
-  'Returns when the rows reflect the answer that the token came with; to be called outside a transaction.';
+  'Waits until the write that returned a consistency token has been projected. Call it outside a transaction.';
 `;

@@ -22,8 +22,15 @@ export interface FilterRequest {
 }
 
 const COMMANDS = new Set([
-  ...['create_ledger', 'open_account', 'transfer', 'update_account', 'expire_hold', 'set_dedup_age', 'undecodable'],
-  ...['label_transfer', 'split'],
+  'create_ledger',
+  'open_account',
+  'transfer',
+  'update_account',
+  'expire_hold',
+  'set_dedup_age',
+  'undecodable',
+  'label_transfer',
+  'split',
 ]);
 const TYPES: ReadonlySet<number> = new Set([RecordType.Value, RecordType.Ledger]);
 

@@ -21,8 +21,18 @@ export interface StatementLine {
 }
 
 const COLUMNS = [
-  ...['offset', 'time', 'effective_time', 'id', 'kind', 'side', 'other_account', 'change', 'pending_change'],
-  ...['balance', 'code', 'user_data'],
+  'offset',
+  'time',
+  'effective_time',
+  'id',
+  'kind',
+  'side',
+  'other_account',
+  'change',
+  'pending_change',
+  'balance',
+  'code',
+  'user_data',
 ];
 const MICROS_PER_MS = 1000;
 
@@ -33,9 +43,18 @@ export function csvHeader(): string {
 export function csvEntry(line: StatementLine): string {
   const { offset, timestamp, effectiveTime, id, kind, side, otherAccount, change, pendingChange, balance } = line;
   return csvLine([
-    ...[String(offset), utcText(timestamp), utcText(effectiveTime), escapeFormula(id)],
-    ...[kind, side, escapeFormula(otherAccount)],
-    ...[change, pendingChange, balance ?? '', String(line.code), line.userData],
+    String(offset),
+    utcText(timestamp),
+    utcText(effectiveTime),
+    escapeFormula(id),
+    kind,
+    side,
+    escapeFormula(otherAccount),
+    change,
+    pendingChange,
+    balance ?? '',
+    String(line.code),
+    line.userData,
   ]);
 }
 

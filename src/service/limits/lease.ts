@@ -5,8 +5,8 @@ import { type Claimant, type Usage } from './usage';
 export type CallKind = 'calls' | 'streams';
 
 /**
- * The fill level of a buffer up to which each kind of work may start. Earlier steps of a call have lower thresholds
- * than later ones, so that a buffer full of received requests still has space to decode and answer them.
+ * Each kind of work may start only while the buffer is filled less than this fraction. Receiving stops before decoding
+ * does, so that the node always has space left to finish the requests that it has received.
  */
 export const BufferShare = {
   /** Reading a full page of records ahead of a stream's reader. */

@@ -92,8 +92,14 @@ describe('DryRunStream', () => {
     expect(answers.map(results)).toEqual([
       ['ok', 'ok'],
       [
-        ...['insufficient_funds', 'ok', 'exists_with_different_amount', 'ok'],
-        ...['linked_transfer_failed', 'insufficient_funds', 'amount_precision', 'ok'],
+        'insufficient_funds',
+        'ok',
+        'exists_with_different_amount',
+        'ok',
+        'linked_transfer_failed',
+        'insufficient_funds',
+        'amount_precision',
+        'ok',
       ],
       ['ok'],
     ]);
@@ -150,7 +156,12 @@ describe('DryRunStream', () => {
     const requests = [one('a'), {}, { transfers: many }, { transfers: large }, one('a'), one('m1')];
     const { answers, pages } = await tried(requests);
     expect(answers.map(({ error }) => error?.reason)).toEqual([
-      ...[undefined, 'BATCH_EMPTY', 'BATCH_TOO_LARGE', 'BATCH_TOO_LARGE', undefined, undefined],
+      undefined,
+      'BATCH_EMPTY',
+      'BATCH_TOO_LARGE',
+      'BATCH_TOO_LARGE',
+      undefined,
+      undefined,
     ]);
     expect(answers[4]!.transfers[0]!.result).toMatchObject({ result: 'ok', replayed: true });
     expect(answers[5]!.transfers[0]!.result).toMatchObject({ result: 'ok', replayed: false });

@@ -66,8 +66,17 @@ test('answers as the real run right after it does, with the balances that it lea
   const said = await dryRun({ transfers: TRANSFERS });
   const done = (await call(ledger, CreateTransfers, { transfers: TRANSFERS })).response;
   expect(done.results.map(({ result }) => result!.result)).toEqual([
-    ...['ok', 'insufficient_funds', 'amount_precision', 'ok', 'ok', 'linked_transfer_failed', 'insufficient_funds'],
-    ...['ok', 'ok', 'exists_with_different_amount', 'ok'],
+    'ok',
+    'insufficient_funds',
+    'amount_precision',
+    'ok',
+    'ok',
+    'linked_transfer_failed',
+    'insufficient_funds',
+    'ok',
+    'ok',
+    'exists_with_different_amount',
+    'ok',
   ]);
   expect(said.transfers.slice(0, -1)).toEqual(
     done.results.slice(0, -1).map((one) => ({ ...one, result: { ...one.result, offset: '-1', timestamp: '0' } })),

@@ -26,7 +26,7 @@ const FILES = {
 };
 
 /** Commands that don't call a node. */
-const LOCAL = [...['context add', 'context list', 'context remove', 'completion', 'errors', 'shell', 'verify-proof']];
+const LOCAL = ['context add', 'context list', 'context remove', 'completion', 'errors', 'shell', 'verify-proof'];
 /** Commands that any authenticated caller may run. */
 const FOR_ANY_AUTHENTICATED: Readonly<Record<string, string>> = {
   keys: '',

@@ -139,9 +139,12 @@ export class Apis {
     const option = (name: string, value: string | number | bigint): string[] =>
       value === '' || value === 0 || value === 0n ? [] : [`--${name}`, String(value)];
     const options = [
-      ...[...option('id', this.draw.spelled(said.id)), ...option('code', said.code)],
-      ...[...option('user-data', said.userData), ...option('metadata', said.metadata)],
-      ...[...option('effective-time', said.effectiveTime), ...option('imported-time', said.importedTime)],
+      ...option('id', this.draw.spelled(said.id)),
+      ...option('code', said.code),
+      ...option('user-data', said.userData),
+      ...option('metadata', said.metadata),
+      ...option('effective-time', said.effectiveTime),
+      ...option('imported-time', said.importedTime),
     ];
     const amount = said.amount === '' ? [] : [this.draw.padded(said.amount)];
     if (said.refersTo !== '') return [said.kind, said.refersTo, ...amount, ...options];

@@ -38,7 +38,9 @@ describe('PageUrls', () => {
     await step();
     expect(asked).toEqual([rpcOf(2), rpcOf(3), rpcOf(3)]);
     expect([1, 2, 3].map((number) => pages.of(idOf(number)))).toEqual([
-      ...['http://127.0.0.1:8001', 'http://127.0.0.1:8002', undefined],
+      'http://127.0.0.1:8001',
+      'http://127.0.0.1:8002',
+      undefined,
     ]);
     members = [gossiped(2, { state: 'failed' })];
     await step();

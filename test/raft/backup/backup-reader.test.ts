@@ -10,7 +10,8 @@ const ROW_BYTES = 64;
 function source(): BackupSource {
   const chain = new BatchChain();
   const batches = [
-    ...[chain.next({ kind: BatchKind.NoOp, payload: Buffer.alloc(0) }), ...chain.many(4, { count: 2 })],
+    chain.next({ kind: BatchKind.NoOp, payload: Buffer.alloc(0) }),
+    ...chain.many(4, { count: 2 }),
     ...chain.many(5),
   ];
   const parts = [batches.slice(0, 5), batches.slice(5)];

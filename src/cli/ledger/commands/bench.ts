@@ -42,8 +42,12 @@ async function bench(session: Session, options: BenchOptions): Promise<void> {
     { seconds, accounts, steps },
     ['step', 'in flight', 'per second', 'p50 ms', 'p99 ms', 'calls'],
     steps.map(({ name, inFlight, result }) => [
-      ...[name, inFlight, Math.round(result.perSecond).toLocaleString('en')],
-      ...[result.p50Ms.toFixed(2), result.p99Ms.toFixed(2), result.calls],
+      name,
+      inFlight,
+      Math.round(result.perSecond).toLocaleString('en'),
+      result.p50Ms.toFixed(2),
+      result.p99Ms.toFixed(2),
+      result.calls,
     ]),
   );
 }

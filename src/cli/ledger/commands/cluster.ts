@@ -56,8 +56,13 @@ async function members(session: Session): Promise<void> {
     { members: list },
     ['node', 'leads', 'suffrage', 'liveness', 'rpc', 'gossip', 'id'],
     list.map((member) => [
-      ...[member.name, member.isLeader ? 'yes' : '', member.suffrage, member.liveness],
-      ...[member.rpcAddress, member.gossipAddress, member.nodeId],
+      member.name,
+      member.isLeader ? 'yes' : '',
+      member.suffrage,
+      member.liveness,
+      member.rpcAddress,
+      member.gossipAddress,
+      member.nodeId,
     ]),
   );
 }
@@ -111,17 +116,17 @@ function statusRows(server: ServerStatus, options: StatusOptions, hasArchive: bo
   const archiveText = archiveLagMs >= 1_000 ? `${Math.floor(archiveLagMs / 1_000)} s behind, ${archive}` : archive;
   const shown = options.groups ? groups : groups.slice(0, 1);
   return shown.map((group) => [
-    ...[
-      nodeName,
-      server.address,
-      ...(options.groups ? [group.group] : []),
-      group.role,
-      group.term,
-      group.leader,
-      group.commitIndex,
-      group.appliedIndex,
-    ],
-    ...[group.firstIndex, group.snapshotIndex, group.nextOffset],
+    nodeName,
+    server.address,
+    ...(options.groups ? [group.group] : []),
+    group.role,
+    group.term,
+    group.leader,
+    group.commitIndex,
+    group.appliedIndex,
+    group.firstIndex,
+    group.snapshotIndex,
+    group.nextOffset,
     `${group.rulesVersion} of ${group.rulesKnown}`,
     projectionLagRecords > 0 ? `${projection}, ${projectionLagRecords} behind` : projection,
     ...(hasArchive ? [archiveText] : []),

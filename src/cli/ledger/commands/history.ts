@@ -182,13 +182,26 @@ function printStatement(
   const times = showsBothTimes ? ['posted at', 'effective at'] : ['time'];
   const hasSubjects = entries.some(({ subject }) => subject !== undefined);
   const balanceRow = (label: string, posted: string | undefined): (string | undefined)[] => [
-    ...['', ...times.map(() => ''), '', label, '', '', posted, ...(hasSubjects ? [''] : [])],
+    '',
+    ...times.map(() => ''),
+    '',
+    label,
+    '',
+    '',
+    posted,
+    ...(hasSubjects ? [''] : []),
   ];
   const balanceLines = [balanceRow('opening', opening?.posted), balanceRow('closing', closing?.posted)];
   const [top = [], bottom = []] = newestFirst ? balanceLines.reverse() : balanceLines;
   const rows = entries.map((each) => [
-    ...[each.offset, ...timesOf(each), each.id, kindOf(each), counterpartyOf(each)],
-    ...[each.entry?.change, each.entry?.balance, ...(hasSubjects ? [each.subject] : [])],
+    each.offset,
+    ...timesOf(each),
+    each.id,
+    kindOf(each),
+    counterpartyOf(each),
+    each.entry?.change,
+    each.entry?.balance,
+    ...(hasSubjects ? [each.subject] : []),
   ]);
   output.list(
     {
@@ -200,15 +213,13 @@ function printStatement(
       ...position,
     },
     [
-      ...[
-        'offset',
-        ...(byEffectiveTime ? times.toReversed() : times),
-        'id',
-        'kind',
-        'other account',
-        'change',
-        'balance',
-      ],
+      'offset',
+      ...(byEffectiveTime ? times.toReversed() : times),
+      'id',
+      'kind',
+      'other account',
+      'change',
+      'balance',
       ...(hasSubjects ? ['by'] : []),
     ],
     [top, ...rows, bottom],

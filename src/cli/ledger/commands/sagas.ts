@@ -35,8 +35,16 @@ async function list(session: Session, partition: number): Promise<void> {
     { sagas },
     ['side', 'from', 'start', 'status', 'id', 'debit', 'credit', 'amount', 'ledger', 'reason'],
     sagas.map((saga) => [
-      ...[saga.side, saga.from, saga.start, saga.status, saga.id],
-      ...[saga.debitAccount, saga.creditAccount, saga.amount, saga.ledger, saga.reason],
+      saga.side,
+      saga.from,
+      saga.start,
+      saga.status,
+      saga.id,
+      saga.debitAccount,
+      saga.creditAccount,
+      saga.amount,
+      saga.ledger,
+      saga.reason,
     ]),
   );
 }

@@ -107,8 +107,11 @@ async function describe(session: Session, name: string | undefined): Promise<voi
     stream,
     ['partition', 'leader', 'nodes', 'first offset', 'next offset'],
     stream.partitions.map(({ partition, leader, members, firstOffset, nextOffset }) => [
-      ...[partition, leader || undefined, members.join(', ')],
-      ...[firstOffset, nextOffset],
+      partition,
+      leader || undefined,
+      members.join(', '),
+      firstOffset,
+      nextOffset,
     ]),
   );
   if (session.output.format === 'table') printConsumers(session.output, stream);

@@ -81,8 +81,12 @@ function rowOf({ address, status, error }: ServerStatus, committed: number): Cel
   const [group] = status.groups;
   const free = `${(status.diskFreeBytes / GIBIBYTE).toFixed(1)} GiB`;
   return [
-    ...[status.nodeName, group?.role, group?.term, group?.nextOffset],
-    ...[Math.max(0, committed - (group?.appliedIndex ?? 0)), status.projectionLagRecords],
+    status.nodeName,
+    group?.role,
+    group?.term,
+    group?.nextOffset,
+    Math.max(0, committed - (group?.appliedIndex ?? 0)),
+    status.projectionLagRecords,
     status.diskFull ? `FULL, ${free}` : free,
   ];
 }

@@ -43,7 +43,10 @@ async function transaction(session: Session, file: string | undefined, options: 
     { ...outcome, failed: failed ?? null },
     ['id', 'result', 'moved', 'held', 'offset'],
     transfers.map(({ id: transferId, result: one, amountMoved, amountHeld, offset }) => [
-      ...[transferId, one, amountMoved === '' ? undefined : amountMoved, amountHeld === '' ? undefined : amountHeld],
+      transferId,
+      one,
+      amountMoved === '' ? undefined : amountMoved,
+      amountHeld === '' ? undefined : amountHeld,
       offset < 0 ? undefined : offset,
     ]),
   );

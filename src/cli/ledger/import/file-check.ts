@@ -25,7 +25,9 @@ const MAX_CHECKSUMS = 16_000_000;
 /** Matches scientific notation, which Excel uses to shorten long numbers. */
 const SCIENTIFIC_NOTATION = /^\d(?:[.,]\d+)?E\+\d+$/;
 const NOT_FOUND_RESULTS: ReadonlySet<string> = new Set([
-  ...['debit_account_not_found', 'credit_account_not_found', 'ledger_not_found'],
+  'debit_account_not_found',
+  'credit_account_not_found',
+  'ledger_not_found',
 ]);
 
 interface NamedRow {

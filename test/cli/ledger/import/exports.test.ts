@@ -199,8 +199,15 @@ test('postings of a journal balance through an account between them', async () =
       '--map',
       'currency=commodity',
     ] as const),
-    ...['--map', 'effective_time=date', '--set', 'transaction=journal-{txnidx}', '--set', 'code='],
-    ...['--ignore-columns', '--derive-ids', 'journal'],
+    '--map',
+    'effective_time=date',
+    '--set',
+    'transaction=journal-{txnidx}',
+    '--set',
+    'code=',
+    '--ignore-columns',
+    '--derive-ids',
+    'journal',
   );
   expect([posted('bank'), posted('income'), posted('journal')]).toEqual(['100.00', '-100.00', '0.00']);
 });

@@ -66,13 +66,12 @@ describe('a dry run', () => {
     const path = file(
       'g.csv',
       'id,from,to,amount,transaction,metadata_text',
-      ...[
-        'a1,Alice,Bob,1,A0EEBC99-9c0b-4ef8-bb6d-000000000001,',
-        'a2,Bob,Alice,1,A0EEBC99-9c0b-4ef8-bb6d-000000000001,',
-      ],
+      'a1,Alice,Bob,1,A0EEBC99-9c0b-4ef8-bb6d-000000000001,',
+      'a2,Bob,Alice,1,A0EEBC99-9c0b-4ef8-bb6d-000000000001,',
       'a3,Alice,Bob,1,a0eebc99-9c0b-4ef8-bb6d-000000000001,',
       ...large,
-      ...['c1,Alice,Bob,1,,', `c2,Alice,${'y'.repeat(5000)},1,,`],
+      'c1,Alice,Bob,1,,',
+      `c2,Alice,${'y'.repeat(5000)},1,,`,
     );
     const said = (await run(`--output json import ${path} --row-by-row --dry-run --refused ${at('dry')}`))
       .json()

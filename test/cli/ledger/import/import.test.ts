@@ -129,12 +129,10 @@ describe('what a file can say', () => {
     expect((await run(`import ${path}`)).stdout).toMatch(/malformed_row +4\nall +4/);
     const lines = readFileSync(`${path}.refused`, 'utf8').split('\n').slice(0, 4);
     expect(lines.map((line) => (JSON.parse(line) as { message: string }).message)).toEqual([
-      ...[
-        'amount must be a string, such as "0.50"',
-        'the row is not JSON',
-        'the row is not a JSON object',
-        'id must be a string',
-      ],
+      'amount must be a string, such as "0.50"',
+      'the row is not JSON',
+      'the row is not a JSON object',
+      'id must be a string',
     ]);
   });
 

@@ -12,8 +12,18 @@ export type MoneyField = (typeof MONEY_FIELDS)[number];
 /** Fields that the statement reader interprets itself. They are not copied into the transfer. */
 export const INTERPRETED_FIELDS: ReadonlySet<string> = new Set([
   ...MONEY_FIELDS,
-  ...['own_account', 'counter_account', 'fee_account', 'direction', 'balance', 'owed', 'status', 'balance_impact'],
-  ...['reference', 'bank_account', 'row_type', 'transaction'],
+  'own_account',
+  'counter_account',
+  'fee_account',
+  'direction',
+  'balance',
+  'owed',
+  'status',
+  'balance_impact',
+  'reference',
+  'bank_account',
+  'row_type',
+  'transaction',
 ]);
 
 /** Fields that `--map` and `--set` accept in addition to those of a transfer. */
@@ -26,14 +36,34 @@ export const STATEMENT_COLUMNS: Columns = new Map([
 
 const DEFAULT_COLUMNS: Readonly<Record<string, readonly string[]>> = {
   balance: [
-    ...['Balance', 'Running Balance', 'Running Bal.', 'Account Balance', 'Balance After', 'Closing Balance'],
-    ...['Ledger Balance', 'Saldo', 'Saldo nach Buchung', 'Kontostand', 'Guthaben', 'Solde', 'Solde comptable'],
-    ...['Saldo na mutatie', 'Saldo na trn', 'Saldo contabile', 'Saldo po operacji', 'Resulting balance'],
+    'Balance',
+    'Running Balance',
+    'Running Bal.',
+    'Account Balance',
+    'Balance After',
+    'Closing Balance',
+    'Ledger Balance',
+    'Saldo',
+    'Saldo nach Buchung',
+    'Kontostand',
+    'Guthaben',
+    'Solde',
+    'Solde comptable',
+    'Saldo na mutatie',
+    'Saldo na trn',
+    'Saldo contabile',
+    'Saldo po operacji',
+    'Resulting balance',
   ],
   status: ['Status', 'Transaction Status', 'Payment Status', 'Buchungsstatus', 'Statut', 'État', 'Estado', 'Stato'],
   balance_impact: [
-    ...['Balance Impact', 'Auswirkung auf Guthaben', 'Impact sur le solde', 'Repercusiones en el saldo'],
-    ...['Impatto sul saldo', 'Effect op saldo', 'Impacto no saldo'],
+    'Balance Impact',
+    'Auswirkung auf Guthaben',
+    'Impact sur le solde',
+    'Repercusiones en el saldo',
+    'Impatto sul saldo',
+    'Effect op saldo',
+    'Impacto no saldo',
   ],
 };
 

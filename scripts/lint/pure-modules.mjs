@@ -65,7 +65,7 @@ const RANDOM_FROM_CRYPTO = [
 ];
 
 /** @type {import('eslint').Linter.RulesRecord} */
-export const pureRoomRules = {
+export const pureModuleRules = {
   'no-restricted-globals': ['error', ...FORBIDDEN_GLOBALS.map((name) => ({ name, message: PURE }))],
   'no-restricted-properties': ['error', { object: 'Math', property: 'random', message: PURE }],
   'no-restricted-imports': [
