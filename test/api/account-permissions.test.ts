@@ -118,7 +118,7 @@ const post = (path: string, body: object): ReturnType<typeof get> =>
   });
 
 describe('transfers', () => {
-  test('need the payer and the payee, and nothing is done without them', async () => {
+  test('need permission for both the payer and the payee', async () => {
     const done = await shop(LEDGER.CreateTransfers, { transfers: [pay('a', 'shop:1', 'bank')] });
     expect(done.results[0].result.result).toBe('ok');
     const written = port.submitted.length;
@@ -129,12 +129,12 @@ describe('transfers', () => {
     expect(port.submitted).toHaveLength(written);
   });
 
-  test('carry the subject to the node', async () => {
+  test("pass the caller's subject to the node", async () => {
     await shop(LEDGER.CreateTransfers, { transfers: [pay('a', 'shop:1', 'bank')] });
     expect(port.submitted.at(-1)?.subject).toBe('shop');
   });
 
-  test('by handle are judged alike, without telling the name', async () => {
+  test('by handle are authorized the same way, without revealing the account name', async () => {
     const by = (debit: number, credit: number) => ({
       id: 'h',
       amount: '1',
@@ -151,7 +151,7 @@ describe('transfers', () => {
     }
   });
 
-  test('that refer to others have the accounts of those', async () => {
+  test('that refer to another transfer are authorized by its accounts', async () => {
     const hold = (id: string, from: string) => pay(id, from, 'bank', { kind: 1 });
     await root(LEDGER.CreateTransfers, { transfers: [hold('mine', 'shop:1'), hold('theirs', 'alice')] });
     const settle = (id: string, pending: string) => ({ transfers: [{ id, kind: 2, pending_id: pending }] });
@@ -167,7 +167,7 @@ describe('transfers', () => {
     expect((await shop(LEDGER.CreateTransfers, { transfers: atOnce })).results[1].result.result).toBe('ok');
   });
 
-  test('packed in batches are refused as a whole, and the stream goes on', async () => {
+  test('in a packed batch are refused as a whole, and the stream continues', async () => {
     const stream = openStream(clients.shop!, LEDGER.SubmitBatches);
     const row = (id: number, debitHandle: number) => ({
       id: Buffer.alloc(16, id),
@@ -213,7 +213,7 @@ test('accounts are opened and changed only where that is permitted', async () =>
 });
 
 describe('reads', () => {
-  test('of an account', async () => {
+  test('of an account need permission for that account', async () => {
     expect((await shop(LEDGER.GetBalance, { account: 'shop:1' })).balance.posted).toBe('1.00');
     for (const method of [LEDGER.GetBalance, LEDGER.GetAccount, LEDGER.GetBalances, LEDGER.ListTransfers]) {
       const request = { account: 'bank', name: 'bank', accounts: ['shop:1', 'bank'] };
@@ -228,12 +228,12 @@ describe('reads', () => {
     expect((await get('/balances?account=shop:1&account=bank')).status).toBe(403);
   });
 
-  test('tell that an account does not exist only where it could be read', async () => {
+  test('report a missing account only if the caller could read it', async () => {
     expect((await failureOf(shop(LEDGER.GetBalance, { account: 'shop:9' }))).reason).toBe('ACCOUNT_NOT_FOUND');
     expect(await refusal(LEDGER.GetBalance, { account: 'carol' })).toContain('account/USD/carol');
   });
 
-  test('list what may be read', async () => {
+  test('list only the accounts that the caller may read', async () => {
     const { accounts } = await shop(LEDGER.ListAccounts, {});
     expect(accounts.map(({ account }: any) => account.name)).toEqual(['shop:1', 'shop:2']);
     const listed = await get('/accounts');
@@ -241,7 +241,7 @@ describe('reads', () => {
     expect((await get('/accounts', 'root')).body.accounts).toHaveLength(4);
   });
 
-  test('of a transfer, by either party', async () => {
+  test('of a transfer are allowed for either party', async () => {
     expect((await shop(LEDGER.GetTransfer, { id: 't1' })).transfer.debit_account).toBe('bank');
     for (const method of [LEDGER.GetTransfer, LEDGER.GetProof]) {
       const [foreign, unknown] = await Promise.all(['t2', 'none'].map((id) => failureOf(shop(method, { id }))));
@@ -250,7 +250,7 @@ describe('reads', () => {
     expect(await get('/transfers/t2')).toEqual(await get('/transfers/none'));
   });
 
-  test('a dry run shows no balance that could not be read', async () => {
+  test('a dry run hides balances that the caller may not read', async () => {
     const dryRun = (from: string, to: string) => ({ transfers: [pay('d', from, to)] });
     expect((await shop(LEDGER.DryRun, dryRun('shop:1', 'shop:2'))).transfers[0].result.result).toBe('ok');
     expect(await refusal(LEDGER.DryRun, dryRun('shop:1', 'bank'))).toContain('read to account/USD/bank');
@@ -261,14 +261,14 @@ describe('reads', () => {
 const resultsOf = ({ results, transfers }: any): string[] =>
   (results ?? transfers).map(({ result }: any) => result.result);
 
-describe('an id that a foreign transfer has', () => {
+describe("the id of another tenant's transfer", () => {
   beforeEach(() => root(LEDGER.CreateTransfers, { transfers: [pay('held', 'alice', 'bank', { kind: 1 })] }));
 
   test.each([
     ['reverses', 't2', { reverses: 't2' }, 'reversed_transfer_has_different_accounts'],
     ['posts', 'held', { kind: 2, pending_id: 'held' }, 'pending_transfer_has_different_accounts'],
     ['voids', 'held', { kind: 3, pending_id: 'held' }, 'pending_transfer_has_different_accounts'],
-  ])('lends no permission to a later item that %s it', async (_, id, refers, result) => {
+  ])('grants no permission to a later item that %s it', async (_, id, refers, result) => {
     const request = { transfers: [pay(id, 'shop:1', 'shop:2'), { id: 'later', ...refers }] };
     const expected = ['exists_with_different_debit_account', result];
     expect(resultsOf(await shop(LEDGER.DryRun, request))).toEqual(expected);
@@ -277,7 +277,7 @@ describe('an id that a foreign transfer has', () => {
     expect([balance.posted, balance.debits_pending]).toEqual(['1.00', '1.00']);
   });
 
-  test('does not tell which kind of transfer has it, unless that is readable', async () => {
+  test('does not reveal the kind of that transfer unless the caller may read it', async () => {
     const named = { debit_account: 'shop:1', credit_account: 'shop:2' };
     const transfers = [
       pay('t2', 'shop:1', 'shop:2', { kind: 1 }),
@@ -294,7 +294,7 @@ describe('an id that a foreign transfer has', () => {
     expect(resultsOf(await root(LEDGER.CreateTransfers, { transfers }))[0]).toBe('exists_with_different_flags');
   });
 
-  test('does not tell it in a packed row either', async () => {
+  test('does not reveal the kind in a packed row either', async () => {
     const id = '11111111-1111-1111-1111-111111111111';
     await root(LEDGER.CreateTransfers, { transfers: [pay(id, 'alice', 'bank', { kind: 1 })] });
     const stream = openStream(clients.shop!, LEDGER.SubmitBatches);
@@ -431,7 +431,7 @@ describe('a changed policy', () => {
   });
 });
 
-test('a caller is told whether it may make a payment, by both of its sides', async () => {
+test('a caller can ask whether it may make a payment, and both accounts are checked', async () => {
   const may = async (from: string, to: string, ledger = 'USD') =>
     (await get(`/access?${new URLSearchParams({ ledger, from, to }).toString()}`)).body.transfer;
   expect(await may('shop:1', 'alice')).toBe(true);

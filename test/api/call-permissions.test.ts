@@ -134,7 +134,7 @@ function expected(call: string, who: string, [unknown, denied]: readonly [number
 
 const WHO = ['nobody without credentials', 'unknown', 'expired', 'revoked', 'nobody', 'root'];
 
-test('every call has a right, and every right a call', async () => {
+test('every call requires a permission, and every permission is used by a call', async () => {
   const described = (await (await fetch(`${http.url}/openapi.json`)).json()) as { paths: Record<string, object> };
   const routes = Object.entries(described.paths).flatMap(([path, methods]) =>
     Object.keys(methods).map((method) => `${method.toUpperCase()} ${path}`),
@@ -161,7 +161,7 @@ test.each(HTTP_CALLS)('%s', async (call) => {
   }
 });
 
-test('says what is not permitted, as the Go ledger does', async () => {
+test('names the denied action, as the Go ledger does', async () => {
   const { Produce } = clientDefinition('log.v1.Log');
   const metadata = new Metadata();
   metadata.set('authorization', `Bearer ${tokens.get('nobody')}`);
@@ -178,7 +178,7 @@ test('says what is not permitted, as the Go ledger does', async () => {
   expect(refused).toMatchObject({ code: status.PERMISSION_DENIED, details: 'nobody not permitted to produce to *' });
 });
 
-test('counts refusals, and logs who was refused what', () => {
+test('counts refusals, and logs the caller and the denied action', () => {
   expect(admission.refused().get('NOT_PERMITTED')).toBeGreaterThan(10);
   expect(admission.refused().get('CREDENTIALS_REQUIRED')).toBeGreaterThan(10);
   expect(warnings).toContainEqual(

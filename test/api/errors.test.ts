@@ -14,7 +14,7 @@ const unexpected = (): never => {
   throw new Error('Nothing here is unforeseen.');
 };
 
-describe('one name for one fault on every door', () => {
+describe('every API reports an error under the same name', () => {
   /** The table of docs/api-grpc.md: result, gRPC code, HTTP status. */
   test.each<[ResultCode, number, number]>([
     [ResultCode.ACCOUNTS_MUST_BE_DIFFERENT, status.INVALID_ARGUMENT, 400],
@@ -35,7 +35,7 @@ describe('one name for one fault on every door', () => {
     expect([fault.grpcStatus, fault.httpStatus, fault.reason]).toEqual([grpc, http, ResultCode[code]]);
   });
 
-  test('every fault of shape is the caller’s', () => {
+  test('every validation error is a client error', () => {
     for (const error of Object.keys(VALIDATION_ERRORS) as ValidationErrorName[]) {
       const fault = errorForResult(refusalInfo(error), 'field');
       expect([fault.grpcStatus, fault.httpStatus]).toEqual([status.INVALID_ARGUMENT, 400]);
@@ -51,24 +51,24 @@ describe('one name for one fault on every door', () => {
     ['INVALID_ARGUMENT', 400, false],
     ['OUT_OF_RANGE', 400, false],
     ['NOT_FOUND', 404, false],
-  ])('the node’s %s is HTTP %i; waiting helps: %s', (code, http, retry) => {
+  ])('the node error %s is HTTP %i; retryable: %s', (code, http, retry) => {
     const fault = toApiError(new NodeError('NO_LEADER', 'Because.', { code }), 'here', unexpected);
     expect([fault.grpcStatus, fault.httpStatus, fault.retryAfterMs !== undefined]).toEqual([status[code], http, retry]);
   });
 });
 
-test('the node’s refusal names the field that is to blame, where one is', () => {
+test('a refusal from the node names the offending field, if there is one', () => {
   const refused = new NodeError('TOKEN_INVALID', 'Because.', { field: 'consistency.token' });
   expect(toApiError(refused, 'here', unexpected).fieldViolations).toEqual([
     { field: 'consistency.token', description: 'Because.' },
   ]);
 });
 
-test('ok is no fault', () => {
+test('ok is not an error', () => {
   expect(() => errorForResult(resultInfo(ResultCode.OK))).toThrow('must not be returned as an error');
 });
 
-test('what nobody foresaw is INTERNAL, says nothing of itself, and is reported', () => {
+test('an unexpected error is INTERNAL, hides its details and is reported', () => {
   const reported: unknown[] = [];
   const fault = toApiError(new TypeError('secret'), 'Produce', (error, where) => reported.push(error, where));
   expect([fault.code, fault.httpStatus, fault.message]).toEqual([

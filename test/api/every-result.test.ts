@@ -142,13 +142,13 @@ async function stop(): Promise<void> {
   expect([...grpc.unforeseen.errors, ...http.unforeseen.errors]).toEqual([]);
 }
 
-test('every result of the ledger is met here', () => {
+test('these tests cover every ledger result', () => {
   const codes = Object.values(ResultCode).filter((code) => typeof code === 'number');
   const met = ['ok', ...OF_TRANSFERS.map(([name]) => name), ...OF_OTHERS, ...NEVER];
   expect(met.toSorted()).toEqual(codes.map((code) => resultInfo(code).name).toSorted());
 });
 
-describe('of transfers', () => {
+describe('results of transfers', () => {
   beforeEach(() => start());
   afterEach(stop);
 
@@ -168,11 +168,11 @@ describe('of transfers', () => {
   );
 });
 
-describe('of ledgers and accounts', () => {
+describe('results of ledgers and accounts', () => {
   beforeEach(() => start());
   afterEach(stop);
 
-  test('are met where ledgers are created', async () => {
+  test('are returned when ledgers are created', async () => {
     const eur = { code: 'EUR', scale: 2 };
     const ledgers = [
       { ...eur, scale: 3 },
@@ -187,7 +187,7 @@ describe('of ledgers and accounts', () => {
     ]);
   });
 
-  test('and where accounts are opened and changed', async () => {
+  test('are returned when accounts are opened and changed', async () => {
     expect(await send('POST', '/accounts', { name: 'New', ledger: 'GBP' })).toEqual(described('ledger_not_found'));
     expect(await send('POST', '/accounts', { name: 'Alice', max_balance: '1' })).toEqual(
       described('exists_with_different_limits'),
@@ -198,11 +198,11 @@ describe('of ledgers and accounts', () => {
   });
 });
 
-describe('of ids that have an age', () => {
+describe('results of ids with an age limit', () => {
   beforeEach(() => start(3_600_000));
   afterEach(stop);
 
-  test('are met where ids are remembered for a bounded time', async () => {
+  test('are returned when ids are remembered for a limited time', async () => {
     // The test ledger's clock is in 2023. An id from two hours before its first batch is older than the one-hour limit.
     const time = (1_700_000_000_000 - 7_200_000).toString(16).padStart(12, '0');
     const old = `${time.slice(0, 8)}-${time.slice(8)}-7${uuidV7().slice(15)}`;

@@ -48,7 +48,7 @@ async function results(...transfers: Partial<TransferOut>[]): Promise<[string, s
   return response.results.map(({ result }) => [result!.result, result!.offset]);
 }
 
-test('an id without a time is refused for its shape, an old one by the ledger', async () => {
+test('an id without a time fails validation, and an old id is refused by the ledger', async () => {
   expect(
     await results({ id: madeAt(NOW) }, { id: UUID_V4 }, { id: 'order-1' }, { id: madeAt(NOW - 2 * HOUR) }),
   ).toEqual([
@@ -59,7 +59,7 @@ test('an id without a time is refused for its shape, an old one by the ledger', 
   ]);
 });
 
-test('and so is that of a group', async () => {
+test('the same applies to the id of a transaction', async () => {
   const group = 'sale-1';
   const members = [
     { id: madeAt(NOW), group },
@@ -76,7 +76,7 @@ test('and so is that of a group', async () => {
   ]);
 });
 
-test('packed rows are asked the same', async () => {
+test('the same applies to packed rows', async () => {
   const rows = (...ids: string[]): Buffer =>
     encodePackedRows(
       ids.map((id) => ({
@@ -100,7 +100,7 @@ test('packed rows are asked the same', async () => {
   expect(taken).toMatchObject({ error: null, refused: [{ row: 1, result: 35 }] });
 });
 
-test('a payment over HTTP says it with its status', async () => {
+test('a payment over HTTP reports it in its status', async () => {
   const http = await new HttpDoorUnderTest(port).listen();
   const pay = async (id: string): Promise<[number, unknown]> => {
     const body = JSON.stringify({ from: 'Alice', to: 'Bob', amount: '1', request_id: id });

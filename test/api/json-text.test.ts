@@ -2,7 +2,7 @@ import { parseJson } from '../../src/service/text/json-text';
 
 const read = (text: string, encoding: BufferEncoding = 'utf8'): unknown => parseJson(Buffer.from(text, encoding));
 
-test('a byte-order mark is no part of a document', () => {
+test('a byte-order mark is ignored', () => {
   expect(read('\ufeff{"a": "Zoë"}')).toEqual({ a: 'Zoë' });
 });
 
@@ -41,7 +41,7 @@ test('a document can be deep, long or both', () => {
   expect(() => read('['.repeat(1_000_000))).toThrow(/JSON/);
 });
 
-test('every damage to a document is found where JSON.parse finds one', () => {
+test('every corruption that JSON.parse rejects is found', () => {
   const whole = '{"a": [1, -2.5e3, true, null, "x\\u00e9\\n"], "b": {"c": {}}, "d": []}';
   for (let i = 0; i < whole.length; i++) {
     for (const put of ['', ',', '}', '"', 'x', '1', '\n']) {

@@ -25,7 +25,7 @@ describe('the quota of refusals', () => {
   let time = 0;
   const clock = (): number => time;
 
-  test('lets a caller have so many at once, and again what an hour brings', () => {
+  test('allows a burst, and refills at the hourly rate', () => {
     const quota = new RefusalQuota(10, clock);
     quota.charge('a', 9);
     expect(fault(quota, 'a')).toBeUndefined();
@@ -44,20 +44,20 @@ describe('the quota of refusals', () => {
     expect(fault(quota, 'a')).toBeDefined();
   });
 
-  test('is of each caller alone', () => {
+  test('is separate for each caller', () => {
     const quota = new RefusalQuota(10, clock);
     quota.charge('a', 10);
     expect([fault(quota, 'a') === undefined, fault(quota, 'b') === undefined]).toEqual([false, true]);
   });
 
-  test('keeps a bounded number of callers apart', () => {
+  test('tracks a limited number of callers', () => {
     const quota = new RefusalQuota(1, clock);
     for (let i = 0; i <= 4096; i++) quota.charge(`caller ${i}`, 1);
     expect(fault(quota, 'caller 0')).toBeUndefined();
     expect(fault(quota, 'caller 1')).toBeDefined();
   });
 
-  test('may be off', () => {
+  test('can be turned off', () => {
     const quota = new RefusalQuota(Infinity, clock);
     quota.charge('a', 1e9);
     expect(fault(quota, 'a')).toBeUndefined();
@@ -69,7 +69,7 @@ describe('the quota of refusals', () => {
     ['unknown', 'nobody'],
     ['', 'nobody'],
     [undefined, 'nobody'],
-  ])('knows a caller without credentials by its address: %s', (address, owner) => {
+  ])('identifies a caller without credentials by its address: %s', (address, owner) => {
     expect(quotaOwner(ANONYMOUS, address)).toBe(owner);
   });
 
@@ -78,7 +78,7 @@ describe('the quota of refusals', () => {
   });
 });
 
-describe('at the doors', () => {
+describe('in the APIs', () => {
   let port: SingleNodePort;
   let grpc: GrpcDoor;
   let http: HttpDoorUnderTest;
@@ -107,7 +107,7 @@ describe('at the doors', () => {
   const poor = (id: string): object => ({ id, debit_account: 'Alice', credit_account: 'Bob', amount: '1' });
   const create = (...transfers: object[]): ReturnType<typeof call> => call(ledger, CreateTransfers, { transfers });
 
-  test('it is one for gRPC and HTTP, and says when to come again', async () => {
+  test('the quota is shared by gRPC and HTTP, and a refusal says when to retry', async () => {
     await create(poor('a'), poor('b'));
     const payment = JSON.stringify({ from: 'Alice', to: 'Bob', amount: '1', request_id: 'a'.repeat(32) });
     const pay = (): Promise<Response> => fetch(`${http.url}/api/v1/transfers`, { method: 'POST', body: payment });
@@ -127,7 +127,7 @@ describe('at the doors', () => {
     expect((await call(ledger, GetBalance, { account: 'Alice' })).response.balance!.posted).toBe('0.00');
   });
 
-  test('repeats, faults of shape and refusals that leave the id free cost nothing', async () => {
+  test('retries, validation errors and refusals that do not burn the id are not counted', async () => {
     await create(poor('a'), poor('b'));
     const free = { ...poor('x'), kind: 2, pending_id: 'nothing', debit_account: '', credit_account: '', amount: '' };
     for (let i = 0; i < 5; i++) await create(poor('a'), { ...poor('c'), amount: '0' }, free);

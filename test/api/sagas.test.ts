@@ -44,7 +44,7 @@ async function submit(subject: string, ...commands: Command[]): Promise<void> {
 const run = (args: string): ReturnType<typeof ledger> =>
   ledger(['--addr', cluster.addresses.join(','), ...args.split(' ')]);
 
-test('HTTP shows what is under way on both sides', async () => {
+test('HTTP shows both sides of in-flight transfers', async () => {
   const answer = await fetch(`${http.url}/api/v1/sagas`);
   const payer = {
     side: 'payer',

@@ -2,24 +2,24 @@ import { escapeFormula, escapeUnlessNumber, unescapeFormula } from '../../src/se
 import { csvEntry } from '../../src/service/history/statement-csv';
 
 test.each(['=1+1', '+49 30', '-x', '@SUM(A1)', "'=x", "''-x", '\t=x', 'Alice', "O'Neil", "'quoted'", ''])(
-  '%j comes back, and is no formula in between',
+  '%j round-trips, and is never written as a formula',
   (text) => {
     expect(escapeFormula(text)).not.toMatch(/^[=+\-@\t\r]/);
     expect(unescapeFormula(escapeFormula(text))).toBe(text);
   },
 );
 
-test.each(['-12.50', '+5', '-1.234,56', '0.30'])('the number %s stays one', (text) => {
+test.each(['-12.50', '+5', '-1.234,56', '0.30'])('the number %s stays a number', (text) => {
   expect(escapeUnlessNumber(text)).toBe(text);
   expect(unescapeFormula(text)).toBe(text);
 });
 
-test.each(['-1+1', '=5', "'-5", '+49 30'])('%j is no number', (text) => {
+test.each(['-1+1', '=5', "'-5", '+49 30'])('%j is not a number', (text) => {
   expect(escapeUnlessNumber(text)).toBe(`'${text}`);
   expect(unescapeFormula(escapeUnlessNumber(text))).toBe(text);
 });
 
-test('a statement has no formula of its users, and its amounts stay numbers', () => {
+test('a statement escapes formulas in user text, and its amounts stay numbers', () => {
   const times = { offset: 1, timestamp: 0, effectiveTime: 0 };
   const rest = { kind: 'plain', side: 'debit', pendingChange: '0.00', balance: '-5.00', code: 0, userData: '0' };
   const line = csvEntry({ ...times, ...rest, id: '=1+1', otherAccount: '@SUM(A1)', change: '-5.00' });

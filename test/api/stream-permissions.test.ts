@@ -71,7 +71,7 @@ function as(who: string): Client {
 
 const refused = (message: string) => ({ code: status.PERMISSION_DENIED, reason: 'NOT_PERMITTED', message });
 
-test('whoever may produce to one stream may produce to no other, and not to the log of the ledger', async () => {
+test("permission to produce to one stream does not cover other streams or the ledger's log", async () => {
   await call(of('shop'), LOG.Produce, { record, stream: 'orders' });
   for (const [stream, object] of [
     ['salaries', 'stream/salaries'],
@@ -89,7 +89,7 @@ test('whoever may produce to one stream may produce to no other, and not to the 
   );
 });
 
-test('whoever may consume from some streams may consume from no other', async () => {
+test('permission to consume some streams does not cover others', async () => {
   const billing = of('billing');
   await call(billing, LOG.Consume, { offset: 0, stream: 'orders' });
   const wanted = refused('billing not permitted to consume to stream/salaries');
@@ -108,7 +108,7 @@ test('whoever may consume from some streams may consume from no other', async ()
   expect((await events('')).status).toBe(403);
 });
 
-test('lists show the streams that the caller has a right to', async () => {
+test('lists show only the streams that the caller has permission for', async () => {
   const names = async (who: Subject) =>
     (await call(of(who), LOG.ListStreams, {})).response.streams.map(({ name }) => name);
   expect(await names('shop')).toEqual(['orders']);
@@ -117,7 +117,7 @@ test('lists show the streams that the caller has a right to', async () => {
   expect(await names('root')).toEqual(['orders', 'orders.old', 'salaries']);
 });
 
-test('streams are created and deleted by whoever has the right to their names', async () => {
+test('creating or deleting a stream needs permission for its name', async () => {
   const owner = of('owner');
   await call(owner, LOG.CreateStream, { name: 'orders.new' });
   await call(owner, LOG.DeleteStream, { name: 'orders.old' });
@@ -126,7 +126,7 @@ test('streams are created and deleted by whoever has the right to their names', 
   expect(await failureOf(call(owner, LOG.DeleteStream, { name: 'salaries' }))).toMatchObject(wanted);
 });
 
-test('a right that ends also ends the streams that are open', async () => {
+test('revoking a permission also ends open streams', async () => {
   const reading = follow(of('billing'), LOG.ConsumeStream, { offset: 0, stream: 'orders' });
   const member = openStream(of('billing'), LOG.JoinConsumer);
   member.call.write({ consumer: 'b', stream: 'orders' });

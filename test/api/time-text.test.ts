@@ -55,7 +55,7 @@ describe('a time as text', () => {
   });
 });
 
-describe('a place in the history', () => {
+describe('a point in history', () => {
   test.each([
     ['20240531', 'from', { offset: 20_240_531 }],
     ['2024-05-31', 'from', { time: DAY }],
@@ -71,7 +71,7 @@ describe('a place in the history', () => {
     expect(readPoint(text, end)).toEqual(place);
   });
 
-  test('that is neither is refused', () => {
+  test('that is neither an offset nor a time is refused', () => {
     expect(readPoint('soon', 'from')).toContain('not a valid time or offset');
     expect(readPoint('1717113600000000000', 'from')).toContain('did you mean 2024-05-31?');
   });
@@ -96,13 +96,13 @@ describe('a place in the history', () => {
     expect(timeInsteadOfOffset({ offset }, end, 12, now)).toBe(meant);
   });
 
-  test('an offset that the log has is one, whatever it looks like', () => {
+  test('a number within the log is an offset, even if it looks like a date', () => {
     expect(timeInsteadOfOffset({ offset: 20_240_531 }, 'from', 30_000_000, now)).toBeUndefined();
   });
 });
 
 describe('microseconds as a number', () => {
-  test('are refused where they are another unit, now or in fifty years', () => {
+  test('are refused if they look like another unit, now or in fifty years', () => {
     for (const millis of [Date.UTC(1990, 0, 1), Date.UTC(2024, 4, 31, 12, 4, 56), Date.UTC(2076, 0, 1)]) {
       expect([millis, Math.floor(millis / 1000)].map(isPlausibleMicros)).toEqual([false, false]);
       expect(isPlausibleMicros(millis * 1000)).toBe(true);
@@ -112,7 +112,7 @@ describe('microseconds as a number', () => {
     expect(others.filter(isPlausibleMicros)).toEqual([]);
   });
 
-  test('are taken from March 1970 on, and as small numbers that only give an order', () => {
+  test('are accepted from March 1970 on, and as small numbers that only define an order', () => {
     expect([0, 1, 999, EARLIEST_TIME, 20_240_532_000_000, 2 ** 53 - 1].filter((n) => !isPlausibleMicros(n))).toEqual(
       [],
     );

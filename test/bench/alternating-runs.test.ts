@@ -6,7 +6,7 @@ jest.mock('../../bench/load/quiet-machine', () => ({ untilQuiet: async () => und
 
 const result = (perSecond: number) => ({ items: 1, calls: 1, seconds: 1, perSecond, p50Ms: 2, p99Ms: 9 });
 
-test('loads take turns in changing order, and each gets its own results', async () => {
+test('loads alternate in changing order, and each gets its own results', async () => {
   let turn = 0;
   const load = async () => result(++turn);
   const results = await runAlternating([load, load, load], {

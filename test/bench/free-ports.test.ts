@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { freePorts } from '../../src/bench/free-ports';
 
 describe('freePorts', () => {
-  test('gives different ports that can be listened on', async () => {
+  test('returns distinct ports that can be bound', async () => {
     const ports = await freePorts(6);
     expect(new Set(ports).size).toBe(6);
     for (const port of ports) {
@@ -14,7 +14,7 @@ describe('freePorts', () => {
     }
   });
 
-  test('gives no port twice, and none of another process of Jest', async () => {
+  test('never returns a port twice, or a port of another Jest worker', async () => {
     const worker = process.env['JEST_WORKER_ID'];
     const ports: number[] = [];
     try {
@@ -33,7 +33,7 @@ describe('freePorts', () => {
     expect(Math.max(...third!)).toBeLessThan(Math.min(...fourth!));
   });
 
-  test('refuses numbers that make no sense', async () => {
+  test('refuses invalid counts', async () => {
     await expect(freePorts(-1)).rejects.toThrow(RangeError);
     await expect(freePorts(65)).rejects.toThrow('must be from 0 to 64');
   });

@@ -26,13 +26,13 @@ describe('Latencies', () => {
     );
   });
 
-  test('of nothing are 0', () => {
+  test('are 0 without samples', () => {
     expect(new Latencies().percentile(0.5)).toBe(0);
   });
 });
 
 describe('runClosedLoop', () => {
-  test('has exactly so many calls under way, and counts what they did', async () => {
+  test('keeps exactly the given number of calls in flight, and counts their work', async () => {
     let underWay = 0;
     let most = 0;
     const abort = new AbortController();
@@ -63,7 +63,7 @@ describe('runClosedLoop', () => {
 });
 
 describe('the suite', () => {
-  test('does every step on its own ledger, each id once, and reads the counters around it', async () => {
+  test('runs every step on its own ledger with unique ids, and reads the counters before and after', async () => {
     const cluster = await InMemoryCluster.start(2);
     const steps: string[] = [];
     let reads = 0;
@@ -85,7 +85,7 @@ describe('the suite', () => {
     expect(cluster.unforeseen).toEqual([]);
   });
 
-  test('fails where nobody answers', async () => {
+  test('fails if no server responds', async () => {
     const options = { seconds: 1, accounts: 2, signal: never, onStep: () => undefined };
     const running = runSuite({ ...options, addresses: ['127.0.0.1:1'], timeoutMs: 100 });
     await expect(running).rejects.toThrow(LedgerError);
@@ -93,7 +93,7 @@ describe('the suite', () => {
 });
 
 describe('countersIn', () => {
-  test('adds up every group and looks at nothing else', () => {
+  test('sums all groups and ignores other metrics', () => {
     const text = [
       '# HELP ledger_log_fsyncs_total Times …',
       '# TYPE ledger_log_fsyncs_total counter',

@@ -18,7 +18,7 @@ test('the report of TigerBeetle is read, and one without figures is an error', (
   expect(() => parseBenchmarkOutput('error: no space', 1)).toThrow('error: no space');
 });
 
-test('a peer that does not start is named with what it said', async () => {
+test('a peer that fails to start is reported with its output', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'peer-'));
   try {
     const wrong = PeerProcess.start(process.execPath, ['--no-such-flag'], join(folder, 'log'));

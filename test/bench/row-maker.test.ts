@@ -34,7 +34,7 @@ describe('rows of the load generator', () => {
   });
 });
 
-test('rows in used memory are those in new memory', () => {
+test('rows written to reused memory equal those written to new memory', () => {
   const maker = new RowMaker(PREFIX, HANDLES, () => 0x0123456789ab);
   const used = maker.rows(0, 100, { ids: 'random' });
   expect(maker.rows(100, 100, { hot: true }, used)).toBe(used);

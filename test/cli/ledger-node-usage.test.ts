@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import packageJson from '../../package.json';
 import { runCommand, type Surroundings } from './node-command';
 
-describe('ledger-node that is wrongly used', () => {
+describe('ledger-node with invalid usage', () => {
   let folder: string;
   beforeAll(() => {
     folder = mkdtempSync(join(tmpdir(), 'ledger-usage-'));
@@ -73,7 +73,7 @@ describe('ledger-node that is wrongly used', () => {
     ['--refusal-quota 0', '--refusal-quota: "0" would refuse every caller'],
     ['--refusal-quota many', '--refusal-quota: "many" is not a whole number'],
     ['--remove-failed-after 1h', '--remove-failed-after: removing failed members is not built yet'],
-  ])('what is not built is refused, never taken without effect: %s', async (line, why) => {
+  ])('an unimplemented option is refused instead of ignored: %s', async (line, why) => {
     expect(await refusalOf(line.startsWith('--') ? `--bootstrap ${line}` : line)).toContain(why);
   });
 
@@ -90,18 +90,18 @@ describe('ledger-node that is wrongly used', () => {
     ['--config-file broken.yaml', {}, '--config-file broken.yaml: cannot be read'],
     ['--config-file missing.yaml', {}, '--config-file missing.yaml: cannot be read'],
     ['--config-file tls.yaml', {}, '--server-tls-key-file is missing'],
-  ])('the other sources are as strict: %s %j', async (line, env, why) => {
+  ])('other configuration sources are equally strict: %s %j', async (line, env, why) => {
     expect(await refusalOf(`--bootstrap ${line}`, env)).toContain(why);
   });
 
-  test('an empty data directory with neither flag: advice, and nothing is made', async () => {
+  test('an empty data directory without either flag gets advice, and nothing is created', async () => {
     const advice = await refusalOf('--node-name n1 --data-dir lonely');
     expect(advice).toContain('say --bootstrap to begin a new cluster, --start-join-addrs');
     expect(readdirSync(folder)).not.toContain('lonely');
   });
 });
 
-describe('ledger-node that is asked about itself', () => {
+describe('ledger-node informational commands', () => {
   test.each(['--version', '-V'])('%s', async (flag) => {
     expect(await runCommand([flag])).toMatchObject({ code: 0, stdout: `${packageJson.version}\n`, stderr: '' });
   });

@@ -46,7 +46,7 @@ describe('a ledger-node in the foreground', () => {
     return code;
   };
 
-  test('SIGTERM and SIGINT stop it with status 0; --bootstrap on its own data is ignored with a line', async () => {
+  test('SIGTERM and SIGINT stop it with status 0, and --bootstrap on existing data is logged and ignored', async () => {
     const first = start('--bootstrap', '--node-name', 'n1');
     const { cluster } = await first.waitForLog('a new cluster begins here');
     const serving = await first.waitForLog('serving');
@@ -66,7 +66,7 @@ describe('a ledger-node in the foreground', () => {
     expect(await stopped(third)).toBe(0);
   });
 
-  test('one process at a time uses a data directory; after a kill the next may', async () => {
+  test('only one process can use a data directory, and a kill releases it', async () => {
     const first = start('--bootstrap', '--node-name', 'n1');
     await first.waitForLog('serving');
     const args = ['--node-name', 'n1', '--rpc-addr', '127.0.0.1:0', '--bind-addr', '127.0.0.1:0', '--http-addr', 'off'];
@@ -80,7 +80,7 @@ describe('a ledger-node in the foreground', () => {
     expect(await stopped(third)).toBe(0);
   });
 
-  test('a name is for ever: another one on the same data is refused', async () => {
+  test('a different node name on the same data is refused', async () => {
     const first = start('--bootstrap', '--node-name', 'n1', '--data-dir', 'mine');
     await first.waitForLog('serving');
     await stopped(first);
@@ -101,7 +101,7 @@ describe('a ledger-node in the foreground', () => {
     expect(readdirSync(folder)).toEqual([]);
   });
 
-  test('a stop is heard while it starts, and while it looks for a cluster', async () => {
+  test('it can be stopped while it starts or looks for a cluster', async () => {
     const joining = start('--start-join-addrs', '127.0.0.1:9', '--node-name', 'n1');
     await joining.waitForLog('looking for the cluster');
     const health = await fetch(`http://${http}/healthz`);
@@ -117,7 +117,7 @@ describe('a ledger-node in the foreground', () => {
     expect(await stopped(again)).toBe(0);
   });
 
-  test.each(['--rpc-addr', '--http-addr'])('a port that is taken is named by its option: %s', async (option) => {
+  test.each(['--rpc-addr', '--http-addr'])('a port in use is reported with its option: %s', async (option) => {
     const holder = createServer().listen(0, '127.0.0.1');
     await new Promise((listening) => holder.once('listening', listening));
     const address = holder.address();
@@ -129,7 +129,7 @@ describe('a ledger-node in the foreground', () => {
     expect(stderr).toMatch(new RegExp(`^${fault}\\n$`));
   });
 
-  test('takes its options from a file and from the environment, the flag first', async () => {
+  test('reads options from a file and the environment, and flags take precedence', async () => {
     writeFileSync(
       join(folder, 'node.yaml'),
       'bootstrap: true\nnode_name: from-file\ndata-dir: in-file\nlog-level: debug\n',

@@ -106,12 +106,12 @@ test.each(REFUSED)('%s is refused by name, and nothing is sent', async (call, fi
   expect([door.writes, door.reads]).toEqual(before);
 });
 
-test('streams refuse where they are called', () => {
+test('streams refuse invalid arguments at the call', () => {
   expect(() => client.consumeStream(0, { filter: { account: ['Bob'] } })).toThrow('options.filter.account');
   expect(() => client.watchBalances('Bob')).toThrow('names must be a list');
 });
 
-test('packed transfers are checked as others', () => {
+test('packed transfers are validated like other transfers', () => {
   const id = 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11';
   const row = { id, debitHandle: 1, creditHandle: 2n, amountMinor: 50n };
   expect(() => packTransfers([{ ...row, amountMinor: 50 }])).toThrow('transfers[0].amountMinor must be a bigint');
@@ -119,10 +119,10 @@ test('packed transfers are checked as others', () => {
   expect(packTransfers([{ ...row, userData: 7 }])).toEqual(packTransfers([{ ...row, userData: 7n }]));
 });
 
-describe('what the client returns can be passed back', () => {
+describe('values that the client returns can be passed back', () => {
   const repeat = { result: 'ok', replayed: true };
 
-  test('a transfer of each kind is a repeat', async () => {
+  test('a transfer of each kind is replayed', async () => {
     await client.transfer({ ...pay, id: 'v-plain', code: 7, metadata: Buffer.from('x'), effectiveTime: 1.7e15 });
     await client.transfer({ id: 'v-all', debitAccount: 'Bob', creditAccount: 'Alice', amount: '999', balancing: true });
     for (const id of ['v-h1', 'v-h2', 'v-h3']) await client.hold({ ...pay, id, timeoutMs: 3_600_000 });
@@ -143,38 +143,38 @@ describe('what the client returns can be passed back', () => {
     expect(await client.void('v-h3', await client.getTransfer('v-void'))).toMatchObject(repeat);
   });
 
-  test('the transfers of a transaction are a repeat, together and alone', async () => {
+  test('the transfers of a transaction are replayed, together and alone', async () => {
     const outcome = await client.transaction({ id: 'v-sale', transfers: [pay, pay] });
     const transfers = await Promise.all(outcome.transfers.map(({ id }) => client.getTransfer(id)));
     expect(await client.transaction({ ...outcome, transfers })).toMatchObject(repeat);
     expect(await client.transfers(transfers)).toMatchObject([repeat, repeat]);
   });
 
-  test('an account is a repeat, also one without a minimum, and can be changed', async () => {
+  test('an account is replayed, even without a minimum, and can be changed', async () => {
     const { account } = await client.account('Alice');
     expect(await client.openAccounts([account])).toMatchObject([repeat]);
     expect(await client.updateAccounts([{ ...account, maxBalance: '1000000' }])).toMatchObject([{ result: 'ok' }]);
     expect((await client.account('Alice')).account).toEqual({ ...account, maxBalance: '1000000.00' });
   });
 
-  test('null counts as left out, as in the rows of a database', async () => {
+  test('null counts as omitted, as in database rows', async () => {
     const row = { ...pay, id: null, ledger: null, code: null, metadata: null, kind: null, pendingId: null };
     expect(await client.transfer(row, { timeoutMs: null })).toMatchObject({ result: 'ok' });
     expect(await client.transaction({ transfers: [row] })).toMatchObject({ result: 'ok' });
   });
 });
 
-describe('what typed programs pass is taken', () => {
+describe('accepted argument forms', () => {
   const done = { result: 'ok' };
 
-  test('a field that is undefined counts as left out, whatever its name', async () => {
+  test('a field that is undefined counts as omitted, even an unknown one', async () => {
     const { amount, ...accounts } = pay;
     const sparse = { ...accounts, amount, id: undefined, metadata: undefined, note: undefined };
     expect(await client.transfer(sparse, { timeoutMs: undefined })).toMatchObject(done);
     expect(await client.transaction({ id: undefined, transfers: [sparse] })).toMatchObject(done);
   });
 
-  test('an instance of a class, with fields of its own and accessors', async () => {
+  test('a class instance with extra fields and accessors', async () => {
     class Payment {
       debitAccount = 'Alice';
       creditAccount = 'Bob';
@@ -197,12 +197,12 @@ describe('what typed programs pass is taken', () => {
     await expect(client.reverse('done', new Refund())).rejects.toThrow('Did you mean amount?');
   });
 
-  test('whole numbers as bigint, bytes of every kind, and no end of the time', async () => {
+  test('bigint integers, any kind of byte array, and an infinite timeout', async () => {
     const numbers = { userData: 2n ** 64n - 1n, effectiveTime: 1_700_000_000_000_000n, metadata: new Uint8Array(3) };
     expect(await client.transfer({ ...pay, ...numbers }, { timeoutMs: Infinity })).toMatchObject(done);
   });
 
-  test('one object of options for all calls', async () => {
+  test('one options object for all calls', async () => {
     const options = { timeoutMs: 60_000, consistency: 'linearizable', signal: new AbortController().signal };
     expect(await client.transfer(pay, options)).toMatchObject(done);
     expect(await client.balance('Bob', options)).toMatchObject({ account: 'Bob' });

@@ -56,7 +56,7 @@ const transfer = fc.record({
 });
 
 describe('the request of a batch of transfers', () => {
-  test(`is what the published proto says (${REPEAT})`, () => {
+  test(`matches the published proto (${REPEAT})`, () => {
     fc.assert(
       fc.property(fc.nat(), fc.array(transfer, { minLength: 1, maxLength: 20 }), (sequence, transfers) => {
         const decoded = requestOf(encode(sequence, transfers));
@@ -159,7 +159,7 @@ describe('the answer to a batch', () => {
     );
   });
 
-  test('passes over fields that this version does not know', () => {
+  test('skips unknown fields', () => {
     const unknown = Buffer.from([
       0xf8,
       0x01,

@@ -33,8 +33,8 @@ async function unanswered(timeoutMs: number): Promise<never> {
   throw new ErrorOfCalls('DEADLINE_EXCEEDED', ClientReason.DEADLINE, 'Not answered in time.');
 }
 
-describe('a call whose time is over', () => {
-  test('in the middle of a try tells what a server said before it', async () => {
+describe('a call that times out', () => {
+  test('during an attempt reports the previous server error', async () => {
     let tries = 0;
     const answer = caller.call({ target: 'leader', kind: 'read', timeoutMs: 300 }, (_server, timeoutMs) =>
       ++tries === 1 ? Promise.reject(noLeader()) : unanswered(timeoutMs),
@@ -43,14 +43,14 @@ describe('a call whose time is over', () => {
     expect(tries).toBe(2);
   });
 
-  test('and that nobody has answered at all is DEADLINE_EXCEEDED', async () => {
+  test('without any response is DEADLINE_EXCEEDED', async () => {
     const answer = caller.call({ target: 'leader', kind: 'read', timeoutMs: 100 }, (_server, timeoutMs) =>
       unanswered(timeoutMs),
     );
     await expect(answer).rejects.toMatchObject({ code: 'DEADLINE_EXCEEDED', reason: ClientReason.DEADLINE });
   });
 
-  test('in the middle of a try of a write leaves its outcome unknown, whatever was said before', async () => {
+  test('during an attempt to write has an unknown outcome, regardless of earlier errors', async () => {
     let tries = 0;
     const answer = caller.call({ target: 'leader', kind: 'idempotent', timeoutMs: 300 }, (_server, timeoutMs) =>
       ++tries === 1 ? Promise.reject(noLeader()) : unanswered(timeoutMs),

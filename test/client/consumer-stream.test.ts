@@ -40,7 +40,7 @@ async function take(count: number): Promise<string[]> {
   return values;
 }
 
-test('a consumer goes on where it was', async () => {
+test('a consumer resumes at its position', async () => {
   await produce('a', 'b', 'c');
   expect(await take(2)).toEqual(['a', 'b']);
   expect((await client.describeStream('orders')).positions).toEqual([
@@ -51,7 +51,7 @@ test('a consumer goes on where it was', async () => {
   expect(await take(2)).toEqual(['c', 'd']);
 });
 
-test('a record that was not done comes again', async () => {
+test('an unprocessed record is delivered again', async () => {
   await produce('a', 'b');
   for await (const { value } of orders.join('billing')) {
     // Leave while the second record is still being processed.
@@ -61,7 +61,7 @@ test('a record that was not done comes again', async () => {
   expect(await take(1)).toEqual(['b']);
 });
 
-test('two members share the partitions, and the other one takes over from whoever leaves', async () => {
+test('two members share the partitions, and one takes over when the other leaves', async () => {
   const first = member();
   await eventually('the first member to have both partitions', () => first.partitions.length === 2);
   const second = member();
@@ -76,7 +76,7 @@ test('two members share the partitions, and the other one takes over from whoeve
   expect(second.records).toHaveLength(1);
 });
 
-test('another server takes over when that of a member is lost', async () => {
+test("another server takes over when a member's server fails", async () => {
   const one = member();
   await produce('a');
   await eventually('the first record', () => one.records.length === 1);
@@ -109,7 +109,7 @@ function member(): { partitions: number[]; records: ConsumedRecord[]; leave: () 
   });
 }
 
-test('names that cannot be are refused', async () => {
+test('invalid names are refused', async () => {
   const joined = (stream: LogStream, name: string) => stream.join(name).next();
   await expect(joined(orders, 'a b')).rejects.toMatchObject({ reason: 'CONSUMER_NAME_INVALID' });
   await expect(joined(client.stream('order'), 'billing')).rejects.toMatchObject({ reason: 'STREAM_NOT_FOUND' });

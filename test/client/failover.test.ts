@@ -25,7 +25,7 @@ function promiseWithKey(): { promise: Promise<void>; open: () => void } {
 }
 
 describe('a transfer whose leader dies', () => {
-  test('after it was done, before it was answered, is done once and answered as a repeat', async () => {
+  test('after the commit but before the response is applied once and reported as replayed', async () => {
     let died = false;
     cluster.door(0).beforeAnswer = async () => {
       if (died) return;
@@ -38,7 +38,7 @@ describe('a transfer whose leader dies', () => {
     expect(cluster.shared.posted('B')).toBe('1.00');
   });
 
-  test('while many are under way: each is done exactly once', async () => {
+  test('with many in flight: each is applied exactly once', async () => {
     let batches = 0;
     cluster.door(0).beforeAnswer = async () => {
       if (++batches !== 3) return;
@@ -57,7 +57,7 @@ describe('a transfer whose leader dies', () => {
 });
 
 describe('a change of the leader', () => {
-  test('without any failure takes the writes along', async () => {
+  test('without a failure redirects the writes', async () => {
     await client.transfer(TRANSFER);
     cluster.leader = 'node-3';
     await eventually('the client to hear of the new leader', () => client.servers()[2]!.isLeader);
@@ -65,7 +65,7 @@ describe('a change of the leader', () => {
     expect(cluster.door(2).writes).toBe(1);
   });
 
-  test('that the old one does not notice is found out when it is silent', async () => {
+  test('that the old leader does not notice is detected by its silence', async () => {
     const stuck = promiseWithKey();
     cluster.door(0).beforeWrite = () => stuck.promise;
     const answer = client.transfer(TRANSFER);
@@ -76,7 +76,7 @@ describe('a change of the leader', () => {
     stuck.open();
   });
 
-  test('by way of an election: what is refused in between is sent again', async () => {
+  test('by election causes refused writes to be resent', async () => {
     let refusals = 0;
     cluster.leader = undefined;
     for (const door of cluster.doors) {
@@ -90,7 +90,7 @@ describe('a change of the leader', () => {
 });
 
 describe('an overloaded leader', () => {
-  test('is asked again after the time that it named', async () => {
+  test('is retried after the delay that it asked for', async () => {
     let refusals = 0;
     cluster.door(0).beforeWrite = () => {
       if (++refusals > 2) return;
@@ -102,7 +102,7 @@ describe('an overloaded leader', () => {
 });
 
 describe('the deadline', () => {
-  test('of a transfer that nobody takes: the reason is the last refusal, and nothing was done', async () => {
+  test('of a transfer that no server accepts reports the last refusal, and nothing is applied', async () => {
     const refusal = { code: 'RESOURCE_EXHAUSTED', reason: 'OVERLOADED' } as const;
     for (const door of cluster.doors) {
       door.beforeWrite = () => {
@@ -114,7 +114,7 @@ describe('the deadline', () => {
     await expect(answer).rejects.toMatchObject({ ...refusal, outcomeUnknown: false });
   });
 
-  test('of a transfer that was sent and not answered: the outcome is unknown', async () => {
+  test('of a transfer that was sent but not answered reports an unknown outcome', async () => {
     const stuck = promiseWithKey();
     for (const door of cluster.doors) door.beforeWrite = () => stuck.promise;
     const answer = client.transfer(TRANSFER, { timeoutMs: 1_000 });
@@ -122,7 +122,7 @@ describe('the deadline', () => {
     stuck.open();
   });
 
-  test('of one transfer in a batch does not end the others', async () => {
+  test('of one transfer in a batch does not affect the others', async () => {
     const stuck = promiseWithKey();
     cluster.door(0).beforeWrite = () => stuck.promise;
     const impatient = client.transfer(TRANSFER, { timeoutMs: 1_000 });
@@ -132,7 +132,7 @@ describe('the deadline', () => {
     expect(await patient).toMatchObject({ result: 'ok' });
   });
 
-  test('of a read that nobody answers', async () => {
+  test('of a read expires if no server responds', async () => {
     const stuck = promiseWithKey();
     for (const door of cluster.doors) door.beforeRead = () => stuck.promise;
     const read = client.balance('A', { timeoutMs: 200 });
@@ -142,14 +142,14 @@ describe('the deadline', () => {
   });
 });
 
-describe('a cluster of which nobody answers', () => {
+describe('an unreachable cluster', () => {
   test('cannot be connected to', async () => {
     await Promise.all(cluster.doors.map((door) => door.die()));
     const connecting = cluster.connect({ timeoutMs: 100 });
     await expect(connecting).rejects.toMatchObject({ code: 'UNAVAILABLE', reason: 'NO_CLUSTER' });
   });
 
-  test('is found again when it comes back, transfers under way included', async () => {
+  test('is found again when it returns, and in-flight transfers complete', async () => {
     await Promise.all(cluster.doors.map((door) => door.die()));
     const answer = client.transfer(TRANSFER, { timeoutMs: 60_000 });
     await Promise.all(cluster.doors.map((door) => door.listen()));
@@ -159,7 +159,7 @@ describe('a cluster of which nobody answers', () => {
 });
 
 describe('a clean stop of the leader', () => {
-  test('loses nothing: what it no longer takes goes to the next', async () => {
+  test('loses nothing, because refused writes go to the next leader', async () => {
     const worker = async (): Promise<void> => {
       for (let i = 0; i < 30; i++) expect(await client.transfer(TRANSFER)).toMatchObject({ result: 'ok' });
     };

@@ -25,7 +25,7 @@ async function all<T>(stream: AsyncIterable<T>): Promise<T[]> {
 }
 
 describe('watchBalances', () => {
-  test('gives balances, and those that have changed', async () => {
+  test('yields the balances, then those that change', async () => {
     await pay('Alice', 'Bob', '1');
     const watch = client.watchBalances(['Alice', 'Bob']);
     const first = (await watch.next()).value as BalanceChanges;
@@ -41,7 +41,7 @@ describe('watchBalances', () => {
     await eventually('nobody to wait', () => cluster.shared.waiters === 0);
   });
 
-  test('goes on elsewhere when its server dies, with news only', async () => {
+  test('resumes on another server when its server dies, and yields only changes', async () => {
     await pay('Alice', 'Bob', '1');
     const abort = new AbortController();
     const seen: string[] = [];
@@ -63,13 +63,13 @@ describe('watchBalances', () => {
     await reading;
   });
 
-  test('fails for what no server would serve', async () => {
+  test('fails for a request that every server would refuse', async () => {
     await expect(client.watchBalances([]).next()).rejects.toMatchObject({ reason: 'ACCOUNTS_REQUIRED' });
   });
 });
 
 describe('consumeStream with a filter', () => {
-  test('gives what fits, says how far it is, and ends where it is told to', async () => {
+  test('yields matching records, reports its progress, and ends at the given offset', async () => {
     await pay('Alice', 'Bob', '1');
     for (let i = 0; i < 5; i++) await client.produce('noise');
     await pay('Bob', 'Carol', '1');
@@ -83,14 +83,14 @@ describe('consumeStream with a filter', () => {
     expect(await all(client.consumeStream(8, options))).toEqual([]);
   });
 
-  test('ends before a record that is beyond where it is to end', async () => {
+  test('ends before a record beyond the end offset', async () => {
     for (const amount of ['1', '2', '3']) await pay('Alice', 'Bob', amount);
     const records = await all<RecordView>(client.consumeStream(0, { filter: { results: ['ok'] }, until: 2 }));
     expect(records.map(({ offset }) => offset)).toEqual([0, 1]);
     expect(await all(client.consumeStream(1, { until: 2 }))).toHaveLength(1);
   });
 
-  test('goes on elsewhere from where it was, without a gap and without a repeat', async () => {
+  test('resumes on another server without gaps or duplicates', async () => {
     const abort = new AbortController();
     const seen: number[] = [];
     const reading = (async () => {

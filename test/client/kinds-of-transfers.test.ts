@@ -56,7 +56,7 @@ describe('a transaction', () => {
     { id: 'b', debitAccount: 'Bob', creditAccount: 'Alice', amount: '1' },
   ];
 
-  test('is done whole and answered whole, once', async () => {
+  test('is applied once, and returns all results', async () => {
     const done = await client.transaction({ id: 'g', transfers });
     expect(done).toMatchObject({ id: 'g', result: 'ok', replayed: false, failed: undefined });
     expect(done.transfers).toMatchObject([
@@ -69,7 +69,7 @@ describe('a transaction', () => {
     expect(client.newestToken).toBe(again.token);
   });
 
-  test('says which transfer failed it', async () => {
+  test('names the transfer that failed', async () => {
     const refused = await client.transaction({ id: 'g', transfers: [...transfers, { ...pay, id: 'c', amount: '5' }] });
     expect(refused).toMatchObject({ result: 'insufficient_funds', failed: 2 });
     expect(refused.transfers.map(({ result }) => result)).toEqual([
@@ -106,7 +106,7 @@ test('accounts are closed, opened again and given other limits', async () => {
   await expect(client.updateAccounts([{ handle: -1 }])).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' });
 });
 
-test('what would be another transfer on the wire is refused before it leaves', async () => {
+test('an argument that would encode as a different transfer is refused before it is sent', async () => {
   const invalid = { code: 'INVALID_ARGUMENT' };
   const transfers = [
     { ...pay, amount: '10' },
@@ -122,7 +122,7 @@ test('what would be another transfer on the wire is refused before it leaves', a
   expect((await client.balance('Alice')).posted).toBe('10.00');
 });
 
-test('a time in another unit than microseconds is refused before it leaves', async () => {
+test('a time that is not in microseconds is refused before it is sent', async () => {
   const now = Date.now();
   const invalid = {
     code: 'INVALID_ARGUMENT',
@@ -139,7 +139,7 @@ test('a time in another unit than microseconds is refused before it leaves', asy
   expect(await client.transfer({ ...paid, effectiveTime: now * 1000 })).toMatchObject({ result: 'ok' });
 });
 
-test('packed rows may hold and balance', async () => {
+test('packed rows can be pending or balancing', async () => {
   const handles = { debitHandle: 2, creditHandle: 3 };
   const id = 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11';
   const rows = packTransfers([
@@ -150,7 +150,7 @@ test('packed rows may hold and balance', async () => {
   expect(await client.post(id)).toMatchObject({ result: 'ok', amountMoved: '3.00' });
 });
 
-test('records say what they did to a hold, and no more than that', async () => {
+test('records report only their own effect on a hold', async () => {
   await client.hold({ ...pay, id: 'h', amount: '6', timeoutMs: 1_000 });
   await client.post('h', { id: 'p', amount: '4' });
   await client.updateAccounts([{ account: 'Alice', closed: true }]);

@@ -16,7 +16,7 @@ afterEach(async () => {
 });
 
 describe('a transfer', () => {
-  test('is answered with its place in the log and what moved', async () => {
+  test('returns its log position and the amount moved', async () => {
     const outcome = await client.transfer({
       debitAccount: 'Alice',
       creditAccount: 'Bob',
@@ -35,7 +35,7 @@ describe('a transfer', () => {
     expect(cluster.doors.map((door) => door.writes)).toEqual([1, 0, 0]);
   });
 
-  test('that was done before gets the first answer again', async () => {
+  test('that is retried gets the original result', async () => {
     const transfer = { id: 'rent-2024-05', debitAccount: 'A', creditAccount: 'B', amount: '1', ledger: 'USD' };
     const first = await client.transfer(transfer);
     const second = await client.transfer(transfer);
@@ -49,12 +49,12 @@ describe('a transfer', () => {
     expect(outcome.message).not.toBe('');
   });
 
-  test('with a fault of shape is an outcome without an offset', async () => {
+  test('that fails validation is an outcome without an offset', async () => {
     const outcome = await client.transfer({ debitAccount: 'A', creditAccount: 'A', amount: '1' });
     expect(outcome).toMatchObject({ result: 'accounts_must_be_different', offset: -1 });
   });
 
-  test('that cannot be put on the wire rejects, and spoils nothing for others', async () => {
+  test('that cannot be encoded rejects without affecting others', async () => {
     const good = client.transfer({ debitAccount: 'A', creditAccount: 'B', amount: '1', ledger: 'USD' });
     const bad = client.transfer({ debitAccount: 'A\ud800', creditAccount: 'B', amount: '1', ledger: 'USD' });
     await expect(bad).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' });
@@ -75,7 +75,7 @@ describe('a transfer', () => {
     expect(kept.metadata.toString()).toBe('why');
   });
 
-  test('of text beyond ASCII arrives as it was written', async () => {
+  test('with non-ASCII text arrives unchanged', async () => {
     const name = 'Zoë 😀 '.repeat(4) + 'x'.repeat(70);
     await client.transfer({ id: 'Ä', debitAccount: name, creditAccount: 'B', amount: '1', ledger: 'USD' });
     expect(await client.getTransfer('Ä')).toMatchObject({ id: 'Ä', debitAccount: name });
@@ -83,7 +83,7 @@ describe('a transfer', () => {
 });
 
 describe('many transfers', () => {
-  test('at once travel in a few batches and are answered each with its own', async () => {
+  test('sent concurrently travel in a few batches, and each gets its own result', async () => {
     const count = 2_000;
     const outcomes = await Promise.all(
       Array.from({ length: count }, (_, i) =>
@@ -120,7 +120,7 @@ describe('many transfers', () => {
     await small.close();
   });
 
-  test('are all answered before close is done', async () => {
+  test('are all answered before close resolves', async () => {
     const answers = Array.from({ length: 500 }, () =>
       client.transfer({ debitAccount: 'A', creditAccount: 'B', amount: '1', ledger: 'USD' }),
     );
@@ -132,7 +132,7 @@ describe('many transfers', () => {
 });
 
 describe('packed rows', () => {
-  test('are done, refused and repeated, each told apart', async () => {
+  test('report applied, refused and replayed rows separately', async () => {
     const [a, b, poor] = await client.openAccounts([
       { name: 'a', ledger: 'USD', minBalance: null },
       { name: 'b', ledger: 'USD' },
@@ -152,7 +152,7 @@ describe('packed rows', () => {
     expect(cluster.shared.posted('b')).toBe('1.00');
   });
 
-  test('that are no whole rows, or too many, are refused before they are sent', async () => {
+  test('that are incomplete or too many are refused before they are sent', async () => {
     await expect(client.submitRows(Buffer.alloc(63))).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' });
     await expect(client.submitRows(Buffer.alloc(0))).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' });
     await expect(client.submitRows(Buffer.alloc(64 * 8191))).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' });

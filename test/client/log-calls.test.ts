@@ -48,13 +48,13 @@ describe('produce', () => {
     ]);
   });
 
-  test('is not sent again where it is not known whether it was done', async () => {
+  test('is not resent if its outcome is unknown', async () => {
     cluster.door(0).beforeAnswer = () => cluster.door(0).die();
     await expect(client.produce('once')).rejects.toMatchObject({ reason: 'OUTCOME_UNKNOWN', outcomeUnknown: true });
     expect(cluster.doors.map((door) => door.writes)).toEqual([1, 0, 0]);
   });
 
-  test('is sent again where that was asked for: at least once', async () => {
+  test('is resent if at-least-once delivery was requested', async () => {
     cluster.door(0).beforeAnswer = () => {
       cluster.leader = 'node-2';
       return cluster.door(0).die();
@@ -63,7 +63,7 @@ describe('produce', () => {
     expect((await client.consume(0)).value.toString()).toBe('twice');
   });
 
-  test('is sent again where it is known that nothing was done', async () => {
+  test('is resent if it certainly was not applied', async () => {
     let refusals = 0;
     cluster.door(0).beforeWrite = () => {
       if (++refusals < 3) throw noLeader();
@@ -90,7 +90,7 @@ describe('produceStream', () => {
     expect((await client.consume(19_999)).value.toString()).toBe('v19999');
   }, 600_000);
 
-  test('ends at the first failure and says how far it got', async () => {
+  test('ends at the first failure and reports its progress', async () => {
     const offsets: number[] = [];
     const run = async (): Promise<void> => {
       async function* values(): AsyncGenerator<string> {
@@ -107,7 +107,7 @@ describe('produceStream', () => {
     expect(offsets).toEqual([0]);
   });
 
-  test('fails with what the source of the values throws', async () => {
+  test('fails with the error that the source throws', async () => {
     function* values(): Generator<string> {
       yield 'a';
       throw new Error('the file ended early');
@@ -120,7 +120,7 @@ describe('produceStream', () => {
 });
 
 describe('consume', () => {
-  test('rejects beyond the end, and below what is kept with the first offset', async () => {
+  test('rejects beyond the end, and reports the first offset below the retained range', async () => {
     await client.produce('a');
     await client.produce('b');
     await expect(client.consume(2)).rejects.toMatchObject({ code: 'OUT_OF_RANGE', reason: 'OFFSET_BEYOND_END' });
@@ -131,7 +131,7 @@ describe('consume', () => {
 });
 
 describe('consumeStream', () => {
-  test('waits at the end for what comes', async () => {
+  test('waits at the end for new records', async () => {
     await client.produce('a');
     const records = take(client.consumeStream(0), 3);
     await eventually('the stream to wait', () => cluster.shared.waiters > 0);
@@ -140,7 +140,7 @@ describe('consumeStream', () => {
     expect((await records).map((record) => record.value.toString())).toEqual(['a', 'b', 'c']);
   });
 
-  test('goes on elsewhere, without a gap and without a repeat, when its server dies again and again', async () => {
+  test('resumes without gaps or duplicates when its servers die repeatedly', async () => {
     const count = 300;
     const records = take(client.consumeStream(0), count);
     for (let i = 0; i < count; i++) {
@@ -167,7 +167,7 @@ describe('consumeStream', () => {
     expect(await closed).toEqual([]);
   });
 
-  test('fails where the log no longer holds the offset, and where nobody serves it for too long', async () => {
+  test('fails if the offset is no longer retained, or if no server responds for too long', async () => {
     await client.produce('a');
     await client.produce('b');
     cluster.shared.firstOffset = 1;

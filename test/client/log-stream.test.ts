@@ -53,7 +53,7 @@ test('values go to the partition of their key, and are consumed from there', asy
   expect((await client.logRange()).nextOffset).toBe(0);
 });
 
-test('arguments that make no sense are refused before anything is sent', async () => {
+test('invalid arguments are refused before anything is sent', async () => {
   const orders = client.stream('orders');
   await expect(orders.produce('x', { partition: -1 })).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' });
   await expect(orders.produce('x', { partiton: 1 } as object)).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' });

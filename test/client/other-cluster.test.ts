@@ -74,7 +74,7 @@ test('without any server of its own cluster a write fails, and certainly did not
   await client.close();
 });
 
-test('addresses of two clusters are refused, unless it is said which one is meant', async () => {
+test('addresses of two clusters are refused unless the cluster is specified', async () => {
   const addresses = [...other.addresses, ...home.addresses];
   const refusal = await LedgerClient.connect({ addresses }).catch((error) => error);
   expect(refusal).toMatchObject({ reason: 'OTHER_CLUSTER' });

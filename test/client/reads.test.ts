@@ -51,7 +51,7 @@ describe('reads', () => {
     });
   });
 
-  test('and writes work by the given addresses where those that the cluster names cannot be reached', async () => {
+  test('and writes use the given addresses if the advertised ones are unreachable', async () => {
     for (const door of cluster.doors) cluster.advertised.set(door.name, `127.0.0.1:${cluster.doors.indexOf(door) + 1}`);
     const outside = await cluster.connect({ refreshIntervalMs: 50 });
     const transfer = { debitAccount: 'Alice', creditAccount: 'Bob', amount: '1', ledger: 'USD' };
@@ -71,7 +71,7 @@ describe('reads', () => {
 });
 
 describe('consistency', () => {
-  test('is linearizable where nothing is said', async () => {
+  test('is linearizable by default', async () => {
     const asked: string[] = [];
     cluster.shared.beforeRead = (consistency) => void asked.push(consistency.level);
     await client.balance('Bob');
@@ -93,7 +93,7 @@ describe('consistency', () => {
     expect(tokens).toEqual([token, 't1']);
   });
 
-  test('that no server has fresh enough is refused after each was asked once', async () => {
+  test('that no server can meet is refused after each server was tried once', async () => {
     for (const door of cluster.doors) {
       door.beforeRead = () => {
         throw new NodeError('STALE_READ', 'Behind.');
@@ -103,14 +103,14 @@ describe('consistency', () => {
     expect(readsOf().reduce((a, b) => a + b)).toBe(3);
   });
 
-  test('that makes no sense is refused here', async () => {
+  test('that is invalid is refused by the client', async () => {
     const read = client.balance('Bob', { consistency: { maxStalenessMs: 0 } });
     await expect(read).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' });
   });
 });
 
-describe('what is read', () => {
-  test('an account with its balance, and the place in the log that it reflects', async () => {
+describe('read results', () => {
+  test('an account has its balance and the log position that it reflects', async () => {
     const { account, balance, position } = await client.account('Bob');
     expect(account).toMatchObject({ name: 'Bob', handle: 2n, ledger: 'USD', closed: false, userData: 0n });
     expect(account.minBalance).toBeUndefined();
@@ -145,7 +145,7 @@ describe('what is read', () => {
     expect(second.nextPageToken).toBe('');
   });
 
-  test('members, status with the hash of the state, and who leads after a transfer', async () => {
+  test('members, the status with the state hash, and the leader after a leadership transfer', async () => {
     expect(await client.members()).toEqual([expect.objectContaining({ name: 'node-1', suffrage: 'voter' })]);
     const hashes = (await client.status({ stateHash: true })).map(({ status }) => status?.groups[0]?.stateHash);
     expect(hashes).toHaveLength(3);
@@ -155,7 +155,7 @@ describe('what is read', () => {
     expect(await client.transferLeadership()).toBe('node-2');
   });
 
-  test('the status of a server that is away is its error', async () => {
+  test('the status of an unreachable server is its error', async () => {
     await cluster.door(2).die();
     const status = await client.status();
     expect(status.map((one) => one.error?.code)).toEqual([undefined, undefined, 'UNAVAILABLE']);

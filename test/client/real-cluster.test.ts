@@ -73,7 +73,7 @@ test(
 );
 
 test(
-  'transfers go on when the leader stops answering without its connection breaking',
+  'transfers continue when the leader hangs with its connection open',
   async () => {
     const before = cents((await client.balance('target')).posted);
     const suspended = await cluster.leader();
@@ -88,7 +88,7 @@ test(
 );
 
 test(
-  'packed rows go on through a hand-over of leadership, and a clean stop of the leader',
+  'packed rows continue through a leadership transfer and a clean stop of the leader',
   async () => {
     const before = cents((await client.balance('target')).posted);
     const { account: source } = await client.account('source');
@@ -113,7 +113,7 @@ test(
 );
 
 test(
-  'a stream of records has no gap and no repeat, whichever node is killed under it',
+  'a record stream has no gaps or duplicates, whichever node is killed',
   async () => {
     const { nextOffset } = await client.logRange();
     const values = Array.from({ length: 60 }, (_, i) => `value ${i}`);

@@ -35,7 +35,7 @@ test('a transfer that is not permitted was certainly not done', async () => {
   await client.close();
 });
 
-test('a key that is revoked ends a connected client, and what it was answered counts', async () => {
+test('revoking a key stops a connected client, and its acknowledged writes remain', async () => {
   const [root, leaver] = [await connect(cluster.keys.root), await connect(cluster.keys.leaver)];
   expect(await leaver.transfer(PAYMENT)).toMatchObject({ result: 'ok' });
   await root.revokeAccessKey('leaver');
@@ -47,7 +47,7 @@ test('a key that is revoked ends a connected client, and what it was answered co
   await Promise.all([root.close(), leaver.close()]);
 });
 
-test('each of the calls that are sent together has the permissions of its own method and objects', async () => {
+test('each batched call is authorized by its own method and objects', async () => {
   await cluster.doors.close();
   cluster = await guardedCluster(['p, nobody, account/USD/Alice, read']);
   const [root, reader] = [await connect(cluster.keys.root), await connect(cluster.keys.nobody)];

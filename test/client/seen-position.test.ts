@@ -14,12 +14,12 @@ function seenAfter(...answers: (readonly [token: string, offset: number])[]): st
   return seen.token;
 }
 
-test('in one partition, the answer with the highest offset counts, and the latest of equal ones', () => {
+test('within a partition, the response with the highest offset wins, and the latest breaks a tie', () => {
   expect(seenAfter([token([0, 9]), 5], [token([0, 7]), 3])).toBe(token([0, 9]));
   expect(seenAfter([token([0, 9]), 5], [token([0, 8]), 5], ['', 9])).toBe(token([0, 8]));
 });
 
-test('of several partitions, each counts by itself, whatever their offsets', () => {
+test('each partition is tracked separately', () => {
   expect(seenAfter([token([0, 9]), 500], [token([1, 7]), 3])).toBe(token([0, 9], [1, 7]));
   expect(seenAfter([token([0, 9], [1, 7]), 1], [token([1, 6]), 9], [token([0, 8], [2, 1]), 0])).toBe(
     token([0, 9], [1, 7], [2, 1]),

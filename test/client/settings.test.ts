@@ -7,7 +7,7 @@ import { ClientCredentials } from '../../src/client/credentials';
 import { settingsWith } from '../../src/client/settings';
 import { Authority } from '../../src/security/authority';
 
-describe('where a client gets its cluster and credentials from', () => {
+describe("the sources of a client's addresses and credentials", () => {
   let folder;
   let environment;
 
@@ -60,7 +60,7 @@ describe('where a client gets its cluster and credentials from', () => {
     expect(at({ LEDGER_CONTEXT: 'prod' })).toThrow('"adr" is not known');
   });
 
-  test('the file of the contexts is for its user only', () => {
+  test('the contexts file is readable only by its owner', () => {
     expect(statSync(contextsFile(environment)).mode & 0o777).toBe(0o600);
   });
 

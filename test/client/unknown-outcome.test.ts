@@ -42,7 +42,7 @@ function loseAnswerAndRefuse() {
   };
 }
 
-describe('a write whose first try is in doubt and whose second is refused stays in doubt', () => {
+describe('a write with an unknown first attempt and a refused second attempt stays unknown', () => {
   const inDoubt = { reason: 'OUTCOME_UNKNOWN', outcomeUnknown: true };
 
   test('a transfer, with its id', async () => {
@@ -80,7 +80,7 @@ describe('a write whose first try is in doubt and whose second is refused stays 
   });
 });
 
-test('an answer that says that the server failed in the middle leaves the outcome unknown', async () => {
+test('a server error in the middle of a write leaves the outcome unknown', async () => {
   cluster.door(0).beforeAnswer = () => {
     throw new Error('out of luck');
   };
@@ -90,7 +90,7 @@ test('an answer that says that the server failed in the middle leaves the outcom
   expect(cluster.unforeseen.splice(0).length).toBeGreaterThan(0);
 });
 
-test('nothing happened: what nobody took, with the id to send it again', async () => {
+test('a write that no server accepted is reported as not applied, with its id for a retry', async () => {
   for (const door of cluster.doors) {
     door.beforeWrite = () => {
       // The retry delay exceeds the caller's timeout, so the call times out between attempts rather than during one.
@@ -102,7 +102,7 @@ test('nothing happened: what nobody took, with the id to send it again', async (
 });
 
 describe('a list', () => {
-  test('of which a part has no answer says what became of each, and can be sent again as it was', async () => {
+  test('that is partly unanswered reports each item, and can be resent unchanged', async () => {
     const small = await cluster.connect({ transferBatchesInFlight: 1 });
     let batches = 0;
     cluster.door(0).beforeWrite = () => {
@@ -126,7 +126,7 @@ describe('a list', () => {
     await small.close();
   });
 
-  test('of which nothing was done says so', async () => {
+  test('that was not applied at all says so', async () => {
     cluster.door(0).beforeWrite = () => {
       throw new NodeError('RULES_TOO_OLD', 'Refused.');
     };
@@ -160,7 +160,7 @@ describe('a signal', () => {
     expect(cluster.doors.map((door) => door.writes)).toEqual([0, 0]);
   });
 
-  test('that is aborted while a write is under way leaves its outcome unknown', async () => {
+  test('that is aborted while a write is in flight leaves its outcome unknown', async () => {
     const release = holdUp();
     const abort = new AbortController();
     const { signal } = abort;
@@ -171,7 +171,7 @@ describe('a signal', () => {
     release();
   });
 
-  test('that is aborted while a transfer waits for room: it is never sent', async () => {
+  test('that is aborted while a transfer is queued prevents it from being sent', async () => {
     const small = await cluster.connect({ transferBatchesInFlight: 1, maxQueuedTransfers: 1 });
     const release = holdUp();
     const first = small.transfer(pay);
@@ -188,7 +188,7 @@ describe('a signal', () => {
   });
 });
 
-test('a transfer that waits for room is sent as it was when it was given', async () => {
+test('a queued transfer is not affected by later changes to its argument', async () => {
   const small = await cluster.connect({ maxQueuedTransfers: 1 });
   const reused = { ...pay };
   const sent = [1, 2, 3].map((amount) => {
@@ -199,7 +199,7 @@ test('a transfer that waits for room is sent as it was when it was given', async
   await small.close();
 });
 
-test('a full disk is DISK_FULL for a list and a transaction, since nothing of them was done', async () => {
+test('a full disk is DISK_FULL for a list and a transaction, because nothing was applied', async () => {
   cluster.door(0).beforeWrite = () => {
     throw new NodeError('DISK_FULL', 'The disk is full.', { retryAfterMs: 60_000 });
   };

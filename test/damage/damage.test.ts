@@ -10,7 +10,7 @@ const SEEDS = [1, 2, 3];
 const SEEDS_OF_RUNS = Array.from({ length: 20 }, (_, i) => 8 + i);
 const MINUTES = 60_000;
 
-describe('one of three nodes, damaged at rest in one place', () => {
+describe('one of three nodes, corrupted in one place while stopped', () => {
   let folder: string;
   const templates: Template[] = [];
   beforeAll(async () => {
@@ -21,7 +21,7 @@ describe('one of three nodes, damaged at rest in one place', () => {
   afterAll(() => rmSync(folder, { recursive: true, force: true, maxRetries: 3 }));
 
   test.each(SEEDS)(
-    'is whole again or refuses with file and byte, and nothing acknowledged is lost: seed %i',
+    'recovers or reports the file and byte, and loses nothing acknowledged: seed %i',
     async (seed) => {
       const { outcome } = await runCase(templates, seed, folder, `npm test -- test/damage -t 'seed ${seed}'`);
       expect(['whole', 'new node', 'ended, then whole', 'refused']).toContain(outcome);
@@ -30,7 +30,7 @@ describe('one of three nodes, damaged at rest in one place', () => {
   );
 
   test(
-    'in rows of ids, which are read only when somebody asks for them',
+    'detects corrupt id rows, which are read only on demand',
     async () => {
       const outcomes = new Set<string>();
       for (const seed of SEEDS_OF_RUNS) {

@@ -10,7 +10,7 @@ test.each([
   ['another name', 'prod', 'test', 'cluster-name prod', 'cluster-name test'],
   ['no name', 'prod', undefined, 'cluster-name prod', 'no --cluster-name'],
   ['a name where there is none', undefined, 'test', 'no --cluster-name', 'cluster-name test'],
-])('a newcomer with %s is not heard, and both sides say both names', async (_what, clusterName, other, own, others) => {
+])('a new node with %s is ignored, and both sides log both names', async (_what, clusterName, other, own, others) => {
   const [log, otherLog] = [new Lines(), new Lines()];
   const a = await startNode('a', { log, clusterName });
   const newcomer = await startNode('b', {
@@ -32,7 +32,7 @@ test.each([
   expect(newcomer.joinAddresses()).toEqual([]);
 });
 
-test('nodes of one name find each other, and speak a format that says it', async () => {
+test('nodes with the same cluster name find each other, using the format that includes it', async () => {
   const network = new Network();
   const formats = new Set<number>();
   network.onArrival = ({ datagram }) => formats.add(datagram.readUInt8(0));
@@ -40,7 +40,7 @@ test('nodes of one name find each other, and speak a format that says it', async
   expect([...formats]).toEqual([2]);
 });
 
-test('a cluster is given a name node by node: programs that know of no names go on hearing who has it already', async () => {
+test('a cluster can be named node by node, and older programs still hear the named nodes', async () => {
   const network = new Network();
   const [a, b, renamed] = await startCluster(['a', 'b', 'c'], { openSocket: network.open });
   await renamed!.stop();
@@ -56,7 +56,7 @@ test('a cluster is given a name node by node: programs that know of no names go 
   await eventually(() => allSee([a!, b!, named], 'alive', ['a', 'b', 'c']), 'they see each other');
 });
 
-test('only who is behind an address answers for it, whoever else speaks to the newcomer', async () => {
+test('only the node at an address can answer for that address', async () => {
   const [a, b] = await startCluster(['a', 'b']);
   const joiner = await startNode('j', { joinAddrs: ['127.0.0.1:9'], tags: JOINING });
   // Another cluster has the joining node's address among its join addresses.
@@ -97,7 +97,7 @@ test('a node that is told its own address notices, also under another name', asy
   ]);
 });
 
-test('a datagram without a name is the one that programs of before cluster names write', () => {
+test('a datagram without a name has the format of programs that predate cluster names', () => {
   const message = Buffer.from('message');
   const plain = new EnvelopeSealer('127.0.0.1:1', undefined, clock).seal(CLUSTER, message);
   const named = new EnvelopeSealer('127.0.0.1:1', undefined, clock, 'prod');

@@ -25,7 +25,7 @@ function contact(more: Partial<ClusterContactOptions>): { contact: ClusterContac
   return { contact: new ClusterContact(options), asked, log };
 }
 
-test('the seeds are asked with growing pauses until a member of a cluster answers, each time with a line', () => {
+test('seeds are retried with backoff and a log line until a cluster member responds', () => {
   const { contact: joining, asked, log } = contact({ seeds: ['a:1', 'b:1', 'self:1', 'a:1'], resyncMs: 1e9 });
   const times: number[] = [];
   for (let now = 0; now <= 4_000; now += 50) {
@@ -44,7 +44,7 @@ test('the seeds are asked with growing pauses until a member of a cluster answer
   expect(log.lines.at(-1)).toMatchObject({ level: 'info', fields: { sender: 'b:1', attempts: 7 } });
 });
 
-test('with nobody to ask there is nothing to wait for', () => {
+test('without seeds there is no wait', () => {
   const { contact: first, asked } = contact({ seeds: ['self:1'] });
   expect(first.joined).toBe(true);
   first.round(0);
@@ -52,7 +52,7 @@ test('with nobody to ask there is nothing to wait for', () => {
   expect(asked).toEqual([]);
 });
 
-test('all is exchanged with those who are held for dead or were never reached, and each fifth time with one who lives', () => {
+test('state is exchanged with failed and unreached members, and every fifth time with a live one', () => {
   const { contact: joined, asked } = contact({
     seeds: ['a:1', 'seed:1'],
     liveHosts: () => ['a:1', 'b:1'],
@@ -70,7 +70,7 @@ test('all is exchanged with those who are held for dead or were never reached, a
   expect(new Set(asked.map((hosts) => hosts.join())).size).toBe(3);
 });
 
-test('of many who are held for dead, only some are asked at once, and all in the end', () => {
+test('failed members are contacted a few at a time, until all have been tried', () => {
   const dead = Array.from({ length: 20 }, (_, i) => `dead:${i}`);
   const { contact: joined, asked } = contact({ failedHosts: () => dead, random });
   for (let now = 0; now < 100_000; now += 100) joined.round(now);

@@ -1,7 +1,7 @@
 import { DropCounter } from '../../src/discovery/drop-counter';
 import { Lines } from './nodes';
 
-test('everything is counted; each reason is logged once in ten seconds, with how many lines were left out', () => {
+test('every drop is counted, and each reason is logged once in ten seconds with the number of suppressed lines', () => {
   let now = 0;
   const log = new Lines();
   const drops = new DropCounter(log, { wallMicros: () => 0, monotonicMs: () => now });

@@ -15,7 +15,7 @@ function keys(...lines: string[]): Keyring {
 
 afterEach(stopAll);
 
-test('with a keyring nothing readable leaves a node, and it works as without', async () => {
+test('with a keyring, gossip works as usual and sends no plaintext', async () => {
   const network = new Network();
   const seen: Buffer[] = [];
   network.onArrival = ({ datagram }) => seen.push(Buffer.from(datagram));
@@ -47,7 +47,7 @@ test('plaintext is refused by a node with a keyring, ciphertext by one without, 
   await eventually(() => (open.dropped().get('encrypted_refused') ?? 0) > 0, 'ciphertext is refused without a keyring');
 });
 
-test('a key is replaced node by node, without a moment in which they do not understand each other', async () => {
+test('a key can be rotated node by node without interrupting gossip', async () => {
   let nodes = await startCluster(['a', 'b', 'c'], { keyring: keys(K1) });
   for (const keyring of [keys(K1, K2), keys(K2, K1), keys(K2)]) {
     for (const name of ['a', 'b', 'c']) {
@@ -81,7 +81,7 @@ async function replay(network: Network, carried: readonly CapturedDatagram[], to
   raw.close();
 }
 
-test('what was recorded and is sent again changes nothing', async () => {
+test('a replayed datagram changes nothing', async () => {
   const network = new Network();
   const recorded: CapturedDatagram[] = [];
   network.onArrival = ({ datagram, from, to }) => recorded.push({ datagram: Buffer.from(datagram), from, to });

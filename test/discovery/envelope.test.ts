@@ -12,7 +12,7 @@ const LONGEST = `${'x'.repeat(MAX_ADDRESS_BYTES - 6)}:65535`;
 test.each([
   ['plain', undefined],
   ['sealed', keyring],
-])('a %s datagram opens to what was put in, and each has its own number', (_title, ring) => {
+])('a %s datagram round-trips, and has a unique sequence number', (_title, ring) => {
   const sealer = new EnvelopeSealer(SENDER, ring, clock);
   for (const counter of [0, 1, 2]) {
     const datagram = sealer.seal(CLUSTER, Buffer.from('message'));
@@ -51,7 +51,7 @@ test('every cut and every changed bit of a sealed datagram is refused', () => {
   }
 });
 
-test('says why a datagram is not opened', () => {
+test('reports why a datagram cannot be opened', () => {
   const plain = new EnvelopeSealer(SENDER, undefined, clock).seal(CLUSTER, Buffer.from('message'));
   const sealed = new EnvelopeSealer(SENDER, keyring, clock).seal(CLUSTER, Buffer.from('message'));
   const other = Keyring.parse(randomBytes(32).toString('base64'));

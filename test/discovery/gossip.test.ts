@@ -34,7 +34,7 @@ describe('joining', () => {
     expect(member(a!, 'c')?.tags.clusterId).toBe(member(a!, 'a')?.tags.clusterId);
   });
 
-  test('a node asks until one of its addresses answers, and one answer leads to all', async () => {
+  test('a node retries until one seed responds, and then learns of all members', async () => {
     const placeholder = await startNode('a');
     const address = placeholder.gossipAddr;
     await placeholder.stop();
@@ -47,7 +47,7 @@ describe('joining', () => {
     await eventually(() => b.joined && c.joined, 'both heard from a member of the cluster');
   });
 
-  test('peers remembered from an earlier run are asked as well, and a name is as good as an address', async () => {
+  test('peers from an earlier run are also contacted, and host names work like addresses', async () => {
     const a = await startNode('a');
     const port = a.gossipAddr.split(':')[1];
     const b = await startNode('b', { knownPeers: [`localhost:${port}`] });
@@ -84,7 +84,7 @@ describe('failure', () => {
     await eventually(() => stateOf(a!, 'b') === 'failed', 'the last one lists the second as failed');
   });
 
-  test('a member that is only cut off from one other is not suspected: a third one vouches for it', async () => {
+  test('a member that is cut off from only one other is not suspected, because an indirect probe succeeds', async () => {
     const network = new Network();
     // This timeout is long enough for a busy machine, yet far shorter than the test.
     const intervals = { indirectProbeTimeoutMs: 1_000 };
@@ -102,7 +102,7 @@ describe('failure', () => {
     expect(changes.map(({ tags, state }) => `${tags.name} ${state}`)).toEqual([]);
   });
 
-  test('a suspect has time to object, and gets it back when this process stood still meanwhile', async () => {
+  test('a suspect has time to refute, extended by any pause of this process', async () => {
     const network = new Network();
     let stoodStillMs = 0;
     let looksAtClock = 0;
@@ -127,7 +127,7 @@ describe('failure', () => {
     expect(states).toEqual(['suspect', 'alive']);
   });
 
-  test('a partition heals by itself, also when each side holds the other for dead', async () => {
+  test('a partition heals by itself, even if each side considers the other dead', async () => {
     const network = new Network();
     const nodes = await startCluster(['a', 'b', 'c', 'd'], { openSocket: network.open });
     const [a, b, c, d] = nodes;
@@ -142,7 +142,7 @@ describe('failure', () => {
     await eventually(() => member(d!, 'a')?.tags.rpcAddr === '127.0.0.1:9000', 'what changed meanwhile is known');
   });
 
-  test('who has been gone for long enough is forgotten by all, and stays forgotten', async () => {
+  test('a member that has been gone long enough is permanently forgotten by all', async () => {
     const network = new Network();
     const [a, b, c] = await startCluster(['a', 'b', 'c'], {
       openSocket: network.open,
@@ -164,8 +164,8 @@ describe('failure', () => {
   });
 });
 
-describe('going and coming back', () => {
-  test('who leaves is listed as left, never as failed, also by those who join later', async () => {
+describe('leaving and rejoining', () => {
+  test('a member that leaves is listed as left, never as failed, even by later joiners', async () => {
     const [a, b, c] = await startCluster(['a', 'b', 'c']);
     const states: MemberState[] = [];
     for (const node of [a, b]) node!.on('change', ({ tags, state }) => tags.name === 'c' && states.push(state));
@@ -180,7 +180,7 @@ describe('going and coming back', () => {
     expect(states).toEqual(['left', 'left']);
   });
 
-  test('who leaves while it is cut off from some is listed as left by them too, once they hear of it', async () => {
+  test('a member that leaves during a partition is listed as left once the others hear of it', async () => {
     const network = new Network();
     const [a, b, c] = await startCluster(['a', 'b', 'c'], { openSocket: network.open });
     network.cutOff(a!.gossipAddr);
@@ -191,7 +191,7 @@ describe('going and coming back', () => {
     await eventually(() => stateOf(a!, 'c') === 'left' && stateOf(a!, 'b') === 'alive', 'the lonely one heard of it');
   });
 
-  test('who stops is failed at once, without a suspicion, and alive when it is back', async () => {
+  test('a member that stops is marked failed at once, and alive when it returns', async () => {
     const [a, b, c] = await startCluster(['a', 'b', 'c']);
     const states: MemberState[] = [];
     a!.on('change', ({ tags, state }) => tags.name === 'c' && states.push(state));
@@ -217,7 +217,7 @@ describe('going and coming back', () => {
     expect(member(a!, 'c')).toMatchObject({ tags });
   });
 
-  test('who starts at the address of a member, and knows nobody, learns of the cluster from whoever probes it', async () => {
+  test("a node that starts at a member's address without seeds learns of the cluster from a probe", async () => {
     const network = new Network();
     // With practically no full exchanges, no node contacts a failed member.
     const rareExchanges = { openSocket: network.open, intervals: { resyncMs: 600_000, suspectMs: 60_000 } };
@@ -256,8 +256,8 @@ describe('going and coming back', () => {
   });
 });
 
-describe('names and bounds', () => {
-  test('two live nodes with one name are exposed, on each of them too', async () => {
+describe('names and limits', () => {
+  test('a name conflict between two live nodes is reported, also on both of them', async () => {
     const [a, b] = await startCluster(['a', 'b']);
     const sees = (node: Gossip, other: Gossip): boolean =>
       node
@@ -270,7 +270,7 @@ describe('names and bounds', () => {
     await eventually(() => sees(twin, b!), 'the second one sees the first');
   });
 
-  test('a node takes in no more members than its bound, and forgets one that is gone for one that is alive', async () => {
+  test('a node limits its member table, and evicts a departed member for a live one', async () => {
     const a = await startNode('a', { maxMembers: 2 });
     const join = { joinAddrs: [a.gossipAddr] };
     const b = await startNode('b', join);
@@ -288,7 +288,7 @@ describe('names and bounds', () => {
     expect(stateOf(a, 'b')).toBeUndefined();
   });
 
-  test('tags that are out of bounds are refused, and the longest that are not still fit', async () => {
+  test('oversized tags are refused, and the longest valid tags fit', async () => {
     const [a, b] = await startCluster(['a', 'b']);
     expect(() => a!.setTags(tagsOf('a', { rpcAddr: `${'x'.repeat(251)}:8300` }))).toThrow(/RPC address/);
     const rpcAddr = `${'x'.repeat(250)}:8300`;

@@ -62,7 +62,7 @@ afterEach(() => {
   swims.clear();
 });
 
-test('one exchange is enough for two who hold each other for dead', async () => {
+test('one exchange reconciles two members that consider each other dead', async () => {
   const a = await start('a:1');
   const b = await start('b:1');
   a.handleUpdate(record('b:1', 'failed'));
@@ -76,7 +76,7 @@ test('one exchange is enough for two who hold each other for dead', async () => 
   expect(news.get('b:1')?.map(({ state }) => state)).toEqual(['failed', 'alive']);
 });
 
-test('who is probed by a member that it holds for dead tells it so', async () => {
+test('a node that is probed by a member that it considers dead tells that member', async () => {
   const a = await start('a:1');
   const b = await start('b:1');
   b.handleUpdate(record('a:1', 'left'));
@@ -85,7 +85,7 @@ test('who is probed by a member that it holds for dead tells it so', async () =>
   expect(a.incarnation).toBe(INCARNATION + 1);
 });
 
-test('news of the dead is taken from whoever has it, and only when it is newer', async () => {
+test('a report of a dead member is accepted from any node, but only if it is newer', async () => {
   const a = await start('a:1');
   a.handleUpdate({ ...record('c:1', 'failed', 5), goneForMs: 77 });
   a.handleUpdate(record('c:1', 'left', 5));
@@ -113,7 +113,7 @@ test('a member is declared failed only in the incarnation that was suspected', a
   expect(news.get('a:1')?.map(({ state }) => state)).toEqual(['alive', 'suspect', 'failed']);
 });
 
-test('a forgotten member is neither known nor spoken of', async () => {
+test('a forgotten member is neither listed nor gossiped about', async () => {
   const a = await start('a:1');
   await start('b:1');
   for (const host of ['b:1', 'c:1']) a.handleUpdate(record(host, 'alive'));
@@ -125,7 +125,7 @@ test('a forgotten member is neither known nor spoken of', async () => {
   expect(post.some(({ message }) => message.includes('"c:1"'))).toBe(false);
 });
 
-test('tags are replaced in a new incarnation, and a goodbye is in a later one still', async () => {
+test('new tags use a new incarnation, and leaving uses a still later one', async () => {
   const a = await start('a:1');
   await start('b:1');
   a.announce(['b:1']);

@@ -139,7 +139,7 @@ const HOSTILE: readonly Buffer[] = [
   Buffer.concat([compound(1, message(10, { seq: 1 })), Buffer.alloc(1)]),
 ];
 
-test('well sealed messages of the wrong shape are dropped and counted, every one', async () => {
+test('correctly sealed but malformed messages are all dropped and counted', async () => {
   const network = new Network();
   const keyring = Keyring.parse(randomBytes(32).toString('base64'));
   const nodes = await startCluster(['a', 'b', 'c'], { openSocket: network.open, keyring });
@@ -154,7 +154,7 @@ test('well sealed messages of the wrong shape are dropped and counted, every one
   await stillWorks(network, nodes, keyring);
 });
 
-test('nobody is made to probe an address that is not a member, or to answer one that did not ask', async () => {
+test('a node cannot be made to probe a non-member or to answer an address that did not ask', async () => {
   const network = new Network();
   const victim = await RawSender.open();
   const [a] = await startCluster(['a', 'b'], { openSocket: network.open });

@@ -18,7 +18,7 @@ test('the first key encrypts, every key decrypts', () => {
   expect(Keyring.parse(K2).decrypt(nonce, additional, rotated)?.toString()).toBe('hello');
 });
 
-test('whatever bit is changed, nothing is decrypted', () => {
+test('decryption fails if any bit is changed', () => {
   const keyring = Keyring.parse(K1);
   const sealed = keyring.encrypt(nonce, additional, Buffer.from('hello'));
   for (let bit = 0; bit < sealed.length * 8; bit++) {
@@ -47,7 +47,7 @@ test.each([
   expect(() => Keyring.parse(text)).toThrow(expected);
 });
 
-test('a file is read, and what is wrong with it is said with its name', async () => {
+test('a keyring file is read, and errors name the file', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'keyring-'));
   try {
     const path = join(folder, 'gossip.keys');

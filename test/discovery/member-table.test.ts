@@ -20,7 +20,7 @@ function record(gossipAddr: string, state: MemberState, more: Partial<MemberReco
   return { gossipAddr, tags, state, incarnation: 1, goneForMs: 0, ...more };
 }
 
-test('a change of state or tags is news, a higher incarnation alone is not', () => {
+test('a change of state or tags is an event, but a higher incarnation alone is not', () => {
   const members = table();
   members.observe(record('a:1', 'alive'));
   now = 10;
@@ -32,7 +32,7 @@ test('a change of state or tags is news, a higher incarnation alone is not', () 
   expect(members.members()[0]?.since).toBe(1_000_010);
 });
 
-test('who was gone before we came is gone since then, and forgotten at its time', () => {
+test('a member that left before this node joined is forgotten based on when it left', () => {
   const members = table();
   members.observe(record('a:1', 'failed', { goneForMs: 400 }));
   members.observe(record('b:1', 'left'));
@@ -56,7 +56,7 @@ test('a wall clock that jumps does not make anyone be forgotten early', () => {
   clock.wallMicros = before;
 });
 
-test('room is made by forgetting who has been gone for longest, and never who is alive', () => {
+test('eviction removes the member that has been gone longest, never a live one', () => {
   const members = table(3);
   members.observe(record('a:1', 'alive'));
   members.observe(record('b:1', 'failed', { goneForMs: 5 }));
@@ -68,7 +68,7 @@ test('room is made by forgetting who has been gone for longest, and never who is
   expect(members.hosts('alive')).toEqual(['a:1', 'b:1', 'c:1']);
 });
 
-test('the old address of a node that lives on at another one is not listed and no news', () => {
+test('the old address of a node that moved is not listed and causes no event', () => {
   const members = table();
   const tags = tagsOf('mover');
   members.observe(record('old:1', 'alive', { tags, incarnation: 5 }));

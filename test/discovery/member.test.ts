@@ -16,7 +16,7 @@ test.each<[Partial<Tags>, RegExp]>([
   [{ formatVersion: -1 }, /format version/],
   [{ formatVersion: 1.5 }, /format version/],
   [{ partitions: 0 }, /partitions/],
-])('%j is refused with a sentence', (change, expected) => {
+])('%j is refused with a message', (change, expected) => {
   expect(tagsValidationError(good)).toBeUndefined();
   expect(tagsValidationError({ ...good, ...change })).toMatch(expected);
 });
@@ -30,12 +30,12 @@ test.each<Partial<Tags>>([
   { nonVoter: true },
   { formatVersion: 2 },
   { partitions: 3 },
-])('%j makes other tags', (change) => {
+])('%j produces different tags', (change) => {
   expect(sameTags(good, { ...good })).toBe(true);
   expect(sameTags(good, { ...good, ...change })).toBe(false);
 });
 
-test('nodes of one cluster gossip, and anyone with one that is joining', () => {
+test('a node gossips with members of its cluster and with joining nodes', () => {
   expect(mayGossip(CLUSTER, CLUSTER)).toBe(true);
   expect(mayGossip(CLUSTER, '')).toBe(true);
   expect(mayGossip('', FOREIGN)).toBe(true);

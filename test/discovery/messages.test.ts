@@ -19,7 +19,7 @@ test.each<Partial<MemberRecord>>([
   { state: 'failed', goneForMs: 12 },
   { state: 'left', goneForMs: 86_400_000 },
   { tags: tagsOf('joiner', { clusterId: '', role: 'joining', nonVoter: true, partitions: 3 }) },
-])('a record survives its way: %j', (change) => {
+])('a record round-trips: %j', (change) => {
   const changed = { ...record, ...change };
   expect(parseMessages(typed(14, encodeRecord(changed)))).toEqual([{ type: 'update', record: changed }]);
 });

@@ -20,7 +20,7 @@ function resolver(): { names: NameResolver; asked: Question[]; failures: string[
   return { names, asked, failures, time };
 }
 
-test('an answer is remembered, and used while a newer one is asked for', async () => {
+test('a cached answer is used while it is being refreshed', async () => {
   const { names, asked, time } = resolver();
   expect(names.resolve('a')).toBeUndefined();
   expect(names.resolve('a')).toBeUndefined();
@@ -34,7 +34,7 @@ test('an answer is remembered, and used while a newer one is asked for', async (
   await eventually(() => names.resolve('a') === '10.0.0.2', 'the new address is used');
 });
 
-test('one name is asked for at a time', async () => {
+test('only one name is resolved at a time', async () => {
   const { names, asked } = resolver();
   for (const name of ['a', 'b', 'c']) names.resolve(name);
   expect(asked.map(({ name }) => name)).toEqual(['a']);
@@ -43,7 +43,7 @@ test('one name is asked for at a time', async () => {
   expect(asked[1]!.name).toBe('b');
 });
 
-test('a failure is told, keeps the last answer, and is tried again a little later', async () => {
+test('a failure is reported, keeps the last answer, and is retried later', async () => {
   const { names, asked, failures, time } = resolver();
   names.resolve('a');
   asked[0]!.answer('10.0.0.1');

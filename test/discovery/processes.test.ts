@@ -102,7 +102,7 @@ test('processes that are killed are seen as failed, down to the last one, and al
   await see([a], { a: 'alive', b: 'failed', c: 'failed' });
 });
 
-test('a process that stood still does not take the others for failed, and is taken back by them', async () => {
+test('a paused process does not mark the others as failed, and they accept it again', async () => {
   const a = await NodeProcess.start('a', '127.0.0.1:0', []);
   const b = await NodeProcess.start('b', '127.0.0.1:0', [a.address]);
   const c = await NodeProcess.start('c', '127.0.0.1:0', [a.address]);

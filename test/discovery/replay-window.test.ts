@@ -3,7 +3,7 @@ import { seededRandom } from './seeded-random';
 
 const random = seededRandom('test/discovery/replay-window.test.ts');
 
-test('each number is accepted once, in any order within reach', () => {
+test('each number within the window is accepted once, in any order', () => {
   const window = new ReplayWindow();
   expect([5, 3, 4, 0, 5, 3].map((number) => window.accept(number))).toEqual([true, true, true, true, false, false]);
   expect(window.accept(5 + 991)).toBe(true);
@@ -15,7 +15,7 @@ test('each number is accepted once, in any order within reach', () => {
   expect(window.accept(0xffff_ffff - 992)).toBe(false);
 });
 
-test('agrees with a set of everything seen, for what is within reach', () => {
+test('agrees with a set of all seen numbers within the window', () => {
   const window = new ReplayWindow();
   const seen = new Set<number>();
   let highest = 0;
@@ -52,7 +52,7 @@ describe('sessions of a sender', () => {
     expect(sessions.accept('a', first, 0, 19_999)).toBe('accepted');
   });
 
-  test('only so many senders are remembered, those heard last', () => {
+  test('only the most recently heard senders are remembered', () => {
     const sessions = new SenderSessions(2);
     sessions.accept('a', second, 0, 0);
     sessions.accept('b', second, 0, 1);

@@ -9,7 +9,7 @@ test('the time runs from the first suspicion of an incarnation, however often it
   expect(suspicions.takeExpired(1_000)).toEqual([]);
 });
 
-test('an objection ends it, a new suspicion starts it anew', () => {
+test('a refutation ends it, and a new suspicion restarts it', () => {
   const suspicions = new Suspicions(100);
   suspicions.observe('a', 'suspect', 1, 0);
   suspicions.observe('a', 'alive', 2, 50);
@@ -20,7 +20,7 @@ test('an objection ends it, a new suspicion starts it anew', () => {
   expect(suspicions.takeExpired(250)).toEqual([{ host: 'a', incarnation: 3 }]);
 });
 
-test('time in which this process stood still is given back; who is forgotten is not due', () => {
+test('pauses of this process extend the timeout, and a forgotten member never expires', () => {
   const suspicions = new Suspicions(100);
   suspicions.observe('a', 'suspect', 1, 0);
   suspicions.observe('b', 'suspect', 1, 0);

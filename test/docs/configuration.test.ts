@@ -12,7 +12,7 @@ function rowOf(flag: string, text: string): string[] | undefined {
 }
 
 describe('docs/configuration.md', () => {
-  test.each(OPTIONS.map((option) => [option.name, option] as const))('says what --%s is', (name, option) => {
+  test.each(OPTIONS.map((option) => [option.name, option] as const))('describes --%s', (name, option) => {
     const row = rowOf(name, CONFIGURATION);
     if (!row) throw new Error(`docs/configuration.md has no row for --${name}.`);
     const [, second = ''] = row;
@@ -20,7 +20,7 @@ describe('docs/configuration.md', () => {
     if (option.kind === 'switch') expect(second).toBe('off');
   });
 
-  test('names a flag as refused when it is, and only then', () => {
+  test('marks exactly the refused flags as refused', () => {
     const refused = /^## Refused today$([\s\S]*?)^## /m.exec(CONFIGURATION)?.[1] ?? '';
     for (const { name, notImplemented: notBuilt } of OPTIONS) {
       expect([name, rowOf(name, refused) !== undefined]).toEqual([name, notBuilt !== undefined]);

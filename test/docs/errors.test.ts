@@ -27,11 +27,11 @@ describe('docs/errors.md', () => {
     expect(page).toBe(withTables(page));
   });
 
-  test('has a row for every name there is, and for no other', () => {
+  test('has a row for every reason, and no other rows', () => {
     expect([...ROWS.keys()].sort()).toEqual(explainedNames().sort());
   });
 
-  test.each(explainedNames())('says of %s what the program does', (name) => {
+  test.each(explainedNames())('describes %s as the program reports it', (name) => {
     const known = explain(name);
     if (!known) throw new Error(`${name} is listed and not explained.`);
     const [grpc, second] = ROWS.get(name) ?? [];

@@ -17,7 +17,7 @@ function deadLinks(path: string): string[] {
 }
 
 describe('links', () => {
-  test.each(documents())('of %s lead somewhere', (path) => {
+  test.each(documents())('of %s have existing targets', (path) => {
     expect(deadLinks(path)).toEqual([]);
   });
 

@@ -17,7 +17,7 @@ async function pay(ledger: EmbeddedLedger, amount: string): Promise<void> {
 }
 
 describe('a ledger in memory', () => {
-  test('moves money exactly, and another one in the same process knows nothing of it', async () => {
+  test('moves exact amounts, isolated from another ledger in the same process', async () => {
     const [one, other] = await Promise.all([startLedger(), startLedger()]);
     await pay(one, '0.50');
     expect((await one.client.balance('Bob')).posted).toBe('0.50');
@@ -26,7 +26,7 @@ describe('a ledger in memory', () => {
     await expect(LedgerClient.connect({ addresses: [one.address], timeoutMs: 500 })).rejects.toThrow();
   });
 
-  test('takes several segments, a snapshot and a dry run, and leaves no files', async () => {
+  test('handles several segments, a snapshot and a dry run, and leaves no files', async () => {
     const left = (): string[] => readdirSync(tmpdir()).filter((name) => name.startsWith('ledger-embedded-'));
     const before = left();
     const ledger = await startLedger({ dev: true });
@@ -44,7 +44,7 @@ describe('a ledger in memory', () => {
     await ledger.stop();
   });
 
-  test('answers HTTP where it is asked to', async () => {
+  test('serves HTTP on request', async () => {
     const ledger = await startLedger({ httpPort: 0, dev: true });
     const body = JSON.stringify({
       from: 'a',
@@ -63,7 +63,7 @@ describe('a ledger in a folder', () => {
   const dataDir = join(folder, 'ledger');
   afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-  test('is there again after a stop, at another address too', async () => {
+  test('keeps its data after a restart, also at another address', async () => {
     const first = await startLedger({ dataDir });
     await pay(first, '12.34');
     await expect(startLedger({ dataDir })).rejects.toThrow(/in use|uses|lock/i);

@@ -3,7 +3,7 @@ import { Policy } from '../../src/security/permissions/policy';
 import { describeWith, succeed } from '../deploy/program';
 import { fences, read, ROOT } from '../docs/documents';
 
-test('the policy of the Go ledger lets root use the log, and nobody else', async () => {
+test("the Go ledger's policy lets only root use the log", async () => {
   const policy = await Policy.read(read('examples/go-ledger/policy.csv'));
   const rights = (name) => ['produce', 'consume'].filter((action) => policy.grantsOf(name).allows(action, '*'));
   expect(rights('root')).toEqual(['produce', 'consume']);

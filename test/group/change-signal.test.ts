@@ -3,7 +3,7 @@ import { ChangeSignal } from '../../src/group/change-signal';
 const LONG = 60_000;
 
 describe('ChangeSignal', () => {
-  test('wakes everyone who waits, once', async () => {
+  test('wakes every waiter once', async () => {
     const signal = new ChangeSignal();
     const woken = Promise.all([signal.next(LONG), signal.next(LONG)]);
     signal.notify();
@@ -16,14 +16,14 @@ describe('ChangeSignal', () => {
     await next;
   });
 
-  test('waits no longer than it was told to', async () => {
+  test('waits no longer than its timeout', async () => {
     // The signal's timer does not keep the process alive, so the test has to.
     const alive = setInterval(() => undefined, 1_000);
     await new ChangeSignal().next(5);
     clearInterval(alive);
   });
 
-  test('an abort ends the wait, also one that came before it', async () => {
+  test('an abort ends the wait, even if it happened earlier', async () => {
     const signal = new ChangeSignal();
     const abort = new AbortController();
     const waiting = signal.next(LONG, abort.signal);

@@ -72,7 +72,7 @@ test.each([
   ['a follower', false],
   ['the leader', true],
 ])(
-  '%s whose memory is wrong shuts itself off, and the others go on',
+  '%s whose state has diverged quarantines itself, and the others continue',
   async (_who, leads) => {
     await untilNextCheck();
     await eventually('all to have compared', async () => {

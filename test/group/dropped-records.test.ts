@@ -80,7 +80,7 @@ test('a caller is told where the log begins now', async () => {
   expect(page).toEqual({ records: [], firstOffset: log.firstOffset, nextOffset: log.nextOffset });
 });
 
-test('batches that are dropped while they are read are asked of the peers', async () => {
+test('batches that are dropped while they are read are fetched from peers', async () => {
   const { log, feed, events, askedPeers } = await nodeThatDrops();
   expect(await feed.localBatches(1, ALL)).toEqual([]);
   expect(log.firstIndex).toBeGreaterThan(1);

@@ -45,14 +45,14 @@ describe('a leader whose disk is full', () => {
     world = new World();
   });
 
-  test('hands over to the voter with most of the log that has room, never to a learner', async () => {
+  test('transfers leadership to the most up-to-date voter with free space, never to a learner', async () => {
     world.behind.set(idOf(2), 5);
     world.behind.set(idOf(4), 11);
     await world.disk.step();
     expect({ asked: world.asked, handedTo: world.handedTo }).toEqual({ asked: [idOf(3)], handedTo: [idOf(3)] });
   });
 
-  test('passes over those that are full as well, and those that do not say', async () => {
+  test('skips voters that are also full or do not respond', async () => {
     world.others.add(idOf(2));
     await world.disk.step();
     expect(world.handedTo).toEqual([idOf(3)]);
@@ -62,7 +62,7 @@ describe('a leader whose disk is full', () => {
     expect(world.asked).toEqual([idOf(2), idOf(3), idOf(2), idOf(3)]);
   });
 
-  test('keeps leading where it has room again, or leads no more, when the answer comes', async () => {
+  test('does nothing if it has regained space or lost leadership when the responses arrive', async () => {
     world.onAsked = () => (world.full = false);
     await world.disk.step();
     world.full = true;
@@ -71,7 +71,7 @@ describe('a leader whose disk is full', () => {
     expect(world.handedTo).toEqual([]);
   });
 
-  test('asks nobody while it has room or does not lead, and not twice at once', async () => {
+  test('asks no peer while it has space or is not the leader, and never twice at once', async () => {
     world.full = false;
     await world.disk.step();
     Object.assign(world, { full: true, isLeader: false });

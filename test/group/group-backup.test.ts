@@ -83,7 +83,7 @@ describe('the backup of a running group', () => {
     expect([backups.isRunning, held]).toEqual([false, 0]);
   });
 
-  test('ends with what is applied, holds the log meanwhile, and lets go of it', async () => {
+  test('ends at the applied index, and pins the log until it is closed', async () => {
     const running = await backup().begin(1_000);
     expect(held).toBe(1);
     expect(await indexesIn(running.bytes)).toEqual(Array.from({ length: APPLIED }, (_, i) => i + 1));
@@ -91,7 +91,7 @@ describe('the backup of a running group', () => {
     expect(held).toBe(0);
   });
 
-  test('is one at a time; the next begins when it is closed, read or not', async () => {
+  test('runs one at a time, and the next can start once it is closed', async () => {
     const group = backup();
     const running = await group.begin(1_000);
     const refused = group.begin(1_000);
@@ -100,7 +100,7 @@ describe('the backup of a running group', () => {
     await (await group.begin(1_000)).close();
   });
 
-  test('that cannot begin holds nothing', async () => {
+  test('that cannot start pins nothing', async () => {
     const group = backup({ caughtUp: () => Promise.reject(new NodeError('NO_LEADER', 'nobody leads')) });
     for (let tries = 0; tries < 2; tries += 1) {
       await expect(group.begin(1_000)).rejects.toMatchObject({ reason: 'NO_LEADER' });
@@ -108,7 +108,7 @@ describe('the backup of a running group', () => {
     expect(held).toBe(0);
   });
 
-  test('takes damaged outcomes from a peer, and fails with their place where none has them', async () => {
+  test('fetches damaged outcomes from a peer, and reports their position if no peer has them', async () => {
     let damaged = true;
     const damage = new OutcomeDamageError(3, { file: 'some.outcomes', position: 192 });
     const readOutcomes = (_offset: number, count: number): Promise<Buffer> =>

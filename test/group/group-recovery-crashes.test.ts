@@ -65,9 +65,9 @@ async function expectStart(member: DamagedMember, entries: number): Promise<numb
   return found.length;
 }
 
-describe('power lost at any moment of a start that gives up a part of the log', () => {
+describe('a power loss at any point of a startup that discards part of the log', () => {
   test.each(Object.keys(scenarios))(
-    '%s: the next start knows what may be lost, and has what is left',
+    '%s: the next startup knows what may be lost, and keeps the rest',
     async (name) => {
       const { damaged, left } = scenarios[name]!;
       const member = await damaged();

@@ -16,7 +16,7 @@ describe('a log that is damaged at the start', () => {
     ['in the middle', 6],
     ['in the first entry', 0],
     ['in the last entry', 19],
-  ])('is mended with the entries of a peer: %s', async (_where, at) => {
+  ])("is repaired with a peer's entries: %s", async (_where, at) => {
     const member = await DamagedMember.make(batches);
     member.rot(batches[at]!);
     member.peer(2, batches, 20);
@@ -27,7 +27,7 @@ describe('a log that is damaged at the start', () => {
     expect(await member.isWhole()).toBe(true);
   });
 
-  test('is mended where several places are, and headers, too', async () => {
+  test('is repaired in several places, including headers', async () => {
     const member = await DamagedMember.make(batches);
     for (const at of [2, 3, 9, 15]) member.rot(batches[at]!);
     for (const name of member.segments()) member.rotSegment(name, 70);
@@ -37,7 +37,7 @@ describe('a log that is damaged at the start', () => {
     await storage.close();
   });
 
-  test('is mended with what nobody has committed yet, where this node has kept what follows it', async () => {
+  test('is repaired with uncommitted entries if this node still has the entries after them', async () => {
     const member = await DamagedMember.make(batches);
     member.rot(batches[18]!);
     member.peer(2, batches, 0);
@@ -47,7 +47,7 @@ describe('a log that is damaged at the start', () => {
     await storage.close();
   });
 
-  test('is mended without anybody where only a mark or a header is damaged', async () => {
+  test('is repaired without peers if only a mark or a header is damaged', async () => {
     const member = await DamagedMember.make(batches);
     member.rotSegment(member.segments()[0]!, 20);
     member.rotSegment(member.segments()[0]!, 512 + 20);
@@ -56,7 +56,7 @@ describe('a log that is damaged at the start', () => {
     await storage.close();
   });
 
-  test('waits while nobody answers', async () => {
+  test('waits while no peer responds', async () => {
     const member = await DamagedMember.make(batches);
     member.rot(batches[6]!);
     member.onPause = () => {
@@ -86,10 +86,10 @@ describe('a log that is damaged at the start', () => {
   });
 });
 
-describe('a damage that no peer can mend', () => {
+describe('damage that no peer can repair', () => {
   const batches = chainOf(20);
 
-  test('is set aside with all that follows, and the loss is remembered', async () => {
+  test('is quarantined with all later entries, and the loss is recorded', async () => {
     const member = await DamagedMember.make(batches);
     member.rot(batches[12]!);
     const before = member.segments();
@@ -109,7 +109,7 @@ describe('a damage that no peer can mend', () => {
     await again.close();
   });
 
-  test('where the others have another history from there on', async () => {
+  test("is quarantined if the peers' logs diverge from that point", async () => {
     const member = await DamagedMember.make(batches);
     member.rot(batches[17]!);
     const other = BatchChain.after(batches[16]!).many(6, { term: 2, payload: PAYLOAD });
@@ -120,7 +120,7 @@ describe('a damage that no peer can mend', () => {
     await storage.close();
   });
 
-  test('where they have another entry before a segment that is whole: all of it goes, and the start comes to its end', async () => {
+  test('discards an intact segment if the peers have a different entry before it, and startup completes', async () => {
     const member = await DamagedMember.make(batches);
     const last = firstIndexOf(member.segments()[1]!)! - 1;
     member.rot(batches[last - 1]!);
@@ -133,7 +133,7 @@ describe('a damage that no peer can mend', () => {
     expect(await member.isWhole()).toBe(true);
   });
 
-  test('two segments that are whole and do not fit each other are not mended for ever', async () => {
+  test('two intact segments that do not match do not cause endless repairs', async () => {
     const others = new BatchChain().many(20, { payload: Buffer.alloc(300, 4) });
     const mismatched = async (): Promise<DamagedMember> => {
       const member = await DamagedMember.make(batches);
@@ -149,7 +149,7 @@ describe('a damage that no peer can mend', () => {
     await storage.close();
   });
 
-  test('never is repaired with entries of a term that was lost, in place of what this node has acknowledged', async () => {
+  test('is never repaired by replacing acknowledged entries with those of a lost term', async () => {
     const member = await DamagedMember.make(batches);
     member.rot(batches[19]!);
     const stale = BatchChain.after(batches[18]!).next({ payload: Buffer.alloc(8) });
@@ -160,7 +160,7 @@ describe('a damage that no peer can mend', () => {
     await storage.close();
   });
 
-  test('also where the segments are all of the log: it begins anew', async () => {
+  test('restarts the log if every segment is quarantined', async () => {
     const member = await DamagedMember.make(batches);
     member.rot(batches[1]!);
     const log = (): void => member.peer(2, [], 0);
@@ -176,7 +176,7 @@ describe('a damage that no peer can mend', () => {
 describe('the end of the log, at a clean stop', () => {
   const batches = chainOf(20);
 
-  test('is remembered: a log that was shortened meanwhile is known to be', async () => {
+  test('is recorded, so that a later truncation is detected', async () => {
     const member = await DamagedMember.make(batches);
     await (await member.open()).close();
     for (const name of member.segments().slice(1)) member.truncateSegment(name, 512 + 100);
@@ -188,7 +188,7 @@ describe('the end of the log, at a clean stop', () => {
     await storage.close();
   });
 
-  test('and a node alone does not start on such a log', async () => {
+  test('prevents a single node from starting on a truncated log', async () => {
     const member = await DamagedMember.make(batches);
     await (await member.open()).close();
     member.truncateSegment(member.segments().at(-1)!, 512);
@@ -196,10 +196,10 @@ describe('the end of the log, at a clean stop', () => {
   });
 });
 
-describe('a log that begins behind a snapshot, and no snapshot', () => {
+describe('a trimmed log whose snapshot is missing', () => {
   const batches = chainOf(20);
 
-  test('is set aside: the node begins anew, and knows how much it may have lost', async () => {
+  test('is quarantined, and the node restarts empty and records the possible loss', async () => {
     const member = await DamagedMember.make(batches.slice(10), boundaryAfter(batches[9]!));
     const storage = await member.open();
     expect([storage.log.firstIndex, storage.log.lastIndex]).toEqual([1, 0]);

@@ -150,9 +150,9 @@ const scenarios: Record<string, Scenario> = {
 };
 
 /** See storage-crash-kit.ts for the invariants that are checked. */
-describe('power lost at any moment of', () => {
+describe('a power loss at any point of', () => {
   test.each(Object.keys(scenarios))(
-    '%s: state, snapshot and log fit together, and nothing acknowledged is gone',
+    '%s: state, snapshot and log are consistent, and nothing acknowledged is lost',
     async (name) => {
       expect(await losePowerEverywhere(scenarios[name] as Scenario)).toBeGreaterThan(20);
     },

@@ -47,7 +47,7 @@ class World {
   }
 }
 
-test('the leader lets go of what is due, one record a hold, and of nothing else', async () => {
+test('the leader expires only the holds that are due, with one record per hold', async () => {
   const world = new World();
   world.now = world.hold('a', 5) - 1;
   world.hold('b', 6);
@@ -70,7 +70,7 @@ test('a node that does not lead writes nothing', async () => {
   expect([world.submitted, world.held]).toEqual([[], 100n]);
 });
 
-test('what could not be written is written by a later step', async () => {
+test('a failed write is retried in a later step', async () => {
   const world = new World();
   world.now = world.hold('a', 1);
   world.refuses = 'NO_LEADER';

@@ -40,18 +40,18 @@ describe('Leadership', () => {
   });
 
   describe('on the leader', () => {
-    test.each([nameOf(3), idOf(3)])('goes to the voter that is named, %s', async (name) => {
+    test.each([nameOf(3), idOf(3)])('goes to the named voter, %s', async (name) => {
       await world.leadership.handOver(name, 1_000);
       expect(world.transfers).toEqual([idOf(3)]);
     });
 
-    test('goes to the best voter where none is named, never to a learner', async () => {
+    test('goes to the best voter if none is named, never to a learner', async () => {
       world.heard = [4, 3];
       await world.leadership.handOver('', 1_000);
       expect(world.transfers).toEqual([idOf(3)]);
     });
 
-    test('is there already', async () => {
+    test('stays if the target is already the leader', async () => {
       await world.leadership.handOver(nameOf(1), 1_000);
       expect(world.transfers).toEqual([]);
     });
@@ -65,14 +65,14 @@ describe('Leadership', () => {
       expect(world.transfers).toEqual([]);
     });
 
-    test('stays where no voter was heard lately', async () => {
+    test('stays if no voter has responded recently', async () => {
       world.heard = [];
       await expect(world.leadership.handOver('', 1_000)).rejects.toThrow(
         'another voter (no other voter has answered recently)',
       );
     });
 
-    test('what the core refuses is said', async () => {
+    test('reports a refusal from the Raft core', async () => {
       world.refusal = 'not_leader';
       await expect(world.leadership.handOver(nameOf(2), 1_000)).rejects.toMatchObject({ reason: 'NOT_LEADER' });
     });
@@ -84,7 +84,7 @@ describe('Leadership', () => {
       world.leader = idOf(2);
     });
 
-    test('the leader is asked to', async () => {
+    test('the request is forwarded to the leader', async () => {
       await world.leadership.handOver(nameOf(3), 700);
       expect(world.calls).toEqual([
         { to: idOf(2), method: PEER_CALLS.transferLeadership, name: nameOf(3), deadlineMs: 700 },
@@ -92,7 +92,7 @@ describe('Leadership', () => {
       expect(world.transfers).toEqual([]);
     });
 
-    test('without a leader nobody can be asked', async () => {
+    test('the request fails without a leader', async () => {
       world.leader = '';
       await expect(world.leadership.handOver('', 1_000)).rejects.toMatchObject({
         code: 'UNAVAILABLE',
@@ -100,7 +100,7 @@ describe('Leadership', () => {
       });
     });
 
-    test('its refusal is passed on; where it does not answer, that is said', async () => {
+    test("the leader's refusal or timeout is reported", async () => {
       const remote = { sent: true, remote: true };
       world.failure = new CallError('FAILED_PRECONDITION', 'NOT_A_VOTER', 'no vote', remote);
       await expect(world.leadership.handOver('x', 1)).rejects.toMatchObject({
@@ -116,14 +116,14 @@ describe('Leadership', () => {
       await expect(world.leadership.handOver('x', 1)).rejects.toBe(world.failure);
     });
 
-    test('it does not pass on what others ask of it', async () => {
+    test('requests from other nodes are not forwarded again', async () => {
       await expect(world.leadership.serve(encodeJson({ name: '' }))).rejects.toMatchObject({ reason: 'NOT_LEADER' });
       expect(world.calls).toEqual([]);
     });
   });
 
   describe('serves a follower', () => {
-    test('and says why not in the transport’s words', async () => {
+    test('and reports refusals as transport errors', async () => {
       await world.leadership.serve(encodeJson({ name: nameOf(2) }));
       expect(world.transfers).toEqual([idOf(2)]);
       const refusal = world.leadership.serve(encodeJson({ name: nameOf(9) }));
@@ -135,7 +135,7 @@ describe('Leadership', () => {
 });
 
 describe('bestSuccessor', () => {
-  test('has most of the log among the voters that were heard lately', () => {
+  test('is the most up-to-date voter among those that responded recently', () => {
     const status = leaderStatus(configurationOf([1, 2, 3, 5], [4]), [2, 3, 4, 5]);
     const match = [7, 9, 99, 50];
     const peers = status.peers.map((peer, at) => ({

@@ -31,7 +31,7 @@ async function* streamed(chunks: Iterable<Buffer>): AsyncIterable<Buffer> {
 }
 
 describe('versions of the rules in the state machine', () => {
-  test('the real table is numbered from 1 on, and each version says what it brings', () => {
+  test('the real table is numbered from 1, and each version has a description', () => {
     expect(RULES_VERSIONS.map(({ version }) => version)).toEqual(RULES_VERSIONS.map((_, at) => at + 1));
     for (const { description: brings } of RULES_VERSIONS) expect(brings).not.toBe('');
     expect(() => new Rules(RULES_VERSIONS.map((rules) => ({ ...rules, version: rules.version + 1 })))).toThrow(
@@ -40,7 +40,7 @@ describe('versions of the rules in the state machine', () => {
     expect(() => new Rules([])).toThrow('without gaps');
   });
 
-  test('new rules hold from the entry on, and not before', () => {
+  test('new rules apply from their entry on, and not before', () => {
     const [log, machine] = [new SharedLog(), machineOf(2)];
     expect(log.apply([machine], VALUE).every((byte) => byte === 0)).toBe(true);
     expect(log.apply([machine], switchTo(2))).toHaveLength(0);
@@ -59,7 +59,7 @@ describe('versions of the rules in the state machine', () => {
     expect(behind.hash()).toBe(ahead.hash());
   });
 
-  test('restoring a state from before the switch goes back to the rules of then', async () => {
+  test('restoring a state from before the switch restores the earlier rules', async () => {
     const [log, old, switched] = [new SharedLog(), machineOf(2), machineOf(2)];
     log.apply([old, switched], VALUE);
     log.apply([switched], switchTo(2));
@@ -67,7 +67,7 @@ describe('versions of the rules in the state machine', () => {
     expect(switched.rulesVersion).toBe(1);
   });
 
-  test('a snapshot that was written before there were versions stands under the first', () => {
+  test('a snapshot that predates versions uses version 1', () => {
     const head = encodeHead(new Tables(0));
     expect(head.readUInt32LE(60)).toBe(0);
     const tables = new Tables(0);
@@ -76,7 +76,7 @@ describe('versions of the rules in the state machine', () => {
     expect(tables.rulesVersion).toBe(1);
   });
 
-  test('a second entry for a version, one for an older one, and one that names none change nothing', () => {
+  test('an entry with the same, an older or no version changes nothing', () => {
     const [log, machine] = [new SharedLog(), machineOf(3)];
     log.apply([machine], switchTo(3));
     const hash = machine.hash();

@@ -50,7 +50,7 @@ async function* streamed(chunks: Iterable<Buffer>): AsyncIterable<Buffer> {
 }
 
 describe('LedgerMachine', () => {
-  test('records take offsets and their outcomes are kept; system records take none', () => {
+  test('records get offsets and stored outcomes, and system records get no offset', () => {
     const world = new World();
     const [rows] = world.apply({ kind: BatchKind.System, payload: encodeValues(1, [usd]) });
     expect(rows).toHaveLength(OUTCOME_ROW_BYTES);
@@ -67,7 +67,7 @@ describe('LedgerMachine', () => {
     ]);
   });
 
-  test('what is Raft’s own changes nothing', () => {
+  test("Raft's internal entries change nothing", () => {
     const world = new World();
     const before = world.machine.hash();
     for (const kind of [BatchKind.NoOp, BatchKind.Configuration]) {
@@ -82,14 +82,14 @@ describe('LedgerMachine', () => {
     ['fewer records than it says', values(0, 'a')],
     ['more records than it says', values(0, 'a', 'b', 'c', 'd')],
     ['none', Buffer.alloc(0)],
-  ])('is total: a batch that says three and holds %s has three outcomes', (_what, payload) => {
+  ])('never throws: a batch that declares three records and holds %s has three outcomes', (_what, payload) => {
     const world = new World();
     expect(world.apply({ count: 3, payload })[0]).toHaveLength(3 * OUTCOME_ROW_BYTES);
     expect(world.machine.nextOffset).toBe(3);
     expect(world.apply({ count: 1, payload: values(0, 'next') })[1].baseOffset).toBe(3);
   });
 
-  test('a snapshot restores the same state on another node, and what came later does not show in it', async () => {
+  test('a snapshot restores the same state on another node, without later changes', async () => {
     const world = new World();
     world.apply({ kind: BatchKind.System, payload: encodeValues(1, [usd]) });
     world.apply({ count: 2, payload: values(0, 'a', 'b') });
@@ -104,7 +104,7 @@ describe('LedgerMachine', () => {
   });
 
   test.each([0, 1])(
-    'a snapshot that is ended after %s pieces, before those of the ledger, freezes nothing any more',
+    "a snapshot that is aborted after %s pieces, before the ledger's, unfreezes the state",
     (pieces) => {
       const world = new World();
       world.apply({ kind: BatchKind.System, payload: encodeValues(1, [usd]) });
@@ -117,7 +117,7 @@ describe('LedgerMachine', () => {
     },
   );
 
-  test('a snapshot that stands elsewhere than it says is not taken', async () => {
+  test('a snapshot whose position differs from its header is refused', async () => {
     const world = new World();
     world.apply({ count: 2, payload: values(0, 'a', 'b') });
     const other = new World();

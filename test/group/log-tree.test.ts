@@ -44,8 +44,8 @@ async function* inPieces(chunks: Iterable<Buffer>, size: number): AsyncGenerator
 
 const rootOf = (machine: LedgerMachine): string => machine.logTree.tree.root().toString('hex');
 
-describe('what a state knows of its log', () => {
-  test('is the same on every node: root and checks', () => {
+describe('the Merkle tree over the log', () => {
+  test('has the same root and checks on every node', () => {
     const [one, other] = [machineOf(1), machineOf(99)];
     new Log().apply([one, other], CHECK_EVERY * 2 + 3);
     expect(one.logTree.tree.size).toBe(CHECK_EVERY * 2 + 3);
@@ -54,7 +54,7 @@ describe('what a state knows of its log', () => {
     expect(one.logTree.checks).toEqual(other.logTree.checks);
   });
 
-  test('covers what was decided: another outcome is another leaf', () => {
+  test('covers outcomes: a different outcome gives a different leaf', () => {
     const batch = new BatchChain().next({ payload: encodeValues(0, [Buffer.from('v')]) });
     const header = readHeader(batch);
     expect(leafOf(header, Buffer.alloc(64, 1))).not.toEqual(leafOf(header, Buffer.alloc(64, 2)));
@@ -70,19 +70,22 @@ describe('what a state knows of its log', () => {
     expect(machine.logTree.checks[0]!.index).toBe(CHECK_EVERY * 3);
   });
 
-  test.each([1, 7, 16, 1000, 1 << 20])('is in a snapshot, in pieces of %i bytes, and goes on from it', async (size) => {
-    const [one, restored] = [machineOf(1), machineOf(2)];
-    const log = new Log();
-    log.apply([one], CHECK_EVERY + 77);
-    const { nextOffset } = one;
-    const chunks = one.snapshot();
-    log.apply([one], 50);
-    await restored.restore(inPieces(chunks, size), { nextOffset });
-    expect(restored.logTree.tree.size).toBe(CHECK_EVERY + 77);
-    expect(restored.logTree.checks).toEqual([]);
-  });
+  test.each([1, 7, 16, 1000, 1 << 20])(
+    'is written to a snapshot in pieces of %i bytes, and continues after a restore',
+    async (size) => {
+      const [one, restored] = [machineOf(1), machineOf(2)];
+      const log = new Log();
+      log.apply([one], CHECK_EVERY + 77);
+      const { nextOffset } = one;
+      const chunks = one.snapshot();
+      log.apply([one], 50);
+      await restored.restore(inPieces(chunks, size), { nextOffset });
+      expect(restored.logTree.tree.size).toBe(CHECK_EVERY + 77);
+      expect(restored.logTree.checks).toEqual([]);
+    },
+  );
 
-  test('a machine that was restored goes on to the same root and the same checks as one that was not', async () => {
+  test('a restored machine reaches the same root and checks as one that was not restored', async () => {
     const [one, restored] = [machineOf(1), machineOf(2)];
     const log = new Log();
     log.apply([one], 200);
@@ -92,7 +95,7 @@ describe('what a state knows of its log', () => {
     expect(restored.logTree.checks).toEqual(one.logTree.checks);
   });
 
-  test('takes no entry out of its turn', () => {
+  test('refuses entries out of order', () => {
     const batch = new BatchChain().next({ kind: BatchKind.NoOp, payload: EMPTY });
     const history = new LogTree();
     const header = readHeader(batch);
@@ -101,7 +104,7 @@ describe('what a state knows of its log', () => {
     expect(() => history.append(header, Buffer.alloc(0), slice)).toThrow('Entry 1 was applied instead of entry 2.');
   });
 
-  test('refuses a snapshot without it, or with half of it', () => {
+  test('refuses a snapshot with a missing or incomplete tree', () => {
     const reader = new LogTreeReader();
     expect(() => reader.take(Buffer.alloc(16, 1))).toThrow(SnapshotFormatError);
     const half = new LogTreeReader();

@@ -55,14 +55,14 @@ class Leader {
 }
 
 describe('remove', () => {
-  test('takes a follower out for good, and is done when that is committed; once more is done already', async () => {
+  test('removes a follower permanently, completes on commit, and is idempotent', async () => {
     const leader = new Leader();
     await leader.changesThrough().make('remove', 'node-3', 1_000);
     await leader.changesThrough().make('remove', 'node-3', 1_000);
     expect(leader.changes).toEqual([{ type: 'remove', id: idOf(3), forGood: true }]);
   });
 
-  test('what is refused for the moment is tried again, until the time is up', async () => {
+  test('retries temporary refusals until the timeout', async () => {
     const leader = new Leader();
     leader.refusals = ['not_committed_in_term', 'change_pending', 'transferring'];
     await leader.changesThrough().make('remove', 'node-3', 1_000);
@@ -72,7 +72,7 @@ describe('remove', () => {
     await expect(late).rejects.toMatchObject({ code: 'UNAVAILABLE', reason: 'MEMBERSHIP_BUSY' });
   });
 
-  test('never leaves fewer alive than a majority of those that are left', async () => {
+  test('never leaves a configuration without a live majority', async () => {
     const leader = new Leader();
     // The voter has just died, so the leader still considers it recently active.
     leader.alive = [2];
@@ -82,7 +82,7 @@ describe('remove', () => {
     expect(leader.changes).toEqual([{ type: 'remove', id: idOf(3), forGood: true }]);
   });
 
-  test('a leader that is to go hands over first, and is not removed by itself', async () => {
+  test('a leader transfers leadership first instead of removing itself', async () => {
     const leader = new Leader();
     const asked = leader.changesThrough().make('remove', 'node-1', 100);
     await expect(asked).rejects.toMatchObject({ reason: 'MEMBERSHIP_BUSY' });
@@ -90,7 +90,7 @@ describe('remove', () => {
     expect(leader.changes).toEqual([]);
   });
 
-  test('the only voter stays, and who is unknown is said to be', async () => {
+  test('refuses to remove the only voter, and reports an unknown member', async () => {
     const leader = new Leader();
     leader.configuration = configurationOf([1]);
     const alone = leader.changesThrough().make('remove', 'node-1', 1_000);
@@ -119,7 +119,7 @@ describe('add', () => {
 });
 
 describe('a follower', () => {
-  test('asks the leader until it is done, and passes its refusals on', async () => {
+  test('retries at the leader until the change completes, and passes on its refusals', async () => {
     const leader = new Leader();
     const follower = new Leader();
     follower.isLeader = false;
@@ -139,7 +139,7 @@ describe('a follower', () => {
     await expect(refused).rejects.toMatchObject({ code: 'FAILED_PRECONDITION', reason: 'QUORUM_AT_RISK' });
   });
 
-  test('says that it was not done where no leader comes', async () => {
+  test('reports that nothing changed if no leader is elected', async () => {
     const follower = new Leader();
     follower.isLeader = false;
     follower.leader = '';

@@ -81,14 +81,14 @@ class Node {
 }
 
 describe('OutcomeManager', () => {
-  test('gives what apply has decided', async () => {
+  test('returns the outcomes that apply produced', async () => {
     const node = await Node.make();
     expect(await node.keeper.read(0, RECORDS, [node.batch])).toEqual(node.rows);
     expect(await node.keeper.read(2, 3, [node.batch])).toEqual(node.rows.subarray(128, 320));
     expect(firstMissingOutcome(node.batch, node.rows)).toBe(-1);
   });
 
-  test('never shows a row with a flipped bit, and names file and byte', async () => {
+  test('never returns a row with a flipped bit, and reports the file and byte', async () => {
     const node = await Node.make();
     for (let byte = 0; byte < OUTCOME_ROW_BYTES; byte++) {
       node.rot(3, byte);
@@ -100,7 +100,7 @@ describe('OutcomeManager', () => {
     expect(await node.keeper.read(0, RECORDS, [node.batch])).toEqual(node.rows);
   });
 
-  test('nor one that belongs elsewhere; a row that is gone shows as missing', async () => {
+  test('never returns a misplaced row, and reports a lost row as missing', async () => {
     const node = await Node.make();
     node.inode.write(node.rows.subarray(0, 64), 64);
     expect((await node.damage()).offset).toBe(1);
@@ -110,7 +110,7 @@ describe('OutcomeManager', () => {
     expect(firstMissingOutcome(node.batch, await node.keeper.read(0, RECORDS, [node.batch]))).toBe(2);
   });
 
-  test('whose log is damaged at the same place cannot mend them, says so, and does not fail', async () => {
+  test('reports without failing that it cannot repair outcomes if the log is damaged there too', async () => {
     const node = await Node.make();
     node.fromPeers = [{ batch: node.batch, outcomes: node.rows }];
     node.rot(2, 8);
@@ -125,7 +125,7 @@ describe('OutcomeManager', () => {
     expect(await node.keeper.repair(damage as OutcomeDamageError)).toBe(true);
   });
 
-  test('writes them again from those of a peer, for this batch only, and only where they are sound', async () => {
+  test("rewrites one batch's outcomes from a peer's, but only if they are valid", async () => {
     const node = await Node.make();
     node.rot(3, 40);
     const damage = await node.damage();

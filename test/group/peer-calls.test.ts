@@ -127,20 +127,23 @@ describe('the bodies of calls between peers', () => {
     );
   });
 
-  test.each(decoders)('%s survives a sound body with one byte changed, or cut off anywhere', (_name, decode, sound) => {
-    const damaged = fc.tuple(sound, fc.nat(), fc.nat(255), fc.boolean()).map(([body, at, byte, cut]) => {
-      const place = body.length === 0 ? 0 : at % body.length;
-      if (cut) return body.subarray(0, place);
-      const copy = Buffer.from(body);
-      if (copy.length > 0) copy.writeUInt8(byte, place);
-      return copy;
-    });
-    check(
-      'peer-calls',
-      500,
-      fc.property(damaged, (body) => survives(decode, body)),
-    );
-  });
+  test.each(decoders)(
+    '%s survives a valid body with one byte changed or truncated anywhere',
+    (_name, decode, sound) => {
+      const damaged = fc.tuple(sound, fc.nat(), fc.nat(255), fc.boolean()).map(([body, at, byte, cut]) => {
+        const place = body.length === 0 ? 0 : at % body.length;
+        if (cut) return body.subarray(0, place);
+        const copy = Buffer.from(body);
+        if (copy.length > 0) copy.writeUInt8(byte, place);
+        return copy;
+      });
+      check(
+        'peer-calls',
+        500,
+        fc.property(damaged, (body) => survives(decode, body)),
+      );
+    },
+  );
 
   describe('a forwarded write', () => {
     const request: SubmitRequest = {
@@ -165,13 +168,13 @@ describe('the bodies of calls between peers', () => {
     });
   });
 
-  test('a number beyond what a node counts to is refused', () => {
+  test('a number beyond the safe integers is refused', () => {
     const body = encodeCommitted({ index: 1, term: 1, baseOffset: 0, time: 0, leader: '', outcomes: Buffer.alloc(0) });
     body.writeBigUInt64LE(2n ** 53n, 0);
     expect(() => decodeCommitted(body)).toThrow('larger than any valid index');
   });
 
-  test('the fields of a JSON body have types', () => {
+  test('the fields of a JSON body are type-checked', () => {
     const body = decodeJson(encodeJson({ name: 'node-1', from: 7, half: 1.5, none: null }));
     expect(textField(body, 'name')).toBe('node-1');
     expect(numberField(body, 'from')).toBe(7);

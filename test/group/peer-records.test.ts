@@ -74,7 +74,7 @@ describe('PeerRecords', () => {
   };
 
   describe('records', () => {
-    test('come from a peer that has them, as it has them', async () => {
+    test('are fetched unchanged from a peer that has them', async () => {
       const holder = new Holder(3, 2);
       const page = await history({ a: holding(holder) }).records(1, ALL, 1_000);
       expect(page?.records.map(({ offset, value }) => [offset, value.toString()])).toEqual([
@@ -91,13 +91,13 @@ describe('PeerRecords', () => {
       ['does not have them', holding(new Holder(0, 0))],
       ['sends junk', () => Buffer.from('?')],
       ['sends others than were asked for', () => encodeRecordPage(pageFrom(7))],
-    ])('where one peer %s, the next is asked', async (_what, peer) => {
+    ])('if one peer %s, the next is asked', async (_what, peer) => {
       const page = await history({ a: peer, b: holding(new Holder(1, 2)) }).records(0, ALL, 1_000);
       expect(page?.records).toHaveLength(2);
       expect(asked.map(([to]) => to)).toEqual(['a', 'b']);
     });
 
-    test('all peers together keep the deadline', async () => {
+    test('the deadline applies across all peers', async () => {
       const slow: Peer = () => {
         now += 400;
         return unreachable(0, Buffer.alloc(0));
@@ -110,7 +110,7 @@ describe('PeerRecords', () => {
       ]);
     });
 
-    test('nobody is asked for more than fits into an answer', async () => {
+    test('requests never ask for more than fits in a response', async () => {
       const holder = new Holder(1, 1);
       let wanted: unknown;
       const peer: Peer = (method, body) => {
@@ -121,7 +121,7 @@ describe('PeerRecords', () => {
       expect(wanted).toBe(4 << 20);
     });
 
-    test('an error that nobody foresaw is passed on as it is', async () => {
+    test('an unexpected error is passed on unchanged', async () => {
       const bug = new TypeError('a bug');
       const peer: Peer = () => {
         throw bug;
@@ -131,14 +131,14 @@ describe('PeerRecords', () => {
   });
 
   describe('batches', () => {
-    test('come with what was decided about their records', async () => {
+    test('include the outcomes of their records', async () => {
       const holder = new Holder(4, 3);
       const found = await history({ a: holding(holder) }).batches(2, ALL);
       expect(found.map(({ batch }) => batch)).toEqual(await holder.log.read(2, ALL));
       for (const { outcomes } of found) expect(outcomes).toEqual(Buffer.alloc(3 * ROW, 7));
     });
 
-    test('an answer is bounded with the outcomes in it, and one batch at least', async () => {
+    test('the size limit of a response counts outcomes, but allows at least one batch', async () => {
       const holder = new Holder(6, 20_000);
       const found = await history({ a: holding(holder) }).batches(1, ALL);
       const bytes = found.reduce((sum, { batch, outcomes }) => sum + batch.length + outcomes.length, 0);
@@ -152,7 +152,7 @@ describe('PeerRecords', () => {
       ['begins elsewhere', (sound) => sound.subarray(new Holder(1, 3).log.cached(1, ALL)?.[0]?.length)],
       ['is no batch', () => Buffer.alloc(200, 1)],
       ['is too short for a header', () => Buffer.alloc(10)],
-    ])('an answer that %s is not taken, and the next peer is asked', async (_what, change) => {
+    ])('a response that %s is rejected, and the next peer is asked', async (_what, change) => {
       const holder = new Holder(2, 3);
       const broken: Peer = async (method, body) => change(await holding(holder)(method, body));
       const found = await history({ a: broken, b: holding(holder) }).batches(1, ALL);
@@ -160,7 +160,7 @@ describe('PeerRecords', () => {
       expect(asked.map(([to]) => to)).toEqual(['a', 'b']);
     });
 
-    test('that no peer has are gone: the projection is told', async () => {
+    test('that no peer has are reported to the projection as gone', async () => {
       await expect(history({ a: unreachable }).batches(5, ALL)).rejects.toThrow('has the log from index 5 on');
     });
 

@@ -171,7 +171,7 @@ async function damageIn(node: Node, batch: Buffer, offset: number, count: number
   throw new Error('The damage was not found.');
 }
 
-test('what is read is what was decided, over segments, restarts and torn writes', async () => {
+test('stored outcomes survive segment changes, restarts and torn writes', async () => {
   const random = new SeededRandom(SEED);
   const life = new BatchGenerator(random);
   let node = await Node.start();
@@ -214,7 +214,7 @@ describe('a chunk of plain transfers', () => {
     expect(await node.outcomes.read(baseOffset, COUNT)).toEqual(rows);
   });
 
-  test('is damaged or missing if that row is, and can be had from a peer', async () => {
+  test('is damaged or missing if that row is, and can be fetched from a peer', async () => {
     const { node, batch, rows, baseOffset } = await withPlain();
     const file = node.files.inode(node.outcomes.placeOf(baseOffset)!.file);
     const { position } = node.outcomes.placeOf(baseOffset)!;

@@ -73,7 +73,7 @@ class Leader {
   }
 }
 
-test('a repeat waits until the first one is applied, and then has its offsets', () => {
+test('a duplicate waits until the original is applied, and then gets its offsets', () => {
   const leader = new Leader();
   expect(leader.append(...numbers(0, 3))).toBe('append');
   expect(leader.append(...numbers(3, 2))).toBe('append');
@@ -86,7 +86,7 @@ test('a repeat waits until the first one is applied, and then has its offsets', 
   expect(leader.append(numbered(5))).toBe('append');
 });
 
-test('a key of the caller is known for a day', () => {
+test('an idempotency key is remembered for a day', () => {
   const leader = new Leader();
   expect(leader.append(keyed('a'), keyed('b'), keyed('a'))).toBe('PARTLY_REPEATED');
   expect(leader.append(keyed('a'), keyed('b'))).toBe('append');
@@ -99,7 +99,7 @@ test('a key of the caller is known for a day', () => {
   expect(leader.append(keyed('b'))).toBe('append');
 });
 
-test('a producer begins at 0, leaves nothing out, and is shut out by a higher epoch', () => {
+test('a producer starts at sequence 0, may not skip, and is fenced by a higher epoch', () => {
   const leader = new Leader();
   expect(leader.append(numbered(1))).toBe('PRODUCER_UNKNOWN');
   expect(leader.append(...numbers(0, 2))).toBe('append');
@@ -113,7 +113,7 @@ test('a producer begins at 0, leaves nothing out, and is shut out by a higher ep
   expect(leader.append(numbered(2))).toBe('PRODUCER_SHUT_OUT');
 });
 
-test('of each producer the last five calls are known with their offsets', () => {
+test('the last five calls of each producer are remembered with their offsets', () => {
   const leader = new Leader();
   for (let call = 0; call < 6; call++) {
     leader.append(...numbers(2 * call, 2));
@@ -124,7 +124,7 @@ test('of each producer the last five calls are known with their offsets', () => 
   expect([1, 2, 3, 4, 5].map((call) => leader.append(...numbers(2 * call, 2)))).toEqual([3, 6, 9, 12, 15]);
 });
 
-test('a leader judges nothing before it has applied an entry of its term, and forgets what was never committed', () => {
+test('a leader checks nothing until it has applied an entry of its term, and forgets uncommitted records', () => {
   const leader = new Leader();
   leader.append(numbered(0));
   leader.apply();
@@ -142,7 +142,7 @@ test('records wait until the group has rules that remember producers', () => {
   expect(leader.append(numbered(0))).toBe('append');
 });
 
-test('what was not appended after all can come again', () => {
+test('a record whose append failed can be sent again', () => {
   const leader = new Leader();
   expect([leader.judge(numbered(0)), leader.judge(numbered(1))]).toEqual(['append', 'append']);
   leader.drop();
@@ -185,7 +185,7 @@ function producingCluster(size: number): ReplicaCluster {
 const write = ({ replica }: Member, ...records: ProducedRecord[]) =>
   replica.submit(0, encodeProducedChunk(records), records.length, 60_000);
 
-test('repeats that come together, and at the next leader, are appended once', async () => {
+test('duplicates are appended once, whether they are concurrent or reach the next leader', async () => {
   const cluster = producingCluster(3);
   const old = await cluster.leader();
   const sent = [numbered(0), numbered(0), numbered(1), numbered(0), keyed('a'), keyed('a')];

@@ -46,7 +46,7 @@ describe('ProjectionFeed', () => {
     world = new World();
   });
 
-  test('gives applied batches with their outcomes, and how far the node is', async () => {
+  test("returns applied batches with their outcomes, and the node's position", async () => {
     const { batches, commitIndex, nextOffset } = await world.feed.fetch(1, ALL);
     expect(batches.map(({ batch }) => batch)).toEqual((await world.log.read(1, ALL)).slice(0, 3));
     expect(batches.map(({ outcomes }) => outcomes.length)).toEqual([0, 2 * ROW, 2 * ROW]);
@@ -60,14 +60,14 @@ describe('ProjectionFeed', () => {
     expect((await waiting).batches).toHaveLength(1);
   });
 
-  test('and no longer than its long poll', async () => {
+  test('waits no longer than its long poll', async () => {
     // The feed's timer does not keep the process alive, so the test has to.
     const alive = setInterval(() => undefined, 1_000);
     expect(await world.feed.fetch(4, ALL)).toEqual({ batches: [], commitIndex: 3, nextOffset: 6 });
     clearInterval(alive);
   });
 
-  test('below its own log it asks the peers', async () => {
+  test('fetches batches before the start of its log from peers', async () => {
     await world.log.sync();
     await world.log.truncatePrefix(2);
     await expect(world.feed.fetch(1, 50)).rejects.toThrow('no peer has it');
@@ -80,7 +80,7 @@ describe('ProjectionFeed', () => {
     expect((await world.feed.fetch(3, 50)).batches).toHaveLength(1);
   });
 
-  test('a peer that asks gets only what is here and applied', async () => {
+  test('a peer gets only local, applied batches', async () => {
     await world.log.sync();
     await world.log.truncatePrefix(1);
     expect(await world.feed.localBatches(1, ALL)).toEqual([]);
@@ -89,7 +89,7 @@ describe('ProjectionFeed', () => {
     expect(world.askedPeers).toEqual([]);
   });
 
-  test('outcomes that are not those of the batch never reach the rows', async () => {
+  test('outcomes that do not match their batch never reach the projection', async () => {
     world.rowBytes = 63;
     await expect(world.feed.fetch(2, ALL)).rejects.toThrow(
       'Batch 2 has 2 records, but 126 bytes of outcomes are stored',

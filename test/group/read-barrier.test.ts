@@ -54,7 +54,7 @@ describe('ReadBarrier', () => {
       await expect(wait({ level: 'LINEARIZABLE' })).rejects.toMatchObject({ name: 'NodeError', code, reason: told });
     });
 
-    test('an error that nobody foresaw is passed on as it is', async () => {
+    test('an unexpected error is passed on unchanged', async () => {
       replica.failure = new TypeError('a bug');
       await expect(wait({ level: 'LINEARIZABLE' })).rejects.toBe(replica.failure);
     });
@@ -63,12 +63,12 @@ describe('ReadBarrier', () => {
   describe('AT_LEAST', () => {
     const atLeast = (token: string): Promise<void> => wait({ level: 'AT_LEAST', token });
 
-    test('waits for the index of the token, without asking anybody', async () => {
+    test("waits for the token's index without asking other nodes", async () => {
       await atLeast(encodeToken(CLUSTER, { group: 0, index: 42 }));
       expect(replica.asked).toEqual(['applied 42 within 1000']);
     });
 
-    test('says that this node is behind where it does not get there in time', async () => {
+    test('reports that this node is behind if it does not catch up in time', async () => {
       replica.failure = refused('NO_LEADER');
       await expect(atLeast(encodeToken(CLUSTER, { group: 0, index: 42 }))).rejects.toMatchObject({
         code: 'UNAVAILABLE',
@@ -80,7 +80,7 @@ describe('ReadBarrier', () => {
       ['no token', 'what?', 'not one that a node of this software gave'],
       ['a token of another cluster', encodeToken('d'.repeat(32), { group: 0, index: 1 }), 'given by another cluster'],
       ['a token of another group', encodeToken(CLUSTER, { group: 1, index: 1 }), 'group 1, which does not exist'],
-    ])('%s is a fault of the caller', async (_what, token, why) => {
+    ])('%s is a client error', async (_what, token, why) => {
       await expect(atLeast(token)).rejects.toMatchObject({
         code: 'INVALID_ARGUMENT',
         reason: 'TOKEN_INVALID',
@@ -94,7 +94,7 @@ describe('ReadBarrier', () => {
   describe('STALE', () => {
     const stale = (maxStalenessMs: number): Promise<void> => wait({ level: 'STALE', maxStalenessMs });
 
-    test('without a bound always answers, and asks nobody', async () => {
+    test('without a bound always answers locally', async () => {
       replica.failure = refused('NO_LEADER');
       await stale(0);
       expect(replica.asked).toEqual([]);
@@ -106,7 +106,7 @@ describe('ReadBarrier', () => {
       expect(replica.asked).toEqual([]);
     });
 
-    test('asks the leader where it is not, but not for long', async () => {
+    test('otherwise asks the leader, with a short timeout', async () => {
       replica.age = 101;
       await stale(100);
       expect(replica.asked).toEqual(['linearizable within 500']);
@@ -125,7 +125,7 @@ describe('ReadBarrier', () => {
       await expect(refusal).rejects.toThrow('has not heard for 1234 ms');
     });
 
-    test('is refused beyond the bound on a node that never heard', async () => {
+    test('is refused on a node that has never heard from a leader', async () => {
       replica.failure = refused('NO_LEADER');
       await expect(stale(1_000)).rejects.toThrow('has not heard since it started');
     });

@@ -83,7 +83,7 @@ describe('RecordReader', () => {
   });
   const page = (from: number, maxBytes = ALL): Promise<RecordPage> => world.reader.page(from, maxBytes, 1_000);
 
-  test('gives dense offsets over batches and chunks; what takes no offset does not show', async () => {
+  test('returns consecutive offsets across batches and chunks, and omits records without an offset', async () => {
     world.append(BatchKind.NoOp, []);
     world.values(['a', 'b'], ['c']);
     world.append(BatchKind.System, [[encodeCommand(createUsd())]], 1);
@@ -102,7 +102,7 @@ describe('RecordReader', () => {
     expect(records[0]).toMatchObject({ term: 1, timestamp: 2_000, type: 0 });
   });
 
-  test('a record that was produced with a key is a value with a key', async () => {
+  test('a record that was produced with a key is returned with that key', async () => {
     const record = { value: Buffer.from('paid'), idempotencyKey: 'o-1', producer: { id: 5n, epoch: 0, sequence: 1 } };
     const records = [Buffer.from('order-1'), Buffer.alloc(0)].map((key) => encodeProducedRecord({ ...record, key }));
     world.append(BatchKind.Records, [records], RecordType.Produced);
@@ -126,7 +126,7 @@ describe('RecordReader', () => {
     expect(await page(99)).toEqual({ records: [], firstOffset: 0, nextOffset: 2 });
   });
 
-  test('a page is bounded in bytes, holds one record at least, and the next goes on where it ended', async () => {
+  test('a page is limited in bytes, has at least one record, and continues where the last one ended', async () => {
     for (let batch = 0; batch < 4; batch += 1) world.values(['0123456789', '0123456789'], ['0123456789']);
     await world.apply();
     expect((await page(0, 1)).records).toHaveLength(1);
@@ -140,7 +140,7 @@ describe('RecordReader', () => {
     expect(offsets).toEqual(Array.from({ length: 12 }, (_, at) => at));
   });
 
-  test('a page of empty values ends, too', async () => {
+  test('a page of empty values is limited too', async () => {
     world.append(BatchKind.Records, [Array.from({ length: 1_000 }, () => Buffer.alloc(0))]);
     await world.apply();
     expect((await page(0, 3_200)).records).toHaveLength(100);
@@ -158,13 +158,13 @@ describe('RecordReader', () => {
     expect(world.outcomeReads).toEqual([[1, 2]]);
   });
 
-  test('a committed batch that nobody can read is named, and nothing else of it is made up', async () => {
+  test('an unreadable committed batch is reported, and no records are invented for it', async () => {
     world.log.append(world.chain.next({ kind: BatchKind.Records, count: 2, payload: Buffer.from('no chunk at all') }));
     await world.apply();
     await expect(page(0)).rejects.toMatchObject({ code: 'FAILED_PRECONDITION', reason: 'RECORD_UNDECODABLE' });
   });
 
-  describe('below what this node holds', () => {
+  describe('before the start of the local log', () => {
     const found: RecordPage = { records: [], firstOffset: 0, nextOffset: 7 };
 
     beforeEach(async () => {
@@ -183,18 +183,18 @@ describe('RecordReader', () => {
       expect(world.askedPeers).toHaveLength(1);
     });
 
-    test('where no peer has it, the answer says from where on there is something', async () => {
+    test('if no peer has the record, the response gives the first available offset', async () => {
       expect(await page(0)).toEqual({ records: [], firstOffset: 2, nextOffset: 3 });
     });
 
-    test('a peer that asks is told only what is here: nobody passes on what he does not have', async () => {
+    test("a peer's request is answered only from the local log, and is not forwarded", async () => {
       expect(await world.reader.readLocal(0, ALL)).toEqual({ records: [], firstOffset: 2, nextOffset: 3 });
       expect(await world.reader.readLocal(-5, ALL)).toMatchObject({ records: [] });
       expect(world.askedPeers).toEqual([]);
     });
   });
 
-  test('what was dropped under a snapshot while it was read is asked of the peers', async () => {
+  test('records that a snapshot drops during a read are fetched from peers', async () => {
     world.values(['a']);
     await world.apply();
     const gone = new LogRangeError('compacted', 'dropped');
@@ -203,7 +203,7 @@ describe('RecordReader', () => {
     expect(world.askedPeers).toEqual([[0, ALL, 1_000]]);
   });
 
-  test('while another state is being installed nobody is told that there is nothing where something is', async () => {
+  test('existing records are never reported as missing while a snapshot is being installed', async () => {
     world.values(['a']);
     await world.apply();
     // The state has already advanced to a new position, but the log has not.
@@ -213,7 +213,7 @@ describe('RecordReader', () => {
     expect(await page(500)).toBe(world.fromPeers);
   });
 
-  test('a record whose outcome is lost here is asked of the peers, and never shown without it', async () => {
+  test('a record whose outcome is lost locally is fetched from peers, and never returned without it', async () => {
     world.append(BatchKind.System, [[encodeCommand(createUsd())]], 1);
     world.append(BatchKind.Records, [[encodeCommand(openAccount('Alice'))]], 1);
     await world.apply();
@@ -233,7 +233,7 @@ describe('RecordReader', () => {
     expect(world.askedPeers).toEqual([]);
   });
 
-  test('a node that was given its state by a snapshot has nothing of its own before it', async () => {
+  test('a node that started from a snapshot has no local records before it', async () => {
     const given = new World();
     given.chain.end = boundaryAfter(world.chain.next({ count: 5 }));
     await given.log.reset(given.chain.end);

@@ -13,7 +13,7 @@ async function startupError(starting: Promise<unknown>): Promise<StartupError> {
   return error;
 }
 
-describe('new rules, on whole nodes that are built as programs of different ages', () => {
+describe('new rules, on full nodes that emulate different program versions', () => {
   let nodes: NodesInProcess;
   beforeEach(() => {
     nodes = new NodesInProcess();
@@ -27,7 +27,7 @@ describe('new rules, on whole nodes that are built as programs of different ages
   };
 
   test(
-    'a rolling upgrade of three switches them on when the last one knows them; an older program is then refused everywhere',
+    'a rolling upgrade activates them when the last node supports them, and older programs are then refused',
     async () => {
       for (const name of ['a', 'b', 'c']) await nodes.start(name, rulesUpTo(1));
       await nodes.untilVoters('a', 3);

@@ -79,7 +79,7 @@ describe('RulesUpgrade', () => {
     world = new World();
   });
 
-  test('switches the newest rules on by one entry when every member knows them, and asks nobody afterwards', async () => {
+  test('activates the newest rules with one entry when every member supports them, then stops asking', async () => {
     await world.upgrade.step();
     expect(world.proposed).toEqual([3]);
     const { asked } = world;
@@ -95,13 +95,13 @@ describe('RulesUpgrade', () => {
     ['a learner does not answer', 3, 'silent', []],
     ['a program is so old that it does not say', 2, 'unaware', []],
     ['a member knows more than the leader', 2, 9, [3]],
-  ])('where %s, only what all know is switched on', async (_what, member, known, proposed) => {
+  ])('if %s, only the version that all support is activated', async (_what, member, known, proposed) => {
     world.known.set(idOf(member), known);
     await world.upgrade.step();
     expect(world.proposed).toEqual(proposed);
   });
 
-  test('says once for whom it waits, and again when it is somebody else', async () => {
+  test('logs once which member it waits for, and again when that changes', async () => {
     world.known.set(idOf(2), 'silent');
     await world.upgrade.step();
     await world.upgrade.step();
@@ -117,7 +117,7 @@ describe('RulesUpgrade', () => {
     expect([world.asked, world.proposed]).toEqual([0, []]);
   });
 
-  test('nothing before it has committed in its term', async () => {
+  test('does nothing before the leader has committed in its term', async () => {
     world.linearizable = async () => {
       throw new ReplicaError('NO_LEADER', 'not committed in its term');
     };
@@ -125,7 +125,7 @@ describe('RulesUpgrade', () => {
     expect([world.asked, world.proposed]).toEqual([0, []]);
   });
 
-  test('nothing where a member came while the others were asked', async () => {
+  test('does nothing if a member joined during the poll', async () => {
     world.onAsked = () => {
       world.configurationIndex = 9;
     };
@@ -133,7 +133,7 @@ describe('RulesUpgrade', () => {
     expect(world.proposed).toEqual([]);
   });
 
-  test('nothing where leadership was lost while the members were asked', async () => {
+  test('does nothing if leadership was lost during the poll', async () => {
     world.onAsked = () => {
       world.isLeader = false;
     };
@@ -141,7 +141,7 @@ describe('RulesUpgrade', () => {
     expect(world.proposed).toEqual([]);
   });
 
-  test('no second entry while it is not known what became of the first', async () => {
+  test('proposes no second entry while the outcome of the first is unknown', async () => {
     world.outcome = async () => {
       throw new ReplicaError('OUTCOME_UNKNOWN', 'not committed in time');
     };
@@ -153,7 +153,7 @@ describe('RulesUpgrade', () => {
     expect(world.proposed).toEqual([3, 3]);
   });
 
-  test('one look at a time', async () => {
+  test('runs one poll at a time', async () => {
     let goOn: () => void = () => undefined;
     world.linearizable = () => new Promise((resolve) => (goOn = resolve));
     const first = world.upgrade.step();
@@ -163,7 +163,7 @@ describe('RulesUpgrade', () => {
     expect(world.proposed).toEqual([3]);
   });
 
-  test('a newcomer has to know what is about to hold, as long as this node leads', async () => {
+  test('a new member must support a pending version, as long as this node leads', async () => {
     expect(world.upgrade.required).toBe(1);
     world.outcome = () => new Promise(() => undefined);
     void world.upgrade.step();
@@ -176,7 +176,7 @@ describe('RulesUpgrade', () => {
     expect(world.upgrade.required).toBe(1);
   });
 
-  test('what is no refusal of the replica is not swallowed', async () => {
+  test('unexpected errors are not swallowed', async () => {
     world.linearizable = async () => {
       throw new TypeError('a fault of the program');
     };

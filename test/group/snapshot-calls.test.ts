@@ -17,7 +17,7 @@ describe('a peer that is sent a snapshot', () => {
   const folder = SnapshottedGroup.folder();
   afterAll(() => SnapshottedGroup.remove(folder));
 
-  test('needs the log behind it until it has come to what is committed, as long as this node leads', async () => {
+  test('pins the log after the snapshot until it reaches the commit index, as long as this node leads', async () => {
     const group = await SnapshottedGroup.open(folder);
     await group.write(10);
     await group.snapshotter.take();

@@ -47,7 +47,7 @@ class Member {
 }
 
 describe('comparing states', () => {
-  test('those that agree are well, and nobody is asked again before there is more to compare', async () => {
+  test('matching states pass, and peers are not asked again until there are new checks', async () => {
     const member = new Member(1, [1, 2, 3]);
     await member.has([check(256, 1)], [check(256, 1)], [check(256, 1)]);
     expect(member.comparison.comparedIndex).toBe(256);
@@ -56,7 +56,7 @@ describe('comparing states', () => {
     expect([member.diverged, member.errors]).toEqual([[], []]);
   });
 
-  test('who differs from a majority is wrong, also where one peer is not heard', async () => {
+  test('a node that differs from a majority has diverged, even if one peer does not respond', async () => {
     const member = new Member(1, [1, 2, 3]);
     await member.has([check(256, 9)], [check(256, 1)], [check(256, 1)]);
     expect(member.diverged).toEqual([expect.stringContaining('At entry 256')]);
@@ -67,7 +67,7 @@ describe('comparing states', () => {
     expect(alone.diverged).toHaveLength(1);
   });
 
-  test('who is in the majority says who is not, once', async () => {
+  test('a node in the majority reports the diverged node once', async () => {
     const member = new Member(1, [1, 2, 3]);
     await member.has([check(256, 1)], [check(256, 1)], [check(256, 9)]);
     await member.has([check(256, 1), check(512, 2)], [check(512, 2)], [check(512, 9)]);
@@ -75,7 +75,7 @@ describe('comparing states', () => {
     expect(member.errors).toEqual(['the state of a node differs from that of the majority']);
   });
 
-  test('two that differ, without a third, are both told of and go on', async () => {
+  test('two nodes that differ without a third are both reported, and continue', async () => {
     const member = new Member(1, [1, 2]);
     await member.has([check(256, 1)], [check(256, 9)]);
     expect(member.diverged).toEqual([]);
@@ -83,13 +83,13 @@ describe('comparing states', () => {
     expect(member.comparison.comparedIndex).toBe(256);
   });
 
-  test('of five, two that are wrong in the same way are wrong all the same', async () => {
+  test('two of five nodes with the same wrong state have still diverged', async () => {
     const member = new Member(1, [1, 2, 3, 4, 5]);
     await member.has([check(256, 9)], [check(256, 9)], [check(256, 1)], [check(256, 1)], [check(256, 1)]);
     expect(member.diverged).toHaveLength(1);
   });
 
-  test('waits for a peer that is behind, and goes through what it has missed in order', async () => {
+  test('waits for a lagging peer, and compares the missed checks in order', async () => {
     const member = new Member(1, [1, 2, 3]);
     await member.has([check(256, 1), check(512, 2)], [], []);
     expect(member.comparison.comparedIndex).toBe(0);
@@ -99,7 +99,7 @@ describe('comparing states', () => {
     expect(member.comparison.comparedIndex).toBe(512);
   });
 
-  test('a learner compares itself with the voters and has no voice', async () => {
+  test('a learner compares itself with the voters, but does not count towards the majority', async () => {
     const learner = new Member(4, [1, 2, 3]);
     learner.checks = [check(256, 9)];
     for (const voter of [1, 2]) learner.peers.set(idOf(voter), [check(256, 1)]);
@@ -113,13 +113,13 @@ describe('comparing states', () => {
     expect([member.asked, member.diverged]).toEqual([0, []]);
   });
 
-  test('what is no answer counts for nothing', async () => {
+  test('an invalid response is ignored', async () => {
     const member = new Member(1, [1, 2, 3]);
     await member.has([check(256, 9)], new PeerBodyError('no JSON'), [check(256, 1)]);
     expect([member.diverged, member.errors, member.comparison.comparedIndex]).toEqual([[], [expect.any(String)], 0]);
   });
 
-  test('gives its own checks', () => {
+  test('serves its own checks', () => {
     const member = new Member(1, [1, 2]);
     member.checks = [check(256, 0xab)];
     expect(JSON.parse(member.comparison.serve().toString())).toEqual({ checks: [[256, 'ab'.repeat(32)]] });

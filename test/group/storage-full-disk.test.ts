@@ -24,7 +24,7 @@ async function lookUntil(kit: StorageKit, done: () => boolean): Promise<void> {
 }
 
 describe('the storage of a group on a full disk', () => {
-  test('a snapshot that finds no room leaves nothing behind, and is taken when there is room', async () => {
+  test('a snapshot that runs out of space leaves no files, and is retried when there is space', async () => {
     const kit = await StorageKit.open(await formatted(), { reserveBytes: 0, snapshotBytes: 1 });
     const { files, storage, events } = kit;
     fill(files, 20);
@@ -48,7 +48,7 @@ describe('the storage of a group on a full disk', () => {
     await kit.close();
   });
 
-  test('a start with a bound on the log makes room, whatever stands in the way of new entries', async () => {
+  test('a startup with a log size limit frees space, even if new entries cannot be written', async () => {
     const before = await StorageKit.open(await formatted(), { reserveBytes: 0 });
     for (let n = 0; n < 40; n++) before.append(BULKY);
     await before.commit();
@@ -71,7 +71,7 @@ describe('the storage of a group on a full disk', () => {
     await kit.close();
   });
 
-  test('a snapshot of the leader is installed on a full disk: the log that it replaces makes room', async () => {
+  test("the leader's snapshot is installed on a full disk, using the space of the log that it replaces", async () => {
     const leader = await StorageKit.open(await formatted());
     leader.append(NO_OP, NO_OP, NO_OP);
     await leader.commit();
@@ -93,7 +93,7 @@ describe('the storage of a group on a full disk', () => {
     await kit.close();
   });
 
-  test('a snapshot that would leave no room to install it is not received', async () => {
+  test('a snapshot that would leave no space for its installation is not received', async () => {
     const kit = await StorageKit.open(await formatted(), { reserveBytes: 0 });
     fill(kit.files, 6 << 20);
     await kit.space?.refresh();
@@ -107,37 +107,34 @@ describe('the storage of a group on a full disk', () => {
   test.each([
     ['and still none at the end', 0],
     ['and some just too late', Infinity],
-  ])(
-    'a stop while the log waits for room, %s, is clean: what was durable is found, nothing is in doubt',
-    async (_when, atTheEnd) => {
-      const kit = await StorageKit.open(await formatted(), { reserveBytes: 0 });
-      kit.append(BULKY);
-      await kit.commit();
-      await quiet();
-      fill(kit.files);
-      kit.files.capacityBytes -= 1;
-      for (let n = 0; n < 10; n++) kit.append(BULKY);
-      await quiet();
-      const { durableIndex, lastIndex } = kit.storage.log;
-      expect(durableIndex).toBeLessThan(lastIndex);
-      kit.space?.close();
-      await quiet();
-      kit.files.capacityBytes = Math.max(atTheEnd, kit.files.capacityBytes);
-      await kit.close();
-      expect(kit.files.openFiles).toBe(0);
+  ])('a stop while the log waits for space, %s, is clean and keeps all durable entries', async (_when, atTheEnd) => {
+    const kit = await StorageKit.open(await formatted(), { reserveBytes: 0 });
+    kit.append(BULKY);
+    await kit.commit();
+    await quiet();
+    fill(kit.files);
+    kit.files.capacityBytes -= 1;
+    for (let n = 0; n < 10; n++) kit.append(BULKY);
+    await quiet();
+    const { durableIndex, lastIndex } = kit.storage.log;
+    expect(durableIndex).toBeLessThan(lastIndex);
+    kit.space?.close();
+    await quiet();
+    kit.files.capacityBytes = Math.max(atTheEnd, kit.files.capacityBytes);
+    await kit.close();
+    expect(kit.files.openFiles).toBe(0);
 
-      const left = kit.files.afterPowerLoss('nothing');
-      left.capacityBytes = Infinity;
-      const again = await StorageKit.open(left, { reserveBytes: 0 });
-      expect({ last: again.storage.log.lastIndex, doubt: again.storage.mayHaveLost }).toEqual({
-        last: durableIndex,
-        doubt: undefined,
-      });
-      await again.close();
-    },
-  );
+    const left = kit.files.afterPowerLoss('nothing');
+    left.capacityBytes = Infinity;
+    const again = await StorageKit.open(left, { reserveBytes: 0 });
+    expect({ last: again.storage.log.lastIndex, doubt: again.storage.mayHaveLost }).toEqual({
+      last: durableIndex,
+      doubt: undefined,
+    });
+    await again.close();
+  });
 
-  test('a start that finds no room says so, and what to do', async () => {
+  test('a startup without free space reports it, with advice', async () => {
     const files = await formatted();
     fill(files);
     const opening = StorageKit.open(files, { reserveBytes: 0 });

@@ -65,7 +65,7 @@ async function keep(flags: StorageFlags): Promise<Kept> {
 }
 
 describe('retention by age', () => {
-  test('drops what is older, keeps what is younger, and takes the snapshot that this needs', async () => {
+  test('drops old entries, keeps newer ones, and takes the required snapshot', async () => {
     const { kit, clock, upkeep, write } = await keep({ retentionAge: HOUR });
     const { log, snapshots } = kit.storage;
     const written: number[] = [];
@@ -89,7 +89,7 @@ describe('retention by age', () => {
     await again.close();
   });
 
-  test('a log to which nobody writes ages out, too, and what it led to is all there', async () => {
+  test('an idle log also expires, and its state is preserved', async () => {
     const { kit, clock, upkeep, write } = await keep({ retentionAge: HOUR });
     await write(5);
     const { machine, log, snapshots } = kit.storage;
@@ -112,7 +112,7 @@ describe('retention by age', () => {
     await again.close();
   });
 
-  test('nothing is dropped before it is applied, nor under a snapshot that cannot be read', async () => {
+  test('nothing is dropped before it is applied, or if its snapshot is unreadable', async () => {
     const { kit, clock, upkeep, write } = await keep({ retentionAge: HOUR });
     await write(3);
     const { log, snapshotter, snapshots } = kit.storage;
@@ -140,7 +140,7 @@ describe('retention by age', () => {
     await again.close();
   });
 
-  test('nothing is dropped that no snapshot holds, whatever became of the one that was asked for', async () => {
+  test('nothing is dropped unless a snapshot covers it, even if the requested snapshot fails', async () => {
     const kit = await StorageKit.open(await formatted(), { segmentBytes: 1 << 20 });
     kit.append(RECORD, RECORD);
     await kit.commit();
@@ -157,7 +157,7 @@ describe('retention by age', () => {
     await kit.close();
   });
 
-  test('while somebody reads the log from its beginning nothing is dropped, and all of it at once afterwards', async () => {
+  test('nothing is dropped while a reader pins the log, and everything due is dropped afterwards', async () => {
     const { kit, clock, upkeep, write } = await keep({ retentionAge: HOUR });
     const { log, snapshotter } = kit.storage;
     await write(5);
@@ -171,7 +171,7 @@ describe('retention by age', () => {
     await kit.close();
   });
 
-  test('what a reader has not read stays four times as long, and not longer', async () => {
+  test('unread entries are kept for four times the retention age, but no longer', async () => {
     const { kit, clock, upkeep, write } = await keep({ retentionAge: HOUR });
     const { log, unread } = kit.storage;
     await write(4);
@@ -188,7 +188,7 @@ describe('retention by age', () => {
     await kit.close();
   });
 
-  test('without an age a segment is closed after a week all the same', async () => {
+  test('without an age limit, a segment is still closed after a week', async () => {
     const { kit, clock, upkeep, write } = await keep({});
     await write(3);
     await clock.pass(6 * 24 * HOUR);
@@ -213,7 +213,7 @@ describe('retention by age', () => {
 });
 
 describe('the scrub of a node', () => {
-  test('says damage once, with file and byte, and what to do', async () => {
+  test('reports damage once, with the file, the byte and advice', async () => {
     const { kit, clock, upkeep, write } = await keep({ segmentBytes: 4_096 });
     for (let n = 0; n < 8; n++) {
       await write(3);

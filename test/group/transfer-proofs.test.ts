@@ -16,7 +16,7 @@ describe('making proofs', () => {
     expect(world.loads).toBeLessThanOrEqual(5);
   });
 
-  test('holds also where the block becomes whole while the batch is read', async () => {
+  test('stays valid if the block is completed while the batch is read', async () => {
     world.addNoOps(120);
     const offset = world.add([payment('a', '1')]);
     world.beforeLoad = () => {
@@ -27,7 +27,7 @@ describe('making proofs', () => {
     expect(verifyProof(proof, world.keys)).toMatchObject({ id: 'a', entry: 122, size: 172 });
   });
 
-  test('says that it cannot where nobody holds that part of the log any more', async () => {
+  test('fails if no node retains that part of the log', async () => {
     const offset = world.add([payment('a', '1')]);
     world.addNoOps(300);
     world.firstIndex = 3;
@@ -41,7 +41,7 @@ describe('making proofs', () => {
     await expect(world.proofs.prove('b', later)).rejects.toMatchObject({ reason: 'PROOF_NOT_AVAILABLE' });
   });
 
-  test('proves nothing from a log that is not the one of the state', async () => {
+  test('refuses to use a log that does not match the state', async () => {
     const offset = world.add([payment('a', '1')]);
     world.addNoOps(300);
     const wrong = world.batches[5]!;
@@ -50,7 +50,7 @@ describe('making proofs', () => {
     await expect(world.proofs.prove('a', offset)).rejects.toThrow("does not match this node's state");
   });
 
-  test('connects heads without the log where they end with a block, and says how long the log is', async () => {
+  test("proves consistency without the log for heads at block boundaries, and reports the log's length", async () => {
     world.addNoOps(300);
     world.firstIndex = 302;
     await world.proofs.continuation(128, 256);
@@ -66,7 +66,7 @@ describe('making proofs', () => {
     }
   });
 
-  test('makes one at a time and lets a bounded number wait; a failure does not stop those behind it', async () => {
+  test('builds one proof at a time with a limited queue, and a failure does not block the queue', async () => {
     const offset = world.add([payment('a', '1')]);
     let open = (): void => undefined;
     const gate = new Promise<void>((resolve) => (open = resolve));

@@ -104,7 +104,7 @@ describe('WriteForwarding', () => {
       expect(world.calls).toEqual([]);
     });
 
-    test('has the name of its caller in the log, once the rules know names', async () => {
+    test("records its caller's name in the log, once the rules support it", async () => {
       world.own.push(APPLIED);
       await submit();
       world.rulesVersion = 2;
@@ -119,7 +119,7 @@ describe('WriteForwarding', () => {
       }
     });
 
-    test('a system record is proposed as one; a producer gets no outcomes', async () => {
+    test('a system record is proposed as such, and a producer gets no outcomes', async () => {
       world.own.push(APPLIED);
       const answer = await world.path.submit({ ...REQUEST, type: 0, kind: 'system' }, 1_000);
       expect(world.submitted).toMatchObject([{ kind: EntryKind.system }]);
@@ -127,7 +127,7 @@ describe('WriteForwarding', () => {
     });
 
     test.each<ReplicaErrorReason>(['NOT_LEADER', 'NO_LEADER', 'NOT_COMMITTED'])(
-      'is tried again after %s: nothing happened',
+      'is retried after %s, because nothing was applied',
       async (reason) => {
         world.own.push(refused(reason), APPLIED);
         expect(await submit()).toMatchObject({ index: 9 });
@@ -147,7 +147,7 @@ describe('WriteForwarding', () => {
       expect(world.submitted).toHaveLength(1);
     });
 
-    test('an error that nobody foresaw is passed on as it is', async () => {
+    test('an unexpected error is passed on unchanged', async () => {
       const bug = new TypeError('a bug');
       world.own.push(bug);
       await expect(submit()).rejects.toBe(bug);
@@ -175,14 +175,14 @@ describe('WriteForwarding', () => {
       ['met a node that does not lead', failed('NOT_LEADER', { sent: true, remote: true })],
       ['met a leader that stops', failed('STOPPING', { sent: true, remote: true })],
       ['was overwritten for good', failed('NOT_COMMITTED', { sent: true, remote: true })],
-    ])('is sent again where it %s, to whoever leads then', async (_what, failure) => {
+    ])('is resent to the current leader if it %s', async (_what, failure) => {
       world.remote.push(failure, ANSWER);
       world.onWait = () => (world.leaderId = idOf(3));
       expect(await submit()).toEqual(ANSWER);
       expect(world.calls.map(({ to }) => to)).toEqual([idOf(2), idOf(3)]);
     });
 
-    test('is proposed here where this node leads by then', async () => {
+    test('is proposed locally if this node has become leader', async () => {
       world.remote.push(failed('NOT_LEADER', { sent: true, remote: true }));
       world.own.push(APPLIED);
       world.onWait = () => (world.leaderId = idOf(1));
@@ -196,7 +196,7 @@ describe('WriteForwarding', () => {
       ['the leader failed at it', failed('HANDLER_FAILED', { sent: true, remote: true })],
       ['only this end says that nobody leads', failed('NOT_LEADER', { sent: true })],
       ['the answer makes no sense', Buffer.from('?')],
-    ])('is never sent twice once bytes have left: %s', async (_what, outcome) => {
+    ])('is never resent once bytes have been sent: %s', async (_what, outcome) => {
       world.remote.push(outcome);
       await expect(submit()).rejects.toMatchObject({
         code: 'UNAVAILABLE',
@@ -211,7 +211,7 @@ describe('WriteForwarding', () => {
       ['DISK_FULL', 'RESOURCE_EXHAUSTED'],
       ['CLOCK_AHEAD', 'UNAVAILABLE'],
       ['FORWARDED_WRITE_MALFORMED', 'FAILED_PRECONDITION'],
-    ])('%s at the leader is the same here', async (reason, code) => {
+    ])('%s at the leader is reported unchanged', async (reason, code) => {
       world.remote.push(failed(reason, { sent: true, remote: true }));
       await expect(submit()).rejects.toMatchObject({ code, reason });
       expect(world.calls).toHaveLength(1);
@@ -227,7 +227,7 @@ describe('WriteForwarding', () => {
       expect(world.submitted).toMatchObject([{ deadline: 500 }]);
     });
 
-    test('says so at the deadline, and what went wrong last', async () => {
+    test('fails at the deadline with the last error', async () => {
       world.leaderId = '';
       await expect(submit(100)).rejects.toMatchObject({ code: 'UNAVAILABLE', reason: 'NO_LEADER', retryAfterMs: 500 });
       expect(world.now).toBe(100);
@@ -256,7 +256,7 @@ describe('WriteForwarding', () => {
       expect(wrote).toEqual([]);
     });
 
-    test('the leader goes on with that of a forwarded write', async () => {
+    test('the leader continues the trace of a forwarded write', async () => {
       world.own.push(APPLIED);
       world.traces.set('p,q', trace);
       const body = encodeTraced(['p', 'q'], encodeSubmit(REQUEST));
@@ -274,7 +274,7 @@ describe('WriteForwarding', () => {
       expect(world.submitted).toMatchObject([{ deadline: 300 }]);
     });
 
-    test('or not at all: there is one hop, whoever leads', async () => {
+    test('and never forwards it a second time', async () => {
       world.leaderId = idOf(2);
       world.own.push(refused('NOT_LEADER'));
       await expect(world.path.serve(body, 300)).rejects.toMatchObject({ code: 'UNAVAILABLE', reason: 'NOT_LEADER' });

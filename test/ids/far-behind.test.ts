@@ -66,7 +66,7 @@ async function agree(): Promise<boolean> {
 }
 
 test(
-  'a node that was away gets runs with the snapshot, knows every id, and leads with them',
+  'a lagging node receives runs with the snapshot, knows every id, and can lead',
   async () => {
     const away = NODES - 1;
     const [before] = await client.status({});

@@ -54,7 +54,7 @@ async function agree(seed: number, batches: number): Promise<void> {
   expect(tiered.files.openFiles).toBe(0);
 }
 
-test('operations of every kind are answered as by a ledger that has all rows in memory, through snapshots, to the byte', async () => {
+test('a ledger with runs gives byte-identical results to an in-memory ledger, across snapshots', async () => {
   const property = fc.asyncProperty(fc.nat(2 ** 31), (seed) => agree(seed, 30));
   const seed = testSeed('LEDGER_SEED');
   await fc.assert(property, { seed, numRuns: 3 });

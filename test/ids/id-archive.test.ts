@@ -4,7 +4,7 @@ import { testSeed } from '../support/test-seed';
 
 const sizes = fc.array(fc.constantFrom(1, 1, 1, 2, 5), { minLength: 1, maxLength: 9 });
 
-test('finds every row by its id and its number as a plain map does, and none else, before and after indexes are merged', async () => {
+test('finds the same rows by id and number as a plain map, before and after indexes are merged', async () => {
   const property = fc.asyncProperty(fc.nat(2 ** 31), sizes, async (seed, sizes) => {
     const written = await WrittenRuns.make(seed, sizes);
     const byId = new Map(written.rows.map((row, number) => [keyOf(row), number]));
@@ -40,7 +40,7 @@ test('finds every row by its id and its number as a plain map does, and none els
   await fc.assert(property, { seed: testSeed('PROPERTY_SEED'), numRuns: 25 });
 }, 120_000);
 
-test('an id that is new costs no read, save where a filter errs', async () => {
+test("a new id costs no read, except for a filter's false positives", async () => {
   const written = await WrittenRuns.make(3, [64]);
   const store = await written.open();
   const ids = Uint32Array.from(Array.from({ length: 20_000 }, () => [...written.newId()]).flat());
@@ -50,7 +50,7 @@ test('an id that is new costs no read, save where a filter errs', async () => {
   await store.stop();
 });
 
-test('a batch that is sent again finds row behind row, and one in any order finds the same', async () => {
+test('a resent batch finds its rows sequentially, and a shuffled batch finds the same rows', async () => {
   const written = await WrittenRuns.make(6, [9, 4]);
   const store = await written.open();
   const { archive } = store;
@@ -67,7 +67,7 @@ test('a batch that is sent again finds row behind row, and one in any order find
   await store.stop();
 });
 
-test('of two rows with one id both are found, also where one of them is the next', async () => {
+test('both of two rows with the same id are found, even if one is the next in sequence', async () => {
   const twins = new Map([
     [101, 20],
     [500, 300],
@@ -86,7 +86,7 @@ test('of two rows with one id both are found, also where one of them is the next
   await store.stop();
 });
 
-test('four indexes of one size become one, and so on; the files of the old ones go', async () => {
+test('four indexes of the same size are merged repeatedly, and the old files are deleted', async () => {
   const written = await WrittenRuns.make(
     5,
     Array.from({ length: 21 }, () => 1),
@@ -99,7 +99,7 @@ test('four indexes of one size become one, and so on; the files of the old ones 
   await store.stop();
 });
 
-test('is closed behind the look-ups under way, whose files would be others’ otherwise, and looks nothing up afterwards', async () => {
+test('closing waits for in-flight lookups, and later lookups are refused', async () => {
   const written = await WrittenRuns.make(9, [2, 1]);
   const store = await written.open();
   const { archive } = store;

@@ -26,7 +26,7 @@ function indexOf(written: WrittenRuns, at: number): string {
 const everything = (written: WrittenRuns): Uint32Array => written.idsOf(written.rows.map((_, row) => row));
 
 describe('damage to ids', () => {
-  test.each([1, 4])('in an index of %s runs, at any byte, is mended from the rows', async (runs) => {
+  test.each([1, 4])('in an index of %s runs, at any byte, is repaired from the rows', async (runs) => {
     const written = await WrittenRuns.make(
       runs,
       Array.from({ length: runs }, () => 1),
@@ -49,7 +49,7 @@ describe('damage to ids', () => {
     expect(written.files.openFiles).toBe(0);
   });
 
-  test('in rows is named with file and byte, and the file set aside: the next start does not trip over it', async () => {
+  test('in rows is reported with file and byte, and the file is quarantined so that the next startup works', async () => {
     const written = await WrittenRuns.make(1, [2, 1]);
     const [run] = written.attachments;
     flip(written, run!.name, RUN_HEADER_BYTES + BLOCK_BYTES + 77);
@@ -68,7 +68,7 @@ describe('damage to ids', () => {
     await expect(written.open()).rejects.toMatchObject({ name: 'SnapshotError', code: 'DAMAGED' });
   });
 
-  test('in rows that is found while their damaged index is rebuilt sets the rows aside, too', async () => {
+  test('in rows that is found while their damaged index is rebuilt also quarantines the rows', async () => {
     const written = await WrittenRuns.make(1, [2, 1]);
     const [run] = written.attachments;
     flip(written, run!.name, RUN_HEADER_BYTES + 77);
@@ -79,7 +79,7 @@ describe('damage to ids', () => {
     expect(written.files.namesIn('/ids')).toContain(`${run!.name}.damaged`);
   });
 
-  test('in extras is named with file and byte, by the look-up and the read that meet it, and by who reads all of the run', async () => {
+  test('in extras is reported with file and byte by lookups, reads and full scans', async () => {
     const written = await WrittenRuns.make(1, [2, 1]);
     const [run] = written.attachments;
     const rows = written.rows.map((_, row) => row);
@@ -110,7 +110,7 @@ describe('damage to ids', () => {
     expect(written.files.namesIn('/ids')).toContain(`${run!.name}.damaged`);
   });
 
-  test('extras that stand elsewhere than behind those of the rows before are found by who reads all of the run', async () => {
+  test('a full scan detects extras that do not directly follow those of the previous rows', async () => {
     const written = await WrittenRuns.make(1, [2]);
     const [run] = written.attachments;
     const inode = written.files.inode(written.path(run!.name));
@@ -124,7 +124,7 @@ describe('damage to ids', () => {
     await store.stop();
   });
 
-  test('what a newer program has written is not damage, and stays where it is', async () => {
+  test('a file from a newer program is not treated as damaged, and is left in place', async () => {
     const written = await WrittenRuns.make(1, [1]);
     const [run] = written.attachments;
     const inode = written.files.inode(written.path(run!.name));
@@ -137,7 +137,7 @@ describe('damage to ids', () => {
     expect(written.files.openFiles).toBe(0);
   });
 
-  test('in rows that a read meets is answered with file and byte, and ends the process', async () => {
+  test('in rows that a read finds is reported with file and byte, and stops the process', async () => {
     const written = await WrittenRuns.make(1, [2, 1]);
     const [run] = written.attachments;
     flip(written, run!.name, RUN_HEADER_BYTES + BLOCK_BYTES + 77);
@@ -156,7 +156,7 @@ describe('damage to ids', () => {
     await store.stop();
   });
 
-  test('in rows that a look-up meets on which no state rests is answered, and ends the process as well', async () => {
+  test('in rows that a read-only lookup finds is reported, and also stops the process', async () => {
     const written = await WrittenRuns.make(1, [2, 1]);
     const [run] = written.attachments;
     flip(written, run!.name, RUN_HEADER_BYTES + BLOCK_BYTES + 77);
@@ -169,7 +169,7 @@ describe('damage to ids', () => {
     await store.stop();
   });
 
-  test('in an index that a read meets is answered with file and byte, and mended behind the answer', async () => {
+  test('in an index that a read finds is reported with file and byte, and repaired afterwards', async () => {
     const written = await WrittenRuns.make(1, [1]);
     const store = await written.open();
     const file = indexOf(written, 0);
@@ -193,7 +193,7 @@ describe('damage to ids', () => {
     ['is cut short', (written, name) => written.files.inode(written.path(name)).truncate(5_000)],
     ['has another header', (written, name) => flip(written, name, 30)],
     ['has another chain', (written, name) => flip(written, name, 70)],
-  ])('a run that %s makes the snapshot one that cannot be used', async (_what, damage) => {
+  ])('a run that %s makes the snapshot unusable', async (_what, damage) => {
     const written = await WrittenRuns.make(2, [1, 1]);
     const { name } = written.attachments[1]!;
     await damage(written, name);
@@ -203,13 +203,13 @@ describe('damage to ids', () => {
     expect(written.files.openFiles).toBe(0);
   });
 
-  test('runs that do not continue each other are refused', async () => {
+  test('runs that are not contiguous are refused', async () => {
     const written = await WrittenRuns.make(2, [1, 1]);
     written.attachments.shift();
     await expect(written.open()).rejects.toThrow(/does not continue/);
   });
 
-  test('rows that a peer has found damaged are looked at here, and get another name if they are', async () => {
+  test('rows that a peer reports as damaged are checked locally, and renamed if they are damaged', async () => {
     const written = await WrittenRuns.make(2, [1, 1]);
     const store = await written.open();
     const [first, second] = written.attachments.map(({ name }) => name) as [string, string];
@@ -221,7 +221,7 @@ describe('damage to ids', () => {
     await store.stop();
   });
 
-  test('indexes come and go only once what nobody needs is removed', async () => {
+  test('indexes change only after unused files have been removed', async () => {
     const written = await WrittenRuns.make(2, [1, 1, 1, 1]);
     const store = await written.open();
     const indexes = () => written.files.namesIn('/ids').filter((name) => name.endsWith('.index')).length;
@@ -233,7 +233,7 @@ describe('damage to ids', () => {
     await store.stop();
   });
 
-  test('what nobody needs is removed, and what a start left half written', async () => {
+  test('unused and half-written files are removed', async () => {
     const written = await WrittenRuns.make(2, [1, 1, 1]);
     const last = written.attachments.pop()!;
     const half = await written.files.open(written.path('192-64.rows.tmp'), 'create');

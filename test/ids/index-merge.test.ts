@@ -36,12 +36,12 @@ function simulateMerges(counts: readonly number[]): { readonly indexes: readonly
 const MAX_INDEXES = 60;
 
 describe('which indexes are merged', () => {
-  test('of runs of one size, four by four', () => {
+  test('runs of equal size are merged four at a time', () => {
     const { indexes } = simulateMerges(Array.from({ length: 64 + 16 + 3 }, () => 1 << 20));
     expect(indexes.map(({ name }) => name.count >>> 20)).toEqual([64, 16, 1, 1, 1]);
   });
 
-  test('of runs of any sizes there are a few, and a row is written again a few times', () => {
+  test('runs of any sizes leave few indexes, and each row is rewritten only a few times', () => {
     // Run sizes range from small (full of metadata) to large (no metadata).
     const counts = fc.array(
       fc.integer({ min: 2 ** 9, max: 2 ** 14 }).map((units) => units * 64),
@@ -61,7 +61,7 @@ describe('which indexes are merged', () => {
     fc.assert(property, { seed: testSeed('PROPERTY_SEED'), numRuns: 50 });
   });
 
-  test('a large one among small ones is left alone, and small ones between large ones go with them', () => {
+  test('a large index among small ones is left alone, and small ones between large ones are merged with them', () => {
     const counts = [4_096, 64, 64, 64, 4_096, 64, 4_096, 4_096];
     expect(simulateMerges(counts.slice(0, 7)).indexes).toHaveLength(7);
     expect(simulateMerges(counts).indexes).toHaveLength(1);

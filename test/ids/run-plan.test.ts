@@ -11,7 +11,7 @@ function texts(from: number, count: number, bytes: number): ReturnType<typeof tr
 }
 
 describe('where a run ends', () => {
-  test('depends on the rows alone: on how many there are, and on what they have beyond them', () => {
+  test('depends only on the number of rows and the size of their extras', () => {
     const ledger = LedgerUnderTest.withAccounts('shop');
     const sizes = [0, 1_000, 10, 500, 0, 0, 1_000, 1_000, 1_000];
     const seen: number[] = [];
@@ -40,7 +40,7 @@ describe('where a run ends', () => {
   });
 });
 
-test('rows leave memory before there are too many of them where they have much metadata, and repeats find it on the disk', async () => {
+test('rows with large metadata leave memory earlier, and retries find the metadata on disk', async () => {
   const chain = new BatchChain();
   const options = { runRows: 1 << 20, keptRows: 1 << 21, runExtras: 2 << 20, keptExtras: 1 << 20 };
   const tiered = await MachineWithRuns.open(undefined, options);

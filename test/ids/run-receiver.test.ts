@@ -4,7 +4,7 @@ import { FaultyFiles } from '../support/faulty-files';
 import { DIRECTORY, WrittenRuns } from './id-kit';
 
 describe('a receiver of runs', () => {
-  test('two that are begun at the same moment: the last one is received, and nothing of the first is left open', async () => {
+  test('of two concurrent transfers, the later one is received and the earlier one is closed', async () => {
     const from = await WrittenRuns.make(5, [1, 1]);
     const [first, second] = from.attachments as [Attachment, Attachment];
     const bytes = await new RunReceiver(from.files, DIRECTORY).read(second.name, 0, second.bytes);

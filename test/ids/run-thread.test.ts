@@ -81,7 +81,7 @@ async function close(indexes: readonly FileIndex[]): Promise<void> {
   for (const index of indexes) await index.close();
 }
 
-test('a thread writes the bytes that this one would, and its filters answer the same', async () => {
+test('a worker thread writes the same bytes and filters as the main thread', async () => {
   const [here, there] = [folder(), folder()];
   const makers = [new InThreadRunMaker(here), new RunThread(there, ENTRY)];
   const [own, theirs] = [await fourRuns(makers[0]!), await fourRuns(makers[1]!)];
@@ -105,7 +105,7 @@ test('a thread writes the bytes that this one would, and its filters answer the 
   await makers[1]!.close();
 }, 120_000);
 
-test('what fails in the thread fails as it would here, and the thread goes on', async () => {
+test('an error in the worker is reported as usual, and the worker continues', async () => {
   const at = folder();
   const thread = new RunThread(at, ENTRY);
   const nowhere = new RunThread({ directory: join(at.directory, 'missing'), seed: SEED }, ENTRY);
@@ -129,7 +129,7 @@ test('what fails in the thread fails as it would here, and the thread goes on', 
   await thread.close();
 }, 120_000);
 
-test('a thread that ends fails what it was doing, and the next run has a new one', async () => {
+test('a worker that exits fails its job, and the next run gets a new worker', async () => {
   const at = folder();
   const thread = new RunThread(at, ENTRY);
   let handedOver = 0;

@@ -2,7 +2,7 @@ import { Operations } from '../ledger/long-history/operations';
 import { BatchChain } from '../support/batch-chain';
 import { batchOf, MachineWithRuns, MIN_RUN_OPTIONS, streamed } from './machine-with-runs';
 
-test('who could restore no snapshot names no runs in its next one, which can be read', async () => {
+test('a node that could restore no snapshot writes a readable next snapshot that lists no runs', async () => {
   const operations = new Operations(3);
   const chain = new BatchChain();
   const first = await MachineWithRuns.open();

@@ -33,7 +33,7 @@ test('a key is shown once, alone on stdout, and listed by its name until it is r
   expect((await run('token', 'revoke', 'shop')).stderr).toMatch(/^ledger: access_key_not_found/);
 });
 
-test('what a caller with a key has written says so, wherever it is shown', async () => {
+test('records written with a key show its name everywhere', async () => {
   const key = (await run('token', 'create', 'desk')).stdout.trim();
   const request_id = '7d1f3f1c-58b2-4b0e-9d5e-0f6f3f0a2b11';
   const response = await fetch(`http://127.0.0.1:${node.httpPort}/api/v1/transfers`, {

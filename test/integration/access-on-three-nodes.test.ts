@@ -43,7 +43,7 @@ async function setPolicy(key: string, ...lines: string[]): Promise<void> {
   expect(await run(key, 'policy', 'set', file)).toMatchObject({ exitCode: 0 });
 }
 
-test('what is made, changed or revoked through one node counts on all of them', async () => {
+test('access changes made through one node apply on all nodes', async () => {
   const makeKey = async (name: string, key = '') => (await run(key, 'token', 'create', name)).stdout.trim();
   const root = await makeKey('root');
   await setPolicy(

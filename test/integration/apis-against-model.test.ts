@@ -22,7 +22,7 @@ afterAll(async () => {
   await postgres?.stop();
 });
 
-test('random transfers through every door of three nodes are decided, and shown, as the model says', async () => {
+test('random transfers through every API of three nodes match the model', async () => {
   const history = new ApiHistory(cluster, SEED, 1);
   try {
     await history.run(CALLS);

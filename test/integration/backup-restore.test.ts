@@ -25,7 +25,7 @@ describe('a backup of a running cluster', () => {
 
   afterAll(() => Promise.all([old.close(), restored.close()]));
 
-  test('is made by a follower as well, while writes go on, and holds all that was acknowledged before', async () => {
+  test('can be taken from a follower during writes, and contains all earlier acknowledged writes', async () => {
     let writing = true;
     const others = old.ask('node-1', async (client) => {
       while (writing) await client.produce('meanwhile');
@@ -58,7 +58,7 @@ describe('a backup of a running cluster', () => {
     expect((await holdings(old, 'node-1')).alice).toBe(before.alice);
   });
 
-  test('that is damaged is refused with the place, and nothing is left', async () => {
+  test('that is damaged is refused with the position, and leaves no files', async () => {
     const spoilt = join(old.folder, 'spoilt.backup');
     copyFileSync(file, spoilt);
     flipBit(spoilt, 1_000_000);
@@ -69,7 +69,7 @@ describe('a backup of a running cluster', () => {
     expect(readdirSync(old.folder).filter((name) => name.startsWith('from-spoilt'))).toEqual([]);
   });
 
-  test('is started at an address of the old cluster, and a connected client goes on writing to the old one alone', async () => {
+  test('can be restored at an address of the old cluster, and a connected client still writes only to the old one', async () => {
     const addresses = THREE.map((name) => old.node(name).addresses.rpc);
     const client = await LedgerClient.connect({ addresses, refreshIntervalMs: 100 });
     const [gone, stranger] = [old.node('node-3'), restored.node('node-3')];
@@ -98,7 +98,7 @@ describe('a backup of a running cluster', () => {
     await again.stop();
   });
 
-  test('is refused where a directory is in use, or not empty, or nobody answers', async () => {
+  test('is refused if the directory is in use or not empty, or if no node responds', async () => {
     const { dataDir, addresses } = old.node('node-1');
     const target = join(old.folder, 'never');
     for (const args of [
@@ -122,12 +122,12 @@ describe('a backup of a running cluster', () => {
   });
 });
 
-describe('a backup of a stopped node whose log was shortened', () => {
+describe('a backup of a stopped node whose log was trimmed', () => {
   const old = new ChangingCluster();
   const restored = new ChangingCluster();
   afterAll(() => Promise.all([old.close(), restored.close()]));
 
-  test('begins where its log begins, goes through a pipe, and is the same ledger again', async () => {
+  test("starts at the log's first entry, passes through a pipe, and restores the same ledger", async () => {
     await startAll(old, ['node-1'], ['--bootstrap'], [...FLAGS, '--retention-bytes', '1MiB']);
     await old.ask('node-1', (client) => write(client, 60));
     const before = await holdings(old, 'node-1');

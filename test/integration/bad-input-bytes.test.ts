@@ -54,7 +54,7 @@ const some = (longest: number): Buffer => random.bytes(1 + random.below(longest)
 const times = (count: number, make: (at: number) => Buffer): Buffer[] =>
   Array.from({ length: count }, (_, at) => make(at));
 
-describe('bytes that are no request', () => {
+describe('bytes that are not a request', () => {
   test('on the RPC port, whatever they begin with', async () => {
     const junk = [
       ...times(20, () => some(2_000)),
@@ -110,8 +110,8 @@ describe('bytes that are no request', () => {
   });
 });
 
-describe('callers who do not do their part', () => {
-  test('connections on which nothing, or half of something, ever comes', async () => {
+describe('misbehaving callers', () => {
+  test('connections that send nothing or an incomplete request', async () => {
     const { rpcPort, httpPort } = attacked.node;
     for (let at = 0; at < 20; at += 1) {
       await keepOpen(rpcPort);

@@ -12,7 +12,7 @@ const FOREIGN_TOKEN = Buffer.alloc(20, 1).toString('base64url');
 
 const attacked = attackedNode();
 
-describe('requests over HTTP that make no sense', () => {
+describe('invalid HTTP requests', () => {
   const good = (): Record<string, unknown> => ({ from: 'Alice', to: 'Bob', amount: '0.50', request_id: randomUUID() });
   const post = (body: string): Promise<{ status: number; body: string }> =>
     attacked.node.http('POST', '/api/v1/transfers', body);
@@ -29,7 +29,7 @@ describe('requests over HTTP that make no sense', () => {
     ['an amount that is an object', JSON.stringify({ ...good(), amount: { value: '1' } })],
     ['a name that is a number', JSON.stringify({ ...good(), from: 7 })],
     ['an id that is a list', JSON.stringify({ ...good(), request_id: [] })],
-  ])('%s is no JSON of a transfer: 400', async (_what, body) => {
+  ])('%s is not a valid transfer body: 400', async (_what, body) => {
     const answer = await post(body);
     expect(answer.status).toBe(400);
     const parsed = JSON.parse(answer.body) as { message: string };
@@ -72,7 +72,7 @@ describe('requests over HTTP that make no sense', () => {
     });
   });
 
-  test('a body of ten megabytes: 413, whether it says so or not', async () => {
+  test('a body of ten megabytes: 413, with or without Content-Length', async () => {
     const body = JSON.stringify({ ...good(), from: 'x'.repeat(TEN_MEGABYTES) });
     expect((await post(body)).status).toBe(413);
     const chunked = new ReadableStream<Uint8Array>({
@@ -108,7 +108,7 @@ describe('requests over HTTP that make no sense', () => {
   });
 });
 
-describe('calls over gRPC that make no sense', () => {
+describe('invalid gRPC calls', () => {
   const transfer = (change: Record<string, unknown>): Promise<string | undefined> =>
     attacked.node
       .ask(ledger.CreateTransfers, {
@@ -132,11 +132,11 @@ describe('calls over gRPC that make no sense', () => {
     [{ debit_account: 'x'.repeat(129) }, 'account'],
     [{ credit_account: 'Alice' }, 'accounts_must_be_different'],
     [{ debit_handle: '7' }, 'account'],
-  ])('a transfer with %j is refused for its shape, before the log', async (change, result) => {
+  ])('a transfer with %j fails validation before the log', async (change, result) => {
     expect(await transfer(change)).toContain(result);
   });
 
-  test('accounts that do not exist: refused, and the refusal is in the log, for ever', async () => {
+  test('a transfer with unknown accounts is refused, and the refusal is logged permanently', async () => {
     const id = randomUUID();
     const nobody = { id, debit_account: '', debit_handle: '4242', ledger: '' };
     expect(await transfer(nobody)).toBe('debit_account_not_found');
@@ -149,11 +149,11 @@ describe('calls over gRPC that make no sense', () => {
     expect(await failureOf(unknown)).toMatchObject({ code: status.NOT_FOUND });
   });
 
-  test('a hundred thousand digits are no amount', async () => {
+  test('an amount with a hundred thousand digits is refused', async () => {
     expect(await transfer({ amount: '9'.repeat(100_000) })).toContain('amount');
   });
 
-  test('text with a zero byte in it is no text of this protocol', async () => {
+  test('text with a zero byte is refused', async () => {
     const call = transfer({ id: 'a\u0000b' });
     expect(await failureOf(call)).toMatchObject({ code: status.INVALID_ARGUMENT });
   });
@@ -177,7 +177,7 @@ describe('calls over gRPC that make no sense', () => {
     });
   });
 
-  test('a record of more than a megabyte, or of a type that is not the producer’s', async () => {
+  test('a record larger than a megabyte or with a reserved type is refused', async () => {
     const large = attacked.node.ask(log.Produce, { record: { value: Buffer.alloc((1 << 20) + 1) } });
     expect((await failureOf(large)).code).toBe(status.INVALID_ARGUMENT);
     const foreign = attacked.node.ask(log.Produce, { record: { value: Buffer.from('x'), type: 1 } });
@@ -206,7 +206,7 @@ describe('calls over gRPC that make no sense', () => {
     expect(await failureOf(read)).toMatchObject({ code: status.INVALID_ARGUMENT });
   });
 
-  test('operators, too, can be wrong', async () => {
+  test('invalid operator calls are refused', async () => {
     const { node } = attacked;
     const handOver = node.ask(cluster.TransferLeadership, { node_name: 'nobody' });
     expect(await failureOf(handOver)).toMatchObject({ code: status.FAILED_PRECONDITION, reason: 'NOT_A_VOTER' });

@@ -23,7 +23,7 @@ afterEach(async () => {
   expect(door.unforeseen.errors).toEqual([]);
 });
 
-test('a key that was made is known to the doors by its name, until it is revoked', async () => {
+test('a new key authenticates as its name until it is revoked', async () => {
   const keys = new IssuedKeys(() => port.ledger);
   const { key } = (await call(cluster, CreateAccessKey, { name: ' shop ' })).response;
   expect(key).toMatch(/^lnkey_[\w-]{43}$/);
@@ -41,7 +41,7 @@ test('a key that was made is known to the doors by its name, until it is revoked
   expect(keys.find(key)).toBeUndefined();
 });
 
-test('refusals say why', async () => {
+test('refusals give a reason', async () => {
   await call(cluster, CreateAccessKey, { name: 'shop' });
   const reasonOf = async (method: typeof CreateAccessKey | typeof RevokeAccessKey, name: string): Promise<string> =>
     (await failureOf(call(cluster, method as typeof CreateAccessKey, { name }))).reason;
@@ -53,7 +53,7 @@ test('refusals say why', async () => {
   expect(await reasonOf(CreateAccessKey, 'till')).toBe('RULES_TOO_OLD');
 });
 
-test('the policy is kept as it was given', async () => {
+test('the policy is stored unchanged', async () => {
   const budget = { workMs: 1000, timeoutMs: 1000 };
   const context = { caller: ANONYMOUS, quotaOwner: '', budget };
   const admission = withoutAccessControl();

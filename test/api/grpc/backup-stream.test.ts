@@ -38,7 +38,7 @@ async function failureOfStream(stream: ClientReadableStream<BackupChunk>): Promi
 }
 
 describe('Backup', () => {
-  test('gives all bytes in order, in messages that every client takes, and closes what it read', async () => {
+  test('sends all bytes in order in messages that any client accepts, and closes its source', async () => {
     const pieces = [Buffer.alloc(PIECE_BYTES, 1), Buffer.alloc(5, 2), Buffer.alloc(PIECE_BYTES, 3)];
     let closed = 0;
     port.backup = async () => ({
@@ -56,7 +56,7 @@ describe('Backup', () => {
     expect(closed).toBe(1);
   });
 
-  test('is read no faster than the caller takes it, and let go when the caller leaves', async () => {
+  test('reads no faster than the caller, and releases the backup when the caller disconnects', async () => {
     let given = 0;
     const closed = new Promise<void>((resolve) => {
       port.backup = async () => ({
@@ -75,7 +75,7 @@ describe('Backup', () => {
     expect(given).toBeLessThan(1_000);
   });
 
-  test('a refusal, at its beginning or in its middle, is the call’s', async () => {
+  test('an error at the start or in the middle of the backup fails the call', async () => {
     port.backup = () => Promise.reject(new NodeError('BACKUP_UNDER_WAY', 'one at a time'));
     expect(await failureOfStream(begin())).toMatchObject({ code: status.RESOURCE_EXHAUSTED, details: 'one at a time' });
     port.backup = async () => ({

@@ -21,8 +21,8 @@ afterEach(async () => {
   expect(door.unforeseen.errors).toEqual([]);
 });
 
-describe('the operators’ calls', () => {
-  test('Status tells who this is and where each group stands', async () => {
+describe('operator calls', () => {
+  test('Status identifies the node and reports the position of each group', async () => {
     const { response } = await call(cluster, Status, {});
     expect(response).toMatchObject({
       cluster_id: port.info.clusterId,

@@ -36,7 +36,7 @@ const texts = (answers: readonly ConsumeResponse[]): string[] =>
   answers.map(({ record }) => `${record!.offset} ${record!.value.toString()}`);
 
 describe('ConsumeStream', () => {
-  test('gives what there is, waits at the end, and gives what comes', async () => {
+  test('sends existing records, then waits for new ones', async () => {
     await produce('a', 'b');
     const stream = follow(log, ConsumeStream, { offset: 0 });
     expect(texts(await stream.first(2))).toEqual(['0 a', '1 b']);
@@ -57,7 +57,7 @@ describe('ConsumeStream', () => {
     stream.call.cancel();
   });
 
-  test('waits without asking again and again', async () => {
+  test('waits without polling', async () => {
     const read = port.readRecords.bind(port);
     let reads = 0;
     port.readRecords = (from, maxBytes, deadlineMs) => {
@@ -71,7 +71,7 @@ describe('ConsumeStream', () => {
     stream.call.cancel();
   });
 
-  test('waits where it starts beyond the end', async () => {
+  test('waits if it starts beyond the end of the log', async () => {
     const stream = follow(log, ConsumeStream, { offset: 2 });
     await eventually('the stream to wait', () => port.waiters === 1);
     await produce('a');
@@ -80,7 +80,7 @@ describe('ConsumeStream', () => {
     stream.call.cancel();
   });
 
-  test('lets go of the node when its reader leaves', async () => {
+  test('releases its resources when the reader disconnects', async () => {
     const streams = Array.from({ length: 20 }, () => follow(log, ConsumeStream, { offset: 0 }));
     await eventually('all to wait', () => port.waiters === 20);
     for (const stream of streams) stream.call.cancel();
@@ -98,13 +98,13 @@ describe('ConsumeStream', () => {
     });
   });
 
-  test('ends with the node’s words where it cannot read', async () => {
+  test("ends with the node's error if the log cannot be read", async () => {
     port.readRecords = () => Promise.reject(new NodeError('NOT_READY', 'No peer has the range.'));
     const stream = follow(log, ConsumeStream, { offset: 0 });
     expect(await stream.ending()).toMatchObject({ code: status.UNAVAILABLE, reason: 'NOT_READY' });
   });
 
-  test('reads no further ahead than its reader takes', async () => {
+  test('does not read ahead of a slow reader without limit', async () => {
     const value = Buffer.alloc(512 * 1024, 1);
     for (let i = 0; i < 100; i++) await produce(value);
     let served = 0;
@@ -129,7 +129,7 @@ describe('ConsumeStream', () => {
     stream.call.cancel();
   });
 
-  test('ends when the server stops, with what tells a reader to go elsewhere', async () => {
+  test('ends with a retryable error when the server stops', async () => {
     await produce('a');
     const stream = follow(log, ConsumeStream, { offset: 0 });
     await stream.first(1);

@@ -9,24 +9,24 @@ const { Produce, Consume } = clientDefinition('log.v1.Log');
 const HOUR = 3_600_000;
 const VALUE = { record: { value: Buffer.from('x') } };
 
-describe('the time that a call may take', () => {
-  test('is 80 % of the caller’s for the node, and 90 % for the door', () => {
+describe('the time budget of a call', () => {
+  test("is 80 % of the caller's timeout for the node, and 90 % for the API", () => {
     expect(budgetOf(1000, 5000)).toEqual({ workMs: 800, timeoutMs: 900 });
     expect(budgetOf(60_000, 5000).workMs).toBe(48_000);
   });
 
-  test('is the default where the caller named none', () => {
+  test('is the default if the caller sets no deadline', () => {
     expect(budgetOf(Infinity, 5000)).toEqual({ workMs: 5000, timeoutMs: 5625 });
   });
 
-  test('is never nothing, and for one step of a stream no more than the default', () => {
+  test('is never zero, and at most the default for one step of a stream', () => {
     expect(budgetOf(-5, 5000).workMs).toBe(1);
     expect(stepBudget(Infinity, 5000).workMs).toBe(5000);
     expect(stepBudget(60_000, 5000).workMs).toBe(5000);
     expect(stepBudget(100, 5000).workMs).toBe(80);
   });
 
-  test('ends in what may still have happened', async () => {
+  test('ends with an unknown outcome', async () => {
     const never = new Promise<void>(() => undefined);
     await expect(withTimeout(never, 1, 'write')).rejects.toMatchObject({
       code: 'UNAVAILABLE',
@@ -62,7 +62,7 @@ describe('a node that does not answer', () => {
     expect(failure).toMatchObject({ code: status.UNAVAILABLE, reason: 'NO_ANSWER' });
   });
 
-  test('is told four fifths of what the caller gives', async () => {
+  test("is given 80 % of the caller's timeout", async () => {
     const given: number[] = [];
     const submit = port.submit.bind(port);
     port.submit = (request: SubmitRequest, deadlineMs: number) => {
@@ -75,7 +75,7 @@ describe('a node that does not answer', () => {
     expect(given[0]).toBeGreaterThan(0.4 * HOUR);
   });
 
-  test('or fails in a way nobody foresaw, is an internal error that is reported', async () => {
+  test('or fails unexpectedly causes a reported internal error', async () => {
     const fault = new TypeError('a bug');
     port.beforeCommit = () => {
       throw fault;

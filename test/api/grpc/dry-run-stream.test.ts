@@ -85,7 +85,7 @@ const PARTS: TransferOut[][] = [
 ];
 
 describe('DryRunStream', () => {
-  test('answers as the real calls right after it do, each part seeing what came before it', async () => {
+  test('returns the same results as the real calls, and each part sees the earlier parts', async () => {
     const before = hash();
     const { answers, pages } = await tried(PARTS.map((transfers) => ({ transfers })));
     expect(hash()).toBe(before);
@@ -128,7 +128,7 @@ describe('DryRunStream', () => {
     expect(pages).toEqual([await balances('Alice', 'Bob'), await balances('funds')]);
   });
 
-  test('opens accounts, whose scale the next part is measured by', async () => {
+  test('opens accounts, and validates the next part with their scale', async () => {
     const { answers, pages } = await tried([
       { accounts: [{ name: 'Carol', ledger: 'USD' }] },
       { transfers: [{ id: 'c', debit_account: 'funds', credit_account: 'Carol', amount: '0.001' }] },
@@ -145,7 +145,7 @@ describe('DryRunStream', () => {
     ]);
   });
 
-  test('a part that is no batch is refused by itself, and the next one is tried', async () => {
+  test('refuses an invalid part and continues with the next one', async () => {
     const many = Array.from({ length: 11 }, (_, i) => ({ ...pay, id: `m${i}`, amount: '1' }));
     const large = Array.from({ length: 9 }, (_, i) => ({
       ...pay,
@@ -168,11 +168,11 @@ describe('DryRunStream', () => {
     expect(pages[0]![0]).toMatchObject({ account: 'Alice', posted: '8.00' });
   });
 
-  test('nothing is sent, nothing is answered', async () => {
+  test('an empty stream gets no response', async () => {
     expect(await tried([])).toEqual({ answers: [], pages: [] });
   });
 
-  test('what is no request ends it, as does a state that this node has not got', async () => {
+  test('ends on a malformed request, or if this node has not reached the requested state', async () => {
     const raw = openStream(ledger, { ...DryRunStream, requestSerialize: () => Buffer.from([0x0a, 0x7f]) });
     raw.call.write({});
     expect(await raw.ending()).toMatchObject({ code: status.INVALID_ARGUMENT, reason: 'MALFORMED_REQUEST' });
@@ -183,8 +183,8 @@ describe('DryRunStream', () => {
   });
 });
 
-describe('the copy', () => {
-  test('is one at a time, and let go of with its caller', async () => {
+describe('the copy of the state', () => {
+  test('is limited to one at a time, and is released when its caller disconnects', async () => {
     const first = open();
     first.call.write(one('a'));
     await first.first(1);
@@ -200,7 +200,7 @@ describe('the copy', () => {
     expect((await tried([one('a')])).answers.map(results)).toEqual([['ok']]);
   });
 
-  test('does not see what is done meanwhile, and nobody sees what is tried', async () => {
+  test('is isolated from the live state in both directions', async () => {
     const stream = open();
     stream.call.write(one('a', '4'));
     await stream.first(1);
@@ -213,7 +213,7 @@ describe('the copy', () => {
     expect(port.posted('Alice')).toBe('1.00');
   });
 
-  test('ends when its caller says nothing more', async () => {
+  test('ends when its caller is idle', async () => {
     await door.close();
     door = await new GrpcDoor(port, { limits: { ...LIMITS, dryRunIdleMs: 500 } }).listen();
     ledger = door.client('ledger.v1.Ledger');
@@ -223,7 +223,7 @@ describe('the copy', () => {
     expect(stream.received.map(results)).toEqual([['ok']]);
   });
 
-  test('ends after its time, however much its caller says', async () => {
+  test('ends at its time limit even if its caller is active', async () => {
     await door.close();
     door = await new GrpcDoor(port, { limits: { ...LIMITS, dryRunLifeMs: 700 } }).listen();
     ledger = door.client('ledger.v1.Ledger');
@@ -238,7 +238,7 @@ describe('the copy', () => {
     await eventually('the next one to have its turn', () => !isTaken());
   });
 
-  test('ends when the door closes', async () => {
+  test('ends when the server stops', async () => {
     const stream = open();
     stream.call.write(one('a'));
     await stream.first(1);
@@ -247,7 +247,7 @@ describe('the copy', () => {
     await closing;
   });
 
-  test('is not made of a state that is too large, and does not grow beyond its bound', async () => {
+  test('is refused if the state is too large, and cannot grow beyond its limit', async () => {
     port.boundDryRuns({ stateBytes: 1000 });
     const refused = open();
     refused.call.write(one('a'));
@@ -263,7 +263,7 @@ describe('the copy', () => {
   });
 });
 
-describe('a thread that', () => {
+describe('a worker thread that', () => {
   let folder: string;
 
   beforeEach(() => {
@@ -276,7 +276,7 @@ describe('a thread that', () => {
     ['uses up its memory', 'const all = []; for (;;) all.push(new Array(1_000_000).fill(0.5));', 'DRY_RUN_TOO_LARGE'],
     ['fails', 'throw new Error("out of order");', 'DRY_RUN_ENDED'],
     ['ends', 'process.exit(3);', 'DRY_RUN_ENDED'],
-  ])('%s takes nobody with it', async (_what, code, reason) => {
+  ])('%s does not affect the node', async (_what, code, reason) => {
     const program = join(folder, 'thread.js');
     writeFileSync(program, `require('node:worker_threads').parentPort.once('message', () => { ${code} });\n`);
     port.boundDryRuns({ program });

@@ -62,7 +62,7 @@ const TRANSFERS: TransferOut[] = [
   seed,
 ];
 
-test('answers as the real run right after it does, with the balances that it leads to', async () => {
+test('returns the same results as the real call, and the resulting balances', async () => {
   const said = await dryRun({ transfers: TRANSFERS });
   const done = (await call(ledger, CreateTransfers, { transfers: TRANSFERS })).response;
   expect(done.results.map(({ result }) => result!.result)).toEqual([
@@ -91,7 +91,7 @@ test('answers as the real run right after it does, with the balances that it lea
   expect(said.position).toMatchObject({ offset: '3' });
 });
 
-test('opens accounts first, and shows what would be in them', async () => {
+test('opens accounts first, and shows their resulting balances', async () => {
   const accounts = [
     { name: 'Carol', ledger: 'USD', max_balance: '3' },
     { name: 'Alice', ledger: 'USD' },
@@ -115,7 +115,7 @@ test('opens accounts first, and shows what would be in them', async () => {
   expect(port.posted('Carol')).toBeUndefined();
 });
 
-test('refuses what is no batch, and answers what has no shape', async () => {
+test('refuses an invalid batch, and returns validation errors per item', async () => {
   await expect(call(ledger, DryRun, {})).rejects.toMatchObject({ code: status.INVALID_ARGUMENT });
   const many = Array.from({ length: 8190 }, (_, i) => ({ ...pay, id: `${i}`, amount: '0.01' }));
   const accounts = [{ name: 'Carol', ledger: 'USD' }];
@@ -126,7 +126,7 @@ test('refuses what is no batch, and answers what has no shape', async () => {
   expect(said).toMatchObject({ transfers: [{ result: { result: 'amount_invalid' } }], balances: [] });
 });
 
-test('waits for the state that is asked for', async () => {
+test('waits for the requested state', async () => {
   const transfers = [{ ...pay, id: '1', amount: '1' }];
   const consistency = { level: 1, token: 't99' };
   await expect(call(ledger, DryRun, { transfers, consistency })).rejects.toMatchObject({ code: status.UNAVAILABLE });

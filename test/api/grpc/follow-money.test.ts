@@ -59,7 +59,7 @@ const shown = (answers: readonly WatchBalancesResponse[]): string[][] =>
   answers.map(({ balances }) => balances.map(({ account, posted }) => `${account} ${posted}`));
 
 describe('WatchBalances', () => {
-  test('gives the balances now, and after a change those that are different', async () => {
+  test('sends the current balances, then those that change', async () => {
     await pay('Alice', 'Bob', '1', 'a');
     const stream = follow(ledger, LEDGER.WatchBalances, { accounts: ['Alice', 'Bob', 'Carol'] });
     const [first] = await stream.first(1);
@@ -72,7 +72,7 @@ describe('WatchBalances', () => {
     stream.call.cancel();
   });
 
-  test('says nothing of what does not concern it, and waits without looking again and again', async () => {
+  test('ignores other accounts, and waits without polling', async () => {
     await pay('Alice', 'Bob', '1', 'a');
     const stream = follow(ledger, LEDGER.WatchBalances, { accounts: ['Alice'] });
     await stream.first(1);
@@ -84,7 +84,7 @@ describe('WatchBalances', () => {
     await eventually('nobody to wait', () => port.waiters === 0);
   });
 
-  test('a limit that changes what is available is a change', async () => {
+  test('reports a limit change that affects the available amount', async () => {
     await call(ledger, LEDGER.OpenAccounts, { accounts: [{ name: 'Dora', ledger: 'USD', min_balance: '-5' }] });
     const stream = follow(ledger, LEDGER.WatchBalances, { accounts: ['Dora'] });
     await stream.first(1);
@@ -94,7 +94,7 @@ describe('WatchBalances', () => {
     stream.call.cancel();
   });
 
-  test('a reader that takes nothing skips changes and then gets the newest state: nothing is queued for it', async () => {
+  test('a stalled reader skips intermediate changes and then gets the newest state', async () => {
     const names = Array.from({ length: 200 }, (_, i) => `account-${i}-${'x'.repeat(110)}`);
     const transfers = names.map((name, i) => ({
       id: `open-${i}`,
@@ -127,7 +127,7 @@ describe('WatchBalances', () => {
     stream.call.cancel();
   });
 
-  test('goes on from a token, and refuses where this node is behind it', async () => {
+  test('resumes from a token, and refuses if this node is behind it', async () => {
     await pay('Alice', 'Bob', '1', 'a');
     const { token } = port.position();
     const at = (text: string) => ({ level: ConsistencyLevel.AT_LEAST, token: text });
@@ -142,12 +142,12 @@ describe('WatchBalances', () => {
     [[], 'ACCOUNTS_REQUIRED'],
     [[' '], 'ACCOUNT_NAME_INVALID'],
     [Array.from({ length: 1001 }, (_, i) => `a${i}`), 'PAGE_TOO_LARGE'],
-  ])('refuses what cannot be watched (%#)', async (accounts, reason) => {
+  ])('refuses an invalid watch request (%#)', async (accounts, reason) => {
     const stream = follow(ledger, LEDGER.WatchBalances, { accounts });
     expect(await stream.ending()).toMatchObject({ code: status.INVALID_ARGUMENT, reason, field: 'accounts' });
   });
 
-  test('no more streams than there may be; one that ends makes room', async () => {
+  test('limits the number of streams, and frees a slot when one ends', async () => {
     const streams = [0, 1, 2].map(() => follow(ledger, LEDGER.WatchBalances, { accounts: ['Bob'] }));
     await Promise.all(streams.map((stream) => stream.first(1)));
     const more = follow(log, LOG.ConsumeStream, { offset: 0 });
@@ -160,7 +160,7 @@ describe('WatchBalances', () => {
     for (const stream of [...streams, fits]) stream.call.cancel();
   });
 
-  test('ends when the server stops, with what tells a reader to go elsewhere', async () => {
+  test('ends with a retryable error when the server stops', async () => {
     const stream = follow(ledger, LEDGER.WatchBalances, { accounts: ['Bob'] });
     await stream.first(1);
     await door.grpc.close(60_000);
@@ -225,7 +225,7 @@ describe('ConsumeStream with a filter', () => {
     stream.call.cancel();
   });
 
-  test('misses nothing at a node that gets records from a peer before its own state knows their accounts', async () => {
+  test('misses nothing if the node fetches records from a peer before it knows their accounts', async () => {
     const peer = new SingleNodePort();
     peer.createUsd({ autoOpen: true, noMinimum: true });
     for (const request of [...port.submitted]) await peer.submit(request, 1000);
@@ -243,7 +243,7 @@ describe('ConsumeStream with a filter', () => {
     stream.call.cancel();
   });
 
-  test('says how far it is where nothing fits, so that its reader need not begin again', async () => {
+  test('reports its progress when no record matches, so that the reader can resume', async () => {
     const stream = filtered({ accounts: ['not here'] });
     expect(await stream.first(1)).toEqual([{ record: null, records: [], next_offset: '9' }]);
     await produce('more');
@@ -251,7 +251,7 @@ describe('ConsumeStream with a filter', () => {
     stream.call.cancel();
   });
 
-  test('what has no filter is as it always was: records alone', async () => {
+  test('sends only records if there is no filter', async () => {
     const stream = follow(log, LOG.ConsumeStream, { offset: 3 });
     expect((await stream.first(1))[0]).toMatchObject({ next_offset: '0', record: { offset: '3' } });
     stream.call.cancel();
@@ -265,11 +265,11 @@ describe('ConsumeStream with a filter', () => {
     [{ handles: ['0'] }, 'FILTER_INVALID', 'filter.handles'],
     [{ accounts: [''] }, 'ACCOUNT_NAME_INVALID', 'filter.accounts'],
     [{ accounts: Array.from({ length: 1001 }, () => 'a') }, 'FILTER_TOO_LARGE', 'filter'],
-  ])('refuses what no record can be (%#)', async (filter, reason, field) => {
+  ])('refuses a filter that no record can match (%#)', async (filter, reason, field) => {
     expect(await filtered(filter).ending()).toMatchObject({ code: status.INVALID_ARGUMENT, reason, field });
   });
 
-  test('is not for Consume', async () => {
+  test('Consume does not accept a filter', async () => {
     const failed = failureOf(call(log, LOG.Consume, { offset: 0, filter: { types: [0] } }));
     expect(await failed).toMatchObject({ code: status.INVALID_ARGUMENT, reason: 'FILTER_NOT_TAKEN' });
   });

@@ -32,7 +32,7 @@ const join = (consumer = 'billing', stream = 'orders') => {
 };
 const offset = (): number | undefined => port.ledger.catalog.consumer('billing', 'orders')?.offsets[0];
 
-test('says which partitions the member has, then sends their records', async () => {
+test("sends the member's assigned partitions, then their records", async () => {
   const member = join();
   const [assigned, ...records] = await member.first(3);
   expect(assigned).toMatchObject({ record: null, assigned: [{ partition: 0, next_offset: '0' }] });
@@ -44,7 +44,7 @@ test('says which partitions the member has, then sends their records', async () 
   expect(await member.ending()).toBe('OK');
 });
 
-test('has committed what was done when the call ends', async () => {
+test('commits the processed positions when the call ends', async () => {
   const member = join();
   await member.first(3);
   member.call.write({ done: [{ partition: 0, next_offset: 1 }] });
@@ -53,7 +53,7 @@ test('has committed what was done when the call ends', async () => {
   expect(offset()).toBe(1);
 });
 
-test('commits what was done of a caller that is gone', async () => {
+test('commits the processed positions of a caller that disconnected', async () => {
   const member = join();
   await member.first(3);
   member.call.write({ done: [{ partition: 0, next_offset: 2 }] });
@@ -84,7 +84,7 @@ test('begins with the first record that is retained', async () => {
   expect(await member.ending()).toBe('OK');
 });
 
-test('says where a member goes on in a partition that it keeps', async () => {
+test('reports where a member resumes in a partition that it keeps', async () => {
   await call(log, LOG.CreateStream, { name: 'parcels', partitions: 2 });
   for (const value of ['a', 'b']) {
     await call(log, LOG.Produce, { record: { value: Buffer.from(value) }, stream: 'parcels', partition: 0 });

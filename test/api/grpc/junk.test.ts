@@ -108,7 +108,7 @@ describe('messages of random bytes', () => {
     for (const answer of answers) expect(answer.status).not.toBe(-1);
   });
 
-  test.each(METHODS)('%s answers frames that are no messages', async (path) => {
+  test.each(METHODS)('%s responds to frames that are not valid messages', async (path) => {
     const junk = junkOf(path);
     const bodies = [
       Buffer.alloc(0),
@@ -125,7 +125,7 @@ describe('messages of random bytes', () => {
   });
 });
 
-describe('a caller’s fault', () => {
+describe('a client error', () => {
   test('of encoding is INVALID_ARGUMENT and says where', async () => {
     const answer = await rawCall('/log.v1.Log/Produce', framed(Buffer.from([0x0a, 0x04, 0x0a, 0x09, 1, 2])));
     expect(answer.status).toBe(status.INVALID_ARGUMENT);
@@ -179,13 +179,13 @@ describe('a caller’s fault', () => {
     expect(answer.status).toBe(status.OK);
   });
 
-  test('of compression that grows is RESOURCE_EXHAUSTED', async () => {
+  test('of a message that decompresses beyond the limit is RESOURCE_EXHAUSTED', async () => {
     const bomb = gzipSync(Buffer.alloc(64 * 1024 * 1024));
     const answer = await rawCall('/log.v1.Log/Produce', framed(bomb, 1), { 'grpc-encoding': 'gzip' });
     expect(answer.status).toBe(status.RESOURCE_EXHAUSTED);
   });
 
-  test('of two messages where there is one is answered', async () => {
+  test('of two messages in a unary call gets a response', async () => {
     const twice = Buffer.concat([framed(Buffer.alloc(0)), framed(Buffer.alloc(0))]);
     expect((await rawCall('/log.v1.Log/GetServers', twice)).status).toBe(status.UNIMPLEMENTED);
   });
@@ -231,7 +231,7 @@ describe('connections that do not speak HTTP/2', () => {
     await Promise.all(Array.from({ length: 50 }, () => sendRaw(junk.bytes(1 + junk.below(200)))));
   });
 
-  test('are closed in the middle of it too', async () => {
+  test('are also closed in the middle of a session', async () => {
     const junk = junkOf('frames');
     const preface = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0', 'latin1');
     await Promise.all(

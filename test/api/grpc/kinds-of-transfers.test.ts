@@ -51,7 +51,7 @@ async function look(id: string): Promise<TransferView> {
 }
 
 describe('holds', () => {
-  test('are made, posted in part, and looked up with what became of them', async () => {
+  test('can be created, partly posted and looked up with their status', async () => {
     const { results } = await transfer({ ...pay, id: 'h', kind: PENDING, amount: '6', timeout_ms: 60_000 });
     expect(results).toMatchObject([{ result: { result: 'ok' }, amount_moved: '0.00', amount_held: '6.00' }]);
     const made = await look('h');
@@ -72,7 +72,7 @@ describe('holds', () => {
     expect(await resultsOf({ ...post, id: 'p2' })).toEqual(['pending_transfer_already_posted']);
   });
 
-  test('are voided, or expire by the time of the batch', async () => {
+  test('can be voided, and expire by the batch time', async () => {
     await transfer(
       { ...pay, id: 'h1', kind: PENDING, amount: '1' },
       { ...pay, id: 'h2', kind: PENDING, amount: '2', timeout_ms: 1 },
@@ -86,13 +86,13 @@ describe('holds', () => {
 });
 
 describe('balancing transfers, reversals and times', () => {
-  test('move what is there, and answer with it', async () => {
+  test('a balancing transfer moves the available amount and returns it', async () => {
     const { results } = await transfer({ ...pay, id: 'b', amount: '99', balancing: true });
     expect(results).toMatchObject([{ result: { result: 'ok' }, amount_moved: '10.00' }]);
     expect(await look('b')).toMatchObject({ amount: '99.00', amount_moved: '10.00', balancing: true });
   });
 
-  test('go back, up to what was moved, and both ends are named', async () => {
+  test('a reversal returns at most the original amount, and the two transfers refer to each other', async () => {
     await transfer({ ...pay, id: 't', amount: '5' });
     expect(
       await resultsOf(
@@ -106,7 +106,7 @@ describe('balancing transfers, reversals and times', () => {
     expect(port.posted('Alice')).toBe('10.00');
   });
 
-  test('keep the times that they are given', async () => {
+  test('transfers keep their given times', async () => {
     const times = { effective_time: '1500000000000000', imported_time: '1400000000000000' };
     expect(await resultsOf({ ...pay, id: 'old', amount: '1', ...times })).toEqual(['ok']);
     expect(await look('old')).toMatchObject(times);
@@ -116,11 +116,11 @@ describe('balancing transfers, reversals and times', () => {
   });
 });
 
-describe('linked groups', () => {
+describe('transactions', () => {
   const group = (id: string, ...members: TransferOut[]): TransferOut[] =>
     members.map((member) => ({ ...pay, amount: '1', group: id, ...member }));
 
-  test('are all done, each item sees the one before it, and a repeat is answered whole', async () => {
+  test('apply all transfers in order, and replay all results on a retry', async () => {
     const members = group('g', { id: 'a', amount: '10' }, { id: 'b', debit_account: 'Bob', credit_account: 'Alice' });
     const { results, groups } = await transfer({ ...pay, id: 'before', amount: '0.01', reverses: '' }, ...members);
     expect(results.map(({ result }) => result!.result)).toEqual(['ok', 'insufficient_funds', 'linked_transfer_failed']);
@@ -138,7 +138,7 @@ describe('linked groups', () => {
     expect(port.posted('Alice')).toBe('1.00');
   });
 
-  test('with one transfer of the wrong shape do not reach the log', async () => {
+  test('with one invalid transfer do not reach the log', async () => {
     const before = port.submitted.length;
     const { results, groups } = await transfer(...group('g', { id: 'a' }, { id: 'b', amount: '0' }, { id: 'c' }));
     expect(results.map(({ result }) => [result!.result, result!.offset])).toEqual([
@@ -151,7 +151,7 @@ describe('linked groups', () => {
     expect(await resultsOf(...group('g', { id: 'a' }, { id: 'b' }, { id: 'c' }))).toEqual(['ok', 'ok', 'ok']);
   });
 
-  test('stand in one piece, whatever the spelling of their id', async () => {
+  test('must be contiguous, regardless of how their id is spelled', async () => {
     const uuid = 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11';
     const one = [...group(uuid, { id: 'a' }), ...group(uuid.toUpperCase(), { id: 'b' })];
     const { groups } = await transfer(...one);
@@ -160,7 +160,7 @@ describe('linked groups', () => {
     expect(await resultsOf(...torn)).toEqual(['ok', 'ok', 'group_invalid']);
   });
 
-  test('know their id and their members apart from others', async () => {
+  test('are distinguished from others by their id and their members', async () => {
     await transfer(...group('g', { id: 'a' }, { id: 'b' }));
     expect(await resultsOf(...group('g', { id: 'b' }, { id: 'a' }))).toEqual(
       Array(2).fill('exists_with_different_transfers'),

@@ -63,7 +63,7 @@ const BALANCE = {
 };
 
 describe('a read', () => {
-  test('of an account shows all of it and how new it is', async () => {
+  test("of an account returns all fields and the state's position", async () => {
     const { response } = await call(ledger, GetAccount, { name: ' Alice ' });
     expect(response).toEqual({
       account: {
@@ -101,7 +101,7 @@ describe('a read', () => {
     ]);
   });
 
-  test('of a transfer, done or refused for good', async () => {
+  test('of a transfer finds both successful and permanently refused ones', async () => {
     const { transfer } = (await call(ledger, GetTransfer, { id: 'one' })).response;
     expect(transfer).toMatchObject({
       id: 'one',
@@ -128,14 +128,14 @@ describe('ListAccounts', () => {
     return [response.accounts.map(({ account }) => account!.name), response.next_page_token];
   };
 
-  test('goes through all in pages', async () => {
+  test('returns all accounts in pages', async () => {
     const [first, token] = await names({ page_size: 2 });
     expect(first).toEqual(['funds', 'Alice']);
     expect(await names({ page_size: 2, page_token: token })).toEqual([['Kenji'], '']);
     expect(await names({})).toEqual([['funds', 'Alice', 'Kenji'], '']);
   });
 
-  test('takes a page token with its own filters only: with others it would leave accounts out', async () => {
+  test('refuses a page token that was issued for other filters', async () => {
     const [, page_token] = await names({ page_size: 1 });
     for (const filter of [{ ledger: 'JPY' }, { name_prefix: 'A' }]) {
       const other = call(ledger, ListAccounts, { page_token, ...filter });
@@ -144,7 +144,7 @@ describe('ListAccounts', () => {
     expect(await names({ page_token })).toEqual([['Alice', 'Kenji'], '']);
   });
 
-  test('shows one ledger’s where it is named, with balances', async () => {
+  test('filters by ledger, and includes balances', async () => {
     expect(await names({ ledger: 'JPY' })).toEqual([['Kenji'], '']);
     const { response } = await call(ledger, ListAccounts, { ledger: 'JPY' });
     expect(response.accounts[0]!.balance).toMatchObject({ account: 'Kenji', posted: '0' });
@@ -211,7 +211,7 @@ describe('a read is refused', () => {
     });
   });
 
-  test('when the node cannot be new enough', async () => {
+  test('when the node cannot meet the requested consistency', async () => {
     port.beforeRead = () => {
       throw new NodeError('STALE_READ', 'The leader was heard of 9 s ago.', { retryAfterMs: 250 });
     };

@@ -105,7 +105,7 @@ describe('OpenAccounts', () => {
 describe('CreateTransfers', () => {
   beforeEach(openAccounts);
 
-  test('moves money once: a repeat gets the first answer again', async () => {
+  test('moves money once, and returns the original result for a retry', async () => {
     const first = await transfer(pay);
     expect(first.results).toEqual([
       {
@@ -119,7 +119,7 @@ describe('CreateTransfers', () => {
     expect(port.posted('Alice')).toBe('10.00');
   });
 
-  test('lets each item see what came before it, and only the rest proceeds past a shape that is wrong', async () => {
+  test('applies items in order, and skips only those that fail validation', async () => {
     const { results, position } = await transfer(
       pay,
       { ...pay, id: '' },
@@ -178,7 +178,7 @@ describe('CreateTransfers', () => {
     ['time_invalid', { effective_time: '1717113600000' }],
     ['time_invalid', { imported_time: '20240531' }],
     ['group_invalid', { group: 'é'.repeat(33) }],
-  ])('refuses for its shape, before the log: %s %j', async (result, fault) => {
+  ])('refuses an invalid item before the log: %s %j', async (result, fault) => {
     const { results, position } = await transfer({ ...pay, ...fault });
     expect(results).toEqual([
       {
@@ -202,7 +202,7 @@ describe('CreateTransfers', () => {
     expect(results[0]!.result).toMatchObject({ result, offset: '3' });
   });
 
-  test('answers another content under a known id with what differs', async () => {
+  test('reports the differing field when a known id has different content', async () => {
     await transfer(pay);
     const others = [
       { amount: '11' },
@@ -221,7 +221,7 @@ describe('CreateTransfers', () => {
     ]);
   });
 
-  test('gives a refused id its first refusal again, though the money is there now', async () => {
+  test('repeats a refusal for the same id even after the account is funded', async () => {
     const spend = { id: 'spend', debit_account: 'Alice', credit_account: 'Bob', amount: '1' };
     const first = (await transfer(spend)).results[0]!.result!;
     expect(first).toMatchObject({ result: 'insufficient_funds', replayed: false });
@@ -244,7 +244,7 @@ describe('a batch as a whole is refused', () => {
     ]);
   });
 
-  test('when it has more than 8,190 items, and not when it has that many', async () => {
+  test('when it has more than 8,190 items, but not at exactly 8,190', async () => {
     await openAccounts();
     const items = (count: number): TransferOut[] =>
       Array.from({ length: count }, (_, i) => ({ ...pay, id: `t${i}`, amount: '1' }));

@@ -30,7 +30,7 @@ const produce = async (value: string | Buffer): Promise<string> => {
 };
 
 describe('Produce and Consume', () => {
-  test('give the n-th record offset n, and the record back with what the server knows of it', async () => {
+  test('assign consecutive offsets, and return each record with its metadata', async () => {
     expect(await produce('hello world')).toBe('0');
     expect(await produce('')).toBe('1');
     const { response } = await call(log, Consume, { offset: 0 });
@@ -45,7 +45,7 @@ describe('Produce and Consume', () => {
     });
   });
 
-  test('give a record its key back', async () => {
+  test("return a record's key", async () => {
     const record = { value: Buffer.from('paid'), key: Buffer.from('order-7') };
     await call(log, Produce, { record });
     expect((await call(log, Consume, { offset: 0 })).response.record).toMatchObject({ ...record, type: 0 });
@@ -80,7 +80,7 @@ describe('Produce and Consume', () => {
     expect(unknown.metadata.get('ledger-leader')).toEqual([]);
   });
 
-  test('take a value of exactly the limit', async () => {
+  test('accept a value of exactly the maximum size', async () => {
     await produce(Buffer.alloc(MIB, 7));
     const { response } = await call(log, Consume, { offset: 0 });
     expect(response.record!.value.equals(Buffer.alloc(MIB, 7))).toBe(true);
@@ -109,7 +109,7 @@ describe('Produce refuses', () => {
     expect(failure).toMatchObject({ code: status.INVALID_ARGUMENT, reason: 'RECORD_REQUIRED', field: 'record' });
   });
 
-  test('a message beyond the limit of the connection, and goes on serving', async () => {
+  test("a message beyond the connection's limit, and keeps serving", async () => {
     const request = { record: { value: Buffer.alloc(10 * MIB) } };
     expect(await failureOf(call(log, Produce, request))).toMatchObject({ code: status.RESOURCE_EXHAUSTED });
     expect(await produce('still here')).toBe('0');
@@ -121,7 +121,7 @@ describe('Produce refuses', () => {
     ['RESOURCE_EXHAUSTED', 'OVERLOADED', 1000],
     ['RESOURCE_EXHAUSTED', 'DISK_FULL', 1000],
     ['DEADLINE_EXCEEDED', 'SQL_TIMEOUT', undefined],
-  ] as const)('with the node’s own words: %s %s', async (code, reason, retryAfterMs) => {
+  ] as const)("with the node's error: %s %s", async (code, reason, retryAfterMs) => {
     port.beforeCommit = () => {
       throw new NodeError(reason, 'Not now.', { details: { leader: 'node-2' } });
     };
@@ -131,7 +131,7 @@ describe('Produce refuses', () => {
   });
 });
 
-test('keys are refused while a node of the cluster may not know them', async () => {
+test('keys while some node of the cluster may not support them', async () => {
   const status = port.status();
   port.status = () => ({ ...status, groups: [{ ...status.groups[0]!, rulesVersion: 2 }] });
   const record = { value: Buffer.from('paid'), key: Buffer.from('order-7') };
@@ -195,7 +195,7 @@ test.each<[string, object, string]>([
   expect(port.submitted).toEqual([]);
 });
 
-test('GetServers tells who can be asked', async () => {
+test('GetServers lists the servers', async () => {
   const { response } = await call(log, GetServers, {});
   expect(response.servers).toEqual([{ id: 'node-1', rpc_addr: '127.0.0.1:8300', is_leader: true }]);
 });

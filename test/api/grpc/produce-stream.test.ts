@@ -43,7 +43,7 @@ function holdUp(): { release: () => void; waiting: () => boolean } {
 const offsets = (answers: readonly ProduceResponse[]): string[] => answers.map((answer) => answer.offset);
 
 describe('ProduceStream', () => {
-  test('answers every value in order and ends when the caller does', async () => {
+  test('acknowledges every value in order, and ends when the caller does', async () => {
     for (let i = 0; i < 500; i++) stream.call.write(value(`value ${i}`));
     stream.call.end();
     expect(await stream.ending()).toBe('OK');
@@ -54,7 +54,7 @@ describe('ProduceStream', () => {
     );
   });
 
-  test('takes records with keys between others', async () => {
+  test('accepts a mix of records with and without keys', async () => {
     stream.call.write(value('a'));
     stream.call.write({ record: { value: Buffer.from('b'), key: Buffer.from('k') } });
     stream.call.write(value('c'));
@@ -68,7 +68,7 @@ describe('ProduceStream', () => {
     ]);
   });
 
-  test('has one chunk under way at a time, so that the values stay in order', async () => {
+  test('has one chunk in flight at a time, so that the values stay in order', async () => {
     let underWay = 0;
     let most = 0;
     port.beforeCommit = async () => {
@@ -83,7 +83,7 @@ describe('ProduceStream', () => {
     expect(stream.received).toHaveLength(100);
   });
 
-  test('ends at the first value that is at fault, naming how far it got', async () => {
+  test('ends at the first invalid value, and reports its progress', async () => {
     stream.call.write(value('a'));
     stream.call.write(value('b'));
     stream.call.write({ record: { value: Buffer.from('c'), type: 1 } });
@@ -99,7 +99,7 @@ describe('ProduceStream', () => {
     expect((await port.readRecords(0, 1e9, 1)).nextOffset).toBe(2);
   });
 
-  test('ends at the first chunk that is refused, and nothing behind it is in the log', async () => {
+  test('ends at the first refused chunk, and appends nothing after it', async () => {
     stream.call.write(value('a'));
     await stream.first(1);
     port.beforeCommit = () => {
@@ -117,7 +117,7 @@ describe('ProduceStream', () => {
     expect(port.submitted).toHaveLength(2);
   });
 
-  test('says that nothing was committed where that is so', async () => {
+  test('reports when nothing was committed', async () => {
     stream.call.write({ record: { value: Buffer.from('c'), type: 9 } });
     expect(await stream.ending()).toMatchObject({ details: { committed: '0', last_offset: '-1' } });
   });
@@ -135,7 +135,7 @@ describe('ProduceStream', () => {
     expect(port.submitted).toHaveLength(1);
   });
 
-  test('answers what is under way when the server stops, and says so', async () => {
+  test('answers in-flight values when the server stops, then reports the shutdown', async () => {
     const gate = holdUp();
     stream.call.write(value('a'));
     await eventually('the first chunk to be submitted', gate.waiting);
@@ -151,7 +151,7 @@ describe('ProduceStream', () => {
     await closed;
   });
 
-  test('carries many megabytes within its bounds', async () => {
+  test('carries many megabytes within its buffer limits', async () => {
     const large = Buffer.alloc(256 * 1024, 1);
     for (let i = 0; i < 40; i++) stream.call.write({ record: { value: large } });
     stream.call.end();

@@ -52,7 +52,7 @@ function watch(service: string): StreamUnderTest<{ service: string }, HealthResp
 
 describe('health', () => {
   test.each(['', 'log.v1.Log', 'ledger.v1.Ledger'])(
-    'of %j is serving, and not serving when told so',
+    'of %j is SERVING until it is set to NOT_SERVING',
     async (service) => {
       expect((await call(client, Check, { service })).response).toEqual({ status: SERVING });
       door.grpc.setServing(false);
@@ -60,11 +60,11 @@ describe('health', () => {
     },
   );
 
-  test('of a service that is not here is NOT_FOUND', async () => {
+  test('of an unknown service is NOT_FOUND', async () => {
     expect(await failureOf(call(client, Check, { service: 'x.y' }))).toMatchObject({ code: status.NOT_FOUND });
   });
 
-  test('can be watched: now, each change, and the end when the server stops', async () => {
+  test('can be watched: the current status, each change, and the end at shutdown', async () => {
     const stream = watch('log.v1.Log');
     expect(await stream.first(1)).toEqual([{ status: SERVING }]);
     door.grpc.setServing(false);
@@ -76,7 +76,7 @@ describe('health', () => {
     expect(stream.received.at(-1)).toEqual({ status: NOT_SERVING });
   });
 
-  test('of a service that is not here can be watched too', async () => {
+  test('of an unknown service can also be watched', async () => {
     const stream = watch('x.y');
     expect(await stream.first(1)).toEqual([{ status: SERVICE_UNKNOWN }]);
     stream.call.cancel();
@@ -114,7 +114,7 @@ function reflection(version: 'v1' | 'v1alpha'): StreamUnderTest<object, Reflecti
 }
 
 describe.each(['v1', 'v1alpha'] as const)('reflection %s', (version) => {
-  test('lists the services and describes what they take and give', async () => {
+  test('lists the services and describes their requests and responses', async () => {
     const stream = reflection(version);
     stream.call.write({ listServices: '*' });
     stream.call.write({ fileContainingSymbol: 'ledger.v1.Ledger' });
@@ -148,7 +148,7 @@ describe.each(['v1', 'v1alpha'] as const)('reflection %s', (version) => {
 describe('a server that stops', () => {
   const { Produce } = clientDefinition('log.v1.Log');
 
-  test('cuts what does not end within the grace', async () => {
+  test('aborts calls that outlast the grace period', async () => {
     const port = new SingleNodePort();
     port.beforeCommit = () => new Promise<void>(() => undefined);
     const stuck = await new GrpcDoor(port).listen();
@@ -159,7 +159,7 @@ describe('a server that stops', () => {
     await stuck.close();
   });
 
-  test('takes no new connection', async () => {
+  test('accepts no new connections', async () => {
     await door.grpc.close(1000);
     const late = await failureOf(call(client, Produce, { record: { value: Buffer.from('x') } }, { deadlineMs: 1000 }));
     expect([status.UNAVAILABLE, status.DEADLINE_EXCEEDED]).toContain(late.code);

@@ -55,7 +55,7 @@ test('a stream is created, shown and deleted', async () => {
   });
 });
 
-test('creating a stream again gets the same one, unless it would have other partitions', async () => {
+test('creating a stream again returns the same one, unless the partition count differs', async () => {
   const first = await create('orders', 4);
   expect(await create('orders', 4)).toEqual(first);
   expect(await failureOf(create('orders', 5))).toMatchObject({
@@ -76,13 +76,13 @@ test.each([
   expect(port.submitted).toEqual([]);
 });
 
-test('streams are refused while a node of the cluster may not know them', async () => {
+test('streams are refused while some node of the cluster may not support them', async () => {
   const state = port.status();
   port.status = () => ({ ...state, groups: [{ ...state.groups[0]!, rulesVersion: 2 }] });
   expect(await failureOf(create('orders'))).toMatchObject({ reason: 'RULES_TOO_OLD' });
 });
 
-test('each partition has offsets of its own, apart from the default stream', async () => {
+test('each partition has its own offsets, separate from the default stream', async () => {
   await create('orders', 2);
   await produce({ record: record('default') });
   expect(await produce({ record: record('a'), stream: 'orders', partition: 1 })).toMatchObject({
@@ -98,7 +98,7 @@ test('each partition has offsets of its own, apart from the default stream', asy
   expect((await port.readRecords(0, 1e9, 1)).records.map(({ value }) => String(value))).toEqual(['default']);
 });
 
-test('a key has its partition, and records without one are spread evenly', async () => {
+test('a key determines the partition, and records without a key are spread evenly', async () => {
   await create('orders', 4);
   for (const key of ['order-1', 'order-2', 'Zoë', 'order-1']) {
     const { partition } = await produce({ record: record('x', key), stream: 'orders' });
@@ -113,7 +113,7 @@ test('a key has its partition, and records without one are spread evenly', async
   expect(chosen.sort()).toEqual([0, 0, 1, 1, 2, 2, 3, 3]);
 });
 
-test('the records of a producer need a partition, because they are counted there', async () => {
+test('an idempotent producer must name a partition, because sequences are per partition', async () => {
   await create('orders', 2);
   const request = { record: record('x'), stream: 'orders', producer_id: 7 };
   expect(await failureOf(produce(request))).toMatchObject({ reason: 'PRODUCER_INVALID', field: 'partition' });
@@ -159,7 +159,7 @@ describe('ProduceStream', () => {
     expect(stream.received.at(-1)).toMatchObject({ offset: '0', partition: 0 });
   });
 
-  test('says that later records may be there if only one partition fails', async () => {
+  test('warns that later records may be committed if only one partition fails', async () => {
     await create('orders', 2);
     const broken = port.ledger.catalog.stream('orders')!.partitions[0]!.group;
     port.group(broken).beforeCommit = () => {

@@ -47,7 +47,7 @@ const range = (from: number, count: number): Buffer => rows(...Array.from({ leng
 const EMPTY = { refused: [], repeats: [], results: [], amounts: [], error: null };
 
 describe('SubmitBatches', () => {
-  test('puts packed rows into the log as they came, and answers with where they are', async () => {
+  test('appends packed rows unchanged, and returns their offsets', async () => {
     const batch = range(1, 3);
     stream.call.write({ sequence: '18446744073709551615', rows: batch });
     expect(await stream.first(1)).toEqual([
@@ -66,7 +66,7 @@ describe('SubmitBatches', () => {
     expect(port.posted('Alice')).toBe('0.03');
   });
 
-  test('lists the rows that were refused, and apart from them those that are repeats', async () => {
+  test('lists refused rows and replayed rows separately', async () => {
     stream.call.write({ sequence: 1, rows: range(1, 2) });
     stream.call.write({
       sequence: 2,
@@ -88,7 +88,7 @@ describe('SubmitBatches', () => {
     expect(again).toMatchObject({ refused: [{ row: 0, result: 7, replayed: true, offset: '6' }], repeats: [] });
   });
 
-  test('takes rows that hold and rows that balance, and says what those came to', async () => {
+  test('accepts pending and balancing rows, and returns their amounts', async () => {
     stream.call.write({ sequence: 1, rows: rows(row(1, { amount: 100n }), row(2, { flags: 1, amount: 40n })) });
     const back = { debitHandle: 2, creditHandle: 1, amount: 1000n };
     const balancing = rows(row(3, { ...back, flags: 8 }), row(4, { ...back, flags: 9 }), row(5, { amount: 7n }));
@@ -105,7 +105,7 @@ describe('SubmitBatches', () => {
     expect(port.ledger.balance(2)).toMatchObject({ posted: 7n, creditsPending: 40n });
   });
 
-  test('takes messages too, with one result an item', async () => {
+  test('also accepts messages, with one result per item', async () => {
     const transfers = [
       { id: 'a', debit_account: 'funds', credit_account: 'Alice', amount: '1' },
       { id: '', debit_account: 'funds', credit_account: 'Alice', amount: '1' },
@@ -127,7 +127,7 @@ describe('SubmitBatches', () => {
     ]);
   });
 
-  test('gives a batch of nothing but faults its results without the log', async () => {
+  test('answers a batch of only invalid items without writing to the log', async () => {
     stream.call.write({ sequence: 7, transfers: [{ id: '' }] });
     const [answer] = await stream.first(1);
     expect(answer).toMatchObject({
@@ -151,7 +151,7 @@ describe('SubmitBatches', () => {
       /^Row 0: /,
     ],
     ['too many messages', { transfers: Array.from({ length: 8191 }, () => ({})) }, 'BATCH_TOO_LARGE', /8191 items/],
-  ])('answers a batch with %s in its error, and goes on', async (_name, batch, reason, message) => {
+  ])('returns an error for a batch with %s, and continues', async (_name, batch, reason, message) => {
     stream.call.write({ sequence: 1, ...batch });
     stream.call.write({ sequence: 2, rows: range(1, 1) });
     const [failed, done] = await stream.first(2);
@@ -167,7 +167,7 @@ describe('SubmitBatches', () => {
 });
 
 describe('SubmitBatches, pipelined', () => {
-  test('has several batches in flight, no more than its bound, and answers in their order', async () => {
+  test('limits the batches in flight, and responds in order', async () => {
     const waiting: (() => void)[] = [];
     port.beforeCommit = () => new Promise<void>((resolve) => waiting.push(resolve));
     for (let i = 0; i < 20; i++) stream.call.write({ sequence: i, rows: range(1 + 10 * i, 10) });
@@ -185,7 +185,7 @@ describe('SubmitBatches, pipelined', () => {
     expect(port.posted('Alice')).toBe('2.00');
   });
 
-  test('gives a batch that the node refuses its error, and goes on', async () => {
+  test('returns an error for a batch that the node refuses, and continues', async () => {
     let calls = 0;
     port.beforeCommit = () => {
       if (++calls === 2) throw new NodeError('OVERLOADED', 'Too much is waiting.');
@@ -224,7 +224,7 @@ describe('SubmitBatches, pipelined', () => {
     await closed;
   });
 
-  test('ends at bytes that are no batch, after what came before', async () => {
+  test('ends at a malformed batch, after answering the earlier ones', async () => {
     const raw = openStream(ledger, {
       ...SubmitBatches,
       requestSerialize: (bytes: SubmitBatchRequestOut) => bytes.rows!,

@@ -49,7 +49,7 @@ test('closes an account and opens it again', async () => {
   expect(await pay('a', 'funds', 'Alice', '1')).toBe('credit_account_closed');
 });
 
-test('gives an account other limits, all of a change or none', async () => {
+test('changes the limits of an account atomically', async () => {
   const set = { account: 'Alice', min_change: SET, min_balance: '-5', max_change: SET, max_balance: '20' };
   expect(await update(set)).toEqual([['ok', '3']]);
   expect(port.ledger.account('Alice')).toMatchObject({ minBalance: -500n, maxBalance: 2000n });
@@ -63,7 +63,7 @@ test('gives an account other limits, all of a change or none', async () => {
   expect(port.ledger.account('Alice')).toMatchObject({ minBalance: 0n });
 });
 
-test('tells when an imported account was opened', async () => {
+test('returns the opening time of an imported account', async () => {
   const { account } = (await call(ledger, GetAccount, { name: 'funds' })).response;
   expect(account).toMatchObject({ imported_time: '1400000000000000' });
 });
@@ -85,6 +85,6 @@ test.each<[string, AccountUpdateOut, string]>([
   expect(await update(fault)).toEqual([[result, offset]]);
 });
 
-test('refuses a batch of none', async () => {
+test('refuses an empty batch', async () => {
   expect(await failureOf(call(ledger, UpdateAccounts, { accounts: [] }))).toMatchObject({ reason: 'BATCH_EMPTY' });
 });

@@ -65,7 +65,7 @@ describe('POST /api/v1/accounts', () => {
     opened_at: expect.any(Number) as number,
   };
 
-  test('opens an account, in USD where nothing else is said', async () => {
+  test('opens an account, in USD by default', async () => {
     expect(await open({ name: ' Alice ' })).toEqual([
       201,
       { ...account, offset: 0, token: port.position().token },
@@ -73,7 +73,7 @@ describe('POST /api/v1/accounts', () => {
     ]);
   });
 
-  test('gives the same account for the same request, and says so', async () => {
+  test('returns the same account for a retry, marked as replayed', async () => {
     await open({ name: 'Alice' });
     expect(await open({ name: 'Alice', ledger: 'USD' })).toMatchObject([201, { handle: '1' }, 'true']);
   });
@@ -92,7 +92,7 @@ describe('POST /api/v1/accounts', () => {
     ]);
   });
 
-  test('null is no limit, as where accounts are shown and changed; what is left out is the ledger’s', async () => {
+  test("null means no limit, and an omitted limit is the ledger's default", async () => {
     const limits = { default_min_balance: '-5', default_max_balance: '100' };
     const ledger = { code: 'EUR', scale: 2, ...limits };
     await fetch(`${door.url}/api/v1/ledgers`, { method: 'POST', body: JSON.stringify(ledger) });
@@ -113,7 +113,7 @@ describe('POST /api/v1/accounts', () => {
   test.each([
     { min_balance: null, max_balance: null, user_data: '7', metadata: 'dmlw' },
     { min_balance: '-5.00', max_balance: '100.00', imported_time: 1_400_000_000_000_000 },
-  ])('what GET says of an account opens an equal one: %j', async (asked) => {
+  ])('the body of a GET response opens an identical account: %j', async (asked) => {
     await open({ name: 'one', ...asked });
     const [, shown] = await get('/api/v1/accounts/one');
     const { ledger, min_balance, max_balance, user_data, metadata, imported_time } = shown;
@@ -138,7 +138,7 @@ describe('POST /api/v1/accounts', () => {
     expect(await open(body)).toMatchObject([status, { code }, null]);
   });
 
-  test('409 for another content under a known name', async () => {
+  test('returns 409 for a known name with different content', async () => {
     await open({ name: 'Alice' });
     expect(await open({ name: 'Alice', min_balance: '-1' })).toMatchObject([
       409,
@@ -169,7 +169,7 @@ describe('GET an account', () => {
     ]);
   });
 
-  test('its balance alone', async () => {
+  test('returns only its balance', async () => {
     const { token } = port.position();
     const balance = { account: 'users:Zoë/1 100%', ledger: 'USD', posted: '9.50', available: '9.50', offset: 2, token };
     expect(await get(`/api/v1/accounts/${NAME}/balance`)).toEqual([200, balance]);
@@ -231,7 +231,7 @@ describe('GET an account', () => {
     ]);
   });
 
-  test('is refused when the node cannot be new enough', async () => {
+  test('is refused when the node cannot meet the requested consistency', async () => {
     port.beforeRead = () => {
       throw new NodeError('STALE_READ', 'The leader was heard of 9 s ago.', { retryAfterMs: 2001 });
     };
@@ -251,7 +251,7 @@ describe('GET /api/v1/accounts', () => {
     (body['accounts'] as { name: string }[]).map(({ name }) => name),
   ];
 
-  test('goes through all in pages', async () => {
+  test('returns all accounts in pages', async () => {
     const first = await get('/api/v1/accounts?page_size=2');
     expect(names(first)).toEqual([200, ['A', 'B']]);
     const second = await get(`/api/v1/accounts?page_size=2&page_token=${String(first[1]['next_page_token'])}`);

@@ -50,7 +50,7 @@ describe('GET /api/v1/balances', () => {
     });
   });
 
-  test('looks several up in one state, in their order, one that is not there included', async () => {
+  test('reads several balances from one state, in order, including a missing account', async () => {
     const { token } = port.position();
     const none = { ledger: null, posted: null, available: null, debits_posted: null, credits_posted: null };
     expect(await get('/api/v1/balances?account=A&account=nobody&account=%20funds')).toEqual([

@@ -18,7 +18,7 @@ describe('the cluster over HTTP', () => {
     return [answer.status, await answer.json()];
   };
 
-  test('another node is asked to lead', async () => {
+  test('transfers leadership to another node', async () => {
     expect(await ask('cluster/leader', { node: 'node-1' })).toEqual([200, { leader: 'node-1' }]);
     expect(await ask('cluster/leader', { name: 'node-1' })).toMatchObject([400, { code: 'field_unknown' }]);
     expect(await ask('cluster/leader', { node: 'n'.repeat(256) })).toMatchObject([400, { code: 'node_name_invalid' }]);
@@ -29,14 +29,14 @@ describe('the cluster over HTTP', () => {
     expect(await ask('cluster/snapshots', {})).toEqual([201, { index: 41 }]);
   });
 
-  test('without rights, everybody may do everything', async () => {
+  test('without a policy, every caller may do everything', async () => {
     const everywhere = ['produce', 'consume', 'open', 'transfer', 'read', 'admin'];
     expect(await ask('access')).toEqual([200, { subject: '', everywhere }]);
     const answer = { subject: '', everywhere, transfer: true };
     expect(await ask('access?ledger=USD&from=Alice&to=Bob')).toEqual([200, answer]);
   });
 
-  test('it measures how long requests with transfers take, whatever their size', async () => {
+  test('measures the latency of transfer requests of any size', async () => {
     const id = 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11';
     await ask('transfers', { from: 'Alice', to: 'Bob', amount: '1', request_id: id });
     const transfers = ['two', 'three'].map((name) => ({ request_id: name, from: 'Alice', to: 'Bob', amount: '1' }));

@@ -47,7 +47,7 @@ const step = (id: string, from: string, to: string, amount: string): object => (
 const SALE = { id: 'sale-1', transfers: [step('a', 'Alice', 'Shop', '9'), step('b', 'Shop', 'Fees', '0.30')] };
 const ZERO = { debits_posted: '0.00', credits_posted: '0.00', debits_pending: '0.00', credits_pending: '0.00' };
 
-test('says what a transaction would come to, with the balances afterwards, and does nothing', async () => {
+test('returns the result of a transaction and the resulting balances, and changes nothing', async () => {
   const { offset, token } = port.position();
   const done = { result: 'ok', message: expect.any(String) as string, amount_held: '0.00' };
   expect(await dryRun(SALE)).toEqual({
@@ -102,7 +102,7 @@ test('says what a transaction would come to, with the balances afterwards, and d
   expect(port.posted('Alice')).toBe((said.body['balances'] as { posted: string }[])[0]!.posted);
 });
 
-test('a refusal is what it says, and the id stays free', async () => {
+test('returns a refusal without burning the id', async () => {
   const tooMuch = { id: 'sale-2', transfers: [step('a', 'Alice', 'Shop', '1'), step('b', 'Alice', 'Shop', '9.01')] };
   expect(await dryRun(tooMuch)).toMatchObject({
     status: 200,
@@ -119,7 +119,7 @@ test('a refusal is what it says, and the id stays free', async () => {
   expect(await post('/transactions', tooMuch)).toMatchObject({ status: 201, body: { result: 'ok' } });
 });
 
-test('a fault of shape is a result, too', async () => {
+test('returns a validation error as a result', async () => {
   const bad = { id: 'sale-3', transfers: [step('a', 'Alice', 'Shop', '1'), step('b', 'Alice', 'Shop', '1e1')] };
   expect(await dryRun(bad)).toMatchObject({
     status: 200,
@@ -131,12 +131,12 @@ test('a fault of shape is a result, too', async () => {
   });
 });
 
-test('what was done before is told as a repeat', async () => {
+test('reports an earlier transfer as replayed', async () => {
   await post('/transactions', SALE);
   expect(await dryRun(SALE)).toMatchObject({ status: 200, body: { result: 'ok', replayed: true } });
 });
 
-test('a hold is shown as one', async () => {
+test('reports a hold as a hold', async () => {
   const hold = { id: 'g', transfers: [{ ...step('h', 'Alice', 'Shop', '4'), kind: 'pending' }] };
   expect(await dryRun(hold)).toMatchObject({
     body: {
@@ -146,7 +146,7 @@ test('a hold is shown as one', async () => {
   });
 });
 
-test('false and null do it; another value, and a body that has a fault, are refused', async () => {
+test('false and null run the real request; other values and invalid bodies are refused', async () => {
   expect(await post('/transactions', { ...SALE, dry_run: 'true' })).toMatchObject({ status: 400 });
   const [first] = SALE.transfers;
   expect(await post('/transactions', { ...SALE, transfers: [first, { ...first, amount: 5 }] })).toMatchObject({

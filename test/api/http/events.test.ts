@@ -96,7 +96,7 @@ async function produce(...values: Buffer[]): Promise<void> {
 }
 
 describe('GET /api/v1/accounts/{name}/events', () => {
-  test('gives the balance now, and again when it has changed', async () => {
+  test('sends the current balance, and again when it changes', async () => {
     await pay('Alice', 'Bob', '1', 'a');
     const reader = await EventReader.open('/api/v1/accounts/Bob/events');
     expect(reader.answer.statusCode).toBe(200);
@@ -113,7 +113,7 @@ describe('GET /api/v1/accounts/{name}/events', () => {
     expect(second!.id).toBe(second!.data!['token']);
   });
 
-  test('goes on from the last event that was seen, at a state that is no older', async () => {
+  test('resumes from the last event, at a state that is at least as new', async () => {
     await pay('Alice', 'Bob', '1', 'a');
     const [{ id } = {}] = await (await EventReader.open('/api/v1/accounts/Bob/events')).first(1);
     const asked: unknown[] = [];
@@ -123,7 +123,7 @@ describe('GET /api/v1/accounts/{name}/events', () => {
     expect(asked[0]).toEqual({ level: 'AT_LEAST', token: id });
   });
 
-  test('is alive when nothing happens, lets go when its reader leaves, and says why it ends', async () => {
+  test('sends keep-alives, cleans up when the reader disconnects, and reports why it ends', async () => {
     await pay('Alice', 'Bob', '1', 'a');
     const reader = await EventReader.open('/api/v1/accounts/Bob/events');
     await eventually('signs of life', () => reader.comments >= 3);
@@ -137,7 +137,7 @@ describe('GET /api/v1/accounts/{name}/events', () => {
     expect(other.events.at(-1)).toMatchObject({ event: 'fault', data: { code: 'shutting_down' } });
   });
 
-  test('refuses before it begins: no such account, a bad token, another page', async () => {
+  test('refuses an unknown account, a bad token or a foreign origin before the stream starts', async () => {
     const status = async (path: string, headers = {}) => (await fetch(door.url + path, { headers })).status;
     expect(await status('/api/v1/accounts/nobody/events')).toBe(404);
     expect(await status('/api/v1/accounts/%20/events')).toBe(400);
@@ -156,7 +156,7 @@ describe('GET /api/v1/accounts/{name}/events', () => {
     }
   });
 
-  test('no more streams than there may be', async () => {
+  test('limits the number of streams', async () => {
     await pay('Alice', 'Bob', '1', 'a');
     const first = await EventReader.open('/api/v1/accounts/Bob/events');
     await EventReader.open('/api/v1/records/events');
@@ -168,7 +168,7 @@ describe('GET /api/v1/accounts/{name}/events', () => {
     expect((await EventReader.open('/api/v1/accounts/Bob/events')).answer.statusCode).toBe(200);
   });
 
-  test('a reader that takes nothing for too long is cut', async () => {
+  test('disconnects a reader that stalls for too long', async () => {
     await door.close();
     door = await new HttpDoorUnderTest(port, { limiter: withStreams(1), events: { stallMs: 50 } }).listen();
     for (let i = 0; i < 64; i++) await produce(Buffer.alloc(512 * 1024, 'a'));
@@ -184,7 +184,7 @@ describe('GET /api/v1/accounts/{name}/events', () => {
 });
 
 describe('GET /api/v1/records/events', () => {
-  test('gives records of an account from an offset on, each with command and outcome', async () => {
+  test("sends an account's records from an offset, each with its command and outcome", async () => {
     await pay('Alice', 'Bob', '1', 'a');
     await produce(Buffer.from('hello'), Buffer.from([0xff]));
     await pay('Bob', 'Carol', '0.25', 'b');
@@ -208,7 +208,7 @@ describe('GET /api/v1/records/events', () => {
     ]);
   });
 
-  test('gives what comes from now on where no offset is named', async () => {
+  test('sends only new records if no offset is given', async () => {
     await produce(Buffer.from('old'));
     const reader = await EventReader.open('/api/v1/records/events');
     await eventually('it to wait', () => port.waiters === 1);
@@ -216,7 +216,7 @@ describe('GET /api/v1/records/events', () => {
     expect(await reader.first(1)).toMatchObject([{ id: '1', data: { value: 'new' } }]);
   });
 
-  test('goes on behind the last event, also where only its id was sent', async () => {
+  test('resumes after the last event, even if that event had only an id', async () => {
     await produce(Buffer.from('a'), Buffer.from('b'));
     const nothing = await EventReader.open('/api/v1/records/events?from=0&account=Bob');
     expect(await nothing.first(1)).toEqual([{ id: '1' }]);
@@ -233,7 +233,7 @@ describe('GET /api/v1/records/events', () => {
     ['?account=', {}, 400, 'account_name_invalid'],
     ['', { 'Last-Event-ID': 'x' }, 400, 'event_id_invalid'],
     ['?from=0', {}, 400, 'offset_not_retained'],
-  ])('refuses before it begins: %s %j', async (query, headers, status, code) => {
+  ])('refuses before the stream starts: %s %j', async (query, headers, status, code) => {
     await produce(Buffer.from('a'), Buffer.from('b'));
     port.firstOffset = 1;
     const answer = await fetch(`${door.url}/api/v1/records/events${query}`, {

@@ -39,10 +39,10 @@ async function look(id: string): Promise<Json> {
   return (await (await fetch(`${door.url}/api/v1/transfers/${id}`)).json()) as Json;
 }
 
-describe('a payment that holds', () => {
+describe('a pending payment', () => {
   const HOLD = { ...PAYMENT, kind: 'pending', timeout_ms: 60_000 };
 
-  test('is posted in part, and a repeat of either is the first answer again', async () => {
+  test('can be partly posted, and a retry of either step returns the original result', async () => {
     const made = await post('/transfers', HOLD);
     expect(made).toEqual({
       status: 201,
@@ -98,7 +98,7 @@ describe('a payment that holds', () => {
   });
 });
 
-test('a payment may balance, and carry what the ledger keeps', async () => {
+test('a payment can be balancing and can carry the stored attributes', async () => {
   const kept = { code: 7, user_data: '18446744073709551615', metadata: 'bQ==', effective_time: 1_500_000_000_000_000 };
   expect(await post('/transfers', { ...PAYMENT, amount: '1e2', balancing: true, ...kept })).toMatchObject({
     status: 201,
@@ -121,7 +121,7 @@ test.each<[string, object]>([
   expect(await post('/transfers', { ...PAYMENT, ...fault })).toMatchObject({ status: 400, body: { code } });
 });
 
-test('a transfer is reversed, in parts, and both ends name each other', async () => {
+test('a transfer can be reversed in parts, and the transfers refer to each other', async () => {
   await post('/transfers', PAYMENT);
   expect(await post(`/transfers/${A}/reverse`, { request_id: B, amount: '4' })).toMatchObject({
     status: 201,
@@ -145,7 +145,7 @@ describe('a transaction', () => {
     ledger: 'USD',
   });
 
-  test('does all of it, once', async () => {
+  test('applies all its transfers once', async () => {
     const body = sale('sale-1', step(A, 'Alice', 'Shop', '10'), step('fee', 'Shop', 'Fees', '0.30'));
     const done = await post('/transactions', body);
     expect(done).toMatchObject({
@@ -166,7 +166,7 @@ describe('a transaction', () => {
     expect(port.posted('Shop')).toBe('9.70');
   });
 
-  test('does nothing of it where one fails, and says which', async () => {
+  test('applies nothing if one transfer fails, and names that transfer', async () => {
     const body = sale('sale-1', step(A, 'Alice', 'Shop', '1'), step(B, 'Alice', 'Shop', '9.01'));
     const refused = await post('/transactions', body);
     expect(refused).toMatchObject({
@@ -182,7 +182,7 @@ describe('a transaction', () => {
     expect(port.posted('Shop')).toBeUndefined();
   });
 
-  test('holds and posts in one', async () => {
+  test('can create and post a hold together', async () => {
     const hold = { ...step(A, 'Alice', 'Shop', '10'), kind: 'pending' };
     const body = sale('g', hold, { request_id: B, kind: 'post', pending_id: A, amount: '2' });
     expect(await post('/transactions', body)).toMatchObject({
@@ -238,7 +238,7 @@ describe('PATCH /api/v1/accounts/{name}', () => {
     expect(await patch({ max_balance: '20' })).toMatchObject({ status: 200, body: { closed: true } });
   });
 
-  test('of an account that is not there is refused, and other methods are named', async () => {
+  test('is refused for an unknown account, and other methods get the allowed list', async () => {
     expect(await send('PATCH', '/accounts/nobody', { closed: true })).toMatchObject({
       status: 422,
       body: { code: 'account_not_found' },
@@ -248,7 +248,7 @@ describe('PATCH /api/v1/accounts/{name}', () => {
   });
 });
 
-test('an account that is imported says when it was opened', async () => {
+test('an imported account shows when it was opened', async () => {
   const opened = await post('/accounts', { name: 'Old', imported_time: 1_400_000_000_000_000 });
   expect(opened).toMatchObject({ status: 201, body: { imported_time: 1_400_000_000_000_000 } });
 });

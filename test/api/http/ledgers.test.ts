@@ -23,7 +23,7 @@ async function post(path: string, body: object): Promise<[number, Record<string,
 
 const create = (ledger: object): ReturnType<typeof post> => post('/ledgers', ledger);
 
-test('makes a ledger that accounts can be opened in, and says what it is', async () => {
+test('creates a ledger that accepts accounts, and returns it', async () => {
   expect(await create({ code: 'JPY', scale: 0 })).toEqual([
     201,
     {
@@ -42,7 +42,7 @@ test('makes a ledger that accounts can be opened in, and says what it is', async
   expect(await post('/accounts', { name: 'Hana', ledger: 'JPY' })).toMatchObject([201, { min_balance: '0' }, null]);
 });
 
-test('takes all that a ledger has', async () => {
+test('accepts every ledger field', async () => {
   const options = { auto_open: true, rounding: 'half_up' };
   const limits = { default_min_balance: '-5', default_max_balance: '100.5' };
   expect(await create({ code: 'EUR', scale: 2, ...options, ...limits })).toMatchObject([
@@ -62,7 +62,7 @@ test('takes all that a ledger has', async () => {
   ]);
 });
 
-test('the same again is the same ledger, and says so; another one under its code is a conflict', async () => {
+test('a retry is replayed, and a different ledger with the same code is a conflict', async () => {
   const [, first] = await create({ code: 'EUR', scale: 2 });
   await create({ code: 'GBP', scale: 2 });
   const [status, again, replayed] = await create({ code: 'EUR', scale: 2, rounding: 'reject' });

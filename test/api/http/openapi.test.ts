@@ -88,14 +88,14 @@ test('every example fits its schema', () => {
   expect(found).toEqual([]);
 });
 
-test('a field that may be left out is optional in types that are generated, too', () => {
+test('an optional field is also optional in generated types', () => {
   const withDefault = Object.entries(document.components.schemas).flatMap(([name, { properties = {} }]) =>
     Object.entries(properties).flatMap(([field, schema]) => ('default' in schema ? [`${name}.${field}`] : [])),
   );
   expect(withDefault).toEqual([]);
 });
 
-test('what the server answers fits what it says it answers', async () => {
+test("the server's responses match the documented schemas", async () => {
   const id = 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11';
   const payment = JSON.stringify({ from: 'Alice', to: 'Bob', amount: '0.5', request_id: id });
   const account = JSON.stringify({ name: 'Carol' });

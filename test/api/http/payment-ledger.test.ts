@@ -51,7 +51,7 @@ async function pay(
   return { status: response.status, replayed, text: await response.text() };
 }
 
-test('a payment without a ledger has that of its accounts, also on a lagging node and when it is repeated', async () => {
+test("a payment without a ledger uses its accounts' ledger, also on a lagging node and on retry", async () => {
   const fields = { request_id: randomUUID() };
   isLagging = true;
   const first = await pay(fields, guarded.keys.nobody);

@@ -36,7 +36,7 @@ async function look(id: string): Promise<Json> {
 describe('a payment that refers to another transfer', () => {
   const C = 'd0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11';
 
-  test('reverses it, in parts, and not beyond it', async () => {
+  test('can reverse it in parts, up to its amount', async () => {
     await post('/transfers', PAYMENT);
     const whole = { from: 'Bob', to: 'Alice', amount: '4', ledger: 'USD', reverses: A, request_id: B };
     const done = await post('/transfers', whole);
@@ -61,7 +61,7 @@ describe('a payment that refers to another transfer', () => {
     expect([port.posted('Alice'), port.posted('Bob')]).toEqual(['9.00', '1.00']);
   });
 
-  test('is not a payment to the parties of the one that it reverses, in their order', async () => {
+  test('is not the same as a payment with the parties of the reversed transfer', async () => {
     await post('/transfers', PAYMENT);
     expect(await post('/transfers', { ...PAYMENT, reverses: A, request_id: B })).toMatchObject({
       status: 422,
@@ -70,7 +70,7 @@ describe('a payment that refers to another transfer', () => {
     expect(port.posted('Bob')).toBe('5.00');
   });
 
-  test('posts and voids a hold, as the path does', async () => {
+  test('posts and voids a hold, like the dedicated routes', async () => {
     await post('/transfers', { ...PAYMENT, kind: 'pending' });
     expect(await post('/transfers', { kind: 'post', pending_id: A, amount: '2', request_id: B })).toMatchObject({
       status: 201,
@@ -112,7 +112,7 @@ describe('a payment that refers to another transfer', () => {
     });
   });
 
-  test('has a UUID of its own, as every payment here', async () => {
+  test('needs its own UUID, like any other payment', async () => {
     expect(await post('/transfers', { reverses: A, request_id: 'r' })).toMatchObject({
       status: 400,
       body: { code: 'request_id_invalid' },
@@ -126,7 +126,7 @@ describe('a payment that refers to another transfer', () => {
     { reverses: A },
     { timeout_ms: 5 },
     { balancing: true },
-  ])('in the path leaves no room for %j in the body', async (field) => {
+  ])('in the path cannot also have %j in the body', async (field) => {
     await post('/transfers', { ...PAYMENT, kind: 'pending' });
     const writes = port.submitted.length;
     expect(await post(`/transfers/${A}/post`, { request_id: B, ...field })).toMatchObject({

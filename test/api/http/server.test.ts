@@ -34,7 +34,7 @@ describe('who may use this server', () => {
     },
   );
 
-  test('probes and collectors may under any name, and with parameters of their own', async () => {
+  test('probes and metrics collectors may use any host name and extra parameters', async () => {
     for (const path of ['/healthz', '/readyz', '/metrics', '/healthz?probe=1']) {
       for (const host of ['10.1.2.3:8000', 'whatever.example', '']) {
         expect((await rawRequest(door.port, 'GET', path, { Host: host })).status).toBe(200);
@@ -74,7 +74,7 @@ describe('who may use this server', () => {
     expect((await rawRequest(door.port, 'POST', '/api/v1/transfers', headers, PAYMENT)).status).toBe(201);
   });
 
-  test('the page of another member may read, and change nothing', async () => {
+  test('the console of another member may read but not write', async () => {
     const member = { ...port.members()[0]!, name: 'node-2', pageUrl: 'http://127.0.0.1:7001' };
     port.members = () => [member, { ...member, suffrage: 'none', pageUrl: 'http://127.0.0.1:7002' }];
     const ask = (method: string, origin: string, headers = {}) =>
@@ -106,13 +106,13 @@ describe('who may use this server', () => {
   });
 });
 
-test('listening on every address, it is known by any address but by no other name', async () => {
+test('a server on a wildcard address accepts any IP address as host, but no unknown name', async () => {
   await start({ host: '0.0.0.0' });
   expect((await rawRequest(door.port, 'GET', '/api/v1/cluster', { Host: '192.0.2.7:8000' })).status).toBe(200);
   expect((await rawRequest(door.port, 'GET', '/api/v1/cluster', { Host: 'evil.example' })).status).toBe(403);
 });
 
-test('a connection that waits for its next request outlives the time that headers may take', async () => {
+test('an idle keep-alive connection outlives the header timeout', async () => {
   await start({ keepAliveMs: 60_000, headersTimeoutMs: 200 });
   const socket = connect(door.port, '127.0.0.1');
   const answers: string[] = [];
@@ -127,7 +127,7 @@ test('a connection that waits for its next request outlives the time that header
   socket.destroy();
 });
 
-describe('what it serves to operators', () => {
+describe('operator endpoints', () => {
   beforeEach(() => start());
 
   test('/healthz', async () => {
@@ -162,7 +162,7 @@ describe('what it serves to operators', () => {
     });
   });
 
-  test('a page that may run nothing but its own scripts', async () => {
+  test('the console page may run only its own scripts', async () => {
     const answer = await fetch(`${door.url}/`);
     expect(answer.headers.get('content-type')).toBe('text/html; charset=utf-8');
     expect(answer.headers.get('content-security-policy')).toMatch(/default-src 'none'; script-src 'self';/);
@@ -209,7 +209,7 @@ describe('bodies', () => {
     return [answer.status, ((await answer.json()) as { code?: string }).code];
   };
 
-  test('are taken up to 1 MiB, and answered 413 beyond', async () => {
+  test('are accepted up to 1 MiB, and get 413 beyond that', async () => {
     const padded = (length: number): string => PAYMENT + ' '.repeat(length - PAYMENT.length);
     expect(await status(padded(MIB))).toEqual([201, undefined]);
     expect(await status(padded(MIB + 1))).toEqual([413, 'body_too_large']);
@@ -217,20 +217,20 @@ describe('bodies', () => {
     expect(await status(PAYMENT)).toEqual([201, undefined]);
   });
 
-  test('that are announced too large are not waited for', async () => {
+  test('with an oversized Content-Length are refused without being read', async () => {
     const headers = { Expect: '100-continue', 'Content-Length': String(50 * MIB) };
     const answer = await rawRequest(door.port, 'POST', '/api/v1/transfers', headers);
     expect(answer.status).toBe(413);
   });
 
-  test('are asked for where the caller waits for that', async () => {
+  test('are requested with 100 Continue if the caller expects it', async () => {
     const headers = { Expect: '100-continue' };
     const answer = await rawRequest(door.port, 'POST', '/api/v1/transfers', headers, PAYMENT);
     expect(answer.status).toBe(100);
     expect(answer.body).toContain('HTTP/1.1 201 Created');
   });
 
-  test('that never end are cut', async () => {
+  test('that never end are aborted', async () => {
     const head = `POST /api/v1/transfers HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\n`;
     const chunk = `10000\r\n${'x'.repeat(65536)}\r\n`;
     const closed = new Promise<string>((resolve) => {
@@ -252,13 +252,13 @@ describe('bodies', () => {
 });
 
 describe('connections', () => {
-  test('that are slow to send their headers are cut', async () => {
+  test('that are slow to send their headers are closed', async () => {
     await start({ headersTimeoutMs: 100, requestTimeoutMs: 200 });
     const answer = parseAnswer(await exchange(door.port, 'GET /healthz HTTP/1.1\r\nHost: local'));
     expect([answer.status, JSON.parse(answer.body)]).toMatchObject([408, { code: 'http_invalid' }]);
   });
 
-  test('that are slow to send their body are cut', async () => {
+  test('that are slow to send their body are closed', async () => {
     await start({ headersTimeoutMs: 100, requestTimeoutMs: 200 });
     const head = 'POST /api/v1/transfers HTTP/1.1\r\nHost: localhost\r\nContent-Length: 100\r\n\r\n{';
     expect(parseAnswer(await exchange(door.port, head)).status).toBe(408);
@@ -302,7 +302,7 @@ describe('connections', () => {
 });
 
 describe('a server that stops', () => {
-  test('answers what is under way, and takes no more', async () => {
+  test('finishes in-flight requests and accepts no new ones', async () => {
     await start();
     let release: (() => void) | undefined;
     port.beforeCommit = () => new Promise<void>((resolve) => (release = resolve));
@@ -316,7 +316,7 @@ describe('a server that stops', () => {
     await expect(fetch(`${door.url}/healthz`)).rejects.toThrow();
   });
 
-  test('cuts what does not end within the grace', async () => {
+  test('aborts requests that outlast the grace period', async () => {
     await start();
     port.beforeCommit = () => new Promise<void>(() => undefined);
     const pending = fetch(`${door.url}/api/v1/transfers`, { method: 'POST', body: PAYMENT }).catch(() => 'cut');
@@ -325,7 +325,7 @@ describe('a server that stops', () => {
     expect(await pending).toBe('cut');
   });
 
-  test('cannot listen where something else does, and says so', async () => {
+  test('reports an address that is already in use', async () => {
     await start();
     const second = new HttpDoorUnderTest(port, { port: door.port });
     await expect(second.listen()).rejects.toMatchObject({ code: 'EADDRINUSE' });

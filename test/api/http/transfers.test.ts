@@ -36,7 +36,7 @@ const asJson = ({ status, text }: Answer): [number, unknown] => [status, JSON.pa
 describe('a payment', () => {
   beforeEach(() => start({ autoOpen: true, noMinimum: true }));
 
-  test('is answered exactly as ever', async () => {
+  test('gets the released response format', async () => {
     const answer = await post(REQUEST);
     expect(answer.status).toBe(201);
     expect(answer.headers.get('content-type')).toBe('application/json');
@@ -45,7 +45,7 @@ describe('a payment', () => {
     expect(port.posted('Bob')).toBe('0.50');
   });
 
-  test('is done once: the same request gets the same answer, and says so', async () => {
+  test('is applied once, and a retry gets the same response marked as replayed', async () => {
     const first = await post(REQUEST);
     const again = await post({
       ...REQUEST,
@@ -83,7 +83,7 @@ describe('a payment', () => {
     expect((await post({ ...REQUEST, ledger: 'USD' })).status).toBe(201);
   });
 
-  test('keeps names apart that differ, and joins those that are written differently', async () => {
+  test('distinguishes different names, and normalizes equivalent spellings', async () => {
     await post({ ...REQUEST, to: 'Zoe\u0308' });
     expect(port.posted('Zo\u00eb')).toBe('0.50');
     expect(asJson(await post({ ...REQUEST, request_id: UUID.replace('a0', 'b0'), to: '\u{1F4B0}"\\' }))).toMatchObject([
@@ -93,7 +93,7 @@ describe('a payment', () => {
   });
 });
 
-describe('a payment with a fault is answered 400, the first fault first', () => {
+describe('an invalid payment gets 400 with its first error', () => {
   beforeEach(() => start({ autoOpen: true, noMinimum: true }));
 
   test.each<[string, string | Buffer]>([
@@ -116,7 +116,7 @@ describe('a payment with a fault is answered 400, the first fault first', () => 
     ]);
   });
 
-  test('the detail names the field, and a byte-order mark passes', async () => {
+  test('the detail names the field, and a byte-order mark is accepted', async () => {
     const wrong = asJson(await post(JSON.stringify({ ...REQUEST, amount: 0.5 })));
     expect(wrong).toMatchObject([400, { detail: 'amount must be text, such as "0.50"' }]);
     const comma = asJson(await post('{"from": "Alice",\n"to": "Bob",\n}'));
@@ -188,7 +188,7 @@ describe('a payment where amounts are rounded', () => {
     expect(asJson(await post({ ...REQUEST, amount }))).toMatchObject([201, { amount: moved }]);
   });
 
-  test('is too small before it is rounded', async () => {
+  test('is checked against the minimum amount before rounding', async () => {
     expect(asJson(await post({ ...REQUEST, amount: '0.009' }))).toMatchObject([400, { code: 'amount_lt_min' }]);
   });
 });
@@ -216,7 +216,7 @@ describe('a payment is refused', () => {
     expect([answered, body]).toMatchObject([status, { code, message: expect.stringMatching(/\.$/) as string }]);
   });
 
-  test('409 for another content under a known id', async () => {
+  test('with 409 for a known id with different content', async () => {
     expect((await post({ ...REQUEST, from: 'funds' })).status).toBe(201);
     expect(asJson(await post({ ...REQUEST, from: 'funds', amount: '0.6' }))).toMatchObject([
       409,
@@ -225,7 +225,7 @@ describe('a payment is refused', () => {
     expect(asJson(await post(REQUEST))).toMatchObject([409, { code: 'exists_with_different_debit_account' }]);
   });
 
-  test('for ever once it was refused: a retry pays nothing', async () => {
+  test('permanently: a retry of a refused payment moves nothing', async () => {
     const first = await post(REQUEST);
     await post({ ...REQUEST, request_id: UUID.replace('a0', 'b0'), from: 'funds', to: 'Alice', amount: '9' });
     const again = await post(REQUEST);

@@ -63,7 +63,7 @@ const named = (message: string): string[] => sorted(/, only (.*)\.$/.exec(messag
 /** These paths accept any parameters, because some probes add their own. */
 const ASKED_BY_PROBES = ['/healthz', '/readyz', '/metrics'];
 
-test('no call takes a parameter that its description does not name, and the refusal names those', async () => {
+test('every operation refuses undocumented parameters and lists the valid ones', async () => {
   for (const [pattern, operationsOfPath] of Object.entries((await description()).paths)) {
     if (ASKED_BY_PROBES.includes(pattern)) continue;
     for (const [method, { parameters = [], requestBody }] of Object.entries(operationsOfPath)) {
@@ -78,7 +78,7 @@ test('no call takes a parameter that its description does not name, and the refu
   }
 });
 
-test('a parameter is given once, unless its description says that there may be several', async () => {
+test('a parameter may appear only once, unless it is documented as a list', async () => {
   let lists = 0;
   for (const [pattern, operationsOfPath] of Object.entries((await description()).paths)) {
     for (const [method, { parameters = [] }] of Object.entries(operationsOfPath)) {
@@ -98,7 +98,7 @@ test('a parameter is given once, unless its description says that there may be s
   expect(lists).toBe(11);
 });
 
-test('no call takes a field that its description does not name, and the refusal names those', async () => {
+test('every operation refuses undocumented fields and lists the valid ones', async () => {
   const { paths, components } = await description();
   let bodies = 0;
   for (const [pattern, operationsOfPath] of Object.entries(paths)) {
@@ -119,7 +119,7 @@ test('no call takes a field that its description does not name, and the refusal 
   expect(bodies).toBeGreaterThanOrEqual(8);
 });
 
-test('a member of a transaction takes the fields of its description, and the refusal says which member it is', async () => {
+test('an undocumented field in a transaction is refused, and the error names the member', async () => {
   const { components } = await description();
   const member = components.schemas['TransactionMember'];
   const { status, code, message } = await ask('POST', '/api/v1/transactions', {
@@ -151,7 +151,7 @@ test.each<[string, string, string, object | undefined]>([
   expect(port.submitted).toEqual([]);
 });
 
-test('a name that is not known comes after what is no JSON, and before all else that is wrong with a payment', async () => {
+test('an unknown field is reported after invalid JSON, but before any other error', async () => {
   const faults = { ...PAYMENT, request_id: 'x', note: 1 };
   expect(await ask('POST', '/api/v1/transfers', { ...faults, amount: 5 })).toMatchObject({ code: 'json_invalid' });
   expect(await ask('POST', '/api/v1/transfers', faults)).toMatchObject({ code: 'field_unknown' });

@@ -63,7 +63,7 @@ describe('slow senders', () => {
     expect(aborted()).toBe(0);
   });
 
-  test('are aborted when the space is needed, and no more of them than that takes', async () => {
+  test('are aborted when the space is needed, but only as many as necessary', async () => {
     await start({ maxWaitMs: NEVER, stallMs: 10 });
     await stall();
     expect(aborted()).toBe(0);
@@ -73,7 +73,7 @@ describe('slow senders', () => {
 });
 
 describe('slow readers', () => {
-  test('of streams hold no more than their buffer, and get everything when they read on', async () => {
+  test('of streams stay within their buffer, and get everything when they resume', async () => {
     await start({ maxWaitMs: NEVER, stallMs: NEVER });
     await produce(6);
     const readers = Array.from({ length: 12 }, () => node.send('a', ConsumeStream, { offset: 0 }));
@@ -128,7 +128,7 @@ describe('a burst beyond the buffer', () => {
     expect(peak).toBeLessThan(LIMIT + MIB);
   });
 
-  test('of empty items counts by what they take once decoded', async () => {
+  test('of empty items is charged by its decoded size', async () => {
     const batch = framed(Buffer.alloc(2 * 2000, Buffer.from([0x1a, 0])));
     const call = node.begin('a', SubmitBatches.path);
     expect(await call.finish(Buffer.concat(Array.from({ length: 6 }, () => batch)))).toMatchObject(OK);
@@ -138,7 +138,7 @@ describe('a burst beyond the buffer', () => {
   });
 });
 
-test('a batch with too many items is refused undecoded, under its own sequence, and its stream goes on', async () => {
+test('a batch with too many items is refused before decoding, and its stream continues', async () => {
   await start({ maxWaitMs: NEVER, stallMs: NEVER });
   const tooMany = Buffer.concat([Buffer.alloc(2 * 100_000, Buffer.from([0x1a, 0])), Buffer.from([0x08, 7])]);
   const transfers = [{ id: 't', debit_account: 'Alice', credit_account: 'Bob', amount: '1', ledger: 'USD' }];

@@ -24,7 +24,7 @@ test.each([
   expect(() => quotaOverridesOf({ [flag]: text })).toThrow(`--${flag}: "${text}"`);
 });
 
-test('the buffers follow the heap', () => {
+test('the buffer sizes depend on the heap size', () => {
   expect(quotasOf({}, 512 * MIB)).toMatchObject({
     node: { bufferBytes: 256 * MIB },
     caller: { bufferBytes: 64 * MIB },
@@ -37,7 +37,7 @@ test('by default, one address may hold the 1,000 streams of each API and the 4,0
   expect(quotasOf().caller.connections).toBeGreaterThanOrEqual(4096);
 });
 
-test('the decoder, which may not import them, has the same limits as the handlers', () => {
+test("the decoder's copies of the limits match those of the handlers", () => {
   expect(MAX_LIST_ITEMS).toBe(DEFAULT_LIMITS.batchItems);
   expect(maxBytesOf('SetPolicyRequest', 'policy')).toBe(POLICY_MAX_BYTES);
 });

@@ -19,7 +19,7 @@ test('an amount of millions of digits is refused', () => {
   expect(normaliseAmount(`x${digits}`)).toEqual({ error: 'amount_invalid' });
 });
 
-test('JSON is measured by its lists, not by the commas and brackets in its texts', () => {
+test('the size check of JSON ignores commas and brackets inside strings', () => {
   const measure = (value: unknown) => () => checkJsonSize(Buffer.from(JSON.stringify(value)), 3);
   expect(measure({ a: [[1, 2, 3], { b: 1, c: 2, d: 3, e: 4 }, '\\",,,,[['], f: '['.repeat(100) })).not.toThrow();
   expect(measure({ a: [[1], [2], [3], [4]] })).toThrow('A list has at most 3 items.');

@@ -53,7 +53,7 @@ describe('streams', () => {
     await watch('a');
   });
 
-  test('of a full node are left to operators', async () => {
+  test('of a full node are reserved for operators', async () => {
     await start({ quotas: { node: { streams: 2 } } });
     await Promise.all([watch('a'), watch('b')]);
     expect(await node.ask('c', WatchBalances, {})).toMatchObject(refusal('TOO_MANY_STREAMS', 'node'));
@@ -61,7 +61,7 @@ describe('streams', () => {
     expect(await node.ask('root', WatchBalances, {})).toMatchObject(refusal('TOO_MANY_STREAMS', 'node'));
   });
 
-  test('without credentials take nothing from callers who have them', async () => {
+  test('without credentials do not use the quota of authenticated callers', async () => {
     await start({ quotas: { caller: { streams: 2 } } });
     const watchHealth = (): RawCall =>
       node.send('-', { path: '/grpc.health.v1.Health/Watch', requestSerialize: () => Buffer.alloc(0) }, {});
@@ -106,7 +106,7 @@ describe('calls in flight', () => {
     await expectHealthy();
   });
 
-  test('that are stalled health checks give way to new ones', async () => {
+  test('that are stalled health checks are evicted by new ones', async () => {
     await start({});
     const stalled = Array.from({ length: 1024 }, () => node.begin('-/2', HEALTH));
     await eventually('the oldest to be aborted', () => {
@@ -159,7 +159,7 @@ describe('connections', () => {
     expect(await node.ask('c', GetServers, {})).toMatchObject(OK);
   });
 
-  test('that never authenticate give way to new ones', async () => {
+  test('that never authenticate are evicted by new ones', async () => {
     await start({ quotas: { node: { connections: 8 } } });
     const held = await watch('a');
     const idle = Array.from({ length: SPARE_CONNECTIONS + 20 }, (_, i) => node.socket('', i % 2 ? 'grpc' : 'http'));
@@ -199,7 +199,7 @@ describe('authentication', () => {
     );
   });
 
-  test('leaves a body that is too large ahead of a wrong path or parameter', async () => {
+  test('still reports an oversized body before a wrong path or parameter', async () => {
     for (const line of ['POST /nothing', 'POST /api/v1/transfers?typo=1']) {
       const { received } = node.socket(head('a', line, { 'content-length': 1_100_000 }) + 'x'.repeat(1_100_000));
       expect(await received(/\r\n\r\n/)).toMatch(/^HTTP\/1.1 413/);

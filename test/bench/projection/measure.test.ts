@@ -10,7 +10,7 @@ describe('the benchmark of the projection', () => {
 
   afterAll(() => server.stop(), 60_000);
 
-  test('writes, reads and makes anew what it says', async () => {
+  test('writes, reads and rebuilds the reported number of rows', async () => {
     const steps: string[] = [];
     const size = { transfers: 20_000, accounts: 50, ids: 'v7' as const };
     const figures = await measureProjection({

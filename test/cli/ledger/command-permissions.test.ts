@@ -137,7 +137,7 @@ async function commandsOf(...parents: string[]): Promise<string[]> {
   return (await Promise.all(names.map((name) => commandsOf(...parents, name)))).flat();
 }
 
-test('every command is here', async () => {
+test('these tests cover every command', async () => {
   expect((await commandsOf()).sort()).toEqual([...LOCAL, ...COMMANDS.map(([command]) => command)].sort());
 });
 

@@ -64,7 +64,7 @@ describe('transfer and balance', () => {
     });
   });
 
-  test('say that a repeat is one', async () => {
+  test('mark a retry as replayed', async () => {
     await run('transfer A B 1 --ledger USD --id x');
     const again = await run('transfer A B 1 --ledger USD --id x');
     expect(again).toMatchObject({ exitCode: 0 });
@@ -72,7 +72,7 @@ describe('transfer and balance', () => {
     expect(cluster.shared.posted('B')).toBe('1.00');
   });
 
-  test('that has no answer says how to repeat it safely', async () => {
+  test('explain how to retry safely if there is no response', async () => {
     await run('transfer A B 1 --ledger USD');
     for (const door of cluster.doors) door.beforeAnswer = () => new Promise(() => undefined);
     for (const command of ['transfer A B 1', 'transaction -']) {
@@ -88,7 +88,7 @@ describe('transfer and balance', () => {
     }
   });
 
-  test('exit 1 with the reason where the ledger refuses', async () => {
+  test('exit 1 with the reason if the ledger refuses', async () => {
     await run('account open Poor --min-balance 0');
     const refused = await run('transfer Poor Bob 1 --ledger USD');
     expect(refused.exitCode).toBe(1);
@@ -105,7 +105,7 @@ describe('transfer and balance', () => {
     });
   });
 
-  test('refused before says that a new id is needed', async () => {
+  test('say that a new id is needed after a refusal', async () => {
     await run('account open Poor --min-balance 0');
     const first = await run('transfer Poor Bob 1 --ledger USD --id x');
     const again = await run('transfer Poor Bob 1 --ledger USD --id x');
@@ -113,7 +113,7 @@ describe('transfer and balance', () => {
     expect(again).toMatchObject({ exitCode: 1, stderr: matching(/^ledger: insufficient_funds: .* use a new id\.\n$/) });
   });
 
-  test('interrupted by Ctrl-C waits for its answer, and says how to repeat it', async () => {
+  test('wait for the response after Ctrl-C, and explain how to retry', async () => {
     const interrupt = new AbortController();
     cluster.door(0).beforeAnswer = () => {
       interrupt.abort();
@@ -123,7 +123,7 @@ describe('transfer and balance', () => {
     expect(done).toMatchObject({ exitCode: 0, stdout: matching(/result +ok/), stderr: matching('--id x') });
   });
 
-  test('read at the consistency that is asked for', async () => {
+  test('read at the requested consistency', async () => {
     const levels: string[] = [];
     cluster.shared.beforeRead = ({ level }) => void levels.push(level);
     const [sent] = (await runJson('transfer A B 1 --ledger USD')).json();
@@ -133,26 +133,29 @@ describe('transfer and balance', () => {
     expect(levels).toEqual(['AT_LEAST', 'STALE', 'STALE']);
   });
 
-  test.each(['lookup x', 'account get B', 'account list --prefix B'])('%s does, too', async (command) => {
-    const { token } = (await runJson('transfer A B 1 --ledger USD --id x')).json()[0]!;
-    const asked: string[] = [];
-    cluster.shared.beforeRead = (consistency) => {
-      const { level } = consistency;
-      asked.push(level === 'AT_LEAST' ? `${level} ${consistency.token}` : level);
-    };
-    for (const how of ['', '--consistency stale', `--consistency at-least --token ${String(token)}`]) {
-      expect(await run(`${command} ${how}`.trim())).toMatchObject({ exitCode: 0, stderr: '' });
-    }
-    expect(asked).toEqual(['LINEARIZABLE', 'STALE', `AT_LEAST ${String(token)}`]);
-    expect(await run(`${command} --consistency at-least --token t99`)).toMatchObject({
-      exitCode: 1,
-      stderr: matching(/^ledger: stale_read/),
-    });
-  });
+  test.each(['lookup x', 'account get B', 'account list --prefix B'])(
+    '%s also uses the requested consistency',
+    async (command) => {
+      const { token } = (await runJson('transfer A B 1 --ledger USD --id x')).json()[0]!;
+      const asked: string[] = [];
+      cluster.shared.beforeRead = (consistency) => {
+        const { level } = consistency;
+        asked.push(level === 'AT_LEAST' ? `${level} ${consistency.token}` : level);
+      };
+      for (const how of ['', '--consistency stale', `--consistency at-least --token ${String(token)}`]) {
+        expect(await run(`${command} ${how}`.trim())).toMatchObject({ exitCode: 0, stderr: '' });
+      }
+      expect(asked).toEqual(['LINEARIZABLE', 'STALE', `AT_LEAST ${String(token)}`]);
+      expect(await run(`${command} --consistency at-least --token t99`)).toMatchObject({
+        exitCode: 1,
+        stderr: matching(/^ledger: stale_read/),
+      });
+    },
+  );
 });
 
 describe('ledgers and accounts', () => {
-  test('are made, shown and listed', async () => {
+  test('are created, shown and listed', async () => {
     expect((await run('create-ledger EUR --scale 3 --rounding half_up')).exitCode).toBe(0);
     expect((await run('create-ledger EUR --scale 3 --rounding half_up')).stdout).toContain('existed before');
     const opened = await runJson('account open a b --ledger EUR --min-balance none --max-balance 5 --user-data 7');
@@ -176,12 +179,12 @@ describe('ledgers and accounts', () => {
 });
 
 describe('produce and consume', () => {
-  test('carry a value', async () => {
+  test('round-trip a value', async () => {
     expect(await run('produce hello')).toMatchObject({ exitCode: 0, stdout: '0\n' });
     expect(await run('consume')).toMatchObject({ exitCode: 0, stdout: 'hello\n' });
   });
 
-  test('carry the lines of stdin, as bytes, the last one without a line feed too', async () => {
+  test('carry the lines of stdin as bytes, including a last line without a line feed', async () => {
     const produced = await run('produce -', { stdin: 'one\n\ntwö\r\nlast' });
     expect(produced.stdout).toBe('0\n1\n2\n3\n');
     expect((await run('consume')).stdout).toBe('one\n\ntwö\r\nlast\n');
@@ -221,7 +224,7 @@ describe('produce and consume', () => {
     expect(await following).toMatchObject({ exitCode: 0, stdout: 'a\nb\n' });
   });
 
-  test('begin at the first record that is kept', async () => {
+  test('start at the first retained record', async () => {
     await run('produce -', { stdin: 'a\nb\n' });
     cluster.shared.firstOffset = 1;
     expect((await run('consume')).stdout).toBe('b\n');
@@ -230,7 +233,7 @@ describe('produce and consume', () => {
 });
 
 describe('the cluster', () => {
-  test('is shown, and led by whom one asks for', async () => {
+  test('is shown, and leadership goes to the requested node', async () => {
     expect((await run('members')).stdout).toMatch(/node-1 +yes +voter +alive/);
     expect((await runJson('members')).json()[0]).toMatchObject({ members: [{ name: 'node-1', isLeader: true }] });
     expect((await run('status')).stdout).toMatch(/node-2 +127\.0\.0\.1:\d+ +leader +1/);
@@ -239,12 +242,12 @@ describe('the cluster', () => {
     expect(await run('leader transfer node-2')).toMatchObject({ exitCode: 0, stdout: matching('node-2') });
   });
 
-  test('that nobody answers for is exit 3', async () => {
+  test('gives exit status 3 if no node responds', async () => {
     const away = await ledger(['--addr', '127.0.0.1:1', '--timeout', '200ms', 'balance', 'A']);
     expect(away).toMatchObject({ exitCode: 3, stdout: '', stderr: matching(/^ledger: no_cluster: /) });
   });
 
-  test('without a leader is exit 3, too', async () => {
+  test('gives exit status 3 if it has no leader', async () => {
     for (const door of cluster.doors) {
       door.beforeWrite = () => {
         throw noLeader();
@@ -256,7 +259,7 @@ describe('the cluster', () => {
 });
 
 describe('bench', () => {
-  test('measures what it is asked to, on a ledger of its own', async () => {
+  test('runs the requested load on its own ledger', async () => {
     const result = await runJson('bench --seconds 1 --accounts 10 --only transfers-16,packed-1');
     expect(result.exitCode).toBe(0);
     const [report] = result.json();
@@ -320,7 +323,7 @@ describe('watch, and consume with a filter', () => {
     expect(await run('watch Bob --token nonsense')).toMatchObject({ exitCode: 1, stderr: matching('token_invalid') });
   });
 
-  test('consume leaves out what was not asked for, and ends at the end', async () => {
+  test('consume omits records that do not match, and stops at the end of the log', async () => {
     await run('transfer Alice Bob 1 --ledger USD');
     await run('produce hello');
     await run('transfer Alice Carol 1 --ledger USD');

@@ -25,7 +25,7 @@ test.each([
   ['post held 2 --id p', 'p   ok +2\\.00 +-', '8.00', '2.00'],
   ['void held --id v', 'v   ok +0\\.00 +-', '10.00', '0.00'],
   ['reverse seed 1 --id r', 'r   ok +1\\.00 +-', '9.00', undefined],
-])('%s --dry-run says what it would come to, and does nothing', async (command, result, alice, bob) => {
+])('%s --dry-run shows the result and changes nothing', async (command, result, alice, bob) => {
   await run('hold Alice Bob 3 --id held');
   const before = hash();
   const said = await run(`${command} --dry-run`);
@@ -38,7 +38,7 @@ test.each([
   expect(cluster.shared.posted('Alice')).toBe(alice);
 });
 
-test('a refusal is a refusal', async () => {
+test('a dry run reports a refusal', async () => {
   const said = await run('--output json transfer Alice Bob 11 --id t --dry-run');
   expect(said).toMatchObject({ exitCode: 1, stderr: matching(/^ledger: insufficient_funds/) });
   expect(said.json()[0]).toMatchObject({
@@ -51,7 +51,7 @@ test('a refusal is a refusal', async () => {
   expect(await run('transfer Alice Bob 1 --id t')).toMatchObject({ exitCode: 0 });
 });
 
-test('of a transaction, as a whole', async () => {
+test('a dry run tries a transaction as a whole', async () => {
   const stdin = [
     '{"request_id": "a", "from": "Alice", "to": "Bob", "amount": "10"}',
     '{"request_id": "b", "from": "Bob", "to": "funds", "amount": "10.01"}',

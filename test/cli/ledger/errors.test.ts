@@ -35,13 +35,13 @@ function reasonsIn(folder: string): Set<string> {
 }
 
 describe('ledger errors', () => {
-  test('explains every reason that the node and its doors give', () => {
+  test('explains every reason that the node and its APIs return', () => {
     const reasons = new Set([...reasonsIn('api'), ...reasonsIn('group'), ...reasonsIn('node')]);
     expect(reasons.size).toBeGreaterThan(20);
     expect([...reasons].filter((reason) => explain(reason) === undefined)).toEqual([]);
   });
 
-  test('explains every name that the command and the client give of their own', () => {
+  test('explains every reason that the command and the client add', () => {
     const own = [...reasonsIn('cli'), ...reasonsIn('client')];
     expect(own).toEqual(expect.arrayContaining(['malformed_row', 'rows_refused', 'interrupted', 'MALFORMED_ANSWER']));
     expect(reasonsIn('api')).toContain('http_invalid');
@@ -50,18 +50,18 @@ describe('ledger errors', () => {
 
   // grpc-js produces these codes itself, without any ledger server involved (see its HTTP status mapping).
   test.each(['RESOURCE_EXHAUSTED', 'UNAUTHENTICATED', 'PERMISSION_DENIED', 'UNIMPLEMENTED'])(
-    'explains %s, which the transport says alone',
+    'explains the transport-only status %s',
     (code) => expect(explain(code)).toMatchObject({ grpc: code, burnsId: undefined }),
   );
 
-  test('explains what no call answers without a code of gRPC', async () => {
+  test('omits the gRPC code for reasons that no call returns', async () => {
     const { stdout } = await ledger(['errors', 'rows_refused']);
     expect(stdout).toMatch(/gRPC +-\n/);
     const [found] = (await ledger(['errors', 'http_invalid', '--output', 'json'])).json();
     expect(found).toMatchObject({ name: 'http_invalid', grpc: null, http: null, burnsId: null });
   });
 
-  test('explains every reason of the client and every fault of shape', () => {
+  test('explains every client error and every validation error', () => {
     const names = [
       ...Object.values(ClientReason).filter((name) => name !== 'INVALID_ARGUMENT'),
       ...Object.keys(VALIDATION_ERRORS),
@@ -78,7 +78,7 @@ describe('ledger errors', () => {
     expect(stdout).toMatch(/do +This id is spent/);
   });
 
-  test('is JSON where that is asked for', async () => {
+  test('prints JSON on request', async () => {
     const [found] = (await ledger(['errors', 'outcome_unknown', '--output', 'json'])).json();
     expect(found).toMatchObject({ name: 'outcome_unknown', grpc: 'UNAVAILABLE', http: null, burnsId: null });
   });

@@ -27,7 +27,7 @@ const runJson = async (args: string, options?: CommandOptions): Promise<Record<s
   (await run(`--output json ${args}`, options)).json()[0]!;
 
 describe('hold, post, void, lookup', () => {
-  test('hold money and let part of it go through', async () => {
+  test('hold money and post part of it', async () => {
     const held = await run('hold Alice Bob 6 --id h --expires-in 7d');
     expect(held).toMatchObject({ exitCode: 0, stderr: '' });
     expect(held.stdout).toMatch(/moved +0\.00\nheld +6\.00\n/);
@@ -56,7 +56,7 @@ describe('hold, post, void, lookup', () => {
     expect(cluster.shared.posted('Alice')).toBe('7.00');
   });
 
-  test('let go of it, once', async () => {
+  test('void a hold only once', async () => {
     await run('hold Alice Bob 6 --id h');
     expect(await run('void h')).toMatchObject({ exitCode: 0, stdout: matching(/result +ok\n/) });
     expect(await run('post h')).toMatchObject({
@@ -67,7 +67,7 @@ describe('hold, post, void, lookup', () => {
   });
 });
 
-test('transfer takes what there is, and keeps what it is given', async () => {
+test('a balancing transfer moves the available amount and keeps its attributes', async () => {
   const kept =
     '--code 7 --user-data 8 --metadata why --effective-time 2023-05-31 --imported-time 2023-05-31T12:00:00.5+02:00';
   expect(await runJson(`transfer Alice Bob 99 --id t --balancing ${kept}`)).toMatchObject({ amountMoved: '10.00' });
@@ -99,7 +99,7 @@ describe('transaction', () => {
     { request_id: 'b', from: 'Bob', to: 'Alice', amount: '1', kind: 'pending', timeout_ms: 60_000, pending_id: null },
   ];
 
-  test('does what a file says, once', async () => {
+  test('applies the transfers in a file once', async () => {
     const file = join(folder, 'sale.json');
     writeFileSync(file, JSON.stringify({ id: 'sale', transfers: members }, undefined, 2));
     const done = await run(`transaction ${file}`);
@@ -113,14 +113,14 @@ describe('transaction', () => {
     expect(await runJson('lookup a')).toMatchObject({ transaction: 'sale', code: 7, userData: '9', metadata: 'bQ==' });
   });
 
-  test('reads a transfer a line from stdin', async () => {
+  test('reads one transfer per line from stdin', async () => {
     const stdin = members.map((member) => JSON.stringify(member)).join('\n');
     expect(await runJson('transaction --id sale', { stdin })).toMatchObject({ id: 'sale', failed: null });
     const one = await runJson('transaction -', { stdin: '{"from":"Bob","to":"Alice","amount":"2"}' });
     expect(one).toMatchObject({ result: 'ok', transfers: [{ amountMoved: '2.00' }] });
   });
 
-  test('only tries what the document asks to be tried', async () => {
+  test('does a dry run if the document asks for one', async () => {
     const stdin = JSON.stringify({ id: 'sale', dry_run: true, transfers: members });
     expect(await runJson('transaction', { stdin })).toMatchObject({
       dryRun: true,
@@ -131,7 +131,7 @@ describe('transaction', () => {
     expect(cluster.shared.posted('Alice')).toBe('0.00');
   });
 
-  test('is not done one by one where its id is empty', async () => {
+  test('is not split into single transfers if its id is empty', async () => {
     const transfers = [members[0], { from: 'Alice', to: 'Bob', amount: '1' }];
     const stdin = transfers.map((member) => JSON.stringify(member)).join('\n');
     const refusals = [
@@ -143,7 +143,7 @@ describe('transaction', () => {
     expect(cluster.shared.posted('Alice')).toBe('10.00');
   });
 
-  test('exits 1 and says which one failed it', async () => {
+  test('exits 1 and names the transfer that failed', async () => {
     const stdin = JSON.stringify({ transfers: [members[0], { from: 'Alice', to: 'Bob', amount: '1' }] });
     const refused = await run('transaction', { stdin });
     expect(refused).toMatchObject({ exitCode: 1, stderr: matching(/^ledger: insufficient_funds: /) });

@@ -31,7 +31,7 @@ function run(...args: string[]): Run {
   return { child, stdout: () => stdout, stderr: () => stderr, ended };
 }
 
-test('says how it went by its exit status', async () => {
+test('reports the outcome in its exit status', async () => {
   const done = run('transfer', 'A', 'B', '1', '--ledger', 'USD');
   const refused = run('transfer', 'A', 'A', '1');
   const wrong = run('transfer', 'A');
@@ -60,7 +60,7 @@ test('ends quietly when its reader has left', async () => {
   expect(follow.stderr()).toBe('');
 });
 
-test('produces every line although nobody reads the offsets', async () => {
+test('produces every line even if its output is not read', async () => {
   const produce = run('produce', '-');
   produce.child.stdout.destroy();
   produce.child.stdin.end('x\n'.repeat(20_000));

@@ -27,7 +27,7 @@ async function seen(words: readonly string[], input = '', status = 0): Promise<s
   return String(stderr.read() ?? '');
 }
 
-test('a terminal shows how far a command is, and then its line is cleared', async () => {
+test('a terminal shows the progress, and clears the line afterwards', async () => {
   const counted = async (what: string, ...command: Parameters<typeof seen>): Promise<void> => {
     const steps = (await seen(...command)).split(CLEAR);
     expect(steps).toEqual(['', `1 ${what}`, ...steps.slice(2, -1).map(() => expect.stringContaining(what)), '']);

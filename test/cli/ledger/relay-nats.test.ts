@@ -76,7 +76,7 @@ function messageIdTests(): void {
     expect(await countsOf('all')).toEqual({ 'all.a': 3, 'all.b': 6 });
   });
 
-  test('what a killed relay of an earlier release has stored is not sent again, except to other subjects', async () => {
+  test('records that a killed relay of an earlier release stored are resent only to other subjects', async () => {
     await addStream('old');
     for (const { id, value } of relayedMessages(70)) {
       const given = headers();
@@ -132,7 +132,7 @@ function userTests(): void {
     await expect(send('open.a', [], { login: 'admin:no' })).rejects.toThrow('refuses the user');
   });
 
-  test('a word without a password is a token', async () => {
+  test('a user name without a password is treated as a token', async () => {
     const other = await natsServerWith(folder, 'authorization { token: "s3cret" }');
     await other.start();
     try {

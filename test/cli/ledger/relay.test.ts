@@ -22,7 +22,7 @@ test.each([
   [['--to', 'kafka://a', '--topic', 't', '--to-cert', 'c'], '--to-cert and --to-key'],
   [['--to', 'kafka://a', '--topic', 't', '--to-cert', 'c', '--to-key', 'k'], '--to-cert: needs --to-ca'],
   [['--to', 'nats://a', '--subject', 's', '--to-ca', '/none'], '--to-ca: /none can'],
-])('options that do not fit: %j', async (options, says) => {
+])('conflicting options: %j', async (options, says) => {
   const { exitCode, stderr } = await ledger(['relay', '--group', 'g', ...options]);
   expect([exitCode, stderr]).toEqual([2, expect.stringContaining(says)]);
 });

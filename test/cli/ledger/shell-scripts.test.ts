@@ -85,7 +85,7 @@ test.each([
   'begin\nbank @ 100\noops\ntransfer bank @ 3\nrollback',
   'begin isolation level serializable\ntransfer bank @ 100\ncommit',
   'BEGIN;transfer bank @ 3\ntransfer bank @ 100\ncommit',
-])('on a terminal, %j is aborted and the shell goes on', async (typed) => {
+])('on a terminal, %j is aborted and the shell continues', async (typed) => {
   const result = await shell(`${typed}\ntransfer bank @ 7\n`, true);
   expect(result).toMatchObject({ exitCode: 0, posted: '7.00', stderr: matching('the transaction is aborted') });
 });

@@ -38,14 +38,14 @@ describe('with a cluster', () => {
     expect((await run(['--output', 'csv', 'balance', 'Bob Smith'])).stdout).toMatch(/Bob Smith.*2\.50/s);
   });
 
-  test('top shows the nodes as often as it is asked to', async () => {
+  test('top refreshes the requested number of times', async () => {
     const { exitCode, stdout } = await run(['top', '--count', '2', '--interval', '100ms']);
     expect(exitCode).toBe(0);
     expect(stdout.match(/ leads, /g)).toHaveLength(2);
     expect((await run(['--output', 'json', 'top', '--count', '1'])).json()).toMatchObject([{ recordsPerSecond: null }]);
   });
 
-  test('lists are CSV for whoever wants it, and nothing is done that could not be printed', async () => {
+  test('lists can be printed as CSV, and a command that cannot be printed is not run', async () => {
     await run(['account', 'open', '=1+1']);
     expect((await run(['--output', 'csv', 'account', 'list'])).stdout).toMatch(
       /^account,handle,ledger,posted,available,.*\n'=1\+1,1,USD,0\.00,/,
@@ -85,7 +85,7 @@ test.each([
     ['csv', 'json', 'table'],
   ],
   [['balance', '--cons'], ['--consistency']],
-])('%j can go on with %j', async (words, found) => {
+])('%j completes to %j', async (words, found) => {
   const { stdout } = await ledger(['__complete', '--', ...words]);
   expect(stdout.split('\n').filter((line) => line !== '')).toEqual(found);
 });

@@ -15,7 +15,7 @@ afterEach(async () => {
 const signup = (args, options) => ledger(['--addr', cluster.addresses.join(','), 'signup', ...args], options);
 const lines = ({ stdout }) => stdout.split('\n').filter((line) => line !== '');
 
-test('a name is given to the first who asks', async () => {
+test('a name goes to the first caller that requests it', async () => {
   const answer = await signup([], { stdin: 'bob\n\n alice \nbob\n' });
   expect(lines(answer)).toEqual([
     matching(/^0:\d+ \w{27} bob ✅$/),
@@ -25,7 +25,7 @@ test('a name is given to the first who asks', async () => {
   expect(answer).toMatchObject({ exitCode: 1, stderr: matching('name_taken: one name is taken') });
 });
 
-test('the same request asked again gets the same answer', async () => {
+test('a retried request gets the same response', async () => {
   const first = await signup(['bob']);
   const id = first.stdout.split(' ')[1];
   expect(await signup(['bob', '--request-id', id])).toMatchObject({ exitCode: 0, stdout: first.stdout });

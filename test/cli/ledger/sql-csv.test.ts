@@ -1,6 +1,6 @@
 import { csvLines } from '../../../src/cli/ledger/output';
 
-test('rows as CSV: numbers stay numbers, texts are no formulas, and NULL is no empty text', () => {
+test('CSV rows keep numbers, escape formulas and distinguish NULL from empty text', () => {
   const rows = [
     ['=HYPERLINK("x")', '-12.50', undefined],
     ['@SUM(A1), b', '2024-05-31 12:00:00+00', ''],

@@ -42,7 +42,7 @@ test('produce and consume take a stream, a partition and a key', async () => {
   expect(all).toContainEqual(expect.objectContaining({ partition, offset: 1, key: 'order-7', value: 'sent' }));
 });
 
-test('consumers of one name go on where they were, and their lag is shown', async () => {
+test('consumers with the same name resume at their position, and their lag is shown', async () => {
   await run('stream create orders');
   await run('produce - --stream orders', { stdin: 'a\nb\n' });
   expect((await run('consume --stream orders --group billing')).stdout).toBe('a\nb\n');
@@ -53,7 +53,7 @@ test('consumers of one name go on where they were, and their lag is shown', asyn
   expect((await run('consume --stream orders --group billing')).stdout).toBe('');
 });
 
-test('a member ends, too, when another one has all partitions', async () => {
+test('a member also exits when another member has all partitions', async () => {
   await run('stream create orders');
   await run('produce a --stream orders');
   const client = await LedgerClient.connect({ addresses: cluster.addresses });

@@ -112,7 +112,7 @@ describe('help', () => {
     expect(stdout).toContain('Exit status');
   });
 
-  test('and the version', async () => {
+  test('includes the version', async () => {
     expect(await ledger(['--version'])).toMatchObject({ exitCode: 0, stdout: matching(/^\d+\.\d+\.\d+/) });
   });
 });

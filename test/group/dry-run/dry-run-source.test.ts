@@ -31,8 +31,8 @@ async function go(batches: number): Promise<Uint32Array> {
   return Uint32Array.from(named);
 }
 
-describe('what a dry run is told of rows that its copy leaves out', () => {
-  test('is those of the moment of the copy with their extras, whatever has left memory since', async () => {
+describe('the rows that a dry run looks up outside its copy', () => {
+  test('are those of the moment of the copy, with their extras, even if they have since left memory', async () => {
     const before = await go(10);
     const { archived, chain: hash, frames, lookUp } = world.machine.dryRunSource();
     const first = world.ids.archive;
@@ -50,7 +50,7 @@ describe('what a dry run is told of rows that its copy leaves out', () => {
     frames[Symbol.iterator]().return?.();
   });
 
-  test('is nothing any more once a snapshot takes the place of the state, also while it does so', async () => {
+  test('are unavailable during and after the installation of a snapshot', async () => {
     const ids = await go(3);
     const { lookUp } = world.machine.dryRunSource();
     const chunks = [...world.machine.snapshot()].map((chunk) => Buffer.from(chunk));

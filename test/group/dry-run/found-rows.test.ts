@@ -3,7 +3,7 @@ import { transferListOf, packFound, unpackFound } from '../../../src/group/dry-r
 
 const words = (first: number): Uint32Array => Uint32Array.from({ length: TRANSFER_WORDS }, (_, i) => first + i);
 
-test('rows come out as they went in, and take along no byte of the blocks that they were read in', () => {
+test('rows round-trip without carrying other bytes of their blocks', () => {
   const block = Uint8Array.from({ length: 4096 }, (_, i) => i);
   const found = [
     { row: 70, words: words(100), extras: block.subarray(5, 9) },
@@ -20,4 +20,4 @@ test('rows come out as they went in, and take along no byte of the blocks that t
   expect(packed.words).toHaveLength(0);
 });
 
-test('none are none', () => expect(unpackFound(packFound([]))).toEqual([]));
+test('an empty list round-trips', () => expect(unpackFound(packFound([]))).toEqual([]));

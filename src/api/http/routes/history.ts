@@ -53,7 +53,7 @@ export const PAST_BALANCE = view<PastBalance>()({
   credits_pending: [PendingTotal, (balance) => balance.creditsPending],
 });
 
-/** What a transfer means for one of its accounts. Every transfer in the list of an account has an entry. */
+/** The effect of a transfer on one of its accounts. Every transfer in the list of an account has an entry. */
 const ENTRY = view<PastTransfer>()({
   side: [z.enum(['debit', 'credit']), ({ entry }) => entry!.side],
   other_account: [Text, counterpartyOf],

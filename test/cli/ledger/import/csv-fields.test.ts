@@ -9,7 +9,7 @@ const field = fc.array(SPECIAL, { maxLength: 6 }).map((parts) => parts.join(''))
 /** As RFC 4180 writes a field. */
 const written = (text: string): string => (/[",\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text);
 
-test('whatever was written comes back, however the bytes arrive', () => {
+test('written fields round-trip, however the input is chunked', () => {
   const table = fc.array(fc.array(field, { minLength: 2, maxLength: 4 }), { minLength: 1, maxLength: 6 });
   fc.assert(
     fc.property(table, fc.integer({ min: 1, max: 9 }), fc.constantFrom('\n', '\r\n'), (rows, step, lineBreak) => {
@@ -43,7 +43,7 @@ test('a quote inside a field is text, and blanks around a quoted field are not',
   expect(splitter.push(Buffer.from('x,5" pipe\ny, "a\nb"\n')).map(({ line }) => line)).toEqual([1, 2]);
 });
 
-test('empty fields and the last line without its end', () => {
+test('reads empty fields and a last line without a line ending', () => {
   expect(csvFields('')).toEqual(['']);
   expect(csvFields(',"",')).toEqual(['', '', '']);
   const splitter = new RecordSplitter(false);

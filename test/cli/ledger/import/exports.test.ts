@@ -48,7 +48,7 @@ const STRIPE = [
 ];
 
 describe('stripe', () => {
-  test('moves what the report says, and each fee with its payment', async () => {
+  test('moves the reported amounts, each fee together with its payment', async () => {
     const path = file('january.csv', ...STRIPE);
     expect(await imported(path, '--profile', 'stripe')).toMatchObject({ rows: 3, refused: 0, skipped: 1 });
     expect(posted('stripe:usd')).toBe('-18.20');
@@ -129,7 +129,7 @@ describe('a bank', () => {
     'USD',
   ];
 
-  test('debits and credits below titles, with balances among them', async () => {
+  test('reads debits and credits after title rows, with balance rows in between', async () => {
     const path = file('releve.csv', ...STATEMENT);
     expect(await imported(path, ...BANK, '--time-zone', 'Europe/Paris')).toMatchObject({ rows: 3, skipped: 1 });
     expect(posted('bank:checking')).toBe('1155.25');
@@ -141,7 +141,7 @@ describe('a bank', () => {
     expect(posted('bank:checking')).toBe('1155.25');
   });
 
-  test('debits with and without a minus need to be told apart', async () => {
+  test('a mix of debits with and without a minus is ambiguous', async () => {
     const path = file('releve.csv', ...STATEMENT.map((line) => line.replace('-20,00', '20,00')));
     const before = records();
     expect(await run('import', path, ...BANK)).toMatchObject({
@@ -153,7 +153,7 @@ describe('a bank', () => {
     expect(posted('bank:checking')).toBe('1195.25');
   });
 
-  test('signed amounts in every way of writing a sign', async () => {
+  test('reads signed amounts in every notation', async () => {
     const path = file(
       'signed.csv',
       'Date,Label,Amount,Partner',
@@ -182,7 +182,7 @@ describe('a bank', () => {
   });
 });
 
-test('postings of a journal balance through an account between them', async () => {
+test('journal postings balance through a clearing account', async () => {
   const path = file(
     'journal.csv',
     '"txnidx","date","code","description","account","amount","commodity","debit","credit"',
@@ -212,7 +212,7 @@ test('postings of a journal balance through an account between them', async () =
   expect([posted('bank'), posted('income'), posted('journal')]).toEqual(['100.00', '-100.00', '0.00']);
 });
 
-test('a mended file of refused rows imports as it is', async () => {
+test('a corrected file of refused rows imports without further options', async () => {
   const rows = ['Date,Id,Label,Amount,Line,Message', '2026-01-01,a,x,10.00,1,m', '2026-01-02,b,x,ten,2,m'];
   const path = file('s.csv', ...rows);
   const options = ['--own-account', 'own', '--map', 'counter_account=Message', '--map', 'effective_time=Date'];
@@ -227,7 +227,7 @@ test('a mended file of refused rows imports as it is', async () => {
   expect([posted('own'), posted('m')]).toEqual(['15.00', '-15.00']);
 });
 
-test('refused rows keep the reading of the whole file', async () => {
+test('refused rows keep the interpretation of the original file', async () => {
   const rows = [
     'id;from;to;amount;effective_time;metadata_text',
     'a;Zoë;Bob;12,50;31/01/2026;x',
@@ -282,7 +282,7 @@ test.each([
   expect(posted('Bob')).toBe(amount);
 });
 
-test('a row that is left out cannot take others with it', async () => {
+test('a skipped row does not cause other rows to be skipped', async () => {
   const path = file(
     'q.csv',
     'id,from,to,amount,note',
@@ -322,7 +322,7 @@ describe('profiles', () => {
     expect(posted('till')).toBe('5.00');
   });
 
-  test('the built-in ones are listed, and can be the beginning of one', async () => {
+  test('the built-in profiles are listed, and can be the base of a new one', async () => {
     const listed = (await run('import', '--list-profiles')).json()[0]!;
     expect(listed['profiles']).toMatchObject([{ name: 'stripe' }, { name: 'paypal' }, { name: 'bank' }]);
     await run('import', '--profile', 'stripe', '--own-account', 'till', '--save-profile', at('mine.yaml'));

@@ -95,7 +95,7 @@ test.each<[string, string | Buffer, RegExp]>([
   ['half an array', '[{"id":"x"},\n{"id":"y"},', /the file ends within the JSON array/],
   ['half an object', '[{"id":"x"},\n{"id":"y"', /the file ends within the object that begins in line 2/],
   ['an array of arrays', '[\n["x", "y"]]', /line 2 has .* where a JSON object is expected/],
-])('%s is refused by its cause, and moves nothing', async (_, content, why) => {
+])('%s is refused with its cause, and moves nothing', async (_, content, why) => {
   const before = records();
   expect(await imported(content)).toMatchObject({ exitCode: 2, stderr: matching(why) });
   expect(records()).toBe(before);
@@ -134,7 +134,7 @@ describe('JSON', () => {
     expect(Number(cluster.shared.posted('Müller')) - Number(before)).toBeCloseTo(1231.25, 5);
   });
 
-  test('a mistake is named by the line where its object begins', async () => {
+  test('an error is reported with the line where its object begins', async () => {
     const faulty = rows().map((row, i) => (i === 0 ? row : { ...row, amount: 3.25 }));
     expect(await imported(JSON.stringify(faulty, undefined, 2), '--dry-run')).toMatchObject({
       exitCode: 1,
@@ -142,7 +142,7 @@ describe('JSON', () => {
     });
   });
 
-  test('refused rows import again when they are mended', async () => {
+  test('refused rows import after they are corrected', async () => {
     const faulty = rows().map((row, i) => (i === 0 ? row : { ...row, amount: 'x' }));
     expect(await imported(JSON.stringify(faulty, undefined, 2))).toMatchObject({ exitCode: 1 });
     const refused = readFileSync(join(folder, `f${files}.csv.refused`), 'utf8');
@@ -174,7 +174,7 @@ describe('a mistake in the file is found before money moves', () => {
     expect(records()).toBe(before);
   });
 
-  test('so the same ids can be used when the accounts are there', async () => {
+  test('so the same ids can be used after the accounts are opened', async () => {
     const text = 'from,to,amount\nZoë,Carl,5\n';
     expect(await imported(text, '--derive-ids may')).toMatchObject({ exitCode: 1 });
     await run('account open Carl');

@@ -34,7 +34,7 @@ function file(name: string, ...lines: string[]): string {
 const uuid = (n: number): string => `a0eebc99-9c0b-4ef8-bb6d-${n.toString(16).padStart(12, '0')}`;
 
 describe('a dry run', () => {
-  test('of more than one call holds: parts see what came before them, and lists for people are short', async () => {
+  test('works across several calls: later parts see earlier ones, and printed lists are short', async () => {
     const rows = Array.from({ length: 20_000 }, (_, i) => {
       const id = i % 100 === 99 ? uuid(i) : uuid(i + 1);
       return i === 12_000 ? `${uuid(i + 1)},Alice,Bob` : `${id},Alice,acct:${i % 150},0.06,USD`;
@@ -60,7 +60,7 @@ describe('a dry run', () => {
     expect(readFileSync(at('dry'), 'utf8')).toBe(readFileSync(`${path}.refused`, 'utf8'));
   });
 
-  test('a transaction that is named twice, or is larger than a call, comes to what the import makes of it', async () => {
+  test('treats a repeated or oversized transaction as the real import does', async () => {
     const long = 'x'.repeat(1000);
     const large = Array.from({ length: 1200 }, (_, i) => `b${i},Alice,Bob,0.01,big,${long}`);
     const path = file(
@@ -82,7 +82,7 @@ describe('a dry run', () => {
     expect(readFileSync(at('dry'), 'utf8')).toBe(readFileSync(`${path}.refused`, 'utf8'));
   });
 
-  test('has nothing to go on from, and writes over nothing', async () => {
+  test('has no state to resume from, and overwrites no files', async () => {
     const path = file('d.csv', 'id,from,to,amount', 'a,Alice,Bob,1');
     expect(await run(`import ${path} --row-by-row --dry-run --resume`)).toMatchObject({
       exitCode: 2,

@@ -34,7 +34,7 @@ function file(name: string, ...lines: string[]): string {
 
 const uuid = (n: number): string => `a0eebc99-9c0b-4ef8-bb6d-${n.toString(16).padStart(12, '0')}`;
 
-describe('what a file can say', () => {
+describe('file contents', () => {
   test('accounts, with every column', async () => {
     const path = file(
       'accounts.csv',
@@ -88,7 +88,7 @@ describe('what a file can say', () => {
     expect(await look('g2')).toMatchObject({ transaction: 'g', amountMoved: '1.00' });
   });
 
-  test('rows that cannot be read are refused, each with its line and why; the others are done', async () => {
+  test('unreadable rows are refused with their line and reason, and the others are imported', async () => {
     const path = file(
       'rows.csv',
       'id,from,to,amount,code,balancing,metadata',
@@ -118,7 +118,7 @@ describe('what a file can say', () => {
     expect(cluster.shared.posted('Bob')).toBe('3.00');
   });
 
-  test('amounts of JSON that are numbers are no money, and what is no JSON is no row', async () => {
+  test('JSON numbers are refused as amounts, and invalid JSON is refused as a row', async () => {
     const path = file(
       'n.ndjson',
       '{"id": "a", "from": "Alice", "to": "Bob", "amount": 1.5}',
@@ -136,7 +136,7 @@ describe('what a file can say', () => {
     ]);
   });
 
-  test('of a transaction with a row that cannot be read nothing is done', async () => {
+  test('a transaction with an unreadable row is not applied at all', async () => {
     const path = file(
       't.ndjson',
       '{"id": "a", "from": "Alice", "to": "Bob", "amount": "1", "transaction": "one"}',
@@ -155,7 +155,7 @@ describe('what a file can say', () => {
 });
 
 describe('packed rows', () => {
-  test('are used where all fits, and say the same as messages', async () => {
+  test('are used when possible, and give the same results as messages', async () => {
     const rows = Array.from({ length: 50 }, (_, i) => `${uuid(i + 1)},Alice,Bob,0.0${1 + (i % 9)},${i}`);
     const path = file('packed.csv', 'id,from,to,amount,code', ...rows);
     expect(await run(`import ${path}`)).toMatchObject({ exitCode: 0, stdout: matching(/ok +50\n/) });
@@ -173,7 +173,7 @@ describe('packed rows', () => {
     expect(Number(cluster.shared.posted('Bob'))).toBeCloseTo(Number(before) + 0.01, 10);
   });
 
-  test('refuse with line and reason, too', async () => {
+  test('also report refusals with line and reason', async () => {
     const path = file('r.csv', 'id,from,to,amount', `${uuid(1)},Alice,Bob,1`, `${uuid(2)},Bob,Alice,5000`);
     expect(await run(`import ${path}`)).toMatchObject({ exitCode: 1 });
     expect(readFileSync(`${path}.refused`, 'utf8')).toMatch(/\n3,insufficient_funds,".+",a0eebc99/);
@@ -202,7 +202,7 @@ describe('ids', () => {
 });
 
 describe('a dry run', () => {
-  test('answers as the import right after it does, with the balances, and does nothing', async () => {
+  test('gives the same results and balances as the real import, and changes nothing', async () => {
     const path = file(
       'dry.csv',
       'id,from,to,amount,transaction',
@@ -228,7 +228,7 @@ describe('a dry run', () => {
     expect((await run(`import ${path} --dry-run`)).stdout).toMatch(/line 3: insufficient_funds: /);
   });
 
-  test('of accounts, too', async () => {
+  test('also works for accounts', async () => {
     const accounts = file('a.csv', 'name,ledger', 'Zoe,USD', 'Zoe,USD', 'Alice,');
     const said = await run(`import ${accounts} --dry-run`);
     expect(said).toMatchObject({ exitCode: 1, stdout: matching(/ok +2\nexists_with_different_limits +1\nall +3/) });

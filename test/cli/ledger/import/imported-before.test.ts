@@ -16,7 +16,7 @@ describe('exports that overlap', () => {
     expect(node.posted(own)).toBe('1594.00');
   });
 
-  test('a refused row remembers which of its kind it was', async () => {
+  test('a refused row keeps its position among identical rows', async () => {
     const own = node.newName();
     const file = `Date,Description,Amount,Party\n${COFFEE},cafe\n${COFFEE},${'x'.repeat(200)}\n`;
     const refused = `${node.file('')}.refused`;
@@ -40,7 +40,7 @@ describe('exports that overlap', () => {
   });
 });
 
-describe('a statement that was imported with the ids of its lines', () => {
+describe('a statement that was imported with line-based ids', () => {
   /** Sends the transfers that earlier releases would send for these rows, assuming that they follow a header line. */
   async function importByLines(own: string, ...rows: string[]): Promise<void> {
     for (const [i, row] of rows.entries()) {
@@ -82,7 +82,7 @@ describe('a statement that was imported with the ids of its lines', () => {
   });
 });
 
-describe('files of transfers that earlier releases took', () => {
+describe('transfer files that earlier releases accepted', () => {
   test('ids keep the spelling that the ledger knows', async () => {
     const own = node.newName();
     const payment = { debitAccount: 'funds', creditAccount: own, amount: '1', ledger: 'USD' };

@@ -43,7 +43,7 @@ describe('an import that stops', () => {
       ...Array.from({ length: LINES }, (_, i) => `${uuid(i + 1)},${i === 9_000 ? 'nobody' : 'Alice'},Bob,0.01`),
     );
 
-  test('goes on where it was, with the same tally and the same refused rows as one that did not', async () => {
+  test('resumes with the same totals and refused rows as an uninterrupted import', async () => {
     const path = big();
     // On a busy machine a write may be sent twice, so count what was applied and not how many requests were sent.
     cluster.door(0).beforeAnswer = () => {
@@ -75,7 +75,7 @@ describe('an import that stops', () => {
     expect(existsSync(`${path}.import-state`)).toBe(false);
   });
 
-  test('is stopped by Ctrl-C after what is under way, and keeps the order all along', async () => {
+  test('finishes in-flight rows after Ctrl-C, and preserves the order', async () => {
     const path = big();
     const stop = new AbortController();
     let writes = 0;
@@ -96,7 +96,7 @@ describe('an import that stops', () => {
     expect(cluster.shared.posted('Bob')).toBe(((LINES - 1) / 100).toFixed(2));
   });
 
-  test('does not go on with another input, another reading or another cluster', async () => {
+  test('does not resume with a different input, interpretation or cluster', async () => {
     const path = big();
     const stop = new AbortController();
     cluster.door(0).beforeWrite = () => stop.abort();
@@ -134,7 +134,7 @@ describe('an import that stops', () => {
   });
 });
 
-test('a row whose refusal did not burn its id may be done when it is imported again, any other may not', async () => {
+test('a refused row can succeed on a second import only if its id was not burned', async () => {
   const path = file('late.csv', 'id,kind,pending_id,from,to,amount', 'p,post,h,,,', 't,,,Bob,Alice,5');
   const refused = { pending_transfer_not_found: 1, insufficient_funds: 1 };
   expect((await run(`--output json import ${path} --row-by-row`)).json().at(-1)).toMatchObject({ results: refused });

@@ -121,7 +121,7 @@ test.each<Case<RegExp>>([
   expect([done.exitCode > 0, node.offset]).toEqual([true, before]);
 });
 
-test('says what moved, and whether the file offered a check', async () => {
+test('reports the amounts moved, and whether the file could be checked', async () => {
   const own = node.newName();
   expect(await node.bank(own, text(PLAIN))).toMatchObject({
     stdout: matching(new RegExp(`${own} +1000.00 +400.00 +- +600.00 +nothing`)),
@@ -214,8 +214,8 @@ describe('PayPal', () => {
   });
 });
 
-describe('the sums below a list', () => {
-  test('open no account, unless they are no sums', async () => {
+describe('total rows below a list', () => {
+  test('open no account, unless they are not really totals', async () => {
     const list = (limit: number): string => node.file(text(`name,max_balance|Ann,100|Ben,200|Total,${limit}`));
     expect(await node.run('import', list(300))).toMatchObject({
       stdout: matching(/ok +2/),
@@ -227,7 +227,7 @@ describe('the sums below a list', () => {
     });
   });
 
-  test('check the transfers', async () => {
+  test('are checked against the transfers', async () => {
     const list = (sum: number): string => node.file(text(`id,from,to,amount|t1,a,b,1|t2,a,b,2|Total,,,${sum}`));
     expect((await node.run('import', list(4), '--ledger', 'USD')).stderr).toMatch(/line 4: the total is 4.00/);
     expect(await node.run('import', list(3), '--ledger', 'USD')).toMatchObject({

@@ -63,7 +63,7 @@ test('a calendar that begins in 1904', async () => {
   expect(await csvOf(workbook)).toBe('2024-05-31\n');
 });
 
-test('texts, truth, results of formulas, and what is left out', async () => {
+test('reads text, booleans, formula results and omitted cells', async () => {
   const texts =
     '<si><t xml:space="preserve"> a, b </t></si><si><r><t>two</t></r><r><t>parts</t></r><rPh><t>x</t></rPh></si>';
   const rows =
@@ -124,7 +124,7 @@ describe('an import', () => {
     styles: STYLES,
   };
 
-  test('reads the first sheet, says so, and another one by its name', async () => {
+  test('reads the first sheet and says so, or another sheet by name', async () => {
     await writeWorkbook(at('pay.xlsx'), BOOK);
     const may = await run(`import ${at('pay.xlsx')}`);
     expect(may).toMatchObject({
@@ -144,7 +144,7 @@ describe('an import', () => {
     expect(readdirSync(folder)).toEqual(['pay.xlsx']);
   });
 
-  test('names the row of the sheet, and takes back the refused rows as CSV', async () => {
+  test('reports sheet row numbers, and accepts the refused rows again as CSV', async () => {
     const rows = `${HEADER}<row r="5">${text('e1')}${text('Zoë')}${text('Bob')}<c t="e"><v>#N/A</v></c></row>`;
     await writeWorkbook(at('bad.xlsx'), sheet(rows));
     expect(await run(`import ${at('bad.xlsx')}`)).toMatchObject({ exitCode: 1 });
