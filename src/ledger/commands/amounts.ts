@@ -158,6 +158,10 @@ export function minorFromLimit(
 export function u128ToBytes(value: bigint): Buffer {
   if (value < 0n || value >= 1n << 128n) throw new RangeError(`${value} is not an unsigned 128-bit integer.`);
   const bytes = Buffer.alloc(16);
+  if (value <= 0xffff_ffffn) {
+    bytes.writeUInt32LE(Number(value));
+    return bytes;
+  }
   bytes.writeBigUInt64LE(value & 0xffff_ffff_ffff_ffffn, 0);
   bytes.writeBigUInt64LE(value >> 64n, 8);
   return bytes;

@@ -28,10 +28,11 @@ import {
   type UpdateAccountCommand,
 } from './commands';
 import { type TransferId } from './identifiers';
-import { MessageFields } from './message-fields';
+import { copyOf, MessageFields } from './message-fields';
 import { decodeTransfer, Field } from './transfer-codec';
 import { type AccountFields, AmountForm, type IdFields, IdKind, TransferFields, TransferFlag } from './transfer-fields';
 import { WireReader, WireType, WireWriter } from './wire';
+import { toBigInt64, toBigInt128, word } from './words';
 import { isWebhookField, readWebhookCommand, writeWebhookCommand } from '../metadata/webhook-codec';
 import { decodeLabelTransfer, encodeLabelTransfer } from '../labels/label-codec';
 import { decodeLabelChange, decodeLabels, encodeLabelChange, encodeLabels, hasLabels } from '../labels/labels';
@@ -133,7 +134,7 @@ export function encodeCommand(command: Command): Buffer {
       writeWebhookCommand(record, command);
       break;
     default:
-      record.message(CROSS_TRANSFER_FIELDS[command.kind], encodeCrossTransferCommand(command));
+      record.nested(CROSS_TRANSFER_FIELDS[command.kind], writeCrossTransferCommand, command);
   }
   return record.finish();
 }
@@ -273,10 +274,9 @@ function writeMultiPayerTransaction(out: WireWriter, { digest, proposal }: Multi
   out.message(6, proposalMessage.finish());
 }
 
-function encodeCrossTransferCommand(command: CrossTransferCommand): Buffer {
-  const out = new WireWriter();
+function writeCrossTransferCommand(out: WireWriter, command: CrossTransferCommand): void {
   if (command.kind === 'start_crossing') {
-    out.message(1, encodeTransfer(command.transfer));
+    out.nested(1, writeTransfer, command.transfer);
     out.uint(2, command.from);
     out.uint(3, command.to);
     out.uint(4, command.reversed ?? 0);
@@ -301,11 +301,11 @@ function encodeCrossTransferCommand(command: CrossTransferCommand): Buffer {
     } else if (command.kind === 'resolve_crossing') {
       out.uint(4, command.hold);
       out.bytes(5, u128ToBytes(command.amount));
-      if (command.transfer) out.message(6, encodeTransfer(command.transfer));
+      if (command.transfer) out.nested(6, writeTransfer, command.transfer);
       out.string(7, command.subject);
     } else {
       out.uint(4, command.to);
-      out.message(5, encodeTransfer(command.transfer));
+      out.nested(5, writeTransfer, command.transfer);
       out.string(6, command.ledger);
       out.uint(7, command.scale);
       out.bytes(8, u128ToBytes(command.amount));
@@ -313,7 +313,6 @@ function encodeCrossTransferCommand(command: CrossTransferCommand): Buffer {
       out.bool(10, command.settles === true);
     }
   }
-  return out.finish();
 }
 
 /**
@@ -367,9 +366,12 @@ function isCommandField(field: number): boolean {
   return isCrossTransfer || isCatalogField(field) || isWebhookField(field);
 }
 
+/** Decoding is synchronous and keeps no reference to these, so all calls share them. */
+const scratch = { range: new CommandRange(), reader: new WireReader(), fields: new TransferFields() };
+
 /** Decodes a LogRecord that has no outcome. Returns undefined if it contains no valid command. */
 export function decodeCommand(bytes: Uint8Array): Command | undefined {
-  const range = new CommandRange();
+  const { range } = scratch;
   range.find(bytes, 0, bytes.length);
   const { field, start, end } = range;
   switch (field) {
@@ -391,36 +393,57 @@ export function decodeTransferCommand(
   start: number,
   end: number,
 ): TransferCommand | ReferringCommand | undefined {
-  const fields = new TransferFields();
-  if (!decodeTransfer(new WireReader(), fields, bytes, start, end)) return undefined;
+  const { fields, reader } = scratch;
+  if (!decodeTransfer(reader, fields, bytes, start, end)) return undefined;
   const { flags } = fields;
-  const transferId = idOf(fields, fields.id);
+  const id = idOf(fields, fields.id);
   const debit = accountRef(fields, fields.debit);
   const credit = accountRef(fields, fields.credit);
   const amount = amountOf(fields);
   const to = idOf(fields, fields.reference);
-  if (transferId === undefined) return undefined;
-  const commonFields = { id: transferId, ...commonFieldsOf(fields) };
-  const timeout = fields.timeout === 0 ? {} : { timeoutMs: fields.timeout };
+  if (id === undefined) return undefined;
+  const { code, metadataStart, metadataLength, timeout } = fields;
+  const ledger = fields.text(fields.ledgerStart, fields.ledgerLength);
+  const userData = toBigInt64(fields.userDataLow, fields.userDataHigh);
+  const metadata = copyOf(fields.source, metadataStart, metadataStart + metadataLength);
   if (fields.hasReference) {
     if (to === undefined) return undefined;
     const action = actionOf(flags);
-    const keepRest = (flags & TransferFlag.KEEP_REST) === 0 ? {} : { keepRest: true };
-    return {
+    const command: Writable<ReferringCommand> = {
       kind: 'refer',
       action,
       to,
       debit,
       credit,
       amount,
-      ...keepRest,
-      ...(action === 'adjust' && timeout),
-      ...commonFields,
+      id,
+      ledger,
+      code,
+      userData,
+      metadata,
     };
+    if ((flags & TransferFlag.KEEP_REST) !== 0) command.keepRest = true;
+    if (action === 'adjust' && timeout !== 0) command.timeoutMs = timeout;
+    return withOptionalFields(command, fields);
   }
   if (debit === undefined || credit === undefined || amount === undefined) return undefined;
-  return { kind: 'transfer', debit, credit, amount, flags, ...timeout, ...commonFields };
+  const command: Writable<TransferCommand> = {
+    kind: 'transfer',
+    debit,
+    credit,
+    amount,
+    flags,
+    id,
+    ledger,
+    code,
+    userData,
+    metadata,
+  };
+  if (timeout !== 0) command.timeoutMs = timeout;
+  return withOptionalFields(command, fields);
 }
+
+type Writable<T> = { -readonly [Key in keyof T]: T[Key] };
 
 function actionOf(flags: number): ReferringCommand['action'] {
   if ((flags & TransferFlag.POST) !== 0) return 'post';
@@ -428,30 +451,28 @@ function actionOf(flags: number): ReferringCommand['action'] {
   return (flags & TransferFlag.ADJUST) === 0 ? 'reverse' : 'adjust';
 }
 
-function commonFieldsOf(
+/** Assigns the fields one by one, because spreading objects is slow, and every cross-partition step decodes a transfer. */
+function withOptionalFields<T extends Writable<TransferCommand> | Writable<ReferringCommand>>(
+  command: T,
   fields: TransferFields,
-): Omit<ReferringCommand, 'kind' | 'action' | 'to' | 'id' | 'debit' | 'credit' | 'amount'> {
-  const { code, metadataStart, metadataLength } = fields;
+): T {
   const group = idOf(fields, fields.group);
   const labels = fields.labels.length === 0 ? undefined : decodeLabels(fields.labels);
-  return {
-    ledger: fields.text(fields.ledgerStart, fields.ledgerLength),
-    code,
-    userData: (BigInt(fields.userDataHigh) << 32n) | BigInt(fields.userDataLow),
-    metadata: Buffer.from(fields.source.subarray(metadataStart, metadataStart + metadataLength)),
-    ...withAttributes({}, (_, i) => fields.attributes.at(i)),
-    ...(group === undefined ? {} : { group: { id: group, index: fields.groupIndex, size: fields.groupSize } }),
-    ...(hasLabels(labels?.own) && { labels: labels.own }),
-    ...(hasLabels(labels?.inherited) && { inheritedLabels: labels.inherited }),
-    ...(fields.conditions.length > 0 && { conditions: decodeConditions(fields.conditions) }),
-  };
+  withAttributes(command, (_, i) => fields.attributes.at(i));
+  if (group !== undefined) command.group = { id: group, index: fields.groupIndex, size: fields.groupSize };
+  if (hasLabels(labels?.own)) command.labels = labels.own;
+  if (hasLabels(labels?.inherited)) command.inheritedLabels = labels.inherited;
+  if (fields.conditions.length > 0) command.conditions = decodeConditions(fields.conditions);
+  return command;
 }
 
 function idOf(fields: TransferFields, idFields: IdFields): TransferId | undefined {
   if (idFields.kind === IdKind.NONE) return undefined;
   if (idFields.kind === IdKind.TEXT)
     return { kind: 'text', text: fields.text(idFields.textStart, idFields.textLength) };
-  return { kind: 'uuid', bytes: Buffer.from(idFields.words.slice().buffer) };
+  const bytes = Buffer.allocUnsafe(idFields.words.byteLength);
+  for (let i = 0; i < idFields.words.length; i++) bytes.writeUInt32LE(word(idFields.words, i), 4 * i);
+  return { kind: 'uuid', bytes };
 }
 
 function accountRef(fields: TransferFields, account: AccountFields): AccountRef | undefined {
@@ -461,7 +482,7 @@ function accountRef(fields: TransferFields, account: AccountFields): AccountRef 
 
 function amountOf(fields: TransferFields): AmountSpec | undefined {
   if (fields.amountForm === AmountForm.NONE) return undefined;
-  if (fields.amountForm === AmountForm.MINOR) return { minor: u128FromBytes(Buffer.from(fields.amount.buffer)) };
+  if (fields.amountForm === AmountForm.MINOR) return { minor: toBigInt128(fields.amount, 0) };
   return { text: fields.text(fields.amountStart, fields.amountLength) };
 }
 
@@ -584,7 +605,7 @@ function decodeOrigin(message: MessageFields): Pick<SettleCrossTransferCommand, 
 }
 
 function decodeStartCrossTransfer(message: MessageFields): StartCrossTransferCommand | undefined {
-  const transfer = decodeCrossTransferRequest(message.bytes(1));
+  const transfer = message.decode(1, decodeCrossTransferRequest);
   const [from, to, reversed] = [message.number(2), message.number(3), message.number(4)];
   if (!transfer || !message.areSafeIntegers(2, 3, 4)) return undefined;
   const reverses = transfer.kind === 'refer' && transfer.action === 'reverse';
@@ -592,16 +613,12 @@ function decodeStartCrossTransfer(message: MessageFields): StartCrossTransferCom
   const [transactionDigest, payeeRefusal] = [message.bytes(7), message.number(8)];
   const isDigestValid = transactionDigest.length === 0 || transactionDigest.length === DIGEST_BYTES;
   if (multiPayer === 'malformed' || !isDigestValid || !isResultCode(payeeRefusal)) return undefined;
-  return {
-    kind: 'start_crossing',
-    transfer,
-    from,
-    to,
-    ...(reverses && { reversed }),
-    ...(multiPayer && { multiPayer }),
-    ...(transactionDigest.length > 0 && { transactionDigest }),
-    ...(payeeRefusal !== ResultCode.OK && { payeeRefusal }),
-  };
+  const command: Writable<StartCrossTransferCommand> = { kind: 'start_crossing', transfer, from, to };
+  if (reverses) command.reversed = reversed;
+  if (multiPayer) command.multiPayer = multiPayer;
+  if (transactionDigest.length > 0) command.transactionDigest = transactionDigest;
+  if (payeeRefusal !== ResultCode.OK) command.payeeRefusal = payeeRefusal;
+  return command;
 }
 
 function decodeMultiPayerTransaction(
@@ -622,32 +639,33 @@ function decodeMultiPayerTransaction(
 }
 
 function decodeReserveCrossTransfer(message: MessageFields): ReserveCrossTransferCommand | undefined {
-  const transfer = decodeCrossTransferRequest(message.bytes(5));
+  const transfer = message.decode(5, decodeCrossTransferRequest);
   const amount = message.bytes(8);
   const settles = message.number(10) !== 0;
   if (!transfer || !message.isText(6, 9) || !message.areSafeIntegers(1, 2, 3, 4, 7) || amount.length !== 16)
     return undefined;
-  return {
+  const { from, start, oldest } = decodeOrigin(message);
+  const command: Writable<ReserveCrossTransferCommand> = {
     kind: 'reserve_crossing',
-    ...decodeOrigin(message),
+    from,
+    start,
+    oldest,
     to: message.number(4),
     transfer,
     ledger: message.text(6),
     scale: message.number(7),
     amount: u128FromBytes(amount),
     subject: message.text(9),
-    ...(settles && { settles }),
   };
+  if (settles) command.settles = settles;
+  return command;
 }
 
 function decodeDecideCrossTransfer(message: MessageFields): DecideCrossTransferCommand {
-  const finishes = message.number(3) !== 0;
-  return {
-    kind: 'decide_crossing',
-    start: message.number(1),
-    result: message.number(2),
-    ...(finishes && { finishes }),
-  };
+  const [start, result] = [message.number(1), message.number(2)];
+  return message.number(3) === 0
+    ? { kind: 'decide_crossing', start, result }
+    : { kind: 'decide_crossing', start, result, finishes: true };
 }
 
 function decodeSettleCrossTransfer(message: MessageFields): SettleCrossTransferCommand | undefined {
@@ -663,7 +681,7 @@ function decodeSettleCrossTransfer(message: MessageFields): SettleCrossTransferC
 
 function decodeResolveCrossTransfer(message: MessageFields): ResolveCrossTransferCommand | undefined {
   const [amount, bytes] = [message.bytes(5), message.bytes(6)];
-  const transfer = bytes.length === 0 ? undefined : decodeCrossTransferRequest(bytes);
+  const transfer = bytes.length === 0 ? undefined : decodeCrossTransferRequest(bytes, 0, bytes.length);
   if (!message.isText(7) || !message.areSafeIntegers(1, 2, 3, 4) || amount.length !== 16) return undefined;
   if (bytes.length > 0 && !transfer) return undefined;
   const [hold, subject] = [message.number(4), message.text(7)];
@@ -677,8 +695,8 @@ function decodeResolveCrossTransfer(message: MessageFields): ResolveCrossTransfe
   };
 }
 
-function decodeCrossTransferRequest(bytes: Buffer): CrossTransferRequest | undefined {
-  const command = decodeTransferCommand(bytes, 0, bytes.length);
+function decodeCrossTransferRequest(bytes: Buffer, start: number, end: number): CrossTransferRequest | undefined {
+  const command = decodeTransferCommand(bytes, start, end);
   if (command?.debit === undefined || command.credit === undefined) return undefined;
   return command as CrossTransferRequest;
 }

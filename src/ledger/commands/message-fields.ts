@@ -1,45 +1,58 @@
 import { isUtf8 } from 'node:buffer';
 import { WireReader, WireType } from './wire';
+import { joinWords, toBigInt64 } from './words';
 
 const EMPTY: Buffer = Buffer.alloc(0);
 
-/** A generic decoder for the fields of a protobuf message. It allocates, so use it only for infrequent commands. */
+/** `read` never calls itself, so all instances can share one reader. */
+const reader = new WireReader();
+/** Each field takes three entries: its number, and either its start and length or the two words of its value. */
+const ENTRIES_PER_FIELD = 3;
+
+/**
+ * A generic decoder for the fields of a protobuf message. It only notes where the fields are, so the bytes must not
+ * change while it is in use.
+ */
 export class MessageFields {
-  private readonly numbers = new Map<number, bigint>();
-  private readonly values = new Map<number, Buffer[]>();
+  private source = EMPTY;
+  private entries: number[] = [];
 
   /**
    * @param types one letter per field, starting with field 1: `b` for bytes, `n` for a number
    * @returns false if there is an unknown field or a field has the wrong type
    */
   read(bytes: Uint8Array, start: number, end: number, types: string): boolean {
-    this.numbers.clear();
-    this.values.clear();
-    const reader = new WireReader();
+    this.source = Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+    this.entries = [];
     reader.reset(bytes, start, end);
     while (reader.next()) {
       const { field, type } = reader;
       const expected = types[field - 1];
-      if (expected === 'b' && type === WireType.BYTES) {
-        const value = Buffer.from(bytes.subarray(reader.start, reader.start + reader.length));
-        const earlier = this.values.get(field);
-        if (earlier) earlier.push(value);
-        else this.values.set(field, [value]);
-      } else if (expected === 'n' && type === WireType.VARINT) {
-        this.numbers.set(field, (BigInt(reader.high) << 32n) | BigInt(reader.low));
-      } else return false;
+      if (expected === 'b' && type === WireType.BYTES) this.entries.push(field, reader.start, reader.length);
+      else if (expected === 'n' && type === WireType.VARINT) this.entries.push(field, reader.low, reader.high);
+      else return false;
     }
     return !reader.malformed;
   }
 
-  /** Returns the last value of a field, because in protobuf the last value wins. */
+  /** Returns a copy of the field's value. */
   bytes(field: number): Buffer {
-    return this.values.get(field)?.at(-1) ?? EMPTY;
+    return this.copyAt(this.find(field));
   }
 
   /** All values of a repeated field. */
   all(field: number): readonly Buffer[] {
-    return this.values.get(field) ?? [];
+    const values: Buffer[] = [];
+    for (let at = 0; at < this.entries.length; at += ENTRIES_PER_FIELD) {
+      if (this.entries[at] === field) values.push(this.copyAt(at));
+    }
+    return values;
+  }
+
+  /** Passes the field's value to `decode` without copying it. */
+  decode<T>(field: number, decode: (bytes: Buffer, start: number, end: number) => T): T {
+    const at = this.find(field);
+    return decode(this.source, this.first(at), this.first(at) + this.second(at));
   }
 
   /** Returns all values of a repeated field as strings, or undefined if any of them is not valid UTF-8. */
@@ -52,23 +65,68 @@ export class MessageFields {
    * Whether these fields are valid UTF-8. As in every protobuf library, an invalid string makes the message malformed.
    */
   isText(...fields: number[]): boolean {
-    return fields.every((field) => isUtf8(this.bytes(field)));
+    return fields.every((field) => this.decode(field, isUtf8Range));
   }
 
   text(field: number): string {
-    return this.bytes(field).toString('utf8');
+    return this.decode(field, textOf);
   }
 
   long(field: number): bigint {
-    return this.numbers.get(field) ?? 0n;
+    const at = this.find(field);
+    return toBigInt64(this.first(at), this.second(at));
   }
 
   number(field: number): number {
-    return Number(this.long(field));
+    const at = this.find(field);
+    return joinWords(this.first(at), this.second(at));
   }
 
   /** Whether these fields are safe integers. */
   areSafeIntegers(...fields: number[]): boolean {
     return fields.every((field) => Number.isSafeInteger(this.number(field)));
   }
+
+  /** Returns the position of a field's last value, because in protobuf the last value wins. Negative if there is none. */
+  private find(field: number): number {
+    let at = this.entries.length - ENTRIES_PER_FIELD;
+    while (at >= 0 && this.entries[at] !== field) at -= ENTRIES_PER_FIELD;
+    return at;
+  }
+
+  private first(at: number): number {
+    return at < 0 ? 0 : (this.entries[at + 1] as number);
+  }
+
+  private second(at: number): number {
+    return at < 0 ? 0 : (this.entries[at + 2] as number);
+  }
+
+  private copyAt(at: number): Buffer {
+    return copyOf(this.source, this.first(at), this.first(at) + this.second(at));
+  }
+}
+
+/** Below this length, a loop is faster than a call into C++. */
+const SHORT_BYTES = 24;
+
+/** Copies a range into a new buffer. */
+export function copyOf(bytes: Uint8Array, start: number, end: number): Buffer {
+  if (end === start) return EMPTY;
+  if (end - start > SHORT_BYTES) return Buffer.from(bytes.subarray(start, end));
+  const copy = Buffer.allocUnsafe(end - start);
+  for (let at = start; at < end; at++) copy[at - start] = bytes[at] as number;
+  return copy;
+}
+
+function isUtf8Range(bytes: Buffer, start: number, end: number): boolean {
+  for (let at = start; at < end; at++) if ((bytes[at] as number) >= 0x80) return isUtf8(bytes.subarray(at, end));
+  return true;
+}
+
+/** Decodes a range as UTF-8. */
+export function textOf(bytes: Uint8Array, start: number, end: number): string {
+  if (end === start) return '';
+  const buffer = Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+  return buffer.toString('utf8', start, end);
 }

@@ -8,6 +8,10 @@ import { hash } from 'node:crypto';
  * @param start offset of the `start_crossing` record in that partition
  */
 export function writeOriginKey(from: number, start: number, target: Uint32Array): void {
-  const digest = hash('sha256', `ledger-node/crossing/v1\0${from}:${start}`, 'hex');
-  for (let i = 0; i < target.length; i++) target[i] = parseInt(digest.slice(8 * i, 8 * i + 8), 16);
+  const digest = hash('sha256', `ledger-node/crossing/v1\0${from}:${start}`, 'binary');
+  for (let i = 0; i < target.length; i++) {
+    let word = 0;
+    for (let at = 4 * i; at < 4 * i + 4; at++) word = (word << 8) | digest.charCodeAt(at);
+    target[i] = word;
+  }
 }

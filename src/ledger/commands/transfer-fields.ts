@@ -1,3 +1,4 @@
+import { textOf } from './message-fields';
 import { isUtf8 } from 'node:buffer';
 import { hash } from 'node:crypto';
 import { parseUuid, TEXT_ID_MAX_BYTES, type TransferId } from './identifiers';
@@ -201,7 +202,7 @@ export class TransferFields {
   }
 
   text(start: number, length: number): string {
-    return Buffer.from(this.source.buffer, this.source.byteOffset + start, length).toString('utf8');
+    return textOf(this.source, start, start + length);
   }
 }
 

@@ -96,6 +96,7 @@ export function multiplyAdd128(target: Uint32Array, ti: number, factor: number, 
 }
 
 export function toBigInt128(array: Uint32Array, at: number): bigint {
+  if ((word(array, at + 1) | word(array, at + 2) | word(array, at + 3)) === 0) return BigInt(word(array, at));
   return (
     (BigInt(word(array, at + 3)) << 96n) |
     (BigInt(word(array, at + 2)) << 64n) |
@@ -106,9 +107,16 @@ export function toBigInt128(array: Uint32Array, at: number): bigint {
 
 /** Writes a non-negative bigint below 2^128. */
 export function fromBigInt128(array: Uint32Array, at: number, value: bigint): void {
+  // Each operation on a bigint allocates, and nearly all amounts fit into one word.
+  if (value <= 0xffff_ffffn) {
+    array[at] = Number(value);
+    array[at + 1] = array[at + 2] = array[at + 3] = 0;
+    return;
+  }
   for (let i = 0; i < 4; i++) array[at + i] = Number((value >> BigInt(32 * i)) & 0xffff_ffffn);
 }
 
 export function toBigInt64(low: number, high: number): bigint {
+  if (high === 0) return low === 0 ? 0n : BigInt(low);
   return (BigInt(high) << 32n) | BigInt(low);
 }

@@ -64,16 +64,20 @@ export class CrossTransferPayeeRules {
     else if (crossTransfers.isFinished(from, start)) this.refuse(ResultCode.PENDING_TRANSFER_NOT_FOUND, 0, context);
     else {
       const subject = subjects.numberOf(command.subject);
-      const empty = { from, start, debit: 0, credit: 0, amount, subject, transfer: NO_BYTES };
       const parties = this.checkPayee(command, context);
-      if (typeof parties === 'number') crossTransfers.putIncoming({ ...empty, status: 'refused', result: parties });
+      if (typeof parties !== 'number') this.acceptTransfer(command, parties, subject, context);
       else
-        this.acceptTransfer(
-          command,
-          { ...empty, debit: parties.debit, credit: parties.credit },
-          parties.opened,
-          context,
-        );
+        crossTransfers.putIncoming({
+          from,
+          start,
+          status: 'refused',
+          result: parties,
+          debit: 0,
+          credit: 0,
+          amount,
+          subject,
+          transfer: NO_BYTES,
+        });
     }
     return true;
   }
@@ -119,20 +123,30 @@ export class CrossTransferPayeeRules {
   }
 
   private acceptTransfer(
-    { amount, settles = false, transfer }: ReserveCrossTransferCommand,
-    parties: Omit<IncomingCrossTransfer, 'status' | 'result'>,
-    opened: number,
+    { from, start, amount, settles = false, transfer: command }: ReserveCrossTransferCommand,
+    { debit, credit, opened }: AcceptedAccounts,
+    subject: number,
     context: ApplyContext,
   ): void {
     const { crossTransfers } = this.tables;
-    const { debit, credit } = parties;
-    const incoming = { ...parties, transfer: encodeWithTextId(transfer), result: ResultCode.OK };
+    const transfer = encodeWithTextId(command);
+    const incoming = {
+      from,
+      start,
+      status: 'held',
+      result: ResultCode.OK,
+      debit,
+      credit,
+      amount,
+      subject,
+      transfer,
+    } as const;
     const fields = this.plan(incoming, incoming.transfer);
     const isPending = (fields.flags & TransferFlag.PENDING) !== 0;
     if (settles && !isPending) this.posting.post(debit, credit, this.rules.plan.moved);
     else this.posting.hold(debit, credit, this.rules.plan.moved);
     if (settles) this.storeTransfer(incoming, fields, isPending, context);
-    else crossTransfers.putIncoming({ ...incoming, status: 'held' });
+    else crossTransfers.putIncoming(incoming);
     this.writeOkOutcome(opened | (settles && !isPending ? 0 : OutcomeFlag.HOLDS), debit, credit, amount, context);
     if (settles) context.setHold(this.rules.plan.hold);
   }
@@ -147,13 +161,23 @@ export class CrossTransferPayeeRules {
     context: ApplyContext,
   ): void {
     const { rules, tables } = this;
-    const { from, start, subject } = incoming;
+    const { from, start, result, debit, credit, amount, subject } = incoming;
     if (isPending) {
       rules.holds.createFromReservation(tables.transfers.count, 0, rules.plan, context.time);
       tables.crossTransfers.putHold({ hold: rules.plan.hold, isPayerSide: false, partition: from, start });
     }
     rules.storeDecided(ResultCode.OK, fields, subject, context);
-    tables.crossTransfers.putIncoming({ ...incoming, status: 'posted', transfer: NO_BYTES });
+    tables.crossTransfers.putIncoming({
+      from,
+      start,
+      status: 'posted',
+      result,
+      debit,
+      credit,
+      amount,
+      subject,
+      transfer: NO_BYTES,
+    });
   }
 
   /** @param payee handle, or 0 for an account that does not exist */

@@ -124,6 +124,11 @@ export class CrossTransferTable {
   private readonly incomingByPartition = new Map<number, Map<number, IncomingCrossTransfer>>();
   /** For each partition, the offset before which all of its transfers have finished and can be discarded here. */
   private readonly finishedBefore = new Map<number, number>();
+  /**
+   * For each partition, the start offset of its first incoming entry, if that is known. Iterating over a Map has to skip
+   * all recently deleted entries, which is too slow to do for every record.
+   */
+  private readonly firstIncoming = new Map<number, number>();
 
   /** Pending holds by hold number, and the numbers of incoming holds by origin (partition and start offset). */
   private readonly holds = new Map<number, CrossTransferHold>();
@@ -305,6 +310,7 @@ export class CrossTransferTable {
       refill(undecidedReversals, savedReversals);
       refill(finishedBefore, finished);
       refill(incomingByPartition, incoming);
+      this.firstIncoming.clear();
       restoreProposals();
       this.outgoingHolds.clear();
       this.incomingReservations.clear();
@@ -325,9 +331,14 @@ export class CrossTransferTable {
     if (rows === undefined) return;
     // The entries are almost sorted, so stop at the first one that must stay. Finished entries after it are removed by
     // a later call, and `isFinished` already reports them as finished.
-    for (const { start, status } of rows.values()) {
-      if (!this.isFinished(from, start) || status === 'held') return;
-      rows.delete(start);
+    const mustStay = ({ start, status }: IncomingCrossTransfer): boolean =>
+      !this.isFinished(from, start) || status === 'held';
+    const first = rows.get(this.firstIncoming.get(from) ?? -1);
+    if (first !== undefined && mustStay(first)) return;
+    this.firstIncoming.delete(from);
+    for (const entry of rows.values()) {
+      if (mustStay(entry)) return void this.firstIncoming.set(from, entry.start);
+      rows.delete(entry.start);
     }
   }
 }

@@ -11,7 +11,8 @@ export const systemCrossTransferClock: CrossTransferClock = {
   after: (millis, task) => {
     if (millis === 0) {
       // `setTimeout` takes at least a millisecond, which would delay every step of a transfer.
-      const immediate = setImmediate(task).unref();
+      // It is not `unref`ed, because the event loop would then sleep until the next timer or message.
+      const immediate = setImmediate(task);
       return () => clearImmediate(immediate);
     }
     // `unref`, so that pending timers don't keep the process of a stopped node alive.

@@ -43,10 +43,18 @@ interface CrossTransferDriverOptions {
 }
 
 /**
- * The final result of each transfer of a transaction, by start offset. Undefined if this node can no longer find out,
+ * The final result of each transfer of a run, by start offset. Undefined if this node can no longer find out,
  * because another leader has taken over.
  */
 type FinalResults = ReadonlyMap<number, FinalResult> | undefined;
+
+/** The outcome row of a transfer in flight, which the final outcome will overwrite. */
+interface WaitingRow {
+  readonly row: Buffer;
+  readonly start: number;
+  /** Outcome flags that carry over to the final outcome. */
+  readonly flags: number;
+}
 
 const DEFAULT_RESPONSE_TIMEOUT_MS = 30_000;
 const MIN_BACKOFF_MS = 20;
@@ -58,8 +66,10 @@ const POLL_INTERVAL_MS = 500;
  */
 const FINISH_DELAY_MS = 200;
 const MAX_FINISHED_PER_RECORD = 1_000;
-/** How long a result is cached, for a retry that was submitted before the transfer was removed from the state. */
+/** How long a result is cached for a transfer that is completed, but still in the state. */
 const RESULT_CACHE_MS = 5_000;
+/** Maximum number of standalone transfers that take their steps together. Their records must fit into one entry. */
+const MAX_STANDALONE_PER_RUN = 64;
 /** Maximum number of cross-partition transfers in flight. Each takes about a kilobyte in both partitions. */
 export const MAX_CROSS_TRANSFERS = 50_000;
 
@@ -118,16 +128,17 @@ export class CrossTransferDriver implements SeenPartitions {
   ): Promise<CommittedCrossTransfers> {
     const outcomes = Buffer.from(committed.outcomes);
     const others = new Map<number, number>();
-    const work: Promise<void>[] = [];
     let { index } = committed;
-    const decidedAt = (decision: number): void => {
-      index = Math.max(index, decision);
-    };
-    for (let at = 0; at < outcomes.length; at += OUTCOME_ROW_BYTES) {
-      if (outcomes.readUInt8(at) !== (ResultCode.TRANSFER_UNDER_WAY as number)) continue;
-      if (trace) this.traces.set(decodeOutcomeRow(outcomes, at).offset, trace);
-      work.push(this.completeRow(outcomes.subarray(at, at + OUTCOME_ROW_BYTES), others, decidedAt));
-    }
+    const work = Array.from(this.runsOf(outcomes, trace), async ([run, rows]) => {
+      const results = await run;
+      for (const { row, start, flags } of rows) {
+        const result = results?.get(start);
+        if (result === undefined) continue;
+        index = Math.max(index, result.index);
+        writeFinalOutcome(row, result.outcome, flags);
+        for (const other of result.others) others.set(other.group, Math.max(other.index, others.get(other.group) ?? 0));
+      }
+    });
     if (work.length > 0) await withTimeout(this.options.time, deadlineMs, Promise.all(work));
     // Copy the rows, so that transfers that complete after the deadline don't modify the result.
     const finalOutcomes = Buffer.from(outcomes);
@@ -137,28 +148,35 @@ export class CrossTransferDriver implements SeenPartitions {
     return { ...committed, index, outcomes: finalOutcomes, others: positionsOf(others) };
   }
 
-  private async completeRow(
-    row: Buffer,
-    others: Map<number, number>,
-    decidedAt: (index: number) => void,
-  ): Promise<void> {
-    const { offset, openedDebit, replayed } = decodeOutcomeRow(row);
-    const finalResult = (await this.drive(offset))?.get(offset);
-    if (finalResult === undefined) return;
-    const { outcome, index } = finalResult;
-    decidedAt(index);
-    writeFinalOutcome(
-      row,
-      outcome,
-      (openedDebit ? OutcomeFlag.OPENED_DEBIT : 0) | (replayed ? OutcomeFlag.REPLAYED : 0),
-    );
-    for (const other of finalResult.others)
-      others.set(other.group, Math.max(other.index, others.get(other.group) ?? 0));
+  /**
+   * Drives the transfers that these outcomes report as in flight, and returns their rows by the run that completes them.
+   * A transfer that has finished meanwhile has no run. Its caller gets the result by resubmitting it.
+   */
+  private runsOf(
+    outcomes: Buffer,
+    trace: WriteTrace | undefined,
+  ): ReadonlyMap<Promise<FinalResults>, readonly WaitingRow[]> {
+    const waiting: WaitingRow[] = [];
+    for (let at = 0; at < outcomes.length; at += OUTCOME_ROW_BYTES) {
+      if (outcomes.readUInt8(at) !== (ResultCode.TRANSFER_UNDER_WAY as number)) continue;
+      const { offset: start, openedDebit, replayed } = decodeOutcomeRow(outcomes, at);
+      const flags = (openedDebit ? OutcomeFlag.OPENED_DEBIT : 0) | (replayed ? OutcomeFlag.REPLAYED : 0);
+      waiting.push({ row: outcomes.subarray(at, at + OUTCOME_ROW_BYTES), start, flags });
+      if (trace) this.traces.set(start, trace);
+    }
+    this.drive(waiting.map(({ start }) => start));
+    const runs = new Map<Promise<FinalResults>, WaitingRow[]>();
+    for (const row of waiting) {
+      const run = this.inFlight.get(row.start);
+      if (run === undefined) this.traces.delete(row.start);
+      else if (runs.get(run)?.push(row) === undefined) runs.set(run, [row]);
+    }
+    return runs;
   }
 
   private resume(): void {
     if (!this.isDriving) return;
-    for (const start of this.options.ledger().crossTransferStarts()) void this.drive(start);
+    this.drive(this.options.ledger().crossTransferStarts());
   }
 
   private get isDriving(): boolean {
@@ -166,25 +184,40 @@ export class CrossTransferDriver implements SeenPartitions {
   }
 
   /**
-   * Drives a transfer and the rest of its transaction, or returns the run that is already in progress. Never rejects.
+   * Starts runs for the transfers that have none. A transaction is one run. Standalone transfers to the same partition
+   * share runs, because a run costs more than the records of one transfer.
    */
-  private drive(start: number): Promise<FinalResults> {
-    const known = this.inFlight.get(start);
-    if (known !== undefined) return known;
-    const crossTransfers = this.openTransfersOf(start);
-    const starts = crossTransfers.length === 0 ? [start] : crossTransfers.map((crossTransfer) => crossTransfer.start);
-    const finalResult = new Promise<FinalResults>((resolve) => {
+  private drive(starts: readonly number[]): void {
+    const standalone = new Map<number, CrossTransferView[]>();
+    for (const start of new Set(starts)) {
+      const crossTransfers = this.inFlight.has(start) ? [] : this.openTransfersOf(start);
+      const [first] = crossTransfers;
+      if (first === undefined) continue;
+      if (!settlesAtOnce(first)) this.startRun(crossTransfers);
+      else if (standalone.get(first.to)?.push(first) === undefined) standalone.set(first.to, [first]);
+    }
+    for (const all of standalone.values()) {
+      for (let at = 0; at < all.length; at += MAX_STANDALONE_PER_RUN)
+        this.startRun(all.slice(at, at + MAX_STANDALONE_PER_RUN));
+    }
+  }
+
+  private startRun(crossTransfers: readonly CrossTransferView[]): void {
+    const starts = crossTransfers.map(({ start }) => start);
+    const forget = (): void => {
+      for (const start of starts) this.inFlight.delete(start);
+      for (const start of starts) this.traces.delete(start);
+    };
+    const results = new Promise<FinalResults>((resolve) => {
       void this.run(crossTransfers, resolve).then((isFinished) => {
         // This has no effect if the promise was already resolved with a result.
         resolve(undefined);
-        this.options.time.after(isFinished ? RESULT_CACHE_MS : POLL_INTERVAL_MS, () => {
-          for (const item of starts) this.inFlight.delete(item);
-          for (const item of starts) this.traces.delete(item);
-        });
+        // The decision has already removed standalone transfers from the state.
+        if (isFinished && crossTransfers.every(settlesAtOnce)) forget();
+        else this.options.time.after(isFinished ? RESULT_CACHE_MS : POLL_INTERVAL_MS, forget);
       });
     });
-    for (const item of starts) this.inFlight.set(item, finalResult);
-    return finalResult;
+    for (const start of starts) this.inFlight.set(start, results);
   }
 
   /**
@@ -212,7 +245,7 @@ export class CrossTransferDriver implements SeenPartitions {
     try {
       const [first] = crossTransfers;
       if (first?.kind === 'proposal') return await this.runMultiPayer(crossTransfers as readonly Proposal[], reply);
-      if (first !== undefined && settlesAtOnce(first)) return await this.runStandalone(first, reply);
+      if (first !== undefined && settlesAtOnce(first)) return await this.runStandalone(first.to, crossTransfers, reply);
       const decided = await this.decide(crossTransfers);
       if (decided === undefined) return false;
       const posts = decided.every(({ outcome }) => outcome.readUInt8(0) === (ResultCode.OK as number));
@@ -256,29 +289,40 @@ export class CrossTransferDriver implements SeenPartitions {
   }
 
   /**
-   * Runs a standalone transfer. The payee's partition settles its side in one step, and its response is the decision.
-   * So the transfer must never time out, however long that partition is unreachable.
+   * Runs standalone transfers to one partition. That partition settles its side in one step, and its response is the
+   * decision. So the transfers must never time out, however long that partition is unreachable.
    */
   private async runStandalone(
-    crossTransfer: CrossTransferView,
+    to: number,
+    crossTransfers: readonly CrossTransferView[],
     reply: (finalResult: FinalResults) => void,
   ): Promise<boolean> {
-    const { start, to } = crossTransfer;
-    const reserved = await this.reserve(crossTransfer, Infinity);
+    const { partition: from, ledger } = this.options;
+    const reserved = await this.submitWithRetries(to, () => {
+      const oldest = ledger().oldestCrossTransfer() ?? 0;
+      return crossTransfers.map((one) =>
+        reservationOf(one, { from, start: one.start, oldest: Math.min(one.start, oldest) }),
+      );
+    });
     if (reserved === undefined) return false;
-    const { result } = decodeOutcomeRow(reserved.outcome);
-    const decided = await this.submitWithRetries(this.options.partition, () => [
-      { kind: 'decide_crossing', start, result, finishes: true },
-    ]);
-    const [decision] = decided ?? [];
-    if (decision === undefined || isAlreadyFinished(decision)) return false;
-    reply(
-      finalResultsOf(
-        [crossTransfer],
-        [decision],
-        [result === ResultCode.OK ? { group: to, index: reserved.index } : undefined],
-      ),
+    const resultAt = (i: number): ResultCode => (reserved[i] as AppliedRecord).outcome.readUInt8(0);
+    const decided = await this.submitWithRetries(from, () =>
+      crossTransfers.map(({ start }, i) => ({ kind: 'decide_crossing', start, result: resultAt(i), finishes: true })),
     );
+    if (decided === undefined) return false;
+    const credited = [{ group: to, index: reserved[0]?.index ?? 0 }];
+    const results = new Map<number, FinalResult>();
+    crossTransfers.forEach((crossTransfer, i) => {
+      const decision = decided[i] as AppliedRecord;
+      if (isAlreadyFinished(decision)) return;
+      const outcome = finalOutcomeOf(crossTransfer, decision.outcome);
+      results.set(crossTransfer.start, {
+        outcome,
+        index: decision.index,
+        others: resultAt(i) === ResultCode.OK ? credited : [],
+      });
+    });
+    reply(results);
     return true;
   }
 

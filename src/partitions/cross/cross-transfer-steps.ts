@@ -51,7 +51,8 @@ export function reservationOf(
   const { to, transfer, ledger, scale, amount, subject } = crossTransfer;
   invariant(transfer !== undefined, 'Only the expiry of a hold has no transfer, and it needs no reservation.');
   const settles = settlesAtOnce(crossTransfer);
-  return { kind: 'reserve_crossing', ...reference, to, transfer, ledger, scale, amount, subject, settles };
+  const { from, start, oldest } = reference;
+  return { kind: 'reserve_crossing', from, start, oldest, to, transfer, ledger, scale, amount, subject, settles };
 }
 
 /**
