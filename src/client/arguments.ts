@@ -12,6 +12,10 @@ import {
   type AccountInput,
   type BalanceOptions,
   type ClientOptions,
+  type Condition,
+  type DryRunTransfer,
+  type LabelChange,
+  type Labels,
   type ConsumeOptions,
   type DryRunInput,
   type LedgerInput,
@@ -39,6 +43,7 @@ import {
 } from './types';
 import { type ListWebhooksOptions, type RotateSecretOptions, type WebhookOptions } from './streams/webhook-calls';
 import { attributesByKey } from '../ledger/commands/transfer-attributes';
+import { MAX_CONDITIONS } from '../ledger/commands/conditions';
 
 const MAX_U64 = 0xffff_ffff_ffff_ffffn;
 const MAX_U128 = 1n << 128n;
@@ -49,6 +54,7 @@ const MAX_U32 = 0xffff_ffff;
  */
 const MAX_TEXT_LENGTH = 1_000;
 const MAX_METADATA_BYTES = 4_096;
+const MAX_LABELS_LENGTH = 16_384;
 
 /** Rejects strings with an unpaired surrogate. It has no UTF-8 encoding, so the server would receive different text. */
 function isText(value: unknown): value is string {
@@ -65,7 +71,7 @@ export const text = plain<string>('well-formed text', isText);
  */
 export const name = plain<string>('well-formed, non-empty text', (value) => value !== '' && isText(value));
 export const names = listOf(text);
-const amount = plain<string>(
+export const amount = plain<string>(
   'text, such as "0.50" (a number may have lost digits)',
   (value) => value !== '' && isText(value) && value.length <= MAX_TEXT_LENGTH,
 );
@@ -83,7 +89,7 @@ const shortName = plain<string>(
   `well-formed, non-empty text of at most ${MAX_TEXT_LENGTH} characters`,
   (value) => value !== '' && isText(value) && value.length <= MAX_TEXT_LENGTH,
 );
-const flag = plain<boolean>('true or false', (value) => typeof value === 'boolean');
+export const flag = plain<boolean>('true or false', (value) => typeof value === 'boolean');
 const bytes = plain<Uint8Array>(
   'a Buffer of at most 1,024 bytes (for text, use Buffer.from(text))',
   (value) => types.isUint8Array(value) && value.length <= MAX_METADATA_BYTES,
@@ -113,6 +119,31 @@ export const offset = plain<number>(
 /** Bytes, or text to send as UTF-8. */
 export const value = plain<Value>('text or bytes', (given) => typeof given === 'string' || types.isUint8Array(given));
 
+/** @param isValue whether a label may have this value */
+function areLabels(given: unknown, isValue: (value: unknown) => boolean): boolean {
+  if (Object.prototype.toString.call(given) !== '[object Object]') return false;
+  const pairs = Object.entries(given as object);
+  return pairs.every(([key, one]) => isText(key) && isValue(one)) && JSON.stringify(pairs).length <= MAX_LABELS_LENGTH;
+}
+
+const labels = plain<Labels>('an object of at most 2 KiB whose values are text', (given) => areLabels(given, isText));
+export const labelChange = plain<LabelChange>('an object of at most 2 KiB whose values are text or null', (given) =>
+  areLabels(given, (one) => one === null || isText(one)),
+);
+
+const conditionList = listOf(
+  objectOf<Condition>(
+    'a condition',
+    { account: shortName, version: wholeNumber, availableGte: amount, postedGte: amount, postedLte: amount },
+    { required: ['account'] },
+  ),
+);
+const conditions: Shape<readonly Condition[]> = (given) =>
+  conditionList(given) ??
+  ((given as unknown[]).length > MAX_CONDITIONS
+    ? { path: '', message: `must have at most ${MAX_CONDITIONS} conditions.` }
+    : undefined);
+
 function isUInt64(value: unknown): boolean {
   if (typeof value === 'bigint') return value >= 0n && value <= MAX_U64;
   return Number.isSafeInteger(value) && (value as number) >= 0;
@@ -130,13 +161,14 @@ const TRANSFER_FIELD_HINTS = {
   to: 'creditAccount',
   payer: 'debitAccount',
   payee: 'creditAccount',
+  conditions: 'if',
   currency: 'ledger',
   expiresin: 'timeoutMs',
   pending: "To place a hold, call hold() or set kind: 'pending'.",
   dryrun: 'To test it without applying it, call dryRun().',
 };
 
-const TRANSFER_FIELDS: Fields<TransferInput> = {
+export const TRANSFER_FIELDS: Fields<TransferInput> = {
   id: shortName,
   debitAccount: shortText,
   debitHandle: uint64,
@@ -147,11 +179,14 @@ const TRANSFER_FIELDS: Fields<TransferInput> = {
   code: uint32,
   userData: uint64,
   metadata: bytes,
-  kind: oneOf('plain', 'pending', 'post', 'void'),
+  kind: oneOf('plain', 'pending', 'post', 'void', 'adjust'),
   pendingId: shortText,
   timeoutMs: wholeNumber,
   balancing: flag,
   reverses: shortText,
+  labels,
+  if: conditions,
+  keepRest: flag,
   ...attributesByKey(() => time),
 };
 const TRANSFER_SHAPE_OPTIONS = {
@@ -164,7 +199,7 @@ export const transfers = listOf(transfer);
 
 export const transaction = objectOf<TransactionInput>(
   'a transaction',
-  { id: name, transfers },
+  { id: name, transfers, labels, if: conditions },
   { required: ['transfers'], hints: TRANSFER_FIELD_HINTS, isReturned: isFieldOfReturnedTransfer },
 );
 
@@ -217,6 +252,7 @@ export const accounts = listOf(
       userData: uint64,
       metadata: bytes,
       importedTime: time,
+      labels,
     },
     {
       required: ['name', 'ledger'],
@@ -229,7 +265,7 @@ export const accounts = listOf(
 export const accountChanges = listOf(
   objectOf<AccountChange>(
     'an account change',
-    { account: text, handle: uint64, minBalance: limit, maxBalance: limit, closed: flag },
+    { account: text, handle: uint64, minBalance: limit, maxBalance: limit, closed: flag, labels: labelChange },
     { hints: { name: 'account' }, isReturned: isFieldOfReturnedAccount },
   ),
 );
@@ -237,9 +273,9 @@ export const accountChanges = listOf(
 export const dryRunInput = objectOf<DryRunInput>('a dry run', {
   accounts,
   transfers: listOf(
-    objectOf<TransferInput & { readonly transaction?: string }>(
+    objectOf<DryRunTransfer>(
       'a transfer',
-      { ...TRANSFER_FIELDS, transaction: text },
+      { ...TRANSFER_FIELDS, transaction: text, transactionIf: conditions },
       TRANSFER_SHAPE_OPTIONS,
     ),
   ),
@@ -326,6 +362,7 @@ export const listOptions = optionsOf<ListOptions>({
   ...COMMON_OPTION_FIELDS,
   ledger: text,
   prefix: text,
+  labels,
   pageSize: uint32,
   pageToken: text,
 });
@@ -335,11 +372,12 @@ export const listTransfersOptions = optionsOf<ListTransfersOptions>({
   side: oneOf('debit', 'credit'),
   ids: names,
   ledger: text,
-  kinds: listOf(oneOf('plain', 'pending', 'post', 'void', 'reversal', 'expiry')),
+  kinds: listOf(oneOf('plain', 'pending', 'post', 'void', 'adjust', 'reversal', 'expiry')),
   results: names,
   codes: listOf(uint32),
   minAmount: amountOrNone,
   maxAmount: amountOrNone,
+  labels,
   by: oneOf('posting', 'effective'),
   newestFirst: flag,
   fromOffset: wholeNumber,

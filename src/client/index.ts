@@ -36,3 +36,4 @@ export type { ListWebhooksOptions, RotateSecretOptions, WebhookOptions, WebhookV
 export type { ResetConsumerOptions } from './streams/log-stream';
 export { type ClientSettings, clientSettings, type SettingsOptions } from './settings';
 export type * from './types';
+export type * from './flows/flow-types';

@@ -43,6 +43,8 @@ import {
   type SagaOptions,
   type DryRunInput,
   type DryRunOutcome,
+  type DryRunTransfer,
+  type LabelChange,
   type ItemOutcome,
   type LedgerInput,
   type ListOptions,
@@ -52,12 +54,16 @@ import {
   type ReadPosition,
   type Timed,
   type TransactionOutcome,
-  type TransferInput,
   type TransferPage,
   type TransferView,
 } from './types';
+import { flowOutcome, followUpOut, sendOut, transactionView } from './flows/flow-messages';
+import { type FlowOutcome, type FollowUpInput, type SendInput, type TransactionView } from './flows/flow-types';
+import { labelChangeOut, labelsOut } from './flows/label-messages';
 
 const LEDGER = clientDefinition('ledger.v1.Ledger');
+
+export type FollowUpMethod = `${'Post' | 'Void' | 'Reverse'}Transaction`;
 
 export class LedgerCalls {
   constructor(
@@ -89,7 +95,7 @@ export class LedgerCalls {
   /** @param ids the ids of the transfers, in order */
   async transaction(
     id: string,
-    transfers: readonly TransferInput[],
+    transfers: readonly DryRunTransfer[],
     ids: readonly string[],
     options: Timed<CallOptions>,
   ): Promise<TransactionOutcome> {
@@ -97,6 +103,42 @@ export class LedgerCalls {
     const response = await this.batchedWrite(options, LEDGER.CreateTransfers, request);
     this.recordPosition(response.position);
     return transactionOutcome(response, id, ids);
+  }
+
+  async send(id: string, input: SendInput, options: Timed<CallOptions>): Promise<FlowOutcome> {
+    const response = await this.batchedWrite(options, LEDGER.Send, sendOut(id, input));
+    this.recordPosition(response.position);
+    return flowOutcome(response);
+  }
+
+  async followUp(
+    method: FollowUpMethod,
+    id: string,
+    transaction: string,
+    input: FollowUpInput,
+    options: Timed<CallOptions>,
+  ): Promise<FlowOutcome> {
+    const request = followUpOut(id, transaction, input);
+    const response = await this.write(options, (server, time) => server.unary(LEDGER[method], request, time));
+    this.recordPosition(response.position);
+    return flowOutcome(response);
+  }
+
+  async getTransaction(id: string, options: Timed<ReadOptions>): Promise<TransactionView> {
+    const request = { id, consistency: this.consistency(options) };
+    const response = await this.read(options, (server, time) => server.unary(LEDGER.GetTransaction, request, time));
+    this.recordPosition(response.position);
+    return transactionView(response);
+  }
+
+  async labelTransfer(
+    id: string,
+    change: LabelChange,
+    options: Timed<CallOptions>,
+  ): Promise<TransferView & { readonly position: ReadPosition }> {
+    const request = { id, ...labelChangeOut(change) };
+    const response = await this.write(options, (server, time) => server.unary(LEDGER.LabelTransfer, request, time));
+    return { ...transferView(response.transfer), position: this.recordPosition(response.position) };
   }
 
   async dryRun(items: DryRunInput, options: Timed<ReadOptions>): Promise<DryRunOutcome> {
@@ -163,7 +205,14 @@ export class LedgerCalls {
   async listAccounts(options: Timed<ListOptions>): Promise<AccountPage> {
     const { ledger = '', pageSize = 0, pageToken = '', prefix = '' } = options;
     const consistency = this.consistency(options);
-    const request = { ledger, page_size: pageSize, page_token: pageToken, name_prefix: prefix, consistency };
+    const request = {
+      ledger,
+      page_size: pageSize,
+      page_token: pageToken,
+      name_prefix: prefix,
+      labels: labelsOut(options.labels),
+      consistency,
+    };
     const response = await this.read(options, (server, time) => server.unary(LEDGER.ListAccounts, request, time));
     return {
       accounts: response.accounts.map(({ account, balance }) => ({

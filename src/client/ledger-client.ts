@@ -41,7 +41,7 @@ import {
   unknownOutcome,
 } from './errors';
 import { type ResumeOptions } from './streams/resumable-stream';
-import { checkpoint, LedgerCalls, signedHead } from './ledger-calls';
+import { checkpoint, type FollowUpMethod, LedgerCalls, signedHead } from './ledger-calls';
 import { consume, logRange, produce, produceStream, type Values } from './streams/log-calls';
 import { createStream, deleteStream, describeStream, listStreams, LogStream } from './streams/log-stream';
 import { recordStream } from './streams/record-stream';
@@ -50,7 +50,7 @@ import { RowSender } from './batching/row-sender';
 import { SeenPosition } from './seen-position';
 import { checked, fieldsOf, type ObjectShape } from './shape';
 import { sqlValueOf } from './sql-parameters';
-import { transferIdsOf } from './transaction-ids';
+import { membersOf, transferIdsOf } from './transaction-ids';
 import { TransferBatcher } from './batching/transfer-batcher';
 import { uuidV7 } from './uuid-v7';
 import {
@@ -70,6 +70,8 @@ import {
   type AccountInput,
   type AccountPage,
   type AccountView,
+  type AdjustInput,
+  type LabelChange,
   type BalanceChanges,
   type BalanceOptions,
   type BalanceView,
@@ -111,6 +113,8 @@ import {
   type Value,
   type WatchOptions,
 } from './types';
+import { followUpInput, sendInput } from './flows/flow-arguments';
+import { type FlowOutcome, type FollowUpInput, type SendInput, type TransactionView } from './flows/flow-types';
 
 const MAX_ADDRESSES = 64;
 /** Delay between attempts to reach a server while connecting. */
@@ -278,7 +282,7 @@ export class LedgerClient {
   }
 
   /**
-   * Posts `amount` of a hold, or the whole hold if `amount` is omitted. Any remainder is released.
+   * Posts `amount` of a hold, or the whole hold if `amount` is omitted. Any remainder is released, unless `keepRest` is set.
    *
    * @example
    * await client.post('order-7', { id: 'ship-7', amount: '3' });
@@ -301,6 +305,17 @@ export class LedgerClient {
   ): Promise<TransferOutcome> {
     checked(args.name, pendingId, 'pendingId');
     return this.transfer(withFixedFields('void', transfer, { kind: 'void', pendingId }), options);
+  }
+
+  /**
+   * Changes the amount or the timeout of an open hold. An increase is checked like a new hold.
+   *
+   * @example
+   * await client.adjust('order-7', { id: 'order-7-more', amount: '8' });
+   */
+  async adjust(pendingId: string, change: AdjustInput, options: CallOptions = {}): Promise<TransferOutcome> {
+    checked(args.name, pendingId, 'pendingId');
+    return this.transfer(withFixedFields('adjust', change, { kind: 'adjust', pendingId }), options);
   }
 
   /**
@@ -330,8 +345,100 @@ export class LedgerClient {
     // Generate the ids before the first attempt, so that retries use the same ids.
     const { id = uuidV7(), transfers } = checked(args.transaction, transaction, 'transaction');
     const ids = transferIdsOf(id, transfers);
-    const call = this.calls.transaction(id, transfers, ids, this.timed(args.callOptions, options));
+    const call = this.calls.transaction(id, membersOf(transaction), ids, this.timed(args.callOptions, options));
     return adviseOnFailure(call, { ids, ...retryWithId(id) });
+  }
+
+  /**
+   * Moves an amount from several sources to several destinations, all or nothing. The ledger computes the transfers.
+   *
+   * @example
+   * const { result, transfers } = await client.send({
+   *   id: 'order-1234',
+   *   amount: '10.00',
+   *   from: [{ account: 'Alice' }],
+   *   to: [{ account: 'Bob', share: '97%' }, { account: 'fees', share: 'remaining' }],
+   * });
+   */
+  async send(send: SendInput, options: CallOptions = {}): Promise<FlowOutcome> {
+    const { id = uuidV7() } = checked(sendInput, send, 'send');
+    return adviseOnFailure(this.calls.send(id, send, this.timed(args.callOptions, options)), {
+      ids: [id],
+      ...retryWithId(id),
+    });
+  }
+
+  /**
+   * Returns the transfers of a transaction or a send, and how much is on hold, posted and reversed.
+   *
+   * @example
+   * const { transfers, posted, reversed } = await client.getTransaction('order-1234');
+   */
+  async getTransaction(id: string, options: ReadOptions = {}): Promise<TransactionView> {
+    return this.calls.getTransaction(checked(args.name, id, 'id'), this.timed(args.callOptions, options));
+  }
+
+  /**
+   * Posts the holds of a transaction. A partial amount is divided in proportion to what each has on hold.
+   *
+   * @example
+   * await client.postTransaction('order-1234', { id: 'ship-1', amount: '6.00', keepRest: true });
+   */
+  async postTransaction(id: string, input: FollowUpInput = {}, options: CallOptions = {}): Promise<FlowOutcome> {
+    return this.followUp('PostTransaction', id, input, options);
+  }
+
+  /**
+   * Releases the holds of a transaction, or only `amount` of them.
+   *
+   * @example
+   * await client.voidTransaction('order-1234', { id: 'cancel-1' });
+   */
+  async voidTransaction(id: string, input: FollowUpInput = {}, options: CallOptions = {}): Promise<FlowOutcome> {
+    return this.followUp('VoidTransaction', id, input, options);
+  }
+
+  /**
+   * Refunds a transaction. A partial amount is divided in proportion to what each transfer has left.
+   *
+   * @example
+   * await client.reverseTransaction('order-1234', { id: 'refund-1', amount: '2.50' });
+   */
+  async reverseTransaction(id: string, input: FollowUpInput = {}, options: CallOptions = {}): Promise<FlowOutcome> {
+    return this.followUp('ReverseTransaction', id, input, options);
+  }
+
+  private async followUp(
+    method: FollowUpMethod,
+    transaction: string,
+    input: FollowUpInput,
+    options: CallOptions,
+  ): Promise<FlowOutcome> {
+    const { id = uuidV7() } = checked(followUpInput, input, 'input');
+    const call = this.calls.followUp(
+      method,
+      id,
+      checked(args.name, transaction, 'id'),
+      input,
+      this.timed(args.callOptions, options),
+    );
+    return adviseOnFailure(call, { ids: [id], ...retryWithId(id) });
+  }
+
+  /**
+   * Sets labels of a transfer, and deletes those whose value is `null`. Resolves to the transfer.
+   *
+   * @example
+   * await client.labelTransfer('order-1', { invoice: '2026-17', draft: null });
+   */
+  async labelTransfer(
+    id: string,
+    labels: LabelChange,
+    options: CallOptions = {},
+  ): Promise<TransferView & { readonly position: ReadPosition }> {
+    checked(args.labelChange, labels, 'labels');
+    const call = this.calls.labelTransfer(checked(args.name, id, 'id'), labels, this.timed(args.callOptions, options));
+    return adviseOnFailure(call, { advice: SAFE_TO_RETRY });
   }
 
   /**
@@ -418,7 +525,7 @@ export class LedgerClient {
   }
 
   /**
-   * Closes or reopens accounts, or changes their balance limits.
+   * Closes or reopens accounts, or changes their balance limits or labels.
    *
    * @example
    * await client.updateAccounts([{ account: 'Bob', maxBalance: '100' }]);

@@ -5,7 +5,9 @@
 import { hash } from 'node:crypto';
 import { timeOfIdMs } from '../ledger/commands/id-time';
 import { formatId, normaliseId } from '../ledger/commands/identifiers';
-import { type TransferInput } from './types';
+import { type DryRunTransfer, type TransactionInput, type TransferInput } from './types';
+import * as args from './arguments';
+import { fieldsOf } from './shape';
 
 /** @param transaction the id of the transaction */
 export function transferIdsOf(transaction: string, transfers: readonly TransferInput[]): string[] {
@@ -28,4 +30,14 @@ function deriveTransferId(transaction: string, timeMs: number | undefined, index
   const version = timeMs === undefined ? '8' : '7';
   const variant = '89ab'[parseInt(hex[16]!, 16) & 3]!;
   return `${head.slice(0, 8)}-${head.slice(8, 12)}-${version}${hex.slice(13, 16)}-${variant}${hex.slice(17, 20)}-${hex.slice(20, 32)}`;
+}
+
+/** Returns the transfers of a transaction with its labels and conditions. */
+export function membersOf({ transfers, labels, if: conditions }: TransactionInput): readonly DryRunTransfer[] {
+  if (labels === undefined && conditions === undefined) return transfers;
+  return transfers.map((transfer, i) => ({
+    ...fieldsOf(args.transfer, transfer),
+    labels: { ...labels, ...transfer.labels },
+    ...(i === 0 && conditions && { transactionIf: conditions }),
+  }));
 }

@@ -44,6 +44,22 @@ export interface ClientOptions extends CredentialOptions {
 /** An unsigned 64-bit integer. */
 export type UInt64 = number | bigint;
 
+export type Labels = Readonly<Record<string, string>>;
+
+/** Labels to set. `null` deletes a label, and other labels stay as they are. */
+export type LabelChange = Readonly<Record<string, string | null>>;
+
+/** Tests of one account, which the caller must be allowed to read. If one fails, the result is `condition_failed`. */
+export interface Condition {
+  readonly account: string;
+  /** The version of its balance before the request. */
+  readonly version?: number;
+  /** Decimals, which are compared with the balance after the request. */
+  readonly availableGte?: string;
+  readonly postedGte?: string;
+  readonly postedLte?: string;
+}
+
 export interface TransferInput {
   /**
    * A UUID in any notation, or any other string of 1 to 64 bytes. Default: a new UUIDv7, generated before the first
@@ -70,7 +86,7 @@ export interface TransferInput {
   readonly userData?: UInt64;
   /** At most 1,024 bytes. */
   readonly metadata?: Uint8Array;
-  /** Default: `plain`. `post` and `void` refer to a pending transfer. */
+  /** Default: `plain`. `post`, `void` and `adjust` refer to a pending transfer. */
   readonly kind?: TransferKindName;
   readonly pendingId?: string;
   /** For a pending transfer: milliseconds after its timestamp until it expires. */
@@ -83,15 +99,24 @@ export interface TransferInput {
   readonly effectiveTime?: number;
   /** For imported history: when the transfer happened in the previous system, in microseconds since the Unix epoch. */
   readonly importedTime?: number;
+  /** Up to 32 pairs of text, with keys of up to 64 bytes and 2 KiB in all. */
+  readonly labels?: Labels;
+  /** Up to 32 conditions that must all be met. */
+  readonly if?: readonly Condition[];
+  /** For a post or a void with an amount: the rest stays on hold. */
+  readonly keepRest?: boolean;
 }
 
-export type TransferKindName = 'plain' | 'pending' | 'post' | 'void';
+export type TransferKindName = 'plain' | 'pending' | 'post' | 'void' | 'adjust';
 
 /**
  * A transfer that posts, voids or reverses an earlier one. Accounts, ledger and amount default to those of the earlier
  * transfer.
  */
 export type FollowingInput = Omit<TransferInput, 'kind' | 'pendingId' | 'reverses' | 'timeoutMs' | 'balancing'>;
+
+/** The new amount on hold, a new timeout that counts from now, or both. */
+export type AdjustInput = Omit<FollowingInput, 'keepRest'> & Pick<TransferInput, 'timeoutMs'>;
 
 /** The outcome of one item of a write. */
 export interface ItemOutcome {
@@ -198,6 +223,9 @@ export interface TransferView {
   readonly transaction: string;
   /** Present only for successful pending transfers. */
   readonly hold: HoldView | undefined;
+  /** The current labels. Omitted if there are none. */
+  readonly labels?: Labels;
+
   /** The authenticated caller that requested the transfer. Omitted if the caller was not authenticated. */
   readonly subject?: string;
 }
@@ -213,6 +241,8 @@ export interface HoldView {
   readonly expiresAt: number;
   /** Id of the transfer that posted or voided the hold. Empty if there is none. */
   readonly resolvedBy: string;
+  /** Ids of the transfers that changed the hold and left it open. Omitted if there are none. */
+  readonly changedBy?: readonly string[];
 }
 
 /** Transfers that are applied atomically and in order. */
@@ -221,13 +251,23 @@ export interface TransactionInput {
   readonly id?: string;
   /** 1 to 8,190 transfers of any kind. */
   readonly transfers: readonly TransferInput[];
+  /** Labels for every transfer, except for keys that the transfer sets itself. */
+  readonly labels?: Labels;
+  /** Conditions for the transaction as a whole. */
+  readonly if?: readonly Condition[];
 }
 
 /** The 1 to 8,190 items of a dry run. The accounts are opened before the transfers are evaluated. */
 export interface DryRunInput {
   readonly accounts?: readonly AccountInput[];
   /** Consecutive transfers with the same `transaction` succeed or fail together. */
-  readonly transfers?: readonly (TransferInput & { readonly transaction?: string })[];
+  readonly transfers?: readonly DryRunTransfer[];
+}
+
+export interface DryRunTransfer extends TransferInput {
+  readonly transaction?: string;
+  /** Conditions for the whole transaction. Any of its transfers can carry them. */
+  readonly transactionIf?: readonly Condition[];
 }
 
 /**
@@ -283,6 +323,8 @@ export interface AccountInput {
   readonly maxBalance?: string;
   readonly userData?: UInt64;
   readonly metadata?: Uint8Array;
+  /** Up to 32 pairs of text, with keys of up to 64 bytes and 2 KiB in all. */
+  readonly labels?: Labels;
   /** For imported history: when the account was opened in the previous system, in microseconds since the Unix epoch. */
   readonly importedTime?: number;
 }
@@ -297,6 +339,7 @@ export interface AccountChange {
   readonly maxBalance?: string | null;
   /** `true` closes the account, `false` reopens it. */
   readonly closed?: boolean;
+  readonly labels?: LabelChange;
 }
 
 export interface OpenAccountOutcome extends ItemOutcome {
@@ -351,6 +394,8 @@ export interface AccountView {
   readonly metadata: Buffer;
   /** Microseconds since the Unix epoch. */
   readonly openedAt: number;
+  /** The current labels. Omitted if there are none. */
+  readonly labels?: Labels;
   /** When the account was opened in the previous system, or 0 if it was not imported. */
   readonly importedTime: number;
 }
@@ -409,6 +454,8 @@ export interface ListOptions extends ReadOptions {
    * follow.
    */
   readonly prefix?: string;
+  /** Only those that have all of these labels now. */
+  readonly labels?: Labels;
   /** 1 to 1,000. Default: 100. */
   readonly pageSize?: number;
   /** The `nextPageToken` of the previous page. */
@@ -495,6 +542,8 @@ export interface TransferFilter {
   /** The amount limits are inclusive. */
   readonly minAmount?: string;
   readonly maxAmount?: string;
+  /** Only those that have all of these labels now. */
+  readonly labels?: Labels;
   /** Which time is used for filtering and sorting. Default: `posting`. */
   readonly by?: TimeBasis;
   /** Reverses the order. Each transfer still shows the balance after it was applied. */

@@ -11,6 +11,7 @@ import {
   type AccountInput,
   type AccountView,
   type BalanceView,
+  type DryRunTransfer,
   type HoldView,
   type ItemOutcome,
   type LedgerInput,
@@ -22,11 +23,11 @@ import {
   type ReadPosition,
   type TimeBasis,
   type TransactionOutcome,
-  type TransferInput,
   type TransferPage,
   type TransferView,
 } from './types';
 import { attributesByKey, attributesByName } from '../ledger/commands/transfer-attributes';
+import { conditionsOut, labelChangeOut, labelsIn, labelsOut } from './flows/label-messages';
 
 export type ConsistencyOut = Partial<wire.Consistency<Int64>>;
 
@@ -74,6 +75,7 @@ export function accountSpecOut(account: AccountInput): wire.AccountSpecOut {
     ...(maxBalance === undefined ? {} : { max_balance: maxBalance }),
     ...(metadata === undefined ? {} : { metadata: Buffer.from(metadata) }),
     imported_time: String(importedTime),
+    labels: labelsOut(account.labels),
   };
 }
 
@@ -87,6 +89,7 @@ export function accountUpdateOut(change: AccountChange): wire.AccountUpdateOut {
     max_change: limitChangeOf(maxBalance),
     max_balance: limitTextOf(maxBalance),
     ...(closed === undefined ? {} : { closed }),
+    ...labelChangeOut(change.labels),
   };
 }
 
@@ -101,10 +104,14 @@ function limitTextOf(limit: string | null | undefined): string {
 }
 
 /** @param group id of the transaction that contains the transfer, or empty if there is none */
-export function transferOut(id: string, transfer: TransferInput, group: string): wire.TransferOut {
+export function transferOut(id: string, transfer: DryRunTransfer, group: string): wire.TransferOut {
   return {
     id,
     group,
+    labels: labelsOut(transfer.labels),
+    conditions: conditionsOut(transfer.if),
+    group_conditions: conditionsOut(transfer.transactionIf),
+    keep_rest: transfer.keepRest ?? false,
     debit_account: transfer.debitAccount ?? '',
     credit_account: transfer.creditAccount ?? '',
     debit_handle: String(transfer.debitHandle ?? 0),
@@ -169,6 +176,7 @@ export function accountView(account: wire.Account | null): AccountView {
     metadata,
     openedAt: Number(opened_at),
     importedTime: Number(imported_time),
+    ...(account?.labels.length && { labels: labelsIn(account.labels) }),
   };
 }
 
@@ -224,18 +232,20 @@ export function transferView(transfer: wire.TransferView | null): TransferView {
     ...attributesByKey(({ name }) => Number(t[name])),
     hold: t.hold === null ? undefined : holdView(t.hold),
     ...(t.subject !== '' && { subject: t.subject }),
+    ...(t.labels.length > 0 && { labels: labelsIn(t.labels) }),
   };
 }
 
-const KIND_NAMES = ['plain', 'pending', 'post', 'void', 'expiry'] as const;
+const KIND_NAMES = ['plain', 'pending', 'post', 'void', 'expiry', 'adjust'] as const;
 const HOLD_STATUSES = ['pending', 'posted', 'voided', 'expired'] as const;
 
-function holdView({ amount, status, expires_at, resolved_by }: wire.Hold): HoldView {
+function holdView({ amount, status, expires_at, resolved_by, changed_by }: wire.Hold): HoldView {
   return {
     amount,
     status: HOLD_STATUSES[status] ?? 'pending',
     expiresAt: Number(expires_at),
     resolvedBy: resolved_by,
+    ...(changed_by.length > 0 && { changedBy: changed_by }),
   };
 }
 
@@ -267,6 +277,7 @@ export function listRequest(
     codes: codes.map((code) => code),
     min_amount: minAmount,
     max_amount: maxAmount,
+    labels: labelsOut(options.labels),
     by: basisOut(by),
     page_size: pageSize,
     page_token: pageToken,

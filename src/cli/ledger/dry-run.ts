@@ -32,7 +32,7 @@ export async function runDryRun(session: Session, items: DryRunInput): Promise<v
  */
 export function printBalances(
   output: Output,
-  { balances, position }: Pick<DryRunOutcome, 'balances' | 'position'>,
+  { balances, position }: Pick<DryRunOutcome, 'balances'> & Partial<Pick<DryRunOutcome, 'position'>>,
   omitted = 0,
 ): void {
   output.line('');
@@ -48,7 +48,7 @@ export function printBalances(
     ]),
   );
   if (omitted > 0) output.line(`and ${omitted} more accounts; --output json has all of them`);
-  output.note(`a dry run on the state at offset ${position.offset}: nothing was done`);
+  output.note(`a dry run${position ? ` on the state at offset ${position.offset}` : ''}: nothing was done`);
 }
 
 function cell(amount: string): Cell {

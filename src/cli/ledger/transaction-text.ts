@@ -2,7 +2,7 @@
  * Parses a transaction written by a user. It is either one JSON document `{"id", "transfers": […]}`, as in the HTTP
  * API, or just the transfers, as an array or one per line (NDJSON). Field names are those of docs/api-http.md.
  */
-import { type TransactionInput, type TransferInput } from '../../client';
+import { type Condition, type Labels, type TransactionInput, type TransferInput } from '../../client';
 import { parseJsonText } from '../../service/text/json-text';
 import { UsageError } from './terminal';
 import { attributesByName } from '../../ledger/commands/transfer-attributes';
@@ -24,7 +24,7 @@ const NUMBER_FIELDS = {
   timeout_ms: 'timeoutMs',
   ...attributesByName(({ key }) => key),
 } as const;
-const TRANSACTION_FIELDS: readonly string[] = ['id', 'transfers', 'dry_run'];
+const TRANSACTION_FIELDS: readonly string[] = ['id', 'transfers', 'labels', 'if', 'dry_run'];
 const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;
 
 interface OtherField {
@@ -32,7 +32,18 @@ interface OtherField {
   /** Returns undefined if the value is invalid. */
   readonly read: (value: unknown) => Partial<TransferInput> | undefined;
 }
-const KINDS: readonly unknown[] = ['plain', 'pending', 'post', 'void'];
+const KINDS: readonly unknown[] = ['plain', 'pending', 'post', 'void', 'adjust'];
+const CONDITION_FIELDS = new Map([
+  ['available_gte', 'availableGte'],
+  ['posted_gte', 'postedGte'],
+  ['posted_lte', 'postedLte'],
+]);
+const CONDITION_JSON_FIELDS = new Map(Array.from(CONDITION_FIELDS, ([json, field]) => [field, json]));
+
+function renamed(object: object, names: ReadonlyMap<string, string>): object {
+  return Object.fromEntries(Object.entries(object).map(([name, value]) => [names.get(name) ?? name, value]));
+}
+
 const OTHER_FIELDS: Readonly<Record<string, OtherField>> = {
   kind: {
     expected: KINDS.join(', '),
@@ -41,6 +52,22 @@ const OTHER_FIELDS: Readonly<Record<string, OtherField>> = {
   balancing: {
     expected: 'true or false',
     read: (value) => (typeof value === 'boolean' ? { balancing: value } : undefined),
+  },
+  keep_rest: {
+    expected: 'true or false',
+    read: (value) => (typeof value === 'boolean' ? { keepRest: value } : undefined),
+  },
+  // The client validates the contents of these two.
+  labels: {
+    expected: 'an object, such as {"order": "1234"}',
+    read: (value) => (isObject(value) ? { labels: value as Labels } : undefined),
+  },
+  if: {
+    expected: 'a list of conditions, such as [{"account": "Alice", "version": 7}]',
+    read: (value) =>
+      Array.isArray(value) && value.every(isObject)
+        ? { if: value.map((one) => renamed(one, CONDITION_FIELDS) as Condition) }
+        : undefined,
   },
   user_data: {
     expected: 'a whole number as text, such as "42"',
@@ -79,6 +106,9 @@ export function transferJson(transfer: TransferInput): object {
     kind,
     balancing,
     user_data: userData?.toString(),
+    keep_rest: transfer.keepRest,
+    labels: transfer.labels,
+    if: transfer.if?.map((one) => renamed(one, CONDITION_JSON_FIELDS)),
     metadata: metadata && Buffer.from(metadata).toString('base64'),
   };
 }
@@ -98,6 +128,8 @@ function documentOf(root: JsonObject, transfers: readonly unknown[], id: string 
   return {
     ...(effectiveId === undefined ? {} : { id: effectiveId }),
     transfers: transfers.map((transfer, i) => transferOf(transfer, `transfer ${i + 1}`)),
+    ...fieldOf('labels', root['labels'] ?? null, 'the document'),
+    ...fieldOf('if', root['if'] ?? null, 'the document'),
     dryRun,
   };
 }

@@ -8,7 +8,14 @@ import { ProtobufWriter } from '../../proto/codec/protobuf-writer';
 import { requestedAmount } from '../returned-fields';
 import { u128FromBytes } from '../../ledger/commands/amounts';
 import { TransferKind } from '../../proto/ledger-v1';
-import { type RowAmount, type RowNote, type TransferInput, type TransferKindName } from '../types';
+import {
+  type Condition,
+  type Labels,
+  type RowAmount,
+  type RowNote,
+  type TransferInput,
+  type TransferKindName,
+} from '../types';
 
 /** Maps each kind to its `TransferKind` value in the published proto. */
 export const KIND_NUMBERS: Readonly<Record<TransferKindName, number>> = {
@@ -16,6 +23,7 @@ export const KIND_NUMBERS: Readonly<Record<TransferKindName, number>> = {
   pending: TransferKind.PENDING,
   post: TransferKind.POST,
   void: TransferKind.VOID,
+  adjust: TransferKind.ADJUST,
 };
 
 /** Result of one transfer in a batch of protobuf messages (as opposed to packed rows). */
@@ -87,6 +95,32 @@ export function appendTransfer(writer: ProtobufWriter, id: string, transfer: Tra
   writer.textField(15, transfer.reverses ?? '');
   writer.uintField(16, transfer.effectiveTime ?? 0);
   writer.uintField(17, transfer.importedTime ?? 0);
+  if (transfer.labels) appendLabels(writer, transfer.labels);
+  if (transfer.if) for (const condition of transfer.if) appendCondition(writer, condition);
+  if (transfer.keepRest) writer.uintField(42, 1);
+  writer.endMessage(start);
+}
+
+function appendLabels(writer: ProtobufWriter, labels: Labels): void {
+  for (const [key, value] of Object.entries(labels)) {
+    const start = writer.beginMessage(40);
+    writer.textField(1, key);
+    writer.textField(2, value);
+    writer.endMessage(start);
+  }
+}
+
+function appendCondition(writer: ProtobufWriter, condition: Condition): void {
+  const start = writer.beginMessage(41);
+  writer.textField(1, condition.account);
+  if (condition.version !== undefined) {
+    // Version 0 must be sent too, which `uintField` would not do.
+    writer.tag(2 * 8);
+    writer.integer(condition.version);
+  }
+  writer.textField(3, condition.availableGte ?? '');
+  writer.textField(4, condition.postedGte ?? '');
+  writer.textField(5, condition.postedLte ?? '');
   writer.endMessage(start);
 }
 

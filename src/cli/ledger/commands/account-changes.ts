@@ -1,8 +1,9 @@
-/** The `account close`, `account reopen` and `account limits` commands. */
+/** The `account close`, `account reopen`, `account label` and `account limits` commands. */
 import { type Command } from 'commander';
 import { type AccountChange } from '../../../client';
 import { type Session } from '../session';
 import { Refused, UsageError } from '../terminal';
+import { labelChangeOf } from '../label-options';
 
 interface LimitOptions {
   readonly minBalance?: string;
@@ -21,6 +22,15 @@ export function addAccountChanges(account: Command, session: () => Session): voi
     .description('reopen closed accounts')
     .argument('<name...>')
     .action((names: string[]) => updateAccounts(session(), names, { closed: false }));
+  account
+    .command('label')
+    .description('set and delete labels of an account')
+    .argument('<name>')
+    .argument('[key=value...]', 'labels to set')
+    .option('--delete <key...>', 'labels to delete')
+    .action((name: string, pairs: string[], options: { readonly delete?: string[] }) =>
+      updateAccounts(session(), [name], { labels: labelChangeOf(pairs, options.delete) }),
+    );
   account
     .command('limits')
     .description('change the balance limits of accounts')

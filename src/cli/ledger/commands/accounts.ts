@@ -4,6 +4,7 @@ import {
   type AccountInput,
   type AccountView,
   type BalanceView,
+  type Labels,
   type LedgerClient,
   type LedgerInput,
   type ListOptions as AccountQuery,
@@ -15,6 +16,7 @@ import { type Cell, timeText } from '../output';
 import { oneOf, type Session } from '../session';
 import { Refused, throwIfInterrupted, UsageError } from '../terminal';
 import { addAccountChanges } from './account-changes';
+import { addLabel, labelRows } from '../label-options';
 
 const MAX_PAGE_SIZE = 1_000;
 
@@ -33,6 +35,7 @@ interface OpenOptions {
   readonly userData?: bigint;
   readonly metadata?: string;
   readonly importedTime?: number;
+  readonly label?: Labels;
 }
 
 interface ListOptions extends ConsistencyOptions {
@@ -40,6 +43,7 @@ interface ListOptions extends ConsistencyOptions {
   readonly limit?: number;
   readonly pageToken?: string;
   readonly prefix?: string;
+  readonly label?: Labels;
 }
 
 export function addAccountCommands(program: Command, session: () => Session): void {
@@ -68,6 +72,7 @@ export function addAccountCommands(program: Command, session: () => Session): vo
     .option('--max-balance <amount>', "maximum balance (default: the ledger's)")
     .option('--user-data <number>', 'any 64-bit number', uint64('--user-data'))
     .option('--metadata <text>', 'any text of at most 1,024 bytes')
+    .option('--label <key=value>', 'a label to search by; may be repeated', addLabel)
     .option(
       '--imported-time <time>',
       'for imported history: when the account was opened in the previous system',
@@ -80,6 +85,7 @@ export function addAccountCommands(program: Command, session: () => Session): vo
   addConsistencyOptions(account.command('list').description('list accounts in the order they were opened'))
     .option('--ledger <code>', 'only accounts of this ledger')
     .option('--prefix <text>', 'only accounts whose names start with this text')
+    .option('--label <key=value>', 'only accounts with this label; may be repeated', addLabel)
     .option(
       '--limit <count>',
       'accounts per page (default: 100, or all for CSV output)',
@@ -122,6 +128,7 @@ async function openAccounts(session: Session, names: readonly string[], options:
     ...(userData === undefined ? {} : { userData }),
     ...(metadata === undefined ? {} : { metadata: Buffer.from(metadata, 'utf8') }),
     ...(importedTime === undefined ? {} : { importedTime }),
+    ...(options.label && { labels: options.label }),
   }));
   const outcomes = await session.withClient((client) => client.openAccounts(accounts));
   const results = outcomes.map((outcome, i) => ({ name: names[i]!, ...outcome }));
@@ -152,7 +159,13 @@ async function getAccount(session: Session, name: string, options: ConsistencyOp
 async function listAccounts(session: Session, options: ListOptions): Promise<void> {
   const { ledger = '', limit, pageToken = '', prefix = '' } = options;
   const { output } = session;
-  const query = { consistency: consistencyOf(options), ledger, pageToken, prefix };
+  const query = {
+    consistency: consistencyOf(options),
+    ledger,
+    pageToken,
+    prefix,
+    ...(options.label && { labels: options.label }),
+  };
   const isCsv = output.format === 'csv';
   if (isCsv && limit === undefined) {
     return session.connected((client) => output.longCsv(ACCOUNT_EXPORT_COLUMNS, exportRows(session, client, query)));
@@ -204,6 +217,7 @@ function accountRows(account: AccountView): [string, Cell][] {
     ['closed', account.closed ? 'yes' : 'no'],
     ['user data', account.userData],
     ['metadata', account.metadata.toString('utf8')],
+    ...labelRows(account.labels),
     ['opened at', timeText(account.openedAt)],
     ...(account.importedTime === 0 ? [] : [['imported time', timeText(account.importedTime)] as [string, Cell]]),
   ];

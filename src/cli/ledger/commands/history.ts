@@ -1,6 +1,12 @@
 /** The `statement` and `transfers` commands, which query the transfer history. */
 import { type Command } from 'commander';
-import { type LedgerClient, type ListedTransfer, type ListTransfersOptions, type TransferPage } from '../../../client';
+import {
+  type Labels,
+  type LedgerClient,
+  type ListedTransfer,
+  type ListTransfersOptions,
+  type TransferPage,
+} from '../../../client';
 import { csvBalance, csvEntry, csvHeader } from '../../../service/history/statement-csv';
 import { type Point } from '../../../service/text/time-text';
 import { rangeEnd, rejectTimesParsedAsOffsets, wholeNumber } from '../arguments';
@@ -16,6 +22,7 @@ import { type Cell, timeText } from '../output';
 import { oneOf, type Session } from '../session';
 import { throwIfInterrupted } from '../terminal';
 import { TIME_BASES, basisOf } from './transfers';
+import { addLabel } from '../label-options';
 
 const MAX_PAGE_SIZE = 1_000;
 const SIDES = ['debit', 'credit'] as const;
@@ -25,6 +32,7 @@ interface RangeOptions extends ConsistencyOptions {
   readonly to?: Point;
   readonly by: string;
   readonly newestFirst: boolean;
+  readonly label?: Labels;
 }
 
 interface ListOptions extends RangeOptions {
@@ -57,7 +65,7 @@ export function addHistoryCommands(program: Command, session: () => Session): vo
     )
     .option('--ledger <code>', 'only transfers in this ledger')
     .option('--id <id...>', 'only transfers with these ids')
-    .option('--kind <kind...>', 'only these kinds: plain, pending, post, void, reversal, expiry')
+    .option('--kind <kind...>', 'only these kinds: plain, pending, post, void, adjust, reversal, expiry')
     .option('--result <name...>', 'only transfers with these results, or "any" (default: ok)')
     .option('--code <number...>', 'only transfers with these codes')
     .option('--min-amount <decimal>', 'only transfers of at least this amount')
@@ -81,11 +89,13 @@ function addRangeOptions(command: Command): Command {
       oneOf('--by', TIME_BASES),
       'posting',
     )
+    .option('--label <key=value>', 'only transfers with this label; may be repeated', addLabel)
     .option('--newest-first', 'reverse the order', false);
 }
 
-function rangeOf({ from, to, by, newestFirst }: RangeOptions): ListTransfersOptions {
+function rangeOf({ from, to, by, newestFirst, label }: RangeOptions): ListTransfersOptions {
   return {
+    ...(label && { labels: label }),
     by: basisOf(by),
     newestFirst,
     ...(from && ('offset' in from ? { fromOffset: from.offset } : { fromTime: from.time })),
@@ -273,7 +283,7 @@ async function* exportRows(pages: AsyncIterable<TransferPage>): AsyncGenerator<C
   for await (const page of pages) yield page.transfers.map(transferExportRow);
 }
 
-const KINDS = ['plain', 'pending', 'post', 'void', 'reversal', 'expiry'];
+const KINDS = ['plain', 'pending', 'post', 'void', 'adjust', 'reversal', 'expiry'];
 
 function entryJson(transfer: ListedTransfer): object {
   const { entry, metadata, hold = null } = transfer;

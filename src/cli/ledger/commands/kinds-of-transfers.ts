@@ -1,6 +1,6 @@
-/** The `transfer`, `hold`, `post`, `void`, `reverse` and `lookup` commands. */
+/** The `transfer`, `hold`, `post`, `void`, `adjust`, `reverse`, `lookup` and `label` commands. */
 import { type Command } from 'commander';
-import { type TransferInput, type TransferView } from '../../../client';
+import { type ReadPosition, type TransferInput, type TransferView } from '../../../client';
 import { durationMs } from '../arguments';
 import { addConsistencyOptions, type ConsistencyOptions, consistencyOf } from '../consistency';
 import { type Cell, timeText } from '../output';
@@ -17,6 +17,7 @@ import {
   type TransferOptions,
 } from './transfers';
 import { TRANSFER_ATTRIBUTES } from '../../../ledger/commands/transfer-attributes';
+import { labelChangeOf, labelRows } from '../label-options';
 
 /**
  * An `--expires-in` value below this requires a unit, because a hold of less than a second is almost certainly a
@@ -35,6 +36,16 @@ export function addTransferCommands(program: Command, session: () => Session): v
   addConsistencyOptions(program.command('lookup').description('show a transfer and its state').argument('<id>')).action(
     (id: string, options: ConsistencyOptions) => lookup(session(), id, options),
   );
+  program
+    .command('label')
+    .description('set and delete labels of a transfer')
+    .argument('<id>')
+    .argument('[key=value...]', 'labels to set')
+    .option('--delete <key...>', 'labels to delete')
+    .action(async (id: string, pairs: string[], options: { readonly delete?: string[] }) => {
+      const change = labelChangeOf(pairs, options.delete);
+      printTransfer(session(), await session().withClient((client) => client.labelTransfer(id, change)));
+    });
   addBalanceCommand(program, session);
 }
 
@@ -61,9 +72,7 @@ export function addTransferKinds(program: Command, submit: SendTransfer): void {
   addTransferOptions(hold)
     .option('--expires-in <duration>', 'release the hold after this time, such as 30m or 7d (default: never)')
     .action((from: string, to: string, amount: string, options: HoldOptions) => {
-      const { expiresIn } = options;
-      const timeout =
-        expiresIn === undefined ? {} : { timeoutMs: durationMs('--expires-in', expiresIn, MIN_MS_WITHOUT_UNIT) };
+      const timeout = timeoutOf(options);
       return submit({ ...transferInput(from, to, amount, options), kind: 'pending', ...timeout }, options);
     });
   const post = program
@@ -71,16 +80,19 @@ export function addTransferKinds(program: Command, submit: SendTransfer): void {
     .description('post a hold: move the amount, and release the rest')
     .argument('<hold>', 'id of the hold')
     .argument('[amount]', 'partial amount (default: the whole amount)');
-  addCommonOptions(post).action((pendingId: string, amount: string | undefined, options: CommonOptions) =>
-    submit(
-      { ...commonInput(options), kind: 'post', pendingId: requireEarlierId(pendingId), ...optionalAmount(amount) },
-      options,
-    ),
-  );
+  addCommonOptions(post)
+    .option('--keep-rest', 'leave the rest on hold, for further posts')
+    .action((pendingId: string, amount: string | undefined, options: CommonOptions) =>
+      submit(
+        { ...commonInput(options), kind: 'post', pendingId: requireEarlierId(pendingId), ...optionalAmount(amount) },
+        options,
+      ),
+    );
   const release = program.command('void').description('release a hold').argument('<hold>', 'id of the hold');
   addCommonOptions(release).action((pendingId: string, options: CommonOptions) =>
     submit({ ...commonInput(options), kind: 'void', pendingId: requireEarlierId(pendingId) }, options),
   );
+  addAdjustCommand(program, submit);
   const reverse = program
     .command('reverse')
     .description('reverse a transfer, fully or in part')
@@ -89,6 +101,27 @@ export function addTransferKinds(program: Command, submit: SendTransfer): void {
   addCommonOptions(reverse).action((reverses: string, amount: string | undefined, options: CommonOptions) =>
     submit({ ...commonInput(options), reverses: requireEarlierId(reverses), ...optionalAmount(amount) }, options),
   );
+}
+
+function addAdjustCommand(program: Command, submit: SendTransfer): void {
+  const adjust = program
+    .command('adjust')
+    .description('change the amount or the expiry of a hold')
+    .argument('<hold>', 'id of the hold')
+    .argument('[amount]', 'the new amount on hold');
+  addCommonOptions(adjust)
+    .option('--expires-in <duration>', 'release the hold after this time from now, such as 30m or 7d')
+    .action((pendingId: string, amount: string | undefined, options: HoldOptions) => {
+      const change = { ...optionalAmount(amount), ...timeoutOf(options) };
+      return submit(
+        { ...commonInput(options), kind: 'adjust', pendingId: requireEarlierId(pendingId), ...change },
+        options,
+      );
+    });
+}
+
+export function timeoutOf({ expiresIn }: { readonly expiresIn?: string }): { readonly timeoutMs?: number } {
+  return expiresIn === undefined ? {} : { timeoutMs: durationMs('--expires-in', expiresIn, MIN_MS_WITHOUT_UNIT) };
 }
 
 function requireEarlierId(id: string): string {
@@ -100,14 +133,17 @@ function requireEarlierId(id: string): string {
  * Rejects an empty amount. It usually comes from an unset shell variable, and must not be taken to mean the whole
  * amount.
  */
-function optionalAmount(amount: string | undefined): { readonly amount?: string } {
+export function optionalAmount(amount: string | undefined): { readonly amount?: string } {
   if (amount === '') throw new UsageError('the amount is empty; leave it out to mean the whole amount');
   return amount === undefined ? {} : { amount };
 }
 
 async function lookup(session: Session, id: string, options: ConsistencyOptions): Promise<void> {
   const consistency = consistencyOf(options);
-  const found = await session.withClient((client) => client.getTransfer(id, { consistency }));
+  printTransfer(session, await session.withClient((client) => client.getTransfer(id, { consistency })));
+}
+
+function printTransfer(session: Session, found: TransferView & { readonly position: ReadPosition }): void {
   // The transfer has its own `offset` field, so the position of the response is nested under `asOf`.
   const { position, ...transfer } = found;
   const { hold = null, metadata } = transfer;
@@ -133,6 +169,7 @@ function transferRows(transfer: TransferView): [string, Cell][] {
     ['held', hold?.amount, hold !== undefined],
     ['expires at', timeText(hold?.expiresAt ?? 0), (hold?.expiresAt ?? 0) !== 0],
     ['resolved by', hold?.resolvedBy, (hold?.resolvedBy ?? '') !== ''],
+    ['changed by', hold?.changedBy?.join(', '), hold?.changedBy !== undefined],
     ['of the hold', pendingId, pendingId !== ''],
     ['reverses', reverses, reverses !== ''],
     ['reversed by', reversedBy.join(', '), reversedBy.length > 0],
@@ -141,6 +178,7 @@ function transferRows(transfer: TransferView): [string, Cell][] {
     ['code', code],
     ['user data', userData],
     ['metadata', transfer.metadata.toString('utf8')],
+    ...labelRows(transfer.labels),
     ['offset', transfer.offset],
     ['time', timeText(transfer.timestamp)],
     ...TRANSFER_ATTRIBUTES.map(({ label, key }): [string, Cell, boolean] => [

@@ -9,6 +9,8 @@ import { type Session } from '../session';
 import { UsageError } from '../terminal';
 import { readTransaction } from '../transaction-text';
 import { refusalOf } from './transfers';
+import { membersOf } from '../../../client/transaction-ids';
+import { addFlowCommands } from './flows';
 
 /** Limit on the JSON input. The server accepts 1 MiB, but JSON text is larger than the encoded request. */
 const MAX_BYTES = 8 * 1024 * 1024;
@@ -29,15 +31,16 @@ export function addTransactionCommand(program: Command, session: () => Session):
     .option('--id <id>', 'transaction id; each id is applied only once (default: the one in the file, or a new UUID)')
     .option('--dry-run', 'show the result and the resulting balances without changing anything', false)
     .action((file: string | undefined, options: TransactionOptions) => transaction(session(), file, options));
+  addFlowCommands(program, session);
 }
 
 async function transaction(session: Session, file: string | undefined, options: TransactionOptions): Promise<void> {
   if (options.id === '') throw new UsageError('transaction: --id is empty; an id has 1 to 64 bytes');
-  const { dryRun, id = uuidV7(), transfers: input } = readTransaction(await readInput(session, file), options.id);
+  const { dryRun, id = uuidV7(), ...input } = readTransaction(await readInput(session, file), options.id);
   if (options.dryRun || dryRun) {
-    return runDryRun(session, { transfers: input.map((one) => ({ ...one, transaction: id })) });
+    return runDryRun(session, { transfers: membersOf(input).map((one) => ({ ...one, transaction: id })) });
   }
-  const outcome = await session.write(id, (client) => client.transaction({ id, transfers: input }));
+  const outcome = await session.write(id, (client) => client.transaction({ id, ...input }));
   const { transfers, result, replayed, failed } = outcome;
   session.output.list(
     { ...outcome, failed: failed ?? null },

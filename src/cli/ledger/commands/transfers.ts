@@ -1,7 +1,9 @@
 /** The `balance` command, and the options and output shared by all kinds of transfers. */
 import { type Command } from 'commander';
 import {
+  type Condition,
   type FollowingInput,
+  type Labels,
   type ItemOutcome,
   type TransferInput,
   type TransferOutcome,
@@ -20,6 +22,7 @@ import {
   type TransferAttributes,
   withAttributes,
 } from '../../../ledger/commands/transfer-attributes';
+import { addCondition, addLabel } from '../label-options';
 
 export const TIME_BASES = ['posting', 'effective'] as const;
 
@@ -29,6 +32,9 @@ export interface CommonOptions extends TransferAttributes {
   readonly code?: number;
   readonly userData?: bigint;
   readonly metadata?: string;
+  readonly label?: Labels;
+  readonly if?: readonly Condition[];
+  readonly keepRest?: boolean;
   readonly dryRun?: boolean;
 }
 
@@ -65,7 +71,8 @@ export function basisOf(by: string): (typeof TIME_BASES)[number] {
   return by === 'effective' ? 'effective' : 'posting';
 }
 
-export function addCommonOptions(command: Command): Command {
+/** @param attributes the times that the command accepts */
+export function addCommonOptions(command: Command, attributes = TRANSFER_ATTRIBUTES.slice()): Command {
   command
     .option(
       '--id <id>',
@@ -73,8 +80,10 @@ export function addCommonOptions(command: Command): Command {
     )
     .option('--code <number>', 'any 32-bit number', wholeNumber('--code', 0, 2 ** 32 - 1))
     .option('--user-data <number>', 'any 64-bit number', uint64('--user-data'))
-    .option('--metadata <text>', 'any text of at most 1,024 bytes');
-  for (const { name, help } of TRANSFER_ATTRIBUTES) {
+    .option('--metadata <text>', 'any text of at most 1,024 bytes')
+    .option('--label <key=value>', 'a label to search by; may be repeated', addLabel)
+    .option('--if <condition>', 'such as "Alice version=7" or "Alice available>=10"; may be repeated', addCondition);
+  for (const { name, help } of attributes) {
     const option = `--${name.replaceAll('_', '-')}`;
     command.option(`${option} <time>`, help, timeMicros(option));
   }
@@ -94,6 +103,9 @@ export function commonInput(options: CommonOptions): FollowingInput {
     ...(code === undefined ? {} : { code }),
     ...(userData === undefined ? {} : { userData }),
     ...(metadata === undefined ? {} : { metadata: Buffer.from(metadata, 'utf8') }),
+    ...(options.label && { labels: options.label }),
+    ...(options.if && { if: options.if }),
+    ...(options.keepRest && { keepRest: true }),
   };
   return withAttributes(input, ({ key }) => options[key]);
 }
@@ -145,7 +157,7 @@ export function refusalOf({ message, replayed, result }: ItemOutcome): Refused {
 
 /** Shows when a hold expires, so that a wrong unit in `--expires-in` gets noticed. */
 function expiryRow({ kind, timeoutMs = 0 }: TransferInput, { result, timestamp }: TransferOutcome): [string, Cell][] {
-  if (kind !== 'pending' || timeoutMs === 0 || result !== 'ok') return [];
+  if ((kind !== 'pending' && kind !== 'adjust') || timeoutMs === 0 || result !== 'ok') return [];
   return [['expires at', timeText(timestamp + timeoutMs * 1000)]];
 }
 

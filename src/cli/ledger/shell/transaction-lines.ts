@@ -5,7 +5,7 @@ import { normaliseAmount } from '../../../ledger/commands/amounts';
 import { addTransferKinds, type SendTransfer } from '../commands/kinds-of-transfers';
 import { UsageError } from '../terminal';
 
-const COMMANDS = ['transfer', 'hold', 'post', 'void', 'reverse'];
+const COMMANDS = ['transfer', 'hold', 'post', 'void', 'adjust', 'reverse'];
 const EXPECTED = `expected FROM TO AMOUNT [LEDGER], ${COMMANDS.join(', ')}, commit or rollback`;
 
 /**

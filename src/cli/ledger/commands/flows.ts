@@ -1,0 +1,168 @@
+/** The `send` command, and the commands that act on a transaction as a whole. */
+import { type Command } from 'commander';
+import {
+  type FlowInput,
+  type FlowOutcome,
+  type LedgerClient,
+  type SendDestination,
+  type SendSource,
+  uuidV7,
+} from '../../../client';
+import { TRANSFER_ATTRIBUTES } from '../../../ledger/commands/transfer-attributes';
+import { addConsistencyOptions, type ConsistencyOptions, consistencyOf } from '../consistency';
+import { printBalances } from '../dry-run';
+import { labelRows } from '../label-options';
+import { type Cell, timeText } from '../output';
+import { type Session } from '../session';
+import { balanceJson } from './accounts';
+import { optionalAmount, timeoutOf } from './kinds-of-transfers';
+import { addCommonOptions, commonInput, type CommonOptions, refusalOf } from './transfers';
+
+interface SendOptions extends CommonOptions {
+  readonly from: readonly string[];
+  readonly to: readonly string[];
+  readonly hold: boolean;
+  readonly expiresIn?: string;
+  readonly ledger?: string;
+}
+
+const FOLLOW_UPS = {
+  post: 'post the holds of a transaction, fully or in part',
+  void: 'release the holds of a transaction, fully or in part',
+  reverse: 'refund a transaction, fully or in part',
+} as const;
+
+export function addFlowCommands(program: Command, session: () => Session): void {
+  const repeated = (value: string, earlier: readonly string[] = []): string[] => [...earlier, value];
+  const send = program
+    .command('send')
+    .description('move an amount from several accounts to several others, all or nothing')
+    .argument('<amount>', 'a decimal, or "all" for whatever the sources have available')
+    .requiredOption('--from <account[=max]>', 'a source; may be repeated, and they are drained in order', repeated)
+    .requiredOption(
+      '--to <account[=part]>',
+      'a destination with 4.90, 85%, 1/3 or remaining; may be repeated',
+      repeated,
+    )
+    .option('--hold', 'make holds, to be posted or voided later', false)
+    .option('--expires-in <duration>', 'with --hold: release the holds after this time, such as 30m or 7d')
+    .option('--ledger <code>', 'ledger of the send (default: that of its accounts)');
+  addFlowOptions(send).action((amount: string, options: SendOptions) => {
+    const { from, to, hold: pending, ledger } = options;
+    const order = {
+      amount,
+      from: from.map(sourceOf),
+      to: to.map(destinationOf),
+      pending,
+      ...(ledger !== undefined && { ledger }),
+    };
+    const input = { ...flowInput(options), ...order, ...timeoutOf(options) };
+    return runFlow(session(), input, (client) => client.send(input));
+  });
+  addConsistencyOptions(
+    program
+      .command('lookup-transaction')
+      .description('show a transaction, and how much is on hold, posted and reversed')
+      .argument('<id>'),
+  ).action((id: string, options: ConsistencyOptions) => lookup(session(), id, options));
+  for (const action of ['post', 'void', 'reverse'] as const) {
+    const command = program
+      .command(`${action}-transaction`)
+      .description(FOLLOW_UPS[action])
+      .argument('<transaction>', 'id of the transaction or send')
+      .argument('[amount]', 'partial amount, divided in proportion (default: everything that is left)');
+    if (action === 'post') command.option('--keep-rest', 'leave the rest on hold, for further posts');
+    addFlowOptions(command).action((transaction: string, amount: string | undefined, options: CommonOptions) => {
+      const input = { ...flowInput(options), ...optionalAmount(amount) };
+      return runFlow(session(), input, (client) => client[`${action}Transaction`](transaction, input));
+    });
+  }
+}
+
+function addFlowOptions(command: Command): Command {
+  return addCommonOptions(
+    command,
+    TRANSFER_ATTRIBUTES.filter(({ key }) => key === 'effectiveTime'),
+  );
+}
+
+type Identified = FlowInput & { readonly id: string };
+
+function flowInput(options: CommonOptions): Identified {
+  return { ...commonInput(options), id: options.id ?? uuidV7(), dryRun: options.dryRun === true };
+}
+
+/** Splits at the last `=`, so an account whose name contains one needs another at its end. */
+function splitParty(text: string): [account: string, part: string] {
+  const at = text.lastIndexOf('=');
+  return at < 0 ? [text, ''] : [text.slice(0, at), text.slice(at + 1)];
+}
+
+function sourceOf(text: string): SendSource {
+  const [account, max] = splitParty(text);
+  return max === '' ? { account } : { account, max };
+}
+
+function destinationOf(text: string): SendDestination {
+  const [account, part] = splitParty(text);
+  if (part === '') return { account };
+  return /^[\d.]+$/.test(part) ? { account, amount: part } : { account, share: part };
+}
+
+async function runFlow(
+  session: Session,
+  { id, dryRun }: Identified,
+  call: (client: LedgerClient) => Promise<FlowOutcome>,
+): Promise<void> {
+  const { output } = session;
+  const outcome = await (dryRun ? session.withClient(call) : session.write(id, call));
+  const { transfers, balances, result, replayed } = outcome;
+  output.list(
+    { ...outcome, dryRun, balances: balances.map(balanceJson) },
+    ['id', 'from', 'to', dryRun ? 'would be' : 'result', 'moved', 'held'],
+    transfers.map((one) => [one.id, one.from, one.to, one.result, cell(one.amountMoved), cell(one.amountHeld)]),
+  );
+  if (dryRun && !output.json) printBalances(output, { balances });
+  if (result !== 'ok') throw refusalOf(outcome);
+  if (dryRun || output.json) return;
+  output.note(
+    `transaction ${outcome.id}${replayed ? ', a repeat' : ''}: ${transfers.length === 0 ? 'nothing to move' : 'all done'}`,
+  );
+}
+
+async function lookup(session: Session, id: string, options: ConsistencyOptions): Promise<void> {
+  const { output } = session;
+  const { position, ...found } = await session.withClient((client) =>
+    client.getTransaction(id, { consistency: consistencyOf(options) }),
+  );
+  const transfers = found.transfers.map((one) => ({
+    ...one,
+    hold: one.hold ?? null,
+    metadata: one.metadata.toString('base64'),
+  }));
+  if (output.json) return output.document({ ...found, transfers, asOf: position });
+  output.record({}, [
+    ['id', found.id],
+    ['result', found.result],
+    ['held', cell(found.held)],
+    ['posted', cell(found.posted)],
+    ['reversed', cell(found.reversed)],
+    ...labelRows(found.labels),
+    ['time', timeText(found.timestamp)],
+  ]);
+  output.line('');
+  output.list(
+    {},
+    ['id', 'from', 'to', 'amount', 'held', 'posted', 'reversed'],
+    transfers.map((one) => [
+      one.id,
+      one.debitAccount,
+      one.creditAccount,
+      ...[one.amount, one.held, one.posted, one.reversed].map(cell),
+    ]),
+  );
+}
+
+function cell(amount: string): Cell {
+  return amount === '' ? undefined : amount;
+}

@@ -1,0 +1,79 @@
+/** Converts sends and whole transactions to and from the messages of ledger.proto. */
+import type * as wire from '../../proto/ledger-v1';
+import { balanceView, itemOutcome, positionOf, transferView } from '../wire-views';
+import {
+  type FlowInput,
+  type FlowOutcome,
+  type FollowUpInput,
+  type SendInput,
+  type TransactionTotals,
+  type TransactionView,
+} from './flow-types';
+import { conditionsOut, labelsIn, labelsOut } from './label-messages';
+
+function flowOut(id: string, input: FlowInput): wire.SendRequestOut & wire.FollowUpRequestOut {
+  return {
+    id,
+    code: input.code ?? 0,
+    user_data: String(input.userData ?? 0),
+    metadata: Buffer.from(input.metadata ?? []),
+    effective_time: String(input.effectiveTime ?? 0),
+    labels: labelsOut(input.labels),
+    conditions: conditionsOut(input.if),
+    dry_run: input.dryRun ?? false,
+  };
+}
+
+export function sendOut(id: string, input: SendInput): wire.SendRequestOut {
+  const { amount, pending = false, timeoutMs = 0, ledger = '' } = input;
+  return Object.assign(flowOut(id, input), {
+    amount,
+    from: [...input.from],
+    to: [...input.to],
+    pending,
+    timeout_ms: String(timeoutMs),
+    ledger,
+  });
+}
+
+export function followUpOut(id: string, transaction: string, input: FollowUpInput): wire.FollowUpRequestOut {
+  const { amount, keepRest = false } = input;
+  return { ...flowOut(id, input), transaction, keep_rest: keepRest, ...(amount !== undefined && { amount }) };
+}
+
+export function flowOutcome(response: wire.TransactionResponse): FlowOutcome {
+  const transfers = response.transfers.map(({ id, debit_account, credit_account, result }) => ({
+    id,
+    from: debit_account,
+    to: credit_account,
+    amountMoved: result?.amount_moved ?? '',
+    amountHeld: result?.amount_held ?? '',
+    ...itemOutcome(result?.result ?? null),
+  }));
+  const { token } = positionOf(response.position);
+  return {
+    id: response.id,
+    transfers,
+    balances: response.balances.map(balanceView),
+    token,
+    ...itemOutcome(response.result),
+  };
+}
+
+const NO_TOTALS: TransactionTotals = { held: '', posted: '', reversed: '' };
+
+export function transactionView(response: wire.GetTransactionResponse): TransactionView {
+  return {
+    id: response.id,
+    result: response.result,
+    labels: labelsIn(response.labels),
+    offset: Number(response.offset),
+    timestamp: Number(response.timestamp),
+    ...(response.totals ?? NO_TOTALS),
+    transfers: response.transfers.map(({ transfer, totals }) => ({
+      ...transferView(transfer),
+      ...(totals ?? NO_TOTALS),
+    })),
+    position: positionOf(response.position),
+  };
+}

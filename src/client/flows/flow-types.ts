@@ -1,0 +1,93 @@
+/** Arguments and results of sends and of whole transactions (docs/money-flows.md). */
+import {
+  type BalanceView,
+  type ItemOutcome,
+  type Labels,
+  type ReadPosition,
+  type TransferInput,
+  type TransferOutcome,
+  type TransferView,
+} from '../types';
+
+/** Everything but `id` and `if` is copied to each transfer that the request makes. */
+export interface FlowInput extends Pick<
+  TransferInput,
+  'id' | 'code' | 'userData' | 'metadata' | 'effectiveTime' | 'labels' | 'if'
+> {
+  /** Reports the transfers and the resulting balances, and changes nothing. */
+  readonly dryRun?: boolean;
+}
+
+export interface SendInput extends FlowInput {
+  /** A decimal, or `all` for whatever the sources have available. */
+  readonly amount: string;
+  /** 1 to 32 sources, which are drained in order. */
+  readonly from: readonly SendSource[];
+  /** 1 to 250 destinations. */
+  readonly to: readonly SendDestination[];
+  /** Makes holds instead of moving the money. */
+  readonly pending?: boolean;
+  /** Milliseconds until the holds expire. */
+  readonly timeoutMs?: number;
+  /** Default: the ledger of the accounts. */
+  readonly ledger?: string;
+}
+
+export interface SendSource {
+  readonly account: string;
+  /** The most that this source gives. */
+  readonly max?: string;
+}
+
+/** Has either an amount or a share. The only destination of a send needs neither. */
+export interface SendDestination {
+  readonly account: string;
+  /** A fixed amount, which is taken before the shares. */
+  readonly amount?: string;
+  /** A share of the rest: `85%`, `1/3` or `remaining`. */
+  readonly share?: string;
+}
+
+/** Posts, voids or reverses a transaction. This makes a new transaction, whose id is `id`. */
+export interface FollowUpInput extends FlowInput {
+  /** Divided in proportion to what each transfer has left. Default: everything that is left. */
+  readonly amount?: string;
+  /** For a post with an amount: the rest stays on hold. */
+  readonly keepRest?: boolean;
+}
+
+/** The outcome of a transaction whose transfers the ledger has computed. */
+export interface FlowOutcome extends ItemOutcome {
+  readonly id: string;
+  /** Empty if the request was refused as a whole or had nothing to move. */
+  readonly transfers: readonly FlowTransfer[];
+  /** The balances that a dry run would result in. Empty otherwise. */
+  readonly balances: readonly BalanceView[];
+  readonly token: string;
+}
+
+export interface FlowTransfer extends Omit<TransferOutcome, 'token'> {
+  readonly from: string;
+  readonly to: string;
+}
+
+/** The totals are empty if the transaction was refused or spans several ledgers. */
+export interface TransactionTotals {
+  /** What is still on hold. */
+  readonly held: string;
+  /** What was moved, directly or by posting a hold. Reversals do not reduce it. */
+  readonly posted: string;
+  readonly reversed: string;
+}
+
+export interface TransactionView extends TransactionTotals {
+  readonly id: string;
+  readonly result: string;
+  /** The labels that all of its transfers have. */
+  readonly labels: Labels;
+  readonly offset: number;
+  readonly timestamp: number;
+  /** The transfers that the caller may read. */
+  readonly transfers: readonly (TransferView & TransactionTotals)[];
+  readonly position: ReadPosition;
+}

@@ -1,0 +1,26 @@
+/** Converts labels and conditions to and from the messages of ledger.proto. */
+import type * as wire from '../../proto/ledger-v1';
+import { type Condition, type LabelChange, type Labels } from '../types';
+
+export function labelsOut(labels: LabelChange | undefined): wire.Label[] {
+  if (!labels) return [];
+  return Object.entries(labels).flatMap(([key, value]) => (value === null ? [] : [{ key, value }]));
+}
+
+export function labelChangeOut(change: LabelChange = {}): { labels: wire.Label[]; delete_labels: string[] } {
+  return { labels: labelsOut(change), delete_labels: Object.keys(change).filter((key) => change[key] === null) };
+}
+
+export function labelsIn(labels: readonly wire.Label[]): Labels {
+  return Object.fromEntries(labels.map(({ key, value }) => [key, value]));
+}
+
+export function conditionsOut(conditions: readonly Condition[] | undefined): wire.Condition[] {
+  return (conditions ?? []).map(({ account, version, availableGte, postedGte, postedLte }) => ({
+    account,
+    ...(version !== undefined && { version: String(version) }),
+    ...(availableGte !== undefined && { available_gte: availableGte }),
+    ...(postedGte !== undefined && { posted_gte: postedGte }),
+    ...(postedLte !== undefined && { posted_lte: postedLte }),
+  }));
+}
