@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { Command, CommanderError } from 'commander';
 import { STEP_NAMES } from '../src/bench/load/suite';
 import { EXIT_USAGE, parseInteger, parseNames, parseSeconds, usage, usageError } from './arguments';
+import { measureArchive } from './archive';
 import { measureDisk } from './ceilings/disk';
 import { measureGrpc } from './ceilings/grpc';
 import { runCluster } from './cluster-run';
@@ -74,6 +75,7 @@ function parse(argv: readonly string[]): (signal: AbortSignal) => Promise<string
     .exitOverride()
     .action(actionFor(suite));
   addCommands(program, actionFor);
+  addArchiveCommand(program, actionFor);
   addComparisonOptions(program);
   program.parse(argv, { from: 'user' });
   if (!chosen) throw usage('nothing to measure; see --help');
@@ -144,6 +146,21 @@ function addCommands(program: Command, actionFor: ActionFactory): void {
     .option('--no-embedded', 'measure only the server')
     .option('--replay', 'also measure how fast a node replays its log, as `restart` does', false)
     .action(actionFor(projection));
+}
+
+function addArchiveCommand(program: Command, actionFor: ActionFactory): void {
+  const run = (options: { url?: string; rounds: string; transfers: string }, signal: AbortSignal): Promise<string> => {
+    const rounds = parseInteger('--rounds', options.rounds, 0, 100);
+    const transfers = parseInteger('--transfers', options.transfers, 0, 50_000_000);
+    return measureArchive({ url: options.url, rounds, seconds: LARGE_STATE_ROUNDS.seconds, transfers, signal, onStep });
+  };
+  program
+    .command('archive')
+    .description('throughput of packed rows with and without an archive, and time and memory of a restore')
+    .option('--url <url>', 'the archive (default: a temporary folder)')
+    .option('--rounds <n>', 'rounds with and without an archive; 0 skips them', '15')
+    .option('--transfers <n>', 'restore this many transfers, and ten times as many; 0 skips that', '5000000')
+    .action(actionFor(run));
 }
 
 function parseSizes(options: Options): { secondsPerStep: number; accounts: number; sizes: number[] } {

@@ -8,7 +8,8 @@ COPY . .
 RUN npm run build && npm prune --omit=dev
 
 FROM node:22-bookworm-slim
-RUN useradd --system --home-dir /var/lib/ledger-node --create-home ledger
+RUN useradd --system --home-dir /var/lib/ledger-node --create-home ledger \
+  && install --directory --owner ledger --mode 700 /var/lib/ledger-archive
 WORKDIR /opt/ledger-node
 COPY --from=build /src/node_modules node_modules
 COPY --from=build /src/vendor vendor

@@ -40,6 +40,9 @@ x-node: &node
     interval: 5s
     timeout: 2s
     start_period: 30s
+  environment:
+    # All nodes share this volume. See docs/archive.md for an archive on another machine.
+    LEDGER_NODE_ARCHIVE_URL: /var/lib/ledger-archive
   stop_grace_period: 15s
   restart: unless-stopped
 
@@ -58,21 +61,22 @@ services:
     <<: *node
     hostname: node1
     ports: ['127.0.0.1:8300:8300', '127.0.0.1:8000:8000']
-    volumes: ['node1:/var/lib/ledger-node', 'certificates:/mnt/certificates:ro']
+    volumes: ['node1:/var/lib/ledger-node', 'archive:/var/lib/ledger-archive', 'certificates:/mnt/certificates:ro']
 
   node2:
     <<: *node
     hostname: node2
     ports: ['127.0.0.1:8310:8300', '127.0.0.1:8010:8000']
-    volumes: ['node2:/var/lib/ledger-node', 'certificates:/mnt/certificates:ro']
+    volumes: ['node2:/var/lib/ledger-node', 'archive:/var/lib/ledger-archive', 'certificates:/mnt/certificates:ro']
 
   node3:
     <<: *node
     hostname: node3
     ports: ['127.0.0.1:8320:8300', '127.0.0.1:8020:8000']
-    volumes: ['node3:/var/lib/ledger-node', 'certificates:/mnt/certificates:ro']
+    volumes: ['node3:/var/lib/ledger-node', 'archive:/var/lib/ledger-archive', 'certificates:/mnt/certificates:ro']
 
 volumes:
+  archive:
   certificates:
   node1:
   node2:

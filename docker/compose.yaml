@@ -11,6 +11,9 @@ x-node: &node
   depends_on:
     postgres:
       condition: service_healthy
+  environment:
+    # All nodes share this volume. See docs/archive.md for an archive on another machine.
+    LEDGER_NODE_ARCHIVE_URL: /var/lib/ledger-archive
   stop_grace_period: 15s
   restart: unless-stopped
 
@@ -42,7 +45,7 @@ services:
       --http-addr 0.0.0.0:8000
       --database-url postgres://ledger:ledger@postgres:5432/node1
     ports: ['127.0.0.1:8300:8300', '127.0.0.1:8000:8000']
-    volumes: ['node1:/var/lib/ledger-node']
+    volumes: ['node1:/var/lib/ledger-node', 'archive:/var/lib/ledger-archive']
 
   node2:
     <<: *node
@@ -54,7 +57,7 @@ services:
       --http-addr 0.0.0.0:8000
       --database-url postgres://ledger:ledger@postgres:5432/node2
     ports: ['127.0.0.1:8310:8300', '127.0.0.1:8010:8000']
-    volumes: ['node2:/var/lib/ledger-node']
+    volumes: ['node2:/var/lib/ledger-node', 'archive:/var/lib/ledger-archive']
 
   node3:
     <<: *node
@@ -66,7 +69,7 @@ services:
       --http-addr 0.0.0.0:8000
       --database-url postgres://ledger:ledger@postgres:5432/node3
     ports: ['127.0.0.1:8320:8300', '127.0.0.1:8020:8000']
-    volumes: ['node3:/var/lib/ledger-node']
+    volumes: ['node3:/var/lib/ledger-node', 'archive:/var/lib/ledger-archive']
 
 configs:
   databases:
@@ -76,6 +79,7 @@ configs:
       CREATE DATABASE node3;
 
 volumes:
+  archive:
   postgres:
   node1:
   node2:

@@ -40,6 +40,15 @@ database:
   # so it replaces $(NODE_NAME) with its name.
   secret: ''
 
+# The continuous archive; see docs/archive.md.
+archive:
+  # s3://BUCKET/PREFIX?region=NAME, or with ?endpoint=URL for another S3-compatible server. Default: no archive.
+  url: ''
+  # A Secret with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`.
+  credentialsSecret: ''
+  # A Secret whose key `archive.key` is the output of `ledger-node keygen`. Default: the archive is not encrypted.
+  keySecret: ''
+
 # Additional ledger-node settings by flag name, such as `retention-age: 90d` or `non-voter: false`.
 settings: {}
 

@@ -87,6 +87,14 @@ groups:
           summary: The projection of {{ $labels.instance }} is {{ $value }} records behind and is not catching up.
           runbook: 'docs/projection.md'
 
+      - alert: LedgerArchiveIsBehind
+        expr: max by (job) (ledger_archive_lag_seconds) > 120 or sum by (job) (increase(ledger_archive_failures_total[2m])) > 1
+        for: 3m
+        labels: { severity: critical }
+        annotations:
+          summary: The archive of {{ $labels.job }} is failing or behind, so recent writes are only on the nodes. "ledger status" says why.
+          runbook: 'docs/archive.md#what-to-expect'
+
       - alert: LedgerCertificateExpires
         expr: ledger_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         labels: { severity: warning }

@@ -33,8 +33,10 @@ function payment(n: number): TransferInput {
 }
 
 /** Pays in rounds until it is stopped. */
-function startLoad(client: LedgerClient): { readonly sent: TransferInput[]; stop(): Promise<void> } {
-  const sent: TransferInput[] = [];
+function startLoad(
+  client: LedgerClient,
+  sent: TransferInput[],
+): { readonly sent: TransferInput[]; stop(): Promise<void> } {
   let isStopped = false;
   const running = (async () => {
     while (!isStopped) {
@@ -61,6 +63,15 @@ async function books(client: LedgerClient): Promise<unknown[]> {
     found.push({ account, posted, available, transfers });
   }
   return found;
+}
+
+/** Verifies a proof of the first payment, and returns what it shows without the node that signed it. */
+async function provenPayment(client: LedgerClient): Promise<unknown> {
+  const nodes = (await client.status()).flatMap(({ status }) => status ?? []);
+  const keys = new Map(nodes.map(({ nodeId, publicKey }) => [nodeId, Buffer.from(publicKey, 'base64')]));
+  const proven = verifyProof(await client.proof('payment 0'), { clusterId: client.clusterId!, keys });
+  const { id, offset, timestamp, result, amount, entry } = proven;
+  return { id, offset, timestamp, result, amount, entry };
 }
 
 async function inDatabase<T>(url: string, work: (database: PostgresDatabase) => Promise<T>): Promise<T> {
@@ -126,7 +137,7 @@ interface Past {
   readonly clusterId: string;
   readonly sent: readonly TransferInput[];
   readonly books: unknown[];
-  readonly proof: Awaited<ReturnType<LedgerClient['proof']>>;
+  readonly proof: unknown;
   /** Log times, in microseconds. */
   readonly importedAt: number;
   readonly amidPayments: number;
@@ -153,10 +164,12 @@ class Drill {
     const reader = await LedgerClient.connect({ addresses: cluster.addresses.slice(0, 1), timeoutMs: TIMEOUT_MS });
     try {
       await client.openAccounts(ACCOUNTS.map((name) => ({ name, ledger: 'USD', minBalance: null })));
-      const load = startLoad(client);
+      const early = Array.from({ length: 36 }, (_, n) => payment(n));
+      await client.transfers(early);
+      const load = startLoad(client, early);
       for (let round = 0; round < FAULT_ROUNDS; round++) await injectFaults(cluster, client);
       await load.stop();
-      const before = { books: await books(reader), proof: await client.proof('payment 0') };
+      const before = { books: await books(reader), proof: await provenPayment(client) };
       const bad = await client.transfers(load.sent.slice(0, 30).map((one) => ({ ...one, id: `bad ${one.id}` })));
       expect(bad.map(({ result }) => result)).toEqual(Array(30).fill('ok'));
       await books(reader);
@@ -200,11 +213,7 @@ class Drill {
       expect(await books(client)).toEqual(past.books);
       const repeats = await client.transfers(past.sent.slice(-1_000));
       expect(repeats.filter(({ result, replayed }) => result !== 'ok' || !replayed)).toEqual([]);
-      const proof = await client.proof('payment 0');
-      expect(proof.batch).toEqual(past.proof.batch);
-      const { clusterId, nodeId, publicKey } = (await client.status())[0]!.status!;
-      const keys = new Map([[nodeId, Buffer.from(publicKey, 'base64')]]);
-      expect(verifyProof(proof, { clusterId, keys }).id).toBe('payment 0');
+      expect(await provenPayment(client)).toEqual(past.proof);
       const { rows } = await client.sql(`SELECT count(*) FROM ledger.transfers WHERE id LIKE 'bad %'`);
       expect(rows).toEqual([['0']]);
     });

@@ -63,6 +63,7 @@ describeWith('helm', 'the Helm chart', () => {
     [[...CERT_MANAGER, 'tls.secret=x'], /exclude each other/],
     [['insecure=true', 'settings.non-voter=maybe'], /must be true or false/],
     [['insecure=true', 'settings.log-level=true'], /needs a value/],
+    [['insecure=true', 'archive.url=s3://books'], /needs both archive.url and archive.credentialsSecret/],
     [['insecure=true', 'replica=5'], /replica/],
   ])('refuses %j', (values, message) => {
     expect(() => render(...values)).toThrow(message);
@@ -128,6 +129,21 @@ describeWith('helm', 'the settings of the Helm chart', () => {
     const switches = OPTIONS.flatMap(({ kind, name }) => (kind === 'switch' ? [name] : [])).sort();
     const all = (value: boolean): string => `settings: { ${switches.map((name) => `${name}: ${value}`).join(', ')} }`;
     expect(argsFor(all(true))).toEqual([...argsFor(all(false)), ...switches.map((name) => `--${name}`)]);
+  });
+
+  test('every node gets the archive with its credentials and its key', () => {
+    const values = ['url=s3://books/pay?region=r', 'credentialsSecret=s3', 'keySecret=key'].map(
+      (value) => `archive.${value}`,
+    );
+    const { containers, volumes } = podOf(render('insecure=true', ...values));
+    const [{ args, envFrom, volumeMounts }] = containers;
+    const { mountPath } = volumeMounts.find(({ name }) => name === 'archive-key');
+    expect(args.slice(-2)).toEqual([
+      '--archive-url=s3://books/pay?region=r',
+      `--archive-key-file=${mountPath}/archive.key`,
+    ]);
+    expect(envFrom).toEqual([{ secretRef: { name: 's3' } }]);
+    expect(volumes.find(({ name }) => name === 'archive-key').secret.secretName).toBe('key');
   });
 
   test('each node gets a database of its own from one Secret', () => {

@@ -90,6 +90,11 @@ unquoted `off` as false.
 {{- if and (or .Values.database.url (kindIs "bool" .Values.database.url)) .Values.database.secret }}
 {{- fail "Set database.url or database.secret, not both." }}
 {{- end }}
+{{- with .Values.archive }}
+{{- if and (or .url .credentialsSecret .keySecret) (not (and .url .credentialsSecret)) }}
+{{- fail "An archive needs both archive.url and archive.credentialsSecret (docs/deployment.md)." }}
+{{- end }}
+{{- end }}
 {{- if lt (int .Values.replicas) (int .Values.bootstrapExpect) }}
 {{- fail (printf "replicas is %d, but the cluster begins only once %d nodes are up (bootstrapExpect)." (int .Values.replicas) (int .Values.bootstrapExpect)) }}
 {{- end }}

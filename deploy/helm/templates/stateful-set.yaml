@@ -78,6 +78,12 @@ spec:
             {{- if or .Values.database.url (kindIs "bool" .Values.database.url) }}
             - {{ printf "--database-url=%s" (.Values.database.url | default "off") | quote }}
             {{- end }}
+            {{- with .Values.archive.url }}
+            - {{ printf "--archive-url=%s" . | quote }}
+            {{- end }}
+            {{- if .Values.archive.keySecret }}
+            - --archive-key-file=/etc/ledger-node/archive/archive.key
+            {{- end }}
             {{- with include "ledger.settings" . | trim }}
             {{- . | nindent 12 }}
             {{- end }}
@@ -89,6 +95,10 @@ spec:
             - name: LEDGER_NODE_DATABASE_URL
               valueFrom: { secretKeyRef: { name: {{ quote . }}, key: url } }
             {{- end }}
+          {{- with .Values.archive.credentialsSecret }}
+          envFrom:
+            - secretRef: { name: {{ quote . }} }
+          {{- end }}
           ports:
             - { name: grpc, containerPort: 8300 }
             - { name: gossip, containerPort: 8301, protocol: UDP }
@@ -111,6 +121,9 @@ spec:
           volumeMounts:
             - { name: data, mountPath: /var/lib/ledger-node }
             - { name: tmp, mountPath: /tmp }
+            {{- if .Values.archive.keySecret }}
+            - { name: archive-key, mountPath: /etc/ledger-node/archive, readOnly: true }
+            {{- end }}
             {{- if $copiesKeys }}
             - { name: tls, mountPath: /etc/ledger-node/tls, readOnly: true }
             {{- else if $tls }}
@@ -125,6 +138,10 @@ spec:
       volumes:
         - name: tmp
           emptyDir: {}
+        {{- with .Values.archive.keySecret }}
+        - name: archive-key
+          secret: { secretName: {{ quote . }}, defaultMode: 0440 }
+        {{- end }}
         {{- if $tls }}
         {{- include "ledger.tlsVolumes" . | trim | nindent 8 }}
         {{- end }}

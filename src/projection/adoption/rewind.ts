@@ -20,14 +20,15 @@ export async function rewind(
   const time = `(timestamptz 'epoch' + ${to.time} * interval '1 microsecond')`;
   const run = (sql: string): Promise<void> => transaction.script(sql, FULL_SCAN_TIMEOUT_MS);
   await run(keepTransfersSql(offset, oldClusterId));
-  // These three read the rows that are deleted afterwards.
+  // These statements read the rows that are deleted afterwards.
   await run(balancesSql(offset));
   await run(datedTotalsSql(offset));
   await run(accountSettingsSql(offset));
+  await run(holdsSql(offset));
+  await run(labelsSql(offset));
   await run(deleteSql(offset, time));
   await reopenCrossTransfers(transaction, log, to);
   await run(`
-    UPDATE ledger.holds SET status = 'pending', ended_offset = NULL WHERE ended_offset > ${offset};
     UPDATE ledger.checkpoint
        SET raft_index = ${to.index}, log_offset = ${offset}, batch_hash = decode('${to.hash.toString('hex')}', 'hex'),
            batch_time = ${time}
@@ -46,12 +47,13 @@ function keepTransfersSql(offset: number, oldClusterId: string): string {
 }
 
 /**
- * Whether the row `t` changed the balances of its accounts. Between partitions, an accepted pending transfer leaves on
+ * Whether the row `t` changed the balances of its accounts. Between partitions, an accepted hold or increase leaves on
  * hold what an earlier step put there, and a refused one releases it.
  */
 const CHANGES_BALANCES = `(CASE
   WHEN t.result = 'ok'
-    THEN NOT (t.kind IN ('pending', 'arrival_pending') AND coalesce(t.unknown_debit, t.unknown_credit) IS NOT NULL)
+    THEN NOT (replace(t.kind, 'arrival_', '') IN ('pending', 'adjust') AND t.amount_released IS NULL
+              AND coalesce(t.unknown_debit, t.unknown_credit) IS NOT NULL)
   WHEN t.kind = 'crossing' THEN coalesce(t.amount_held, t.amount_released, t.amount_moved) > 0
   ELSE EXISTS (SELECT FROM ledger.crossings c
                  JOIN ledger.transfers s ON s.partition = c.partition AND s.log_offset = c.start_offset
@@ -103,6 +105,31 @@ function accountSettingsSql(offset: number): string {
      WHERE a.handle = c.account`;
 }
 
+/** Undoes adjustments and partial posts, and then reopens the holds that have ended. */
+function holdsSql(offset: number): string {
+  return `
+    UPDATE ledger.holds h
+       SET amount = h.amount - u.added,
+           expires_at = (SELECT t.expires_at FROM ledger.transfers t
+                          WHERE t.debit_account = h.debit_account AND t.log_offset BETWEEN h.log_offset AND ${offset}
+                            AND t.hold = h.number AND t.expires_at IS NOT NULL ORDER BY t.log_offset DESC LIMIT 1)
+      FROM (SELECT g.number, sum(coalesce(t.amount_held, 0) - coalesce(t.amount_released, 0)) AS added
+              FROM ledger.transfers t JOIN ledger.holds g ON g.partition = t.partition AND g.number = t.hold
+             WHERE t.log_offset > ${offset} AND g.log_offset <= ${offset} AND t.log_offset IS DISTINCT FROM g.ended_offset
+             GROUP BY g.number) u
+     WHERE h.number = u.number;
+    UPDATE ledger.holds SET status = 'pending', ended_offset = NULL WHERE ended_offset > ${offset}`;
+}
+
+function labelsSql(offset: number): string {
+  const restore = (table: string, kind: string, key: string): string => `
+    UPDATE ledger.${table} t SET labels = c.labels_before
+      FROM (SELECT DISTINCT ON (key) key, labels_before FROM ledger.label_changes
+             WHERE log_offset > ${offset} AND kind = '${kind}' ORDER BY key, log_offset) c
+     WHERE t.${key} = c.key`;
+  return `${restore('accounts', 'account', 'handle')}; ${restore('transfers', 'transfer', 'log_offset')}`;
+}
+
 /** Table parts that begin after the offset are dropped, because the next rows may fall into a gap before them. */
 function deleteSql(offset: number, time: string): string {
   return `
@@ -115,6 +142,7 @@ function deleteSql(offset: number, time: string): string {
     DELETE FROM ledger.transfers WHERE log_offset > ${offset};
     DELETE FROM ledger.holds WHERE log_offset > ${offset};
     DELETE FROM ledger.account_changes WHERE log_offset > ${offset};
+    DELETE FROM ledger.label_changes WHERE log_offset > ${offset};
     DELETE FROM ledger.malformed_records WHERE log_offset > ${offset};
     DELETE FROM ledger.batches WHERE last_offset > ${offset};
     DELETE FROM ledger.callers WHERE last_offset > ${offset};

@@ -285,10 +285,11 @@ export class ChangeSet {
         break;
       case 'update_account':
         this.accountRows.addAccountChange(command, outcome, context);
-        if (succeeded && command.labels) this.labels.change('account', outcome.creditHandle, command.labels);
+        if (succeeded && command.labels)
+          this.labels.change('account', outcome.creditHandle, command.labels, context.offset);
         break;
       case 'label_transfer':
-        if (succeeded) this.labels.change('transfer', command.offset, command.change);
+        if (succeeded) this.labels.change('transfer', command.offset, command.change, context.offset);
         break;
       case 'open_account':
         if (succeeded) this.accountRows.addOpenedAccount(command, outcome, context);

@@ -10,10 +10,15 @@ interface Step {
   /** The targets of the updates, to detect a later update that depends on one of them. */
   readonly written: Set<string | number>;
   /** `key` is an offset or a handle. */
-  readonly updates: { readonly key: number; readonly set?: object; readonly deleted?: readonly string[] }[];
+  readonly updates: {
+    readonly key: number;
+    readonly at?: number;
+    readonly set?: object;
+    readonly deleted?: readonly string[];
+  }[];
 }
 
-const UPDATES = `jsonb_to_recordset($1::text::jsonb) AS u (key bigint, set jsonb, deleted text[])`;
+const UPDATES = `jsonb_to_recordset($1::text::jsonb) AS u (key bigint, at bigint, set jsonb, deleted text[])`;
 const CHANGED = `labels = nullif((coalesce(t.labels, '{}') - u.deleted) || u.set, '{}')`;
 
 export class ChangedLabels {
@@ -27,10 +32,10 @@ export class ChangedLabels {
   }
 
   /** @param key the offset of a transfer, or the handle of an account */
-  change(kind: 'transfer' | 'account', key: number, change: LabelChange): void {
+  change(kind: 'transfer' | 'account', key: number, change: LabelChange, recordOffset: number): void {
     const step = this.stepFor(kind, key);
     step.written.add(key);
-    step.updates.push({ key, set: withChange(NO_LABELS, change), deleted: Object.keys(change) });
+    step.updates.push({ key, at: recordOffset, set: withChange(NO_LABELS, change), deleted: Object.keys(change) });
   }
 
   /**
@@ -60,10 +65,14 @@ export class ChangedLabels {
 }
 
 function statementsOf(kind: Step['kind'], tables: readonly string[], group: number): string[] {
-  if (kind === 'account') return [`UPDATE ledger.accounts t SET ${CHANGED} FROM ${UPDATES} WHERE t.handle = u.key`];
+  // Both parts of the statement see the rows as they were before it.
+  const changeSql = (table: string, condition: string): string => `
+    WITH kept AS (INSERT INTO ledger.label_changes (log_offset, kind, key, labels_before)
+                  SELECT u.at, '${kind}', u.key, t.labels FROM ${UPDATES} JOIN ${table} t ON ${condition})
+    UPDATE ${table} t SET ${CHANGED} FROM ${UPDATES} WHERE ${condition}`;
+  if (kind === 'account') return [changeSql('ledger.accounts', 't.handle = u.key')];
   const isRow = `t.partition = ${group} AND t.log_offset = u.key`;
-  if (kind === 'transfer')
-    return tables.map((table) => `UPDATE ${table} t SET ${CHANGED} FROM ${UPDATES} WHERE ${isRow}`);
+  if (kind === 'transfer') return tables.map((table) => changeSql(table, isRow));
   const columns = 'id, log_offset, kind, result, debit_account, credit_account, labels';
   const candidates = tables.map((table) => `SELECT ${columns} FROM ${table}`).join(' UNION ALL ');
   // Payers in several partitions may have used the same id, so the accounts have to match too.

@@ -27,6 +27,15 @@ COMMENT ON COLUMN ledger.transfers.kind IS 'plain, pending, post, void, adjust, 
 COMMENT ON COLUMN ledger.holds.amount IS 'The amount on hold. For an ended hold, the amount that was on hold when it ended.';
 CREATE INDEX accounts_labels ON ledger.accounts USING gin (labels jsonb_path_ops) WHERE labels IS NOT NULL;
 
+CREATE TABLE ledger.label_changes (
+  log_offset bigint PRIMARY KEY,
+  kind text COLLATE "C" NOT NULL,
+  key bigint NOT NULL,
+  labels_before jsonb
+);
+COMMENT ON TABLE ledger.label_changes IS 'The labels before each change, so that a restore can take the change back.';
+COMMENT ON COLUMN ledger.label_changes.key IS 'For the kind account, its handle. For the kind transfer, its offset.';
+
 DO $parts$
 DECLARE
   part text;
