@@ -24,7 +24,7 @@ const LOADER_OPTIONS = ['--keepCase', '--longs=String', '--defaults'];
 function generateProtoTypes() {
   const folder = mkdtempSync(join(tmpdir(), 'proto-types-'));
   try {
-    const files = PACKAGES.map((name) => `${name}/v1/${name}.proto`);
+    const files = [...PACKAGES.map((name) => `${name}/v1/${name}.proto`), 'ledger/v1/accounting.proto'];
     const options = [...LOADER_OPTIONS, '--grpcLib=@grpc/grpc-js', '-I', 'proto', '-O', folder];
     execFileSync(process.execPath, [GENERATOR, ...files, ...options], { cwd: ROOT });
     return new Map(PACKAGES.map((name) => [`src/proto/${name}-v1.ts`, joinPackage(name, join(folder, name, 'v1'))]));
@@ -56,7 +56,7 @@ function joinPackage(packageName, folder) {
     header(packageName),
     ...enums.map(([declaration, name = '']) => withoutPrefix(declaration, name)),
     ...messages.map((message) => messageTypes(message, messages)),
-    serviceType(text),
+    ...[...text.matchAll(/^export interface (\w+Definition) extends [^{]*\{([^}]*)\}/gm)].map(serviceType),
     block(
       'Messages',
       messages.map(({ name }) => `'${packageName}.v1.${name}': MessageTypeDefinition<${name}Out, ${name}>`),
@@ -156,10 +156,9 @@ function hasInt64(type, messages, outer = []) {
 
 /**
  * Returns the service from the client's point of view.
- * @param {string} text
+ * @param {string[]} declaration the match of a service's interface
  */
-function serviceType(text) {
-  const [, name, body = ''] = /^export interface (\w+Definition) extends [^{]*\{([^}]*)\}/m.exec(text) ?? [];
+function serviceType([, name, body = '']) {
   const methods = [...body.matchAll(/(\w+): MethodDefinition<(\w+), (\w+),/g)];
   return block(
     `${name} extends ServiceDefinition`,

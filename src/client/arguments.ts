@@ -77,7 +77,7 @@ export const amount = plain<string>(
 );
 /** An amount or the empty string, which means "no amount" in objects that the client returns. */
 const amountOrNone: Shape<string> = (value) => (value === '' ? undefined : amount(value));
-const limit = plain<string | null>(
+export const limit = plain<string | null>(
   'text, such as "0.50", or null for no limit',
   (value) => value === null || (value !== '' && isText(value)),
 );
@@ -94,7 +94,7 @@ const bytes = plain<Uint8Array>(
   'a Buffer of at most 1,024 bytes (for text, use Buffer.from(text))',
   (value) => types.isUint8Array(value) && value.length <= MAX_METADATA_BYTES,
 );
-const uint32 = plain<number>(
+export const uint32 = plain<number>(
   'a whole number from 0 to 2^32 - 1',
   (value) => Number.isInteger(value) && (value as number) >= 0 && (value as number) <= MAX_U32,
 );
@@ -105,7 +105,7 @@ const wholeNumber = uint64 as unknown as Shape<number>;
  * A time in microseconds. Values that look like seconds or milliseconds, such as `Date.now()`, are rejected because
  * they would fall in January 1970.
  */
-const time: Shape<number> = (value) => {
+export const time: Shape<number> = (value) => {
   if (!isUInt64(value) || isPlausibleMicros(Number(value))) return wholeNumber(value);
   const advice = 'multiply seconds by 1,000,000, and milliseconds such as Date.now() by 1,000';
   const explanation = `${String(value)} looks like another unit: ${advice}.`;
@@ -308,7 +308,7 @@ const consistencyObject = objectOf<{ readonly atLeast?: string; readonly maxStal
 const consistency: Shape<ReadConsistency> = (value) =>
   typeof value === 'object' ? consistencyObject(value) : consistencyName(value);
 
-const pointInTime = objectOf<{ readonly offset?: number; readonly time?: number; readonly by?: TimeBasis }>(
+export const pointInTime = objectOf<{ readonly offset?: number; readonly time?: number; readonly by?: TimeBasis }>(
   'a point in time',
   { offset: wholeNumber, time, by: oneOf('posting', 'effective') },
   { oneOf: ['offset', 'time'], isReturned: isFieldOfReturnedPosition },
@@ -318,10 +318,10 @@ const pointInTime = objectOf<{ readonly offset?: number; readonly time?: number;
  * Options that every call accepts. Writes accept and ignore `consistency`, so that a program can pass one options
  * object to all calls.
  */
-const COMMON_OPTION_FIELDS: Fields<ReadOptions> = { timeoutMs: milliseconds, signal, consistency };
+export const COMMON_OPTION_FIELDS: Fields<ReadOptions> = { timeoutMs: milliseconds, signal, consistency };
 const OPTIONS_LABEL = 'the options';
 const OPTION_FIELD_HINTS = { hints: { timeout: 'timeoutMs', deadline: 'timeoutMs' } };
-const optionsOf = <T extends object>(fields: Fields<T>): ObjectShape<T> =>
+export const optionsOf = <T extends object>(fields: Fields<T>): ObjectShape<T> =>
   objectOf(OPTIONS_LABEL, fields, { ...OPTION_FIELD_HINTS, isNullMissing: true });
 
 export const callOptions = optionsOf<ReadOptions>(COMMON_OPTION_FIELDS);

@@ -54,6 +54,8 @@ interface CallPlan extends CallLimits {
   readonly target: Target;
   /** An `idempotent` write is safe to retry. A `once` write is not retried if it may have been applied. */
   readonly kind: 'read' | 'idempotent' | 'once';
+  /** Replaces the client's timeout of a single attempt, for a call that is known to take long. */
+  readonly attemptTimeoutMs?: number;
 }
 
 interface CallerOptions {
@@ -191,7 +193,7 @@ export class Caller {
   private tryOnce<T>(plan: CallPlan, server: ServerConnection, remainingMs: number, attempt: Attempt<T>): Promise<T> {
     const { now, attemptTimeoutMs } = this.options;
     // A call that can be retried gets a short timeout per attempt, so that it can move on to another server.
-    if (plan.kind !== 'once') return attempt(server, Math.min(remainingMs, attemptTimeoutMs));
+    if (plan.kind !== 'once') return attempt(server, Math.min(remainingMs, plan.attemptTimeoutMs ?? attemptTimeoutMs));
     // A call that cannot be retried gets all the remaining time, and is sent only once the server is connected.
     if (server.isReady) return attempt(server, remainingMs);
     const startedAt = now();

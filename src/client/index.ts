@@ -37,3 +37,15 @@ export type { ResetConsumerOptions } from './streams/log-stream';
 export { type ClientSettings, clientSettings, type SettingsOptions } from './settings';
 export type * from './types';
 export type * from './flows/flow-types';
+export type { Accounting } from './accounting/accounting';
+export type * from './accounting/accounting-types';
+export {
+  type BalanceProof,
+  balanceProofJson,
+  isBalanceProof,
+  parseBalanceProof,
+  type ProvenBalance,
+  sealJson,
+  type SignedSeal,
+  verifyBalanceProof,
+} from '../proof/balance-proof';

@@ -1,3 +1,4 @@
+import { Accounting } from './accounting/accounting';
 import { type ConsistencyProof } from '../proof/consistency-proof';
 import { type SignedHead } from '../proof/signed-head';
 import { type TransferProof } from '../proof/transfer-proof';
@@ -128,6 +129,8 @@ const CONNECT_RETRY_DELAY_MS = 50;
  * client when you are done, because an open client keeps the process alive.
  */
 export class LedgerClient {
+  /** Charts of accounts, totals, reports and closed periods. */
+  readonly accounting: Accounting;
   private readonly directory: Directory;
   private readonly caller: Caller;
   private readonly calls: LedgerCalls;
@@ -164,6 +167,11 @@ export class LedgerClient {
     const attemptTimeoutMs = options.attemptTimeoutMs ?? 2_500;
     this.caller = new Caller({ directory, attemptTimeoutMs, now, random, timers });
     this.calls = new LedgerCalls(this.caller, this.seen);
+    this.accounting = new Accounting({
+      caller: this.caller,
+      seen: this.seen,
+      timed: (shape, given) => this.timed(shape, given),
+    });
     const shared = { now, timers, nextSequence, maxWaiting: MAX_WAITING, onPosition: this.seen.observe };
     this.transferPipe = new BatchPipe({
       directory,

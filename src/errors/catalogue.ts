@@ -3,6 +3,7 @@
  * produces no ledger result. To add a reason, add it to the file of its area in reasons/ and regenerate docs/errors.md.
  * Ledger results and validation errors are in src/ledger/commands/result-codes.ts.
  */
+import { ACCOUNTING } from './reasons/accounting';
 import type { ErrorCode, Reasons } from './reason-table';
 import { ACCESS } from './reasons/access';
 import { ACCESS_KEYS } from './reasons/access-keys';
@@ -29,6 +30,7 @@ export const REASON_SECTIONS = {
   Consumers: CONSUMERS,
   Webhooks: WEBHOOKS,
   'History and SQL': HISTORY,
+  'Charts, reports and closed periods': ACCOUNTING,
   'Dry runs': DRY_RUNS,
   Proofs: PROOFS,
   Operators: OPERATORS,

@@ -1,3 +1,4 @@
+import { type PeriodMovements } from '../ledger/accounting/period-movements';
 import { BatchKind, payloadOf, type BatchHeader } from '../log/batch';
 import type { OutcomeStore } from '../log/outcomes';
 import { OUTCOME_ROW_BYTES, writeOutcomeChecksums } from '../ledger/commands/outcome-row';
@@ -234,6 +235,10 @@ export class LedgerMachine implements StateMachine {
   /** Checks the whole state and throws InvariantViolation if something is wrong. */
   assertInvariants(): void {
     this.state.assertInvariants();
+  }
+
+  periodMovements(): Map<string, PeriodMovements> {
+    return this.state.periodMovements();
   }
 
   /** Root of the tree over all applied entries, in hexadecimal. Nodes that have applied the same entries have the same root. */

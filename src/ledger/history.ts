@@ -74,7 +74,55 @@ export interface PastTransfersQuery {
   readonly after?: { readonly asOf: AsOf; readonly place: ListCursor };
 }
 
-export type HistoryQuery = PastBalanceQuery | PastTransfersQuery;
+/** Sums the postings of many accounts, grouped by name and by the entry of a chart. */
+export interface SumsQuery {
+  readonly kind: 'sums';
+  readonly ledger: string;
+  /** Each of these three selects accounts by name. */
+  readonly pattern?: string;
+  readonly prefix?: string;
+  readonly name?: string;
+  /** Selects the `limit` accounts that follow this name. */
+  readonly afterName?: string;
+  /** Leaves out the accounts that were not open yet at the end of the range. */
+  readonly onlyOpen?: boolean;
+  /** Leaves out the accounts without a posting before the end of the range. */
+  readonly withPostings?: boolean;
+  /** Accounts with this prefix are never grouped, and never match `pattern` or `prefix`. */
+  readonly inTransitPrefix?: string;
+  readonly by: TimeBasis;
+  /** `from` is inclusive and `to` exclusive. */
+  readonly from?: number;
+  readonly to?: number;
+  /** Ends the range with this record, instead of at `to`. */
+  readonly lastOffset?: number;
+  /** Groups names by their first segments. Undefined gives each account a row, and 0 gives one row to all. */
+  readonly depth?: number;
+  /** The patterns of the chart. */
+  readonly chart?: readonly string[];
+  /** Maximum number of rows. */
+  readonly limit: number;
+}
+
+export interface SumRow {
+  readonly name: string;
+  /** Index of the first pattern of the chart that matches, or -1. */
+  readonly entry: number;
+  readonly accounts: number;
+  /** Credits minus debits before the range. */
+  readonly opening: string;
+  readonly debits: string;
+  readonly credits: string;
+}
+
+export interface SumsResult {
+  readonly asOf: AsOf;
+  /** In the byte order of the names. */
+  readonly sums: readonly SumRow[];
+}
+
+export type AccountHistoryQuery = PastBalanceQuery | PastTransfersQuery;
+export type HistoryQuery = AccountHistoryQuery | SumsQuery;
 
 export interface PastBalance {
   readonly debitsPosted: string;
@@ -158,6 +206,7 @@ export interface PastTransfersResult {
 export interface HistoryResults {
   readonly balance: PastBalanceResult;
   readonly transfers: PastTransfersResult;
+  readonly sums: SumsResult;
 }
 
 export type HistoryResultOf<Q extends HistoryQuery> = HistoryResults[Q['kind']];

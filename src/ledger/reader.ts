@@ -2,6 +2,7 @@
  * Read access to the ledger's state. All calls are synchronous and return the state after the last applied batch, so
  * everything read in one turn of the event loop is consistent. Results are copies.
  */
+import { type Books } from './accounting/accounting-table';
 import { formatMinor, type Rounding } from './commands/amounts';
 import { formatUuid, type TransferId } from './commands/identifiers';
 import { ResultCode } from './commands/result-codes';
@@ -214,6 +215,8 @@ export interface LedgerReader {
   ledgerByNumber(number: number): LedgerView | undefined;
   /** In the order of creation. */
   ledgers(): readonly LedgerView[];
+  /** The chart of accounts and the closed periods of a ledger. */
+  books(code: string): Books;
   /** @param name normalised, see `normaliseName` */
   account(name: string): AccountView | undefined;
   accountByHandle(handle: number): AccountView | undefined;
@@ -295,6 +298,10 @@ export class StateReader implements LedgerReader {
 
   ledgerByNumber(number: number): LedgerView | undefined {
     return this.viewOf(this.tables.ledgers.byNumber(number));
+  }
+
+  books(code: string): Books {
+    return this.tables.accounting.of(code);
   }
 
   ledgers(): readonly LedgerView[] {

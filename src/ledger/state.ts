@@ -1,3 +1,4 @@
+import { periodMovements, type PeriodMovements } from './accounting/period-movements';
 import { type Chunk, ChunkFormatError, iterateChunks, RecordType } from '../log/chunk';
 import { decodeProducedRecord } from '../log/produced-record';
 import {
@@ -36,6 +37,7 @@ import {
   CROSS_TRANSFERS_VERSION,
   MONEY_FLOWS_VERSION,
   ACCESS_CONTROL_VERSION,
+  ACCOUNTING_VERSION,
   STREAMS_VERSION,
   WEBHOOKS_VERSION,
   SECRET_ROTATION_VERSION,
@@ -218,6 +220,11 @@ export class LedgerState {
   /** Checks the whole state and throws InvariantViolation if something is wrong. Reads every stored transfer. */
   assertInvariants(): void {
     assertInvariants(this.tables);
+  }
+
+  /** Sums every stored transfer by closed period, so that seals can be recomputed. */
+  periodMovements(): Map<string, PeriodMovements> {
+    return periodMovements(this.tables);
   }
 
   /** The state as it is now. Batches that are applied while the snapshot is being read don't change it. */
@@ -420,6 +427,13 @@ export class LedgerState {
       case 'rotate_webhook_secret':
         if (this.tables.rulesVersion < SECRET_ROTATION_VERSION || context.offset >= 0) return this.refuseMalformed();
         this.webhookRules.apply(command, context);
+        break;
+      case 'set_chart':
+      case 'close_period':
+      case 'seal_period':
+        // These must be regular records, because the projection needs their outcomes.
+        if (this.tables.rulesVersion < ACCOUNTING_VERSION || context.offset < 0) return this.refuseMalformed();
+        this.rules.accounting.apply(command, context);
         break;
       case 'create_webhook':
       case 'delete_webhook':

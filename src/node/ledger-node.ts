@@ -139,6 +139,7 @@ export class LedgerNode {
       emptyReader: this.emptyReader,
       dryRuns: parts.dryRuns,
       webhookTargets: config.webhookTargets,
+      signingKey: () => this.key?.privateKey,
       metricsText: () => this.metrics.text(),
       projection: () => this.projection,
       archiveStatus: () => this.archiver?.status(),

@@ -3,6 +3,7 @@
  * position of each snapshot, and every outcome. Finally it checks the ledger's invariants.
  */
 
+import { type SealAudit } from './seal-audit';
 import { BatchKind, type BatchHeader } from '../log/batch';
 import { isAllZero } from '../log/flush-mark';
 import type { FileSystem } from '../platform/files';
@@ -25,6 +26,8 @@ interface ReplayOptions {
   readonly committed: number;
   readonly outcomes: OutcomeFileReader;
   readonly report: OnFinding;
+  /** Receives the state after the last entry. */
+  readonly seals: Pick<SealAudit, 'add'>;
 }
 
 export interface ReplayResult {
@@ -82,6 +85,7 @@ export class Replay {
       if (!(error instanceof InvariantViolation)) throw error;
       this.reportDamage(0, `After entry ${this.at} the ledger violates an invariant: ${error.message}`);
     }
+    this.options.seals.add(this.options.group, machine);
     const replayed = {
       from: this.from,
       to: this.at,

@@ -1,3 +1,4 @@
+import { SealAudit } from './seal-audit';
 import { join } from 'node:path';
 import type { FileSystem } from '../platform/files';
 import { FIRST_GROUP } from '../node/data/data-directory';
@@ -62,13 +63,19 @@ export async function verifyDirectory(options: VerifyOptions): Promise<VerifyRep
     onFinding(finding);
   };
   const files = new ReadOnlyFiles(options.files);
+  const seals = new SealAudit();
   const verify = (group: number): Promise<GroupResult> =>
-    new GroupVerifier({ ...options, files, onFinding: report }, group).run();
+    new GroupVerifier({ ...options, files, onFinding: report }, group, seals).run();
   const first = await verify(FIRST_GROUP);
   const groups: GroupReport[] = [];
   for (const group of await groupsWithLog(files, dataDir, first.stable.groups)) {
     if (group !== FIRST_GROUP) groups.push((await verify(group)).report);
   }
+  seals.check(
+    join(dataDir, 'groups', String(FIRST_GROUP), 'log'),
+    Math.max(1, first.stable.identity?.partitions ?? 1),
+    report,
+  );
   const { group: _, ...firstGroupCounts } = first.report;
   const localGroups = new Set(groups.map(({ group }) => group));
   const elsewhere = first.catalog.filter((group) => !localGroups.has(group));
@@ -103,6 +110,7 @@ class GroupVerifier {
   constructor(
     private readonly options: VerifyOptions,
     private readonly group: number,
+    private readonly seals: SealAudit,
   ) {
     this.files = options.files;
   }
@@ -179,7 +187,7 @@ class GroupVerifier {
     const report: OnFinding = (finding) => this.report(finding);
     const { group } = this;
     const directory = join(this.options.dataDir, 'groups', String(group), 'snapshots');
-    const replay = new Replay({ files, group, directory, snapshots, committed, outcomes, report });
+    const replay = new Replay({ files, group, directory, snapshots, committed, outcomes, report, seals: this.seals });
     try {
       for await (const item of auditLog({ files, group, segments })) {
         if (item.kind === 'segment') {

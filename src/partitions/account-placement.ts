@@ -8,18 +8,18 @@ import { partitionOfKey } from './key-partition';
 /** Size of each partition's range of global handles. */
 const HANDLES_PER_PARTITION = 0x1_0000_0000;
 /** Name prefix of the in-transit accounts, through which money passes from one partition to another. */
-const RESERVED_PREFIX = 'in-transit:';
+export const IN_TRANSIT_PREFIX = 'in-transit:';
 const IN_TRANSIT = /^in-transit:(\d{1,4}):/;
 
 /** @param name a normalized account name */
 export function partitionOfAccount(name: string, count: number): number {
   if (count === 1) return 0;
-  const own = name.startsWith(RESERVED_PREFIX) ? Number(IN_TRANSIT.exec(name)?.[1] ?? count) : count;
+  const own = name.startsWith(IN_TRANSIT_PREFIX) ? Number(IN_TRANSIT.exec(name)?.[1] ?? count) : count;
   return own < count ? own : partitionOfKey(name, count);
 }
 
 export function isReservedName(name: string): boolean {
-  return name.startsWith(RESERVED_PREFIX);
+  return name.startsWith(IN_TRANSIT_PREFIX);
 }
 
 export function partitionOfHandle(handle: number): number {

@@ -1,3 +1,4 @@
+import { type Books } from '../ledger/accounting/accounting-table';
 import { NodeError } from '../errors/node-error';
 import { formatId, type TransferId } from '../ledger/commands/identifiers';
 import {
@@ -60,6 +61,10 @@ export class PartitionedReader implements LedgerReader {
 
   ledgers(): readonly LedgerView[] {
     return this.at(0).ledgers();
+  }
+
+  books(code: string): Books {
+    return this.at(0).books(code);
   }
 
   account(name: string): AccountView | undefined {

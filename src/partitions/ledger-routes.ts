@@ -172,6 +172,9 @@ export class LedgerRoutes {
   private routeOf(command: Command): Routed {
     switch (command.kind) {
       case 'create_ledger':
+      case 'set_chart':
+      case 'close_period':
+      case 'seal_period':
         return { partition: 0, command };
       case 'open_account':
         return isReservedName(command.name)

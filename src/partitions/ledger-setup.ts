@@ -1,3 +1,5 @@
+import { NodeError } from '../errors/node-error';
+import { type AccountingCommand } from '../ledger/accounting/accounting-commands';
 import { type GroupPort, type GroupPosition } from '../group/node-port';
 import { type Command } from '../ledger/commands/commands';
 import { encodeCommand } from '../ledger/commands/command-codec';
@@ -9,17 +11,64 @@ import { encodeValues, RecordType } from '../log/chunk';
 const MAX_LEDGERS_PER_WRITE = 1_000;
 const ROUNDING_NUMBERS = { reject: 0, half_up: 1 } as const;
 
-/** Whether partition 0 has a ledger that the given partition lacks, as far as this node knows. */
+/** Whether partition 0 decides this command, and the other partitions get a copy. */
+export function isCopiedToPartitions(kind: Command['kind']): boolean {
+  return kind === 'create_ledger' || kind === 'set_chart' || kind === 'close_period';
+}
+
+/** Whether partition 0 has a ledger, a chart or a closed period that the given partition lacks, as far as this node knows. */
 export function lacksLedgers(partitionZero: LedgerReader, partition: LedgerReader): boolean {
-  return partition.ledgers().length < partitionZero.ledgers().length;
+  return (
+    partition.ledgers().length < partitionZero.ledgers().length || missingBooks(partitionZero, partition).length > 0
+  );
 }
 
 /**
- * Copies the ledgers of partition 0 to another partition. Ledgers are never deleted and are always copied in the order
- * of partition 0. So they get the same numbers in all partitions, no matter which node copies them or how often.
+ * Copies the ledgers of partition 0 to another partition, with their charts and closed periods.
  * @returns the position to wait for, or undefined if there was nothing to copy
  */
 export async function copyLedgers(
+  partitionZero: LedgerReader,
+  to: Pick<GroupPort, 'submit' | 'reader'>,
+  deadlineMs: number,
+): Promise<Pick<GroupPosition, 'index'> | undefined> {
+  let position = await createLedgers(partitionZero, to, deadlineMs);
+  // One at a time, because a chart is large.
+  for (const command of missingBooks(partitionZero, to.reader)) {
+    const chunk = encodeValues(RecordType.Ledger, [encodeCommand(command)]);
+    const { index, outcomes } = await to.submit({ type: 1, kind: 'records', chunk, count: 1, subject: '' }, deadlineMs);
+    const { result } = decodeOutcomeRow(outcomes, 0);
+    // That partition's clock may be behind, or its leader may not have switched to the new rules yet.
+    if (result !== ResultCode.OK) {
+      const message = `Not every partition has taken the change yet (${resultName(result)}). Repeat the call.`;
+      throw new NodeError('OUTCOME_UNKNOWN', message);
+    }
+    position = { index };
+  }
+  return position;
+}
+
+/** Closed periods are copied in their order, so a partition's periods are always the first ones of partition 0. */
+function missingBooks(partitionZero: LedgerReader, partition: LedgerReader): AccountingCommand[] {
+  return partitionZero.ledgers().flatMap(({ code: ledger }): AccountingCommand[] => {
+    const [{ chart, periods }, copy] = [partitionZero.books(ledger), partition.books(ledger)];
+    const closes = periods
+      .slice(copy.periods.length)
+      .map(({ before, salt }) => ({ kind: 'close_period', ledger, before, salt }) as const);
+    if (!chart || chart.revision <= (copy.chart?.revision ?? 0)) return closes;
+    return [
+      { kind: 'set_chart', ledger, strict: chart.strict, entries: chart.entries, revision: chart.revision },
+      ...closes,
+    ];
+  });
+}
+
+/**
+ * Creates the ledgers of partition 0 in another partition. Ledgers are never deleted and are always copied in the order
+ * of partition 0. So they get the same numbers in all partitions, no matter which node copies them or how often.
+ * @returns the position to wait for, or undefined if there was nothing to copy
+ */
+async function createLedgers(
   partitionZero: LedgerReader,
   to: Pick<GroupPort, 'submit' | 'reader'>,
   deadlineMs: number,

@@ -13,7 +13,7 @@ import { findReplayedTransactions, refusalsOf } from './cross/transaction-replay
 import { type IdClaims, type WantedId } from './id-claims';
 import { type CommandResults, type Outcome, type PackedResult, type WriteOptions } from './ledger';
 import { isRoute, LedgerRoutes, type Route, withGlobalHandles } from './ledger-routes';
-import { copyLedgers } from './ledger-setup';
+import { copyLedgers, isCopiedToPartitions } from './ledger-setup';
 import { placeOutcomes, rowId, rowsOf, splitRows, transferAt, writeOutcome } from './packed-rows';
 import { type PartitionSet } from './partition-set';
 
@@ -131,7 +131,7 @@ export class LedgerWrite {
       await partitions.reach(this.positions, this.remainingMs());
       if (pauseMs > 0) await pause(partitions.time, pauseMs);
     }
-    if (commands.some(({ kind }) => kind === 'create_ledger')) await this.copyLedgers();
+    if (commands.some(({ kind }) => isCopiedToPartitions(kind))) await this.copyLedgers();
     return outcomes;
   }
 

@@ -124,13 +124,13 @@ export function requireObject(value: unknown, description: string): Fields {
   throw new ProofError(`${description} is missing or not a JSON object.`);
 }
 
-function readString(fields: Fields, name: string): string {
+export function readString(fields: Fields, name: string): string {
   const value = fields[name];
   if (typeof value === 'string') return value;
   throw new ProofError(`"${name}" is missing or not a string.`);
 }
 
-function readInteger(fields: Fields, name: string): number {
+export function readInteger(fields: Fields, name: string): number {
   const value = fields[name];
   if (typeof value === 'number' && Number.isSafeInteger(value) && value >= 0) return value;
   throw new ProofError(`"${name}" is missing or not a non-negative integer.`);

@@ -162,11 +162,21 @@ function recordOfExcerpt({ batch, record, outcomes, path, head }: TransferProof)
   return logged;
 }
 
+/** Returns the published key of the node that claims to have signed a head or a seal. Throws ProofError if there is none. */
+export function publishedKeyOf(
+  signed: Pick<SignedHead, 'clusterId' | 'nodeId'>,
+  { clusterId, keys }: PublishedKeys,
+  what: 'head' | 'seal',
+): Buffer {
+  if (signed.clusterId !== clusterId) throw new ProofError(`The ${what} belongs to another cluster than the keys.`);
+  const key = keys.get(signed.nodeId);
+  if (key === undefined) throw new ProofError(`There is no key of node ${signed.nodeId}, which signed the ${what}.`);
+  return key;
+}
+
 /** Throws ProofError unless the node that the head names has signed it. */
-export function checkSignature(head: SignedHead, { clusterId, keys }: PublishedKeys): void {
-  if (head.clusterId !== clusterId) throw new ProofError('The head belongs to another cluster than the keys.');
-  const key = keys.get(head.nodeId);
-  if (key === undefined) throw new ProofError(`There is no key of node ${head.nodeId}, which signed the head.`);
+export function checkSignature(head: SignedHead, published: PublishedKeys): void {
+  const key = publishedKeyOf(head, published, 'head');
   if (!key.equals(head.publicKey))
     throw new ProofError(`The head was not signed with the published key of node ${head.nodeId}.`);
   if (!isSignedByItsKey(head)) throw new ProofError('The signature of the head is not valid.');

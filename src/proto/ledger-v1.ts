@@ -9,6 +9,15 @@ import type { MessageTypeDefinition } from '@grpc/proto-loader';
 /** A 64-bit integer in a message to send. It is received as a decimal string. */
 export type Int64 = string | number;
 
+export const AccountType = {
+  TYPE_UNSPECIFIED: 0,
+  ASSET: 1,
+  LIABILITY: 2,
+  EQUITY: 3,
+  INCOME: 4,
+  EXPENSE: 5,
+} as const;
+
 export const ConsistencyLevel = {
   LINEARIZABLE: 0,
   AT_LEAST: 1,
@@ -27,6 +36,12 @@ export const LimitChange = {
   NONE: 1,
   SET: 2,
   LEDGER_DEFAULT: 3,
+} as const;
+
+export const ReportKind = {
+  TRIAL_BALANCE: 0,
+  BALANCE_SHEET: 1,
+  INCOME_STATEMENT: 2,
 } as const;
 
 export const ResultCode = {
@@ -88,6 +103,10 @@ export const ResultCode = {
   SOURCE_UNLIMITED: 55,
   SEND_AMOUNTS_MISMATCH: 56,
   RECORD_UNUSED: 57,
+  ACCOUNT_NOT_IN_CHART: 70,
+  PERIOD_CLOSED: 71,
+  CLOSE_TIME_IN_FUTURE: 72,
+  TOO_MANY_CLOSED_PERIODS: 73,
 } as const;
 
 export const Rounding = {
@@ -279,6 +298,50 @@ export interface BatchedResultOut {
   status?: Buffer;
 }
 
+export interface ChartEntry {
+  pattern: string;
+  type: number;
+  auto_open: boolean;
+  default_min_balance: Buffer;
+  default_max_balance: Buffer;
+}
+
+export interface ChartEntryOut {
+  pattern?: string;
+  type?: number;
+  auto_open?: boolean;
+  default_min_balance?: Buffer;
+  default_max_balance?: Buffer;
+}
+
+export interface ChartEntrySpec {
+  pattern: string;
+  type: number;
+  auto_open?: boolean;
+  min_balance?: string;
+  max_balance?: string;
+}
+
+export interface ChartEntrySpecOut {
+  pattern?: string;
+  type?: number;
+  auto_open?: boolean;
+  min_balance?: string;
+  max_balance?: string;
+}
+
+export interface ChartResponse<N = string> {
+  strict: boolean;
+  accounts: ChartEntrySpec[];
+  position: ReadPosition<N> | null;
+}
+
+export interface ChartResponseOut {
+  strict?: boolean;
+  accounts?: ChartEntrySpecOut[];
+  position?: ReadPositionOut | null;
+}
+
 export interface ClaimId {
   id: Buffer;
   text_id: string;
@@ -295,6 +358,56 @@ export interface ClaimIdOut {
   from?: number;
   to?: number;
   generation?: number;
+}
+
+export interface ClosePeriod<N = string> {
+  ledger: string;
+  before: N;
+  salt: Buffer;
+}
+
+export interface ClosePeriodOut {
+  ledger?: string;
+  before?: Int64;
+  salt?: Buffer;
+}
+
+export interface ClosePeriodRequest<N = string> {
+  ledger: string;
+  before: N;
+}
+
+export interface ClosePeriodRequestOut {
+  ledger?: string;
+  before?: Int64;
+}
+
+export interface ClosePeriodResponse<N = string> {
+  period: ClosedPeriodInfo<N> | null;
+  replayed: boolean;
+  position: ReadPosition<N> | null;
+}
+
+export interface ClosePeriodResponseOut {
+  period?: ClosedPeriodInfoOut | null;
+  replayed?: boolean;
+  position?: ReadPositionOut | null;
+}
+
+export interface ClosedPeriodInfo<N = string> {
+  before: N;
+  closed_at: N;
+  seal: SignedSeal<N> | null;
+  totals: TypeTotal[];
+  totals_salt: Buffer;
+}
+
+export interface ClosedPeriodInfoOut {
+  before?: Int64;
+  closed_at?: Int64;
+  seal?: SignedSealOut | null;
+  totals?: TypeTotalOut[];
+  totals_salt?: Buffer;
 }
 
 export interface CommitPositions<N = string> {
@@ -585,6 +698,34 @@ export interface GetAccountResponseOut {
   position?: ReadPositionOut | null;
 }
 
+export interface GetBalanceProofRequest<N = string> {
+  account: string;
+  before?: N;
+}
+
+export interface GetBalanceProofRequestOut {
+  account?: string;
+  before?: Int64;
+}
+
+export interface GetBalanceProofResponse<N = string> {
+  account: string;
+  balance: string;
+  salt: Buffer;
+  index: N;
+  path: Buffer[];
+  seal: SignedSeal<N> | null;
+}
+
+export interface GetBalanceProofResponseOut {
+  account?: string;
+  balance?: string;
+  salt?: Buffer;
+  index?: Int64;
+  path?: Buffer[];
+  seal?: SignedSealOut | null;
+}
+
 export interface GetBalanceRequest<N = string> {
   account: string;
   consistency: Consistency<N> | null;
@@ -625,6 +766,16 @@ export interface GetBalancesResponse<N = string> {
 export interface GetBalancesResponseOut {
   balances?: BalanceOut[];
   position?: ReadPositionOut | null;
+}
+
+export interface GetChartRequest<N = string> {
+  ledger: string;
+  consistency: Consistency<N> | null;
+}
+
+export interface GetChartRequestOut {
+  ledger?: string;
+  consistency?: ConsistencyOut | null;
 }
 
 export interface GetCheckpointRequest {
@@ -701,6 +852,76 @@ export interface GetProofResponseOut {
   outcomes?: Buffer;
   path?: Buffer[];
   head?: SignedHeadOut | null;
+}
+
+export interface GetReportRequest<N = string> {
+  ledger: string;
+  kind: number;
+  from?: N;
+  to?: N;
+  by?: number;
+  depth: number;
+  prefix: string;
+  consistency: Consistency<N> | null;
+}
+
+export interface GetReportRequestOut {
+  ledger?: string;
+  kind?: number;
+  from?: Int64;
+  to?: Int64;
+  by?: number;
+  depth?: number;
+  prefix?: string;
+  consistency?: ConsistencyOut | null;
+}
+
+export interface GetReportResponse<N = string> {
+  rows: ReportRow<N>[];
+  types: ReportRow<N>[];
+  total: ReportRow<N> | null;
+  net_income: string;
+  closed: boolean;
+  position: ReadPosition<N> | null;
+}
+
+export interface GetReportResponseOut {
+  rows?: ReportRowOut[];
+  types?: ReportRowOut[];
+  total?: ReportRowOut | null;
+  net_income?: string;
+  closed?: boolean;
+  position?: ReadPositionOut | null;
+}
+
+export interface GetTotalsRequest<N = string> {
+  ledger: string;
+  pattern: string;
+  at: PointInTime<N> | null;
+  consistency: Consistency<N> | null;
+}
+
+export interface GetTotalsRequestOut {
+  ledger?: string;
+  pattern?: string;
+  at?: PointInTimeOut | null;
+  consistency?: ConsistencyOut | null;
+}
+
+export interface GetTotalsResponse<N = string> {
+  accounts: N;
+  debits_posted: string;
+  credits_posted: string;
+  posted: string;
+  position: ReadPosition<N> | null;
+}
+
+export interface GetTotalsResponseOut {
+  accounts?: Int64;
+  debits_posted?: string;
+  credits_posted?: string;
+  posted?: string;
+  position?: ReadPositionOut | null;
 }
 
 export interface GetTransactionRequest<N = string> {
@@ -865,6 +1086,26 @@ export interface LabelsOut {
   inherited?: LabelOut[];
 }
 
+export interface LedgerInfo<N = string> {
+  code: string;
+  scale: number;
+  auto_open: boolean;
+  rounding: number;
+  default_min_balance?: string;
+  default_max_balance?: string;
+  closed_before?: N;
+}
+
+export interface LedgerInfoOut {
+  code?: string;
+  scale?: number;
+  auto_open?: boolean;
+  rounding?: number;
+  default_min_balance?: string;
+  default_max_balance?: string;
+  closed_before?: Int64;
+}
+
 export interface LedgerSpec {
   code: string;
   scale: number;
@@ -912,6 +1153,44 @@ export interface ListAccountsResponse<N = string> {
 export interface ListAccountsResponseOut {
   accounts?: GetAccountResponseOut[];
   next_page_token?: string;
+  position?: ReadPositionOut | null;
+}
+
+export interface ListClosedPeriodsRequest<N = string> {
+  ledger: string;
+  consistency: Consistency<N> | null;
+}
+
+export interface ListClosedPeriodsRequestOut {
+  ledger?: string;
+  consistency?: ConsistencyOut | null;
+}
+
+export interface ListClosedPeriodsResponse<N = string> {
+  periods: ClosedPeriodInfo<N>[];
+  position: ReadPosition<N> | null;
+}
+
+export interface ListClosedPeriodsResponseOut {
+  periods?: ClosedPeriodInfoOut[];
+  position?: ReadPositionOut | null;
+}
+
+export interface ListLedgersRequest<N = string> {
+  consistency: Consistency<N> | null;
+}
+
+export interface ListLedgersRequestOut {
+  consistency?: ConsistencyOut | null;
+}
+
+export interface ListLedgersResponse<N = string> {
+  ledgers: LedgerInfo<N>[];
+  position: ReadPosition<N> | null;
+}
+
+export interface ListLedgersResponseOut {
+  ledgers?: LedgerInfoOut[];
   position?: ReadPositionOut | null;
 }
 
@@ -1038,6 +1317,9 @@ export interface LogRecord<N = string> {
   claim_id?: ClaimId | null;
   split?: Split<N> | null;
   label_transfer?: LabelTransfer<N> | null;
+  set_chart?: SetChart<N> | null;
+  close_period?: ClosePeriod<N> | null;
+  seal_period?: SealPeriod<N> | null;
 }
 
 export interface LogRecordOut {
@@ -1071,6 +1353,9 @@ export interface LogRecordOut {
   claim_id?: ClaimIdOut | null;
   split?: SplitOut | null;
   label_transfer?: LabelTransferOut | null;
+  set_chart?: SetChartOut | null;
+  close_period?: ClosePeriodOut | null;
+  seal_period?: SealPeriodOut | null;
 }
 
 export interface LoggedCondition {
@@ -1229,6 +1514,28 @@ export interface ReadPositionOut {
   offset?: Int64;
 }
 
+export interface ReportRow<N = string> {
+  name: string;
+  type: number;
+  accounts: N;
+  opening: string;
+  debits: string;
+  credits: string;
+  closing: string;
+  amount: string;
+}
+
+export interface ReportRowOut {
+  name?: string;
+  type?: number;
+  accounts?: Int64;
+  opening?: string;
+  debits?: string;
+  credits?: string;
+  closing?: string;
+  amount?: string;
+}
+
 export interface ReportWebhook {
   name: string;
   state: number;
@@ -1365,6 +1672,22 @@ export interface SagaOut {
   subject?: string;
 }
 
+export interface SealPeriod<N = string> {
+  ledger: string;
+  before: N;
+  root: Buffer;
+  accounts: N;
+  totals: string[];
+}
+
+export interface SealPeriodOut {
+  ledger?: string;
+  before?: Int64;
+  root?: Buffer;
+  accounts?: Int64;
+  totals?: string[];
+}
+
 export interface SeenOffset<N = string> {
   partition: number;
   next_offset: N;
@@ -1439,6 +1762,32 @@ export interface SetAccessPolicyOut {
   policy?: string;
 }
 
+export interface SetChart<N = string> {
+  ledger: string;
+  strict: boolean;
+  entries: ChartEntry[];
+  revision: N;
+}
+
+export interface SetChartOut {
+  ledger?: string;
+  strict?: boolean;
+  entries?: ChartEntryOut[];
+  revision?: Int64;
+}
+
+export interface SetChartRequest {
+  ledger: string;
+  strict: boolean;
+  accounts: ChartEntrySpec[];
+}
+
+export interface SetChartRequestOut {
+  ledger?: string;
+  strict?: boolean;
+  accounts?: ChartEntrySpecOut[];
+}
+
 export interface SetDedupAge<N = string> {
   age_ms: N;
 }
@@ -1484,6 +1833,30 @@ export interface SignedHeadOut {
   next_offset?: Int64;
   time?: Int64;
   public_key?: Buffer;
+  signature?: Buffer;
+}
+
+export interface SignedSeal<N = string> {
+  cluster_id: string;
+  node_id: string;
+  ledger: string;
+  scale: number;
+  before: N;
+  accounts: N;
+  root: Buffer;
+  totals_hash: Buffer;
+  signature: Buffer;
+}
+
+export interface SignedSealOut {
+  cluster_id?: string;
+  node_id?: string;
+  ledger?: string;
+  scale?: number;
+  before?: Int64;
+  accounts?: Int64;
+  root?: Buffer;
+  totals_hash?: Buffer;
   signature?: Buffer;
 }
 
@@ -1881,6 +2254,16 @@ export interface TransferViewOut {
   labels?: LabelOut[];
 }
 
+export interface TypeTotal {
+  type: number;
+  closing: string;
+}
+
+export interface TypeTotalOut {
+  type?: number;
+  closing?: string;
+}
+
 export interface UpdateAccount<N = string> {
   account: string;
   handle: N;
@@ -1941,6 +2324,17 @@ export interface WatchBalancesResponseOut {
   position?: ReadPositionOut | null;
 }
 
+export interface AccountingDefinition extends ServiceDefinition {
+  ClosePeriod: MethodDefinition<ClosePeriodRequestOut, ClosePeriodResponse>;
+  GetBalanceProof: MethodDefinition<GetBalanceProofRequestOut, GetBalanceProofResponse>;
+  GetChart: MethodDefinition<GetChartRequestOut, ChartResponse>;
+  GetReport: MethodDefinition<GetReportRequestOut, GetReportResponse>;
+  GetTotals: MethodDefinition<GetTotalsRequestOut, GetTotalsResponse>;
+  ListClosedPeriods: MethodDefinition<ListClosedPeriodsRequestOut, ListClosedPeriodsResponse>;
+  ListLedgers: MethodDefinition<ListLedgersRequestOut, ListLedgersResponse>;
+  SetChart: MethodDefinition<SetChartRequestOut, ChartResponse>;
+}
+
 export interface LedgerDefinition extends ServiceDefinition {
   BatchCalls: MethodDefinition<BatchCallsRequestOut, BatchCallsResponse>;
   CreateLedgers: MethodDefinition<CreateLedgersRequestOut, CreateLedgersResponse>;
@@ -1980,7 +2374,14 @@ export interface Messages {
   'ledger.v1.BatchError': MessageTypeDefinition<BatchErrorOut, BatchError>;
   'ledger.v1.BatchedCall': MessageTypeDefinition<BatchedCallOut, BatchedCall>;
   'ledger.v1.BatchedResult': MessageTypeDefinition<BatchedResultOut, BatchedResult>;
+  'ledger.v1.ChartEntry': MessageTypeDefinition<ChartEntryOut, ChartEntry>;
+  'ledger.v1.ChartEntrySpec': MessageTypeDefinition<ChartEntrySpecOut, ChartEntrySpec>;
+  'ledger.v1.ChartResponse': MessageTypeDefinition<ChartResponseOut, ChartResponse>;
   'ledger.v1.ClaimId': MessageTypeDefinition<ClaimIdOut, ClaimId>;
+  'ledger.v1.ClosePeriod': MessageTypeDefinition<ClosePeriodOut, ClosePeriod>;
+  'ledger.v1.ClosePeriodRequest': MessageTypeDefinition<ClosePeriodRequestOut, ClosePeriodRequest>;
+  'ledger.v1.ClosePeriodResponse': MessageTypeDefinition<ClosePeriodResponseOut, ClosePeriodResponse>;
+  'ledger.v1.ClosedPeriodInfo': MessageTypeDefinition<ClosedPeriodInfoOut, ClosedPeriodInfo>;
   'ledger.v1.CommitPositions': MessageTypeDefinition<CommitPositionsOut, CommitPositions>;
   'ledger.v1.Condition': MessageTypeDefinition<ConditionOut, Condition>;
   'ledger.v1.Conditions': MessageTypeDefinition<ConditionsOut, Conditions>;
@@ -2005,10 +2406,13 @@ export interface Messages {
   'ledger.v1.FollowUpRequest': MessageTypeDefinition<FollowUpRequestOut, FollowUpRequest>;
   'ledger.v1.GetAccountRequest': MessageTypeDefinition<GetAccountRequestOut, GetAccountRequest>;
   'ledger.v1.GetAccountResponse': MessageTypeDefinition<GetAccountResponseOut, GetAccountResponse>;
+  'ledger.v1.GetBalanceProofRequest': MessageTypeDefinition<GetBalanceProofRequestOut, GetBalanceProofRequest>;
+  'ledger.v1.GetBalanceProofResponse': MessageTypeDefinition<GetBalanceProofResponseOut, GetBalanceProofResponse>;
   'ledger.v1.GetBalanceRequest': MessageTypeDefinition<GetBalanceRequestOut, GetBalanceRequest>;
   'ledger.v1.GetBalanceResponse': MessageTypeDefinition<GetBalanceResponseOut, GetBalanceResponse>;
   'ledger.v1.GetBalancesRequest': MessageTypeDefinition<GetBalancesRequestOut, GetBalancesRequest>;
   'ledger.v1.GetBalancesResponse': MessageTypeDefinition<GetBalancesResponseOut, GetBalancesResponse>;
+  'ledger.v1.GetChartRequest': MessageTypeDefinition<GetChartRequestOut, GetChartRequest>;
   'ledger.v1.GetCheckpointRequest': MessageTypeDefinition<GetCheckpointRequestOut, GetCheckpointRequest>;
   'ledger.v1.GetCheckpointResponse': MessageTypeDefinition<GetCheckpointResponseOut, GetCheckpointResponse>;
   'ledger.v1.GetConsistencyProofRequest': MessageTypeDefinition<GetConsistencyProofRequestOut, GetConsistencyProofRequest>;
@@ -2016,6 +2420,10 @@ export interface Messages {
   'ledger.v1.GetHeadRequest': MessageTypeDefinition<GetHeadRequestOut, GetHeadRequest>;
   'ledger.v1.GetProofRequest': MessageTypeDefinition<GetProofRequestOut, GetProofRequest>;
   'ledger.v1.GetProofResponse': MessageTypeDefinition<GetProofResponseOut, GetProofResponse>;
+  'ledger.v1.GetReportRequest': MessageTypeDefinition<GetReportRequestOut, GetReportRequest>;
+  'ledger.v1.GetReportResponse': MessageTypeDefinition<GetReportResponseOut, GetReportResponse>;
+  'ledger.v1.GetTotalsRequest': MessageTypeDefinition<GetTotalsRequestOut, GetTotalsRequest>;
+  'ledger.v1.GetTotalsResponse': MessageTypeDefinition<GetTotalsResponseOut, GetTotalsResponse>;
   'ledger.v1.GetTransactionRequest': MessageTypeDefinition<GetTransactionRequestOut, GetTransactionRequest>;
   'ledger.v1.GetTransactionResponse': MessageTypeDefinition<GetTransactionResponseOut, GetTransactionResponse>;
   'ledger.v1.GetTransferRequest': MessageTypeDefinition<GetTransferRequestOut, GetTransferRequest>;
@@ -2028,9 +2436,14 @@ export interface Messages {
   'ledger.v1.LabelTransfer': MessageTypeDefinition<LabelTransferOut, LabelTransfer>;
   'ledger.v1.LabelTransferRequest': MessageTypeDefinition<LabelTransferRequestOut, LabelTransferRequest>;
   'ledger.v1.Labels': MessageTypeDefinition<LabelsOut, Labels>;
+  'ledger.v1.LedgerInfo': MessageTypeDefinition<LedgerInfoOut, LedgerInfo>;
   'ledger.v1.LedgerSpec': MessageTypeDefinition<LedgerSpecOut, LedgerSpec>;
   'ledger.v1.ListAccountsRequest': MessageTypeDefinition<ListAccountsRequestOut, ListAccountsRequest>;
   'ledger.v1.ListAccountsResponse': MessageTypeDefinition<ListAccountsResponseOut, ListAccountsResponse>;
+  'ledger.v1.ListClosedPeriodsRequest': MessageTypeDefinition<ListClosedPeriodsRequestOut, ListClosedPeriodsRequest>;
+  'ledger.v1.ListClosedPeriodsResponse': MessageTypeDefinition<ListClosedPeriodsResponseOut, ListClosedPeriodsResponse>;
+  'ledger.v1.ListLedgersRequest': MessageTypeDefinition<ListLedgersRequestOut, ListLedgersRequest>;
+  'ledger.v1.ListLedgersResponse': MessageTypeDefinition<ListLedgersResponseOut, ListLedgersResponse>;
   'ledger.v1.ListSagasRequest': MessageTypeDefinition<ListSagasRequestOut, ListSagasRequest>;
   'ledger.v1.ListSagasResponse': MessageTypeDefinition<ListSagasResponseOut, ListSagasResponse>;
   'ledger.v1.ListTransfersRequest': MessageTypeDefinition<ListTransfersRequestOut, ListTransfersRequest>;
@@ -2047,6 +2460,7 @@ export interface Messages {
   'ledger.v1.PointInTime': MessageTypeDefinition<PointInTimeOut, PointInTime>;
   'ledger.v1.Proposal': MessageTypeDefinition<ProposalOut, Proposal>;
   'ledger.v1.ReadPosition': MessageTypeDefinition<ReadPositionOut, ReadPosition>;
+  'ledger.v1.ReportRow': MessageTypeDefinition<ReportRowOut, ReportRow>;
   'ledger.v1.ReportWebhook': MessageTypeDefinition<ReportWebhookOut, ReportWebhook>;
   'ledger.v1.ReserveCrossing': MessageTypeDefinition<ReserveCrossingOut, ReserveCrossing>;
   'ledger.v1.ResolveCrossing': MessageTypeDefinition<ResolveCrossingOut, ResolveCrossing>;
@@ -2055,14 +2469,18 @@ export interface Messages {
   'ledger.v1.RowAmount': MessageTypeDefinition<RowAmountOut, RowAmount>;
   'ledger.v1.RowResult': MessageTypeDefinition<RowResultOut, RowResult>;
   'ledger.v1.Saga': MessageTypeDefinition<SagaOut, Saga>;
+  'ledger.v1.SealPeriod': MessageTypeDefinition<SealPeriodOut, SealPeriod>;
   'ledger.v1.SeenOffset': MessageTypeDefinition<SeenOffsetOut, SeenOffset>;
   'ledger.v1.SendDestination': MessageTypeDefinition<SendDestinationOut, SendDestination>;
   'ledger.v1.SendRequest': MessageTypeDefinition<SendRequestOut, SendRequest>;
   'ledger.v1.SendSource': MessageTypeDefinition<SendSourceOut, SendSource>;
   'ledger.v1.SetAccessPolicy': MessageTypeDefinition<SetAccessPolicyOut, SetAccessPolicy>;
+  'ledger.v1.SetChart': MessageTypeDefinition<SetChartOut, SetChart>;
+  'ledger.v1.SetChartRequest': MessageTypeDefinition<SetChartRequestOut, SetChartRequest>;
   'ledger.v1.SetDedupAge': MessageTypeDefinition<SetDedupAgeOut, SetDedupAge>;
   'ledger.v1.SettleCrossing': MessageTypeDefinition<SettleCrossingOut, SettleCrossing>;
   'ledger.v1.SignedHead': MessageTypeDefinition<SignedHeadOut, SignedHead>;
+  'ledger.v1.SignedSeal': MessageTypeDefinition<SignedSealOut, SignedSeal>;
   'ledger.v1.Split': MessageTypeDefinition<SplitOut, Split>;
   'ledger.v1.SplitDestination': MessageTypeDefinition<SplitDestinationOut, SplitDestination>;
   'ledger.v1.SplitRequest': MessageTypeDefinition<SplitRequestOut, SplitRequest>;
@@ -2080,6 +2498,7 @@ export interface Messages {
   'ledger.v1.TransferCommand': MessageTypeDefinition<TransferCommandOut, TransferCommand>;
   'ledger.v1.TransferResult': MessageTypeDefinition<TransferResultOut, TransferResult>;
   'ledger.v1.TransferView': MessageTypeDefinition<TransferViewOut, TransferView>;
+  'ledger.v1.TypeTotal': MessageTypeDefinition<TypeTotalOut, TypeTotal>;
   'ledger.v1.UpdateAccount': MessageTypeDefinition<UpdateAccountOut, UpdateAccount>;
   'ledger.v1.UpdateAccountsRequest': MessageTypeDefinition<UpdateAccountsRequestOut, UpdateAccountsRequest>;
   'ledger.v1.UpdateAccountsResponse': MessageTypeDefinition<UpdateAccountsResponseOut, UpdateAccountsResponse>;

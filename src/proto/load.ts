@@ -8,18 +8,19 @@ import { loadSync, type MessageTypeDefinition, type PackageDefinition } from '@g
 import { type MethodDefinition, type ServiceDefinition } from '@grpc/grpc-js';
 import { type ClusterDefinition, type Messages as ClusterMessages } from './cluster-v1';
 import { withCompiledCodecs } from './codec/service-codecs';
-import { type LedgerDefinition, type Messages as LedgerMessages } from './ledger-v1';
+import { type AccountingDefinition, type LedgerDefinition, type Messages as LedgerMessages } from './ledger-v1';
 import { type LogDefinition, type Messages as LogMessages } from './log-v1';
 import { Malformed } from './malformed';
 import { Oversized } from './oversized';
 import { checkWire, compileShape, type MessageType, withoutLists } from './wire-check';
 import { messageOf } from '../platform/error-text';
 
-const FILES = ['log/v1/log.proto', 'ledger/v1/ledger.proto', 'cluster/v1/cluster.proto'];
+const FILES = ['log/v1/log.proto', 'ledger/v1/ledger.proto', 'ledger/v1/accounting.proto', 'cluster/v1/cluster.proto'];
 
 interface Services {
   'log.v1.Log': LogDefinition;
   'ledger.v1.Ledger': LedgerDefinition;
+  'ledger.v1.Accounting': AccountingDefinition;
   'cluster.v1.Cluster': ClusterDefinition;
 }
 

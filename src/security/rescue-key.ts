@@ -15,6 +15,8 @@ export const RESCUE_GRANTS: Grants = {
   allows: (action) => action === 'admin',
   allowsAll: (action) => action === 'admin',
   allowsAny: (action) => action === 'admin',
+  allowsPrefix: (action) => action === 'admin',
+  allowsAnyWithPrefix: (action) => action === 'admin',
   allowsAccount: () => false,
   mayOpenByPaying: () => false,
   cachedDecision: () => false,

@@ -3,6 +3,7 @@
  *
  * `deadlineMs` is the time that is left, in milliseconds. A method that takes longer rejects with a `NodeError`.
  */
+import { type SealStatement, type SignedSeal } from '../proof/balance-proof';
 import type { ArchiveStatus } from '../archive/node-archiver';
 import {
   type ConsumerChange,
@@ -54,6 +55,8 @@ export interface Cluster {
   readiness(): Readiness;
   /** Prometheus text exposition format 0.0.4. */
   metricsText(): Promise<string>;
+  /** Signs the seal of a closed period with this node's key. */
+  signSeal(seal: Omit<SealStatement, 'clusterId' | 'nodeId'>): SignedSeal;
 
   /** Resolves to the name of the new leader. With an empty name, the leader chooses one. */
   transferLeadership(name: string, deadlineMs: number): Promise<string>;

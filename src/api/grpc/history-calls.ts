@@ -1,7 +1,7 @@
 /** Handlers for `GetBalance` at a past point in time and for `ListTransfers`. */
 import { VALIDATION_ERRORS } from '../../ledger/commands/result-codes';
 import { isPlausibleMicros } from '../../ledger/commands/time-numbers';
-import { type PastBalanceQuery, type PastBalance, type TimeBasis } from '../../ledger/history';
+import { type HistoryPoint, type PastBalanceQuery, type PastBalance, type TimeBasis } from '../../ledger/history';
 import {
   type Balance,
   type GetBalanceRequest,
@@ -33,11 +33,7 @@ export async function getPastBalance(
   { access, budget }: CallContext,
 ): Promise<GetBalanceResponse<Int64>> {
   const { node } = api;
-  const moment = momentOf(
-    parseOffset(at.offset, 'at.offset'),
-    parseTimestamp(at.time, 'at.time'),
-    parseTimeBasis(at.by),
-  );
+  const moment = parsePoint(at);
   let account: AccountState | undefined;
   const { answer, positionAt } = await readHistory(
     node.ledger,
@@ -135,7 +131,11 @@ function parseListRequest(request: ListTransfersRequest): TransferListRequest {
   };
 }
 
-function parseTimeBasis(by: number): TimeBasis {
+export function parsePoint({ offset, time, by }: PointInTime): HistoryPoint {
+  return momentOf(parseOffset(offset, 'at.offset'), parseTimestamp(time, 'at.time'), parseTimeBasis(by));
+}
+
+export function parseTimeBasis(by: number): TimeBasis {
   if (by === Basis.BY_POSTING) return 'posting';
   if (by === Basis.BY_EFFECT) return 'effective';
   throw invalid('by', 'FILTER_INVALID', `There is no time basis ${by}.`);
@@ -149,7 +149,7 @@ function parseOffset(text: string | undefined, field: string): number | undefine
   throw invalid(field, 'MOMENT_INVALID', `Offsets are whole numbers from 0 to 2^53 - 1, not ${text}.`);
 }
 
-function parseTimestamp(text: string | undefined, field: string): number | undefined {
+export function parseTimestamp(text: string | undefined, field: string): number | undefined {
   if (text === undefined || isPlausibleMicros(Number(text))) return text === undefined ? undefined : Number(text);
   throw invalid(field, 'MOMENT_INVALID', `${text} is not a valid time. ${VALIDATION_ERRORS.time_invalid.message}`);
 }

@@ -2,6 +2,7 @@
  * The gRPC server, with the log, ledger, cluster, health and reflection services. It does not listen itself: clients
  * and peers share a port, and the listener on that port hands over the client sockets.
  */
+import { accountingService } from './accounting-service';
 import { type Socket } from 'node:net';
 import { logVerbosity, type Server, ServerCredentials, type ServerOptions, setLogVerbosity } from '@grpc/grpc-js';
 import { serverDefinition } from '../../proto/load';
@@ -69,6 +70,7 @@ export function createGrpcServer(node: Backend, options: GrpcServerOptions): Grp
   const health = new Health(api);
   services.add(serverDefinition('log.v1.Log'), logService(api));
   services.add(withDryRunsAsBytes(serverDefinition('ledger.v1.Ledger')), ledgerService(api));
+  services.add(serverDefinition('ledger.v1.Accounting'), accountingService(api));
   services.add(serverDefinition('cluster.v1.Cluster'), clusterService(api));
   health.addTo(services);
   addReflection(services, api);

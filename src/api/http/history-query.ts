@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { type HistoryPoint, type TimeBasis } from '../../ledger/history';
 import { invalid } from '../../service/errors';
 import { momentOf, type TransferListRequest } from '../../service/history/history-queries';
-import { type Point, readPoint, timeInsteadOfOffset } from '../../service/text/time-text';
+import { type Point, readPoint, readTime, timeInsteadOfOffset } from '../../service/text/time-text';
 import { CONSISTENCY, LABEL_FILTER, optionalList, optionalText, PAGE, wholeNumber } from './query';
 import { labelsInQuery } from './label-json';
 
@@ -104,6 +104,13 @@ function parsePoint(query: URLSearchParams, name: string, end: 'from' | 'to'): P
   const point = readPoint(query.get(name) ?? '', end);
   if (typeof point === 'string') throw invalid(name, 'MOMENT_INVALID', `${name}: ${point}.`);
   return point;
+}
+
+/** Parses a date or a time where an offset has no meaning. An empty value counts as absent. */
+export function parseTime(text: string | null, name: string): number | undefined {
+  const time = text ? readTime(text) : undefined;
+  if (typeof time === 'string') throw invalid(name, 'MOMENT_INVALID', `${name}: ${time}.`);
+  return time;
 }
 
 /** Refuses `from=20240531`, which would be read as an offset. */

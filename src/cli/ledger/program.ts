@@ -1,3 +1,5 @@
+import { addAccountingCommands } from './commands/accounting';
+import { addReportCommands } from './commands/reports';
 import { Command, CommanderError } from 'commander';
 
 import { ExitCode, failureOf, redactUsage } from '../failure';
@@ -68,6 +70,8 @@ function buildProgram(terminal: Terminal): Command {
   addAccountCommands(program, session);
   addTransferCommands(program, session);
   addHistoryCommands(program, session);
+  addReportCommands(program, session);
+  addAccountingCommands(program, session);
   addTransactionCommand(program, session);
   addImportCommand(program, session);
   addWatchCommand(program, session);

@@ -152,8 +152,13 @@ const CSV_COMMANDS = [
   'balance',
   'context list',
   'errors',
+  'ledgers',
   'lookup',
   'members',
+  'period list',
+  'report balance-sheet',
+  'report income',
+  'report trial-balance',
   'saga list',
   'saga show',
   'sql',
@@ -162,9 +167,10 @@ const CSV_COMMANDS = [
   'stream describe',
   'stream list',
   'token list',
+  'totals',
   'transfers',
-  'webhook list',
   'webhook describe',
+  'webhook list',
 ];
 
 /** Rejects `--output csv` for a command that does not support it, before the command has any effect. */

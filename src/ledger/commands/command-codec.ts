@@ -3,6 +3,7 @@
  * command and without an outcome. An unknown field makes a command malformed. If a field occurs twice, the last value
  * wins.
  */
+import { isAccountingField, readAccountingCommand, writeAccountingCommand } from '../accounting/accounting-codec';
 import { i128FromBytes, i128ToBytes, u128FromBytes, u128ToBytes } from './amounts';
 import { isCatalogField, readCatalogCommand, writeCatalogCommand } from '../metadata/catalog-codec';
 import {
@@ -126,6 +127,11 @@ export function encodeCommand(command: Command): Buffer {
     case 'commit_positions':
     case 'delete_consumer':
       writeCatalogCommand(record, command);
+      break;
+    case 'set_chart':
+    case 'close_period':
+    case 'seal_period':
+      writeAccountingCommand(record, command);
       break;
     case 'create_webhook':
     case 'delete_webhook':
@@ -363,7 +369,7 @@ function isCommandField(field: number): boolean {
   if (field <= LogRecordField.SET_ACCESS_POLICY) return field !== LogRecordField.UNDECODABLE;
   if (field === LogRecordField.SPLIT || field === LogRecordField.LABEL_TRANSFER) return true;
   const isCrossTransfer = field >= LogRecordField.START_CROSSING && field <= LogRecordField.CLAIM_ID;
-  return isCrossTransfer || isCatalogField(field) || isWebhookField(field);
+  return isCrossTransfer || isCatalogField(field) || isWebhookField(field) || isAccountingField(field);
 }
 
 /** Decoding is synchronous and keeps no reference to these, so all calls share them. */
@@ -494,6 +500,7 @@ export function decodeNonTransfer(
   end: number,
 ): Exclude<Command, { kind: 'transfer' | 'refer' }> | undefined {
   if (isCatalogField(field)) return readCatalogCommand(field, bytes, start, end);
+  if (isAccountingField(field)) return readAccountingCommand(field, bytes.subarray(start, end));
   if (isWebhookField(field)) return readWebhookCommand(field, bytes, start, end);
   if (field === LogRecordField.CLAIM_ID) return decodeClaim(bytes, start, end);
   if (field === LogRecordField.SPLIT) return decodeSplit(bytes, start, end);

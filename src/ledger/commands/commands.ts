@@ -2,6 +2,7 @@
  * Ledger commands as objects. The API creates them and clients read them. In the log, each is encoded as a
  * `ledger.v1.LogRecord`.
  */
+import { type AccountingCommand } from '../accounting/accounting-commands';
 import { type TransferId } from './identifiers';
 import { type LabelChange, type Labels } from '../labels/labels';
 import { type Condition } from './conditions';
@@ -379,6 +380,7 @@ export type CrossTransferCommand =
   | FinishCrossTransfersCommand;
 
 export type Command =
+  | AccountingCommand
   | CreateLedgerCommand
   | OpenAccountCommand
   | UpdateAccountCommand

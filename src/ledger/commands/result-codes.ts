@@ -147,6 +147,10 @@ export enum ResultCode {
   SOURCE_UNLIMITED = 55,
   SEND_AMOUNTS_MISMATCH = 56,
   RECORD_UNUSED = 57,
+  ACCOUNT_NOT_IN_CHART = 70,
+  PERIOD_CLOSED = 71,
+  CLOSE_TIME_IN_FUTURE = 72,
+  TOO_MANY_CLOSED_PERIODS = 73,
 }
 
 /**
@@ -237,6 +241,12 @@ const RESULT_DETAILS: Record<ResultCode, ResultDetails> = {
     'The fixed amounts must not exceed the amount, and must add up to it if no destination has a share.',
   ),
   [ResultCode.RECORD_UNUSED]: refused('The record was reserved for a transfer that turned out not to be needed.'),
+  [ResultCode.ACCOUNT_NOT_IN_CHART]: refused(
+    "The account does not exist, and its name matches no pattern of the ledger's chart.",
+  ),
+  [ResultCode.PERIOD_CLOSED]: refused('The effective time is in a closed period. Give a later one, or none.'),
+  [ResultCode.CLOSE_TIME_IN_FUTURE]: refused("A period cannot be closed before it has ended by the ledger's clock."),
+  [ResultCode.TOO_MANY_CLOSED_PERIODS]: refused('A ledger has at most 10,000 closed periods.'),
 };
 
 const BY_CODE = Object.fromEntries(

@@ -87,12 +87,16 @@ export class AccountRules {
       context.write(ResultCode.IMPORTED_TIME_IN_FUTURE, 0, 0, 0, ledger);
       return;
     }
-    const limits = this.readLimits(command, ledger);
+    const policy = this.tables.accounting.openingPolicy(ledger, command.name);
+    if (!policy.isAllowed) return context.write(ResultCode.ACCOUNT_NOT_IN_CHART, 0, 0, 0, ledger);
+    // The chart's limits take the place of the ledger's defaults.
+    const defaults = { ...ledger, defaultLimits: policy.limits };
+    const limits = this.readLimits(command, defaults);
     if (typeof limits === 'number') {
       context.write(limits, 0, 0, 0, ledger);
       return;
     }
-    const opened = this.open(name, 0, name.length, ledger, this.limitRow(limits, ledger), context, command);
+    const opened = this.open(name, 0, name.length, ledger, this.limitRow(limits, defaults), context, command);
     if (command.labels)
       this.tables.notes.add(NoteKind.FIRST_ACCOUNT_LABELS, noteKey(opened), encodeLabels(command.labels));
     context.write(ResultCode.OK, 0, 0, opened, ledger);
@@ -155,9 +159,11 @@ export class AccountRules {
     return meetsMinimum && (max === undefined || posted + accounts.creditsPending(handle) <= max);
   }
 
-  /** Opens an account with the default limits of its ledger, for the first transfer that uses it (auto_open). */
+  /** Opens an account with the default limits for its name, for the first transfer that uses it (auto_open). */
   openByTransfer(bytes: Uint8Array, start: number, length: number, ledger: LedgerEntry, context: ApplyContext): number {
-    return this.open(bytes, start, length, ledger, ledger.defaultLimits, context, undefined);
+    const name = Buffer.from(bytes.subarray(start, start + length)).toString('utf8');
+    const { limits } = this.tables.accounting.openingPolicy(ledger, name);
+    return this.open(bytes, start, length, ledger, limits, context, undefined);
   }
 
   private open(
@@ -200,10 +206,17 @@ export class AccountRules {
     let result = ResultCode.OK;
     if (requestedLedger !== ledger) result = ResultCode.EXISTS_WITH_DIFFERENT_LEDGER;
     else {
-      const requested = this.readLimits(command, ledger);
       const row = accounts.limitsOf(handle);
-      const sameLimits =
-        typeof requested !== 'number' && requested.min === limits.minimum(row) && requested.max === limits.maximum(row);
+      // The account may have been opened before the chart gave its name other defaults.
+      const defaults = [ledger.defaultLimits, this.tables.accounting.openingPolicy(ledger, command.name).limits];
+      const sameLimits = defaults.some((defaultLimits) => {
+        const requested = this.readLimits(command, { ...ledger, defaultLimits });
+        return (
+          typeof requested !== 'number' &&
+          requested.min === limits.minimum(row) &&
+          requested.max === limits.maximum(row)
+        );
+      });
       const sameMetadata =
         metadata === 0
           ? command.metadata.length === 0

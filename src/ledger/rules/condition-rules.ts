@@ -98,7 +98,14 @@ export class ConditionRules {
     if ((!isPayer && !isPayee) || plan.ledger === undefined) return existing;
     const paid = this.changeOfPayer(fields, plan);
     const change = isPayer ? paid : { posted: -paid.posted, debitsPending: 0n };
-    return { ...(existing ?? { handle: 0, scale: plan.ledger.scale, limits: plan.ledger.defaultLimits }), change };
+    return {
+      ...(existing ?? {
+        handle: 0,
+        scale: plan.ledger.scale,
+        limits: this.tables.accounting.openingPolicy(plan.ledger, name).limits,
+      }),
+      change,
+    };
   }
 
   private changeOfPayer({ flags }: TransferFields, plan: TransferPlan): Change {

@@ -98,14 +98,14 @@ export class CrossTransferPayeeRules {
     const { tables } = this;
     const { from, to, transfer } = command;
     const ledger = tables.ledgers.find(command.ledger);
-    const name = Buffer.from('name' in transfer.credit ? transfer.credit.name : '', 'utf8');
+    const name = Buffer.from(payeeName(transfer), 'utf8');
     const payee = tables.accounts.findName(name, 0, name.length);
     const result = this.checkAccount(payee, ledger, command);
     if (result !== ResultCode.OK) return this.refuseAndReturn(result, context);
     const debit = this.inTransit.findOrOpen(to, from, ledger as LedgerEntry, context);
     if (debit === 0) return this.refuseAndReturn(ResultCode.EXISTS_WITH_DIFFERENT_LIMITS, context);
     fromBigInt128(this.amount, 0, command.amount);
-    const checked = this.checkLimits(debit, payee, ledger as LedgerEntry);
+    const checked = this.checkLimits(debit, payee, ledger as LedgerEntry, payeeName(transfer));
     const transaction = transfer.group ? formatId(transfer.group.id) : '';
     const mustWait =
       checked === ResultCode.EXCEEDS_MAX_BALANCE && this.rules.waiting.couldCredit(payee, command.amount, transaction);
@@ -188,18 +188,22 @@ export class CrossTransferPayeeRules {
   ): ResultCode {
     const { accounts } = this.tables;
     // As within a single partition, an account is opened automatically only if the transfer specifies the ledger.
-    const opensAccount = ledger !== undefined && ledger.autoOpen && transfer.ledger !== '';
-    if (payee === 0 && !opensAccount) return ResultCode.CREDIT_ACCOUNT_NOT_FOUND;
+    const mayOpen = payee === 0 && ledger !== undefined && transfer.ledger !== '';
+    const policy = mayOpen ? this.tables.accounting.openingPolicy(ledger, payeeName(transfer)) : undefined;
+    if (policy?.isAllowed === false) return ResultCode.ACCOUNT_NOT_IN_CHART;
+    if (payee === 0 && policy?.autoOpen !== true) return ResultCode.CREDIT_ACCOUNT_NOT_FOUND;
     const isSameLedger =
       ledger !== undefined && ledger.scale === scale && (payee === 0 || accounts.ledgerOf(payee) === ledger.number);
     if (!isSameLedger) return ResultCode.ACCOUNTS_MUST_HAVE_THE_SAME_LEDGER;
     return payee !== 0 && accounts.isClosed(payee) ? ResultCode.CREDIT_ACCOUNT_CLOSED : ResultCode.OK;
   }
 
-  private checkLimits(debit: number, payee: number, ledger: LedgerEntry): ResultCode {
+  private checkLimits(debit: number, payee: number, ledger: LedgerEntry, name: string): ResultCode {
     const { amount, posting, tables } = this;
     const mayCredit =
-      payee === 0 ? tables.limits.allowsFirstCredit(ledger.defaultLimits, amount, 0) : posting.mayCredit(payee, amount);
+      payee === 0
+        ? tables.limits.allowsFirstCredit(tables.accounting.openingPolicy(ledger, name).limits, amount, 0)
+        : posting.mayCredit(payee, amount);
     if (!mayCredit) return ResultCode.EXCEEDS_MAX_BALANCE;
     return posting.overflows(debit, payee, amount) ? ResultCode.OVERFLOW : ResultCode.OK;
   }
@@ -342,4 +346,8 @@ export class CrossTransferPayeeRules {
 /** Encodes the command with its id as text, because ids are unique only within the payer's partition. */
 function encodeWithTextId(transfer: CrossTransferRequest): Buffer {
   return encodeTransfer({ ...transfer, id: { kind: 'text', text: formatId(transfer.id) } });
+}
+
+function payeeName({ credit }: CrossTransferRequest): string {
+  return 'name' in credit ? credit.name : '';
 }

@@ -1,3 +1,4 @@
+import { AccountingRules } from '../accounting/accounting-rules';
 import { type Tables } from '../tables/tables';
 import { AccountRules } from './account-rules';
 import { CrossTransferRules } from './cross-transfer-rules';
@@ -11,6 +12,7 @@ import { ClaimRules } from './claim-rules';
 /** The rules for accounts and everything that moves money. */
 export class MoneyRules {
   readonly accounts: AccountRules;
+  readonly accounting: AccountingRules;
   readonly transfers: TransferRules;
   readonly transactions: TransactionRules;
   readonly splits: SplitRules;
@@ -21,6 +23,7 @@ export class MoneyRules {
   constructor(tables: Tables) {
     const posting = new Posting(tables);
     this.accounts = new AccountRules(tables);
+    this.accounting = new AccountingRules(tables);
     this.transfers = new TransferRules(tables, this.accounts, posting);
     this.transactions = new TransactionRules(tables, this.transfers);
     this.splits = new SplitRules(tables, this.transfers);

@@ -1,3 +1,5 @@
+import { type OpeningPolicy } from '../accounting/accounting-table';
+import { ATTRIBUTE_INDEX } from '../commands/attribute-values';
 import { DecimalBytes } from '../commands/decimal-bytes';
 import { timeOfId } from '../commands/id-time';
 import { OutcomeFlag } from '../commands/outcome-row';
@@ -175,6 +177,8 @@ export class TransferRules {
     if (fields.importedTime > time) return ResultCode.IMPORTED_TIME_IN_FUTURE;
     const refersToHold = (fields.flags & RESOLVING_FLAGS) !== 0;
     const amountResult = refersToHold ? this.holds.check(fields, plan, time) : this.checkAmount(fields);
+    // The ledger of a transfer that refers to another one is known only now.
+    if (amountResult === ResultCode.OK && this.isInClosedPeriod(fields)) return ResultCode.PERIOD_CLOSED;
     // The limits were checked when the hold was made, so only an increase has to be checked again.
     if (amountResult !== ResultCode.OK || (refersToHold && !this.increasesHold(fields))) return amountResult;
     const { accounts } = this.tables;
@@ -183,6 +187,12 @@ export class TransferRules {
     const isClosed = plan.credit !== 0 && plan.remote === undefined && accounts.isClosed(plan.credit);
     if (isClosed || this.payeeRefusal === ResultCode.CREDIT_ACCOUNT_CLOSED) return ResultCode.CREDIT_ACCOUNT_CLOSED;
     return this.checkLimits(fields, plan.ledger as LedgerEntry);
+  }
+
+  private isInClosedPeriod({ attributes }: TransferFields): boolean {
+    const { ledger } = this.plan;
+    const effectiveTime = attributes.isEmpty ? 0 : attributes.at(ATTRIBUTE_INDEX.effectiveTime);
+    return effectiveTime !== 0 && ledger !== undefined && effectiveTime < this.tables.accounting.closedBefore(ledger);
   }
 
   private checkAmount(fields: TransferFields): ResultCode {
@@ -199,9 +209,14 @@ export class TransferRules {
   private checkAccounts(fields: TransferFields): ResultCode {
     const { accounts } = this.tables;
     const { debit, credit, ledger } = this.plan;
-    if (debit === 0 && this.isMissing(fields, fields.debit)) return ResultCode.DEBIT_ACCOUNT_NOT_FOUND;
+    const debitResult =
+      debit === 0 ? this.checkMissing(fields, fields.debit, ResultCode.DEBIT_ACCOUNT_NOT_FOUND) : ResultCode.OK;
+    if (debitResult !== ResultCode.OK) return debitResult;
     const hasNoPayee = credit === 0 || this.payeeRefusal === ResultCode.CREDIT_ACCOUNT_NOT_FOUND;
-    if (hasNoPayee && this.isMissing(fields, fields.credit)) return ResultCode.CREDIT_ACCOUNT_NOT_FOUND;
+    const creditResult = hasNoPayee
+      ? this.checkMissing(fields, fields.credit, ResultCode.CREDIT_ACCOUNT_NOT_FOUND)
+      : ResultCode.OK;
+    if (creditResult !== ResultCode.OK) return creditResult;
     // A transfer that refers to another one may omit both the accounts and the ledger.
     if (ledger === undefined && fields.hasReference && fields.ledgerLength === 0) return ResultCode.OK;
     const differs =
@@ -213,37 +228,51 @@ export class TransferRules {
   }
 
   /**
-   * Whether a nonexistent account makes the transfer fail. A ledger with auto_open opens the account instead, provided
-   * that the command specifies that ledger and gives the account by name. A transfer that refers to another one never
-   * opens accounts, because the referenced transfer's accounts already exist.
+   * Decides about an account that does not exist. With auto_open, the transfer opens it, provided that the command
+   * specifies the ledger and gives the account by name. A transfer that refers to another one never opens accounts, because
+   * the referenced transfer's accounts already exist.
    */
-  private isMissing(fields: TransferFields, account: AccountFields): boolean {
-    if (fields.hasReference) return account.isGiven;
-    return !account.hasName || this.validator.requestedLedger === undefined || !this.validator.requestedLedger.autoOpen;
+  private checkMissing(fields: TransferFields, account: AccountFields, notFound: ResultCode): ResultCode {
+    if (fields.hasReference) return account.isGiven ? notFound : ResultCode.OK;
+    const ledger = this.validator.requestedLedger;
+    if (!account.hasName || ledger === undefined) return notFound;
+    const { isAllowed, autoOpen } = this.openingPolicy(fields, account, ledger);
+    if (!isAllowed) return ResultCode.ACCOUNT_NOT_IN_CHART;
+    return autoOpen ? ResultCode.OK : notFound;
   }
 
-  /** An account that the transfer would open has a balance of zero and the default limits of its ledger. */
+  private openingPolicy(fields: TransferFields, account: AccountFields, ledger: LedgerEntry): OpeningPolicy {
+    return this.tables.accounting.openingPolicy(ledger, fields.text(account.nameStart, account.nameLength));
+  }
+
+  /** An account that the transfer would open has a balance of zero and the default limits for its name. */
   private checkLimits(fields: TransferFields, ledger: LedgerEntry): ResultCode {
     const { limits } = this.tables;
     const { plan, posting } = this;
     const { debit, credit, moved } = plan;
-    if ((fields.flags & TransferFlag.BALANCING) !== 0) this.capAtAvailable(ledger);
+    if ((fields.flags & TransferFlag.BALANCING) !== 0) this.capAtAvailable(fields, ledger);
     const mayDebit =
-      debit === 0 ? limits.allowsFirstDebit(ledger.defaultLimits, moved, 0) : posting.mayDebit(debit, moved);
+      debit === 0
+        ? limits.allowsFirstDebit(this.openingPolicy(fields, fields.debit, ledger).limits, moved, 0)
+        : posting.mayDebit(debit, moved);
     if (!mayDebit || isZero128(moved, 0)) return ResultCode.INSUFFICIENT_FUNDS;
     const mayCredit =
-      credit === 0 ? limits.allowsFirstCredit(ledger.defaultLimits, moved, 0) : posting.mayCredit(credit, moved);
+      credit === 0
+        ? limits.allowsFirstCredit(this.openingPolicy(fields, fields.credit, ledger).limits, moved, 0)
+        : posting.mayCredit(credit, moved);
     if (!mayCredit) return ResultCode.EXCEEDS_MAX_BALANCE;
     return posting.overflows(debit, credit, moved) ? ResultCode.OVERFLOW : ResultCode.OK;
   }
 
   /** Sets `moved` to what is available, at most the requested amount. It may be zero. */
-  private capAtAvailable(ledger: LedgerEntry): void {
+  private capAtAvailable(fields: TransferFields, ledger: LedgerEntry): void {
     const { limits } = this.tables;
     const { amount, debit, moved } = this.plan;
     this.plan.isBalancing = true;
     const isLimited =
-      debit === 0 ? limits.firstAvailable(ledger.defaultLimits, moved) : this.posting.available(debit, moved);
+      debit === 0
+        ? limits.firstAvailable(this.openingPolicy(fields, fields.debit, ledger).limits, moved)
+        : this.posting.available(debit, moved);
     if (!isLimited || compare128(moved, 0, amount, 0) > 0) copy128(moved, 0, amount, 0);
   }
 

@@ -22,6 +22,7 @@
  * KEY_DIGESTS 21    since rules version 4: one frame per PRODUCER_KEYS frame, see idempotency-key-table.ts
  * 30 to 36          cross-partition transfers, see cross-transfer-frames.ts
  * NOTES 40          since rules version 4: one frame per page, see note-table.ts
+ * BOOKS 60          since rules version 4: one frame per chart and closed period, see accounting-frames.ts
  * END 11            empty; a snapshot without this frame is incomplete
  * ```
  * TRANSFERS begins with the first row that is not in the archive. The HEAD frame says how many rows the archive must
@@ -58,6 +59,7 @@ export const FrameKind = {
   CONSUMER: 19,
   WEBHOOK: 20,
   KEY_DIGESTS: 21,
+  BOOKS: 60,
   NOTES: 40,
 } as const;
 

@@ -1,3 +1,4 @@
+import { restoreBooks } from '../accounting/accounting-frames';
 import { restoreCrossTransfer } from './cross-transfer-frames';
 import { HOLD_WORDS } from '../tables/hold-table';
 import { type PagedRows } from '../tables/paged-rows';
@@ -170,6 +171,8 @@ export class SnapshotReader {
         return tables.positions.restore(decodeConsumer(body));
       case FrameKind.WEBHOOK:
         return tables.webhooks.set(decodeWebhook(body));
+      case FrameKind.BOOKS:
+        return restoreBooks(tables.accounting, body);
       case FrameKind.END:
         return;
       default:

@@ -1,3 +1,4 @@
+import { encodeBooks } from '../accounting/accounting-frames';
 import { ARENA_PAGE_BYTES } from '../tables/byte-arena';
 import { crossTransferFrames } from './cross-transfer-frames';
 import { type CapturedRows, type PagedRows } from '../tables/paged-rows';
@@ -46,6 +47,7 @@ export function writeSnapshot(tables: Tables): Iterable<Buffer> {
   // Subject names never change, so the ones that exist now can be encoded lazily.
   const subjects = encodeSubjects(tables.subjects, 1, tables.subjects.count);
   const crossTransfers = Array.from(crossTransferFrames(tables), ([kind, body]) => frame(kind, body));
+  const books = encodeBooks(tables.accounting);
   function* frames(): Generator<Buffer> {
     yield* head;
     yield* rowFrames(FrameKind.LIMITS, limitRows, limits.rows);
@@ -71,6 +73,7 @@ export function writeSnapshot(tables: Tables): Iterable<Buffer> {
     for (const page of digests) yield frame(FrameKind.KEY_DIGESTS, page);
     yield* crossTransfers;
     yield* rowFrames(FrameKind.NOTES, noteRows, tables.notes.rows);
+    for (const piece of books) yield frame(FrameKind.BOOKS, piece);
     yield frame(FrameKind.END, Buffer.alloc(0));
   }
   return withCleanup(frames(), () => {

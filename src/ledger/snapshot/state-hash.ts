@@ -1,7 +1,7 @@
+import { encodeBooks } from '../accounting/accounting-frames';
 import { createHash, type Hash } from 'node:crypto';
 import { crossTransferFrames } from './cross-transfer-frames';
 import { type PagedRows } from '../tables/paged-rows';
-import { type CatalogTable } from '../metadata/catalog-table';
 import { type Tables } from '../tables/tables';
 import { encodeCatalog } from '../metadata/catalog-frames';
 import { encodeConsumer } from '../metadata/consumer-frames';
@@ -19,10 +19,10 @@ export class StateHasher {
   private readonly notes = new RunningHash();
   private readonly subjects = createHash('sha256');
   private subjectsHashed = 0;
-  private readonly catalog: CatalogHash;
+  private readonly cached: readonly CachedHash[];
 
   constructor(private readonly tables: Tables) {
-    this.catalog = new CatalogHash(tables.catalog);
+    this.cached = cachedHashes(tables);
   }
 
   hash(): string {
@@ -40,7 +40,7 @@ export class StateHasher {
     total.update(this.transactions.digest(transactions.rows.pages, bytesInLastPage(transactions.rows)));
     updateAccess(total, this.tables);
     this.updateSubjects(total);
-    this.catalog.addTo(total);
+    for (const part of this.cached) part.addTo(total);
     updatePositions(total, this.tables);
     for (const piece of encodeProducers(this.tables.producers)) total.update(piece);
     for (const page of this.tables.producers.keys.capture()) total.update(page);
@@ -76,23 +76,38 @@ class RunningHash {
   }
 }
 
-/** Caches the hash of the catalog, which is large and rarely changes. */
-class CatalogHash {
+/** Caches the hash of frames that are large and rarely change. */
+class CachedHash {
   private digest: Buffer | undefined;
   private revision = 0;
 
-  constructor(private readonly catalog: CatalogTable) {}
+  constructor(
+    private readonly currentRevision: () => number,
+    private readonly encode: () => readonly Buffer[],
+  ) {}
 
-  /** Adds nothing as long as the catalog is empty. */
+  /** Adds nothing as long as there are no frames. */
   addTo(total: Hash): void {
-    const { catalog } = this;
-    if (this.revision !== catalog.revision) {
-      const frames = encodeCatalog(catalog);
+    if (this.revision !== this.currentRevision()) {
+      const frames = this.encode();
       this.digest = frames.length === 0 ? undefined : createHash('sha256').update(Buffer.concat(frames)).digest();
-      this.revision = catalog.revision;
+      this.revision = this.currentRevision();
     }
     if (this.digest) total.update(this.digest);
   }
+}
+
+function cachedHashes({ catalog, accounting }: Tables): readonly CachedHash[] {
+  return [
+    new CachedHash(
+      () => catalog.revision,
+      () => encodeCatalog(catalog),
+    ),
+    new CachedHash(
+      () => accounting.changes,
+      () => encodeBooks(accounting),
+    ),
+  ];
 }
 
 /** Adds nothing while there are no keys and no policy, so that the hash is the same as under earlier rules versions. */
@@ -130,14 +145,14 @@ function bytesOf(page: Uint8Array | Uint32Array): Uint8Array {
  * transfers.
  */
 export class StateSlices {
-  private readonly catalog: CatalogHash;
+  private readonly cached: readonly CachedHash[];
 
   constructor(
     private readonly tables: Tables,
     /** Approximate size of a slice. */
     private readonly sliceBytes: number,
   ) {
-    this.catalog = new CatalogHash(tables.catalog);
+    this.cached = cachedHashes(tables);
   }
 
   /** SHA-256 over everything that is not in a table, and the rows of slice `number` as they are now. */
@@ -148,7 +163,7 @@ export class StateSlices {
     const slices = Math.max(1, Math.ceil(total / this.sliceBytes));
     const from = (number % slices) * this.sliceBytes;
     updateAccess(hash, this.tables);
-    this.catalog.addTo(hash);
+    for (const part of this.cached) part.addTo(hash);
     updatePositions(hash, this.tables);
     const { producers } = this.tables;
     // Only the counts are hashed. Hashing all producers would take too long, and they are copied from the log without

@@ -9,14 +9,19 @@ import { type Destination, type Leg, type Send, sendChoice, type SplitRequest } 
 /** Returns the legs in order, or the reason why the whole send is refused. */
 export function sendLegs(tables: Tables, request: SplitRequest, send: Send): readonly Leg[] | ResultCode {
   const handles = send.sources.map(({ account }) => tables.accounts.findText(account));
-  const ledger = ledgerOf(tables, request.ledger, handles);
+  const ledger = ledgerOf(
+    tables,
+    request.ledger,
+    handles,
+    send.sources.filter((_, i) => handles[i] === 0),
+  );
   if (typeof ledger === 'number') return ledger;
   const limits = optionalAmounts([request.amount, ...send.sources.map(({ max }) => max)], ledger);
   if (typeof limits === 'number') return limits;
   const [requested, ...maxima] = limits;
   if (requested === 0n) return ResultCode.AMOUNT_MUST_NOT_BE_ZERO;
   const capacities = handles.map((handle, i) => {
-    const [available, max] = [availableIn(tables, handle, ledger), maxima[i]];
+    const [available, max] = [availableIn(tables, handle, ledger, send.sources[i]?.account ?? ''), maxima[i]];
     return available === undefined || max === undefined ? (available ?? max) : smaller(available, max);
   });
   if (requested === undefined && capacities.includes(undefined)) return ResultCode.SOURCE_UNLIMITED;
@@ -30,17 +35,33 @@ export function sendLegs(tables: Tables, request: SplitRequest, send: Send): rea
 }
 
 /** A source that does not exist is empty if a transfer would open it. */
-function ledgerOf({ accounts, ledgers }: Tables, code: string, handles: readonly number[]): LedgerEntry | ResultCode {
+function ledgerOf(
+  { accounting, accounts, ledgers }: Tables,
+  code: string,
+  handles: readonly number[],
+  missing: Send['sources'],
+): LedgerEntry | ResultCode {
   const named = code === '' ? undefined : ledgers.find(code);
-  if (handles.includes(0) && named?.autoOpen !== true) return ResultCode.DEBIT_ACCOUNT_NOT_FOUND;
+  for (const { account } of missing) {
+    const policy = named && accounting.openingPolicy(named, account);
+    if (policy?.isAllowed === false) return ResultCode.ACCOUNT_NOT_IN_CHART;
+    if (policy?.autoOpen !== true) return ResultCode.DEBIT_ACCOUNT_NOT_FOUND;
+  }
   const ledger = code === '' ? ledgers.byNumber(accounts.ledgerOf(handles[0] ?? 0)) : named;
   const isInLedger = (handle: number): boolean => handle === 0 || accounts.ledgerOf(handle) === ledger?.number;
   return ledger !== undefined && handles.every(isInLedger) ? ledger : ResultCode.ACCOUNTS_MUST_HAVE_THE_SAME_LEDGER;
 }
 
 /** Returns undefined for an account without a minimum. */
-function availableIn({ accounts, limits }: Tables, handle: number, ledger: LedgerEntry): bigint | undefined {
-  const minimum = limits.minimum(handle === 0 ? ledger.defaultLimits : accounts.limitsOf(handle));
+function availableIn(
+  { accounting, accounts, limits }: Tables,
+  handle: number,
+  ledger: LedgerEntry,
+  name: string,
+): bigint | undefined {
+  const minimum = limits.minimum(
+    handle === 0 ? accounting.openingPolicy(ledger, name).limits : accounts.limitsOf(handle),
+  );
   if (minimum === undefined) return undefined;
   return accounts.creditsPosted(handle) - accounts.debitsPosted(handle) - accounts.debitsPending(handle) - minimum;
 }

@@ -1,3 +1,4 @@
+import { AccountingTable } from '../accounting/accounting-table';
 import { AccessTable } from '../metadata/access-table';
 import { AccountTable } from './account-table';
 import { ByteArena } from './byte-arena';
@@ -37,6 +38,8 @@ export const SECRET_ROTATION_VERSION = 4;
 export const CONSUMER_ADMIN_VERSION = 4;
 /** First rules version whose snapshots contain the digests of records with idempotency keys. */
 export const KEY_DIGESTS_VERSION = 4;
+/** First rules version with charts of accounts and closed periods. */
+export const ACCOUNTING_VERSION = 4;
 /** First rules version with labels, conditions, splits, and holds that are posted in parts or adjusted. */
 export const MONEY_FLOWS_VERSION = 4;
 
@@ -71,6 +74,7 @@ export class Tables {
   readonly transactions: TransactionTable;
   readonly notes: NoteTable;
   readonly access = new AccessTable();
+  readonly accounting = new AccountingTable();
   readonly catalog = new CatalogTable();
   readonly positions = new PositionTable();
   readonly webhooks = new WebhookTable();

@@ -1,3 +1,5 @@
+import { type KeyObject } from 'node:crypto';
+import { type SealStatement, type SignedSeal, signSeal } from '../../proof/balance-proof';
 import { groupNotFound, NodeError } from '../../errors/node-error';
 import type { GroupRuntime } from '../../group/group-runtime';
 import type {
@@ -15,6 +17,8 @@ import type { ServingState } from './serving-state';
 
 export interface NodeClusterOptions {
   readonly metricsText: () => Promise<string>;
+  /** Undefined until it is loaded. */
+  readonly signingKey: () => KeyObject | undefined;
   readonly projectionStatus: () => { readonly state: string; readonly lagRecords: number };
   readonly archiveStatus?: () => NodeStatus['archive'];
 }
@@ -46,6 +50,12 @@ export class NodeCluster implements Cluster {
 
   readiness(): Readiness {
     return this.state.readiness();
+  }
+
+  signSeal(seal: Omit<SealStatement, 'clusterId' | 'nodeId'>): SignedSeal {
+    const key = this.options.signingKey();
+    if (!key) throw new NodeError('NOT_READY', 'This node has not loaded its key yet. Try again.');
+    return signSeal({ ...seal, clusterId: this.info.clusterId, nodeId: this.info.nodeId }, key);
   }
 
   metricsText(): Promise<string> {

@@ -143,6 +143,7 @@ function deleteSql(offset: number, time: string): string {
     DELETE FROM ledger.holds WHERE log_offset > ${offset};
     DELETE FROM ledger.account_changes WHERE log_offset > ${offset};
     DELETE FROM ledger.label_changes WHERE log_offset > ${offset};
+    DELETE FROM ledger.charts WHERE log_offset > ${offset};
     DELETE FROM ledger.malformed_records WHERE log_offset > ${offset};
     DELETE FROM ledger.batches WHERE last_offset > ${offset};
     DELETE FROM ledger.callers WHERE last_offset > ${offset};

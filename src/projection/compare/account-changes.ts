@@ -1,6 +1,11 @@
 /** Computes the expected rows of `ledger.account_changes`: an account's settings before and after each change. */
+import { Chart, withChartDefaults } from '../../ledger/accounting/chart';
 import { minorFromLimit } from '../../ledger/commands/amounts';
-import { type LimitSpec, type UpdateAccountCommand } from '../../ledger/commands/command-codec';
+import {
+  type LimitSpec,
+  type OpenAccountCommand,
+  type UpdateAccountCommand,
+} from '../../ledger/commands/command-codec';
 import { type AccountView, type LedgerReader, type LedgerView } from '../../ledger/reader';
 import { ResultCode, resultName } from '../../ledger/commands/result-codes';
 import { type DecidedRecord, isMalformed, type LogRecord } from './records';
@@ -31,6 +36,8 @@ export const CHANGE_TABLE: ComparedTable = {
   offset: 'log_offset',
 };
 
+const DEFAULT_LIMITS = { min: { kind: 'default' }, max: { kind: 'default' } } as const;
+
 interface AccountSettings {
   readonly ledger: LedgerView;
   readonly min: bigint | undefined;
@@ -42,11 +49,14 @@ interface AccountSettings {
 export class AccountChanges {
   private readonly settings = new Map<number, AccountSettings>();
   private readonly hasChanges: boolean;
+  /** The chart of each ledger, as of the record that is being processed. */
+  private readonly charts = new Map<string, Chart | undefined>();
 
   /** @param before the ledger state before the batch */
   constructor(records: readonly LogRecord[], before: LedgerReader) {
     const changes = records.flatMap(({ command }) => (command?.kind === 'update_account' ? [command] : []));
     this.hasChanges = changes.length > 0;
+    if (this.hasChanges) for (const { code } of before.ledgers()) this.charts.set(code, before.books(code).chart);
     for (const { account: accountRef } of changes) {
       const view = 'name' in accountRef ? before.account(accountRef.name) : before.accountByHandle(accountRef.handle);
       if (view) this.settings.set(view.handle, settingsOf(view));
@@ -91,16 +101,24 @@ export class AccountChanges {
   private trackOpenedAccounts({ command, outcome }: DecidedRecord, reader: LedgerReader): void {
     const ledger = reader.ledgerByNumber(outcome.ledgerNumber);
     if (!ledger) return;
-    const ledgerDefaults = { ledger, min: ledger.defaultMinBalance, max: ledger.defaultMaxBalance, closed: false };
-    if (outcome.openedDebit) this.settings.set(outcome.debitHandle, ledgerDefaults);
-    if (outcome.openedCredit) this.settings.set(outcome.creditHandle, ledgerDefaults);
-    if (command?.kind !== 'open_account' || outcome.result !== ResultCode.OK) return;
-    const { max, min } = command;
-    this.settings.set(outcome.creditHandle, {
-      ...ledgerDefaults,
-      min: limitOf(min, 'min', ledger),
-      max: limitOf(max, 'max', ledger),
-    });
+    const isDone = outcome.result === ResultCode.OK && !outcome.replayed;
+    if (command?.kind === 'set_chart' && isDone) this.charts.set(ledger.code, new Chart(command));
+    const track = (handle: number, { min, max }: Pick<OpenAccountCommand, 'min' | 'max'>): void => {
+      const defaults = withChartDefaults(
+        ledger,
+        this.charts.get(ledger.code),
+        reader.accountByHandle(handle)?.name ?? '',
+      );
+      this.settings.set(handle, {
+        ledger,
+        min: limitOf(min, 'min', defaults),
+        max: limitOf(max, 'max', defaults),
+        closed: false,
+      });
+    };
+    if (outcome.openedDebit) track(outcome.debitHandle, DEFAULT_LIMITS);
+    if (outcome.openedCredit) track(outcome.creditHandle, DEFAULT_LIMITS);
+    if (command?.kind === 'open_account' && isDone) track(outcome.creditHandle, command);
   }
 }
 

@@ -14,7 +14,11 @@ export class EmbeddedHistory implements HistoryDatabase {
     this.database = database;
   }
 
-  async rows({ sql }: HistoryStatement, parameters: readonly (string | null)[]): Promise<readonly TextRow[]> {
+  rows({ sql }: HistoryStatement, parameters: readonly (string | null)[]): Promise<readonly TextRow[]> {
+    return this.scan(sql, parameters);
+  }
+
+  async scan(sql: string, parameters: readonly (string | null)[]): Promise<readonly TextRow[]> {
     const { database } = this;
     if (!database) throw new HistoryNotReadyError('the database is being opened');
     try {

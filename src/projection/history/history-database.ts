@@ -12,6 +12,8 @@ export interface HistoryDatabase {
   readonly maxConcurrency: number;
   /** Rejects with {@link HistoryNotReadyError} if a retry may succeed soon, and otherwise with the database's error. */
   rows(statement: HistoryStatement, parameters: readonly (string | null)[]): Promise<readonly TextRow[]>;
+  /** Like `rows`, for a statement that reads much of a table and is planned for its parameters each time. */
+  scan(sql: string, parameters: readonly string[]): Promise<readonly TextRow[]>;
   close(): Promise<void>;
 }
 

@@ -2,6 +2,7 @@
  * Answers history queries in the projection process. It limits their concurrency, and makes each query wait until the
  * projection is recent enough.
  */
+import { querySums } from './sums-query';
 import { type HistoryResultOf, type AsOf, type HistoryQuery } from '../../ledger/history';
 import { type ProjectorIdentity } from '../checkpoint';
 import { type ProjectionStatus, STANDING_BY } from '../source';
@@ -92,6 +93,7 @@ export class HistoryService {
   private queryResult(query: HistoryQuery, isLate: () => boolean): Promise<HistoryResultOf<HistoryQuery> | undefined> {
     const { database } = this;
     const { group } = this.owner;
+    if (query.kind === 'sums') return querySums(database, group, query);
     return query.kind === 'balance'
       ? queryBalance(database, group, query.account, query.at)
       : queryTransfers(database, group, query, isLate);

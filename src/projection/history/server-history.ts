@@ -22,6 +22,10 @@ const SETTINGS = {
   statement_timeout: `${STATEMENT_TIMEOUT_MS}ms`,
 };
 
+const SCAN_TIMEOUT_MS = 60_000;
+/** With this much memory, the joins over a million accounts do not spill to disk. */
+const SCAN_SETTINGS = { jit: 'off', work_mem: '64MB', statement_timeout: `${SCAN_TIMEOUT_MS}ms` };
+
 /**
  * Runs history queries on a Postgres server. It has its own connection pool, so that slow queries delay neither the
  * projector nor fast queries.
@@ -29,6 +33,7 @@ const SETTINGS = {
 export class ServerHistory implements HistoryDatabase {
   readonly maxConcurrency = CONNECTIONS;
   private readonly pool: PostgresPool;
+  private readonly scans: PostgresPool;
 
   /** @param schema the schema that contains this partition's tables */
   constructor(
@@ -42,6 +47,12 @@ export class ServerHistory implements HistoryDatabase {
       // The server enforces the statement timeout itself. This one covers a server that stops responding.
       responseTimeoutMs: 2 * STATEMENT_TIMEOUT_MS,
     });
+    this.scans = new PostgresPool(url, {
+      name: 'ledger-node reports',
+      settings: SCAN_SETTINGS,
+      connectTimeoutMs: CONNECT_TIMEOUT_MS,
+      responseTimeoutMs: 2 * SCAN_TIMEOUT_MS,
+    });
   }
 
   async rows({ name, sql }: HistoryStatement, parameters: readonly (string | null)[]): Promise<readonly TextRow[]> {
@@ -53,7 +64,15 @@ export class ServerHistory implements HistoryDatabase {
     }
   }
 
-  close(): Promise<void> {
-    return this.pool.close();
+  async scan(sql: string, parameters: readonly string[]): Promise<readonly TextRow[]> {
+    try {
+      return (await this.scans.use((database) => database.query(inSchema(sql, this.schema), parameters))).rows;
+    } catch (error) {
+      throw classifyError(error);
+    }
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([this.pool.close(), this.scans.close()]);
   }
 }

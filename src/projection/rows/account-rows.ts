@@ -1,3 +1,5 @@
+import { encodeAccountingCommand } from '../../ledger/accounting/accounting-codec';
+import { type SetChartCommand } from '../../ledger/accounting/accounting-commands';
 import { MAX_MINOR, MAX_SCALE, minorFromLimit } from '../../ledger/commands/amounts';
 import {
   type CreateLedgerCommand,
@@ -70,17 +72,28 @@ export class AccountRows {
     if (valid && !this.ledgers.find(code)) this.addLedger(command, this.ledgers.count + 1, context);
   }
 
+  addChart(command: SetChartCommand, { offset }: RecordContext): void {
+    this.ledgers.setChart(command);
+    const { charts } = this.rows;
+    charts.row();
+    charts.int8(offset);
+    charts.ascii(command.ledger);
+    charts.bytes(encodeAccountingCommand(command));
+  }
+
   /** Adds the row for an account that the record opened explicitly. */
   addOpenedAccount(command: OpenAccountCommand, outcome: OutcomeRow, context: RecordContext): void {
     const ledger = this.ledgers.get(outcome.ledgerNumber);
-    const min = limitOf(command.min, 'min', ledger);
-    const max = limitOf(command.max, 'max', ledger);
+    const defaults = this.ledgers.withDefaultsFor(ledger, command.name);
+    const min = limitOf(command.min, 'min', defaults);
+    const max = limitOf(command.max, 'max', defaults);
     this.add(outcome.creditHandle, command.name, ledger, { min, max, closed: false }, command, context);
   }
 
-  /** Adds the row for an account that a transfer opened automatically, with the ledger's default limits. */
+  /** Adds the row for an account that a transfer opened automatically, with the default limits for its name. */
   addAutoOpenedAccount(name: string, handle: number, ledger: CachedLedger, context: RecordContext): void {
-    const settings = { min: ledger.defaultMinBalance, max: ledger.defaultMaxBalance, closed: false };
+    const { defaultMinBalance: min, defaultMaxBalance: max } = this.ledgers.withDefaultsFor(ledger, name);
+    const settings = { min, max, closed: false };
     this.add(handle, name, ledger, settings, { userData: 0n, metadata: Buffer.alloc(0) }, context);
   }
 

@@ -294,6 +294,9 @@ export class ChangeSet {
       case 'open_account':
         if (succeeded) this.accountRows.addOpenedAccount(command, outcome, context);
         break;
+      case 'set_chart':
+        if (succeeded) this.accountRows.addChart(command, context);
+        break;
       case 'create_ledger':
         if (succeeded) this.accountRows.addLedger(command, outcome.ledgerNumber, context);
         break;

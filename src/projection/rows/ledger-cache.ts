@@ -1,3 +1,6 @@
+import { decodeSetChart } from '../../ledger/accounting/accounting-codec';
+import { type SetChartCommand } from '../../ledger/accounting/accounting-commands';
+import { Chart, withChartDefaults } from '../../ledger/accounting/chart';
 import { type Database } from '../database';
 
 /** The ledger properties needed to write transfer and account rows. Limits are in minor units; undefined means none. */
@@ -15,6 +18,8 @@ export class LedgerCache {
   private readonly byNumber = new Map<number, CachedLedger>();
   private readonly byCode = new Map<string, CachedLedger>();
 
+  private readonly charts = new Map<string, Chart>();
+
   get count(): number {
     return this.byNumber.size;
   }
@@ -25,6 +30,15 @@ export class LedgerCache {
     }
     this.byNumber.set(ledger.number, ledger);
     this.byCode.set(ledger.code, ledger);
+  }
+
+  setChart(command: SetChartCommand): void {
+    this.charts.set(command.ledger, new Chart(command));
+  }
+
+  /** Returns the ledger with the default limits that its chart gives to a new account of this name. */
+  withDefaultsFor(ledger: CachedLedger, name: string): CachedLedger {
+    return withChartDefaults(ledger, this.charts.get(ledger.code), name);
   }
 
   find(code: string): CachedLedger | undefined {
@@ -54,6 +68,14 @@ export async function loadLedgers(database: Database): Promise<LedgerCache> {
       defaultMinBalance: minorUnits(row['min']),
       defaultMaxBalance: minorUnits(row['max']),
     });
+  }
+  const charts = await database.query(
+    `SELECT DISTINCT ON (ledger) encode(command, 'hex') AS command FROM ledger.charts ORDER BY ledger, log_offset DESC`,
+  );
+  for (const row of charts.rows) {
+    const command = decodeSetChart(Buffer.from(row['command'] ?? '', 'hex'));
+    if (!command) throw new Error('A row of ledger.charts is corrupt. Rebuild the projection.');
+    ledgers.setChart(command);
   }
   return ledgers;
 }

@@ -138,6 +138,7 @@ const COLUMNS = {
   ],
   batches: ['partition', 'last_offset', 'first_offset', 'time'],
   callers: ['partition', 'last_offset', 'first_offset', 'subject'],
+  charts: ['log_offset', 'ledger', 'command'],
   malformed_records: ['partition', 'log_offset', 'time', 'bytes'],
   crossings: [
     'partition',
@@ -198,6 +199,7 @@ export class NewRows {
   readonly changes = rowsOf('account_changes');
   readonly batches = rowsOf('batches');
   readonly callers = rowsOf('callers');
+  readonly charts = rowsOf('charts');
   readonly malformed = rowsOf('malformed_records');
   readonly crossings = rowsOf('crossings');
 
@@ -223,6 +225,7 @@ export class NewRows {
       tableOf('account_changes', this.changes),
       tableOf('batches', this.batches),
       tableOf('callers', this.callers),
+      tableOf('charts', this.charts),
       tableOf('malformed_records', this.malformed),
       tableOf('crossings', this.crossings),
     ];

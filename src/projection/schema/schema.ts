@@ -141,6 +141,15 @@ const USER_DATA_DEFAULT = `
 ALTER TABLE ledger.transfers ALTER COLUMN user_data SET DEFAULT 0;
 `;
 
+const CHARTS = `
+CREATE TABLE ledger.charts (
+  log_offset bigint PRIMARY KEY,
+  ledger text COLLATE "C" NOT NULL,
+  command bytea NOT NULL
+);
+COMMENT ON TABLE ledger.charts IS 'Each chart of accounts as a ledger.v1.SetChart. The projector needs the limits of new accounts from it.';
+`;
+
 /** Matches every CREATE TABLE except that of the partitioned table, which stores no rows and cannot be UNLOGGED. */
 const TABLE_WITH_ROWS = /CREATE TABLE(?! ledger\.transfers \(LIKE)/g;
 
@@ -158,6 +167,7 @@ export function schemaSteps(persistence: Database['persistence']): readonly Sche
     { name: 'who wrote which records', sql: CALLERS },
     { name: 'transfers between partitions, and tokens of several', sql: CROSS_TRANSFERS },
     { name: 'labels', sql: LABELS },
+    { name: 'charts of accounts', sql: CHARTS },
   ];
   if (persistence === 'LOGGED') return steps;
   return steps.map(({ name, sql }) => ({ name, sql: sql.replaceAll(TABLE_WITH_ROWS, 'CREATE UNLOGGED TABLE') }));

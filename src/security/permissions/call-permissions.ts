@@ -93,6 +93,15 @@ export const CALL_PERMISSIONS: Readonly<Record<string, CallPermission>> = {
   'ledger.v1.Ledger/GetCheckpoint': CREDENTIALS,
   'ledger.v1.Ledger/GetConsistencyProof': CREDENTIALS,
 
+  'ledger.v1.Accounting/ListLedgers': READ_LIST,
+  'ledger.v1.Accounting/SetChart': NEW_LEDGERS,
+  'ledger.v1.Accounting/GetChart': READ_ACCOUNTS,
+  'ledger.v1.Accounting/GetTotals': READ_ACCOUNTS,
+  'ledger.v1.Accounting/GetReport': READ_ACCOUNTS,
+  'ledger.v1.Accounting/ClosePeriod': NEW_LEDGERS,
+  'ledger.v1.Accounting/ListClosedPeriods': READ_ACCOUNTS,
+  'ledger.v1.Accounting/GetBalanceProof': READ_ACCOUNTS,
+
   'cluster.v1.Cluster/Status': CREDENTIALS,
   'cluster.v1.Cluster/Members': CREDENTIALS,
   'cluster.v1.Cluster/TransferLeadership': everything('admin'),

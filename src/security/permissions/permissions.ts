@@ -23,6 +23,10 @@ export interface Grants {
   allowsAll(action: Action): boolean;
   /** Returns false only if the subject is known to have this permission on no object. */
   allowsAny(action: Action): boolean;
+  /** Whether the subject is known to have this permission on every object that begins with the prefix. */
+  allowsPrefix(action: Action, prefix: string): boolean;
+  /** Returns false only if the subject is known to have this permission on no object that begins with the prefix. */
+  allowsAnyWithPrefix(action: Action, prefix: string): boolean;
   allowsAccount(operation: AccountOperation, account: AccountToAuthorize): boolean;
   /** Whether a payment may open this account in a ledger with `auto_open`. */
   mayOpenByPaying(ledger: string, name: string): boolean;
@@ -34,6 +38,8 @@ export const ALL_GRANTS: Grants = {
   allows: () => true,
   allowsAll: () => true,
   allowsAny: () => true,
+  allowsPrefix: () => true,
+  allowsAnyWithPrefix: () => true,
   allowsAccount: () => true,
   mayOpenByPaying: () => true,
   cachedDecision: () => true,
@@ -115,6 +121,14 @@ class SubjectGrants implements Grants {
 
   allowsAny(action: Action): boolean {
     return this.policy.allowsAny(action);
+  }
+
+  allowsPrefix(action: Action, prefix: string): boolean {
+    return this.policy.allowsPrefix(action, prefix);
+  }
+
+  allowsAnyWithPrefix(action: Action, prefix: string): boolean {
+    return this.policy.allowsAnyWithPrefix(action, prefix);
   }
 
   allowsAccount(operation: AccountOperation, account: AccountToAuthorize): boolean {

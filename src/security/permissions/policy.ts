@@ -160,6 +160,11 @@ export class Policy {
     return onlyAllows && (conditions?.has('r_sub==p_sub') === true || conditions?.has('g(r_sub,p_sub)') === true);
   }
 
+  /** Whether lines only allow, and each names one object or all objects with a prefix. */
+  get matchesByPrefix(): boolean {
+    return this.matchesObject !== undefined;
+  }
+
   /** Whether a permission on `*` implies the permission on every object. It does not if the model has deny rules. */
   get starIsEverything(): boolean {
     return this.onlyAllows;
@@ -209,6 +214,18 @@ export class SubjectPolicy {
    */
   allowsAny(action: Action): boolean {
     return !this.policy.isSimpleAllowList || this.actionRules(action).lines.length > 0;
+  }
+
+  /** No name contains U+0000, so only a line that covers the whole prefix can match the object that is tried here. */
+  allowsPrefix(action: Action, prefix: string): boolean {
+    return this.allowsAll(action) || (this.policy.matchesByPrefix && this.allows(action, `${prefix}\0`));
+  }
+
+  allowsAnyWithPrefix(action: Action, prefix: string): boolean {
+    if (!this.policy.matchesByPrefix) return this.allowsAny(action);
+    return (
+      this.allowsPrefix(action, prefix) || this.actionRules(action).lines.some((line) => line[1]?.startsWith(prefix))
+    );
   }
 
   /** Whether a payment by the subject may open this account in a ledger with `auto_open`. */

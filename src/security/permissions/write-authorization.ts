@@ -306,7 +306,9 @@ class WriteAuthorizer {
    * has `auto_open`.
    */
   private authorizeAutoOpen(ref: AccountRef, ledger: string): void {
-    if (!('name' in ref) || ledger === '' || this.reader.ledger(ledger)?.autoOpen === false) return;
+    if (!('name' in ref) || ledger === '') return;
+    // A chart may open the name, now or by the time the transfer is applied.
+    if (this.reader.ledger(ledger)?.autoOpen === false && this.reader.books(ledger).chart === undefined) return;
     if (this.grants.mayOpenByPaying(ledger, ref.name)) return;
     if (!this.options.isUpToDate) throw new StateMayBeStale();
     throw this.access.refusal('open', accountObject('open', ledger, ref.name), RESERVED_NAME);

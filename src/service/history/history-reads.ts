@@ -2,7 +2,7 @@
 import {
   type HistoryResultOf,
   type AsOf,
-  type HistoryQuery,
+  type AccountHistoryQuery,
   type PastTransfer,
   type PastTransfersQuery,
 } from '../../ledger/history';
@@ -23,14 +23,14 @@ const ANY_POSITION: AsOf = { index: 0, offset: -1 };
 /** Minimum time allowed for the query itself, in milliseconds, however long the wait for the state took. */
 const MIN_QUERY_MS = 1;
 
-export interface HistoryRead<Q extends HistoryQuery> {
+export interface HistoryRead<Q extends AccountHistoryQuery> {
   readonly answer: HistoryResultOf<Q>;
   /** Builds the position of the result, with a consistency token of the partition that answered. */
   readonly positionAt: (index: number, offset: number) => ReadPosition;
 }
 
 /** @param buildQuery called once this node's state is recent enough */
-export async function readHistory<Q extends HistoryQuery>(
+export async function readHistory<Q extends AccountHistoryQuery>(
   ledger: Ledger,
   consistency: Consistency,
   { access, budget }: Pick<CallContext, 'access' | 'budget'>,
@@ -66,7 +66,7 @@ export async function readHistory<Q extends HistoryQuery>(
   return { answer: answer as HistoryResultOf<Q>, positionAt };
 }
 
-async function readFrom<Q extends HistoryQuery>(
+async function readFrom<Q extends AccountHistoryQuery>(
   source: HistorySource<Q>,
   consistency: Consistency,
   { workMs, timeoutMs }: Budget,
@@ -92,7 +92,7 @@ async function readSinglePartition(
 }
 
 /** The projection that answers a query, and the log that the query's offsets refer to. */
-interface HistorySource<Q extends HistoryQuery> {
+interface HistorySource<Q extends AccountHistoryQuery> {
   readonly log: Pick<GroupPort, 'position' | 'tokenFor'>;
   readonly question: Q;
   ask(minPosition: AsOf, deadlineMs: number): Promise<HistoryResultOf<Q>>;
@@ -112,7 +112,7 @@ function readAllPartitions(ledger: Ledger, question: PastTransfersQuery, deadlin
 }
 
 /** Routes a query about one account to that account's partition, which has its whole history. */
-function partitionSource<Q extends HistoryQuery>(ledger: Ledger, request: Q): HistorySource<Q> {
+function partitionSource<Q extends AccountHistoryQuery>(ledger: Ledger, request: Q): HistorySource<Q> {
   const { account = 0 } = request;
   const partition = partitionOfHandle(account);
   const question = partition === 0 ? request : { ...request, account: localHandle(account) };
@@ -133,7 +133,11 @@ function withGlobalHandles(reader: LedgerReader, past: PastTransfer): PastTransf
   return { ...past, debitHandle: handleOf(past.debitAccount), creditHandle: handleOf(past.creditAccount) };
 }
 
-function requiredPosition(question: HistoryQuery, consistency: Consistency, log: Pick<GroupPort, 'position'>): AsOf {
+function requiredPosition(
+  question: AccountHistoryQuery,
+  consistency: Consistency,
+  log: Pick<GroupPort, 'position'>,
+): AsOf {
   if (question.kind === 'transfers' && question.after) return question.after.asOf;
   const { appliedIndex, offset } = log.position();
   const wanted = question.kind === 'balance' && 'offset' in question.at ? question.at.offset : -1;

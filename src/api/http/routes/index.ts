@@ -1,4 +1,7 @@
 /** All routes of the HTTP server. */
+import { CHART_ROUTES } from './charts';
+import { PERIOD_ROUTES } from './periods';
+import { REPORT_ROUTES } from './reports';
 import { NOTHING } from '../../../security/permissions/call-permissions';
 import { openApiDocument } from '../openapi';
 import { text } from '../reply';
@@ -28,6 +31,9 @@ export const ROUTES: readonly Route[] = [
   ...TRANSFER_BATCH_ROUTES,
   ...TRANSACTION_ROUTES,
   ...LEDGER_ROUTES,
+  ...CHART_ROUTES,
+  ...REPORT_ROUTES,
+  ...PERIOD_ROUTES,
   ...ACCOUNT_ROUTES,
   ...BALANCE_ROUTES,
   ...HISTORY_ROUTES,

@@ -1,9 +1,11 @@
-/** `/api/v1/ledgers`: creates ledgers. */
+/** `/api/v1/ledgers`: creates and lists ledgers. */
+import { listLedgers } from '../../../service/accounting/ledger-list';
+import { CONSISTENCY, consistencyOf } from '../query';
 import { z } from 'zod';
 import { type LedgerView } from '../../../ledger/reader';
 import { ResultCode, resultInfo } from '../../../ledger/commands/result-codes';
 import { type LedgerSpec } from '../../../proto/ledger-v1';
-import { NEW_LEDGERS } from '../../../security/permissions/call-permissions';
+import { NEW_LEDGERS, READ_LIST } from '../../../security/permissions/call-permissions';
 import { createLedgerCommand } from '../../../service/ledger/account-item';
 import { errorForResult, refusalInfo } from '../../../service/errors';
 import { singleOutcome, ItemError } from '../../../service/ledger/item-error';
@@ -47,7 +49,29 @@ const LEDGER = view<LedgerView>()({
   created_at: [Microseconds, (ledger) => ledger.createdAt],
 });
 
+export const Ledgers = named(
+  'Ledgers',
+  z.object({
+    ledgers: z.array(
+      z.object({ ...LEDGER.shape, closed_before: Microseconds.nullable().describe('Null if no period is closed.') }),
+    ),
+    ...POSITION,
+  }),
+);
+
 export const LEDGER_ROUTES = [
+  route('GET /api/v1/ledgers', {
+    id: 'listLedgers',
+    summary: 'List the ledgers in which the caller may read accounts',
+    permission: READ_LIST,
+    query: CONSISTENCY,
+    responses: { 200: ['The ledgers, in the order of their creation.', Ledgers] },
+    async handle(request, { node }) {
+      const { value, position } = await listLedgers(node.ledger, consistencyOf(request.query), request);
+      const ledgers = value.map((ledger) => ({ ...LEDGER.json(ledger), closed_before: ledger.closedBefore ?? null }));
+      return ok({ ledgers, ...position });
+    },
+  }),
   route('POST /api/v1/ledgers', {
     id: 'createLedger',
     summary: 'Create a ledger, which cannot be changed later; repeating the request returns the same ledger',

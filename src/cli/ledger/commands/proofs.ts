@@ -3,7 +3,11 @@ import { readFileSync } from 'node:fs';
 import { type Command } from 'commander';
 import { decodeJson } from '../../../service/text/json-text';
 import {
+  balanceProofJson,
   checkpointSize,
+  isBalanceProof,
+  parseBalanceProof,
+  verifyBalanceProof,
   consistencyJson,
   headJson,
   isConsistencyProof,
@@ -22,7 +26,7 @@ import {
   witnessRequest,
 } from '../../../client';
 import { reasonOf } from '../../../platform/error-text';
-import { wholeNumber } from '../arguments';
+import { timeMicros, wholeNumber } from '../arguments';
 import { addConsistencyOptions, type ConsistencyOptions, consistencyOf } from '../consistency';
 import { timeText } from '../output';
 import { type Session } from '../session';
@@ -49,6 +53,16 @@ export function addProofCommands(program: Command, session: () => Session): void
       .description('print a proof, signed by a node, that a transfer and its result are in the log')
       .argument('<id>', 'id of the transfer'),
   ).action((id: string, options: ConsistencyOptions) => prove(session(), id, options));
+  proof
+    .command('balance')
+    .description("print a proof of an account's closing balance, which reveals no other balance")
+    .argument('<name>', 'name of the account')
+    .option(
+      '--close <time>',
+      'time before which the period was closed (default: the newest close)',
+      timeMicros('--close'),
+    )
+    .action((name: string, { close }: { close?: number }) => proveBalance(session(), name, close));
   proof
     .command('head')
     .description('print the signed head (size and root hash) of the log on one node')
@@ -92,7 +106,7 @@ export function addProofCommands(program: Command, session: () => Session): void
   program
     .command('verify-proof')
     .description('verify a proof offline against published keys')
-    .argument('<file>', 'file with the output of `ledger proof transfer` or `ledger proof consistency`')
+    .argument('<file>', 'file with the output of `ledger proof transfer`, `balance` or `consistency`')
     .requiredOption('--keys <file>', 'file with the output of `ledger keys`')
     .action((file: string, options: { keys: string }) => verify(session(), file, options.keys));
 }
@@ -100,6 +114,13 @@ export function addProofCommands(program: Command, session: () => Session): void
 async function prove(session: Session, id: string, options: ConsistencyOptions): Promise<void> {
   const consistency = consistencyOf(options);
   session.output.document(proofJson(await session.withClient((client) => client.proof(id, { consistency }))));
+}
+
+async function proveBalance(session: Session, name: string, before: number | undefined): Promise<void> {
+  const options = before === undefined ? {} : { before };
+  session.output.document(
+    balanceProofJson(await session.withClient((client) => client.accounting.balanceProof(name, options))),
+  );
 }
 
 async function head(session: Session, { node, partition }: HeadFlags): Promise<void> {
@@ -161,7 +182,18 @@ function verify(session: Session, file: string, keysFile: string): void {
   const proof = text(file);
   const keys = refuseOnProofError(() => parseKeys(text(keysFile)));
   if (refuseOnProofError(() => isConsistencyProof(proof))) verifyHeads(session, proof, keys);
+  else if (isBalanceProof(proof)) verifyBalance(session, proof, keys);
   else verifyTransfer(session, proof, keys);
+}
+
+function verifyBalance(session: Session, text: string, keys: PublishedKeys): void {
+  const { nodeId, ...proven } = refuseOnProofError(() => verifyBalanceProof(parseBalanceProof(text), keys));
+  session.output.record({ valid: true, ...proven, node: nodeId }, [
+    ['proven', proven.account],
+    ['closing balance', `${proven.balance} ${proven.ledger}`],
+    ['before', timeText(proven.before)],
+    ['signed by node', nodeId],
+  ]);
 }
 
 function verifyHeads(session: Session, text: string, keys: PublishedKeys): void {

@@ -9,6 +9,8 @@ export interface CheckedFile {
   readonly passes: FilePasses;
   /** Number of rows that produce no transfer. */
   readonly skipped: number;
+  /** Throws Refused if the checks that need no cluster have found errors. */
+  throwIfInvalid(): void;
   /** Runs the checks that need the cluster. Throws Refused if the file contains errors. */
   prepare(client: LedgerClient, isResumed: boolean): Promise<void>;
   /**

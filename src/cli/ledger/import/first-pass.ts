@@ -43,6 +43,7 @@ export async function checkFile(first: FilePasses, context: CheckContext): Promi
   return {
     passes: table && totals ? first.with({ ...first.file, table: { ...table, dataLines: totals.dataLines } }) : first,
     skipped: check.skipped - (totals?.dataLines.size ?? 0),
+    throwIfInvalid: () => errors.throwIfAny(),
     prepare: async (client: LedgerClient, isResumed: boolean) => {
       if (!isResumed && !options.rowByRow) await check.finish(client);
     },

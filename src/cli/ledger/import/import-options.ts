@@ -25,7 +25,8 @@ export interface ImportOptions {
   readonly json: boolean;
 }
 
-export function addImportOptions(command: Command): Command {
+/** The options that say how a file is read. `ledger reconcile` has them too. */
+export function addReadingOptions(command: Command): Command {
   const builtIn = [...BUILT_IN_PROFILES.keys()].join(', ');
   return addStatementFlags(addProfileFlags(command))
     .option(
@@ -41,7 +42,26 @@ export function addImportOptions(command: Command): Command {
     .option(
       '--profile <name|file>',
       `parsing options for a known export format: ${builtIn}, or a profile file; other options override it`,
+    );
+}
+
+export function addImportOptions(command: Command): Command {
+  return addReadingOptions(command)
+    .option(
+      '--kind <accounts|transfers>',
+      'what the rows are (default: detected from the columns)',
+      oneOf('--kind', ['accounts', 'transfers']),
     )
+    .option('--ledger <code>', 'ledger for rows that do not specify one (default for accounts: USD)')
+    .option(
+      '--own-account <name>',
+      'treat the file as a statement of this account, with signed amounts or debit and credit columns',
+    )
+    .option(
+      '--opening-balance <account|none>',
+      'transfer the opening balance from this account, unless --own-account already has earlier transfers',
+    )
+    .option('--check-balance', 'import only if the account would end at the closing balance of the statement', false)
     .option('--save-profile <file>', 'save the parsing options to a profile file')
     .option('--list-profiles', 'list the built-in profiles', false)
     .option('--row-by-row', 'do not validate the whole file first; import the valid rows and refuse the others', false)
@@ -54,12 +74,6 @@ export function addImportOptions(command: Command): Command {
 
 function addProfileFlags(command: Command): Command {
   return command
-    .option(
-      '--kind <accounts|transfers>',
-      'what the rows are (default: detected from the columns)',
-      oneOf('--kind', ['accounts', 'transfers']),
-    )
-    .option('--ledger <code>', 'ledger for rows that do not specify one (default for accounts: USD)')
     .option(
       '--map <field=column>',
       'map a field to a column name or number, such as from=Sender or amount=3; repeatable',
@@ -95,10 +109,6 @@ function addProfileFlags(command: Command): Command {
 
 function addStatementFlags(command: Command): Command {
   return command
-    .option(
-      '--own-account <name>',
-      'treat the file as a statement of this account, with signed amounts or debit and credit columns',
-    )
     .option('--charges <plus|minus>', 'sign that the file uses for debits and fees', oneOf('--charges', SIGNS))
     .option('--credits <plus|minus>', 'sign that the file uses for credits', oneOf('--credits', SIGNS))
     .option(
@@ -116,10 +126,5 @@ function addStatementFlags(command: Command): Command {
       'order of the rows (default: detected from the balances or dates)',
       oneOf('--order', ROW_ORDERS),
     )
-    .option(
-      '--opening-balance <account|none>',
-      'transfer the opening balance from this account, unless --own-account already has earlier transfers',
-    )
-    .option('--check-balance', 'import only if the account would end at the closing balance of the statement', false)
     .option('--ignore-balances', 'import the file even if its balances or totals do not add up');
 }

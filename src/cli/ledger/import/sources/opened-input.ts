@@ -13,12 +13,12 @@ import { writeSheetAsCsv, type WrittenSheet } from './workbook/sheet-as-csv';
  * @param use called with the path to read. For a workbook, this is the path of the converted CSV, and `sheet` is set.
  * The temporary directory is deleted when `use` finishes.
  */
-export async function withInput(
+export async function withInput<T>(
   { stdin, signal }: Terminal,
   file: string,
   sheetName: string | undefined,
-  use: (path: string, sheet: WrittenSheet | undefined, folder: string) => Promise<void>,
-): Promise<void> {
+  use: (path: string, sheet: WrittenSheet | undefined, folder: string) => Promise<T>,
+): Promise<T> {
   const folder = mkdtempSync(join(tmpdir(), 'ledger-import-'));
   try {
     const path = file === '-' ? join(folder, 'stdin') : file;
@@ -29,7 +29,7 @@ export async function withInput(
       return await use(csv, sheet, folder);
     }
     if (sheetName !== undefined) throw new UsageError(`--sheet: ${file} is not a workbook (.xlsx); omit the option`);
-    await use(path, undefined, folder);
+    return await use(path, undefined, folder);
   } finally {
     rmSync(folder, { recursive: true });
   }

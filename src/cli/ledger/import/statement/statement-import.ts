@@ -92,6 +92,10 @@ class CheckedStatement implements CheckedFile {
     this.notes.push(...audit.notes);
   }
 
+  throwIfInvalid(): void {
+    this.errors.throwIfAny();
+  }
+
   async prepare(client: LedgerClient, isResumed: boolean): Promise<void> {
     const { options } = this.context;
     const validatesWholeFile = !isResumed && !options.rowByRow;

@@ -1,0 +1,136 @@
+/** The handlers of ledger.v1.Accounting. */
+import { type UntypedServiceImplementation } from '@grpc/grpc-js';
+import { ACCOUNT_TYPES, type AccountType } from '../../ledger/accounting/chart';
+import { formatMinor } from '../../ledger/commands/amounts';
+import { type SignedSeal } from '../../proof/balance-proof';
+import * as wire from '../../proto/ledger-v1';
+import { type ChartEntrySpec, getChart, setChart, type StoredChartSpec } from '../../service/accounting/charts';
+import { listLedgers } from '../../service/accounting/ledger-list';
+import { closePeriod, listClosedPeriods, type PeriodView, proveBalance } from '../../service/accounting/periods';
+import { readReport, REPORT_KINDS, type ReportRow } from '../../service/accounting/reports';
+import { readTotals } from '../../service/accounting/totals';
+import { type CallContext } from '../../service/call-context';
+import { invalid } from '../../service/errors';
+import { type Read } from '../../service/ledger/reads';
+import { type GrpcApi } from './grpc-api';
+import { parsePoint, parseTimeBasis, parseTimestamp } from './history-calls';
+import { decodeConsistency } from './ledger-codec';
+
+export function accountingService(api: GrpcApi): UntypedServiceImplementation {
+  const { node } = api;
+  return {
+    ListLedgers: api.unary('ListLedgers', (request: wire.ListLedgersRequest, context) =>
+      ledgers(api, request, context),
+    ),
+    SetChart: api.unary('SetChart', async ({ ledger, strict, accounts }: wire.SetChartRequest, context) =>
+      chartOut(await setChart(node, ledger, { strict, accounts: accounts.map(parseChartEntry) }, context)),
+    ),
+    GetChart: api.unary('GetChart', async ({ ledger, consistency }: wire.GetChartRequest, context) =>
+      chartOut(await getChart(node, ledger, decodeConsistency(consistency), context)),
+    ),
+    GetTotals: api.unary<wire.GetTotalsRequest, wire.GetTotalsResponseOut>('GetTotals', async (request, context) => {
+      const query = { ...request, at: request.at ? parsePoint(request.at) : undefined };
+      const { value, position } = await readTotals(node.ledger, query, decodeConsistency(request.consistency), context);
+      return { ...value, position };
+    }),
+    GetReport: api.unary('GetReport', (request: wire.GetReportRequest, context) => report(api, request, context)),
+    ClosePeriod: api.unary<wire.ClosePeriodRequest, wire.ClosePeriodResponseOut>(
+      'ClosePeriod',
+      async (request, context) => {
+        const before = parseTimestamp(request.before, 'before');
+        if (!before)
+          throw invalid('before', 'MOMENT_INVALID', 'The time before which the ledger is closed is missing.');
+        const { value, position, replayed } = await closePeriod(node, request.ledger, before, context);
+        return { period: periodOut(value), position, replayed };
+      },
+    ),
+    ListClosedPeriods: api.unary<wire.ListClosedPeriodsRequest, wire.ListClosedPeriodsResponseOut>(
+      'ListClosedPeriods',
+      async ({ ledger, consistency }, context) => {
+        const { value, position } = await listClosedPeriods(node, ledger, decodeConsistency(consistency), context);
+        return { periods: value.map(periodOut), position };
+      },
+    ),
+    GetBalanceProof: api.unary<wire.GetBalanceProofRequest, wire.GetBalanceProofResponseOut>(
+      'GetBalanceProof',
+      async ({ account, before }, context) => {
+        const proof = await proveBalance(node, account, parseTimestamp(before, 'before'), context);
+        return { ...proof, path: [...proof.path], seal: sealOut(proof.seal) };
+      },
+    ),
+  };
+}
+
+async function ledgers(
+  { node }: GrpcApi,
+  request: wire.ListLedgersRequest,
+  context: CallContext,
+): Promise<wire.ListLedgersResponseOut> {
+  const { value, position } = await listLedgers(node.ledger, decodeConsistency(request.consistency), context);
+  const listed = value.map(
+    ({ code, scale, autoOpen, rounding, defaultMinBalance: min, defaultMaxBalance: max, closedBefore }) => ({
+      code,
+      scale,
+      auto_open: autoOpen,
+      rounding: rounding === 'half_up' ? wire.Rounding.HALF_UP : wire.Rounding.REJECT,
+      ...(min !== undefined && { default_min_balance: formatMinor(min, scale) }),
+      ...(max !== undefined && { default_max_balance: formatMinor(max, scale) }),
+      ...(closedBefore !== undefined && { closed_before: closedBefore }),
+    }),
+  );
+  return { ledgers: listed, position };
+}
+
+async function report(
+  { node }: GrpcApi,
+  request: wire.GetReportRequest,
+  context: CallContext,
+): Promise<wire.GetReportResponseOut> {
+  const kind = REPORT_KINDS[request.kind];
+  if (kind === undefined) throw invalid('kind', 'FILTER_INVALID', `There is no report of kind ${request.kind}.`);
+  const query = {
+    ...request,
+    kind,
+    from: parseTimestamp(request.from, 'from'),
+    to: parseTimestamp(request.to, 'to'),
+    by: parseTimeBasis(request.by ?? wire.TimeBasis.BY_EFFECT),
+  };
+  const { value, position } = await readReport(node.ledger, query, decodeConsistency(request.consistency), context);
+  const rowOut = (row: ReportRow): wire.ReportRowOut => ({ ...row, type: typeOut(row.type) });
+  return {
+    ...value,
+    rows: value.rows.map(rowOut),
+    types: value.types.map(rowOut),
+    total: rowOut(value.total),
+    position,
+  };
+}
+
+function parseChartEntry(entry: wire.ChartEntrySpec, i: number): ChartEntrySpec {
+  const type = ACCOUNT_TYPES[entry.type - 1];
+  if (type) return { ...entry, type };
+  const field = `accounts[${i}].type`;
+  throw invalid(field, 'CHART_INVALID', `${field} must be one of ${ACCOUNT_TYPES.join(', ')}.`);
+}
+
+function typeOut(type: AccountType | null): number {
+  return type === null ? 0 : ACCOUNT_TYPES.indexOf(type) + 1;
+}
+
+function chartOut({ value: { strict, accounts }, position }: Read<StoredChartSpec>): wire.ChartResponseOut {
+  return { strict, accounts: accounts.map((entry) => ({ ...entry, type: typeOut(entry.type) })), position };
+}
+
+function sealOut({ clusterId, nodeId, totalsHash, ...seal }: SignedSeal): wire.SignedSealOut {
+  return { ...seal, cluster_id: clusterId, node_id: nodeId, totals_hash: totalsHash };
+}
+
+function periodOut({ before, closedAt, seal, totals, totalsSalt }: PeriodView): wire.ClosedPeriodInfoOut {
+  return {
+    before,
+    closed_at: closedAt,
+    totals: totals.map(({ type, closing }) => ({ type: typeOut(type), closing })),
+    ...(seal && { seal: sealOut(seal) }),
+    ...(totalsSalt && { totals_salt: totalsSalt }),
+  };
+}

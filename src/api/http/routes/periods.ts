@@ -1,0 +1,115 @@
+/** Closed periods, their seals, and proofs of closing balances. */
+import { z } from 'zod';
+import { balanceProofJson, sealJson } from '../../../proof/balance-proof';
+import { NEW_LEDGERS, READ_ACCOUNTS } from '../../../security/permissions/call-permissions';
+import { closePeriod, listClosedPeriods, type PeriodView, proveBalance } from '../../../service/accounting/periods';
+import { invalid } from '../../../service/errors';
+import * as field from '../fields';
+import { parseTime } from '../history-query';
+import { CONSISTENCY, consistencyOf, optionalText } from '../query';
+import { ok, replayHeaders } from '../reply';
+import { requestBody } from '../request-body';
+import { route } from '../route';
+import { Decimal, Integer, Microseconds, named, POSITION, Text, view } from '../schemas';
+import { AccountType } from './charts';
+
+const Seal = named(
+  'Seal',
+  z.object({
+    cluster: Text,
+    node: Text.describe('The node that signed.'),
+    ledger: Text,
+    scale: Integer,
+    before: Microseconds,
+    accounts: Integer.describe('The number of leaves.'),
+    root: Text,
+    totalsHash: Text,
+    signature: Text,
+  }),
+);
+
+const PERIOD = view<PeriodView>()({
+  before: [Microseconds, (period) => period.before],
+  closed_at: [Microseconds, (period) => period.closedAt],
+  seal: [
+    Seal.nullable().describe('Null until the close is repeated on a node with a projection.'),
+    ({ seal }) => (seal ? sealJson(seal) : null),
+  ],
+  totals: [z.array(z.object({ type: AccountType.nullable(), closing: Decimal })), (period) => period.totals],
+  totals_salt: [Text.nullable(), ({ totalsSalt }) => totalsSalt?.toString('hex') ?? null],
+});
+
+export const ClosedPeriods = named(
+  'ClosedPeriods',
+  z.object({ periods: z.array(z.object(PERIOD.shape)), ...POSITION }),
+);
+
+const BalanceProof = named(
+  'BalanceProof',
+  z.object({
+    format: Text,
+    account: Text,
+    balance: Decimal,
+    salt: Text,
+    index: Integer,
+    path: z.array(Text),
+    seal: Seal,
+  }),
+);
+
+const CloseRequest = requestBody(
+  'CloseRequest',
+  { before: field.text('2026-12-01').default('').describe('A date or a time that is not in the future.') },
+  { required: ['before'], example: { before: '2020-01-01T00:00:00Z' } },
+);
+
+export const PERIOD_ROUTES = [
+  route('POST /api/v1/ledgers/{code}/close', {
+    id: 'closePeriod',
+    summary: 'Refuse transfers that are dated before a time, and seal the closing balances; this cannot be undone',
+    permission: NEW_LEDGERS,
+    body: CloseRequest,
+    responses: {
+      201: ['The closed period.', named('ClosedPeriod', z.object({ ledger: Text, ...PERIOD.shape, ...POSITION }))],
+      422: 'There is no such ledger, the time is in the future, or a later period is closed.',
+    },
+    async handle(request, { node }) {
+      const before = parseTime(request.body.before, 'before');
+      if (!before) throw invalid('before', 'MOMENT_INVALID', 'before is missing: give a time such as 2026-12-01.');
+      const { code } = request.params;
+      const { value, position, replayed } = await closePeriod(node, code, before, request);
+      return ok({ ledger: code, ...PERIOD.json(value), ...position }, 201, replayHeaders(replayed));
+    },
+  }),
+  route('GET /api/v1/ledgers/{code}/periods', {
+    id: 'listClosedPeriods',
+    summary: 'List the newest 1,000 closed periods, oldest first',
+    permission: READ_ACCOUNTS,
+    query: CONSISTENCY,
+    responses: { 200: ['The periods.', ClosedPeriods], 404: 'There is no such ledger.' },
+    async handle(request, { node }) {
+      const { value, position } = await listClosedPeriods(
+        node,
+        request.params.code,
+        consistencyOf(request.query),
+        request,
+      );
+      return ok({ periods: value.map(PERIOD.json), ...position });
+    },
+  }),
+  route('GET /api/v1/accounts/{name}/balance/proof', {
+    id: 'getBalanceProof',
+    summary: "Prove an account's closing balance; `ledger verify-proof` checks the response offline",
+    permission: READ_ACCOUNTS,
+    query: { close: optionalText('The time before which the period was closed. If omitted, the newest close.') },
+    responses: {
+      200: ['The proof.', BalanceProof],
+      404: 'There is no such account or close, or the account had no posting before it.',
+      422: 'The period is not sealed.',
+    },
+    async handle(request, { node }) {
+      const before = parseTime(request.query.get('close'), 'close');
+      return ok(balanceProofJson(await proveBalance(node, request.params.name, before, request)));
+    },
+  }),
+];

@@ -1,0 +1,116 @@
+/** Totals over a pattern of names, and the financial reports. */
+import { z } from 'zod';
+import { READ_ACCOUNTS } from '../../../security/permissions/call-permissions';
+import { readReport, type ReportKind } from '../../../service/accounting/reports';
+import { readTotals } from '../../../service/accounting/totals';
+import { MOMENT, parseMoment, parseTime, parseTimeBasis } from '../history-query';
+import { CONSISTENCY, consistencyOf, optionalText, wholeNumber } from '../query';
+import { ok } from '../reply';
+import { route, type Route } from '../route';
+import { Decimal, Integer, named, POSITION, Text } from '../schemas';
+import { AccountType } from './charts';
+
+const LEDGER = { ledger: Text.meta({ description: 'Code of the ledger.', examples: ['USD'] }) };
+
+export const Totals = named(
+  'Totals',
+  z.object({
+    ledger: Text,
+    pattern: Text,
+    accounts: Integer.describe('The number of matching accounts.'),
+    debits_posted: Decimal,
+    credits_posted: Decimal,
+    posted: Decimal.describe('Credits minus debits.'),
+    ...POSITION,
+  }),
+);
+
+const ReportRow = named(
+  'ReportRow',
+  z.object({
+    name: Text,
+    type: AccountType.nullable().describe('Null if the accounts have no type, or several.'),
+    accounts: Integer,
+    opening: Decimal.describe('Credits minus debits before the range.'),
+    debits: Decimal,
+    credits: Decimal,
+    closing: Decimal.describe('Credits minus debits at the end of the range.'),
+    amount: Decimal.describe(
+      'The closing balance, or the change in an income statement, on the normal side of the type.',
+    ),
+  }),
+);
+
+export const Report = named(
+  'Report',
+  z.object({
+    ledger: Text,
+    rows: z.array(ReportRow).describe('Ordered by name. At most 10,000.'),
+    types: z.array(ReportRow).describe('One row for each type that occurs in `rows`.'),
+    total: ReportRow,
+    net_income: Decimal.describe('Income minus expenses: within the range, or up to its end in a balance sheet.'),
+    closed: z.boolean().describe('Whether the whole range lies in closed periods.'),
+    ...POSITION,
+  }),
+);
+
+const UNTIL = {
+  ...LEDGER,
+  to: optionalText('End of the range, exclusive: a date or a time.'),
+  by: z.enum(['posting', 'effective']).default('effective').describe('Which time of a transfer counts.'),
+  depth: z.int().min(0).max(64).optional().describe('Groups accounts by this many segments of their names.'),
+  prefix: optionalText('Only accounts whose names begin with this text.'),
+  ...CONSISTENCY,
+};
+
+function reportRoute(kind: ReportKind, id: string, summary: string): Route {
+  return route(`GET /api/v1/reports/${kind}`, {
+    id,
+    summary,
+    permission: READ_ACCOUNTS,
+    query: kind === 'balance-sheet' ? UNTIL : { ...UNTIL, from: optionalText('Start of the range: a date or a time.') },
+    responses: { 200: ['The report.', Report], 404: 'There is no such ledger.' },
+    async handle(request, { node }) {
+      const { query } = request;
+      const report = {
+        kind,
+        ledger: query.get('ledger') ?? '',
+        from: parseTime(query.get('from'), 'from'),
+        to: parseTime(query.get('to'), 'to'),
+        by: query.has('by') ? parseTimeBasis(query) : 'effective',
+        depth: wholeNumber(query, 'depth'),
+        prefix: query.get('prefix') ?? '',
+      };
+      const { value, position } = await readReport(node.ledger, report, consistencyOf(query), request);
+      return ok({ ledger: report.ledger, ...value, ...position });
+    },
+  });
+}
+
+export const REPORT_ROUTES = [
+  route('GET /api/v1/totals', {
+    id: 'getTotals',
+    summary: 'Sum the balances of the accounts whose names match a pattern',
+    permission: READ_ACCOUNTS,
+    query: {
+      ...LEDGER,
+      pattern: Text.meta({
+        description: 'A name in which `*` stands for one segment.',
+        examples: ['sellers:*:payable'],
+      }),
+      ...MOMENT,
+      ...CONSISTENCY,
+    },
+    responses: { 200: ['The totals.', Totals], 404: 'There is no such ledger.' },
+    async handle(request, { node }) {
+      const { query } = request;
+      const asked = { ledger: query.get('ledger') ?? '', pattern: query.get('pattern') ?? '' };
+      const at = parseMoment(query);
+      const { value, position } = await readTotals(node.ledger, { ...asked, at }, consistencyOf(query), request);
+      return ok({ ...asked, ...value, ...position });
+    },
+  }),
+  reportRoute('trial-balance', 'getTrialBalance', 'Get opening balances, debits, credits and closing balances'),
+  reportRoute('balance-sheet', 'getBalanceSheet', 'Get assets, liabilities and equity'),
+  reportRoute('income', 'getIncomeStatement', 'Get the income and the expenses within a range'),
+];

@@ -1,0 +1,70 @@
+/** Reads and writes the YAML form of a chart of accounts. */
+import { readFileSync } from 'node:fs';
+import { parse, stringify, YAMLError } from 'yaml';
+import { z } from 'zod';
+import { type ChartInput, type ChartView } from '../../client';
+import { ACCOUNT_TYPES } from '../../ledger/accounting/chart';
+import { reasonOf } from '../../platform/error-text';
+import { decodeJson } from '../../service/text/json-text';
+import { UsageError } from './terminal';
+
+const NO_LIMIT = 'none';
+const lowerCase = z.string().trim().toLowerCase();
+const flag = lowerCase.pipe(z.stringbool({ truthy: ['true', 'yes'], falsy: ['false', 'no'] }));
+const limit = lowerCase.transform((text) => (text === NO_LIMIT ? null : text));
+
+const CHART = z.strictObject({
+  ledger: z.string().optional(),
+  strict: flag.optional(),
+  accounts: z.array(
+    z.strictObject({
+      pattern: z.string(),
+      type: lowerCase.pipe(z.enum(ACCOUNT_TYPES)),
+      auto_open: flag.optional(),
+      min_balance: limit.optional(),
+      max_balance: limit.optional(),
+    }),
+  ),
+});
+
+export function readChartFile(file: string): { readonly ledger: string | undefined; readonly chart: ChartInput } {
+  const parsed = CHART.safeParse(parseYaml(file));
+  if (!parsed.success) {
+    const problems = parsed.error.issues.map(
+      ({ path, message }) => `${z.core.toDotPath(path) || 'the chart'}: ${message}`,
+    );
+    throw new UsageError(`${file}: ${problems.slice(0, 5).join('; ')}`);
+  }
+  const { ledger, strict = false, accounts } = parsed.data;
+  const entries = accounts.map(({ pattern, type, auto_open, min_balance, max_balance }) => ({
+    pattern,
+    type,
+    ...(auto_open !== undefined && { autoOpen: auto_open }),
+    ...(min_balance !== undefined && { minBalance: min_balance }),
+    ...(max_balance !== undefined && { maxBalance: max_balance }),
+  }));
+  return { ledger, chart: { strict, accounts: entries } };
+}
+
+/** The failsafe schema reads every value as text, so that a limit never passes through a floating-point number. */
+function parseYaml(file: string): unknown {
+  try {
+    return parse(decodeJson(readFileSync(file)), { schema: 'failsafe' });
+  } catch (error) {
+    const isAlias = error instanceof ReferenceError;
+    const reason = error instanceof YAMLError || isAlias ? error.message.split('\n')[0] : reasonOf(error);
+    throw new UsageError(`${file}: ${reason}${isAlias ? '; put a pattern that begins with * in quotes' : ''}`);
+  }
+}
+
+/** The result can be edited and set again. */
+export function chartYaml(ledger: string, { strict, accounts }: ChartView): string {
+  const entries = accounts.map(({ pattern, type, autoOpen, minBalance, maxBalance }) => ({
+    pattern,
+    type,
+    auto_open: autoOpen,
+    min_balance: minBalance ?? NO_LIMIT,
+    max_balance: maxBalance ?? NO_LIMIT,
+  }));
+  return stringify({ ledger, strict, accounts: entries });
+}

@@ -1,0 +1,138 @@
+/** The commands for ledgers, charts of accounts, closed periods, journals and reconciliation. */
+import { type Command } from 'commander';
+import { type ClosedPeriod, sealJson } from '../../../client';
+import { timeMicros } from '../arguments';
+import { type JournalOptions } from '../journal/export-journal';
+import { chosenLedger, LEDGER_OPTION } from '../ledger-choice';
+import { timeText } from '../output';
+import { oneOf, type Session } from '../session';
+import { UsageError } from '../terminal';
+
+interface LedgerFlag {
+  readonly ledger?: string;
+}
+
+export function addAccountingCommands(program: Command, session: () => Session): void {
+  program
+    .command('ledgers')
+    .description('list the ledgers with their settings')
+    .action(() => listLedgers(session()));
+  const chart = program.command('chart').description('set and show the chart of accounts of a ledger');
+  chart
+    .command('set')
+    .description('replace the chart; existing accounts and balances do not change')
+    .argument('<file>', 'YAML file with the chart')
+    .option('--ledger <code>', 'ledger (default: the one that the file names, or the only one)')
+    .action((file: string, { ledger }: LedgerFlag) => setChart(session(), file, ledger));
+  chart
+    .command('show')
+    .description('print the chart as YAML')
+    .option(...LEDGER_OPTION)
+    .action(({ ledger }: LedgerFlag) => showChart(session(), ledger));
+  const period = program.command('period').description('close periods, and list the closed ones');
+  period
+    .command('close')
+    .description('refuse transfers that are dated before a time, and seal the closing balances; this cannot be undone')
+    .requiredOption('--before <time>', 'end of the period, such as 2026-12-01 for November', timeMicros('--before'))
+    .option(...LEDGER_OPTION)
+    .action(({ ledger, before }: LedgerFlag & { before: number }) => closePeriod(session(), ledger, before));
+  period
+    .command('list')
+    .description('list the closed periods with their seals')
+    .option(...LEDGER_OPTION)
+    .action(({ ledger }: LedgerFlag) => listPeriods(session(), ledger));
+  addExportCommand(program, session);
+}
+
+function addExportCommand(program: Command, session: () => Session): void {
+  program
+    .command('export')
+    .description('print the transfers of a ledger as a journal with balance assertions')
+    .requiredOption(
+      '--format <hledger|beancount>',
+      'program that reads the journal',
+      oneOf('--format', ['hledger', 'beancount']),
+    )
+    .option(...LEDGER_OPTION)
+    .option('--from <time>', 'first effective time; earlier transfers become opening balances', timeMicros('--from'))
+    .option('--to <time>', 'effective time before which the journal ends', timeMicros('--to'))
+    .action(async (flags: Omit<JournalOptions, 'ledger'> & LedgerFlag) => {
+      const { exportJournal } = await import('../journal/export-journal.js');
+      const current = session();
+      if (current.output.json)
+        throw new UsageError('export: --format chooses the output, so --output json is not possible');
+      await current.connected(async (client) =>
+        exportJournal(current, client, { ...flags, ledger: await chosenLedger(client, flags.ledger) }),
+      );
+    });
+}
+
+async function listLedgers(session: Session): Promise<void> {
+  const ledgers = await session.withClient((client) => client.accounting.ledgers());
+  const rows = ledgers.map((one) => [
+    one.code,
+    one.scale,
+    one.autoOpen,
+    one.rounding,
+    one.defaultMinBalance ?? 'none',
+    one.defaultMaxBalance ?? 'none',
+    one.closedBefore === undefined ? undefined : timeText(one.closedBefore),
+  ]);
+  const head = ['ledger', 'scale', 'auto open', 'rounding', 'min balance', 'max balance', 'closed before'];
+  session.output.list({ ledgers }, head, rows);
+}
+
+async function setChart(session: Session, file: string, flag: string | undefined): Promise<void> {
+  const { readChartFile } = await import('../chart-file.js');
+  const { ledger: named, chart } = readChartFile(file);
+  if (flag !== undefined && named !== undefined && flag !== named) {
+    throw new UsageError(`chart set: the file is for the ledger ${named}, but --ledger says ${flag}`);
+  }
+  const [ledger, stored] = await session.withClient(async (client) => {
+    const code = flag ?? named ?? (await chosenLedger(client, undefined)).code;
+    return [code, await client.accounting.setChart(code, chart)] as const;
+  });
+  session.output.record({ ledger, ...stored }, [
+    ['ledger', ledger],
+    ['patterns', stored.accounts.length],
+    ['strict', stored.strict],
+  ]);
+}
+
+async function showChart(session: Session, flag: string | undefined): Promise<void> {
+  const [ledger, chart] = await session.withClient(async (client) => {
+    const { code } = await chosenLedger(client, flag);
+    return [code, await client.accounting.chart(code)] as const;
+  });
+  if (session.output.json) return session.output.document({ ledger, ...chart });
+  const { chartYaml } = await import('../chart-file.js');
+  session.output.bytes(Buffer.from(chartYaml(ledger, chart)));
+}
+
+function periodJson({ seal, totalsSalt, ...period }: ClosedPeriod): object {
+  return { ...period, totalsSalt: totalsSalt.toString('hex'), seal: seal ? sealJson(seal) : null };
+}
+
+async function closePeriod(session: Session, flag: string | undefined, before: number): Promise<void> {
+  const period = await session.withClient(async (client) =>
+    client.accounting.closePeriod(flag ?? (await chosenLedger(client, undefined)).code, before),
+  );
+  session.output.record(periodJson(period), [
+    ['closed before', timeText(period.before)],
+    ['accounts', period.seal?.accounts],
+    ['seal', period.seal?.root.toString('hex') ?? 'none, because the leader has no projection'],
+  ]);
+}
+
+async function listPeriods(session: Session, flag: string | undefined): Promise<void> {
+  const periods = await session.withClient(async (client) =>
+    client.accounting.closedPeriods((await chosenLedger(client, flag)).code),
+  );
+  const rows = periods.map(({ before, closedAt, seal }) => [
+    timeText(before),
+    timeText(closedAt),
+    seal?.accounts,
+    seal?.root.toString('hex'),
+  ]);
+  session.output.list({ periods: periods.map(periodJson) }, ['before', 'closed at', 'accounts', 'seal'], rows);
+}

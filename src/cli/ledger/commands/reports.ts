@@ -1,0 +1,117 @@
+/** The `totals` and `report` commands. */
+import { type Command } from 'commander';
+import { type Accounting, type Report, type ReportOptions, type TimeBasis } from '../../../client';
+import { type Point } from '../../../service/text/time-text';
+import { point, timeMicros, wholeNumber } from '../arguments';
+import { addConsistencyOptions, consistencyOf, type ConsistencyOptions } from '../consistency';
+import { chosenLedger, LEDGER_OPTION } from '../ledger-choice';
+import { type Cell, type Output } from '../output';
+import { oneOf, type Session } from '../session';
+import { UsageError } from '../terminal';
+
+const BY_OPTION = '--by <posting|effective>';
+const parseBy = oneOf('--by', ['posting', 'effective']);
+
+interface TotalsFlags extends ConsistencyOptions {
+  readonly ledger?: string;
+  readonly at?: Point;
+  readonly by?: TimeBasis;
+}
+
+type ReportFlags = ConsistencyOptions &
+  Pick<ReportOptions, 'from' | 'to' | 'by' | 'depth' | 'prefix'> & { readonly ledger?: string };
+
+interface ReportDefinition {
+  readonly description: string;
+  readonly method: keyof Pick<Accounting, 'trialBalance' | 'balanceSheet' | 'incomeStatement'>;
+  readonly print: (output: Output, report: Report) => void;
+}
+
+const REPORTS: Readonly<Record<string, ReportDefinition>> = {
+  'trial-balance': {
+    description: 'opening balance, debits, credits and closing balance of the accounts',
+    method: 'trialBalance',
+    print: printTrialBalance,
+  },
+  'balance-sheet': { description: 'assets, liabilities and equity', method: 'balanceSheet', print: printByType },
+  income: { description: 'income and expenses', method: 'incomeStatement', print: printByType },
+};
+
+export function addReportCommands(program: Command, session: () => Session): void {
+  addConsistencyOptions(
+    program
+      .command('totals')
+      .description('sum the balances of the accounts whose names match a pattern')
+      .argument('<pattern>', "account name in which * stands for one segment, such as 'sellers:*:payable'")
+      .option(...LEDGER_OPTION)
+      .option('--at <time|offset>', 'point in the past (default: now)', point('--at'))
+      .option(BY_OPTION, 'which time of a transfer --at refers to (default: posting)', parseBy),
+  ).action((pattern: string, flags: TotalsFlags) => totals(session(), pattern, flags));
+  const parent = program.command('report').description('print financial reports');
+  for (const [name, definition] of Object.entries(REPORTS)) {
+    const command = parent
+      .command(name)
+      .description(definition.description)
+      .option(...LEDGER_OPTION);
+    if (name !== 'balance-sheet') command.option('--from <time>', 'start of the range', timeMicros('--from'));
+    command
+      .option('--to <time>', 'time before which the range ends', timeMicros('--to'))
+      .option(BY_OPTION, 'which time of a transfer counts (default: effective)', parseBy)
+      .option('--depth <number>', 'group accounts by this many segments of their names', wholeNumber('--depth', 1, 64))
+      .option('--prefix <text>', 'only accounts whose names begin with this text');
+    addConsistencyOptions(command).action((flags: ReportFlags) => report(session(), definition, flags));
+  }
+}
+
+async function totals(session: Session, pattern: string, flags: TotalsFlags): Promise<void> {
+  const { at, by } = flags;
+  if (by !== undefined && !(at && 'time' in at)) throw new UsageError('totals: --by needs a time in --at');
+  const options = { consistency: consistencyOf(flags), ...(at && { at: by ? { ...at, by } : at }) };
+  const [ledger, sums] = await session.withClient(async (client) => {
+    const code = flags.ledger ?? (await chosenLedger(client, undefined)).code;
+    return [code, await client.accounting.totals(code, pattern, options)] as const;
+  });
+  session.output.record({ ledger, pattern, ...sums }, [
+    ['ledger', ledger],
+    ['accounts', sums.accounts],
+    ['debits', sums.debitsPosted],
+    ['credits', sums.creditsPosted],
+    ['posted', sums.posted],
+  ]);
+}
+
+async function report(session: Session, { method, print }: ReportDefinition, flags: ReportFlags): Promise<void> {
+  const given = (['from', 'to', 'by', 'depth', 'prefix'] as const).filter((name) => flags[name] !== undefined);
+  const options = {
+    ...Object.fromEntries(given.map((name) => [name, flags[name]])),
+    consistency: consistencyOf(flags),
+  };
+  const result = await session.withClient(async (client) =>
+    client.accounting[method](flags.ledger ?? (await chosenLedger(client, undefined)).code, options),
+  );
+  print(session.output, result);
+}
+
+/** A CSV file has no rows of totals, because a sum over its column would count them twice. */
+function printTrialBalance(output: Output, result: Report): void {
+  const rows = [...result.rows, ...(output.format === 'csv' ? [] : [{ ...result.total, name: 'total' }])];
+  const cells = rows.map(({ name, type, opening, debits, credits, closing }) => [
+    name,
+    type ?? undefined,
+    opening,
+    debits,
+    credits,
+    closing,
+  ]);
+  output.list(result, ['account', 'type', 'opening', 'debits', 'credits', 'closing'], cells);
+}
+
+function printByType(output: Output, result: Report): void {
+  const isCsv = output.format === 'csv';
+  const cells = result.types.flatMap(({ type, amount }): Cell[][] => {
+    const rows = result.rows.filter((row) => row.type === type).map((row) => [type ?? undefined, row.name, row.amount]);
+    return isCsv ? rows : [...rows, [type ?? undefined, 'total', amount]];
+  });
+  if (!isCsv) cells.push(['', 'net income', result.netIncome]);
+  output.list(result, ['type', 'account', 'amount'], cells);
+}

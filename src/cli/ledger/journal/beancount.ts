@@ -1,0 +1,78 @@
+import { formatMinor } from '../../../ledger/commands/amounts';
+import { type JournalEntry, type JournalFormat, type JournalLedger } from './journal-format';
+
+const ROOTS = {
+  asset: 'Assets',
+  liability: 'Liabilities',
+  equity: 'Equity',
+  income: 'Income',
+  expense: 'Expenses',
+} as const;
+/** Beancount has no root for accounts without a type. */
+const ROOT_WITHOUT_TYPE = 'Equity:Unclassified';
+const DAY_MS = 86_400_000;
+
+function quoted(text: string): string {
+  return `"${text.replaceAll(/["\\]/g, '\\$&').replaceAll(/\p{C}/gu, ' ')}"`;
+}
+
+/** A component begins with a capital letter or a digit, and continues with letters, digits and dashes. */
+function component(segment: string): string {
+  const plain = segment.replaceAll(/[^A-Za-z0-9]+/g, '-').replace(/^-/, '') || 'X';
+  return plain.charAt(0).toUpperCase() + plain.slice(1);
+}
+
+/** Writes Beancount's format. It restricts account names, so each `open` directive keeps the real name as metadata. */
+export class BeancountFormat implements JournalFormat {
+  private readonly currency: string;
+  private readonly names = new Map<string, string>();
+  /** How often each Beancount name has been handed out, because several real names can map to it. */
+  private readonly uses = new Map<string, number>();
+
+  constructor(private readonly ledger: JournalLedger) {
+    const code = ledger.code.toUpperCase().slice(0, 22);
+    // TRUE, FALSE and NULL are keywords.
+    this.currency = /^[A-Z][A-Z0-9._-]*[A-Z0-9]$/.test(code) && !/^(TRUE|FALSE|NULL)$/.test(code) ? code : `X${code}X`;
+  }
+
+  header(): string {
+    return `option "operating_currency" "${this.currency}"\n\n`;
+  }
+
+  declare(account: string, date: string): string {
+    const type = this.ledger.typeOf(account);
+    const wanted = [type ? ROOTS[type] : ROOT_WITHOUT_TYPE, ...account.split(':').map(component)].join(':');
+    const count = (this.uses.get(wanted) ?? 0) + 1;
+    this.uses.set(wanted, count);
+    // No component has two dashes in a row, so a numbered name is never another account's name.
+    const name = count === 1 ? wanted : `${wanted.replace(/-?$/, (dash) => `${dash}--`)}${count}`;
+    this.names.set(account, name);
+    return `${date} open ${name} ${this.currency}\n  name: ${quoted(account)}\n`;
+  }
+
+  entry({ date, description, labels, postings }: JournalEntry): string {
+    const metadata = Object.keys(labels).length === 0 ? '' : `  labels: ${quoted(JSON.stringify(labels))}\n`;
+    const lines = postings.map(
+      ([account, amount]) => `  ${this.names.get(account)}  ${this.number(amount)} ${this.currency}\n`,
+    );
+    return `\n${date} * ${quoted(description)}\n${metadata}${lines.join('')}\n`;
+  }
+
+  /** An assertion of Beancount applies at the start of its day, and includes the accounts below the one that it names. */
+  *assertions(date: string, balances: ReadonlyMap<string, bigint>): Iterable<string> {
+    const nextDay = new Date(Date.parse(date) + DAY_MS).toISOString().slice(0, 10);
+    const totals = new Map([...this.names.values()].map((name) => [name, 0n]));
+    for (const [account, name] of this.names) {
+      for (let parent = name; parent.includes(':'); parent = parent.slice(0, parent.lastIndexOf(':'))) {
+        const total = totals.get(parent);
+        if (total !== undefined) totals.set(parent, total + (balances.get(account) ?? 0n));
+      }
+    }
+    for (const [name, total] of totals)
+      yield `${nextDay} balance ${name}  ${this.number(total)} ~ 0 ${this.currency}\n`;
+  }
+
+  private number(minor: bigint): string {
+    return formatMinor(minor, this.ledger.scale);
+  }
+}

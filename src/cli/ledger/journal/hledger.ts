@@ -1,0 +1,54 @@
+import { formatMinor } from '../../../ledger/commands/amounts';
+import { type JournalEntry, type JournalFormat, type JournalLedger } from './journal-format';
+
+const TYPE_CODES = { asset: 'A', liability: 'L', equity: 'E', income: 'R', expense: 'X' } as const;
+/** What would end an account name, start a comment, or mark a status or a virtual posting. `%` is the escape itself. */
+const SPECIAL_IN_NAMES = /[%;\p{C}]|^[\s*!#([]|\s$|\s(?=\s)|[^\S ]/gu;
+/** A comma ends a tag, and brackets in a comment would set a date. */
+const SPECIAL_IN_TEXTS = /[%;|,[\]\p{C}]|[^\S ]|^[\s*!(]/gu;
+
+function escaped(text: string, special: RegExp): string {
+  const percent = (character: string): string =>
+    Buffer.from(character).toString('hex').toUpperCase().replaceAll(/../g, '%$&');
+  return text.replaceAll(special, percent);
+}
+
+/** Writes hledger's journal format. Characters with a meaning there are percent-encoded, so users' text stays text. */
+export class HledgerFormat implements JournalFormat {
+  private readonly commodity: string;
+
+  constructor(private readonly ledger: JournalLedger) {
+    this.commodity = /^[A-Za-z]+$/.test(ledger.code) ? ledger.code : `"${ledger.code}"`;
+  }
+
+  header(): string {
+    return `decimal-mark .\ncommodity 1.${'0'.repeat(this.ledger.scale)} ${this.commodity}\n\n`;
+  }
+
+  declare(account: string): string {
+    const type = this.ledger.typeOf(account);
+    return `account ${escaped(account, SPECIAL_IN_NAMES)}${type ? `  ; type:${TYPE_CODES[type]}` : ''}\n`;
+  }
+
+  entry({ date, description, labels, postings }: JournalEntry): string {
+    // The prefix keeps a label from being read as one of hledger's own tags, such as `date`.
+    const tags = Object.entries(labels).map(
+      ([key, value]) => `    ; label-${escaped(key, /[^\w.-]/gu)}:${escaped(value, SPECIAL_IN_TEXTS)}\n`,
+    );
+    const lines = postings.map(([account, amount]) => `${this.posting(account, amount)}\n`);
+    return `\n${date} ${escaped(description, SPECIAL_IN_TEXTS)}\n${tags.join('')}${lines.join('')}\n`;
+  }
+
+  *assertions(date: string, balances: ReadonlyMap<string, bigint>): Iterable<string> {
+    yield `${date} closing balances\n`;
+    for (const [account, balance] of balances) yield `${this.posting(account, 0n)} = ${this.amount(balance)}\n`;
+  }
+
+  private posting(account: string, amount: bigint): string {
+    return `    ${escaped(account, SPECIAL_IN_NAMES)}  ${this.amount(amount)}`;
+  }
+
+  private amount(minor: bigint): string {
+    return `${formatMinor(minor, this.ledger.scale)} ${this.commodity}`;
+  }
+}

@@ -1,0 +1,26 @@
+/** What a journal consists of, independent of the program that reads it. Amounts are debits minus credits, in minor units. */
+import { type AccountType } from '../../../client';
+
+export interface JournalLedger {
+  readonly code: string;
+  readonly scale: number;
+  readonly typeOf: (account: string) => AccountType | undefined;
+}
+
+export interface JournalEntry {
+  /** The day in UTC, such as 2026-11-30. */
+  readonly date: string;
+  readonly description: string;
+  readonly labels: Readonly<Record<string, string>>;
+  readonly postings: readonly (readonly [account: string, amount: bigint])[];
+}
+
+/** Each method returns complete lines. */
+export interface JournalFormat {
+  header(): string;
+  /** Called before the first entry that uses the account. */
+  declare(account: string, date: string): string;
+  entry(entry: JournalEntry): string;
+  /** Asserts the balances at the end of this day. */
+  assertions(date: string, balances: ReadonlyMap<string, bigint>): Iterable<string>;
+}

@@ -1,0 +1,40 @@
+/** The shapes of the arguments of `client.accounting`. */
+import { ACCOUNT_TYPES } from '../../ledger/accounting/chart';
+import { COMMON_OPTION_FIELDS, flag, limit, name, optionsOf, pointInTime, text, time, uint32 } from '../arguments';
+import { listOf, objectOf, oneOf } from '../shape';
+import { type ReadOptions } from '../types';
+import {
+  type BalanceProofOptions,
+  type ChartEntryInput,
+  type ChartInput,
+  type ReportOptions,
+  type TotalsOptions,
+} from './accounting-types';
+
+const chartEntry = objectOf<ChartEntryInput>(
+  'an entry of a chart',
+  { pattern: name, type: oneOf(...ACCOUNT_TYPES), autoOpen: flag, minBalance: limit, maxBalance: limit },
+  { required: ['pattern', 'type'] },
+);
+
+export const chart = objectOf<ChartInput>(
+  'a chart',
+  { strict: flag, accounts: listOf(chartEntry) },
+  { required: ['accounts'] },
+);
+
+export const totalsOptions = optionsOf<TotalsOptions>({ ...COMMON_OPTION_FIELDS, at: pointInTime });
+
+export const reportOptions = optionsOf<ReportOptions>({
+  ...COMMON_OPTION_FIELDS,
+  from: time,
+  to: time,
+  by: oneOf('posting', 'effective'),
+  depth: uint32,
+  prefix: text,
+});
+
+export const balanceProofOptions = optionsOf<BalanceProofOptions & ReadOptions>({
+  ...COMMON_OPTION_FIELDS,
+  before: time,
+});

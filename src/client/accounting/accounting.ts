@@ -1,0 +1,285 @@
+import { ACCOUNT_TYPES, type AccountType } from '../../ledger/accounting/chart';
+import { type BalanceProof, type SignedSeal } from '../../proof/balance-proof';
+import * as wire from '../../proto/ledger-v1';
+import { clientDefinition } from '../../proto/load';
+import * as args from '../arguments';
+import { type Attempt, type Caller } from '../caller';
+
+import { type SeenPosition } from '../seen-position';
+import { checked, type ObjectShape } from '../shape';
+import { type CallOptions, type ReadOptions, type Timed } from '../types';
+import { consistencyOut, type ConsistencyOut, pointOut, positionOf } from '../wire-views';
+import * as shapes from './accounting-arguments';
+import {
+  type BalanceProofOptions,
+  type ChartInput,
+  type ChartView,
+  type ClosedPeriod,
+  type LedgerInfo,
+  type Report,
+  type ReportOptions,
+  type ReportRow,
+  type Totals,
+  type TotalsOptions,
+} from './accounting-types';
+
+const ACCOUNTING = clientDefinition('ledger.v1.Accounting');
+const NO_LIMIT = 'none';
+
+/** What these calls need of their client. */
+interface AccountingHost {
+  readonly caller: Caller;
+  readonly seen: SeenPosition;
+  readonly timed: <T extends CallOptions>(shape: ObjectShape<T>, options: CallOptions) => Timed<T>;
+}
+
+/** Charts of accounts, totals, reports and closed periods. Get it as `client.accounting`. See docs/accounting.md. */
+export class Accounting {
+  /** @internal */
+  constructor(private readonly host: AccountingHost) {}
+
+  /**
+   * Lists the ledgers with their settings.
+   *
+   * @example
+   * for (const { code, scale } of await client.accounting.ledgers()) console.log(code, scale);
+   */
+  async ledgers(options: ReadOptions = {}): Promise<LedgerInfo[]> {
+    const given = this.host.timed(args.callOptions, options);
+    const request = { consistency: this.consistency(given) };
+    const { ledgers } = await this.call('read', given, (server, time) =>
+      server.unary(ACCOUNTING.ListLedgers, request, time),
+    );
+    return ledgers.map((ledger) => ({
+      code: ledger.code,
+      scale: ledger.scale,
+      autoOpen: ledger.auto_open,
+      rounding: ledger.rounding === wire.Rounding.HALF_UP ? 'half_up' : 'reject',
+      defaultMinBalance: ledger.default_min_balance ?? null,
+      defaultMaxBalance: ledger.default_max_balance ?? null,
+      closedBefore: ledger.closed_before === undefined ? undefined : Number(ledger.closed_before),
+    }));
+  }
+
+  /**
+   * Replaces the chart of accounts of a ledger. Existing accounts and balances do not change.
+   *
+   * @example
+   * await client.accounting.setChart('EUR', {
+   *   strict: true,
+   *   accounts: [{ pattern: 'sellers:*:payable', type: 'liability', autoOpen: true }],
+   * });
+   */
+  async setChart(ledger: string, chart: ChartInput, options: CallOptions = {}): Promise<ChartView> {
+    const { strict = false, accounts } = checked(shapes.chart, chart, 'chart');
+    const entries = accounts.map(({ pattern, type, autoOpen, minBalance, maxBalance }) => ({
+      pattern,
+      type: ACCOUNT_TYPES.indexOf(type) + 1,
+      ...(autoOpen !== undefined && { auto_open: autoOpen }),
+      ...(minBalance !== undefined && { min_balance: minBalance ?? NO_LIMIT }),
+      ...(maxBalance !== undefined && { max_balance: maxBalance ?? NO_LIMIT }),
+    }));
+    const request = { ledger: checked(args.name, ledger, 'ledger'), strict, accounts: entries };
+    const given = this.host.timed(args.callOptions, options);
+    return chartView(
+      await this.call('idempotent', given, (server, time) => server.unary(ACCOUNTING.SetChart, request, time)),
+    );
+  }
+
+  /**
+   * Returns the chart of a ledger. A ledger without a chart has one with no entries.
+   *
+   * @example
+   * const { strict, accounts } = await client.accounting.chart('EUR');
+   */
+  async chart(ledger: string, options: ReadOptions = {}): Promise<ChartView> {
+    const given = this.host.timed(args.callOptions, options);
+    const request = { ledger: checked(args.name, ledger, 'ledger'), consistency: this.consistency(given) };
+    return chartView(
+      await this.call('read', given, (server, time) => server.unary(ACCOUNTING.GetChart, request, time)),
+    );
+  }
+
+  /**
+   * Sums the balances of the accounts whose names match a pattern.
+   *
+   * @example
+   * const { posted, accounts } = await client.accounting.totals('EUR', 'sellers:*:payable');
+   */
+  async totals(ledger: string, pattern: string, options: TotalsOptions = {}): Promise<Totals> {
+    const given = this.host.timed(shapes.totalsOptions, options);
+    const request = {
+      ledger: checked(args.name, ledger, 'ledger'),
+      pattern: checked(args.name, pattern, 'pattern'),
+      consistency: this.consistency(given),
+      ...(given.at && { at: pointOut(given.at) }),
+    };
+    const totals = await this.call('read', given, (server, time) => server.unary(ACCOUNTING.GetTotals, request, time));
+    const { accounts, debits_posted: debitsPosted, credits_posted: creditsPosted, posted } = totals;
+    return { accounts: Number(accounts), debitsPosted, creditsPosted, posted };
+  }
+
+  /**
+   * Returns the opening balance, debits, credits and closing balance of each account, or of each group of accounts.
+   *
+   * @example
+   * const { rows } = await client.accounting.trialBalance('EUR', { depth: 1 });
+   */
+  trialBalance(ledger: string, options: ReportOptions = {}): Promise<Report> {
+    return this.report(wire.ReportKind.TRIAL_BALANCE, ledger, options);
+  }
+
+  /**
+   * Returns assets, liabilities and equity before `to`, and the net income up to then.
+   *
+   * @example
+   * const { types, netIncome } = await client.accounting.balanceSheet('EUR', { to: Date.UTC(2026, 11) * 1000 });
+   */
+  balanceSheet(ledger: string, options: Omit<ReportOptions, 'from'> = {}): Promise<Report> {
+    return this.report(wire.ReportKind.BALANCE_SHEET, ledger, options);
+  }
+
+  /**
+   * Returns the income and the expenses within a range.
+   *
+   * @example
+   * const november = { from: Date.UTC(2026, 10) * 1000, to: Date.UTC(2026, 11) * 1000 };
+   * const { netIncome } = await client.accounting.incomeStatement('EUR', november);
+   */
+  incomeStatement(ledger: string, options: ReportOptions = {}): Promise<Report> {
+    return this.report(wire.ReportKind.INCOME_STATEMENT, ledger, options);
+  }
+
+  /**
+   * Refuses transfers with an effective time before `before` from now on, and seals the closing balances. A close cannot be
+   * undone. It is safe to repeat.
+   *
+   * @example
+   * const { seal } = await client.accounting.closePeriod('EUR', Date.UTC(2026, 11) * 1000);
+   */
+  async closePeriod(ledger: string, before: number, options: CallOptions = {}): Promise<ClosedPeriod> {
+    const request = { ledger: checked(args.name, ledger, 'ledger'), before: checked(args.time, before, 'before') };
+    const given = this.host.timed(args.callOptions, options);
+    const { period } = await this.call('idempotent', given, (server, time) =>
+      server.unary(ACCOUNTING.ClosePeriod, request, time),
+    );
+    return closedPeriod(present(period));
+  }
+
+  /**
+   * Lists the newest 1,000 closed periods of a ledger, oldest first.
+   *
+   * @example
+   * const newest = (await client.accounting.closedPeriods('EUR')).at(-1);
+   */
+  async closedPeriods(ledger: string, options: ReadOptions = {}): Promise<ClosedPeriod[]> {
+    const given = this.host.timed(args.callOptions, options);
+    const request = { ledger: checked(args.name, ledger, 'ledger'), consistency: this.consistency(given) };
+    const { periods } = await this.call('read', given, (server, time) =>
+      server.unary(ACCOUNTING.ListClosedPeriods, request, time),
+    );
+    return periods.map(closedPeriod);
+  }
+
+  /**
+   * Returns a proof of an account's closing balance, which `verifyBalanceProof` checks offline.
+   *
+   * @example
+   * const proof = await client.accounting.balanceProof('sellers:7:payable');
+   * const { balance } = verifyBalanceProof(proof, parseKeys(readFileSync('keys.json', 'utf8')));
+   */
+  async balanceProof(account: string, options: BalanceProofOptions = {}): Promise<BalanceProof> {
+    const { before, ...given } = this.host.timed(shapes.balanceProofOptions, options);
+    const request = { account: checked(args.name, account, 'account'), ...(before !== undefined && { before }) };
+    const proof = await this.call('read', given, (server, time) =>
+      server.unary(ACCOUNTING.GetBalanceProof, request, time),
+    );
+    return { ...proof, index: Number(proof.index), seal: signedSeal(present(proof.seal)) };
+  }
+
+  private async report(kind: number, ledger: string, options: ReportOptions): Promise<Report> {
+    const given = this.host.timed(shapes.reportOptions, options);
+    const { from, to, by = 'effective', depth = 0, prefix = '' } = given;
+    const request = {
+      ledger: checked(args.name, ledger, 'ledger'),
+      kind,
+      by: by === 'posting' ? wire.TimeBasis.BY_POSTING : wire.TimeBasis.BY_EFFECT,
+      depth,
+      prefix,
+      consistency: this.consistency(given),
+      ...(from !== undefined && { from }),
+      ...(to !== undefined && { to }),
+    };
+    const report = await this.call('read', given, (server, time) => server.unary(ACCOUNTING.GetReport, request, time));
+    const { rows, types, total, net_income: netIncome, closed } = report;
+    return {
+      rows: rows.map(reportRow),
+      types: types.map(reportRow),
+      total: reportRow(present(total)),
+      netIncome,
+      closed,
+    };
+  }
+
+  private consistency({ consistency }: ReadOptions): ConsistencyOut {
+    return consistencyOut(consistency, this.host.seen.token);
+  }
+
+  /** These calls can take seconds on a large ledger. An early retry on another server would only start the work again. */
+  private async call<T extends object>(
+    kind: 'read' | 'idempotent',
+    { signal, timeoutMs }: Timed<CallOptions>,
+    attempt: Attempt<T & { readonly position?: wire.ReadPosition | null }>,
+  ): Promise<T> {
+    const target = kind === 'read' ? 'follower' : 'leader';
+    const response = await this.host.caller.call(
+      { target, kind, signal, timeoutMs, attemptTimeoutMs: timeoutMs / 2 },
+      attempt,
+    );
+    if (response.position) {
+      const { token, offset } = positionOf(response.position);
+      this.host.seen.observe(token, offset);
+    }
+    return response;
+  }
+}
+
+function present<T>(message: T | null): T {
+  if (message === null) throw new Error("The server's response lacks a required field.");
+  return message;
+}
+
+function typeOf(number: number): AccountType | null {
+  return ACCOUNT_TYPES[number - 1] ?? null;
+}
+
+function chartView({ strict, accounts }: wire.ChartResponse): ChartView {
+  const limit = (text = NO_LIMIT): string | null => (text === NO_LIMIT ? null : text);
+  const entries = accounts.map((entry) => ({
+    pattern: entry.pattern,
+    type: present(typeOf(entry.type)),
+    autoOpen: entry.auto_open === true,
+    minBalance: limit(entry.min_balance),
+    maxBalance: limit(entry.max_balance),
+  }));
+  return { strict, accounts: entries };
+}
+
+function reportRow(row: wire.ReportRow): ReportRow {
+  return { ...row, type: typeOf(row.type), accounts: Number(row.accounts) };
+}
+
+function signedSeal({ cluster_id, node_id, totals_hash, before, accounts, ...seal }: wire.SignedSeal): SignedSeal {
+  const numbers = { before: Number(before), accounts: Number(accounts) };
+  return { ...seal, ...numbers, clusterId: cluster_id, nodeId: node_id, totalsHash: totals_hash };
+}
+
+function closedPeriod(period: wire.ClosedPeriodInfo): ClosedPeriod {
+  return {
+    before: Number(period.before),
+    closedAt: Number(period.closed_at),
+    seal: period.seal ? signedSeal(period.seal) : undefined,
+    totals: period.totals.map(({ type, closing }) => ({ type: typeOf(type), closing })),
+    totalsSalt: period.totals_salt,
+  };
+}

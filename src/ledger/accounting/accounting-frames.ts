@@ -1,0 +1,78 @@
+/**
+ * The books of a ledger in a snapshot are a sequence of protobuf messages, in the order in which they came about:
+ *
+ * ```
+ * a chart:          { 1 SetChart, 2 the limit rows of its entries, u32 each }
+ * a closed period:  { 3 ClosePeriod, 4 closed at, 5 offset, 6 SealPeriod }
+ * ```
+ * A period belongs to the chart before it, and the last chart is the current one.
+ */
+import { MessageFields } from '../commands/message-fields';
+import { WireWriter } from '../commands/wire';
+import { SnapshotFormatError } from '../snapshot/snapshot-format';
+import { decodeClosePeriod, decodeSealPeriod, decodeSetChart, encodeAccountingCommand } from './accounting-codec';
+import { type AccountingTable, type ClosedPeriod, StoredChart } from './accounting-table';
+
+const ROW_BYTES = 4;
+
+export function encodeBooks(table: AccountingTable): Buffer[] {
+  const frames: Buffer[] = [];
+  for (const [ledger, { chart: current, periods }] of table.all()) {
+    let written: StoredChart | undefined;
+    for (const period of [...periods, undefined]) {
+      const chart = period ? period.chart : current;
+      if (chart && chart !== written) frames.push(encodeChart(ledger, chart));
+      written = chart;
+      if (period) frames.push(encodePeriod(ledger, period));
+    }
+  }
+  return frames;
+}
+
+function encodeChart(ledger: string, { strict, entries, revision, limitRows }: StoredChart): Buffer {
+  const out = new WireWriter();
+  out.message(1, encodeAccountingCommand({ kind: 'set_chart', ledger, strict, entries, revision }));
+  const rows = Buffer.alloc(ROW_BYTES * limitRows.length);
+  limitRows.forEach((row, i) => rows.writeUInt32LE(row, ROW_BYTES * i));
+  out.bytes(2, rows);
+  return out.finish();
+}
+
+function encodePeriod(ledger: string, { before, salt, closedAt, offset, seal }: ClosedPeriod): Buffer {
+  const out = new WireWriter();
+  out.message(3, encodeAccountingCommand({ kind: 'close_period', ledger, before, salt }));
+  out.uint(4, closedAt);
+  out.uint(5, offset);
+  if (seal) out.message(6, encodeAccountingCommand({ kind: 'seal_period', ledger, before, ...seal }));
+  return out.finish();
+}
+
+export function restoreBooks(table: AccountingTable, frame: Buffer): void {
+  const message = new MessageFields();
+  const isRead = message.read(frame, 0, frame.length, 'bbbnnb');
+  const restore = message.all(1).length > 0 ? restoreChart : restorePeriod;
+  if (!isRead || !restore(table, message)) {
+    throw new SnapshotFormatError('A chart or a closed period in the snapshot is corrupt.');
+  }
+}
+
+function restoreChart(table: AccountingTable, message: MessageFields): boolean {
+  const command = decodeSetChart(message.bytes(1));
+  const rows = message.bytes(2);
+  if (!command || rows.length !== ROW_BYTES * command.entries.length) return false;
+  const limitRows = command.entries.map((_, i) => rows.readUInt32LE(ROW_BYTES * i));
+  table.update(command.ledger, { chart: new StoredChart(command, command.revision, limitRows) });
+  return true;
+}
+
+function restorePeriod(table: AccountingTable, message: MessageFields): boolean {
+  const command = decodeClosePeriod(message.bytes(3));
+  const sealed = message.all(6).map(decodeSealPeriod);
+  if (!command || sealed.includes(undefined)) return false;
+  const { ledger, before, salt } = command;
+  const { chart, periods } = table.of(ledger);
+  const seal = sealed[0] && { root: sealed[0].root, accounts: sealed[0].accounts, totals: sealed[0].totals };
+  const period = { before, salt, closedAt: message.number(4), offset: message.number(5), chart, seal };
+  table.update(ledger, { periods: [...periods, period] });
+  return true;
+}

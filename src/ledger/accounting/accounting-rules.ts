@@ -1,0 +1,87 @@
+import { OutcomeFlag } from '../commands/outcome-row';
+import { ResultCode } from '../commands/result-codes';
+import { type ApplyContext } from '../rules/apply-context';
+import { type LedgerEntry } from '../tables/ledger-table';
+import { type Tables } from '../tables/tables';
+import { encodeAccountingCommand } from './accounting-codec';
+import {
+  type AccountingCommand,
+  type ClosePeriodCommand,
+  type SealPeriodCommand,
+  type SetChartCommand,
+} from './accounting-commands';
+import { StoredChart } from './accounting-table';
+import { ACCOUNT_TYPES, isValidChart } from './chart';
+
+export const MAX_CLOSED_PERIODS = 10_000;
+export const SALT_BYTES = 32;
+const ROOT_BYTES = 32;
+
+/** `replayed` means that the state already is as the command asks. */
+type Decision = ResultCode | 'replayed';
+
+/** Applies the commands for charts and closed periods. They have no ids, so a retry is recognised by its content. */
+export class AccountingRules {
+  constructor(private readonly tables: Tables) {}
+
+  apply(command: AccountingCommand, context: ApplyContext): void {
+    const ledger = this.tables.ledgers.find(command.ledger);
+    const decision = ledger ? this.decide(command, ledger, context) : ResultCode.LEDGER_NOT_FOUND;
+    if (decision === 'replayed') context.write(ResultCode.OK, OutcomeFlag.REPLAYED, 0, 0, ledger);
+    else context.write(decision, 0, 0, 0, ledger);
+  }
+
+  private decide(command: AccountingCommand, ledger: LedgerEntry, context: ApplyContext): Decision {
+    if (command.kind === 'set_chart') return this.setChart(command, ledger, context.time);
+    return command.kind === 'close_period' ? this.close(command, context) : this.seal(command);
+  }
+
+  private setChart(command: SetChartCommand, ledger: LedgerEntry, time: number): Decision {
+    if (!isValidChart(command)) return ResultCode.MALFORMED_RECORD;
+    const { accounting, limits } = this.tables;
+    const { chart } = accounting.of(ledger.code);
+    const isCopy = command.revision !== 0;
+    if (chart && (isCopy ? command.revision <= chart.revision : isSameChart(command, chart))) return 'replayed';
+    // Rows of the limit table are never freed, so entries share the rows that the ledger or its last chart has.
+    const rows = new Set([ledger.defaultLimits, ...(chart?.limitRows ?? [])]);
+    const known = new Map([...rows].map((row) => [`${limits.minimum(row)} ${limits.maximum(row)}`, row]));
+    const limitRows = command.entries.map(({ defaultMinBalance: min, defaultMaxBalance: max }) => {
+      const row = known.get(`${min} ${max}`) ?? limits.add(min, max);
+      known.set(`${min} ${max}`, row);
+      return row;
+    });
+    const revision = isCopy ? command.revision : Math.max(time, (chart?.revision ?? 0) + 1);
+    accounting.update(ledger.code, { chart: new StoredChart(command, revision, limitRows) });
+    return ResultCode.OK;
+  }
+
+  private close({ ledger, before, salt }: ClosePeriodCommand, { offset, time }: ApplyContext): Decision {
+    if (before === 0 || salt.length !== SALT_BYTES) return ResultCode.MALFORMED_RECORD;
+    const { chart, periods } = this.tables.accounting.of(ledger);
+    if (periods.some((period) => period.before === before)) return 'replayed';
+    if (before < (periods.at(-1)?.before ?? 0)) return ResultCode.PERIOD_CLOSED;
+    // This also means that a transfer without an effective time can never fall into a closed period.
+    if (before > time) return ResultCode.CLOSE_TIME_IN_FUTURE;
+    if (periods.length >= MAX_CLOSED_PERIODS) return ResultCode.TOO_MANY_CLOSED_PERIODS;
+    const closed = { before, closedAt: time, offset, salt, chart, seal: undefined };
+    this.tables.accounting.update(ledger, { periods: [...periods, closed] });
+    return ResultCode.OK;
+  }
+
+  /** The first seal stays. The state machine has no history to check it against; `ledger-node verify` does that. */
+  private seal({ ledger, before, root, accounts, totals }: SealPeriodCommand): Decision {
+    const { periods } = this.tables.accounting.of(ledger);
+    const period = periods.find((one) => one.before === before);
+    if (!period || root.length !== ROOT_BYTES || totals.length !== ACCOUNT_TYPES.length + 1) {
+      return ResultCode.MALFORMED_RECORD;
+    }
+    if (period.seal) return 'replayed';
+    const sealed = { ...period, seal: { root, accounts, totals } };
+    this.tables.accounting.update(ledger, { periods: periods.map((one) => (one === period ? sealed : one)) });
+    return ResultCode.OK;
+  }
+}
+
+function isSameChart(command: SetChartCommand, { strict, entries }: StoredChart): boolean {
+  return encodeAccountingCommand(command).equals(encodeAccountingCommand({ ...command, strict, entries }));
+}

@@ -1,0 +1,82 @@
+import { type LedgerEntry } from '../tables/ledger-table';
+import { type Seal } from './accounting-commands';
+import { Chart, type ChartDefinition } from './chart';
+
+/** One revision of a ledger's chart. */
+export class StoredChart extends Chart {
+  /** @param limitRows for each entry, the row of its limits in the limit table */
+  constructor(
+    definition: ChartDefinition,
+    readonly revision: number,
+    readonly limitRows: readonly number[],
+  ) {
+    super(definition);
+  }
+}
+
+export interface ClosedPeriod {
+  /** Microseconds since the Unix epoch, like `closedAt`. */
+  readonly before: number;
+  readonly closedAt: number;
+  /** Offset of the record that closed the period in this partition. */
+  readonly offset: number;
+  readonly salt: Buffer;
+  /** The chart at the time of the close. The seal and the reports of the period keep using it. */
+  readonly chart: StoredChart | undefined;
+  readonly seal: Seal | undefined;
+}
+
+/** The chart and the closed periods of one ledger. */
+export interface Books {
+  readonly chart: StoredChart | undefined;
+  /** Oldest first. */
+  readonly periods: readonly ClosedPeriod[];
+}
+
+/** How an account that does not exist yet would be opened. */
+export interface OpeningPolicy {
+  /** False if a strict chart has no pattern for the name. */
+  readonly isAllowed: boolean;
+  readonly autoOpen: boolean;
+  /** Row of the limit table. */
+  readonly limits: number;
+}
+
+const NO_BOOKS: Books = { chart: undefined, periods: [] };
+
+/** The books of all ledgers. They are immutable values, so a snapshot or a reader can keep them. */
+export class AccountingTable {
+  /** Counts the changes, so that a hash of the table can be cached. It is not part of the state. */
+  changes = 0;
+  private readonly byLedger = new Map<string, Books>();
+
+  of(ledger: string): Books {
+    return this.byLedger.get(ledger) ?? NO_BOOKS;
+  }
+
+  /** In the order of each ledger's first chart or close. */
+  all(): readonly (readonly [ledger: string, books: Books])[] {
+    return [...this.byLedger];
+  }
+
+  update(ledger: string, change: Partial<Books>): void {
+    this.byLedger.set(ledger, { ...this.of(ledger), ...change });
+    this.changes++;
+  }
+
+  /** Transfers with an earlier effective time are refused. Returns 0 if no period is closed. */
+  closedBefore(ledger: LedgerEntry): number {
+    return this.of(ledger.code).periods.at(-1)?.before ?? 0;
+  }
+
+  openingPolicy(ledger: LedgerEntry, name: string): OpeningPolicy {
+    const { chart } = this.of(ledger.code);
+    const index = chart?.indexOf(name) ?? -1;
+    const entry = chart?.entries[index];
+    return {
+      isAllowed: entry !== undefined || chart?.strict !== true,
+      autoOpen: (entry ?? ledger).autoOpen,
+      limits: chart?.limitRows[index] ?? ledger.defaultLimits,
+    };
+  }
+}

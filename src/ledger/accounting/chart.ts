@@ -1,0 +1,74 @@
+/** The chart of accounts of a ledger. It gives names a type, and decides how new accounts are opened. */
+import { MAX_MINOR } from '../commands/amounts';
+import { isNamePattern, PatternList } from './name-pattern';
+
+/** In the order of `ledger.v1.AccountType`, whose numbers start at 1. */
+export const ACCOUNT_TYPES = ['asset', 'liability', 'equity', 'income', 'expense'] as const;
+export type AccountType = (typeof ACCOUNT_TYPES)[number];
+
+export const MAX_CHART_ENTRIES = 500;
+
+export interface ChartEntry {
+  readonly pattern: string;
+  readonly type: AccountType;
+  /** Whether a transfer opens a matching account that does not exist yet. */
+  readonly autoOpen: boolean;
+  /** The limits of matching accounts that are opened without limits of their own. Undefined means no limit. */
+  readonly defaultMinBalance: bigint | undefined;
+  readonly defaultMaxBalance: bigint | undefined;
+}
+
+export interface ChartDefinition {
+  /** Whether a new name that matches no pattern is refused. */
+  readonly strict: boolean;
+  /** The first matching entry applies. */
+  readonly entries: readonly ChartEntry[];
+}
+
+export class Chart implements ChartDefinition {
+  readonly strict: boolean;
+  readonly entries: readonly ChartEntry[];
+  private readonly patterns: PatternList;
+
+  constructor({ strict, entries }: ChartDefinition) {
+    this.strict = strict;
+    this.entries = entries;
+    this.patterns = new PatternList(entries.map(({ pattern }) => pattern));
+  }
+
+  /** Returns -1 if no entry matches. */
+  indexOf(name: string): number {
+    return this.patterns.indexOf(name);
+  }
+
+  entryOf(name: string): ChartEntry | undefined {
+    return this.entries[this.indexOf(name)];
+  }
+}
+
+type DefaultLimits = Pick<ChartEntry, 'defaultMinBalance' | 'defaultMaxBalance'>;
+
+/** Returns the ledger with the default limits that the chart gives to a new account of this name. */
+export function withChartDefaults<Ledger extends DefaultLimits>(
+  ledger: Ledger,
+  chart: Chart | undefined,
+  name: string,
+): Ledger {
+  const entry = chart?.entryOf(name);
+  return entry
+    ? { ...ledger, defaultMinBalance: entry.defaultMinBalance, defaultMaxBalance: entry.defaultMaxBalance }
+    : ledger;
+}
+
+export function isValidChart({ entries }: ChartDefinition): boolean {
+  return entries.length <= MAX_CHART_ENTRIES && entries.every(isValidEntry);
+}
+
+function isValidEntry({ pattern, defaultMinBalance: min = 0n, defaultMaxBalance: max = 0n }: ChartEntry): boolean {
+  return isNamePattern(pattern) && min <= 0n && min >= -MAX_MINOR && max >= 0n && max <= MAX_MINOR;
+}
+
+/** Assets and expenses grow with debits. The other types grow with credits, as the ledger's own balances do. */
+export function onNormalSide(type: AccountType | undefined, creditsMinusDebits: bigint): bigint {
+  return type === 'asset' || type === 'expense' ? -creditsMinusDebits : creditsMinusDebits;
+}

@@ -1,0 +1,31 @@
+/** Patterns of account names, such as `sellers:*:payable`. A `*` matches exactly one non-empty segment between colons. */
+import { NAME_MAX_BYTES } from '../commands/identifiers';
+
+export const SEPARATOR = ':';
+export const WILDCARD = '*';
+
+/** A `*` must be a whole segment, so that `sell*` is refused instead of silently matching nothing. */
+export function isNamePattern(pattern: string): boolean {
+  const bytes = Buffer.byteLength(pattern);
+  if (bytes === 0 || bytes > NAME_MAX_BYTES || pattern.includes('\0')) return false;
+  return pattern.split(SEPARATOR).every((segment) => segment === WILDCARD || !segment.includes(WILDCARD));
+}
+
+/** Finds the first of several patterns that matches a name. */
+export class PatternList {
+  private readonly patterns: readonly (readonly string[])[];
+
+  constructor(patterns: readonly string[]) {
+    this.patterns = patterns.map((pattern) => pattern.split(SEPARATOR));
+  }
+
+  /** Returns -1 if no pattern matches. */
+  indexOf(name: string): number {
+    const segments = name.split(SEPARATOR);
+    return this.patterns.findIndex(
+      (pattern) =>
+        pattern.length === segments.length &&
+        pattern.every((wanted, i) => (wanted === WILDCARD ? segments[i] !== '' : wanted === segments[i])),
+    );
+  }
+}

@@ -1,0 +1,41 @@
+/** Sums the stored transfers by closed period, so that `ledger-node verify` can recompute seals without the projection. */
+import { ATTRIBUTE_INDEX } from '../commands/attribute-values';
+import { type Tables } from '../tables/tables';
+import { TransferExtras } from '../tables/transfer-extras';
+
+/** For each closed period, oldest first: the change of the balance of each account that had a posting in it. */
+export type PeriodMovements = readonly ReadonlyMap<string, bigint>[];
+
+/** Reads every stored transfer once. Returns the movements by the code of each ledger that has closed periods. */
+export function periodMovements(tables: Tables): Map<string, PeriodMovements> {
+  const { accounting, accounts, ledgers, transfers } = tables;
+  const books = ledgers.all().map(({ code }) => {
+    const ends = accounting.of(code).periods.map(({ before }) => before);
+    return { code, ends, movements: ends.map(() => new Map<string, bigint>()) };
+  });
+  const closed = books.filter(({ ends }) => ends.length > 0);
+  const extras = new TransferExtras();
+  for (let row = 0; closed.length > 0 && row < transfers.count; row++) {
+    const moved = transfers.moved(row);
+    if (moved === 0n) continue;
+    const book = books[accounts.ledgerOf(transfers.debit(row)) - 1];
+    const time =
+      transfers.readExtras(row, extras).attributes.at(ATTRIBUTE_INDEX.effectiveTime) || transfers.timestamp(row);
+    const period = book?.movements[firstAbove(book.ends, time)];
+    if (!period) continue;
+    const [debit, credit] = [accounts.name(transfers.debit(row)), accounts.name(transfers.credit(row))];
+    period.set(debit, (period.get(debit) ?? 0n) - moved);
+    period.set(credit, (period.get(credit) ?? 0n) + moved);
+  }
+  return new Map(closed.map(({ code, movements }) => [code, movements]));
+}
+
+function firstAbove(sorted: readonly number[], value: number): number {
+  let [low, high] = [0, sorted.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if ((sorted[middle] as number) > value) high = middle;
+    else low = middle + 1;
+  }
+  return low;
+}

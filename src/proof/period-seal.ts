@@ -1,0 +1,95 @@
+/**
+ * The seal of a closed period: a Merkle tree (RFC 6962) of the closing balances, in the byte order of the account names. It
+ * has a leaf for each account with a posting before the close:
+ *
+ * ```
+ * SHA-256(0x00, salt, name, 0x00, credits minus debits in minor units as decimal digits)
+ * ```
+ * Each leaf has its own salt, so the hashes in one account's proof reveal nothing about the other accounts.
+ */
+import { createHmac } from 'node:crypto';
+import { type Seal } from '../ledger/accounting/accounting-commands';
+import { ACCOUNT_TYPES, type Chart } from '../ledger/accounting/chart';
+import { BLOCK_LEAVES, HASH_BYTES, MerkleTree, sha256 } from './merkle-tree';
+
+const ZERO = Buffer.of(0);
+
+/** What a seal depends on besides the balances. */
+export interface SealParameters {
+  readonly salt: Buffer;
+  readonly chart: Chart | undefined;
+}
+
+export function accountSalt({ salt }: Pick<SealParameters, 'salt'>, name: string): Buffer {
+  return createHmac('sha256', salt).update(`account ${name}`).digest();
+}
+
+export function totalsSalt({ salt }: Pick<SealParameters, 'salt'>): Buffer {
+  return createHmac('sha256', salt).update('totals').digest();
+}
+
+export function balanceLeaf(salt: Buffer, name: string, balance: bigint): Buffer {
+  return sha256(Buffer.concat([ZERO, salt, Buffer.from(`${name}\0${balance}`, 'utf8')]));
+}
+
+/** Nodes sign this hash instead of the totals, because the total of a type with one account is that account's balance. */
+export function totalsHash(salt: Buffer, totals: readonly bigint[]): Buffer {
+  return sha256(Buffer.concat([salt, Buffer.from(totals.join(' '), 'utf8')]));
+}
+
+/** Orders names as the leaves are ordered, and as Postgres orders them in the collation "C". */
+export function compareNames(a: string, b: string): number {
+  for (let i = 0; i < a.length && i < b.length; i++) {
+    // UTF-8 sorts like code points, which UTF-16 code units do not.
+    if (a.charCodeAt(i) !== b.charCodeAt(i)) return (a.codePointAt(i) as number) - (b.codePointAt(i) as number);
+  }
+  return a.length - b.length;
+}
+
+/** Builds the tree. It keeps 32 bytes for each account. */
+export class SealTree {
+  private readonly tree = new MerkleTree();
+  private readonly blocks: Buffer[] = [];
+  private readonly totals: bigint[] = [0n, ...ACCOUNT_TYPES.map(() => 0n)];
+  private lastName: string | undefined;
+
+  constructor(private readonly parameters: SealParameters) {}
+
+  /** Accounts must be added in the order of `compareNames`. */
+  add(name: string, balance: bigint): void {
+    if (this.lastName !== undefined && compareNames(this.lastName, name) >= 0) {
+      throw new Error(`The closing balance of "${name}" is out of order.`);
+    }
+    this.lastName = name;
+    const leaf = balanceLeaf(accountSalt(this.parameters, name), name, balance);
+    const inBlock = this.tree.size % BLOCK_LEAVES;
+    if (inBlock === 0) this.blocks.push(Buffer.alloc(BLOCK_LEAVES * HASH_BYTES));
+    leaf.copy(this.blocks.at(-1) as Buffer, inBlock * HASH_BYTES);
+    this.tree.append(leaf);
+    const type = this.parameters.chart?.entryOf(name)?.type;
+    const index = type ? ACCOUNT_TYPES.indexOf(type) + 1 : 0;
+    this.totals[index] = (this.totals[index] as bigint) + balance;
+  }
+
+  get seal(): Seal {
+    return { root: this.tree.root(), accounts: this.tree.size, totals: this.totals };
+  }
+
+  /** Returns the inclusion proof of a leaf, or undefined if the tree does not have it. */
+  prove(leaf: Buffer): { readonly index: number; readonly path: readonly Buffer[] } | undefined {
+    for (const [number, block] of this.blocks.entries()) {
+      const at = block.indexOf(leaf);
+      if (at < 0) continue;
+      const index = number * BLOCK_LEAVES + at / HASH_BYTES;
+      const leaves = Array.from({ length: BLOCK_LEAVES }, (_, i) =>
+        block.subarray(i * HASH_BYTES, (i + 1) * HASH_BYTES),
+      );
+      return { index, path: this.tree.path(index, leaves) };
+    }
+    return undefined;
+  }
+}
+
+export function isSameSeal(a: Seal, b: Seal): boolean {
+  return a.root.equals(b.root) && a.accounts === b.accounts && a.totals.join() === b.totals.join();
+}

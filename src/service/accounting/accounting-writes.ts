@@ -1,0 +1,31 @@
+/** Writes the commands for charts and closed periods. */
+import { type AccountingCommand } from '../../ledger/accounting/accounting-commands';
+import { type OutcomeRow } from '../../ledger/commands/outcome-row';
+import { ResultCode, resultInfo } from '../../ledger/commands/result-codes';
+import { ACCOUNTING_VERSION } from '../../ledger/tables/tables';
+import { type Backend } from '../backend';
+import { type CallContext } from '../call-context';
+import { requireRulesVersion } from '../cluster/system-changes';
+import { withTimeout } from '../deadline';
+import { errorForResult } from '../errors';
+
+/** Resolves when every partition has the change, and this node has applied it. Rejects if it is refused. */
+export async function writeAccounting(
+  node: Backend,
+  command: AccountingCommand,
+  { budget, caller }: Pick<CallContext, 'budget' | 'caller'>,
+): Promise<OutcomeRow> {
+  requireRulesVersion(node, ACCOUNTING_VERSION, 'charts of accounts and closed periods');
+  const submitted = node.ledger.submit([command], { subject: caller.subject, deadlineMs: budget.workMs });
+  const { outcomes, token } = await withTimeout(submitted, budget.timeoutMs, 'write');
+  const [outcome] = outcomes;
+  if (outcome === undefined) throw new Error(`The node returned no outcome for the command ${command.kind}.`);
+  if (!('result' in outcome)) throw errorForResult(outcome);
+  if (outcome.result !== ResultCode.OK) {
+    const message = 'A later period is already closed. The time of a close only moves forward.';
+    const info = resultInfo(outcome.result);
+    throw errorForResult(info, 'before', outcome.result === ResultCode.PERIOD_CLOSED ? message : info.message);
+  }
+  await withTimeout(node.ledger.barrier({ level: 'AT_LEAST', token }, budget.workMs), budget.timeoutMs, 'write');
+  return outcome;
+}

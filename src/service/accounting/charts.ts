@@ -1,0 +1,129 @@
+/** Sets and reads the chart of accounts of a ledger, for all APIs. */
+import { type AccountType, type ChartEntry, MAX_CHART_ENTRIES } from '../../ledger/accounting/chart';
+import { isNamePattern, PatternList } from '../../ledger/accounting/name-pattern';
+import { formatMinor, minorFromLimit } from '../../ledger/commands/amounts';
+import { normaliseName } from '../../ledger/commands/identifiers';
+import { type LedgerReader, type LedgerView } from '../../ledger/reader';
+import { ledgerObject } from '../../security/permissions/objects';
+import { type Backend } from '../backend';
+import { type CallContext } from '../call-context';
+import { errorForResult, invalid, refusalInfo } from '../errors';
+import { type Read, readAt } from '../ledger/reads';
+import { writeAccounting } from './accounting-writes';
+import { checkLedgerCode, existingLedger } from './ledger-lookup';
+import { authorizeNames } from './readable-names';
+import { type Consistency } from '../../group/node-port';
+
+const NO_LIMIT = 'none';
+
+/** An entry as callers write it. What it leaves out is taken from the ledger. */
+export interface ChartEntrySpec {
+  readonly pattern: string;
+  readonly type: AccountType;
+  readonly auto_open?: boolean | undefined;
+  /** A decimal, or `none`. */
+  readonly min_balance?: string | undefined;
+  readonly max_balance?: string | undefined;
+}
+
+export interface ChartSpec<Entry = ChartEntrySpec> {
+  readonly strict: boolean;
+  readonly accounts: readonly Entry[];
+}
+
+export type StoredChartSpec = ChartSpec<{
+  readonly [Field in keyof ChartEntrySpec]-?: NonNullable<ChartEntrySpec[Field]>;
+}>;
+
+export async function setChart(
+  node: Backend,
+  code: string,
+  { strict, accounts }: ChartSpec,
+  context: CallContext,
+): Promise<Read<StoredChartSpec>> {
+  checkLedgerCode(code);
+  if (accounts.length > MAX_CHART_ENTRIES) {
+    throw invalid(
+      'accounts',
+      'CHART_INVALID',
+      `A chart has at most ${MAX_CHART_ENTRIES} entries, not ${accounts.length}.`,
+    );
+  }
+  const { access, budget } = context;
+  // The read also brings this node's policy up to date.
+  const { value: ledger } = await readAt(node.ledger, { level: 'LINEARIZABLE' }, budget, (reader) => {
+    access.revalidate();
+    access.authorize('open', ledgerObject(code));
+    return existingLedger(reader, code);
+  });
+  const entries = accounts.map((spec, i) => chartEntry(spec, ledger, `accounts[${i}]`));
+  refuseUnreachableEntries(entries);
+  await writeAccounting(node, { kind: 'set_chart', ledger: code, strict, entries, revision: 0 }, context);
+  const { token, offset } = node.ledger.position();
+  return { value: { strict, accounts: entries.map((entry) => entrySpec(entry, ledger)) }, position: { token, offset } };
+}
+
+/** The patterns name other callers' accounts, so the caller must be allowed to read the whole ledger. */
+export function getChart(
+  node: Backend,
+  code: string,
+  consistency: Consistency,
+  { access, budget }: CallContext,
+): Promise<Read<StoredChartSpec>> {
+  authorizeNames(access, code, '');
+  return readAt(node.ledger, consistency, budget, (reader: LedgerReader) => {
+    const ledger = existingLedger(reader, code);
+    const { strict = false, entries = [] } = reader.books(code).chart ?? {};
+    return { strict, accounts: entries.map((entry) => entrySpec(entry, ledger)) };
+  });
+}
+
+/** Normalises a pattern like a name, and refuses an invalid one. */
+export function checkedPattern(text: string, field: string): string {
+  const pattern = normaliseName(text);
+  if (pattern !== undefined && isNamePattern(pattern)) return pattern;
+  const message = `${field} must be an account name in which * stands for a whole segment, such as sellers:*:payable.`;
+  throw invalid(field, 'PATTERN_INVALID', message);
+}
+
+function chartEntry(spec: ChartEntrySpec, ledger: LedgerView, field: string): ChartEntry {
+  const limit = (side: 'min' | 'max', ledgerDefault: bigint | undefined): bigint | undefined => {
+    const text = spec[`${side}_balance`];
+    if (text === undefined) return ledgerDefault;
+    const minor = text === NO_LIMIT ? undefined : minorFromLimit(text, side, ledger.scale);
+    if (typeof minor !== 'string') return minor;
+    const [info, path] = [refusalInfo(minor), `${field}.${side}_balance`];
+    throw errorForResult(info, path, `${path}: ${info.message}`);
+  };
+  return {
+    pattern: checkedPattern(spec.pattern, `${field}.pattern`),
+    type: spec.type,
+    autoOpen: spec.auto_open ?? ledger.autoOpen,
+    defaultMinBalance: limit('min', ledger.defaultMinBalance),
+    defaultMaxBalance: limit('max', ledger.defaultMaxBalance),
+  };
+}
+
+/** An entry that an earlier one hides would never apply, which cannot be what its author meant. */
+function refuseUnreachableEntries(entries: readonly ChartEntry[]): void {
+  const patterns = entries.map(({ pattern }) => pattern);
+  const list = new PatternList(patterns);
+  for (const [i, pattern] of patterns.entries()) {
+    const first = list.indexOf(pattern);
+    if (first === i) continue;
+    const message = `The pattern ${pattern} would never apply, because ${patterns[first]} comes before it. Put it first, or remove it.`;
+    throw invalid(`accounts[${i}].pattern`, 'CHART_INVALID', message);
+  }
+}
+
+function entrySpec(entry: ChartEntry, { scale }: LedgerView): StoredChartSpec['accounts'][number] {
+  const text = (limit: bigint | undefined): string => (limit === undefined ? NO_LIMIT : formatMinor(limit, scale));
+  const { pattern, type, autoOpen, defaultMinBalance, defaultMaxBalance } = entry;
+  return {
+    pattern,
+    type,
+    auto_open: autoOpen,
+    min_balance: text(defaultMinBalance),
+    max_balance: text(defaultMaxBalance),
+  };
+}

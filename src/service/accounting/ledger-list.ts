@@ -1,0 +1,25 @@
+import { type Consistency } from '../../group/node-port';
+import { type LedgerView } from '../../ledger/reader';
+import { type Ledger } from '../../partitions/ledger';
+import { accountObject } from '../../security/permissions/objects';
+import { type CallContext } from '../call-context';
+import { type Read, readAt } from '../ledger/reads';
+
+export interface ListedLedger extends LedgerView {
+  /** Microseconds since the Unix epoch; undefined if no period is closed. */
+  readonly closedBefore: number | undefined;
+}
+
+/** Lists the ledgers in which the caller may have accounts to read. */
+export function listLedgers(
+  ledger: Ledger,
+  consistency: Consistency,
+  { access, budget }: CallContext,
+): Promise<Read<ListedLedger[]>> {
+  return readAt(ledger, consistency, budget, (reader) =>
+    reader
+      .ledgers()
+      .filter(({ code }) => access.grants.allowsAnyWithPrefix('read', accountObject('read', code, '')))
+      .map((view) => ({ ...view, closedBefore: reader.books(view.code).periods.at(-1)?.before })),
+  );
+}

@@ -1,0 +1,62 @@
+/** Runs one query for sums on the projection of every partition. */
+import { type SumsQuery } from '../../ledger/history';
+import { IN_TRANSIT_PREFIX } from '../../partitions/account-placement';
+import { type Ledger } from '../../partitions/ledger';
+import { parseMinorUnits } from '../../projection/history/number-parsing';
+
+/** Amounts are in minor units. `opening` is credits minus debits. */
+export interface Sums {
+  readonly accounts: number;
+  readonly opening: bigint;
+  readonly debits: bigint;
+  readonly credits: bigint;
+}
+
+export interface NamedSums extends Sums {
+  readonly name: string;
+  /** Index of the chart's entry, or -1. */
+  readonly entry: number;
+}
+
+export const NO_SUMS: Sums = { accounts: 0, opening: 0n, debits: 0n, credits: 0n };
+
+export function addSums(a: Sums, b: Sums): Sums {
+  return {
+    accounts: a.accounts + b.accounts,
+    opening: a.opening + b.opening,
+    debits: a.debits + b.debits,
+    credits: a.credits + b.credits,
+  };
+}
+
+export function closingOf({ opening, debits, credits }: Sums): bigint {
+  return opening + credits - debits;
+}
+
+/** In a ledger with one partition the prefix is not reserved, so a user's account may have it. */
+export function isInTransit({ partitionCount }: Pick<Ledger, 'partitionCount'>, name: string): boolean {
+  return partitionCount > 1 && name.startsWith(IN_TRANSIT_PREFIX);
+}
+
+/** Each partition answers once its projection has everything that this node has applied. */
+export function partitionSums(
+  ledger: Ledger,
+  query: Omit<SumsQuery, 'kind' | 'inTransitPrefix'>,
+  scale: number,
+  deadlineMs: number,
+): Promise<NamedSums[][]> {
+  const { partitionCount } = ledger;
+  const full: SumsQuery = { ...query, kind: 'sums', ...(partitionCount > 1 && { inTransitPrefix: IN_TRANSIT_PREFIX }) };
+  return Promise.all(
+    Array.from({ length: partitionCount }, async (_, partition) => {
+      const needs = { index: ledger.partition(partition).position().appliedIndex, offset: -1 };
+      const { sums } = await ledger.history(partition, full, needs, deadlineMs);
+      return sums.map(({ opening, debits, credits, ...rest }) => ({
+        ...rest,
+        opening: parseMinorUnits(opening, scale),
+        debits: parseMinorUnits(debits, scale),
+        credits: parseMinorUnits(credits, scale),
+      }));
+    }),
+  );
+}

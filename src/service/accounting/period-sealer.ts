@@ -1,0 +1,94 @@
+/** Builds the Merkle trees of closed periods from the projection. */
+import { setImmediate as nextTurn, setTimeout as pause } from 'node:timers/promises';
+import { type ClosedPeriod } from '../../ledger/accounting/accounting-table';
+import { type LedgerView } from '../../ledger/reader';
+import { type Ledger } from '../../partitions/ledger';
+import { compareNames, SealTree } from '../../proof/period-seal';
+import { ApiError } from '../errors';
+import { closingOf, isInTransit, type NamedSums, partitionSums } from './partition-sums';
+
+const ACCOUNTS_PER_QUERY = 20_000;
+/** Hashing this many accounts takes a few milliseconds. Then other calls get their turn. */
+const ACCOUNTS_PER_TURN = 500;
+const STEP_TIMEOUT_MS = 60_000;
+const POLL_INTERVAL_MS = 20;
+
+/** Builds one tree at a time and keeps the last one, because account holders mostly ask for the newest close. */
+export class PeriodSealer {
+  private last: { readonly key: string; readonly tree: Promise<SealTree>; isDone: boolean } | undefined;
+
+  constructor(private readonly ledger: Ledger) {}
+
+  /** The work goes on if the caller's time runs out, so that a retry finds it done. */
+  treeOf(view: LedgerView, period: ClosedPeriod): Promise<SealTree> {
+    const key = `${view.code} ${period.before}`;
+    if (this.last?.key === key) return this.last.tree;
+    if (this.last?.isDone === false) {
+      const message = 'This node is computing the closing balances of another period. Try again shortly.';
+      return Promise.reject(new ApiError('SEAL_IN_PROGRESS', message));
+    }
+    const current = { key, tree: this.build(view, period), isDone: false };
+    this.last = current;
+    // The callers get the error. It is only kept out of the cache here.
+    current.tree.then(
+      () => (current.isDone = true),
+      () => (this.last = undefined),
+    );
+    return current.tree;
+  }
+
+  private async build(view: LedgerView, period: ClosedPeriod): Promise<SealTree> {
+    await this.untilSettled(view, period);
+    const tree = new SealTree(period);
+    for (let afterName: string | undefined = ''; afterName !== undefined;) {
+      const query = {
+        ledger: view.code,
+        by: 'effective',
+        to: period.before,
+        afterName,
+        limit: ACCOUNTS_PER_QUERY,
+      } as const;
+      const page = mergedPage(await partitionSums(this.ledger, query, view.scale, STEP_TIMEOUT_MS));
+      for (const [i, sums] of page.accounts.entries()) {
+        const hasPostings = sums.debits + sums.credits > 0n;
+        if (hasPostings && !isInTransit(this.ledger, sums.name)) tree.add(sums.name, closingOf(sums));
+        if (i % ACCOUNTS_PER_TURN === 0) await nextTurn();
+      }
+      afterName = page.end;
+    }
+    return tree;
+  }
+
+  /**
+   * A back-dated cross-partition transfer that started before the close may still arrive after it. The closing balances are
+   * final once every partition has the close and has finished the transfers that it started earlier.
+   */
+  private async untilSettled({ code }: LedgerView, { before }: ClosedPeriod): Promise<void> {
+    const { ledger } = this;
+    const isSettled = (partition: number): boolean => {
+      const { reader } = ledger.partition(partition);
+      const close = reader.books(code).periods.find((period) => period.before === before);
+      return close !== undefined && (reader.oldestCrossTransfer() ?? Infinity) > close.offset;
+    };
+    const deadline = performance.now() + STEP_TIMEOUT_MS;
+    for (let partition = 0; partition < ledger.partitionCount; partition++) {
+      while (!isSettled(partition)) {
+        if (performance.now() > deadline) {
+          const message = `Partition ${partition} has not finished the transfers from before the close. Try again later.`;
+          throw new ApiError('SEAL_IN_PROGRESS', message);
+        }
+        await pause(POLL_INTERVAL_MS, undefined, { ref: false });
+      }
+    }
+    // The payees' partitions have those transfers by now, but this node may not have applied them yet.
+    await ledger.barrier({ level: 'LINEARIZABLE' }, STEP_TIMEOUT_MS);
+  }
+}
+
+/** Merges one page of each partition, up to the last name that all of them have reached. `end` is undefined at the end. */
+function mergedPage(pages: readonly NamedSums[][]): { accounts: NamedSums[]; end: string | undefined } {
+  const ends = pages.flatMap((page) => page[ACCOUNTS_PER_QUERY - 1]?.name ?? []);
+  const [end] = ends.sort(compareNames);
+  const accounts = pages.flat().filter(({ name }) => end === undefined || compareNames(name, end) <= 0);
+  return { accounts: accounts.sort((a, b) => compareNames(a.name, b.name)), end };
+}

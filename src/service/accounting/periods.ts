@@ -1,0 +1,174 @@
+/** Closes periods, seals them, and proves closing balances. */
+import { randomBytes } from 'node:crypto';
+import { NodeError } from '../../errors/node-error';
+import { type Consistency } from '../../group/node-port';
+import { type Seal } from '../../ledger/accounting/accounting-commands';
+import { SALT_BYTES } from '../../ledger/accounting/accounting-rules';
+import { type ClosedPeriod } from '../../ledger/accounting/accounting-table';
+import { ACCOUNT_TYPES, type AccountType } from '../../ledger/accounting/chart';
+import { formatMinor } from '../../ledger/commands/amounts';
+import { type LedgerView } from '../../ledger/reader';
+import { type BalanceProof, type SignedSeal } from '../../proof/balance-proof';
+import { accountSalt, balanceLeaf, isSameSeal, totalsHash, totalsSalt } from '../../proof/period-seal';
+import { ledgerObject } from '../../security/permissions/objects';
+import { type Backend } from '../backend';
+import { type CallContext } from '../call-context';
+import { withTimeout } from '../deadline';
+import { ApiError } from '../errors';
+import { readableAccount } from '../ledger/readable';
+import { type Read, readAt } from '../ledger/reads';
+import { writeAccounting } from './accounting-writes';
+import { checkLedgerCode, existingLedger } from './ledger-lookup';
+import { closingOf, partitionSums } from './partition-sums';
+import { PeriodSealer } from './period-sealer';
+import { authorizeNames } from './readable-names';
+
+/** Each listed period costs a signature. */
+const MAX_LISTED_PERIODS = 1_000;
+
+export interface PeriodView {
+  readonly before: number;
+  readonly closedAt: number;
+  readonly seal: SignedSeal | undefined;
+  /** Empty if there is no seal, or if the caller may not read the whole ledger. */
+  readonly totals: readonly { readonly type: AccountType | null; readonly closing: string }[];
+  readonly totalsSalt: Buffer | undefined;
+}
+
+/** The gRPC and HTTP servers of a node share one sealer, so that they do not build the same tree twice. */
+const sealers = new WeakMap<Backend, PeriodSealer>();
+
+function sealerOf(node: Backend): PeriodSealer {
+  const sealer = sealers.get(node) ?? new PeriodSealer(node.ledger);
+  sealers.set(node, sealer);
+  return sealer;
+}
+
+/** The period stays unsealed if this node has no projection. A repeat of the call on another node seals it. */
+export async function closePeriod(
+  node: Backend,
+  code: string,
+  before: number,
+  context: CallContext,
+): Promise<Read<PeriodView> & { readonly replayed: boolean }> {
+  const { access, budget } = context;
+  checkLedgerCode(code);
+  await access.confirm(budget.workMs);
+  access.authorize('open', ledgerObject(code));
+  const close = { kind: 'close_period', ledger: code, before, salt: randomBytes(SALT_BYTES) } as const;
+  const { replayed } = await writeAccounting(node, close, context);
+  const view = existingLedger(node.ledger.reader, code);
+  const period = closedPeriod(node, code, before);
+  const seal = period.seal ? undefined : await computedSeal(node, view, period, context);
+  if (seal) await writeAccounting(node, { kind: 'seal_period', ledger: code, before, ...seal }, context);
+  const value = periodView(node, view, closedPeriod(node, code, before));
+  const mayReadTotals = access.grants.allowsPrefix('read', `account/${code}/`);
+  const { token, offset } = node.ledger.position();
+  return {
+    value: mayReadTotals ? value : { ...value, totals: [], totalsSalt: undefined },
+    position: { token, offset },
+    replayed,
+  };
+}
+
+async function computedSeal(
+  node: Backend,
+  view: LedgerView,
+  period: ClosedPeriod,
+  { budget }: CallContext,
+): Promise<Seal | undefined> {
+  try {
+    return (await withTimeout(sealerOf(node).treeOf(view, period), budget.workMs, 'read')).seal;
+  } catch (error) {
+    if (!(error instanceof NodeError)) throw error;
+    if (node.cluster.status().projection === 'off') return undefined;
+    const message = `The period is closed, but not sealed yet. Repeat the call to seal it. ${error.message}`;
+    throw new ApiError('SEAL_IN_PROGRESS', message);
+  }
+}
+
+export function listClosedPeriods(
+  node: Backend,
+  code: string,
+  consistency: Consistency,
+  { access, budget }: CallContext,
+): Promise<Read<PeriodView[]>> {
+  authorizeNames(access, code, '');
+  return readAt(node.ledger, consistency, budget, (reader) => {
+    const view = existingLedger(reader, code);
+    const periods = reader.books(code).periods.slice(-MAX_LISTED_PERIODS);
+    return periods.map((period) => periodView(node, view, period));
+  });
+}
+
+/** @param before undefined for the newest close */
+export async function proveBalance(
+  node: Backend,
+  name: string,
+  before: number | undefined,
+  { access, budget }: CallContext,
+): Promise<BalanceProof> {
+  const { value: account } = await readAt(
+    node.ledger,
+    { level: 'LINEARIZABLE' },
+    budget,
+    (reader) => readableAccount(reader, access, name, 'account').account,
+  );
+  const { ledger: view } = account;
+  const period = closedPeriod(node, view.code, before);
+  if (!period.seal) {
+    throw new ApiError(
+      'PERIOD_NOT_SEALED',
+      'The period is closed, but not sealed. Repeat the close on a node with a projection.',
+    );
+  }
+  const tree = await withTimeout(sealerOf(node).treeOf(view, period), budget.workMs, 'read');
+  if (!isSameSeal(tree.seal, period.seal)) {
+    throw new ApiError(
+      'SEAL_MISMATCH',
+      "The closing balances in this node's projection differ from the seal in the log.",
+    );
+  }
+  const query = { ledger: view.code, by: 'effective', to: period.before, name: account.name, limit: 1 } as const;
+  const [sums] = (await partitionSums(node.ledger, query, view.scale, budget.workMs)).flat();
+  const balance = sums ? closingOf(sums) : 0n;
+  const salt = accountSalt(period, account.name);
+  const inclusion = tree.prove(balanceLeaf(salt, account.name, balance));
+  if (!inclusion)
+    throw new ApiError('BALANCE_NOT_SEALED', 'The account had no posting before this close, so it is not in the seal.');
+  const seal = signedSeal(node, view, period, period.seal);
+  return { account: account.name, balance: formatMinor(balance, view.scale), salt, ...inclusion, seal };
+}
+
+function closedPeriod(node: Backend, code: string, before: number | undefined): ClosedPeriod {
+  const period = node.ledger.reader
+    .books(code)
+    .periods.findLast((one) => before === undefined || one.before === before);
+  if (period) return period;
+  const which = before === undefined ? 'no closed period' : 'no period that was closed at this time';
+  throw new ApiError(
+    'PERIOD_NOT_FOUND',
+    `The ledger ${code} has ${which}. \`ledger period list ${code}\` lists the closes.`,
+  );
+}
+
+function signedSeal(node: Backend, { code, scale }: LedgerView, period: ClosedPeriod, seal: Seal): SignedSeal {
+  const { accounts, root, totals } = seal;
+  const hash = totalsHash(totalsSalt(period), totals);
+  return node.cluster.signSeal({ ledger: code, scale, before: period.before, accounts, root, totalsHash: hash });
+}
+
+function periodView(node: Backend, view: LedgerView, period: ClosedPeriod): PeriodView {
+  const { before, closedAt, seal } = period;
+  const totals = (seal?.totals ?? []).map((total, i) => ({
+    type: ACCOUNT_TYPES[i - 1] ?? null,
+    closing: formatMinor(total, view.scale),
+  }));
+  return {
+    before,
+    closedAt,
+    seal: seal && signedSeal(node, view, period, seal),
+    totals,
+    totalsSalt: seal && totalsSalt(period),
+  };
+}

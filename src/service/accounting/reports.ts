@@ -1,0 +1,174 @@
+/** The trial balance, the balance sheet and the income statement. */
+import { type Consistency } from '../../group/node-port';
+import { type Books } from '../../ledger/accounting/accounting-table';
+import { ACCOUNT_TYPES, type AccountType, type Chart, onNormalSide } from '../../ledger/accounting/chart';
+import { formatMinor } from '../../ledger/commands/amounts';
+import { normaliseName } from '../../ledger/commands/identifiers';
+import { type TimeBasis } from '../../ledger/history';
+import { type Ledger } from '../../partitions/ledger';
+import { compareNames } from '../../proof/period-seal';
+import { type CallContext } from '../call-context';
+import { withTimeout } from '../deadline';
+import { invalid } from '../errors';
+import { type Read, readAt } from '../ledger/reads';
+import { existingLedger } from './ledger-lookup';
+import { addSums, closingOf, isInTransit, type NamedSums, NO_SUMS, partitionSums, type Sums } from './partition-sums';
+import { authorizeNames } from './readable-names';
+
+export const REPORT_KINDS = ['trial-balance', 'balance-sheet', 'income'] as const;
+export type ReportKind = (typeof REPORT_KINDS)[number];
+
+/** With names of the maximum length, this many rows still fit into a gRPC message of 4 MiB. */
+export const MAX_REPORT_ROWS = 10_000;
+export const MAX_REPORT_DEPTH = 64;
+/** The row for money that has left one partition and has not arrived in the other one at the end of the range. */
+const IN_TRANSIT_ROW = 'in-transit';
+
+export interface ReportRequest {
+  readonly ledger: string;
+  readonly kind: ReportKind;
+  readonly from: number | undefined;
+  readonly to: number | undefined;
+  readonly by: TimeBasis;
+  /** 0 gives a row to each account. */
+  readonly depth: number;
+  readonly prefix: string;
+}
+
+export interface ReportRow {
+  readonly name: string;
+  readonly type: AccountType | null;
+  readonly accounts: number;
+  readonly opening: string;
+  readonly debits: string;
+  readonly credits: string;
+  readonly closing: string;
+  readonly amount: string;
+}
+
+export interface Report {
+  readonly rows: ReportRow[];
+  readonly types: ReportRow[];
+  readonly total: ReportRow;
+  readonly net_income: string;
+  readonly closed: boolean;
+}
+
+interface TypedSums extends Sums {
+  readonly name: string;
+  readonly type: AccountType | undefined;
+}
+
+export async function readReport(
+  ledger: Ledger,
+  request: ReportRequest,
+  consistency: Consistency,
+  { access, budget }: CallContext,
+): Promise<Read<Report>> {
+  const { from, to, by, depth } = request;
+  const prefix = checkedPrefix(request);
+  authorizeNames(access, request.ledger, prefix);
+  const { value, position } = await readAt(ledger, consistency, budget, (reader) => ({
+    scale: existingLedger(reader, request.ledger).scale,
+    books: reader.books(request.ledger),
+  }));
+  const { chart, closed } = chartOfRange(value.books, request);
+  const query = {
+    ledger: request.ledger,
+    by,
+    prefix,
+    chart: chart?.entries.map(({ pattern }) => pattern) ?? [],
+    withPostings: true,
+    limit: MAX_REPORT_ROWS + 1,
+    ...(from !== undefined && { from }),
+    ...(to !== undefined && { to }),
+    ...(depth > 0 && { depth }),
+  };
+  const parts = await withTimeout(partitionSums(ledger, query, value.scale, budget.workMs), budget.timeoutMs, 'read');
+  const sums = typedSums(ledger, parts.flat(), chart);
+  if (sums.length > MAX_REPORT_ROWS || parts.some((part) => part.length > MAX_REPORT_ROWS)) {
+    const message = `The report would have more than ${MAX_REPORT_ROWS} rows. Give a smaller depth, or a prefix.`;
+    throw invalid('depth', 'REPORT_TOO_LARGE', message);
+  }
+  return { value: { ...report(request.kind, sums, value.scale), closed }, position };
+}
+
+function checkedPrefix({ kind, from, to, depth, prefix }: ReportRequest): string {
+  if (from !== undefined && kind === 'balance-sheet') {
+    throw invalid('from', 'FILTER_INVALID', 'A balance sheet shows one moment, so it takes "to" but not "from".');
+  }
+  if (from !== undefined && to !== undefined && from > to) {
+    throw invalid('from', 'FILTER_INVALID', '"from" is later than "to".');
+  }
+  if (depth > MAX_REPORT_DEPTH) throw invalid('depth', 'FILTER_INVALID', `The depth is at most ${MAX_REPORT_DEPTH}.`);
+  const normalised = prefix === '' ? '' : normaliseName(prefix);
+  if (normalised !== undefined) return normalised;
+  throw invalid('prefix', 'FILTER_INVALID', 'The prefix is not the beginning of a valid account name.');
+}
+
+/** A closed period keeps the chart that it was closed with, so that a new chart does not change its reports. */
+function chartOfRange({ chart, periods }: Books, { to }: ReportRequest): { chart: Chart | undefined; closed: boolean } {
+  const period = periods.find(({ before }) => to !== undefined && to <= before);
+  return { chart: period?.chart ?? chart, closed: period !== undefined };
+}
+
+/** Merges the partitions into one row for each name and type. */
+function typedSums(ledger: Ledger, sums: readonly NamedSums[], chart: Chart | undefined): TypedSums[] {
+  const own = sums.filter(({ name }) => !isInTransit(ledger, name));
+  const rows = merged(
+    own.map((one) => ({ ...one, type: chart?.entries[one.entry]?.type })),
+    ({ name, type }) => `${type} ${name}`,
+  );
+  // Every cross-partition transfer passes through two in-transit accounts, so only their net amounts mean anything.
+  const { opening, debits, credits } = sums.filter(({ name }) => isInTransit(ledger, name)).reduce(addSums, NO_SUMS);
+  const both = debits < credits ? debits : credits;
+  const inTransit = {
+    name: IN_TRANSIT_ROW,
+    type: undefined,
+    accounts: 0,
+    opening,
+    debits: debits - both,
+    credits: credits - both,
+  };
+  if (opening !== 0n || debits !== credits) rows.push(inTransit);
+  return rows.sort((a, b) => compareNames(a.name, b.name) || typeOrder(a) - typeOrder(b));
+}
+
+/** Adds up the rows that have the same key. The result has a type only if all its rows agree. */
+function merged(rows: readonly TypedSums[], keyOf: (row: TypedSums) => string): TypedSums[] {
+  const byKey = new Map<string, TypedSums>();
+  for (const row of rows) {
+    const sum = byKey.get(keyOf(row));
+    const type = sum === undefined || sum.type === row.type ? row.type : undefined;
+    byKey.set(keyOf(row), { ...addSums(sum ?? NO_SUMS, row), name: row.name, type });
+  }
+  return [...byKey.values()];
+}
+
+function typeOrder({ type }: TypedSums): number {
+  return type ? ACCOUNT_TYPES.indexOf(type) : ACCOUNT_TYPES.length;
+}
+
+function report(kind: ReportKind, sums: readonly TypedSums[], scale: number): Omit<Report, 'closed'> {
+  const isOfIncome = ({ type }: TypedSums): boolean => type === 'income' || type === 'expense';
+  const shown = sums.filter((row) => kind === 'trial-balance' || isOfIncome(row) === (kind === 'income'));
+  const text = (minor: bigint): string => formatMinor(minor, scale);
+  const rowOf = (row: TypedSums): ReportRow => ({
+    name: row.name,
+    type: row.type ?? null,
+    accounts: row.accounts,
+    opening: text(row.opening),
+    debits: text(row.debits),
+    credits: text(row.credits),
+    closing: text(closingOf(row)),
+    amount: text(onNormalSide(row.type, kind === 'income' ? row.credits - row.debits : closingOf(row))),
+  });
+  const types = merged(shown, ({ type }) => String(type)).sort((a, b) => typeOrder(a) - typeOrder(b));
+  const income = sums.filter(isOfIncome).reduce(addSums, NO_SUMS);
+  return {
+    rows: (kind === 'trial-balance' ? merged(shown, ({ name }) => name) : shown).map(rowOf),
+    types: types.map((row) => rowOf({ ...row, name: row.type ?? '' })),
+    total: rowOf({ ...shown.reduce(addSums, NO_SUMS), name: '', type: undefined }),
+    net_income: text(income.credits - income.debits),
+  };
+}

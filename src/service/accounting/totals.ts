@@ -1,0 +1,68 @@
+/** Sums the balances of the accounts whose names match a pattern. */
+import { type Consistency } from '../../group/node-port';
+import { WILDCARD } from '../../ledger/accounting/name-pattern';
+import { formatMinor } from '../../ledger/commands/amounts';
+import { type HistoryPoint, type SumsQuery } from '../../ledger/history';
+import { type Ledger } from '../../partitions/ledger';
+import { accountObject } from '../../security/permissions/objects';
+import { type CallContext } from '../call-context';
+import { withTimeout } from '../deadline';
+import { ApiError, invalid } from '../errors';
+import { type Read, readAt } from '../ledger/reads';
+import { checkedPattern } from './charts';
+import { checkLedgerCode, existingLedger } from './ledger-lookup';
+import { addSums, closingOf, NO_SUMS, partitionSums } from './partition-sums';
+import { authorizeNames } from './readable-names';
+
+export interface TotalsRequest {
+  readonly ledger: string;
+  readonly pattern: string;
+  /** Undefined for the current totals. */
+  readonly at: HistoryPoint | undefined;
+}
+
+export interface Totals {
+  readonly accounts: number;
+  readonly debits_posted: string;
+  readonly credits_posted: string;
+  readonly posted: string;
+}
+
+export async function readTotals(
+  ledger: Ledger,
+  request: TotalsRequest,
+  consistency: Consistency,
+  { access, budget }: CallContext,
+): Promise<Read<Totals>> {
+  checkLedgerCode(request.ledger);
+  const pattern = checkedPattern(request.pattern, 'pattern');
+  if (pattern.includes(WILDCARD)) authorizeNames(access, request.ledger, pattern.slice(0, pattern.indexOf(WILDCARD)));
+  else access.authorize('read', accountObject('read', request.ledger, pattern));
+  const { value: view, position } = await readAt(ledger, consistency, budget, (reader) =>
+    existingLedger(reader, request.ledger),
+  );
+  const query = { ...endOf(request.at, ledger), ledger: view.code, pattern, depth: 0, limit: 1 };
+  const parts = await withTimeout(partitionSums(ledger, query, view.scale, budget.workMs), budget.timeoutMs, 'read');
+  const sums = parts.flat().reduce(addSums, NO_SUMS);
+  const text = (minor: bigint): string => formatMinor(minor, view.scale);
+  const value = {
+    accounts: sums.accounts,
+    debits_posted: text(sums.debits),
+    credits_posted: text(sums.credits),
+    posted: text(closingOf(sums)),
+  };
+  return { value, position };
+}
+
+function endOf(at: HistoryPoint | undefined, ledger: Ledger): Pick<SumsQuery, 'by' | 'to' | 'lastOffset' | 'onlyOpen'> {
+  if (at === undefined) return { by: 'posting' };
+  // An account that was opened later can have earlier postings by effective time, but not by posting time.
+  if ('time' in at) return { by: at.by, to: at.time + 1, onlyOpen: at.by === 'posting' };
+  if (ledger.partitionCount > 1) {
+    throw invalid('at', 'MOMENT_INVALID', 'Each partition of the ledger has its own offsets, so give a time.');
+  }
+  const { offset } = ledger.position();
+  if (at.offset <= offset) return { by: 'posting', lastOffset: at.offset, onlyOpen: true };
+  const message = `There is no record at offset ${at.offset} yet; the last one is at ${offset}.`;
+  throw new ApiError('OFFSET_NOT_REACHED', message, { details: { next_offset: String(offset + 1) } });
+}

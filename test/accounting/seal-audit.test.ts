@@ -1,0 +1,35 @@
+import { type Finding } from '../../src/offline/finding';
+import { SealAudit } from '../../src/offline/seal-audit';
+import { SealTree } from '../../src/proof/period-seal';
+import { LedgerUnderTest, transfer } from '../ledger/ledger-under-test';
+
+const salt = Buffer.alloc(32, 1);
+
+/** Closes two periods, and seals the second one with this balance for the account `a`. */
+function findings(balance: bigint, partitions = 1): Finding[] {
+  const ledger = LedgerUnderTest.withAccounts('a');
+  const tree = new SealTree({ salt, chart: undefined });
+  tree.add('a', balance);
+  tree.add('bank', -balance);
+  ledger.do(
+    ...[50, 150, 200].map((effectiveTime) =>
+      transfer({ id: `t${effectiveTime}`, from: 'bank', to: 'a', amount: 7n, effectiveTime }),
+    ),
+    ...[100, 200].map((before) => ({ kind: 'close_period', ledger: 'USD', before, salt }) as const),
+    { kind: 'seal_period', ledger: 'USD', before: 200, ...tree.seal },
+  );
+  const audit = new SealAudit();
+  audit.add(0, ledger.state);
+  const found: Finding[] = [];
+  audit.check('log', partitions, (finding) => found.push(finding));
+  return found;
+}
+
+test('a seal of the balances in the log passes, and any other one is damage', () => {
+  expect(findings(14n)).toEqual([]);
+  expect(findings(21n)).toMatchObject([{ kind: 'damage', what: expect.stringContaining('seal of the ledger USD') }]);
+});
+
+test('a node that lacks a partition cannot confirm a seal, and says so', () => {
+  expect(findings(21n, 2)).toMatchObject([{ kind: 'note', what: expect.stringContaining('not confirmed') }]);
+});
