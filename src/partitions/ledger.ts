@@ -25,7 +25,7 @@ export interface WriteOptions {
   readonly deadlineMs: number;
   readonly trace?: WriteTrace | undefined;
   /** Called with the size of each encoded chunk before anything is written. It throws to refuse the write. */
-  readonly checkSize?: (bytes: number) => void;
+  readonly checkSize?: ((bytes: number) => void) | undefined;
 }
 
 /** The outcome of a command, or the reason why it was refused before it reached a log. */

@@ -90,7 +90,23 @@ function operationOf(route: Route): object {
     required: body.options.mayBeEmpty !== true,
     content: { 'application/json': { schema: jsonSchemaOf(body.schema), example: body.options.example } },
   };
-  return { operationId: id, summary, ...(parameters.length > 0 && { parameters }), requestBody, responses };
+  const description = describePermission(route);
+  return {
+    operationId: id,
+    summary,
+    description,
+    ...(parameters.length > 0 && { parameters }),
+    requestBody,
+    responses,
+  };
+}
+
+function describePermission({ permission }: Route): string {
+  if (permission.needs === 'nothing') return 'Needs no credentials.';
+  if (permission.needs === 'credentials') return 'Any authenticated caller may use it.';
+  const actions = permission.actions.map((action) => `\`${action}\``);
+  if (permission.needs === 'everything') return `Needs the permission ${actions.join(' and ')} on \`*\`.`;
+  return `Needs the permission ${actions.join(' or ')} (${permission.objects}).`;
 }
 
 function pathParameters({ path }: Route): object[] {

@@ -15,6 +15,7 @@ import { Limiter } from '../../service/limits/limiter';
 import { DEFAULT_LIMITS, type Limits } from '../../group/limits';
 import { Partitions } from '../../service/streams/partitions';
 import { quotaOwner, RefusalQuota } from '../../service/ledger/refusal-quota';
+import { TransferCoalescer } from '../../service/ledger/transfer-coalescer';
 import { TransferWrites } from '../../service/ledger/transfer-writes';
 import { declaredBodyBytes, bodyTooLarge, type JsonObject, parseObject } from './body';
 import { ClientSockets } from './client-sockets';
@@ -135,7 +136,8 @@ class HttpApi {
     this.cors = new ConsoleCors(node.cluster);
     this.guard = new RequestGuard(this.cors, options.host, options.allowedHosts ?? []);
     const partitions = new Partitions(node);
-    const transfers = new TransferWrites(node.ledger, limits, options.refusalQuota ?? new RefusalQuota());
+    const quota = options.refusalQuota ?? new RefusalQuota();
+    const transfers = new TransferWrites(node.ledger, limits, quota, new TransferCoalescer(node.ledger));
     this.services = { node, limits, partitions, transfers, cors: this.cors, isStopping: () => this.stopping };
   }
 

@@ -45,7 +45,7 @@ export const STORED_FIELDS = {
   user_data: field.userData,
   metadata: field.metadata,
   labels: labelsField,
-  ...attributesByName(({ help }) => field.wholeNumberAsText.describe(`In microseconds since the Unix epoch: ${help}.`)),
+  ...attributesByName(({ help }) => field.wholeNumberAsText.describe(`Microseconds since the Unix epoch; ${help}.`)),
 };
 
 /** A field that has the name and type of one in the proto message `Transfer` needs nothing but its line here. */

@@ -29,13 +29,17 @@ export interface SubmittedItems {
   readonly position: WritePosition;
 }
 
-/** @param field name of the repeated field, for errors that concern the whole batch */
+/**
+ * @param field name of the repeated field, for errors that concern the whole batch
+ * @param writer receives the commands once they are authorized
+ */
 export async function submitItems(
   ledger: Ledger,
   limits: Limits,
   items: readonly (Command | ItemError)[],
   field: string,
   context: CallContext,
+  writer: Pick<Ledger, 'submit'> = ledger,
 ): Promise<SubmittedItems> {
   checkCount(items.length, limits, field);
   const writes = writesIn(items);
@@ -50,7 +54,7 @@ export async function submitItems(
     requireMoneyFlows(ledger.reader);
   }
   const checkSize = (bytes: number): void => checkBytes(bytes, limits, field);
-  const submitted = ledger.submit(commands, { ...writeOptions(context), checkSize });
+  const submitted = writer.submit(commands, writeOptions(context, checkSize));
   const { outcomes, token, offset, baseOffset, time } = await withTimeout(submitted, context.budget.timeoutMs, 'write');
   return {
     outcomes: mergeOutcomes(items, outcomes, field),
@@ -59,8 +63,11 @@ export async function submitItems(
   };
 }
 
-export function writeOptions({ caller, budget, trace }: CallContext): WriteOptions {
-  return { subject: caller.subject, deadlineMs: budget.workMs, trace };
+export function writeOptions(
+  { caller, budget, trace }: CallContext,
+  checkSize?: WriteOptions['checkSize'],
+): WriteOptions {
+  return { subject: caller.subject, deadlineMs: budget.workMs, trace, checkSize };
 }
 
 /** Returns the outcome of every item, given the outcomes of those that passed validation. */

@@ -18,11 +18,12 @@ export class TransferWrites {
     private readonly ledger: Ledger,
     private readonly limits: Limits,
     private readonly quota: RefusalQuota,
+    private readonly writer: Pick<Ledger, 'submit'> = ledger,
   ) {}
 
   async submit(items: readonly (Command | ItemError)[], field: string, context: CallContext): Promise<SubmittedItems> {
     this.quota.admit(context.quotaOwner);
-    const submitted = await submitItems(this.ledger, this.limits, items, field, context);
+    const submitted = await submitItems(this.ledger, this.limits, items, field, context, this.writer);
     this.recordLatency(context);
     this.quota.charge(context.quotaOwner, countIdConsumingRefusals(submitted.outcomes));
     const concealing = concealOutcomes(this.ledger, items, submitted.outcomes, submitted.position.token, context);

@@ -1,0 +1,77 @@
+import { type TransferCommand } from '../../src/ledger/commands/commands';
+import { normaliseId } from '../../src/ledger/commands/identifiers';
+import { ResultCode } from '../../src/ledger/commands/result-codes';
+import { type WriteOptions } from '../../src/partitions/ledger';
+import { checkBytes } from '../../src/service/ledger/submit-items';
+import { DEFAULT_LIMITS } from '../../src/group/limits';
+import { TransferCoalescer } from '../../src/service/ledger/transfer-coalescer';
+import { SingleNodePort } from '../support/single-node-port';
+
+let port: SingleNodePort;
+let coalescer: TransferCoalescer;
+
+beforeEach(() => {
+  port = new SingleNodePort();
+  port.createUsd({ autoOpen: true, noMinimum: true });
+  coalescer = new TransferCoalescer(port.backend.ledger);
+});
+
+function pay(id: string, fields: Partial<TransferCommand> = {}, options: Partial<WriteOptions> = {}) {
+  const command: TransferCommand = {
+    kind: 'transfer',
+    id: normaliseId(id)!,
+    debit: { name: 'Alice' },
+    credit: { name: 'Bob' },
+    amount: { text: '1' },
+    ledger: 'USD',
+    code: 0,
+    userData: 0n,
+    metadata: Buffer.alloc(0),
+    flags: 0,
+    ...fields,
+  };
+  return coalescer.submit([command], { subject: '', deadlineMs: 60_000, ...options });
+}
+
+const chunks = () => port.submitted.map(({ subject, count }) => [subject, count]);
+
+test('concurrent calls share a chunk, and each gets its own outcome and offset', async () => {
+  const results = await Promise.all([pay('a'), pay('b', { debit: { handle: 99 } }), pay('a'), pay('c')]);
+  expect(chunks()).toEqual([['', 4]]);
+  const first = results[0].offset;
+  expect(results).toMatchObject([
+    { outcomes: [{ result: ResultCode.OK, replayed: false, offset: first }] },
+    { outcomes: [{ result: ResultCode.DEBIT_ACCOUNT_NOT_FOUND }], offset: first + 1 },
+    { outcomes: [{ result: ResultCode.OK, replayed: true, offset: first }], offset: first + 2 },
+    { outcomes: [{ result: ResultCode.OK, replayed: false, offset: first + 3 }], offset: first + 3 },
+  ]);
+});
+
+test('a transfer is never recorded under the subject of another caller', async () => {
+  await Promise.all(['shop', 'bank', 'shop'].map((subject, i) => pay(`id-${i}`, {}, { subject })));
+  expect(chunks()).toEqual([
+    ['shop', 2],
+    ['bank', 1],
+  ]);
+});
+
+test('a chunk has at most 256 transfers', async () => {
+  await Promise.all(Array.from({ length: 300 }, (_, i) => pay(`id-${i}`)));
+  expect(port.submitted.map(({ count }) => count)).toEqual([256, 44]);
+});
+
+test('only a call that is too large by itself is refused for its size', async () => {
+  const checkSize = (bytes: number) => checkBytes(bytes, { ...DEFAULT_LIMITS, batchBytes: 500 }, 'transfer');
+  const calls = [400, 1000, 400].map((bytes, i) => pay(`id-${i}`, { metadata: Buffer.alloc(bytes) }, { checkSize }));
+  expect(await Promise.allSettled(calls)).toMatchObject([
+    { value: { outcomes: [{ result: ResultCode.OK, replayed: false }] } },
+    { reason: { reason: 'BATCH_TOO_LARGE' } },
+    { value: { outcomes: [{ result: ResultCode.OK, replayed: false }] } },
+  ]);
+});
+
+test('every call gets the error of a failed write', async () => {
+  const error = new Error('The disk failed.');
+  jest.spyOn(port, 'submit').mockRejectedValue(error);
+  expect(await Promise.allSettled([pay('a'), pay('b')])).toMatchObject([{ reason: error }, { reason: error }]);
+});
