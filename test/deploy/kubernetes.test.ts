@@ -39,12 +39,12 @@ test('the chart has a default and a schema for each value that its templates use
 });
 
 describeWith('helm', 'the Helm chart', () => {
-  test('passes its own check, with and without certificates', () => {
+  test('passes helm lint, with and without certificates', () => {
     succeed('helm', 'lint', '--strict', CHART, '--set', 'tls.secret=certificates');
     succeed('helm', 'lint', '--strict', CHART, '--set', 'insecure=true');
   });
 
-  test('makes what Kubernetes needs to keep a majority up', () => {
+  test('renders the resources that Kubernetes needs to keep a majority running', () => {
     const resources = render('tls.secret=certificates', 'serviceMonitor.enabled=true');
     expect(kinds(resources)).toEqual(['PodDisruptionBudget', 'Service', 'Service', 'ServiceMonitor', 'StatefulSet']);
     const budget = resources.find(({ kind }) => kind === 'PodDisruptionBudget');

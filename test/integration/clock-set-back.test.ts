@@ -5,7 +5,7 @@ import { DevNode } from './dev-node';
 const HOUR = 3_600_000;
 const DEADLINE = 120_000;
 
-test('after a clock was an hour ahead for a moment, holds expire in their time', async () => {
+test('holds expire on time after a clock was briefly an hour ahead', async () => {
   const clock = new WallClock();
   const node = await DevNode.start(clock.environment);
   const client = await LedgerClient.connect({ addresses: [`127.0.0.1:${node.rpcPort}`] });

@@ -34,7 +34,7 @@ async function get(path: string, key?: string): Promise<number> {
   return response.status;
 }
 
-test('is refused while it would lock everybody out, and then counts at once', async () => {
+test('a policy that would lock out every caller is refused, and a valid one applies at once', async () => {
   expect((await run('policy', 'get')).stderr).toContain('There is no policy.');
   expect(await set('p, root, *, read\n')).toMatchObject({
     exitCode: 1,

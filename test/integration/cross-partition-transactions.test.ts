@@ -18,7 +18,7 @@ const [a, b, c] = Array.from({ length: PARTITIONS }, (_, partition) =>
   Array.from({ length: 100 }, (_, i) => `account-${i}`).find((name) => partitionOfKey(name, PARTITIONS) === partition),
 ) as [string, string, string];
 
-describe('linked groups with payers in several partitions, on three nodes', () => {
+describe('transactions with payers in several partitions, on three nodes', () => {
   let cluster: ClusterProcess;
   let client: LedgerClient;
 
@@ -55,7 +55,7 @@ describe('linked groups with payers in several partitions, on three nodes', () =
     return client.transaction({ id, transfers: [pay(a, b, amount), pay(b, c, amount), pay(c, a, last)] });
   }
 
-  test('every door does them, and gives one answer', async () => {
+  test('every API applies them and returns the same result', async () => {
     const before = await postedOn(0);
     expect(before).toEqual(['0.00', '0.00', '0.00']);
     expect(await round('big', '1.00', '200.00')).toMatchObject({
@@ -100,7 +100,7 @@ describe('linked groups with payers in several partitions, on three nodes', () =
     for (const node of [0, 1, 2]) expect(await postedOn(node)).toEqual(['-2.00', '-2.00', '4.00']);
   }, 180_000);
 
-  test('all are done in all partitions while a node is killed', async () => {
+  test('all are applied in all partitions while a node is killed', async () => {
     const before = await postedOn(0);
     let next = 0;
     const worker = async (): Promise<void> => {

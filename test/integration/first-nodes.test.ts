@@ -22,7 +22,7 @@ describe('nodes that are started with the same flags', () => {
   afterEach(() => founders.close());
 
   test(
-    'begin a cluster once so many are there, of which all are members from the start; who comes later joins',
+    'bootstrap a cluster once the expected number is present, and later nodes join it',
     async () => {
       founders = await BootstrapMembers.createNodes({ count: 4, flags: together(3) });
       const [a, b, c, late] = founders.nodes;
@@ -45,7 +45,7 @@ describe('nodes that are started with the same flags', () => {
   );
 
   test(
-    'make one ledger, in whatever order they start, are held and are killed meanwhile',
+    'form one ledger in any start order, even if they are paused or killed',
     async () => {
       for (let seed = SEED; seed < SEED + RUNS; seed += 1) {
         const random = new SeededRandom(seed);
@@ -69,7 +69,7 @@ describe('nodes that are started with the same flags', () => {
   );
 
   test(
-    'with --bootstrap on each of them one begins a cluster at the most, also where they are held as they look around',
+    'with --bootstrap form at most one cluster, even if they are paused during discovery',
     async () => {
       for (let seed = SEED; seed < SEED + RUNS; seed += 1) {
         const random = new SeededRandom(seed);

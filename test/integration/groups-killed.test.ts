@@ -34,7 +34,7 @@ describe('streams on three nodes that are killed in turn, and then all at once',
     await cluster?.close();
   });
 
-  test('lose no record that was answered', async () => {
+  test('lose no acknowledged record', async () => {
     const writers = acknowledged.map((_, partition) => write(partition));
     const others = makeAndDeleteStreams();
     for (const node of [0, 1, 2]) {

@@ -17,7 +17,7 @@ const JANUARY = Date.UTC(2024, 0, 1) * 1000;
 const FEBRUARY = Date.UTC(2024, 1, 1) * 1000;
 const HOUR = 3_600_000_000;
 
-describe('the past, in a cluster of three: one node with a Postgres, one with its own, one with none', () => {
+describe('history in a cluster of three nodes with an external, an embedded and no Postgres', () => {
   let postgres: TestPostgres;
   let cluster: ClusterProcess;
   let client: LedgerClient;
@@ -103,7 +103,7 @@ describe('the past, in a cluster of three: one node with a Postgres, one with it
   );
 
   test(
-    'transfers by id, by ids, by a range of amounts and by a range of times, on each door of a follower',
+    'finds transfers by id, ids, amount range and time range through each API of a follower',
     async () => {
       const node = (await cluster.leader()) === 0 ? 1 : 0;
       const ids = (page: TransferPage): string[] => page.transfers.map(({ id }) => id);
@@ -128,7 +128,7 @@ describe('the past, in a cluster of three: one node with a Postgres, one with it
   );
 
   test(
-    'a statement, paged and as CSV, whose pages stay while payments are made',
+    'a statement, paged and as CSV, has stable pages while payments are made',
     async () => {
       const question = { account: 'Alice', fromOffset: offsets[0]!, toOffset: offsets[8]! + 1, pageSize: 4 };
       const pages = [await client.listTransfers(question)];
@@ -183,7 +183,7 @@ describe('the past, in a cluster of three: one node with a Postgres, one with it
   );
 
   test(
-    'every door lists the newest first on request',
+    'every API lists the newest first on request',
     async () => {
       const ids = [ID(4), ID(3), ID(2)];
       const balances = ['10.00', '6.00', '3.00'];
@@ -210,7 +210,7 @@ describe('the past, in a cluster of three: one node with a Postgres, one with it
   );
 
   test(
-    'the command shows no available balance by effective time, and both times of a transfer that has two',
+    'the command omits the available balance by effective time, and shows both times of a transfer',
     async () => {
       const at = ['--addr', cluster.addresses[0]!];
       const balance = await ledger([...at, 'balance', 'Alice', '--at', '2024-02-01', '--by', 'effective']);
@@ -223,7 +223,7 @@ describe('the past, in a cluster of three: one node with a Postgres, one with it
   );
 
   test(
-    'a range whose ends are days in digits is refused; one with open ends has everything',
+    'a range whose ends look like dates without dashes is refused, and an open range has everything',
     async () => {
       const statement = '/api/v1/accounts/Alice/statement';
       expect(await get(0, `${statement}?from=20240501`)).toMatchObject({
@@ -251,7 +251,7 @@ describe('the past, in a cluster of three: one node with a Postgres, one with it
   );
 
   test(
-    '`ledger sql` answers rows as new as a token, and says what to do instead of a call',
+    '`ledger sql` returns rows at least as new as a token, and suggests an alternative to a call',
     async () => {
       const { token } = await client.transfer({ debitAccount: 'funding', creditAccount: 'Alice', amount: '0.25' });
       const at = ['--addr', cluster.addresses[0]!];
@@ -265,7 +265,7 @@ describe('the past, in a cluster of three: one node with a Postgres, one with it
   );
 
   test(
-    'a node without rows says so, one whose database is gone too, and neither answers an old truth',
+    'a node without a projection or with a lost database says so, and never returns stale data',
     async () => {
       const reason = async (node: number): Promise<unknown> =>
         (await get(node, '/api/v1/accounts/Alice/statement')).body['code'];

@@ -35,7 +35,7 @@ describe('holds that expire while their leader is dead', () => {
     clock.remove();
   });
 
-  test('are let go of by the next one, each once and in order, and on every node', async () => {
+  test('are released by the next leader, once each and in order, on every node', async () => {
     const ids = Array.from({ length: HOLDS }, (_, i) => `hold-${i}`);
     const hold = { debitAccount: 'Alice', creditAccount: 'funding', amount: '1' };
     await client.hold({ ...hold, id: 'for-ever' });

@@ -24,7 +24,7 @@ describe('values are produced while leaders are stopped by SIGTERM', () => {
     await cluster?.close();
   });
 
-  test('none is left in doubt, none is lost, none is doubled, and the processes end well', async () => {
+  test('no value is unknown, lost or duplicated, and the processes exit cleanly', async () => {
     const offsets = new Map<number, string>();
     let stopped = false;
     let failure: unknown;

@@ -18,7 +18,7 @@ const REFUSALS: readonly unknown[] = ['UNAVAILABLE', 'DEADLINE_EXCEEDED'];
  * leader. Its links to the other nodes stay cut when it resumes. Otherwise their messages would be waiting in its
  * sockets ahead of any client request.
  */
-describe('a leader that was stopped while another was elected', () => {
+describe('a leader that was suspended while another was elected', () => {
   const findings = new Findings();
   let cluster: SoakCluster;
   let client: LedgerClient;
@@ -39,7 +39,7 @@ describe('a leader that was stopped while another was elected', () => {
   });
 
   test.each(Array.from({ length: ROUNDS }, (_, round) => round + 1))(
-    'gives no balance from the past, and acknowledges no write that only it knows (round %i)',
+    'returns no stale balance, and acknowledges no unreplicated write (round %i)',
     async (round) => {
       const old = await leader();
       // Connect directly, bypassing the proxy, because clients can reach the node at all times.

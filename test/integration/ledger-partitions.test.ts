@@ -93,7 +93,7 @@ describe('a ledger of two partitions on three nodes', () => {
     }
   });
 
-  test('holds money for a payee in another partition, and takes back what was paid', async () => {
+  test('holds money for a payee in another partition, and reverses a payment', async () => {
     const [payer, shop] = [payerA, shopB];
     const before = await Promise.all([payer, shop].map((name) => client.balance(name)));
     const moved = async (): Promise<string[]> => {
@@ -139,7 +139,7 @@ describe('a ledger of two partitions on three nodes', () => {
     expect(await client.getTransfer(expiring.id)).toMatchObject({ hold: { status: 'expired' } });
   });
 
-  test('answers HTTP as it answers the command', async () => {
+  test('gives the same results over HTTP and through the command', async () => {
     const http = `http://${cluster.node(1).addresses.http}/api/v1`;
     const before = await client.balance(shopB);
     const body = JSON.stringify({ request_id: randomUUID(), from: payerA, to: shopB, amount: '2.00', code: 7 });
@@ -175,7 +175,7 @@ describe('a ledger of two partitions on three nodes', () => {
     expect(await select(`SELECT posted FROM account_balances WHERE account = '${shopA}'`)).toBe(`posted\n${posted}\n`);
   });
 
-  test('shows linked transfers with payers in both partitions to SQL and in lists', async () => {
+  test('shows transactions with payers in both partitions in SQL and in lists', async () => {
     const pay = (id: string, debitAccount: string, creditAccount: string, amount: string) => {
       return { id: `${id} ${debitAccount}`, debitAccount, creditAccount, amount };
     };
@@ -208,7 +208,7 @@ describe('a ledger of two partitions on three nodes', () => {
     await reader.close();
   });
 
-  test('shows the past of accounts in all partitions', async () => {
+  test('shows the history of accounts in all partitions', async () => {
     const reader = await LedgerClient.connect({ addresses: [cluster.addresses[2]!], timeoutMs: 60_000 });
     const before = await client.balance(shopB);
     const { token } = await client.transfer({ debitAccount: payerA, creditAccount: shopB, amount: '0.10', code: 9 });
@@ -250,7 +250,7 @@ describe('a ledger of two partitions on three nodes', () => {
     await reader.close();
   });
 
-  test('tries transfers between partitions without doing them', async () => {
+  test('dry-runs cross-partition transfers', async () => {
     const before = await client.balance(shopA);
     const pay = (debitAccount: string, creditAccount: string, amount: string) => {
       return { id: randomUUID(), debitAccount, creditAccount, amount };
@@ -262,7 +262,7 @@ describe('a ledger of two partitions on three nodes', () => {
     expect(await client.balance(shopA)).toMatchObject({ posted: before.posted, version: before.version });
   });
 
-  test('tries several batches in a row on a copy of all partitions', async () => {
+  test('dry-runs several batches in a row on a copy of all partitions', async () => {
     const accounts = namesIn(1, 'tried', 1).map((name) => ({ name, ledger: 'USD' }));
     const tried = accounts[0]!.name;
     const first = { id: 'tried', debitAccount: payerA, creditAccount: tried, amount: '7' };
@@ -320,7 +320,7 @@ describe('a ledger of two partitions on three nodes', () => {
     await expect(client.head('', { partition: 2 })).rejects.toMatchObject({ reason: 'GROUP_NOT_FOUND' });
   });
 
-  test('creates a ledger in all partitions, and reads what a token names', async () => {
+  test("creates a ledger in all partitions, and reads at a token's positions", async () => {
     await client.createLedgers([{ code: 'EUR', scale: 3 }]);
     const names = [0, 1].map((partition) => namesIn(partition, 'euro', 1)[0]!);
     const opened = await client.openAccounts(names.map((name) => ({ name, ledger: 'EUR', minBalance: '-5' })));
@@ -333,7 +333,7 @@ describe('a ledger of two partitions on three nodes', () => {
     expect(names.map((name) => posted.get(name))).toEqual(['-0.125', '0.125']);
   });
 
-  test('remembers what a client has done in each partition', async () => {
+  test("tracks a client's writes in each partition", async () => {
     const one = await LedgerClient.connect({ addresses: [cluster.addresses[0]!], timeoutMs: 60_000 });
     const pay = (from: string, to: string) => one.transfer({ debitAccount: from, creditAccount: to, amount: '0.25' });
     // Both transfers are in one batch.
@@ -345,7 +345,7 @@ describe('a ledger of two partitions on three nodes', () => {
     await one.close();
   });
 
-  test('takes the token of several partitions for one, and refuses one that names a partition that there is not', async () => {
+  test('accepts a multi-partition token for one partition, and refuses one that names an unknown partition', async () => {
     const { token } = await client.transfer({ debitAccount: payerA, creditAccount: shopB, amount: '0.25' });
     // A completed transfer is listed only until the payer's partition finishes it. The test timeout ends this loop
     // otherwise.
@@ -355,7 +355,7 @@ describe('a ledger of two partitions on three nodes', () => {
     await expect(client.balance(shopA, { consistency: { atLeast: stranger } })).rejects.toMatchObject(reason);
   });
 
-  test('shows changes of balances in all partitions to who watches them', async () => {
+  test('shows balance changes in all partitions to watchers', async () => {
     const one = await LedgerClient.connect({ addresses: [cluster.addresses[2]!], timeoutMs: 60_000 });
     const watch = one.watchBalances([shopA, shopB]);
     const seen = new Map<string, string>();
@@ -376,7 +376,7 @@ describe('a ledger of two partitions on three nodes', () => {
     await one.close();
   });
 
-  test('does every transfer once while a node is killed', async () => {
+  test('applies every transfer once while a node is killed', async () => {
     const before = await Promise.all([shopA, shopB].map((name) => client.balance(name)));
     let next = 0;
     const worker = async (): Promise<void> => {

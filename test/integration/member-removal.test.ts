@@ -56,7 +56,7 @@ describe('members that an operator removes and adds', () => {
     );
   }
 
-  test('a follower that is removed is told, and ends; the others go on', async () => {
+  test('a removed follower is notified and exits, and the others continue', async () => {
     const leader = await cluster.leader();
     const follower = THREE.find((name) => name !== leader)!;
     const other = THREE.find((name) => name !== leader && name !== follower)!;
@@ -78,7 +78,7 @@ describe('members that an operator removes and adds', () => {
     await pay(follower);
   });
 
-  test('the leader hands over before it goes, and a new disk of its name may join', async () => {
+  test('the leader transfers leadership before its removal, and a new node with its name may join', async () => {
     const leader = await cluster.leader();
     const others = THREE.filter((name) => name !== leader);
     expect(await command(others[0]!, 'member', 'remove', leader)).toMatchObject({ exitCode: 0, stderr: '' });
@@ -92,7 +92,7 @@ describe('members that an operator removes and adds', () => {
     await pay(leader);
   });
 
-  test('what would stop the cluster is refused; who is gone may go', async () => {
+  test('a removal that would stop the cluster is refused, but a dead member can be removed', async () => {
     const leader = await cluster.leader();
     const [gone, other] = THREE.filter((name) => name !== leader) as [string, string];
     await cluster.node(gone).kill9();
@@ -112,7 +112,7 @@ describe('members that an operator removes and adds', () => {
     await pay(leader);
   });
 
-  test('a snapshot on command is of the node that is asked', async () => {
+  test('a requested snapshot is taken on the node that receives the request', async () => {
     const alone = survivor();
     const taken = await command(alone, '--output', 'json', 'snapshot');
     expect(taken).toMatchObject({ exitCode: 0, stderr: '' });

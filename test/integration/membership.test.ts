@@ -35,7 +35,7 @@ describe('the members of a cluster', () => {
     }
   }
 
-  test('who joins becomes a learner first, and a voter once it has the log', async () => {
+  test('a joining node becomes a learner first, and a voter once it has the log', async () => {
     for (const name of ['node-2', 'node-3']) await (await cluster.start(name)).untilReady(READY);
     for (const name of ['node-2', 'node-3']) await cluster.untilVoter(name);
     const changes = cluster.changes();
@@ -47,7 +47,7 @@ describe('the members of a cluster', () => {
     await pay('node-2', ...THREE);
   });
 
-  test('--non-voter stays a learner, and serves reads that are right', async () => {
+  test('--non-voter stays a learner, and serves correct reads', async () => {
     await (await cluster.start('node-4', { flags: ['--non-voter'] })).untilReady(READY);
     await pay('node-4', ...THREE);
     const before = (await cluster.members('node-4')).get('node-4');
@@ -56,7 +56,7 @@ describe('the members of a cluster', () => {
     await expect(refusal).rejects.toMatchObject({ code: 'FAILED_PRECONDITION', reason: 'NOT_A_VOTER' });
   });
 
-  test('a second node under the name of one that is alive is refused, with the reason', async () => {
+  test('a second node with the name of a live one is refused, with the reason', async () => {
     const node2 = cluster.node('node-2');
     const twin = await cluster.startAlone('node-2', 'twin', [
       '--start-join-addrs',
@@ -76,7 +76,7 @@ describe('the members of a cluster', () => {
     expect(await cluster.voters()).toEqual(THREE);
   });
 
-  test('--bootstrap with the address of a cluster is refused: there is one already', async () => {
+  test('--bootstrap with the address of an existing cluster is refused', async () => {
     const flags = ['--bootstrap', '--start-join-addrs', cluster.node('node-3').addresses.gossip];
     const { code, stderr } = await (await cluster.startAlone('node-9', 'second', flags)).ended;
     expect(code).toBe(2);
@@ -107,7 +107,7 @@ describe('the members of a cluster', () => {
     await pay('node-1', ...THREE);
   });
 
-  test('a stopped node stays a member; it is left out of what clients are told until it is back', async () => {
+  test('a stopped node stays a member, but is not advertised to clients until it returns', async () => {
     expect(await cluster.node('node-3').stop()).toEqual({ code: 0, signal: null });
     const without = await cluster.until(
       'node-3 to be missed',
@@ -139,7 +139,7 @@ describe('the members of a cluster', () => {
     );
   }
 
-  test('a wiped disk under its old name takes its place by one change; three vote before and after, and all is there', async () => {
+  test('a wiped node with its old name replaces itself in one change, keeping three voters and all data', async () => {
     const before = await cluster.members();
     await cluster.node('node-3').kill9();
     rmSync(cluster.node('node-3').dataDir, { recursive: true });
@@ -163,7 +163,7 @@ describe('the members of a cluster', () => {
     expect(await records('node-3')).toBe(await records('node-1'));
   });
 
-  test('leadership goes where an operator wants it, by the command and by the call', async () => {
+  test('an operator can transfer leadership with the command and with the API', async () => {
     for (const target of ['node-2', 'node-3', 'node-1']) {
       const through = cluster.node(target === 'node-3' ? 'node-4' : 'node-1').addresses.rpc;
       const { exitCode, stdout } = await ledger(['--addr', through, '--output', 'json', 'leader', 'transfer', target]);
@@ -176,7 +176,7 @@ describe('the members of a cluster', () => {
     await pay('node-1', ...THREE);
   });
 
-  test('a node that comes back at other addresses is followed, a leader and a follower alike', async () => {
+  test('a leader or follower that returns at new addresses is found again', async () => {
     for (const leads of [true, false]) {
       const moving = 'node-2';
       const other = 'node-3';
@@ -199,7 +199,7 @@ describe('the members of a cluster', () => {
     await pay('node-3', ...THREE);
   });
 
-  test('a newcomer that finds only the moved address learns of everyone, and the learner never voted', async () => {
+  test('a new node that knows only the moved address finds all members, and the learner never voted', async () => {
     const only = ['--start-join-addrs', cluster.node('node-2').addresses.gossip];
     await (await cluster.start('node-5', { first: only, flags: ['--non-voter'] })).untilReady(READY);
     const client = await LedgerClient.connect({ addresses: [cluster.node('node-5').addresses.rpc], timeoutMs: 60_000 });

@@ -30,7 +30,7 @@ describe('the metrics of a running node', () => {
     return value;
   };
 
-  test('all that the contract names are there, as Prometheus reads them', async () => {
+  test('include every documented metric in Prometheus format', async () => {
     const response = await fetch(`http://127.0.0.1:${node.httpPort}/metrics`);
     expect(response.headers.get('content-type')).toMatch(/^text\/plain; version=0\.0\.4/);
     await response.text();
@@ -50,7 +50,7 @@ describe('the metrics of a running node', () => {
     expect(valueOf(samples, 'ledger_raft_term{group="0"}')).toBeGreaterThan(0);
   });
 
-  test('they count what was done, each thing once', async () => {
+  test('count each operation once', async () => {
     const before = await scrape();
     for (let at = 0; at < 3; at += 1) await node.pay();
     const id = randomUUID();

@@ -42,7 +42,7 @@ class Writer {
   }
 }
 
-describe('a cluster stays the only one of its members', () => {
+describe('the members of a cluster never form a second one', () => {
   let cluster: ChangingCluster;
 
   beforeAll(async () => {
@@ -71,7 +71,7 @@ describe('a cluster stays the only one of its members', () => {
   }
 
   test(
-    'a first node that has lost its disk and is started as ever comes back as a member; nothing that was acknowledged is missing',
+    'the first node rejoins as a member after losing its disk, and nothing acknowledged is missing',
     async () => {
       const before = await cluster.members('node-2');
       const writer = await Writer.start(THREE.map((name) => cluster.node(name).addresses.rpc));
@@ -100,7 +100,7 @@ describe('a cluster stays the only one of its members', () => {
   );
 
   test(
-    'while no majority can take it back it waits, and serves nothing',
+    'it waits and serves nothing while no majority can readmit it',
     async () => {
       await cluster.node('node-3').stop();
       await loseDisk('node-1');
@@ -120,7 +120,7 @@ describe('a cluster stays the only one of its members', () => {
   );
 
   test(
-    'a newcomer at the address of a former member joins the cluster that it was told to join, and no other',
+    "a new node at a former member's address joins only the cluster that it was told to join",
     async () => {
       const [former, first] = [cluster.node('node-3'), await cluster.start('other-1', { first: ['--bootstrap'] })];
       await first.untilReady(READY);
@@ -148,7 +148,7 @@ describe('a cluster stays the only one of its members', () => {
   );
 
   test(
-    'at such an address another cluster may begin, under another name',
+    'another cluster with another name may start at such an address',
     async () => {
       const { addresses } = cluster.node('node-3');
       const joining = { first: ['--bootstrap'], again: [] };
@@ -181,7 +181,7 @@ describe('a cluster stays the only one of its members', () => {
   );
 
   test(
-    'is given a name node by node, goes on meanwhile, and is closed to who has another name',
+    'a running cluster can be named node by node, and then refuses nodes with another name',
     async () => {
       cluster.node('node-3').start();
       await cluster.node('node-3').untilReady(READY);

@@ -55,7 +55,7 @@ class Writes {
 }
 
 test(
-  'what it called certainly not done is not in the ledger, although leaders were killed all the while',
+  'writes reported as certainly not applied are not in the ledger, although leaders are killed throughout',
   async () => {
     const pay = { debitAccount: 'source', creditAccount: 'target', amount: '0.01' };
     const impatient = await LedgerClient.connect({

@@ -176,7 +176,7 @@ describe('gRPC', () => {
     expect(await tooLarge.status).toMatchObject({ code: status.RESOURCE_EXHAUSTED });
   });
 
-  test.each(PUBLIC_CALLS)('%s takes only small requests, compressed or not', async (path) => {
+  test.each(PUBLIC_CALLS)('%s accepts only small requests, compressed or not', async (path) => {
     const message = delimited({ number: 1 }, Buffer.alloc(1_000_000, 'x'));
     const headers = { 'grpc-encoding': 'gzip' };
     const endings = await whileAnotherPays(

@@ -146,7 +146,7 @@ describe('a ledger of several partitions answers like one of a single partition'
     ]);
   });
 
-  test('to what follows a payment or a hold', async () => {
+  test('for transfers that follow a payment or a hold', async () => {
     const results = await alike(async (ledger) => {
       const [hold, request_id, back] = [ledger.id(), ledger.id(), ledger.id()];
       const [post, again] = [
@@ -171,7 +171,7 @@ describe('a ledger of several partitions answers like one of a single partition'
     expect(results[2]).toBe('422 pending_transfer_has_different_accounts');
   });
 
-  test('to an id that a transfer of any kind has used', async () => {
+  test('for an id that a transfer of any kind has used', async () => {
     const results = await alike(async (ledger) => {
       const [hold, paid, posted, back, away] = Array.from({ length: 5 }, () => ledger.id());
       const first = await ledger.send(
@@ -196,7 +196,7 @@ describe('a ledger of several partitions answers like one of a single partition'
     expect(results.filter((result) => !result.startsWith('409 exists_with_different_'))).toEqual([]);
   });
 
-  test('to linked groups that come again, whole or in part', async () => {
+  test('for transactions that are retried in whole or in part', async () => {
     const results = await alike(async (ledger) => {
       const [first, second, third] = [shop, near, shop].map((to) => ({ ...PAYMENT, to, request_id: ledger.id() }));
       const alone = { ...PAYMENT, request_id: ledger.id() };
@@ -255,7 +255,7 @@ describe('a ledger of several partitions answers like one of a single partition'
     }
   });
 
-  test('in the views of SQL, which also show how a hold between partitions has ended', async () => {
+  test('in the SQL views, which also show how a cross-partition hold ended', async () => {
     const rows = await alike(({ client }) => Promise.all(VIEWS.map(async (sql) => (await client.sql(sql)).rows)));
     expect(rows.map((view) => view.length > 0)).toEqual(VIEWS.map(() => true));
     const ids = ['held', 'dropped', 'late'];

@@ -121,7 +121,7 @@ describe('members of a ledger with several partitions', () => {
     await pay('node-2', 'node-3');
   });
 
-  test('the last of three nodes goes on alone after a recovery, and others join and leave it', async () => {
+  test('the last of three nodes continues alone after a recovery, and others join and leave it', async () => {
     await Promise.all(['node-2', 'node-3'].map((name) => cluster.node(name).kill9()));
     for (const name of ['node-2', 'node-4']) rmSync(cluster.node(name).dataDir, { recursive: true });
     const { dataDir } = cluster.node('node-3');

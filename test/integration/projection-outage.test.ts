@@ -61,7 +61,7 @@ describe(`Postgres is stopped for ${OUTAGE} s under load, started, and killed`, 
   };
 
   test(
-    'the cluster does not notice, the projection catches up, nothing is lost or doubled',
+    'the cluster is unaffected, the projection catches up, and nothing is lost or duplicated',
     async () => {
       await client.openAccounts([
         { name: 'funding', ledger: 'USD', minBalance: null },

@@ -24,7 +24,7 @@ const run = (...args: string[]) => ledger(['--addr', `127.0.0.1:${node.rpcPort}`
 const file = (name: string): string => join(folder, name);
 
 test(
-  'a transfer is proven, also when the log has gone on, and what was changed is not',
+  "a transfer's proof stays valid as the log grows, and an altered one is invalid",
   async () => {
     await run('transfer', 'Carol', 'Dave', '0.50', '--ledger', 'USD', '--id', 'order-1');
     for (let i = 0; i < 150; i++) await node.pay();
@@ -54,7 +54,7 @@ test(
   PATIENCE,
 );
 
-test('a proof is asked for at a consistency; a head is the word of the node that is asked', async () => {
+test('a proof honors the requested consistency, and a head is signed by the node that was asked', async () => {
   const paid = await run('transfer', 'Carol', 'Dave', '1', '--ledger', 'USD', '--id', 'order-2', '--output', 'json');
   const token = String(paid.json()[0]!['token']);
   const from = ['proof', 'transfer', 'order-2', '--consistency'];
@@ -73,7 +73,7 @@ test('a proof is asked for at a consistency; a head is the word of the node that
   });
 });
 
-test('an older head is continued by a new one and by another that was kept; witnesses get what they need', async () => {
+test('an older head is consistent with a new one and with a saved one, and witnesses get their data', async () => {
   const save = async (name: string, ...args: string[]): Promise<string> => {
     const result = await run(...args);
     expect(result).toMatchObject({ exitCode: 0, stderr: '' });
@@ -109,7 +109,7 @@ test('an older head is continued by a new one and by another that was kept; witn
   expect((await node.http('GET', '/api/v1/checkpoint')).body.split('\n')[0]).toBe(checkpoint.split('\n')[0]);
 });
 
-test('over HTTP it is the same document, under the key that the node publishes', async () => {
+test("HTTP returns the same document, signed with the node's published key", async () => {
   const answer = await node.http('GET', '/api/v1/transfers/order-1/proof');
   expect(answer.status).toBe(200);
   const cluster = JSON.parse((await node.http('GET', '/api/v1/cluster')).body) as { node: { public_key: string } };

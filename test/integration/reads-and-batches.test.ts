@@ -83,7 +83,7 @@ describe('a running cluster of three', () => {
     });
   });
 
-  test('leadership can be handed to a named node, and writes go on', async () => {
+  test('leadership can be transferred to a named node, and writes continue', async () => {
     const leader = await cluster.leader();
     const target = `node-${((leader + 1) % 3) + 1}`;
     expect(await client.transferLeadership(target)).toBe(target);
@@ -91,7 +91,7 @@ describe('a running cluster of three', () => {
     expect(outcome.result).toBe('ok');
   });
 
-  test('all nodes have the same state, to the hash', async () => {
+  test('all nodes have the same state hash', async () => {
     await Promise.all(
       cluster.addresses.map(async (address) => {
         const one = await LedgerClient.connect({ addresses: [address], timeoutMs: 60_000 });

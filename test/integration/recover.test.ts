@@ -10,7 +10,7 @@ describe('a majority that is lost', () => {
   const cluster = new ChangingCluster();
   afterAll(() => cluster.close());
 
-  test('the third node goes on as a new cluster with everything that it had, and two new ones join it', async () => {
+  test('the third node continues as a new cluster with all its data, and two new nodes join it', async () => {
     await startAll(cluster, THREE, ['--bootstrap'], ['--segment-bytes', '1MiB', '--snapshot-bytes', '1MiB']);
     await cluster.ask('node-1', (client) => write(client, 30));
     // This read is linearizable, so every acknowledged write is on the survivor's disk.

@@ -24,7 +24,7 @@ async function ending(name: string): Promise<{ code: number | null; said: boolea
   return { code, said: node.log(1 << 20).includes('was deleted or replaced while this node was using it') };
 }
 
-test('a follower to which nobody writes ends when a copy takes the place of its data directory', async () => {
+test('an idle follower exits when its data directory is replaced by a copy', async () => {
   const leader = await cluster.leader();
   const follower = NAMES.find((name) => name !== leader)!;
   const { dataDir } = cluster.node(follower);

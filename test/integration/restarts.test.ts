@@ -60,7 +60,7 @@ describe('a cluster of three that is stopped and started', () => {
     }
   });
 
-  test('with two of three down writes are UNAVAILABLE when their time is over, and stale reads go on', async () => {
+  test('with two of three nodes down, writes time out as UNAVAILABLE and stale reads continue', async () => {
     const before = (await client.balance('Alice')).posted;
     await cluster.kill9(1);
     await cluster.kill9(2);

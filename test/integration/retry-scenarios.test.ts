@@ -45,7 +45,7 @@ async function repeats(...transfers: TransferOut[]): Promise<Outcome[][]> {
 const again = (first: readonly Outcome[]): Outcome[][] =>
   NODES.map(() => first.map((one) => ({ ...one, replayed: true })));
 
-test('the answer is lost, and the transfer asked again on every other node: it is done once', async () => {
+test('a transfer whose response is lost is applied once, although it is retried on every other node', async () => {
   await fund('lost', '10');
   const transfer = { id: 'lost-1', debit_account: 'lost', credit_account: 'shop', amount: '4' };
   for (const node of NODES) {
@@ -68,7 +68,7 @@ test('the answer is lost, and the transfer asked again on every other node: it i
   for (const node of NODES) expect(await doors.posted(node, 'lost')).toBe('4.00');
 });
 
-test('a group asked again on every node is answered whole, with its first answers', async () => {
+test('a transaction that is retried on every node returns all its original results', async () => {
   await fund('whole', '10');
   const group = [
     { id: 'g-1', group: 'g', debit_account: 'whole', credit_account: 'shop', amount: '6' },
@@ -95,7 +95,7 @@ test('a group asked again on every node is answered whole, with its first answer
   for (const node of NODES) expect(await doors.posted(node, 'whole')).toBe('54.00');
 });
 
-test('a refused id asked again after the funds have arrived stays refused', async () => {
+test('a refused id stays refused when it is retried after the funds arrive', async () => {
   const transfer = { id: 'poor-1', debit_account: 'poor', credit_account: 'shop', amount: '5' };
   const first = await doors.create(1, transfer);
   expect(first).toMatchObject([{ result: 'insufficient_funds', replayed: false }]);
@@ -105,7 +105,7 @@ test('a refused id asked again after the funds have arrived stays refused', asyn
   for (const node of NODES) expect(await doors.posted(node, 'poor')).toBe('5.00');
 });
 
-test('a hold posted twice is posted once: by the same id again, and by another one at the same time', async () => {
+test('a hold is posted only once, whether by a retry or by a concurrent post with another id', async () => {
   await fund('holder', '10');
   const hold = { id: 'hold-1', kind: PENDING, debit_account: 'holder', credit_account: 'shop', amount: '6' };
   await doors.create(0, hold);
@@ -130,7 +130,7 @@ test('a hold posted twice is posted once: by the same id again, and by another o
   for (const node of NODES) expect(await doors.posted(node, 'holder')).toBe(winner === 2 ? '6.00' : '0.00');
 });
 
-test('a post racing the expiry of its hold wins or loses, and every node says the same of it', async () => {
+test('a post that races the expiry of its hold has the same outcome on every node', async () => {
   await fund('racer', String(RACES));
   const races = Array.from({ length: RACES }, (_, i) => i);
   const outcomes = await Promise.all(

@@ -18,7 +18,7 @@ describe('a node that was away for longer than the log is kept', () => {
     await cluster?.close();
   });
 
-  test('catches up by a snapshot, agrees to the hash, and serves the older records from its peers', async () => {
+  test('catches up from a snapshot, has the same hash, and serves older records from its peers', async () => {
     const [funding, alice] = await client.openAccounts([
       { name: 'funding', ledger: 'USD', minBalance: null },
       { name: 'Alice', ledger: 'USD' },

@@ -10,7 +10,7 @@ function isEnough({ checkedOperations, reads, records }: SoakReport, faults: rea
 }
 
 /** A short version of `./scripts/soak`, which runs for any length of time. */
-test('a quarter of a minute of real faults between real processes: nothing lost, doubled, or from the past', async () => {
+test('fifteen seconds of faults between real processes cause no lost, duplicated or stale results', async () => {
   const { signal } = new AbortController();
   let runs: readonly boolean[] = [];
   for (let seconds = SECONDS; seconds <= MAX_SECONDS && runs.at(-1) !== true; seconds *= 2) {

@@ -42,7 +42,7 @@ describe('how nodes start', () => {
   const encrypted = (): readonly string[] => ['--encrypt-key-file', keys];
   const said = (name: string, message: string): boolean => cluster.lines(name).some(({ msg }) => msg === message);
 
-  test('two that look for a cluster wait until there is one, and are taken in then', async () => {
+  test('two nodes that look for a cluster wait until one exists, and then join it', async () => {
     const first = await cluster.start('node-1', { first: ['--bootstrap'], again: [], flags: encrypted() });
     await first.untilReady(READY);
     await first.stop();
@@ -64,7 +64,7 @@ describe('how nodes start', () => {
     await checkAll();
   });
 
-  test('gossip without the key is not heard: such a node never gets in', async () => {
+  test('a node without the gossip key is ignored and never joins', async () => {
     const gossip = cluster.node('node-1').addresses.gossip;
     const keyless = await cluster.startAlone('node-7', 'keyless', ['--start-join-addrs', gossip]);
     const dropped = 'dropped unencrypted gossip: this node has a gossip keyring, the sender has none';
@@ -75,7 +75,7 @@ describe('how nodes start', () => {
     expect((await keyless.ended).code).toBe(0);
   });
 
-  test('all at once, without a word about where the others are: they remember', async () => {
+  test('nodes that restart together without join addresses remember their peers', async () => {
     const before = await cluster.members();
     await Promise.all(THREE.map((name) => cluster.node(name).kill9()));
     for (const name of THREE) cluster.node(name).start();
@@ -86,7 +86,7 @@ describe('how nodes start', () => {
     expect([...after.values()].map(({ nodeId }) => nodeId)).toEqual([...before.values()].map(({ nodeId }) => nodeId));
   });
 
-  test('a node that cannot know how it voted goes on as a new one of its name, with its log, and votes again', async () => {
+  test('a node that has lost its vote continues with a new id and its log, and votes again', async () => {
     const node = cluster.node('node-2');
     const before = (await cluster.members()).get('node-2')?.nodeId;
     await node.stop();

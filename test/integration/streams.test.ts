@@ -35,7 +35,7 @@ describe('a stream on three nodes, one of which is killed', () => {
     }
   });
 
-  test('keeps every answered record at its place, in the order of its key', async () => {
+  test('keeps every acknowledged record at its offset, in order per key', async () => {
     await Promise.all([...Array.from({ length: KEYS }, (_, key) => produceAll(key)), killLeader()]);
     for (const address of cluster.addresses) {
       const one = await LedgerClient.connect({ addresses: [address], timeoutMs: 60_000 });

@@ -110,7 +110,7 @@ describe.each([
     await expectExcerpt('sale-2', { result: 'ok' });
   });
 
-  test('proves one of many packed rows alone, whose outcomes are not stored one by one', async () => {
+  test('proves one of many packed rows alone, although their outcomes are not stored individually', async () => {
     const handles = (await clients.root.accountHandles([...SHOP, ...RIVAL])).map(({ handle }) => handle);
     const rows = Array.from({ length: 300 }, (_, i) => {
       const [debitHandle, creditHandle] = i === 200 ? handles : handles.slice(2);

@@ -109,7 +109,7 @@ describe('a cluster with TLS', () => {
     expect(await refusalOf(untrusted)).toEqual(['UNAVAILABLE', 'NO_CLUSTER', notAccepted]);
   });
 
-  test('lets only nodes in at the door for nodes, each under its own name', async () => {
+  test('admits only nodes to the peer endpoint, each under its own name', async () => {
     const peers = await authorityIn('peer-ca');
     const clients = await authorityIn('ca');
     const ca = Buffer.from(peers.pair.cert);
@@ -140,7 +140,7 @@ describe('a cluster with TLS', () => {
     expect(await call('node-9', null)).toContain('nodes of this cluster use TLS');
   });
 
-  test('takes new certificates of all nodes and clients under load, and loses nothing', async () => {
+  test('reloads the certificates of all nodes and clients under load, and loses nothing', async () => {
     const client = await connect(cluster.credentials, PATIENCE);
     await client.openAccounts([{ name: 'Bob', ledger: 'USD' }]);
     let acknowledged = 0;

@@ -135,7 +135,7 @@ test('a trace leads from the program to the applied record', async () => {
   for (const { startTimeUnixNano: from, endTimeUnixNano: to } of spans) expect(BigInt(to) >= BigInt(from)).toBe(true);
 });
 
-test('a follower that takes a call hands the trace on to the leader', async () => {
+test('a follower that receives a call propagates the trace to the leader', async () => {
   const leader = cluster.node(await cluster.leader());
   const follower = cluster.nodes.find((node) => node !== leader)!;
   const paths = (await traced(follower, 'Bob', 3)).map((span) => `${pathOf(span).join(' > ')} (${span.node})`);

@@ -38,7 +38,7 @@ afterAll(async () => {
 const command = (...args: string[]) =>
   ledger(['--addr', cluster.addresses.join(','), '--timeout', '60s', '--output', 'json', ...args]);
 
-test('the next leader goes on where the killed one was', async () => {
+test('the next leader resumes where the killed one stopped', async () => {
   const url = `http://127.0.0.1:${(receiver.address() as AddressInfo).port}/`;
   const created = await command('webhook', 'create', 'shop', url, '--from', '0');
   expect(created.json()).toEqual([{ name: 'shop', secret: expect.stringMatching(/^whsec_/) as string }]);

@@ -33,7 +33,7 @@ test('a key is found by its hash until it is revoked, and its name is free again
   expect(results(ledger, create('shop', 3))).toEqual(['ok']);
 });
 
-test('a name and a key are taken once; the same command again changes nothing', () => {
+test('names and keys are unique, and repeating a command changes nothing', () => {
   const ledger = new LedgerUnderTest();
   expect(results(ledger, create('a'), create('a'), create('a', 2), create('b'))).toEqual([
     'ok',
@@ -77,7 +77,7 @@ test('they are in snapshots and in the hash, also after a replay', () => {
   expect(twin.sliceHash(0)).not.toEqual(slice);
 });
 
-test('only the system writes them, and only under rules that know them', () => {
+test('only the system writes them, and only under rules that support them', () => {
   const ledger = new LedgerUnderTest();
   expect(ledger.results(create('shop'), revoke('shop'), policy('x'))).toEqual(Array(3).fill('malformed_record'));
   const older = new LedgerUnderTest(new Tables(0), 2);

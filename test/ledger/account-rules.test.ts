@@ -49,7 +49,7 @@ describe('CreateLedger', () => {
     expect(ledger.state.reader.ledgerByNumber(3)).toBeUndefined();
   });
 
-  test('again with the same content is the first answer, with other content names the field', () => {
+  test('a retry returns the original result, and different content names the differing field', () => {
     const ledger = new LedgerUnderTest();
     const [first] = ledger.do(usd);
     const [again] = ledger.do(usd);
@@ -94,7 +94,7 @@ describe('OpenAccount', () => {
     return ledger;
   };
 
-  test('gives handles in the order of opening, and everything it was opened with', () => {
+  test('assigns handles in order, and stores all fields', () => {
     const ledger = withUsd();
     const rows = ledger.do(openAccount('first'), alice, openAccount('free', { min: 'none' }));
     expect(rows.map((row: OutcomeRow) => row.creditHandle)).toEqual([1, 2, 3]);
@@ -114,7 +114,7 @@ describe('OpenAccount', () => {
     expect(ledger.state.reader.account('first')).toMatchObject({ minBalance: 0n, userData: 0n });
   });
 
-  test('again with the same content is the first answer, with other content names the field', () => {
+  test('a retry returns the original result, and different content names the differing field', () => {
     const ledger = withUsd();
     const [first] = ledger.do(alice);
     expect(ledger.do(alice)).toEqual([{ ...first, replayed: true }]);
@@ -131,7 +131,7 @@ describe('OpenAccount', () => {
     expect(ledger.state.reader.counts().accounts).toBe(1);
   });
 
-  test('a limit that is the default is the default, said or not', () => {
+  test('an explicit default limit equals an omitted one', () => {
     const ledger = withUsd();
     expect(result(ledger, openAccount('a'))).toBe('ok');
     expect(result(ledger, openAccount('a', { min: '0', max: 'none' }))).toBe('again ok');
@@ -165,7 +165,7 @@ describe('OpenAccount', () => {
     expect(ledger.state.reader.counts().accounts).toBe(0);
   });
 
-  test('a limit kind with a text that it has no use for, or without one that it needs, is malformed', () => {
+  test('a limit kind with an unneeded or missing amount is malformed', () => {
     const bytes = encodeCommand(openAccount('a', { max: '5' }));
     const without = Buffer.from(bytes);
     without[without.indexOf(0x20) + 1] = 1;

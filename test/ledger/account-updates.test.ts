@@ -6,7 +6,7 @@ import { encodeValues } from '../../src/log/chunk';
 import { LedgerUnderTest, openAccount, packed, pending, transfer, update, uuid } from './ledger-under-test';
 
 describe('changes of an account', () => {
-  test('close an account for packed rows too', () => {
+  test('closing an account also affects packed rows', () => {
     const ledger = LedgerUnderTest.withAccounts('alice', 'bob');
     const result = (n: number, from: number, to: number): string =>
       ledger.rows([packed(n, from, to, 100n)]).map((row) => resultName(row.result))[0] ?? '';
@@ -21,7 +21,7 @@ describe('changes of an account', () => {
     expect([result(3, 1, 2), result(6, 1, 2)]).toEqual(['credit_account_closed', 'ok']);
   });
 
-  test('close and reopen, each as often as one likes', () => {
+  test('closing and reopening can be repeated', () => {
     const ledger = LedgerUnderTest.withAccounts('alice');
     const pay = (id: string): string => ledger.transfer({ id, from: 'bank', to: 'alice', amount: '1' });
     const [row] = ledger.do(update('alice', { closed: true }));
@@ -34,7 +34,7 @@ describe('changes of an account', () => {
     expect(ledger.results(update('nobody', { closed: true }))).toEqual(['account_not_found']);
   });
 
-  test('limits that the balance and its holds are within', () => {
+  test('new limits must allow the current balance and its holds', () => {
     const ledger = LedgerUnderTest.withAccounts('alice', 'bob');
     ledger.do(
       transfer({ id: 'a', from: 'bank', to: 'alice', amount: '10' }),
@@ -69,7 +69,7 @@ describe('changes of an account', () => {
     expect(LedgerState.restore(ledger.state.snapshot()).hash()).toBe(ledger.state.hash());
   });
 
-  test('all of a change or nothing of it', () => {
+  test('a change is atomic', () => {
     const ledger = LedgerUnderTest.withAccounts('alice');
     ledger.do(transfer({ id: 'a', from: 'bank', to: 'alice', amount: '10' }));
     expect(ledger.results(update('alice', { closed: true, max: '1' }))).toEqual(['limit_violated']);
@@ -77,8 +77,8 @@ describe('changes of an account', () => {
   });
 });
 
-describe('times of their own', () => {
-  test('history that is imported keeps its time, and the ledger its own', () => {
+describe('explicit times', () => {
+  test("imported history keeps its own time, separate from the ledger's", () => {
     const ledger = LedgerUnderTest.withAccounts('alice');
     ledger.do({ ...openAccount('old'), importedTime: 5 } as Command);
     const command = transfer({ id: 'a', from: 'bank', to: 'old', amount: '1', importedTime: 7, effectiveTime: 6 });
@@ -165,7 +165,7 @@ describe('a bound on how long ids are remembered', () => {
     );
   });
 
-  test('holds for packed rows, which take a shorter way where there is no bound', () => {
+  test('applies to packed rows, which take a faster path without a bound', () => {
     const ledger = bounded();
     const rows = (...ids: string[]): string[] =>
       ledger
@@ -178,7 +178,7 @@ describe('a bound on how long ids are remembered', () => {
     expect(rows(id)).toEqual(['id_expired']);
   });
 
-  test('is what it was when the first ledger was made, whatever the system says later', () => {
+  test('is fixed when the first ledger is created, regardless of later system records', () => {
     const set = (ledger: LedgerUnderTest, ageMs: number): void => {
       ledger.apply(encodeValues(1, [encodeCommand({ kind: 'set_dedup_age', ageMs })]), 'system');
     };
@@ -190,7 +190,7 @@ describe('a bound on how long ids are remembered', () => {
     expect(unbounded.state.reader.dedupAgeMs()).toBe(0);
   });
 
-  test('is not for clients to set', () => {
+  test('cannot be set by clients', () => {
     const ledger = LedgerUnderTest.withAccounts('alice');
     const [row] = ledger.do({ kind: 'set_dedup_age', ageMs: 1 });
     expect(resultName(row?.result ?? 0)).toBe('malformed_record');

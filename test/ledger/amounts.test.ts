@@ -78,7 +78,7 @@ describe('minor units', () => {
     expect('error' in read ? read.error : undefined).toBe(error);
   });
 
-  test('a scale beyond 0 to 18 is a fault of the program', () => {
+  test('a scale outside 0 to 18 is a programming error', () => {
     for (const scale of [-1, 19, 1.5]) {
       expect(() => minorFromText('1', scale, 'reject')).toThrow(RangeError);
       expect(() => formatMinor(1n, scale)).toThrow(RangeError);
@@ -109,7 +109,7 @@ describe('exact to 38 digits', () => {
     check('amounts', 500, property);
   });
 
-  test('the state machine reads text as the doors do', () => {
+  test('the state machine parses text as the APIs do', () => {
     const digits = (max: number): fc.Arbitrary<string> => fc.stringMatching(new RegExp(`^[0-9]{1,${max}}$`));
     const texts = fc.oneof(
       digits(42),
@@ -169,7 +169,7 @@ describe("the REST endpoint's amounts", () => {
     expect(minorFromRest(`1.${'3'.repeat(90)}`, 2, 'half_up')).toEqual({ minor: 133n, text: '1.33' });
   });
 
-  test('text of any length takes no time to speak of', () => {
+  test('text of any length is parsed quickly', () => {
     expect(minorFromRest('9'.repeat(500_000), 2, 'half_up')).toEqual({ error: 'amount_too_large' });
   });
 });

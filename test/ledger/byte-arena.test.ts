@@ -16,7 +16,7 @@ describe('the arena', () => {
     });
   });
 
-  test('stores a part of what it is given, and 0 is never a reference', () => {
+  test('stores a slice of its input, and never returns 0 as a reference', () => {
     const arena = new ByteArena();
     const ref = arena.store(Buffer.from('abcdef'), 2, 3);
     expect(ref).toBeGreaterThan(0);
@@ -48,7 +48,7 @@ describe('the arena', () => {
   });
 });
 
-test('what is cut off is zeros when the room is used again, over the border of a page too', () => {
+test('truncated space is zeroed for reuse, also across a page boundary', () => {
   const arena = new ByteArena();
   const first = arena.store(Buffer.from('first'));
   const bytes = arena.bytes;

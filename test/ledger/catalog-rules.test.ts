@@ -23,7 +23,7 @@ function results(ledger: LedgerUnderTest, ...commands: Command[]): string[] {
   return rows.map(({ result }) => resultName(result));
 }
 
-test('a stream has groups of its own, whose numbers are never used again', () => {
+test('a stream has its own groups, whose numbers are never reused', () => {
   const ledger = new LedgerUnderTest();
   const { catalog } = ledger.state.reader;
   expect(results(ledger, create('orders', 2), create('mail'))).toEqual(['ok', 'ok']);
@@ -65,7 +65,7 @@ test('the same command again changes nothing, another number of partitions is re
   expect(ledger.state.reader.catalog.revision).toBe(revision);
 });
 
-test('only the first members of a group may begin it', () => {
+test("only a group's initial members may bootstrap it", () => {
   const ledger = new LedgerUnderTest();
   const { catalog } = ledger.state.reader;
   results(ledger, create('orders'), place(FIRST, 'c', 'a', 'b'));
@@ -139,7 +139,7 @@ test('the hash tells catalogs apart', () => {
   expect(new Set(states.map((state) => state.sliceHash(0).toString('hex'))).size).toBe(catalogs.length);
 });
 
-test('only the system writes it, and only under rules that know it', () => {
+test('only the system writes it, and only under rules that support it', () => {
   const ledger = new LedgerUnderTest();
   const commands = [create('orders'), remove('orders'), place(1, 'a')];
   expect(ledger.results(...commands)).toEqual(Array(3).fill('malformed_record'));

@@ -110,7 +110,7 @@ describe('commands in the log', () => {
     expect(decodeCommand(publishedCodec.encode(published(command)))).toEqual(command);
   });
 
-  test('random ones too', () => {
+  test('random commands round-trip too', () => {
     const property = fc.property(histories, (batches) => {
       for (const command of batches.flat()) {
         const bytes = encodeCommand(command);

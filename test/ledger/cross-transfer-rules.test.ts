@@ -116,7 +116,7 @@ test('a payment goes through all steps, and each partition balances after each',
 test.each([
   ['is posted', 0, { posted: 400n, creditsPending: 0n }, { posted: 600n, debitsPending: 0n }],
   ['stays on hold', 1, { posted: 0n, creditsPending: 400n }, { posted: 1000n, debitsPending: 400n }],
-])('where the payee waits for nobody, it %s in three steps', (_, flags, atPayee, atPayer) => {
+])("if the payee's partition does not have to wait, it %s in three steps", (_, flags, atPayee, atPayer) => {
   const both = new TwoPartitions();
   const { payers, payees } = both;
   both.start({ flags });
@@ -134,7 +134,7 @@ test.each([
   expect(payees.balance('bob')).toMatchObject(atPayee);
 });
 
-test('a retry hears that the transfer is under way, until the payee has the money; then the first answer', () => {
+test('a retry is told that the transfer is in flight until the payee is credited, then gets the original result', () => {
   const both = new TwoPartitions();
   both.start();
   const start = both.newest;
@@ -154,7 +154,7 @@ test('a retry hears that the transfer is under way, until the payee has the mone
   both.check();
 });
 
-test("the payer's faults are answered at once, and use up the id as always", () => {
+test("the payer's refusals are returned at once, and burn the id as usual", () => {
   const both = new TwoPartitions();
   expect(both.start({ amount: '11' })).toBe('insufficient_funds');
   both.payers.do(transfer({ id: 'more', from: 'bank', to: 'alice', amount: '10' }));
@@ -173,7 +173,7 @@ test.each([
   ['closed', 'credit_account_closed', true],
   ['full', 'exceeds_max_balance', true],
   ['euro', 'accounts_must_have_the_same_ledger', false],
-])("the payee's fault cancels the transfer: %s is %s", (to, why, burns) => {
+])('a refusal by the payee cancels the transfer: %s is %s', (to, why, burns) => {
   const both = new TwoPartitions();
   const { payers, payees } = both;
   payees.do(createLedger('EUR'), openAccount('euro', { ledger: 'EUR' }), openAccount('full', { max: '3.99' }));
@@ -248,7 +248,7 @@ test('the id of an open transfer is taken, for packed transfers too', () => {
   expect(payers.posted('carol')).toBe(0n);
 });
 
-test('a balancing transfer moves what there is, and opens accounts where the ledger does', () => {
+test('a balancing transfer moves the available amount, and opens accounts if the ledger allows it', () => {
   const both = new TwoPartitions();
   const { payers, payees } = both;
   for (const ledger of [payers, payees]) ledger.do(createLedger('EUR', { autoOpen: true, min: -300n }));
@@ -261,7 +261,7 @@ test('a balancing transfer moves what there is, and opens accounts where the led
   both.check();
 });
 
-test('nobody else can use or change accounts in transit, and a user may have taken the name', () => {
+test('other commands cannot use or change in-transit accounts, and a user account may have that name', () => {
   const both = new TwoPartitions();
   both.start();
   const { payers } = both;
@@ -276,7 +276,7 @@ test('nobody else can use or change accounts in transit, and a user may have tak
   expect(other.start()).toBe('exists_with_different_limits');
 });
 
-test('what is not built is malformed: oversized transactions, handles, one partition; and all of it under older rules', () => {
+test('oversized transactions, handles and same-partition transfers are malformed, as is everything under older rules', () => {
   const both = new TwoPartitions();
   const group = { id: { kind: 'text', text: 'g' }, index: 0, size: 1_001 } as const;
 
@@ -292,7 +292,7 @@ test('what is not built is malformed: oversized transactions, handles, one parti
   expect(new Set(older.results(...all))).toEqual(new Set(['malformed_record']));
 });
 
-test('who reads the log can add up the balances, what is held included', () => {
+test('a reader of the log can compute the balances, including held amounts', () => {
   const both = new TwoPartitions();
   both.start();
   both.reserve();
@@ -329,7 +329,7 @@ test('who reads the log can add up the balances, what is held included', () => {
   expect(sums).toEqual({ posted: 500n, held: 200n });
 });
 
-describe('linked groups', () => {
+describe('transactions', () => {
   const group = (...members: Partial<TransferOptions>[]): Command[] => {
     const transfers = members.map((member, n) =>
       transfer({ id: `g${n}`, from: 'alice', to: 'bob', amount: '4', ...member }),
@@ -343,7 +343,7 @@ describe('linked groups', () => {
   };
   const decide = (start: number, result: ResultCode): Command => ({ kind: 'decide_crossing', start, result });
 
-  test('the first decision is that about all of them', () => {
+  test('the first decision applies to all transfers', () => {
     const { payers } = new TwoPartitions();
     expect(payers.results(...group({}, {}))).toEqual(['transfer_under_way', 'transfer_under_way']);
     const [a, b] = payers.state.reader.crossTransferStarts() as [number, number];

@@ -64,7 +64,7 @@ test('a random history of every kind: a dry run changes nothing and predicts wha
   expect(LedgerState.restore(ledger.state.snapshot()).hash()).toBe(ledger.state.hash());
 });
 
-describe('what is made and undone', () => {
+describe('the rollback of a dry run', () => {
   let ledger: LedgerUnderTest;
   beforeEach(() => {
     ledger = LedgerUnderTest.withAccounts('alice', 'bob');
@@ -75,7 +75,7 @@ describe('what is made and undone', () => {
     );
   });
 
-  test('every kind in one dry run, each seeing those before it', () => {
+  test('covers every kind of transfer, each seeing the earlier ones', () => {
     dryRunAndDo(ledger, [
       openAccount('carol', { min: '-3', max: '7.5', metadata: Buffer.from('m'), userData: 9n }),
       transfer({ id: 'to carol', from: 'alice', to: 'carol', amount: '7', metadata: Buffer.from('why') }),
@@ -92,7 +92,7 @@ describe('what is made and undone', () => {
     expect(ledger.posted('carol')).toBe(500n);
   });
 
-  test('a hold that expires is not queued, and what is in the queue stays there', () => {
+  test('does not queue a new hold for expiry, and leaves the queue unchanged', () => {
     const before = ledger.state.reader.nextExpiry();
     ledger.state.dryRun(
       ledger.time + 1,
@@ -104,14 +104,14 @@ describe('what is made and undone', () => {
     expect(ledger.state.reader.nextExpiry()).toEqual(before);
   });
 
-  test('the time is never before the last batch, and decides what has expired', () => {
+  test('uses a time no earlier than the last batch, which determines what has expired', () => {
     const result = (time: number): number =>
       ledger.state.dryRun(time, encoded([post({ id: 'p', to: 'held' })]), (outcomes) => outcomes.readUInt8(0));
     expect(result(0)).toBe(0);
     expect(result(ledger.time + 1_000_000_000)).not.toBe(0);
   });
 
-  test('a snapshot that is being read shows nothing of it', () => {
+  test('is invisible to a snapshot that is being read', () => {
     const hash = ledger.state.hash();
     const chunks: Buffer[] = [];
     for (const chunk of ledger.state.snapshot()) {
@@ -127,7 +127,7 @@ describe('what is made and undone', () => {
     expect(LedgerState.restore(chunks).hash()).toBe(hash);
   });
 
-  test('it is undone where who looks throws, too', () => {
+  test('also happens if the callback throws', () => {
     const before = facts(ledger.state);
     const commands = [openAccount('carol'), transfer({ id: 't', from: 'alice', to: 'carol', amount: '2' })];
     expect(() =>

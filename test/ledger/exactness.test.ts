@@ -56,7 +56,7 @@ function exactMinor(whole: string, fraction: string, scale: number, halfUp: bool
   return minor > MAX_MINOR ? /^amount_too_large$/ : minor;
 }
 
-test('text becomes minor units as integers of any length say, at the doors, in the state machine and in an import', () => {
+test('text converts to the same minor units as bigint arithmetic in the APIs, the state machine and an import', () => {
   const property = fc.property(decimals, scales, fc.boolean(), ({ whole, fraction }, scale, halfUp) => {
     const text = fraction === '' ? whole : `${whole}.${fraction}`;
     const expected = exactMinor(whole, fraction, scale, halfUp);
@@ -137,7 +137,7 @@ function withFourAccounts(): LedgerUnderTest {
   return ledger;
 }
 
-test('packed rows, messages in minor units and messages in decimals come to what integers of any length do', () => {
+test('packed rows, minor units and decimals all agree with bigint arithmetic', () => {
   const property = fc.property(moves, fc.boolean(), (list, inOneBatch) => {
     const exact = new Exact();
     const expected = list.map((move) => exact.move(move));
@@ -168,7 +168,7 @@ test('packed rows, messages in minor units and messages in decimals come to what
   check(FILE, testSize(100, 400), property);
 });
 
-test('each edge, from below, at it and from above, in both directions', () => {
+test('each boundary is exact just below, at and just above it, in both directions', () => {
   for (const edge of EDGES) {
     for (const amount of [edge - 1n, edge, edge + 1n]) {
       if (amount < 1n || amount > MAX_MINOR) continue;

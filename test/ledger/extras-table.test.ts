@@ -54,7 +54,7 @@ function expectSame(table: ExtrasTable, model: Model): void {
 }
 
 describe('extras in memory', () => {
-  test('are those that a plain map has, whatever is added, undone and let go', () => {
+  test('match a plain map under adds, rollbacks and evictions', () => {
     const property = fc.property(steps, (list) => {
       const table = new ExtrasTable();
       const model: Model = { entries: new Map(), rows: 0, first: 0 };
@@ -75,7 +75,7 @@ describe('extras in memory', () => {
     fc.assert(property, { seed: testSeed('PROPERTY_SEED'), numRuns: 60 });
   });
 
-  test('what was captured stays as it was, while entries behind it are undone and others come', () => {
+  test('a capture is unaffected when later entries are rolled back and replaced', () => {
     const table = new ExtrasTable();
     const model: Model = { entries: new Map(), rows: 0, first: 0 };
     for (let i = 0; i < 5; i++) add(table, model, 300_000);
@@ -87,7 +87,7 @@ describe('extras in memory', () => {
     expect(Buffer.concat(captured).equals(then)).toBe(true);
   });
 
-  test('says which rows must go, so that few enough bytes are left', () => {
+  test('reports which rows must be evicted to get below a byte limit', () => {
     const table = new ExtrasTable();
     const model: Model = { entries: new Map(), rows: 0, first: 0 };
     for (let i = 0; i < 20; i++) add(table, model, 500_000);

@@ -130,10 +130,10 @@ const holdEnds = ({ reader }: LedgerState): unknown[] =>
 const readKept = (name: string): FormatFixture =>
   JSON.parse(readFileSync(join(__dirname, 'kept-formats', `${name}.json`), 'utf8')) as FormatFixture;
 
-describe.each(Object.entries(STATES))('%s, as it was written', (name, expectState) => {
+describe.each(Object.entries(STATES))('stored %s', (name, expectState) => {
   const kept = readKept(name);
 
-  test('batches are decided as they were then', () => {
+  test('batches have the same outcomes as when they were recorded', () => {
     const state = new LedgerState(new Tables(7));
     state.switchRules(kept.rules ?? 3);
     for (const { payload, outcomes, ...batch } of kept.batches) {

@@ -18,7 +18,7 @@ function segmentsOf(index: HashIndex): number {
 }
 
 describe('the hash index', () => {
-  test('finds everything again, far beyond many splits', () => {
+  test('finds every key after many splits', () => {
     const index = new HashIndex();
     const count = 300_000;
     for (let n = 1; n <= count; n++) index.insert(hashWords(n, n >>> 3, 7, 0, 42), n);
@@ -30,7 +30,7 @@ describe('the hash index', () => {
     expect(numbersWithHash(index, hashWords(count + 1, 0, 7, 0, 42))).toEqual([]);
   });
 
-  test.each([10, 20_000, 300_000])('finds everything again where room was made for %i', (count) => {
+  test.each([10, 20_000, 300_000])('finds every key after reserving capacity for %i', (count) => {
     const index = new HashIndex();
     index.reserve(count);
     // Insert more than was reserved, so that full segments are split as usual.
@@ -42,7 +42,7 @@ describe('the hash index', () => {
     expect(index.slotsOf(0).length).toBeLessThanOrEqual(65_536);
   });
 
-  test('makes room only before it is used', () => {
+  test('reserves capacity only before first use', () => {
     const index = new HashIndex();
     index.reserve(100_000);
     expect(() => index.reserve(100_000)).toThrow('in an empty index');
@@ -62,7 +62,7 @@ describe('the hash index', () => {
     expect(numbersWithHash(index, 0)).toEqual([]);
   });
 
-  test('keeps what was not forgotten, and does not grow while as much is forgotten as is added', () => {
+  test('keeps the remaining keys, and does not grow while removals match additions', () => {
     const index = new HashIndex();
     const live = 40_000;
     const hashOf = (n: number): number => hashWords(n, n >>> 3, 7, 0, 42);
@@ -122,7 +122,7 @@ test('the hashes depend on every part of the key and on the seed', () => {
   expect(hashBytes(text, 3, 3, 0)).toBe(hashes[0]);
 });
 
-test('what is taken out is gone, and everything else is still found, however the slots were shared', () => {
+test('removed keys are gone and all others are still found, despite collisions', () => {
   const index = new HashIndex();
   // Use few, adjacent hashes that also wrap around the end of a segment, so that probe sequences overlap.
   const hashOf = (number: number): number => ((number % 37) << 27) | (1024 - 20 + (number % 40));

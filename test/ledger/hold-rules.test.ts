@@ -31,7 +31,7 @@ describe('a hold', () => {
     ledger.state.assertInvariants();
   });
 
-  test('says in its outcome what it holds, and that it moved nothing', () => {
+  test('reports the held amount in its outcome, and that nothing moved', () => {
     const ledger = LedgerUnderTest.withAccounts('alice');
     const command = pending({ id: 'h', from: 'bank', to: 'alice', amount: '4' });
     const [row] = ledger.do(command);
@@ -39,7 +39,7 @@ describe('a hold', () => {
     expect(ledger.do(command)[0]).toEqual({ ...row, replayed: true });
   });
 
-  test('is posted in full where the post says no amount, or in part, which lets go of the rest', () => {
+  test('is posted in full without an amount, or in part, which releases the rest', () => {
     const ledger = held();
     ledger.do(pending({ id: 'hold 2', from: 'alice', to: 'bob', amount: '3' }));
     const rows = ledger.do(post({ id: 'p1', to: 'hold' }), post({ id: 'p2', to: 'hold 2', amount: '1.5' }));
@@ -66,7 +66,7 @@ describe('a hold', () => {
     ledger.state.assertInvariants();
   });
 
-  test('both ends name each other', () => {
+  test('and the transfer that ends it refer to each other', () => {
     const ledger = held();
     ledger.do(post({ id: uuid(7), to: 'hold', amount: '1' }));
     const read = (text: string): unknown => ledger.state.reader.transferById({ kind: 'text', text });
@@ -89,7 +89,7 @@ describe('a hold', () => {
     ]);
   });
 
-  test('of packed rows is the same hold', () => {
+  test('from a packed row behaves the same', () => {
     const ledger = LedgerUnderTest.withAccounts('alice');
     const command = pending({ id: uuid(1), from: 1, to: 2, amount: 4n });
     const id = Buffer.from(uuid(1).replaceAll('-', ''), 'hex');
@@ -101,7 +101,7 @@ describe('a hold', () => {
 });
 
 describe('the order of the rules of a post', () => {
-  test('each refusal, and that none of them burns the id', () => {
+  test('each refusal applies in order, and none burns the id', () => {
     const ledger = held(1000);
     ledger.do(
       openAccount('eva'),
@@ -142,7 +142,7 @@ describe('the order of the rules of a post', () => {
     ledger.state.assertInvariants();
   });
 
-  test('an account that does not exist burns the id; the refusal comes again when it does exist', () => {
+  test('an unknown account burns the id, so the refusal repeats after the account is opened', () => {
     const ledger = held();
     const command = post({ id: 'x', to: 'hold', payee: 'late' });
     expect(ledger.results(command)).toEqual(['credit_account_not_found']);
@@ -151,7 +151,7 @@ describe('the order of the rules of a post', () => {
     expect(ledger.results(post({ id: 'x', to: 'other', payee: 'late' }))).toEqual(['exists_with_different_pending_id']);
   });
 
-  test('content under a known id: the flags, the pending id, the amount', () => {
+  test('a known id is compared by flags, pending id and amount', () => {
     const ledger = held();
     ledger.do(post({ id: 'p', to: 'hold' }));
     const results = ledger.results(
@@ -174,7 +174,7 @@ describe('the order of the rules of a post', () => {
 });
 
 describe('a timeout', () => {
-  test('counts from the time of the batch; from then on nothing can be posted or voided, whatever the log says yet', () => {
+  test('counts from the batch time, and blocks posts and voids even before the expiry is logged', () => {
     const ledger = held(1);
     const expiresAt = ledger.time + 1000;
     expect(ledger.state.reader.nextExpiry()).toBe(expiresAt);
@@ -195,7 +195,7 @@ describe('a timeout', () => {
     ledger.state.assertInvariants();
   });
 
-  test('one microsecond before it a post is in time', () => {
+  test('allows a post one microsecond before it', () => {
     const ledger = held(2);
     ledger.wait(999);
     expect(ledger.results(post({ id: 'p', to: 'hold' }))).toEqual(['ok']);
@@ -210,7 +210,7 @@ describe('a timeout', () => {
     expect(ledger.balance('alice').debitsPending).toBe(400n);
   });
 
-  test('in order of expiry, then of creation, also after many were posted and after a snapshot', () => {
+  test('orders holds by expiry and then creation, also after many posts and after a snapshot', () => {
     const ledger = LedgerUnderTest.withAccounts('a');
     const many = Array.from({ length: 3000 }, (_, i) =>
       pending({ id: `h${i}`, from: 'bank', to: 'a', amount: 1n, timeoutMs: 1000 - ((i * 7) % 5) }),

@@ -22,7 +22,7 @@ describe('ids', () => {
     `{${CANONICAL.replaceAll('-', '')}}`,
     `urn:uuid:${CANONICAL}`,
     `URN:UUID:${CANONICAL.toUpperCase()}`,
-  ])('%s is one UUID, as any of its spellings', (text) => {
+  ])('%s is the same UUID in any spelling', (text) => {
     expect(normaliseId(text)).toEqual({ kind: 'uuid', bytes: BYTES });
     expect(formatId(normaliseId(text) as TransferId)).toBe(CANONICAL);
   });
@@ -38,7 +38,7 @@ describe('ids', () => {
     'order-1',
     ' ',
     'é',
-  ])('%j is a text, itself', (text) => {
+  ])('%j is a text id and stays unchanged', (text) => {
     expect(normaliseId(text)).toEqual({ kind: 'text', text });
   });
 
@@ -51,7 +51,7 @@ describe('ids', () => {
     '\udc00',
     '00000000-0000-0000-0000-000000000000',
     'FFFFFFFF-FFFF-FFFF-FFFF-FFFFFFFFFFFF',
-  ])('%j is no id', (text) => expect(normaliseId(text)).toBeUndefined());
+  ])('%j is not an id', (text) => expect(normaliseId(text)).toBeUndefined());
 
   test('64 bytes are enough, counted as UTF-8', () => {
     expect(normaliseId('x'.repeat(64))).toBeDefined();
@@ -84,7 +84,7 @@ describe('account names', () => {
     [` ${'x'.repeat(128)} `, 'x'.repeat(128)],
   ])('%j is %j', (text, name) => expect(normaliseName(text)).toBe(name));
 
-  test.each(['', '   ', 'x'.repeat(129), 'é'.repeat(65), 'a\0b', 'a\ud83d', '\ude00b'])('%j is none', (text) => {
+  test.each(['', '   ', 'x'.repeat(129), 'é'.repeat(65), 'a\0b', 'a\ud83d', '\ude00b'])('%j is not a name', (text) => {
     expect(normaliseName(text)).toBeUndefined();
   });
 

@@ -81,7 +81,7 @@ describe('any bytes', () => {
   });
 });
 
-describe('what cannot be decoded', () => {
+describe('undecodable input', () => {
   const refused = (payload: Buffer, count?: number): number[] => {
     const ledger = LedgerUnderTest.withAccounts('a');
     const batch = { time: ledger.time + 1, baseOffset: ledger.offset, kind: 'records' as const };
@@ -90,12 +90,12 @@ describe('what cannot be decoded', () => {
   };
   const good = encodeCommand(transfer({ id: 'x', from: 'bank', to: 'a', amount: '1' }));
 
-  test('a payload that is no chunks: every record that the header promises is refused', () => {
+  test('every record that the header declares is refused if the payload is not chunks', () => {
     expect(refused(Buffer.from('not a chunk, not at all'), 3)).toEqual([21, 21, 21]);
     expect(refused(Buffer.from('not a chunk, not at all'))).toEqual([]);
   });
 
-  test('a payload with fewer records than the header promises, and with more', () => {
+  test('a payload with fewer or more records than the header declares', () => {
     expect(refused(encodeValues(1, [good]), 2)).toEqual([0, 21]);
     expect(refused(encodeValues(1, [good, good]), 1)).toEqual([0]);
     expect(refused(Buffer.concat([encodeValues(1, [good]), encodeValues(1, [good])]), 1)).toEqual([0]);
@@ -109,7 +109,7 @@ describe('what cannot be decoded', () => {
     expect(refused(rows)).toEqual([21, 21]);
   });
 
-  test('a packed row of a bad shape, each by the name of its fault', () => {
+  test('an invalid packed row is refused with its specific error', () => {
     const ledger = LedgerUnderTest.withAccounts('a', 'b');
     const rows = ledger.rows([
       packed(1, 1, 2, 1n, { id: Buffer.alloc(16) }),
@@ -195,7 +195,7 @@ describe('batches', () => {
     expect(LedgerState.restore(ledger.state.snapshot()).hash()).toBe(ledger.state.hash());
   });
 
-  test('out of order stop the machine: that is a fault of the program, not of a client', () => {
+  test('out of order stop the machine, because that is a bug and not a client error', () => {
     const ledger = LedgerUnderTest.withAccounts('a');
     const payload = encodeValues(0, [Buffer.from('v')]);
     const at = { time: ledger.time + 1, baseOffset: ledger.offset, kind: 'records' as const };
@@ -203,7 +203,7 @@ describe('batches', () => {
     expect(() => ledger.state.apply({ ...at, baseOffset: ledger.offset + 1 }, payload)).toThrow(InvariantViolation);
   });
 
-  test('packed rows may lie anywhere in memory', () => {
+  test('packed rows may have any memory alignment', () => {
     const ledger = LedgerUnderTest.withAccounts('a');
     const chunk = encodeRows(Buffer.concat([packedBytes(1), packedBytes(2)]));
     for (const shift of [1, 2, 3, 4]) {

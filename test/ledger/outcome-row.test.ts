@@ -25,7 +25,7 @@ const row: OutcomeRow = {
   hold: 0,
 };
 
-test('an outcome is 64 bytes and comes back', () => {
+test('an outcome is 64 bytes and round-trips', () => {
   const bytes = encodeOutcomeRow(row);
   expect(bytes.toString('hex')).toBe(
     '0600' +
@@ -52,7 +52,7 @@ describe('sealed outcomes', () => {
   const rows = (): Buffer =>
     Buffer.concat([Buffer.alloc(64), encodeOutcomeRow(row), encodeOutcomeRow({ ...row, offset: 8, amountMoved: 7n })]);
 
-  test('show every single flipped bit, and a row in the place of another; a gap is none', () => {
+  test('detect every flipped bit and every misplaced row, but accept a gap', () => {
     const sealed = Buffer.from(Uint8Array.from(rows()).buffer);
     writeOutcomeChecksums(sealed, 2 ** 40);
     expect(firstCorruptOutcome(sealed, 2 ** 40)).toBe(-1);
@@ -67,7 +67,7 @@ describe('sealed outcomes', () => {
     expect(firstCorruptOutcome(sealed.subarray(64), 2 ** 40 + 1)).toBe(-1);
   });
 
-  test('wherever they lie in memory', () => {
+  test('work at any memory alignment', () => {
     const sealed = Buffer.from(Uint8Array.from(rows()).buffer);
     writeOutcomeChecksums(sealed, 5);
     const odd = Buffer.concat([Buffer.alloc(1), sealed]).subarray(1);

@@ -53,10 +53,10 @@ describe('a packed row', () => {
   });
 });
 
-describe('the shape of a packed batch', () => {
+describe('the validation of a packed batch', () => {
   const good = packed(1, 1, 2, 1n);
 
-  test('a good one has no fault, up to 8,190 rows', () => {
+  test('accepts a valid batch of up to 8,190 rows', () => {
     expect(validateRows(encodePackedRows([good, packed(2, 2, 1, MAX_MINOR)]))).toBeUndefined();
     expect(validateRows(encodePackedRows(new Array(MAX_ROWS).fill(good)))).toBeUndefined();
     expect(validateRows(encodePackedRows(new Array(MAX_ROWS + 1).fill(good)))).toEqual({
@@ -90,7 +90,7 @@ describe('the shape of a packed batch', () => {
     expect(validateRows(rows)).toEqual(error === undefined ? undefined : { row: 2, error });
   });
 
-  test('the first row at fault is named, and its first fault', () => {
+  test('reports the first error of the first invalid row', () => {
     const all = { id: Buffer.alloc(16), debitHandle: 0, creditHandle: 0, amount: 0n, userData: 0n, code: 0, flags: 1 };
     expect(validateRows(encodePackedRows([good, all, { ...good, flags: 1 }]))).toEqual({ row: 1, error: 'id_invalid' });
   });

@@ -12,7 +12,7 @@ function filled(rows: number): PagedRows {
 const read = (pages: readonly Uint32Array[], row: number): number | undefined => pages[row >>> 2]?.[(row & 3) * 3];
 
 describe('a paged table', () => {
-  test('grows by pages and leaves what is there where it is', () => {
+  test('grows by pages without moving existing rows', () => {
     const table = filled(4);
     const page = table.pageOf(0);
     expect(table.append()).toBe(4);
@@ -21,7 +21,7 @@ describe('a paged table', () => {
     expect(table.rows).toBe(5);
   });
 
-  test('frozen rows stay as they were while the table goes on, and its pages stay where they are', () => {
+  test("frozen rows are unaffected by later changes, and the table's pages do not move", () => {
     const table = filled(8);
     const page = table.pageOf(0);
     const frozen = table.freeze();
@@ -50,7 +50,7 @@ describe('a paged table', () => {
     expect(() => frozen.page(2)).toThrow('must exist');
   });
 
-  test('each who froze the rows has them as they were then, also when the table is emptied', () => {
+  test('each capture keeps the rows of its own moment, even if the table is emptied', () => {
     const table = filled(4);
     const first = table.freeze();
     table.writablePageOf(0)[0] = 7;
@@ -71,7 +71,7 @@ describe('a paged table', () => {
     for (let row = 0; row < rows; row++) expect(read(pages, row)).toBe(row);
   });
 
-  test('takes over pages in order, and only whole ones before the last', () => {
+  test('adopts pages in order, and only the last may be partial', () => {
     const table = new PagedRows(3, 2);
     expect(table.restorePage(new Uint32Array(12))).toBe(true);
     expect(table.restorePage(new Uint32Array(4))).toBe(false);
@@ -85,7 +85,7 @@ describe('a paged table', () => {
   });
 });
 
-test('rows that are cut off are zeros when they come again, and a capture keeps what it had', () => {
+test('truncated rows are zeroed for reuse, and a capture keeps its contents', () => {
   const table = filled(9);
   const captured = table.freeze();
   const last = table.append();

@@ -53,7 +53,7 @@ test('31: balances and ids live in one state: either both survive or neither', (
   }
 });
 
-test('32: a bad record in the log is refused once, on every node alike, and what follows goes on', () => {
+test('32: a bad record in the log is refused once, identically on every node, and later records are applied', () => {
   const ledger = LedgerUnderTest.withAccounts('alice');
   const results = ledger.apply(
     encodeValues(1, [

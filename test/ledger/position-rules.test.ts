@@ -29,7 +29,7 @@ function positions(state: LedgerState, consumer: string, stream: string): unknow
   return found && { epochs: [...found.epochs], offsets: [...found.offsets] };
 }
 
-test('a higher epoch takes a partition over at its offset, and shuts out the one before', () => {
+test('a higher epoch takes over a partition at its offset, and fences the previous one', () => {
   const ledger = new LedgerUnderTest();
   results(ledger, create('orders', 2));
   expect(results(ledger, commit('billing', 'orders', at(0, 1, 0), at(1, 1, 0)))).toEqual(['ok']);
@@ -40,7 +40,7 @@ test('a higher epoch takes a partition over at its offset, and shuts out the one
   expect(positions(ledger.state, 'billing', 'orders')).toEqual({ epochs: [1, 2], offsets: [41, 5] });
 });
 
-test('each consumer of each stream has positions of its own; they go with their stream', () => {
+test('each consumer of each stream has its own positions, which are deleted with the stream', () => {
   const ledger = new LedgerUnderTest();
   results(ledger, create('orders', 1), create('mail', 1));
   results(ledger, commit('a', 'orders', at(0, 0, 1)), commit('a', 'mail', at(0, 0, 2)), commit('a', '', at(0, 0, 3)));

@@ -33,7 +33,7 @@ describe('posting', () => {
     ledger.state.assertInvariants();
   });
 
-  test('to a balance between 2^52 and 2^53 small amounts are added to the unit, on both sides', () => {
+  test('small amounts are added exactly to a balance between 2^52 and 2^53, on both sides', () => {
     for (const balance of [SMALL, SMALL + 1n, SMALL + 3n, 2n ** 53n - 2n ** 32n, 2n ** 53n - 1n]) {
       for (const amount of [1n, 2n, 3n, SMALL / 2n + 1n, SMALL - 2n, SMALL - 1n]) {
         const ledger = LedgerUnderTest.withAccounts('a', 'b');
@@ -92,7 +92,7 @@ describe('posting', () => {
   );
 
   test.each([SMALL - 1n, SMALL + 1n, 2n ** 53n + 1n, 2n ** 55n + 1n, 2n ** 64n + 1n, 2n ** 126n + 1n])(
-    'the first transfer of an account may be of %s, to the unit',
+    'the first transfer of an account can be exactly %s',
     (amount) => {
       const ledger = LedgerUnderTest.withAccounts('a');
       ledger.rows([packed(1, 1, 2, amount)]);

@@ -49,7 +49,7 @@ test('producers and keys are forgotten after a day', () => {
   expect(producers.keys.count).toBeLessThan(2_500);
 });
 
-test('they are in snapshots and in the hash, and go on as on other nodes', () => {
+test('they are in snapshots and in the hash, and behave the same after a restore', () => {
   const ledger = new LedgerUnderTest();
   const empty = ledger.state.hash();
   const many = Array.from({ length: 3_000 }, (_, n) => [from(BigInt(n), 0), record({ idempotencyKey: `naïve ${n}` })]);

@@ -53,7 +53,7 @@ function valuesOf(ledger: LedgerUnderTest, state = ledger.state): Buffer[] {
   });
 }
 
-test("balances, holds included, are the sums of what the records' outcomes say", () => {
+test("balances, including holds, equal the sums of the records' outcomes", () => {
   const property = fc.property(histories, (batches) => {
     const ledger = LedgerUnderTest.withAccounts('a', 'b');
     for (const batch of batches) ledger.do(...batch);
@@ -76,7 +76,7 @@ test("balances, holds included, are the sums of what the records' outcomes say",
   check('rebuild-balances', 60, property);
 });
 
-test('what the published proto says of a hold that was posted in part', () => {
+test('a partly posted hold matches the published proto', () => {
   const ledger = LedgerUnderTest.withAccounts('alice');
   ledger.do(pending({ id: 'h', from: 'bank', to: 'alice', amount: '4', timeoutMs: 60_000 }));
   ledger.do(post({ id: 'p', to: 'h', amount: '1' }));

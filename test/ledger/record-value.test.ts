@@ -14,7 +14,7 @@ function valueOf(ledger: LedgerUnderTest, command: Command): Buffer {
   return recordValue(1, 0, bytes, ledger.batches.at(-1)?.outcomes as Buffer, 0, codes);
 }
 
-describe('what a consumer gets for a record of the ledger', () => {
+describe('the consumed form of a ledger record', () => {
   test('the command as it was written, and the outcome beside it', () => {
     const ledger = LedgerUnderTest.withAccounts('alice');
     const command = transfer({ id: uuid(1), from: 'bank', to: 'alice', amount: '0.5' });
@@ -54,7 +54,7 @@ describe('what a consumer gets for a record of the ledger', () => {
     });
   });
 
-  test('a packed row is shown as the transfer that it is', () => {
+  test('a packed row is shown as a transfer', () => {
     const ledger = LedgerUnderTest.withAccounts('alice');
     const row = packed(1, 1, 2, 2n ** 100n, { userData: 5n, code: 6 });
     ledger.rows([row]);
@@ -88,7 +88,7 @@ describe('what a consumer gets for a record of the ledger', () => {
     expect(again?.outcome).toEqual({ ...first?.outcome, replayed: true });
   });
 
-  test('adding up what moved gives the balances, repeats or not', () => {
+  test('the moved amounts add up to the balances, even with retries', () => {
     const ledger = LedgerUnderTest.withAccounts('alice', 'bob');
     const say = (id: string, from: string, to: string): Command => transfer({ id, from, to, amount: '1' });
     const commands = [
@@ -107,7 +107,7 @@ describe('what a consumer gets for a record of the ledger', () => {
     for (const name of ['bank', 'alice', 'bob']) expect(sums.get(ledger.handle(name))).toBe(ledger.posted(name));
   });
 
-  test('what could not be decoded is shown as its bytes', () => {
+  test('an undecodable record is shown as bytes', () => {
     const ledger = LedgerUnderTest.withAccounts('alice');
     const bad = transfer({ id: 'x', from: 'alice', to: 'bank', amount: 'one' });
     const value = valueOf(ledger, bad);
@@ -121,13 +121,13 @@ describe('what a consumer gets for a record of the ledger', () => {
     expect(decodeCommand(read?.undecodable as Buffer)).toEqual(bad);
   });
 
-  test("a producer's value is itself, and an outcome that is not known is never made up", () => {
+  test("a producer's value is unchanged, and an unknown outcome is never invented", () => {
     const value = Buffer.from('mine');
     expect(recordValue(0, 0, value, Buffer.alloc(0), 0, codes)).toBe(value);
     expect(() => recordValue(1, 0, value, Buffer.alloc(64), 0, codes)).toThrow(InvariantViolation);
   });
 
-  test('bytes that are no LogRecord are not read as one', () => {
+  test('bytes that are not a LogRecord are not parsed as one', () => {
     expect(decodeLogRecord(Buffer.from([0xff]))).toBeUndefined();
     expect(decodeLogRecord(Buffer.from([0x7a, 1, 0xff]))).toBeUndefined();
     expect(decodeLogRecord(Buffer.alloc(0))).toEqual({

@@ -11,8 +11,8 @@ function nameOf(rows: OutcomeRow[]): string {
   return resultName(first(rows).result);
 }
 
-describe('the same content again', () => {
-  test('gets the first answer, its offset and its time, and nothing moves', () => {
+describe('a retry with the same content', () => {
+  test('gets the original result, offset and time, and nothing moves', () => {
     const ledger = LedgerUnderTest.withAccounts('alice');
     const command = transfer({ id: uuid(1), from: 'bank', to: 'alice', amount: '0.5', metadata: Buffer.from('m') });
     const answer = first(ledger.do(command));
@@ -22,7 +22,7 @@ describe('the same content again', () => {
     expect(ledger.state.reader.counts()).toMatchObject({ transfers: 1, replayed: 1 });
   });
 
-  test('0.5, 0.50 and 50 minor units are one amount; a name and its handle one account', () => {
+  test('0.5, 0.50 and 50 minor units are the same amount, and a name and its handle the same account', () => {
     const ledger = LedgerUnderTest.withAccounts('alice');
     const [bank, alice] = [ledger.handle('bank'), ledger.handle('alice')];
     const ways = [
@@ -40,7 +40,7 @@ describe('the same content again', () => {
     expect(ledger.posted('alice')).toBe(50n);
   });
 
-  test('where the ledger rounds, what rounds to the same is the same', () => {
+  test('amounts that round to the same value are equal if the ledger rounds', () => {
     const ledger = new LedgerUnderTest();
     ledger.do(createLedger('USD', { autoOpen: true, rounding: 1, min: undefined }));
     const command = { id: 'r', from: 'a', to: 'b', ledger: 'USD' };
@@ -61,7 +61,7 @@ describe('the same content again', () => {
     expect([ledger.posted('alice'), ledger.posted('bob')]).toEqual([5n, 0n]);
   });
 
-  test('a text id is itself, to the byte', () => {
+  test('text ids are compared byte by byte', () => {
     const ledger = LedgerUnderTest.withAccounts('alice');
     const ids = ['order-1', 'Order-1', 'order-1 ', 'é', 'e\u0301', 'x'.repeat(64)];
     for (const id of ids) {
@@ -73,7 +73,7 @@ describe('the same content again', () => {
   });
 });
 
-describe('a repeat that differs in one word only', () => {
+describe('a retry that differs in only one field', () => {
   const given = { code: 3, userData: 2n ** 40n + 9n };
   const amount = 2n ** 33n + 5n;
 
@@ -113,8 +113,8 @@ describe('a repeat that differs in one word only', () => {
   });
 });
 
-describe('a refused id is refused for ever', () => {
-  test('insufficient_funds, also after the money came', () => {
+describe('a refused id stays refused', () => {
+  test('insufficient_funds, even after the account is funded', () => {
     const ledger = LedgerUnderTest.withAccounts('alice', 'bob');
     const command = transfer({ id: uuid(1), from: 'alice', to: 'bob', amount: '1' });
     const refusal = first(ledger.do(command));
@@ -159,7 +159,7 @@ describe('a refused id is refused for ever', () => {
     expect(ledger.posted('late')).toBe(0n);
   });
 
-  test('a precise amount that the ledger, once known, would refuse is still answered by the first refusal', () => {
+  test('a too precise amount still gets the original refusal after the ledger is known', () => {
     const ledger = LedgerUnderTest.withAccounts();
     const command = { id: uuid(1), from: 'bank', to: 'late', amount: '0.001' };
     expect(ledger.transfer(command)).toBe('credit_account_not_found');
@@ -168,7 +168,7 @@ describe('a refused id is refused for ever', () => {
     expect(ledger.transfer({ ...command, amount: 1n })).toBe('exists_with_different_amount');
   });
 
-  test('what it was is there to be read', () => {
+  test('the refused transfer can be read', () => {
     const ledger = LedgerUnderTest.withAccounts();
     ledger.transfer({ id: uuid(1), from: 'bank', to: 'nobody', amount: '0.5', code: 3, userData: 4n });
     ledger.transfer({ id: uuid(2), from: 77, to: 'nobody', amount: '0.125' });

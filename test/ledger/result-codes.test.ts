@@ -18,7 +18,7 @@ test('numbers and names are the published ones', () => {
   for (const code of codes) expect(resultName(code).toUpperCase()).toBe(ResultCode[code]);
 });
 
-test('names lead back to numbers', () => {
+test('names map back to numbers', () => {
   for (const code of codes) {
     expect(resultCodeByName(resultName(code))).toBe(code);
     expect(resultInfoByName(resultName(code))).toBe(resultInfo(code));
@@ -28,7 +28,7 @@ test('names lead back to numbers', () => {
   expect(() => resultInfo(99 as ResultCode)).toThrow(RangeError);
 });
 
-test('the contract: which refusals burn the id, and what each is on the other doors', () => {
+test('the contract: which refusals burn the id, and their status in each API', () => {
   const table = codes.map((code) => [resultName(code), resultInfo(code).grpc, resultInfo(code).http, burnsId(code)]);
   expect(table).toEqual([
     ['ok', 'OK', 201, false],
@@ -78,7 +78,7 @@ function different(field: string): unknown[] {
   return [`exists_with_different_${field}`, 'ALREADY_EXISTS', 409, false];
 }
 
-test('faults of shape are INVALID_ARGUMENT and 400, and every name has a sentence', () => {
+test('validation errors are INVALID_ARGUMENT and 400, and every name has a message', () => {
   for (const [name, info] of Object.entries(VALIDATION_ERRORS)) {
     expect(info).toMatchObject({ name, grpc: 'INVALID_ARGUMENT', http: 400, burns: false });
     expect(info.message).not.toBe('');

@@ -8,7 +8,7 @@ function paid(): LedgerUnderTest {
 }
 
 describe('a reversal', () => {
-  test('goes back the way of what it names, once, and both ends say so', () => {
+  test('moves the money back once, and both transfers record it', () => {
     const ledger = paid();
     const command = reversal({ id: 'r', to: 'pay' });
     expect(ledger.do(command)).toMatchObject([{ result: 0, amountMoved: 400n, effect: 'none', hold: 0 }]);
@@ -23,7 +23,7 @@ describe('a reversal', () => {
     ledger.state.assertInvariants();
   });
 
-  test('in parts, at most what was moved in all', () => {
+  test('can be partial, up to the original amount in total', () => {
     const ledger = paid();
     const results = ledger.results(
       reversal({ id: 'r1', to: 'pay', amount: '1.5' }),
@@ -44,7 +44,7 @@ describe('a reversal', () => {
     ledger.state.assertInvariants();
   });
 
-  test('the order of its rules', () => {
+  test('checks its rules in order', () => {
     const ledger = paid();
     ledger.do(
       pending({ id: 'hold', from: 'alice', to: 'bob', amount: '1' }),
@@ -87,7 +87,7 @@ describe('a reversal', () => {
     ledger.state.assertInvariants();
   });
 
-  test('of a reversal is one as any other', () => {
+  test('can itself be reversed', () => {
     const ledger = paid();
     expect(ledger.results(reversal({ id: 'r', to: 'pay' }), reversal({ id: 'rr', to: 'r' }))).toEqual(['ok', 'ok']);
     expect(ledger.results(reversal({ id: 'r3', to: 'pay' }))).toEqual(['reversed_transfer_amount_exceeded']);
@@ -99,7 +99,7 @@ describe('a balancing transfer', () => {
   const balancing = (id: string, from: string, amount: string, flags = 8): ReturnType<typeof transfer> =>
     transfer({ id, from, to: 'carol', amount, flags });
 
-  test('moves what is available, up to the amount; a repeat is known by what was asked for', () => {
+  test('moves the available amount up to the requested one, and a retry is matched by the requested amount', () => {
     const ledger = paid();
     expect(ledger.do(balancing('a', 'alice', '100'))).toMatchObject([{ result: 0, amountMoved: 600n }]);
     expect(ledger.do(balancing('b', 'bob', '1'))).toMatchObject([{ result: 0, amountMoved: 100n }]);
@@ -113,7 +113,7 @@ describe('a balancing transfer', () => {
     ledger.state.assertInvariants();
   });
 
-  test('gives back what it moved, not what was asked for, in however many parts', () => {
+  test('is reversed up to the moved amount, not the requested one, in any number of parts', () => {
     const ledger = paid();
     ledger.do(balancing('a', 'alice', '100'), transfer({ id: 'more', from: 'bank', to: 'carol', amount: '100' }));
     const results = ledger.results(
@@ -130,7 +130,7 @@ describe('a balancing transfer', () => {
     ledger.state.assertInvariants();
   });
 
-  test('down to the minimum, of what no hold has; without a minimum all of it', () => {
+  test('moves unheld funds down to the minimum, or the full amount without a minimum', () => {
     const ledger = paid();
     ledger.do(openAccount('credit', { min: '-5' }), pending({ id: 'h', from: 'credit', to: 'bob', amount: '2' }));
     expect(ledger.do(balancing('a', 'credit', '100'), balancing('b', 'bank', '7'))).toMatchObject([
@@ -140,7 +140,7 @@ describe('a balancing transfer', () => {
     expect(ledger.balance('credit').available).toBe(0n);
   });
 
-  test('may hold, and the payee has its limit all the same', () => {
+  test("may be pending, and the payee's limit still applies", () => {
     const ledger = paid();
     expect(ledger.do(balancing('a', 'alice', '100', 9))).toMatchObject([
       { effect: 'held', amount: 600n, amountMoved: 0n },

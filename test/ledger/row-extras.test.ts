@@ -52,8 +52,8 @@ function extrasIn(snapshot: Buffer): { at: number; length: number }[] {
   return found;
 }
 
-describe('what transfers have beyond their rows', () => {
-  test('is where it always was under the first rules: hash and snapshot are those that the first program made', () => {
+describe('the extras of transfers', () => {
+  test('are stored as before under the first rules, with the same hash and snapshot as the first release', () => {
     const { state } = history(2_024, BATCHES);
     expect(state.hash()).toBe('438af6f45028a646ddbbc7a7c90cc56a0b04617aa8e9053c3a9ba79c30b1c6c5');
     expect(createHash('sha256').update(snapshotOf(state)).digest('hex')).toBe(
@@ -61,7 +61,7 @@ describe('what transfers have beyond their rows', () => {
     );
   });
 
-  test('decides nothing otherwise, wherever the switch is, and snapshots hold all of it', () => {
+  test('give the same outcomes wherever the rules switch, and are complete in snapshots', () => {
     const property = fc.property(fc.nat(2 ** 31), fc.nat(BATCHES - 1), (seed, switchAt) => {
       const before = history(seed, BATCHES);
       const after = history(seed, switchAt);
@@ -81,7 +81,7 @@ describe('what transfers have beyond their rows', () => {
     fc.assert(property, { seed: testSeed('PROPERTY_SEED'), numRuns: 6 });
   }, 60_000);
 
-  test('is part of the hash of the state: one byte of metadata makes another one', () => {
+  test('are part of the state hash, which one byte of metadata changes', () => {
     const [one, other] = ['m', 'n'].map((metadata) => {
       const ledger = newest();
       // Use enough transfers that the one under test is in a complete unit of the chained hash.
@@ -92,7 +92,7 @@ describe('what transfers have beyond their rows', () => {
     expect(one).not.toBe(other);
   });
 
-  test('of a group that failed is gone, over any number of pages', () => {
+  test('of a failed transaction are rolled back, across any number of pages', () => {
     const ledger = newest();
     const { extras } = ledger.tables.transfers;
     ledger.do(...withTexts(3));
@@ -110,7 +110,7 @@ describe('what transfers have beyond their rows', () => {
     expect(restored.reader.transferById({ kind: 'text', text: 'order 2502' })?.metadata.toString()).toMatch(/^of 2499/);
   });
 
-  test('of a dry run is gone, and one after the other gets the same place', () => {
+  test('of a dry run are rolled back, so successive dry runs reuse the space', () => {
     const ledger = newest();
     ledger.do(...withTexts(2_000));
     const hash = ledger.state.hash();
@@ -121,7 +121,7 @@ describe('what transfers have beyond their rows', () => {
     expect(LedgerState.restore(ledger.state.snapshot()).hash()).toBe(ledger.state.hash());
   });
 
-  test('that does not fit the rows makes a snapshot one that cannot be read', () => {
+  test('that do not match the rows make a snapshot unreadable', () => {
     const ledger = newest();
     ledger.do(...withTexts(3));
     const snapshot = snapshotOf(ledger.state);
@@ -149,7 +149,7 @@ describe('what transfers have beyond their rows', () => {
     expect(LedgerState.restore([snapshot]).hash()).toBe(ledger.state.hash());
   });
 
-  test('is not in the snapshot of an empty state', () => {
+  test('are not in the snapshot of an empty state', () => {
     const state = new LedgerState(new Tables(0));
     state.switchRules(ROW_EXTRAS_VERSION);
     expect(LedgerState.restore(state.snapshot()).hash()).toBe(state.hash());

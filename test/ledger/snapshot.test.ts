@@ -35,7 +35,7 @@ describe('a snapshot', () => {
     restored.assertInvariants();
   });
 
-  test('of an empty state is one too', () => {
+  test('of an empty state is valid', () => {
     const empty = new LedgerState();
     expect(LedgerState.restore(empty.snapshot()).hash()).toBe(empty.hash());
   });
@@ -73,7 +73,7 @@ describe('a snapshot', () => {
     expect(ledger.replayed().hash()).toBe(ledger.state.hash());
   });
 
-  test('two at once do not disturb each other, and one may be given up', () => {
+  test('two at once do not disturb each other, and one can be abandoned', () => {
     const ledger = history();
     const first = ledger.state.snapshot()[Symbol.iterator]();
     const firstHash = ledger.state.hash();
@@ -92,7 +92,7 @@ describe('a snapshot', () => {
     expect(ledger.tables.accounts.hot.isFrozen).toBe(false);
   });
 
-  test('that nobody began to read is let go of as well', () => {
+  test('that was never read is also released', () => {
     const { state, tables } = history();
     const givenUp = state.snapshot();
     const tablesOf = [tables.accounts.hot, tables.accounts.cold, tables.holds.rows, tables.reversals.rows];
@@ -102,7 +102,7 @@ describe('a snapshot', () => {
   });
 });
 
-describe('what is not a snapshot is refused with a reason', () => {
+describe('an invalid snapshot is refused with a reason', () => {
   const read = (bytes: Buffer): LedgerState => LedgerState.restore([bytes]);
 
   test('cut short at any frame', () => {
@@ -148,7 +148,7 @@ describe('what is not a snapshot is refused with a reason', () => {
 });
 
 describe('the hash of the state', () => {
-  test('is asked for again and again without starting anew, and changes with everything', () => {
+  test('is computed incrementally, and reflects every change', () => {
     const ledger = new LedgerUnderTest(new Tables(3));
     const seen = new Set([ledger.state.hash()]);
     const commands = [
@@ -171,7 +171,7 @@ describe('the hash of the state', () => {
     expect(seen.size).toBe(commands.length + 1);
   });
 
-  test('takes in full pages once: more rows than a page has', () => {
+  test('hashes each full page once, with more rows than fit on a page', () => {
     const ledger = LedgerUnderTest.withAccounts('a');
     for (let batch = 0; batch < 5; batch++) {
       ledger.rows(Array.from({ length: 8000 }, (_, i) => packed(batch * 8000 + i, 1, 2, 1n)));

@@ -28,11 +28,11 @@ function slicesOf(tables: Tables): number {
 }
 
 describe('hashes of slices of the state', () => {
-  test('are equal where the state is, wherever things lie in memory', () => {
+  test('are equal for equal states, regardless of memory layout', () => {
     expect(digests(filled(1), 20)).toEqual(digests(filled(77), 20));
   });
 
-  test('are of other rows each time, and begin again when all have been in one', () => {
+  test('cover different rows each time, and wrap around', () => {
     const tables = filled(1);
     const count = slicesOf(tables);
     expect(count).toBeGreaterThan(10);
@@ -41,7 +41,7 @@ describe('hashes of slices of the state', () => {
     expect(all.slice(count)).toEqual(all.slice(0, count));
   });
 
-  test('tell any single bit of any row that is wrong', () => {
+  test('detect any single wrong bit in any row', () => {
     const tables = filled(1);
     const count = slicesOf(tables);
     const right = digests(tables, count);
@@ -60,7 +60,7 @@ describe('hashes of slices of the state', () => {
     expect(digests(tables, count)).toEqual(right);
   });
 
-  test('tell a number that is in no table, too', () => {
+  test('also detect a wrong number outside the tables', () => {
     const tables = filled(1);
     const [before] = digests(tables, 1);
     tables.replayed += 1;

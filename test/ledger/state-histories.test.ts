@@ -151,7 +151,7 @@ function asRowCommand(command: Command): Command[] {
 }
 
 describe('random histories', () => {
-  test('answer and leave behind what the obvious model says', () => {
+  test('give the same results and state as the reference model', () => {
     const property = fc.property(withRows, (batches) => {
       const ledger = new LedgerUnderTest();
       const model = new Model();

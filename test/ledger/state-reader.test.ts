@@ -27,7 +27,7 @@ describe('reading the state', () => {
     expect(reader.ledger('')).toBeUndefined();
   });
 
-  test('a transfer in full, whichever way it came', () => {
+  test('a transfer in full, however it was submitted', () => {
     const ledger = LedgerUnderTest.withAccounts('alice');
     ledger.do(
       transfer({
@@ -94,14 +94,14 @@ describe('reading the state', () => {
     expect([shown('text'), shown('minor'), shown('precise')]).toEqual(['100', '150', '0.0625']);
   });
 
-  test('what comes back is a copy', () => {
+  test('returned values are copies', () => {
     const ledger = LedgerUnderTest.withAccounts();
     ledger.do(openAccount('m', { metadata: Buffer.from('abc') }));
     ledger.state.reader.account('m')?.metadata.fill(0);
     expect(ledger.state.reader.account('m')?.metadata.toString()).toBe('abc');
   });
 
-  test('counts results, repeats apart', () => {
+  test('counts results, with retries counted separately', () => {
     const ledger = LedgerUnderTest.withAccounts('a');
     const command = { id: 'x', from: 'bank', to: 'a', amount: '1' };
     for (let i = 0; i < 3; i++) ledger.transfer(command);

@@ -31,7 +31,7 @@ function write(ledger: LedgerUnderTest, subject: string, from: number): string[]
   return [uuid(from), uuid(from + 1), uuid(from + 2), `text ${from}`, `hold ${from}`];
 }
 
-test('every transfer knows who asked for it; who repeats it changes nothing', () => {
+test('every transfer records its caller, and a retry by another caller does not change it', () => {
   const ledger = ledgerWithAccounts();
   const ids = { shop: write(ledger, 'shop', 1), nobody: write(ledger, '', 11), zoe: write(ledger, 'zoë ☃', 21) };
   const check = (state: LedgerState): void => {
@@ -59,7 +59,7 @@ test('the hash tells subjects apart, and is the same on every node', () => {
   expect(LedgerState.restore(one.snapshot()).hash()).toBe(one.hash());
 });
 
-test('without subjects the state is what it was before there were any', () => {
+test('without subjects the state has its earlier format', () => {
   const [older, newer] = [ledgerWithAccounts(2), ledgerWithAccounts(3)];
   write(older, '', 1);
   write(newer, '', 1);
@@ -67,7 +67,7 @@ test('without subjects the state is what it was before there were any', () => {
   expect(newer.state.hash()).toBe(older.state.hash());
 });
 
-test('older rules refuse a payload with a subject as malformed, all of it', () => {
+test('older rules refuse a whole payload with a subject as malformed', () => {
   const ledger = ledgerWithAccounts(2);
   const chunk = encodeRows(encodePackedRows([packed(1, 1, 2, 5n)]));
   const batch = { time: ledger.time + 1, baseOffset: ledger.offset, kind: 'records', count: 2 } as const;

@@ -23,8 +23,8 @@ function funded(): LedgerUnderTest {
 const pay = (id: string, from: string, to: string, amount: string): ReturnType<typeof transfer> =>
   transfer({ id, from, to, amount });
 
-describe('a linked group', () => {
-  test('is done as a whole, each member seeing those before it', () => {
+describe('a transaction', () => {
+  test('is applied atomically, and each member sees the earlier ones', () => {
     const ledger = funded();
     const group = linked('g', pay('a', 'alice', 'bob', '10'), pay('b', 'bob', 'carol', '10'));
     const rows = ledger.do(...group);
@@ -76,7 +76,7 @@ describe('a linked group', () => {
     expect(ledger.replayed(4).hash()).toBe(ledger.state.hash());
   });
 
-  test('refused for a reason that could change it is refused for ever, and only the member to blame is burned', () => {
+  test("stays refused even if the reason was temporary, and burns only the failing member's id", () => {
     const ledger = funded();
     const group = linked(
       'g',
@@ -98,7 +98,7 @@ describe('a linked group', () => {
     ledger.state.assertInvariants();
   });
 
-  test('a member that refers to an account which the group itself would have opened is kept as it was named', () => {
+  test('a member keeps the given name of an account that the transaction itself would have opened', () => {
     const ledger = funded();
     ledger.do(createLedger('XTS', { autoOpen: true }));
     const at = { ledger: 'XTS', amount: '1' };
@@ -115,7 +115,7 @@ describe('a linked group', () => {
     expect(ledger.results(...group)).toEqual(['linked_transfer_failed', 'insufficient_funds']);
   });
 
-  test('a member id that is known fails it: exists, what differs, or its own refusal; twice in a group as well', () => {
+  test('fails on a known or repeated member id, with exists, the differing field or the original refusal', () => {
     const ledger = funded();
     ledger.do(pay('known', 'alice', 'bob', '1'));
     expect(ledger.results(...linked('g', pay('a', 'alice', 'bob', '1'), pay('known', 'alice', 'bob', '1')))).toEqual([
@@ -132,7 +132,7 @@ describe('a linked group', () => {
     expect(ledger.results(pay('a', 'alice', 'bob', '1'))).toEqual(['ok']);
   });
 
-  test('other content under its id is told; the same in other words is the same', () => {
+  test('different content under its id is reported, and equivalent content is a retry', () => {
     const ledger = funded();
     const [alice, bob] = [ledger.handle('alice'), ledger.handle('bob')];
     const members = [pay('a', 'alice', 'bob', '0.50'), pay('b', 'alice', 'carol', '1')];
@@ -160,7 +160,7 @@ describe('a linked group', () => {
   });
 });
 
-describe('records that begin as a group and are none', () => {
+describe('records that start a transaction but do not form a valid one', () => {
   const group = linked('g', pay('a', 'alice', 'bob', '1'), pay('b', 'alice', 'bob', '1')).map(encodeCommand);
   const other = linked('h', pay('c', 'alice', 'bob', '1'), pay('d', 'alice', 'bob', '1')).map(encodeCommand);
   const alone = encodeCommand(pay('e', 'alice', 'bob', '1'));
@@ -182,7 +182,7 @@ describe('records that begin as a group and are none', () => {
   });
 });
 
-test('a group that fails while a snapshot is being read does not touch what the snapshot says', () => {
+test('a transaction that fails while a snapshot is being read does not affect the snapshot', () => {
   const ledger = funded();
   const then = ledger.state.hash();
   const pieces: Buffer[] = [];

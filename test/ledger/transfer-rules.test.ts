@@ -9,8 +9,8 @@ function funded(): LedgerUnderTest {
   return ledger;
 }
 
-describe('a transfer that nothing stands against', () => {
-  test('moves the amount, once, and answers what it did', () => {
+describe('a valid transfer', () => {
+  test('moves the amount once, and returns its outcome', () => {
     const ledger = funded();
     const [row] = ledger.do(transfer({ id: uuid(1), from: 'alice', to: 'bob', amount: '0.5' }));
     expect(row).toEqual({
@@ -95,7 +95,7 @@ describe('every refusal', () => {
     ['malformed_record', { id: '00000000-0000-0000-0000-000000000000', from: 'alice', to: 'bob', amount: '1' }],
   ];
 
-  test.each(cases)('%s (case %#) moves nothing and burns the id only where it says so', (name, options) => {
+  test.each(cases)('%s (case %#) moves nothing, and burns the id only if documented', (name, options) => {
     const ledger = usd();
     const before = ['alice', 'bob', 'capped', 'closed'].map((account) => ledger.posted(account));
     const [row] = ledger.do(transfer(options));
@@ -136,7 +136,7 @@ describe('limits', () => {
     expect(ledger.transfer({ id: 'a', from: 'bank', to: 'bob', amount: '99' })).toBe('ok');
   });
 
-  test('a maximum may be reached, and what was debited makes room again', () => {
+  test('a maximum may be reached, and a debit frees capacity again', () => {
     const ledger = LedgerUnderTest.withAccounts('bob');
     ledger.do(openAccount('till', { max: '1' }));
     expect(ledger.transfer({ id: 'a', from: 'bank', to: 'till', amount: '1' })).toBe('ok');
@@ -145,7 +145,7 @@ describe('limits', () => {
     expect(ledger.transfer({ id: 'd', from: 'bank', to: 'till', amount: '0.4' })).toBe('ok');
   });
 
-  test('holds count: what is held for others cannot be spent, what is to come counts against the maximum', () => {
+  test('held debits cannot be spent, and held credits count against the maximum', () => {
     const ledger = LedgerUnderTest.withAccounts('alice', 'bob');
     ledger.do(openAccount('till', { max: '10' }));
     ledger.transfer({ id: 'a', from: 'bank', to: 'alice', amount: '10' });
@@ -229,7 +229,7 @@ describe('auto_open', () => {
     expect(ledger.transfer({ id: 'e', from: 'bank', to: 'Bob', amount: '10', ledger: 'USD' })).toBe('ok');
   });
 
-  test('rounds half away from zero where the ledger says so, and refuses what rounds to nothing', () => {
+  test('rounds half away from zero if the ledger says so, and refuses an amount that rounds to zero', () => {
     const ledger = dev();
     const at = { from: 'Alice', to: 'Bob', ledger: 'USD' };
     expect(ledger.transfer({ id: 'a', ...at, amount: '1.009' })).toBe('ok');

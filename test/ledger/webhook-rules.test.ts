@@ -28,7 +28,7 @@ function positionOf(ledger: LedgerUnderTest): number | undefined {
   return ledger.state.reader.catalog.consumer(consumerOfWebhook('shop'), '')?.offsets[0];
 }
 
-test('a webhook begins with the next record, or where it is told to', () => {
+test('a webhook starts at the next record, or at a given offset', () => {
   const ledger = new LedgerUnderTest();
   ledger.apply(encodeValues(0, [Buffer.from('a'), Buffer.from('b')]));
   expect(results(ledger, SHOP)).toEqual(['ok']);
@@ -39,7 +39,7 @@ test('a webhook begins with the next record, or where it is told to', () => {
   expect(positionOf(ledger)).toBeUndefined();
 });
 
-test('it begins in each partition of the ledger where it is told to, and each has a position', () => {
+test('it starts at a given offset in each ledger partition, and has a position for each', () => {
   const ledger = new LedgerUnderTest();
   const positions = () => ledger.state.reader.catalog.consumer(consumerOfWebhook('shop'), '');
   expect(results(ledger, { ...SHOP, others: [7, 0] })).toEqual(['ok']);
@@ -57,7 +57,7 @@ test('it begins in each partition of the ledger where it is told to, and each ha
   expect(results(ledger, { ...SHOP, name: 'other', others: Array<number>(64).fill(0) })).toEqual(['malformed_record']);
 });
 
-test('whoever still sends for a deleted webhook cannot move the position of its successor', () => {
+test('a late sender for a deleted webhook cannot move the position of its successor', () => {
   const ledger = new LedgerUnderTest();
   results(ledger, { ...SHOP, from: 0 });
   const epoch = ledger.state.reader.catalog.consumer(consumerOfWebhook('shop'), '')?.epochs[0] ?? 0;
@@ -69,13 +69,13 @@ test('whoever still sends for a deleted webhook cannot move the position of its 
   expect(positionOf(ledger)).toBe(0);
 });
 
-test('a name is taken once; the same command again changes nothing', () => {
+test('names are unique, and repeating a command changes nothing', () => {
   const ledger = new LedgerUnderTest();
   expect(results(ledger, SHOP, SHOP, { ...SHOP, secret: Buffer.alloc(32, 2) })).toEqual(['ok', 'ok', 'exists']);
   expect(results(ledger, REMOVE, REMOVE, report(1))).toEqual(['ok', 'account_not_found', 'account_not_found']);
 });
 
-test('a state is kept with its reason, and since when', () => {
+test('a status is stored with its reason and start time', () => {
   const ledger = new LedgerUnderTest();
   results(ledger, SHOP);
   results(ledger, report(1, 'down'));
@@ -93,7 +93,7 @@ test('there are limits', () => {
   for (const fields of odd) expect(results(ledger, { ...SHOP, ...fields })).toEqual(['malformed_record']);
 });
 
-test('webhooks are in snapshots and in the hash, which is the old one without them', () => {
+test('webhooks are in snapshots and in the hash, which is unchanged without them', () => {
   const ledger = new LedgerUnderTest();
   const before = ledger.state.hash();
   results(ledger, SHOP, report(2, 'naïve'));
@@ -117,7 +117,7 @@ test('the hash does not tell whether a state was restored', () => {
   expect(restored.hash()).toBe(ledger.state.hash());
 });
 
-test('an older version of the rules knows none', () => {
+test('older rules do not support webhooks', () => {
   const ledger = new LedgerUnderTest(new Tables(0), 2);
   expect(results(ledger, SHOP)).toEqual(['malformed_record']);
 });

@@ -22,7 +22,7 @@ describe('the wire format', () => {
     2n ** 53n,
     2n ** 63n,
     2n ** 64n - 1n,
-  ])('the number %s comes back', (value) => {
+  ])('the number %s round-trips', (value) => {
     const writer = new WireWriter();
     writer.message(1, Buffer.alloc(0));
     writer.uint(2, value);
@@ -31,7 +31,7 @@ describe('the wire format', () => {
     if (value !== 0n) expect((BigInt(found.high) << 32n) | BigInt(found.low)).toBe(value);
   });
 
-  test('fixed-size fields are passed over', () => {
+  test('fixed-size fields are skipped', () => {
     expect(read([0x09, 1, 2, 3, 4, 5, 6, 7, 8, 0x15, 1, 2, 3, 4, 0x18, 1])).toMatchObject({
       fields: [1, 2, 3],
       malformed: false,
@@ -76,7 +76,7 @@ describe('a writer', () => {
   );
 
   test.each([0, 1, 127, 128, 255, 16_383, 16_384])(
-    'writes a message of %d bytes in place as it would a copy',
+    'writes a message of %d bytes in place with the same result as a copy',
     (length) => {
       const fields = Buffer.from(Array.from({ length }, (_, i) => i + 1));
       const inPlace = written((out) => out.nested(2, (same, bytes) => same.raw(bytes), fields));

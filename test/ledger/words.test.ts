@@ -30,7 +30,7 @@ const edges = fc.constantFrom(
 );
 const numbers = fc.oneof(fc.bigInt({ min: 0n, max: MASK }), edges);
 
-test('128-bit numbers in words do what bigints do', () => {
+test('128-bit arithmetic on words matches bigint', () => {
   const property = fc.property(numbers, numbers, fc.integer({ min: 0, max: 1_000_000 }), (a, b, factor) => {
     const words = new Uint32Array(12);
     fromBigInt128(words, 1, a);
@@ -47,7 +47,7 @@ test('128-bit numbers in words do what bigints do', () => {
   check('words', 1000, property);
 });
 
-test('safe integers and -1 are two words and come back', () => {
+test('safe integers and -1 round-trip through two words', () => {
   const integers = fc.oneof(fc.integer({ min: 0, max: Number.MAX_SAFE_INTEGER }), fc.maxSafeNat(), fc.constant(-1));
   const property = fc.property(integers, (n) => {
     expect(joinSigned(lowWord(n), highWord(n))).toBe(n);
@@ -57,7 +57,7 @@ test('safe integers and -1 are two words and come back', () => {
   check('words', 500, property);
 });
 
-test('128 bits are taken away as bigints are', () => {
+test('128-bit subtraction matches bigint', () => {
   const wide = fc.bigInt({ min: 0n, max: 2n ** 128n - 1n });
   fc.assert(
     fc.property(wide, wide, (a, b) => {

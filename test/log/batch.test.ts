@@ -38,7 +38,7 @@ function faultOf(action: () => unknown): string {
 }
 
 describe('a sealed batch', () => {
-  test('reads back as it was sealed, whatever parts the payload came in', () => {
+  test('round-trips, however the payload was split', () => {
     const batch = sealBatch(fields, [Buffer.from('one'), Buffer.alloc(0), Buffer.from('two')]);
     expect(batch.length).toBe(BATCH_HEADER_BYTES + 8);
     expect(verifyBatch(batch)).toMatchObject({ ...fields, length: 168, payloadLength: 6 });
@@ -62,7 +62,7 @@ describe('a sealed batch', () => {
     );
   });
 
-  test('is found out by the CRC and by the hash wherever one bit of it is flipped', () => {
+  test('fails both the CRC and the hash if any bit is flipped', () => {
     const batch = sealBatch({ ...fields, kind: BatchKind.System, count: 0 }, [Buffer.from('payload of several bytes')]);
     for (let bit = 0; bit < batch.length * 8; bit++) {
       const rotten = Buffer.from(batch);
@@ -71,7 +71,7 @@ describe('a sealed batch', () => {
     }
   });
 
-  test('that was altered with a matching CRC is found out by the hash', () => {
+  test('that was altered with a matching CRC fails the hash', () => {
     const batch = sealBatch(fields, [Buffer.from('pay 100')]);
     const forged = sealBatch(fields, [Buffer.from('pay 900')]);
     batch.copy(forged, 128, 128, 160);
@@ -102,7 +102,7 @@ describe('a sealed batch', () => {
   });
 });
 
-describe('bytes that are no batch', () => {
+describe('bytes that are not a batch', () => {
   const batch = sealBatch({ ...fields, previousHash: NO_HASH }, [Buffer.from('abc')]);
 
   test('say why', () => {
@@ -121,7 +121,7 @@ describe('bytes that are no batch', () => {
     expect(faultOf(() => readHeader(huge))).toBe('field');
   });
 
-  test('never end otherwise than with a format error', () => {
+  test('always cause a format error', () => {
     const random = new SeededRandom(1);
     for (let i = 0; i < 2_000; i++) {
       const bytes = random.chance(0.5) ? random.bytes(random.below(400)) : Buffer.from(batch);

@@ -29,7 +29,7 @@ describe('chunks', () => {
     expect(() => first!.record(NaN)).toThrow(RangeError);
   });
 
-  test('are counted, and records found by their place among all', () => {
+  test('are counted, and records are found by their overall index', () => {
     expect([iterateChunks(payload).length, countRecords(payload)]).toEqual([2, 6]);
     expect(recordAt(payload, 2)).toEqual({ type: 0, width: 0, value: values[2] });
     expect(recordAt(payload, 5)).toEqual({ type: 1, width: 64, value: Buffer.alloc(64, 2) });
@@ -45,7 +45,7 @@ describe('chunks', () => {
     expect(encodeRows(rows).subarray(0, CHUNK_HEADER_BYTES).toString('hex')).toBe('01000000020000008000000040000000');
   });
 
-  test('carry the name of who wrote them behind their records, and no byte more without one', () => {
+  test("store the writer's name after their records, at no cost if there is none", () => {
     const plain = encodeValues(1, [Buffer.from('abc')]);
     const signed = withSubject(plain, 'zoë');
     expect(signed.toString('hex')).toBe(
@@ -61,7 +61,7 @@ describe('chunks', () => {
     expect(() => withSubject(plain, 'x'.repeat(256))).toThrow(RangeError);
   });
 
-  test('need a record, and rows their width', () => {
+  test('need at least one record, and rows need their width', () => {
     expect(() => encodeValues(0, [])).toThrow(RangeError);
     expect(() => encodeValues(256, values)).toThrow(RangeError);
     expect(() => encodeRows(Buffer.alloc(0))).toThrow(RangeError);
@@ -92,12 +92,12 @@ describe('malformed chunks', () => {
     expect(() => countRecords(bytes)).toThrow(ChunkFormatError);
   });
 
-  test('give no chunk at all, also where the first are good', () => {
+  test('yield no chunks at all, even if the first ones are valid', () => {
     const bad = Buffer.concat([payload, Buffer.alloc(16)]);
     expect(() => iterateChunks(bad)).toThrow(`The chunk at byte ${payload.length} of the payload is malformed`);
   });
 
-  test('never end otherwise than with a typed error', () => {
+  test('always cause a typed error', () => {
     const random = new SeededRandom(2);
     for (let i = 0; i < 5_000; i++) {
       const bytes = random.chance(0.2) ? random.bytes(random.below(100)) : Buffer.from(payload);

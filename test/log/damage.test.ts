@@ -54,7 +54,7 @@ async function reopened(files: FaultyFiles): Promise<SegmentedLog> {
   return log;
 }
 
-describe('rot before good entries is named and never cut (pitfall 20)', () => {
+describe('corruption before valid entries is reported and never truncated (pitfall 20)', () => {
   test('in a batch of an earlier flush', async () => {
     const { files, batches } = await write(3, {});
     const position = positionOf(files, batches[1]!);
@@ -104,7 +104,7 @@ describe('rot before good entries is named and never cut (pitfall 20)', () => {
   });
 });
 
-describe('rot at the very end is cut, and what may be lost is said (pitfall 20)', () => {
+describe('corruption at the very end is truncated, and the possible loss is reported (pitfall 20)', () => {
   test('in the last batch: its bytes are all there, so it may have been acknowledged', async () => {
     const { files, batches } = await write(3, {});
     const position = positionOf(files, batches[2]!);
@@ -117,7 +117,7 @@ describe('rot at the very end is cut, and what may be lost is said (pitfall 20)'
     await log.close();
   });
 
-  test('it is said at every opening until it is settled', async () => {
+  test('it is reported at every opening until it is resolved', async () => {
     const { files, batches } = await write(3, {});
     files.inode(FIRST).rot(positionOf(files, batches[2]!) + 200, 1);
     for (let i = 0; i < 2; i++) {
@@ -131,7 +131,7 @@ describe('rot at the very end is cut, and what may be lost is said (pitfall 20)'
     await log.close();
   });
 
-  test('it is not forgotten by a loss of power during the opening that cuts', async () => {
+  test('it survives a power loss during the opening that truncates', async () => {
     const { files, batches } = await write(3, {});
     files.inode(FIRST).rot(positionOf(files, batches[2]!) + 200, 1);
     for (let operations = 0, opened = false; !opened; operations++) {
@@ -152,7 +152,7 @@ describe('rot at the very end is cut, and what may be lost is said (pitfall 20)'
     }
   });
 
-  test('in a payload of zeros: a sector that is zero by right is not one that was lost', async () => {
+  test('in a payload of zeros: a legitimately zero sector is not mistaken for a lost one', async () => {
     const files = new FaultyFiles();
     const log = await openLog(files);
     const batch = new BatchChain().next({ payload: Buffer.alloc(1_200) });
@@ -176,7 +176,7 @@ describe('rot at the very end is cut, and what may be lost is said (pitfall 20)'
     expect(log.recovery.lostAcknowledged).toBe(3);
   });
 
-  test('garbage behind the end is cut without a doubt about entries', async () => {
+  test('garbage after the end is truncated without reporting a loss', async () => {
     const { files, batches } = await write(3, {});
     const end = positionOf(files, batches[2]!) + batches[2]!.length;
     const inode = files.inode(FIRST);
@@ -188,7 +188,7 @@ describe('rot at the very end is cut, and what may be lost is said (pitfall 20)'
   });
 });
 
-test('one flipped bit anywhere never loses an entry in silence (pitfall 20)', async () => {
+test('one flipped bit anywhere never silently loses an entry (pitfall 20)', async () => {
   for (const clean of [true, false]) {
     const written = await write(9, { clean, payload: 180 });
     const names = written.files.namesIn(DIRECTORY).filter((name) => name.endsWith('.log'));
@@ -226,7 +226,7 @@ async function expectNothingLostInSilence(
   if (!known || !complete) throw new Error(`${where}: ${found.length} entries found, ${admitted} admitted as lost.`);
 }
 
-describe('what a newer program wrote is refused, not cut', () => {
+describe('data from a newer program is refused, not truncated', () => {
   test('a batch of another format version', async () => {
     const files = new FaultyFiles();
     const log = await openLog(files);
@@ -261,7 +261,7 @@ test('a log of another group is refused', async () => {
   await expect(other).rejects.toThrow('A segment of group 0');
 });
 
-test('an appended batch that the log was not asked to verify is still found out when it is read', async () => {
+test('an appended batch that was not verified is still detected when it is read', async () => {
   const files = new FaultyFiles();
   const log = await openLog(files, { cacheBytes: 0 });
   const fields = {

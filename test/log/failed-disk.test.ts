@@ -41,7 +41,7 @@ describe('a disk that fails', () => {
     expect(await readWholeLog(again)).toEqual([durable]);
   });
 
-  test('what a failed fsync has forgotten is written again by the next process before it counts as durable', async () => {
+  test('data that a failed fsync dropped is rewritten by the next process before it counts as durable', async () => {
     const files = new FaultyFiles();
     const log = await openLog(files);
     const batches = new BatchChain().many(2);
@@ -58,7 +58,7 @@ describe('a disk that fails', () => {
     expect(await readWholeLog(afterPowerLoss)).toEqual(batches);
   });
 
-  test('a truncation that a failed fsync has forgotten is made again, also when the log went on behind it', async () => {
+  test('a truncation that a failed fsync dropped is repeated, even if entries were appended after it', async () => {
     const files = new FaultyFiles();
     const log = await openLog(files);
     const [first, dropped] = new BatchChain().many(2);
@@ -80,7 +80,7 @@ describe('a disk that fails', () => {
   });
 
   test.each<FileOperation>(['write', 'rename', 'sync folder', 'open'])(
-    'a failed %s while a segment is made is fatal',
+    'a failed %s while a segment is created is fatal',
     async (operation) => {
       const files = new FaultyFiles();
       let fatal = 0;
@@ -96,7 +96,7 @@ describe('a disk that fails', () => {
     },
   );
 
-  test('a full disk in the background is no fault until the space is needed', async () => {
+  test('a full disk in the background is not an error until the space is needed', async () => {
     const files = new FaultyFiles();
     let full = false;
     files.intercept = (operation, path) => {

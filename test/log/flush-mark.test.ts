@@ -33,7 +33,7 @@ describe('a flush mark', () => {
     }
   });
 
-  test('never lies across two sectors', () => {
+  test('never spans two sectors', () => {
     for (let end = 512; end < 3_000; end += 8) {
       const at = nextMarkPosition(end);
       expect(at).toBeGreaterThanOrEqual(end);
@@ -42,7 +42,7 @@ describe('a flush mark', () => {
   });
 });
 
-test('zero sectors are counted in the parts as they are in the file', () => {
+test('zero sectors are counted by their alignment in the file', () => {
   const random = new SeededRandom(3);
   for (let run = 0; run < 300; run++) {
     const chain = new BatchChain();
@@ -61,7 +61,7 @@ test('zero sectors are counted in the parts as they are in the file', () => {
   }
 });
 
-test('zeros are told from anything else', () => {
+test('zeros are distinguished from other bytes', () => {
   const bytes = Buffer.alloc(2_000);
   expect(isAllZero(bytes, 0, 2_000)).toBe(true);
   expect(isAllZero(bytes, 5, 5)).toBe(true);

@@ -51,7 +51,7 @@ async function looking(space: DiskSpace, until: () => boolean): Promise<void> {
 }
 
 describe('a log on a full disk', () => {
-  test('waits with a new segment, serves what it has, and goes on by itself', async () => {
+  test('waits to create a segment, serves existing entries, and resumes by itself', async () => {
     const { files, space, log, fatal, chain } = await fill();
     const batches = chain.many(3, { payload: PAYLOAD });
     for (const batch of batches) log.append(batch);
@@ -86,7 +86,7 @@ describe('a log on a full disk', () => {
     expect(files.openFiles).toBe(0);
   });
 
-  test('old segments go while a new one waits for the room that they take', async () => {
+  test('deletes old segments while a new one waits for their space', async () => {
     const { files, space, log, fatal, chain } = await fill();
     files.capacityBytes = 9_000;
     const batches = chain.many(10, { payload: PAYLOAD });
@@ -114,7 +114,7 @@ describe('a log on a full disk', () => {
     ['datasync', '.spare'],
     ['sync', '.spare'],
     ['rename', '.spare'],
-  ])('a %s that finds it full while a segment is made is tried again with a new file', async (wanted, suffix) => {
+  ])('a %s that hits a full disk while a segment is created is retried with a new file', async (wanted, suffix) => {
     const { files, space, log, fatal, chain } = await fill();
     files.capacityBytes = 100_000;
     await space.refresh();
@@ -140,24 +140,27 @@ describe('a log on a full disk', () => {
     ['write into a segment', 'write', /\.log$/],
     ['fsync of a segment', 'datasync', /\.log$/],
     ['fsync of the folder', 'sync folder', /log$/],
-  ])('a %s that says so is fatal: what the disk holds is in doubt (pitfall 18)', async (_what, wanted, path) => {
-    const files = new FaultyFiles();
-    await files.makeDirectory(DIRECTORY);
-    const fatal: LogFailedError[] = [];
-    const space = await watch(files);
-    const log = await openLog(files, { space, onFatal: (error) => fatal.push(error) });
-    const [first, second] = new BatchChain().many(2, { payload: PAYLOAD });
-    files.intercept = (operation, where) => {
-      if (operation === wanted && path.test(where)) throw new FileSystemError(operation, where, 'ENOSPC');
-    };
-    log.append(first!);
-    log.append(second!);
-    await expect(log.sync()).rejects.toThrow(LogFailedError);
-    expect(fatal).toHaveLength(1);
-    expect(space.full).toBe(false);
-  });
+  ])(
+    "a %s that reports a full disk is fatal, because the disk's contents are unknown (pitfall 18)",
+    async (_what, wanted, path) => {
+      const files = new FaultyFiles();
+      await files.makeDirectory(DIRECTORY);
+      const fatal: LogFailedError[] = [];
+      const space = await watch(files);
+      const log = await openLog(files, { space, onFatal: (error) => fatal.push(error) });
+      const [first, second] = new BatchChain().many(2, { payload: PAYLOAD });
+      files.intercept = (operation, where) => {
+        if (operation === wanted && path.test(where)) throw new FileSystemError(operation, where, 'ENOSPC');
+      };
+      log.append(first!);
+      log.append(second!);
+      await expect(log.sync()).rejects.toThrow(LogFailedError);
+      expect(fatal).toHaveLength(1);
+      expect(space.full).toBe(false);
+    },
+  );
 
-  test('begins anew behind a snapshot as soon as there is room, and is the old one until then', async () => {
+  test('resets to a snapshot as soon as there is space, and keeps the old log until then', async () => {
     const { files, space, log, fatal } = await fill();
     const at = { index: 50, term: 3, nextOffset: 70, hash: Buffer.alloc(32, 5), time: 9_000_000 };
     let done = false;
@@ -172,7 +175,7 @@ describe('a log on a full disk', () => {
     expect((await openLog(files.afterPowerLoss('nothing'))).firstIndex).toBe(51);
   });
 
-  test('makes no segment ahead on the reserve', async () => {
+  test('does not preallocate a segment from the reserve', async () => {
     const files = new FaultyFiles();
     await files.makeDirectory(DIRECTORY);
     files.capacityBytes = 20_000;
@@ -188,7 +191,7 @@ describe('a log on a full disk', () => {
     await log.close();
   });
 
-  test('that is closed while it waits says what was never durable, and nothing is in doubt', async () => {
+  test('that is closed while it waits reports exactly which entries were never durable', async () => {
     const { files, space, log, fatal, chain } = await fill();
     log.append(chain.next({ payload: PAYLOAD }));
     const sync = log.sync();
@@ -204,7 +207,7 @@ describe('a log on a full disk', () => {
 });
 
 describe('opening a log on a full disk', () => {
-  test('does not wait: whoever starts a node is told', async () => {
+  test('fails at once instead of waiting', async () => {
     const files = new FaultyFiles();
     await files.makeDirectory(DIRECTORY);
     files.capacityBytes = 1_000;
@@ -235,7 +238,7 @@ describe('opening a log on a full disk', () => {
     return left;
   }
 
-  test('cuts a torn tail without keeping its bytes aside: nobody was told of them', async () => {
+  test('truncates a torn tail without quarantining it, because it was never acknowledged', async () => {
     const files = await torn(false);
     const log = await openLog(files);
     expect(log.lastIndex).toBe(1);
@@ -244,7 +247,7 @@ describe('opening a log on a full disk', () => {
     expect(files.namesIn(DIRECTORY).filter((name) => name.includes('torn'))).toEqual([]);
   });
 
-  test('does not cut what may have been acknowledged before there is room to keep it', async () => {
+  test('does not truncate possibly acknowledged entries until there is space to quarantine them', async () => {
     const files = await torn(true);
     const path = `${DIRECTORY}/00000000000000000001.log`;
     const before = files.inode(path).bytes;

@@ -7,7 +7,7 @@ import { openLog } from './crash-kit';
 const MIB = 1024 * 1024;
 
 describe('group commit', () => {
-  test('what waits while a flush is under way goes with the next one, in one fdatasync', async () => {
+  test('entries that arrive during a flush share the next fdatasync', async () => {
     const files = new FaultyFiles();
     const log = await openLog(files, { firstSegmentBytes: MIB, segmentBytes: MIB });
     const chain = new BatchChain();
@@ -61,7 +61,7 @@ describe('group commit', () => {
     expect(log.durableIndex).toBe(1);
   });
 
-  test('a large queue is written in several flushes, and who waits for its beginning does not wait for its end', async () => {
+  test('a large queue is written in several flushes, and early entries do not wait for later ones', async () => {
     const log = await openLog(new FaultyFiles(), { firstSegmentBytes: 64 * MIB, segmentBytes: 64 * MIB });
     const chain = new BatchChain();
     const durableAt: number[] = [];
@@ -98,7 +98,7 @@ describe('group commit', () => {
     ]);
   });
 
-  test('what is not durable stays in memory beyond the bound of the cache, what is durable goes', async () => {
+  test('entries that are not durable stay in memory beyond the cache limit, and durable ones are evicted', async () => {
     const log = await openLog(new FaultyFiles(), { cacheBytes: 1_000 });
     const batches = new BatchChain().many(20);
     for (const batch of batches) log.append(batch);

@@ -51,7 +51,7 @@ function pathOf(log: SegmentedLog, nth: number): string {
 }
 
 describe('the scrub', () => {
-  test('reads all segments, one step a tick, and finds nothing in a log that is whole', async () => {
+  test('reads all segments, one step per tick, and finds nothing in an intact log', async () => {
     const { log, files, scrub, found, failed } = await prepare();
     const read = new Set<string>();
     let reads = 0;
@@ -79,7 +79,7 @@ describe('the scrub', () => {
     ['a flush mark', 520],
     ['a header of a batch', 600],
   ])(
-    'finds a flipped bit in %s, names it, and counts and tells it once, whoever else finds it',
+    'finds a flipped bit in %s, and counts and reports it once, even if a reader also finds it',
     async (_what, position) => {
       const { log, files, scrub, found } = await prepare();
       const file = pathOf(log, 1);
@@ -127,7 +127,7 @@ describe('the scrub', () => {
     await log.close();
   });
 
-  test('a sector that cannot be read is damage; another fault of the disk is said, and the rest is read', async () => {
+  test('treats an unreadable sector as damage, and reports other disk errors and continues', async () => {
     const { log, files, scrub, found, failed } = await prepare();
     const [bad, locked] = [pathOf(log, 0), pathOf(log, 2)];
     files.intercept = (operation, path) => {
@@ -141,7 +141,7 @@ describe('the scrub', () => {
     await log.close();
   });
 
-  test('leaves a busy disk alone, but not for ever', async () => {
+  test('yields to a busy disk, but not forever', async () => {
     const prepared = await prepare();
     const { scrub, log } = prepared;
     prepared.busy = true;
@@ -153,7 +153,7 @@ describe('the scrub', () => {
     await log.close();
   });
 
-  test('takes what is dropped meanwhile for no damage', async () => {
+  test('does not mistake entries that are dropped meanwhile for damage', async () => {
     const { log, scrub, found, failed, files } = await prepare();
     await tick(scrub, 2);
     await log.truncatePrefix(10);
@@ -167,7 +167,7 @@ describe('the scrub', () => {
     expect(files.namesIn(DIRECTORY).length).toBeGreaterThan(0);
   });
 
-  test('a reader that finds damage first is who tells it', async () => {
+  test('a reader that finds damage first reports it', async () => {
     const { log, files, found, scrub } = await prepare();
     const file = pathOf(log, 1);
     const { firstIndex } = log.segmentViews()[1]!;

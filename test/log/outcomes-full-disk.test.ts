@@ -47,7 +47,7 @@ async function refreshUntilWritten({ space, outcomes }: Store): Promise<void> {
 }
 
 describe('outcomes on a full disk', () => {
-  test('wait in memory, are read from there, and are written when there is room', async () => {
+  test('wait in memory, are read from there, and are written when there is space', async () => {
     const store = await prepare();
     const { files, outcomes, space } = store;
     files.capacityBytes = files.usedBytes + 6 * ROW + 10;
@@ -81,7 +81,7 @@ describe('outcomes on a full disk', () => {
     expect((await outcomes.read(0, 5)).equals(rows(0, 5))).toBe(true);
   });
 
-  test('are written by whoever syncs as soon as there is room, without waiting for the next look', async () => {
+  test('are written by the next sync once there is space, without waiting for the next check', async () => {
     const { files, outcomes } = await prepare();
     files.capacityBytes = 0;
     outcomes.write(0, rows(0, 5));
@@ -94,7 +94,7 @@ describe('outcomes on a full disk', () => {
     expect((await outcomes.read(0, 10)).equals(rows(0, 10))).toBe(true);
   });
 
-  test('are in doubt after a sync that failed, also for want of room: that is not tried again (pitfall 18)', async () => {
+  test('are unknown after a failed sync, even from a full disk, so the sync is not retried (pitfall 18)', async () => {
     const { files, outcomes } = await prepare();
     outcomes.write(0, rows(0, 5));
     files.intercept = (operation, path) => {
@@ -107,7 +107,7 @@ describe('outcomes on a full disk', () => {
     await expect(outcomes.sync()).rejects.toThrow(FileSystemError);
   });
 
-  test('that never got to the disk do not keep a node from stopping: replay makes them again', async () => {
+  test('that were never written do not block a stop, because replay recreates them', async () => {
     const { files, log, outcomes, space } = await prepare();
     files.capacityBytes = 0;
     outcomes.write(0, rows(0, 5));
@@ -120,7 +120,7 @@ describe('outcomes on a full disk', () => {
 });
 
 describe('outcomes that the disk is too slow for', () => {
-  test('are bounded: whoever makes more waits until those before are written', async () => {
+  test('are limited, so the writer waits until earlier ones are written', async () => {
     const { files, outcomes } = await prepare(10 * ROW);
     const gate = new Gate('write');
     files.intercept = gate.intercept;
@@ -136,7 +136,7 @@ describe('outcomes that the disk is too slow for', () => {
     expect(outcomes.backlog()).toBeUndefined();
   });
 
-  test('nobody waits for a store that is closed or has failed', async () => {
+  test('do not block the writer if the store is closed or has failed', async () => {
     const { files, outcomes } = await prepare(ROW);
     files.intercept = (operation, path) => {
       if (operation === 'write') throw new FileSystemError('write', path, 'EIO');

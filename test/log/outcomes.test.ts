@@ -90,7 +90,7 @@ describe('outcomes', () => {
     ).toBe(true);
   });
 
-  test('are beside the segment that their record was appended to, whether or not it is written (no misplaced row)', async () => {
+  test("are stored beside their record's segment, whether or not it is written yet", async () => {
     const { log, outcomes, files } = await prepare();
     const gate = new Gate('write');
     files.intercept = gate.intercept;
@@ -114,7 +114,7 @@ describe('outcomes', () => {
     expect((await again.outcomes.read(0, 60)).equals(rows(0, 60))).toBe(true);
   });
 
-  test('go with their segment', async () => {
+  test('are deleted with their segment', async () => {
     const { log, outcomes, files } = await prepare();
     append(log, 12);
     await log.sync();
@@ -146,7 +146,7 @@ describe('outcomes', () => {
     expect(await files.exists(orphan)).toBe(false);
   });
 
-  test('of records that the log does not have, or of another size, are a fault of the caller', async () => {
+  test('of unknown records or of the wrong size are a caller error', async () => {
     const { log, outcomes } = await prepare();
     append(log, 1);
     expect(() => outcomes.write(0, Buffer.alloc(65))).toThrow(RangeError);
@@ -157,7 +157,7 @@ describe('outcomes', () => {
     expect(() => outcomes.write(0, rows(0, 1))).toThrow('The log is closed');
   });
 
-  test('that cannot be written are said to whoever syncs', async () => {
+  test('that cannot be written fail the next sync', async () => {
     const { log, outcomes, files } = await prepare();
     append(log, 1);
     await log.sync();

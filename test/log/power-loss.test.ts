@@ -118,9 +118,9 @@ const scenarios: Record<string, Scenario> = {
 };
 
 /** Each scenario is interrupted at every file and directory operation; see crash-kit.ts. */
-describe('power lost at any moment of', () => {
+describe('a power loss at any point of', () => {
   test.each(Object.keys(scenarios))(
-    '%s leaves the log as it was at a moment since the last acknowledgement',
+    '%s leaves the log in a state at or after the last acknowledgement',
     async (name) => {
       expect(await testPowerLossAtEveryOperation(scenarios[name]!)).toBeGreaterThan(20);
     },

@@ -22,11 +22,11 @@ test.each<[string, ProducedRecord]>([
       producer: { id: 2n ** 64n - 1n, epoch: 2 ** 32 - 1, sequence: Number.MAX_SAFE_INTEGER },
     },
   ],
-])('a value with %s comes back whole', (_name, record) => {
+])('a value with %s round-trips', (_name, record) => {
   expect(decodeProducedRecord(encodeProducedRecord(record))).toEqual(record);
 });
 
-test('bytes of another form are a value', () => {
+test('bytes in another format are treated as a plain value', () => {
   const whole = encodeProducedRecord({ value: NONE, key: Buffer.from('key'), idempotencyKey: 'id' });
   for (const bytes of [NONE, Buffer.from([9, 0, 0, 0]), whole.subarray(0, -1)]) {
     expect(decodeProducedRecord(bytes)).toEqual({ value: bytes, key: NONE, idempotencyKey: '' });
@@ -63,7 +63,7 @@ test('the published format is read and written', () => {
   expect(encodeProducedChunk(KEPT_RECORDS).toString('hex')).toBe(GOLDEN_ENCODING);
 });
 
-test('records that are only values make a chunk as before there were keys', () => {
+test('records without keys use the chunk format that predates keys', () => {
   const [chunk] = iterateChunks(encodeProducedChunk([{ value, key: NONE, idempotencyKey: '' }]));
   expect(chunk).toMatchObject({ type: RecordType.Value, count: 1 });
   expect(chunk!.record(0)).toEqual(value);

@@ -40,7 +40,7 @@ async function during<T>(files: FaultyFiles, reading: () => Promise<T>, change: 
 }
 
 describe('a read that races with a truncation', () => {
-  test('of what it reads says so', async () => {
+  test('of its whole range reports the truncation', async () => {
     const { files, log } = await prepare();
     const racing = during(
       files,
@@ -50,7 +50,7 @@ describe('a read that races with a truncation', () => {
     await expect(racing).rejects.toMatchObject({ name: 'LogRangeError', reason: 'truncated' });
   });
 
-  test('of the end of what it reads gives the beginning', async () => {
+  test('of the end of its range returns the beginning', async () => {
     const { files, log, batches } = await prepare();
     expect(
       await during(
@@ -72,7 +72,7 @@ describe('a read that races with a truncation', () => {
     await expect(during(files, () => log.read(4, 1), change)).rejects.toThrow(LogRangeError);
   });
 
-  test('of the prefix gives what it read, or says so', async () => {
+  test('of the prefix returns its entries or reports the truncation', async () => {
     const { files, log, batches } = await prepare();
     const found = await during(
       files,
@@ -85,7 +85,7 @@ describe('a read that races with a truncation', () => {
     await expect(log.read(1, 1)).rejects.toMatchObject({ reason: 'compacted' });
   });
 
-  test('by a snapshot that is installed says so, also in a search', async () => {
+  test('by a snapshot installation reports it, also in a search', async () => {
     const { files, log } = await prepare();
     const at = { index: 500, term: 3, nextOffset: 900, hash: Buffer.alloc(32, 1), time: 1e9 };
     await expect(

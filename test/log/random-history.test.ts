@@ -105,7 +105,7 @@ class RandomCrashCycles {
   }
 }
 
-describe('random lives, each ended by a loss of power', () => {
+describe('random histories, each ended by a power loss', () => {
   test('lose nothing that was acknowledged, and find no damage where there is none', async () => {
     const seeds = only === undefined ? Array.from({ length: RUNS }, (_, n) => n + 1) : [Number(only)];
     let acknowledgements = 0;

@@ -40,7 +40,7 @@ describe.each<[string, (files: FaultyFiles) => Promise<void>]>([
     expect({ durable: log.durableIndex, fatal }).toEqual({ durable: 1, fatal: [expect.any(LogRemovedError)] });
   });
 
-  test('says so although nobody writes, once', async () => {
+  test('reports it once, even without writes', async () => {
     const { files, log, chain, fatal } = await open();
     log.checkFileStillExists();
     expect(fatal).toEqual([]);
@@ -52,7 +52,7 @@ describe.each<[string, (files: FaultyFiles) => Promise<void>]>([
   });
 });
 
-test('the log removes files of its own without taking that for a loss', async () => {
+test('the log does not mistake its own deletions for a loss', async () => {
   const { log, chain, fatal } = await open();
   for (const batch of chain.many(20, { payload: Buffer.alloc(1_000) })) log.append(batch);
   await log.sync();

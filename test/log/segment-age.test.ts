@@ -19,7 +19,7 @@ describe('segments and time', () => {
     await log.close();
   });
 
-  test('a segment whose first entry is old is closed although nobody writes, once, and an empty one never', async () => {
+  test('a segment with an old first entry is closed once even without writes, but an empty one never is', async () => {
     const files = new FaultyFiles();
     const log = await openLog(files);
     const chain = new BatchChain();

@@ -80,8 +80,8 @@ async function expectWhole({ files, batches }: Damaged): Promise<void> {
   expect(files.openFiles).toBe(0);
 }
 
-describe('a damaged segment is made whole with entries from another node', () => {
-  test('in the middle, and the damaged bytes are kept aside', async () => {
+describe('a damaged segment is repaired with entries from another node', () => {
+  test('in the middle, and the damaged bytes are quarantined', async () => {
     const found = await damaged((files, batches) => rotBatch(files, batches[6]!));
     expect(found.damage).toMatchObject({ fromIndex: 7, toIndex: 7 });
     await repairSegment({ ...options(found), batches: fetched(found) });
@@ -112,7 +112,7 @@ describe('a damaged segment is made whole with entries from another node', () =>
     await expectWhole(found);
   });
 
-  test('in its header and its last batch: what nothing is chained to is still missing, not gone', async () => {
+  test('in its header and its last batch, which is reported as missing although no later batch refers to it', async () => {
     const found = await damaged((files, batches) => {
       const name = files
         .namesIn(DIRECTORY)
@@ -130,7 +130,7 @@ describe('a damaged segment is made whole with entries from another node', () =>
     await expectWhole(found);
   });
 
-  test('and where that was the last flush of a killed process, the loss is remembered', async () => {
+  test('and if that was the last flush of a killed process, the loss is recorded', async () => {
     const found = await damaged(
       (files, batches) => {
         const name = files
@@ -168,7 +168,7 @@ describe('a damaged segment is made whole with entries from another node', () =>
     await expectWhole(later);
   });
 
-  test('but not with what does not fit the chain, and then nothing is changed', async () => {
+  test('but not with entries that break the hash chain, which change nothing', async () => {
     const found = await damaged((files, batches) => rotBatch(files, batches[6]!));
     const { bytes } = found.files.inode(found.damage.file);
     const other = BatchChain.after(found.batches[5]!).next({ payload: Buffer.from('forged') });
@@ -177,7 +177,7 @@ describe('a damaged segment is made whole with entries from another node', () =>
     expect(found.files.inode(found.damage.file).bytes).toEqual(bytes);
   });
 
-  test('nor with a committed entry that the next segment does not continue: what is there was never committed', async () => {
+  test('but not if the next segment does not continue the committed entry, because that segment was never committed', async () => {
     let last = 0;
     const found = await damaged((files, batches) => {
       const [, second] = files.namesIn(DIRECTORY).filter((name) => name.endsWith('.log'));
@@ -193,7 +193,7 @@ describe('a damaged segment is made whole with entries from another node', () =>
     await expectWhole(found);
   });
 
-  test('and a loss of power meanwhile leaves it damaged or whole', async () => {
+  test('and a power loss during the repair leaves it either damaged or repaired', async () => {
     const found = await damaged((files, batches) => rotBatch(files, batches[6]!));
     for (let operations = 0, done = false; !done; operations++) {
       const files = found.files.afterPowerLoss('nothing');

@@ -22,7 +22,7 @@ describe('a log that was never closed', () => {
     return { files: left, last: join(DIRECTORY, last), size: left.inode(join(DIRECTORY, last)).size };
   }
 
-  test('and is shortened at rest is known to have lost what it may have acknowledged, wherever it ends now', async () => {
+  test('and is truncated while stopped reports a possible loss, wherever it now ends', async () => {
     const { files, last, size } = await written();
     for (let length = SEGMENT_HEADER_BYTES; length < size; length += 24) {
       const short = files.afterPowerLoss('everything');
@@ -41,7 +41,7 @@ describe('a log that was never closed', () => {
     }
   });
 
-  test('and is cut on purpose is not, wherever power is lost meanwhile', async () => {
+  test('and is truncated on purpose reports no loss, even after a power loss at any point', async () => {
     const { files } = await written();
     for (let operations = 0, done = false; !done; operations++) {
       const live = files.afterPowerLoss('everything');

@@ -16,7 +16,7 @@ describe('Lifecycle', () => {
     expect(order).toEqual(['doors stops', 'doors stopped', 'log stops', 'log stopped', 'disk stops', 'disk stopped']);
   });
 
-  test('a part that fails to stop is named, and the others are stopped all the same', async () => {
+  test('reports a part that fails to stop, and still stops the others', async () => {
     const events = recordedEvents();
     const lifecycle = new Lifecycle(events);
     const stopped: string[] = [];
@@ -40,7 +40,7 @@ describe('Lifecycle', () => {
     expect(stop).toHaveBeenCalledTimes(1);
   });
 
-  test('what starts during the stop is stopped as well', async () => {
+  test('also stops a part that starts during the stop', async () => {
     const lifecycle = new Lifecycle(recordedEvents());
     const late = jest.fn();
     lifecycle.started('disk', () => lifecycle.started('late', late));
@@ -48,7 +48,7 @@ describe('Lifecycle', () => {
     expect(late).toHaveBeenCalledTimes(1);
   });
 
-  test('what starts after the stop is stopped at once, and whoever starts it is told', async () => {
+  test('stops a part that starts after the stop at once, and tells its caller', async () => {
     const events = recordedEvents();
     const lifecycle = new Lifecycle(events);
     await lifecycle.stop();

@@ -93,7 +93,7 @@ describe('NodeMetrics', () => {
     for (const [name, value] of Object.entries(expected)) expect([name, samples.get(name)]).toEqual([name, value]);
   });
 
-  test('says of each what it is, and of which type', async () => {
+  test('gives each metric a description and a type', async () => {
     const text = await metrics.text();
     expect(text).toContain('# TYPE ledger_write_duration_seconds histogram\n');
     for (const name of new Set(text.match(/^ledger_(?!write_duration)[a-z_]+/gm))) {
@@ -102,7 +102,7 @@ describe('NodeMetrics', () => {
     }
   });
 
-  test('is read anew at each scrape, and never added up', async () => {
+  test('reads each value afresh at every scrape, without accumulating', async () => {
     source.now = [{ ...GROUP, fsyncs: 6, isLeader: false }];
     source.results = new Map([
       ['ok', 5],
@@ -117,7 +117,7 @@ describe('NodeMetrics', () => {
     }
   });
 
-  test('two nodes in one process count apart, and one without a group has no figures of one', async () => {
+  test('two nodes in one process count separately, and a node without a group has no group metrics', async () => {
     const empty = new Source();
     empty.now = [];
     const text = await new NodeMetrics(empty).text();

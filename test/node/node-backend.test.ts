@@ -86,12 +86,12 @@ describe('a cluster of one', () => {
     OneNode.remove(folder);
   });
 
-  test('takes nothing before its doors are open', async () => {
+  test('accepts nothing before its APIs are open', async () => {
     expect(port.cluster.readiness()).toEqual({ ready: false, why: 'the node is starting' });
     await expect(Promise.resolve().then(() => produce(port, 'early'))).rejects.toMatchObject({ reason: 'NOT_READY' });
   });
 
-  test('makes its first ledger, once, as a record that takes no offset', async () => {
+  test('creates its first ledger once, with a record that has no offset', async () => {
     expect(needsFirstLedger(node.group)).toBe(true);
     await createFirstLedger(node.group, { dev: false, dedupAge: undefined }, node.events);
     const { appliedIndex } = node.group.replica;
@@ -102,7 +102,7 @@ describe('a cluster of one', () => {
     expect(port.ledger.position().offset).toBe(-1);
   });
 
-  test('makes a bound on the memory of ids with it, where it was told one', async () => {
+  test('sets the id age limit with that record, if one is configured', async () => {
     const other = OneNode.folder();
     const bounded = await OneNode.open(other);
     await createFirstLedger(bounded.group, { dev: false, dedupAge: 60_000 }, bounded.events);
@@ -155,7 +155,7 @@ describe('a cluster of one', () => {
     await expect(ahead).rejects.toMatchObject({ code: 'UNAVAILABLE', reason: 'STALE_READ' });
   });
 
-  test('who waits for an offset is woken by it, or by giving up', async () => {
+  test('wakes a waiter for an offset when the offset arrives or the wait is aborted', async () => {
     const { nextOffset } = await port.ledger.partition(0).readRecords(0, 1, TIMEOUT_MS);
     const woken = port.ledger.partition(0).waitForOffset(nextOffset, new AbortController().signal);
     await produce(port, 'c');
@@ -166,7 +166,7 @@ describe('a cluster of one', () => {
     await expect(waiting).rejects.toThrow();
   });
 
-  test('says where it stands', () => {
+  test('reports its status', () => {
     const { groups } = port.cluster.status({ stateHash: true });
     expect(groups).toHaveLength(1);
     expect(groups[0]).toMatchObject({
@@ -179,14 +179,14 @@ describe('a cluster of one', () => {
     expect(port.cluster.status().groups[0]).not.toHaveProperty('stateHash');
   });
 
-  test('leads already where it is asked to lead, by its name or its id, and has nobody else to hand over to', async () => {
+  test('accepts a leadership transfer to itself by name or id, and has no other target', async () => {
     expect(await port.cluster.transferLeadership(nameOf(1), 1_000)).toBe(nameOf(1));
     expect(await port.cluster.transferLeadership(node.data.nodeId, 1_000)).toBe(nameOf(1));
     await expect(port.cluster.transferLeadership('', 1_000)).rejects.toMatchObject({ code: 'FAILED_PRECONDITION' });
     await expect(port.cluster.transferLeadership('node-7', 1_000)).rejects.toMatchObject({ reason: 'NOT_A_VOTER' });
   });
 
-  test('after a snapshot and a restart everything is there, and goes on', async () => {
+  test('keeps everything after a snapshot and a restart, and continues', async () => {
     const index = await node.service.cluster.takeSnapshot();
     expect(index).toBe(node.group.replica.appliedIndex);
     await produce(port, 'd');
@@ -204,7 +204,7 @@ describe('a cluster of one', () => {
     expect(await produce(port, 'e')).toMatchObject({ baseOffset: 4 });
   });
 
-  test('refuses everything new once it stops, and wakes who waits', async () => {
+  test('refuses new work once it stops, and wakes waiters', async () => {
     const waiting = port.ledger.partition(0).waitForOffset(99, new AbortController().signal);
     node.service.beginStop();
     await expect(waiting).rejects.toMatchObject({ code: 'UNAVAILABLE', reason: 'STOPPING' });

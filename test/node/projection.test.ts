@@ -5,11 +5,11 @@ import { UnreadLog } from '../../src/raft/replica/unread-log';
 const SERVER = { kind: 'postgres', url: 'postgres://u@127.0.0.1:5432/d' } as const;
 const EMBEDDED = { kind: 'embedded' } as const;
 
-describe('a projection beside a log that is bounded', () => {
+describe('a projection with a size-limited log', () => {
   test.each([
     [EMBEDDED, 1 << 20, undefined],
     [EMBEDDED, undefined, 60_000],
-  ])('is doubtful where the database is made again from it: %p', (database, retentionBytes, retentionAge) => {
+  ])('is at risk if the database is rebuilt from that log: %p', (database, retentionBytes, retentionAge) => {
     expect(retentionWarning({ database, retentionBytes, retentionAge })).toContain('--database-url');
   });
 
@@ -17,7 +17,7 @@ describe('a projection beside a log that is bounded', () => {
     [EMBEDDED, undefined],
     [SERVER, 1 << 20],
     [{ kind: 'off' } as const, 1 << 20],
-  ])('is as good as ever else: %p, %p', (database, retentionBytes) => {
+  ])('is safe otherwise: %p, %p', (database, retentionBytes) => {
     expect(retentionWarning({ database, retentionBytes, retentionAge: undefined })).toBeUndefined();
   });
 
@@ -25,7 +25,7 @@ describe('a projection beside a log that is bounded', () => {
     [EMBEDDED, true],
     [SERVER, true],
     [{ kind: 'off' } as const, false],
-  ])('may need all of the log until it has said how far it is: %p, %p', (database, needs) => {
+  ])('may need the whole log until it has reported its position: %p, %p', (database, needs) => {
     const unread = new UnreadLog();
     expectProjection({ database } as NodeConfig, { unread });
     expect(unread.has(1)).toBe(needs);

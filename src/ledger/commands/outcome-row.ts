@@ -73,7 +73,7 @@ export const OutcomeFlag = {
  */
 export const PLAIN_OK_WORD = ((OutcomeFlag.ROW_IS_SET << 16) | ResultCode.OK) >>> 0;
 
-/** What a record did with a hold. `posted_part`: less than the whole hold was posted. */
+/** The effect of a record on a hold. `posted_part`: less than the whole hold was posted. */
 export type HoldEffect = 'none' | 'held' | 'posted' | 'posted_part' | 'released';
 
 export interface OutcomeRow {
@@ -104,7 +104,7 @@ export interface OutcomeRow {
   readonly leg?: LegMark | undefined;
 }
 
-/** What the state machine decided for one leg of a split. */
+/** The outcome of one leg of a split. */
 export interface LegMark {
   readonly choice: number;
   /** Number of legs in the split. */

@@ -12,7 +12,7 @@ test('a history of some thousand operations agrees with the model, a replay and 
   check('long-history', testSize(1, 2), property);
 });
 
-test('comes to every result that a random history can come to', () => {
+test('produces every result that a random history can produce', () => {
   const { results } = new LongHistory(1).run(20_000);
   // Results that these histories cannot produce: validation errors, malformed records, the deduplication window,
   // multiple partitions, and conflicts in fields that the histories do not vary.
@@ -39,13 +39,13 @@ test('agrees with the rows in Postgres', async () => {
   expect(lines.at(-1)).toMatch(/accounts and \d{4} transfers in Postgres agree/);
 }, 300_000);
 
-test('agrees on three nodes, whatever of them was away or led, and in the database of each', async () => {
+test('agrees on three nodes and in their databases, across outages and leader changes', async () => {
   const lines = await printed('--operations', '6000', '--cluster');
   expect(lines.at(-2)).toMatch(/model, replay and three nodes agree/);
   expect(lines.at(-1)).toMatch(/transfers in each of three databases agree/);
 }, 900_000);
 
-test('says how to repeat what it found, and refuses what makes no sense', async () => {
+test('prints how to reproduce a failure, and refuses invalid options', async () => {
   const lines = await printed('--operations', '300', '--seed', '5');
   expect(lines.at(-1)).toMatch(/model, state, replay and snapshots agree/);
   await expect(printed('--operations', '0')).rejects.toThrow(/status is 2:\nUsage: /);

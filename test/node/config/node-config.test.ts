@@ -57,7 +57,7 @@ describe('the configuration of a node', () => {
     });
   });
 
-  test('several nodes begin a cluster with the addresses of all, whether or not their own is among them', () => {
+  test('several nodes bootstrap with a list of addresses, whether or not it includes their own', () => {
     const three = '10.0.0.1:1,10.0.0.2:1,127.0.0.1:8301';
     const expecting = (expected: string, addresses: string): RawOptions => ({
       'bootstrap-expect': expected,
@@ -101,13 +101,13 @@ describe('the configuration of a node', () => {
     }
   });
 
-  test('the name of the node is a usable one, also where it comes from the host', () => {
+  test('the node name is valid, even if it is derived from the host name', () => {
     expect(configOf().nodeName).toMatch(/^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/);
     expect(configOf({ dev: true }).nodeName).toBe('dev');
     expect(configOf({ dev: true, 'node-name': 'mine' }).nodeName).toBe('mine');
   });
 
-  test('lines are for people on a terminal, unless they are asked for otherwise', () => {
+  test('log lines are human-readable on a terminal by default', () => {
     expect(configOf({}, true).logFormat).toBe('pretty');
     expect(configOf({ 'log-format': 'json' }, true).logFormat).toBe('json');
     expect(configOf({ 'log-format': 'pretty' }, false).logFormat).toBe('pretty');
@@ -202,7 +202,7 @@ describe('the configuration of a node', () => {
     [{ dev: true, 'non-voter': true }, '--dev is one throw-away node'],
     [{ bootstrap: true, 'non-voter': true }, '--non-voter cannot --bootstrap'],
     [{ bootstrap: true, 'non-voter': true, 'start-join-addrs': 'a:1' }, '--non-voter cannot --bootstrap'],
-  ])('%j do not go together', (flags, why) => {
+  ])('%j conflict', (flags, why) => {
     expect(refusal(flags)).toContain(why);
   });
 
@@ -218,7 +218,7 @@ describe('the configuration of a node', () => {
   test.each([
     ['advertise-addr', 'bind-addr'],
     ['advertise-rpc-addr', 'rpc-addr'],
-  ])('--%s is never a wildcard, neither said nor taken from --%s', (told, bound) => {
+  ])('--%s is never a wildcard, whether it is given or derived from --%s', (told, bound) => {
     for (const host of ['0.0.0.0', '[::]', '0']) {
       expect(refusal({ [told]: `${host}:1` })).toContain(`--${told}: ${host}:1 is a wildcard`);
       expect(refusal({ [bound]: `${host}:1`, insecure: true })).toContain(`--${told}: ${host}:1 is a wildcard`);

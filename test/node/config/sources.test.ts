@@ -20,7 +20,7 @@ describe('the sources of configuration', () => {
     return path;
   };
 
-  test('what Kubernetes says of Services named like this program is no option of it', () => {
+  test('variables that Kubernetes sets for a Service of the same name are ignored', () => {
     const environment = {
       LEDGER_NODE_SERVICE_HOST: '10.96.0.7',
       LEDGER_NODE_SERVICE_PORT: '8300',
@@ -37,7 +37,7 @@ describe('the sources of configuration', () => {
   });
 
   test.each(['LEDGER_NODE_PORT', 'LEDGER_NODE_RPC_PORT', 'LEDGER_NODE_SERVICE', 'LEDGER_NODE_BOOTSTRAPP'])(
-    '%s of a person is refused all the same',
+    '%s is still refused if a user sets it',
     (name) => expect(() => mergeSources({}, { [name]: '8300' }, undefined)).toThrow(`${name}: unknown option`),
   );
 
@@ -63,7 +63,7 @@ describe('the sources of configuration', () => {
     }
   });
 
-  test('only the defaults where nothing is said; an empty variable says nothing, an empty file either', () => {
+  test('an empty variable or an empty file leaves the defaults', () => {
     const defaults = mergeSources({}, {}, undefined);
     expect(defaults).toEqual(
       Object.fromEntries(OPTIONS.flatMap(({ name, default: given }) => (given === undefined ? [] : [[name, given]]))),
@@ -87,26 +87,29 @@ describe('the sources of configuration', () => {
     expect(mergeSources({}, { LEDGER_NODE_INSECURE: text }, undefined)['insecure']).toBe(expected);
   });
 
-  test('a switch in the environment that is neither is refused by its name', () => {
+  test('a switch in the environment with an invalid value is refused by name', () => {
     expect(() => mergeSources({}, { LEDGER_NODE_DEV: 'maybe' }, undefined)).toThrow(
       new OptionError('LEDGER_NODE_DEV: "maybe" is neither true nor false'),
     );
   });
 
-  test.each(notBuilt.map((option) => option.name))('--%s is not built: refused from every source', (name) => {
-    const why = OPTIONS.find((option) => option.name === name)?.notImplemented as string;
-    expect(() => mergeSources({ [name]: 'x' }, {}, undefined)).toThrow(new OptionError(`--${name}: ${why}`));
-    const variable = environmentName(name);
-    expect(() => mergeSources({}, { [variable]: 'x' }, undefined)).toThrow(new OptionError(`${variable}: ${why}`));
-    const path = file(`${name}: x\n`);
-    expect(() => mergeSources({}, {}, path)).toThrow(new OptionError(`${path}: ${name}: ${why}`));
-  });
+  test.each(notBuilt.map((option) => option.name))(
+    '--%s is not implemented, and is refused from every source',
+    (name) => {
+      const why = OPTIONS.find((option) => option.name === name)?.notImplemented as string;
+      expect(() => mergeSources({ [name]: 'x' }, {}, undefined)).toThrow(new OptionError(`--${name}: ${why}`));
+      const variable = environmentName(name);
+      expect(() => mergeSources({}, { [variable]: 'x' }, undefined)).toThrow(new OptionError(`${variable}: ${why}`));
+      const path = file(`${name}: x\n`);
+      expect(() => mergeSources({}, {}, path)).toThrow(new OptionError(`${path}: ${name}: ${why}`));
+    },
+  );
 
-  test('removal of members is among those', () => {
+  test('the removal of members is one of the refused options', () => {
     expect(notBuilt.map((option) => option.name)).toContain('remove-failed-after');
   });
 
-  test('what is unknown is refused where it stands', () => {
+  test('an unknown option is refused with its source', () => {
     expect(() => mergeSources({ nope: 'x' }, {}, undefined)).toThrow('--nope: unknown option');
     expect(() => mergeSources({}, { LEDGER_NODE_NOPE: 'x' }, undefined)).toThrow('LEDGER_NODE_NOPE: unknown option');
     const path = file('nope: x\n');

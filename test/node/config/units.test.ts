@@ -23,11 +23,14 @@ describe('durations', () => {
     expect(parseDuration(text)).toBe(millis);
   });
 
-  test.each(['', 'ms', '-1s', '1 year', '1e3', '1,5s', '0x10', 'Infinity', '1s 2s', '.5s'])('%j is none', (text) => {
-    expect(() => parseDuration(text)).toThrow(OptionError);
-  });
+  test.each(['', 'ms', '-1s', '1 year', '1e3', '1,5s', '0x10', 'Infinity', '1s 2s', '.5s'])(
+    '%j is not a duration',
+    (text) => {
+      expect(() => parseDuration(text)).toThrow(OptionError);
+    },
+  );
 
-  test('one that no number holds is refused', () => {
+  test('a duration beyond the safe integers is refused', () => {
     expect(() => parseDuration('99999999999999999d')).toThrow('too long a duration');
   });
 
@@ -42,7 +45,7 @@ describe('durations', () => {
     expect(parseDurationRange(text)).toEqual([low, high]);
   });
 
-  test.each(['600-300', '300-300', '1-2-3', '-', '300-', '-300', 'soon', ''])('%j is no range', (text) => {
+  test.each(['600-300', '300-300', '1-2-3', '-', '300-', '-300', 'soon', ''])('%j is not a range', (text) => {
     expect(() => parseDurationRange(text)).toThrow(OptionError);
   });
 });
@@ -60,11 +63,11 @@ describe('sizes', () => {
     expect(parseSize(text)).toBe(bytes);
   });
 
-  test.each(['', 'MiB', '-1', '1TB', '1e6', '1 MiB extra', 'i', '1ib'])('%j is none', (text) => {
+  test.each(['', 'MiB', '-1', '1TB', '1e6', '1 MiB extra', 'i', '1ib'])('%j is not a size', (text) => {
     expect(() => parseSize(text)).toThrow(OptionError);
   });
 
-  test('one that no number holds is refused', () => {
+  test('a size beyond the safe integers is refused', () => {
     expect(() => parseSize('99999999999GiB')).toThrow('too large a size');
   });
 });
@@ -92,7 +95,7 @@ describe('addresses', () => {
     'a b:1',
     'http://host:80',
     'host:1e3',
-  ])('%j is none', (text) => {
+  ])('%j is not an address', (text) => {
     expect(() => parseAddress(text)).toThrow('is not an address');
   });
 

@@ -2,7 +2,7 @@ import { fairShare, GroupBudgets } from '../../../src/node/groups/group-budgets'
 
 const MIB = 1 << 20;
 
-describe('what logs may use together', () => {
+describe('the shared size budget of the logs', () => {
   test('is divided so that the small ones keep everything', () => {
     expect(fairShare([1, 2, 30, 40], 100)).toBe(100);
     expect(fairShare([10, 10, 100, 100], 100)).toBe(40);
@@ -14,7 +14,7 @@ describe('what logs may use together', () => {
     }
   });
 
-  test('follows who is written to, and never exceeds the budget by much', () => {
+  test('follows the logs that are written to, and is never exceeded by much', () => {
     const made = (id: number) => {
       const limits: number[] = [];
       const state = { batches: 0, bytes: 10 * MIB };

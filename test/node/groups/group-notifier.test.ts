@@ -23,7 +23,7 @@ class Turns {
   }
 }
 
-test('a few groups are told at once', () => {
+test('a few groups are notified at once', () => {
   const turns = new Turns();
   const told: number[] = [];
   new GroupNotifier(() => GROUPS.slice(0, 10), turns).notify('gone', (group) => told.push(group));
@@ -31,7 +31,7 @@ test('a few groups are told at once', () => {
   expect(turns.isWaiting).toBe(false);
 });
 
-test('many are told in several turns, each once', () => {
+test('many groups are notified over several turns, each once', () => {
   const turns = new Turns();
   const told: number[] = [];
   new GroupNotifier(() => GROUPS, turns).notify('gone', (group) => told.push(group));
@@ -41,7 +41,7 @@ test('many are told in several turns, each once', () => {
   expect(turns.isWaiting).toBe(false);
 });
 
-test('what happens again meanwhile, all are told once more', () => {
+test('a new event in the meantime notifies all groups again', () => {
   const turns = new Turns();
   const rounds = new GroupNotifier(() => GROUPS, turns);
   const told: string[] = [];
@@ -54,7 +54,7 @@ test('what happens again meanwhile, all are told once more', () => {
   expect([times('lost 0'), times('lost 999'), times('gone 0'), times('gone 999')]).toEqual([2, 2, 1, 1]);
 });
 
-test('nobody is told after the end', () => {
+test('no group is notified after closing', () => {
   const turns = new Turns();
   const told: number[] = [];
   const rounds = new GroupNotifier(() => GROUPS, turns);

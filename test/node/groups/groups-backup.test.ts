@@ -63,7 +63,7 @@ describe('a backup of a node with streams', () => {
     expect(verified.elsewhere).toBeUndefined();
   }, 300_000);
 
-  test('of the stopped node does as well', async () => {
+  test('of the stopped node also has all groups', async () => {
     const source = await DirectorySource.open(files, join(nodes.folder, 'a'), () => undefined);
     await expectCompleteRestore(await BackupReader.open(writeBackup(source)));
   }, 300_000);

@@ -52,7 +52,7 @@ describe('the groups of a stream, when nodes come and go', () => {
   }, 600_000);
   afterAll(() => nodes.close(), 300_000);
 
-  test('get more copies when a cluster of one grows', async () => {
+  test('get more replicas when a single-node cluster grows', async () => {
     await changeCatalog(port('a'), { kind: 'create_stream', name: 'orders', partitions: PARTITIONS });
     await writeAndRead(['a']);
     for (const name of ['b', 'c']) await nodes.start(name, new Rules());
@@ -60,7 +60,7 @@ describe('the groups of a stream, when nodes come and go', () => {
     await writeAndRead(['a', 'b', 'c']);
   }, 600_000);
 
-  test('give a new node its share; the others ask it, and free their disks', async () => {
+  test('move a share to a new node, and the others forward to it and free their disks', async () => {
     await nodes.start('d', new Rules());
     expect((await spread(['a', 'b', 'c', 'd'])).sort()).toEqual([4, 4, 5, 5]);
     await writeAndRead(['a', 'b', 'c', 'd']);
@@ -125,7 +125,7 @@ describe('the groups of a stream, when nodes come and go', () => {
     }
   }, 900_000);
 
-  test('are led evenly', async () => {
+  test('have evenly spread leaders', async () => {
     const leaders = () =>
       Promise.all(['a', 'b', 'c'].map(async (name) => (await nodes.groupsLedBy(name)).filter((group) => group > 0)));
     const look = async () => {

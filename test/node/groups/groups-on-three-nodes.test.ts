@@ -21,7 +21,7 @@ describe('the groups of a stream', () => {
   }, 600_000);
   afterAll(() => nodes.close(), 300_000);
 
-  test('open on the nodes that the catalog names, and take writes through each of them', async () => {
+  test('open on the nodes that the catalog names, and accept writes through each of them', async () => {
     await changeCatalog(port('b'), { kind: 'create_stream', name: 'orders', partitions: PARTITIONS });
     for (const group of GROUPS) {
       for (const name of NAMES) {

@@ -83,7 +83,7 @@ describe('a backup of a ledger with several partitions', () => {
     }
   }
 
-  test('has no transfer by half, though they go on meanwhile', async () => {
+  test('contains no half-applied transfer, although transfers continue', async () => {
     let isOver = false;
     const worker = async (): Promise<void> => {
       while (!isOver) {

@@ -126,6 +126,6 @@ async function run(seed: number): Promise<void> {
   }
 }
 
-test('whoever proposes, crashes and comes back, at most one cluster is decided; and one is, once all are there', async () => {
+test('at most one cluster is decided despite crashes, and one is decided once all nodes are up', async () => {
   for (let seed = FIRST_SEED; seed < FIRST_SEED + RUNS; seed += 1) await run(seed);
 }, 600_000);

@@ -55,36 +55,36 @@ class FakeNeighbours {
   }
 }
 
-describe('before a node begins a cluster', () => {
+describe('before a node bootstraps a cluster', () => {
   let around: FakeNeighbours;
   beforeEach(() => {
     around = new FakeNeighbours();
   });
 
-  test('it finds nobody', async () => {
+  test('it finds no other node', async () => {
     expect(await around.look()).toEqual({ kind: 'no_cluster' });
   });
 
-  test('it finds the cluster that misses it, though most of its members do not know yet', async () => {
+  test('it finds the cluster that it belonged to, even if most members have not noticed its absence', async () => {
     around.hears(1, CLUSTER, { knowsAsker: false });
     around.hears(2, CLUSTER, { knowsAsker: true });
     expect(await around.look({ durationMs: 60_000 })).toEqual({ kind: 'former_cluster', clusterId: CLUSTER });
   });
 
-  test('a cluster that has its address on a list, and nobody of its name, does not concern it', async () => {
+  test('it ignores a cluster that lists its address but has no member with its name', async () => {
     around.callers = [{ clusterId: CLUSTER, nodeId: idOf(1), nodeName: nameOf(1) }];
     around.hears(1, CLUSTER, { knowsAsker: false });
     expect(await around.look()).toEqual({ kind: 'no_cluster' });
   });
 
-  test('such a cluster behind an address that it was given does', async () => {
+  test('it does not ignore such a cluster at one of its join addresses', async () => {
     const answer = { address: 'node:1', gossipAddr: '127.0.0.1:9301', clusterId: CLUSTER };
     around.behind = [answer];
     around.hears(1, CLUSTER, { knowsAsker: false });
     expect(await around.look({ durationMs: 60_000 })).toEqual({ kind: 'cluster_at_address', answer });
   });
 
-  test('who calls from a cluster and does not say whether it means this node keeps it from beginning', async () => {
+  test('a call from a cluster that does not say which node it means prevents the bootstrap', async () => {
     around.callers = [{ clusterId: CLUSTER, nodeId: idOf(1), nodeName: nameOf(1) }];
     await expect(around.look()).rejects.toMatchObject({
       exitCode: 2,
@@ -94,7 +94,7 @@ describe('before a node begins a cluster', () => {
     });
   }, 30_000);
 
-  test('it waits for a neighbour that may begin one, too, until that one has answered', async () => {
+  test('it waits for the response of a neighbour that may also bootstrap', async () => {
     around.hears(1, '');
     const looking = around.look();
     while (around.turns < 10) await new Promise((next) => setTimeout(next, 5));
@@ -103,7 +103,7 @@ describe('before a node begins a cluster', () => {
     expect(around.turns).toBeGreaterThan(10);
   });
 
-  test('it looks again where it stood still', async () => {
+  test('it searches again after a pause of its process', async () => {
     let stoodStill = 0;
     const now = (): number => performance.now() + (around.turns > 0 ? (stoodStill = 600) : 0);
     expect(await around.look({ now })).toEqual({ kind: 'no_cluster' });
@@ -111,7 +111,7 @@ describe('before a node begins a cluster', () => {
     expect(around.turns).toBeGreaterThan(10);
   });
 
-  test('a stop ends it', async () => {
+  test('a stop ends the search', async () => {
     const stop = new AbortController();
     const looking = around.look({ signal: stop.signal, durationMs: 60_000 });
     stop.abort();

@@ -9,7 +9,7 @@ const viewOf = (
 ): ClusterView => new ClusterView({ configuration: () => configuration, gossip: () => gossip, leaderId: () => leader });
 
 describe('ClusterView', () => {
-  test('the configuration says who belongs, gossip who is alive', () => {
+  test('takes membership from the configuration and liveness from gossip', () => {
     const view = viewOf([
       gossiped(1),
       gossiped(2, { state: 'failed' }),
@@ -27,7 +27,7 @@ describe('ClusterView', () => {
     ]);
   });
 
-  test('who is no member and is gone is not listed: it may have been refused, or never have got so far', () => {
+  test('does not list a departed node that never became a member', () => {
     const gone = [gossiped(8, { state: 'failed' }), gossiped(9, { state: 'left' })];
     expect(
       viewOf(gone)
@@ -42,7 +42,7 @@ describe('ClusterView', () => {
     expect(voters.map(({ suffrage }) => suffrage)).toEqual(['voter', 'voter', 'voter']);
   });
 
-  test('an address is the one that the node says it has now', () => {
+  test('uses the address that a node currently advertises', () => {
     const moved = gossiped(2, { gossipAddr: '127.0.0.1:7', tags: { rpcAddr: '127.0.0.1:8' } });
     expect(viewOf([moved]).members()).toContainEqual(
       expect.objectContaining({ nodeId: idOf(2), rpcAddr: '127.0.0.1:8', gossipAddr: '127.0.0.1:7' }),
@@ -67,7 +67,7 @@ describe('ClusterView', () => {
     }
   });
 
-  test('clients are told of members that can be asked: not of the failed, the gone, or those that are none', () => {
+  test('advertises only reachable members to clients', () => {
     const gossip = [gossiped(1), gossiped(2, { state: 'failed' }), gossiped(3, { state: 'left' }), gossiped(9)];
     expect(viewOf(gossip).servers()).toEqual([
       { id: nameOf(1), rpcAddr: rpcOf(1), isLeader: true },
@@ -77,12 +77,12 @@ describe('ClusterView', () => {
     expect(viewOf(suspect).servers()).toHaveLength(4);
   });
 
-  test('peers are asked in the order of their chances', () => {
+  test('orders peers by how likely they are to respond', () => {
     const view = viewOf([gossiped(1), gossiped(2, { state: 'failed' }), gossiped(4), gossiped(9)]);
     expect(view.livePeers(idOf(1))).toEqual([idOf(4), idOf(2), idOf(3)]);
   });
 
-  test('names, and the leader’s', () => {
+  test('returns the names of the members and the leader', () => {
     const view = viewOf([]);
     expect(view.nameOf(idOf(3))).toBe(nameOf(3));
     expect(view.nameOf(idOf(9))).toBe(idOf(9));

@@ -11,8 +11,8 @@ import { CLUSTER, idOf } from './members';
 const configOf = (flags: RawOptions = {}): NodeConfig =>
   nodeConfig(mergeSources({ 'node-name': 'n1', ...flags }, {}, undefined), false);
 
-describe('what a node says about itself', () => {
-  test('is sound, with a cluster or without one', () => {
+describe("a node's gossip tags", () => {
+  test('are valid with or without a cluster', () => {
     const joining = gossipTags(configOf(), { clusterId: '', nodeId: idOf(1), partitions: 1 }, '127.0.0.1:1', 1);
     expect(joining).toMatchObject({ role: 'joining', name: 'n1', rpcAddr: '127.0.0.1:1', nonVoter: false });
     expect(tagsValidationError(joining)).toBeUndefined();
@@ -36,7 +36,7 @@ describe('the keys of gossip', () => {
     return loadKeyring(configOf({ 'encrypt-key-file': text === undefined ? join(folder, 'missing') : path }));
   };
 
-  test('are none where none are asked for, and those of the file otherwise', async () => {
+  test('are absent by default, and otherwise come from the file', async () => {
     expect(await loadKeyring(configOf())).toBeUndefined();
     expect(await load(`${Buffer.alloc(32, 1).toString('base64')}\n`)).toBeDefined();
   });

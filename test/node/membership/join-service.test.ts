@@ -33,12 +33,12 @@ describe('JoinService', () => {
     desk = new JoinService({ identity, save: (adoption) => save(adoption) });
   });
 
-  test('says who it is to anyone', async () => {
+  test('identifies itself to any caller', async () => {
     const expected = { clusterId: '', nodeId: idOf(2), name: nameOf(2), rpcAddr: rpcOf(2), rulesVersion: 3 };
     expect(decodeJson(await desk.identify(call({})))).toEqual(expected);
   });
 
-  test('is adopted: durable before the leader hears yes, and once', async () => {
+  test('is adopted once, and stores that before it confirms to the leader', async () => {
     const adopted = desk.waitForAdoption();
     await desk.adopt(adopt());
     expect(saved).toEqual([{ clusterId: CLUSTER, partitions: 1 }]);
@@ -47,7 +47,7 @@ describe('JoinService', () => {
     expect(saved).toHaveLength(1);
   });
 
-  test('a member hears that it was removed; who is none, or is another, does not', async () => {
+  test('only the removed member accepts a removal notice', async () => {
     let removed = 0;
     const told = new JoinService({ identity, save: (adoption) => save(adoption), onRemoved: () => (removed += 1) });
     await expect(told.removed(call({ nodeId: idOf(2) }))).rejects.toMatchObject({ reason: 'NOT_JOINING' });
@@ -77,7 +77,7 @@ describe('JoinService', () => {
     expect(outcome).toMatchObject({ status: 'rejected', reason: { message: 'two clusters' } });
   });
 
-  test('who enters a cluster by itself is not adopted any more, and the other way round', async () => {
+  test('bootstrapping and being adopted exclude each other', async () => {
     const entered = desk.waitForAdoption();
     const own = { clusterId: 'd'.repeat(32), partitions: 1 };
     expect(await desk.enter(own, () => save(own))).toBe(true);
@@ -138,7 +138,7 @@ describe('JoinService', () => {
     expect(outcome).toMatchObject({ reason: { exitCode: 2, message: message as string } });
   });
 
-  test('a refusal for another node, or of one that belongs to a cluster, changes nothing', async () => {
+  test('a refusal changes nothing if it is for another node, or if this node has a cluster', async () => {
     const adopted = desk.waitForAdoption();
     await expect(desk.refuse(refuse({ nodeId: idOf(3) }))).rejects.toMatchObject({ reason: 'NOT_ME' });
     await desk.adopt(adopt());
@@ -146,7 +146,7 @@ describe('JoinService', () => {
     expect(await adopted).toMatchObject({ clusterId: CLUSTER });
   });
 
-  test('what cannot be made durable ends the wait: the node must not go on as if nobody had come', async () => {
+  test('a failure to store the adoption ends the wait, so that the node does not continue without it', async () => {
     const waiting = desk.waitForAdoption();
     save = () => Promise.reject(new Error('disk full'));
     const [answer, outcome] = await Promise.allSettled([desk.adopt(adopt()), waiting]);

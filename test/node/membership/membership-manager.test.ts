@@ -17,7 +17,7 @@ describe('MembershipManager', () => {
     expect(world.changes).toEqual([]);
   });
 
-  test('a newcomer is asked who it is, adopted, and becomes a learner', async () => {
+  test('a new node is identified, adopted and added as a learner', async () => {
     world.newcomer(2);
     await world.manager.step();
     expect(world.calls.map(({ address, method }) => [address, method])).toEqual([
@@ -68,7 +68,7 @@ describe('MembershipManager', () => {
     expect(world.changes[1]).toMatchObject({ type: 'addLearner', server: { id: idOf(2) } });
   });
 
-  test('a learner that has the log and was heard lately is promoted', async () => {
+  test('a learner that has the log and responded recently is promoted', async () => {
     world.configuration = configurationOf([1], [2]);
     world.newcomer(2, nameOf(2), CLUSTER);
     await world.manager.step();
@@ -78,7 +78,7 @@ describe('MembershipManager', () => {
     expect(world.changes).toEqual([{ type: 'promote', id: idOf(2) }]);
   });
 
-  describe('where newer rules hold', () => {
+  describe('under newer rules', () => {
     beforeEach(() => {
       world.requiredRules = 2;
     });
@@ -106,7 +106,7 @@ describe('MembershipManager', () => {
       expect(world.events.of('warn')).toHaveLength(1);
     });
 
-    test('a newcomer that knows them is taken in', async () => {
+    test('a newcomer that supports them is admitted', async () => {
       world.newcomer(2);
       world.answers.set(rpcOf(2), knows(2));
       await world.manager.step();
@@ -171,7 +171,7 @@ describe('MembershipManager', () => {
       world.newcomer(9, nameOf(2));
     });
 
-    test('is refused with the reason, once the namesake has answered for itself', async () => {
+    test('is refused with the reason, once the node with that name has responded', async () => {
       world.answers.set(rpcOf(2), { nodeId: idOf(2), name: nameOf(2), clusterId: CLUSTER });
       await world.manager.step();
       await world.manager.step();
@@ -185,7 +185,7 @@ describe('MembershipManager', () => {
       expect(world.events.of('warn')).toHaveLength(1);
     });
 
-    test('by the leader itself is refused without asking anybody', async () => {
+    test('by the leader itself is refused without asking other nodes', async () => {
       world.gossip = [gossiped(1)];
       world.newcomer(9, nameOf(1));
       await world.manager.step();
@@ -195,7 +195,7 @@ describe('MembershipManager', () => {
     test.each<[string, Answer]>([
       ['nobody', new Error('connection refused')],
       ['the newcomer itself', { nodeId: idOf(9), name: nameOf(2), clusterId: '' }],
-    ])('is not refused where %s answers: gossip has not noticed yet', async (_who, answer) => {
+    ])('is not refused if %s responds, because gossip is out of date', async (_who, answer) => {
       world.answers.set(rpcOf(2), answer);
       await world.manager.step();
       expect(world.methods()).toEqual([PEER_CALLS.identify]);

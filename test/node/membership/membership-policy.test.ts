@@ -29,7 +29,7 @@ const view = (rest: Partial<MembershipView> = {}): MembershipView => ({
 });
 
 describe('nextMembershipAction', () => {
-  test('does nothing where everybody is there, and nothing while a change of voters is half done', () => {
+  test('does nothing if all members are present, or during a joint configuration', () => {
     expect(nextMembershipAction(view())).toBeUndefined();
     const joint = { ...configurationOf([1, 2]), votersOutgoing: [idOf(1)] };
     expect(nextMembershipAction(view({ configuration: joint, candidates: [candidate(9)] }))).toBeUndefined();
@@ -49,12 +49,12 @@ describe('nextMembershipAction', () => {
     }
   });
 
-  test('nobody is ever removed: not the failed, not the unknown', () => {
+  test('never removes a member, whether failed or unknown', () => {
     expect(nextMembershipAction(view({ candidates: [] }))).toBeUndefined();
     expect(nextMembershipAction(view({ candidates: [candidate(2, { alive: false })] }))).toBeUndefined();
   });
 
-  test('one that was removed for good is told so, and not taken in again; a new disk of its name is', () => {
+  test('a permanently removed node is notified and not readmitted, but a new disk with its name is', () => {
     const configuration = { ...configurationOf([1, 2]), removed: [{ id: idOf(3), name: nameOf(3) }] };
     const action = nextMembershipAction(view({ configuration }));
     expect(action).toEqual({ kind: 'tell_removed', candidate: candidate(3) });
@@ -68,7 +68,7 @@ describe('nextMembershipAction', () => {
   describe('two disks under one name', () => {
     const newcomer = candidate(9, { name: nameOf(2), clusterId: '' });
 
-    test('a live namesake: the newcomer is refused, and told where the other is', () => {
+    test("a newcomer with the name of a live member is refused, and told that member's address", () => {
       const known = candidate(2);
       const refusal = nextMembershipAction(view({ candidates: [known, newcomer] }));
       expect(refusal).toMatchObject({
@@ -84,14 +84,14 @@ describe('nextMembershipAction', () => {
       expect(nextMembershipAction(view({ candidates: [thief] }))).toMatchObject({ kind: 'refuse' });
     });
 
-    test('a namesake that is gone is replaced, whether gossip knows it as failed or not at all', () => {
+    test('a departed member with the same name is replaced, whether gossip lists it as failed or not at all', () => {
       for (const candidates of [[candidate(2, { alive: false }), newcomer], [newcomer]]) {
         const action = nextMembershipAction(view({ candidates }));
         expect(action).toEqual({ kind: 'add', candidate: newcomer, replaces: idOf(2) });
       }
     });
 
-    test('a namesake that is suspect, or that this leader heard lately, is neither replaced nor the newcomer refused', () => {
+    test('the newcomer waits if the member with its name is suspect or responded recently', () => {
       const suspect = candidate(2, { alive: false, suspect: true });
       expect(nextMembershipAction(view({ candidates: [suspect, newcomer] }))).toBeUndefined();
       const heardLately = (id: string): boolean => id === idOf(2);
@@ -117,16 +117,16 @@ describe('nextMembershipAction', () => {
       ['does not want to vote', { nonVoter: true }, () => true],
       ['is not alive', { alive: false }, () => true],
       ['has not taken up this cluster yet', { clusterId: '' }, () => true],
-    ])('that %s stays one', (_why, rest, caughtUp) => {
+    ])('that %s stays a learner', (_why, rest, caughtUp) => {
       const candidates = [candidate(1), candidate(2), candidate(3, rest)];
       expect(nextMembershipAction(view({ configuration, candidates, caughtUp }))).toBeUndefined();
     });
 
-    test('of whom gossip says nothing stays one', () => {
+    test('that gossip does not list stays a learner', () => {
       expect(nextMembershipAction(view({ configuration, candidates: [candidate(1)] }))).toBeUndefined();
     });
 
-    test(`stays one where ${MAX_VOTERS} vote already; the next in line is promoted where one of two is not able to`, () => {
+    test(`stays a learner if there are ${MAX_VOTERS} voters, and the next is promoted if the first is not eligible`, () => {
       const candidates = [1, 2, 3, 4, 5, 6].map((number) => candidate(number));
       const full = configurationOf([1, 2, 3, 4, 5], [6]);
       expect(nextMembershipAction(view({ configuration: full, candidates }))).toBeUndefined();
@@ -138,7 +138,7 @@ describe('nextMembershipAction', () => {
   });
 
   describe('an address', () => {
-    test('that a member gives itself anew goes into the log, the own one, too', () => {
+    test("that a member changes goes into the log, including the leader's own", () => {
       for (const number of [1, 2]) {
         const candidates = [candidate(number, { rpcAddr: '127.0.0.1:7' })];
         expect(nextMembershipAction(view({ candidates }))).toEqual({
@@ -149,7 +149,7 @@ describe('nextMembershipAction', () => {
       }
     });
 
-    test('of one that is gone, or that says it belongs elsewhere, does not', () => {
+    test('of a departed member, or of one in another cluster, does not go into the log', () => {
       for (const rest of [{ alive: false }, { clusterId: '' }, { clusterId: 'd'.repeat(32) }]) {
         const candidates = [candidate(2, { rpcAddr: '127.0.0.1:7', ...rest })];
         expect(nextMembershipAction(view({ candidates }))).toBeUndefined();

@@ -2,7 +2,7 @@ import { newestMembers } from '../../../src/node/membership/newest-members';
 import { gossiped } from './members';
 
 describe('newestMembers', () => {
-  test('keeps one entry a disk, what was said last, whatever the order', () => {
+  test('keeps the newest entry for each node id, in any order', () => {
     const old = gossiped(1, { incarnation: 5, gossipAddr: '127.0.0.1:1' });
     const moved = gossiped(1, { incarnation: 6, gossipAddr: '127.0.0.1:2' });
     const other = gossiped(2);

@@ -52,7 +52,7 @@ describe('PageUrls', () => {
   });
 
   test.each([undefined, 7, 'ftp://a:1', 'http://a:1/path', "http://a:1; script-src 'none'", 'http://'])(
-    'the address %j is none, as that of an older program',
+    'the address %j is ignored, as if from an older program',
     async (pageUrl) => {
       answers[rpcOf(2)] = { nodeId: idOf(2), pageUrl };
       await step();
@@ -61,7 +61,7 @@ describe('PageUrls', () => {
   );
 });
 
-describe('the address that a node tells', () => {
+describe('the console URL that a node advertises', () => {
   const at = (host: string) => ({ host, port: 8000 });
   const told = (http: string, rpc: string, advertised?: string): string | undefined =>
     ownPageUrl(

@@ -29,14 +29,14 @@ describe('PeerAddresses', () => {
   const { servers } = configurationOf([1, 2, 3]);
   const server = (number: number, rpcAddr = rpcOf(number)) => ({ id: idOf(number), name: nameOf(number), rpcAddr });
 
-  test('before anybody gossips the log says where the members are; a node is no peer of its own', () => {
+  test("uses the log's addresses until gossip arrives, and does not list the node itself", () => {
     for (const one of servers) addresses.named(one);
     expect(links.now()).toEqual({ [idOf(2)]: rpcOf(2), [idOf(3)]: rpcOf(3) });
     addresses.named(server(2, '127.0.0.1:7'));
     expect(links.open.get(idOf(2))).toBe(rpcOf(2));
   });
 
-  test('what a member says itself is newer, and what it said last newest', () => {
+  test('prefers the latest address that a member advertises itself', () => {
     const moved = gossiped(2, { incarnation: 2, gossipAddr: '127.0.0.1:5', tags: { rpcAddr: '127.0.0.1:7' } });
     addresses.follow(servers, [gossiped(1), gossiped(2), moved, gossiped(3, { state: 'failed' })], CLUSTER);
     expect(links.now()).toEqual({ [idOf(2)]: '127.0.0.1:7', [idOf(3)]: rpcOf(3) });
@@ -61,14 +61,14 @@ describe('PeerAddresses', () => {
     expect(links.now()).toEqual({ [idOf(2)]: rpcOf(2), [idOf(9)]: rpcOf(3) });
   });
 
-  test('a member that comes back is taken up again', () => {
+  test('a member that returns is added again', () => {
     addresses.follow(servers, [gossiped(2, { tags: { rpcAddr: rpcOf(3) } })], CLUSTER);
     expect(links.now()).toEqual({ [idOf(2)]: rpcOf(3) });
     addresses.follow(servers, [gossiped(2), gossiped(3)], CLUSTER);
     expect(links.now()).toEqual({ [idOf(2)]: rpcOf(2), [idOf(3)]: rpcOf(3) });
   });
 
-  test('where nothing is new the transport hears nothing', () => {
+  test('the transport is not notified if nothing changed', () => {
     for (let round = 0; round < 3; round += 1) addresses.follow(servers, [gossiped(2), gossiped(3)], CLUSTER);
     expect(links.told).toEqual([idOf(2), idOf(3)]);
   });
