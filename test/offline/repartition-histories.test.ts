@@ -13,12 +13,14 @@ import { BatchKind } from '../../src/log/batch';
 import { encodeValues, RecordType } from '../../src/log/chunk';
 import { compareAccounts } from '../../src/offline/repartition/balance-report';
 import { LedgerReplay } from '../../src/offline/repartition/ledger-replay';
+import { NewLedger } from '../../src/offline/repartition/new-ledger';
+import { OldPartition } from '../../src/offline/repartition/old-partition';
 import { NewPartition } from '../../src/offline/repartition/new-partition';
 import { scratchMachine } from '../../src/offline/scratch-machine';
-import { PartitionedReader } from '../../src/partitions/ledger-reader';
+import { type PartitionedReader } from '../../src/partitions/ledger-reader';
 import { isRoute, LedgerRoutes } from '../../src/partitions/ledger-routes';
 import { NodeFiles } from '../../src/platform/node-files';
-import { StartupError } from '../../src/platform/startup-error';
+import { type BackupHeader } from '../../src/raft/backup';
 import { createLedger, linked, post, transfer, uuid } from '../ledger/ledger-under-test';
 import { histories } from '../ledger/random-histories';
 import { BatchChain } from '../support/batch-chain';
@@ -28,45 +30,61 @@ import { testSize } from '../support/test-size';
 const RUNS = testSize(40, 100);
 const files = new NodeFiles();
 const folder = mkdtempSync(join(tmpdir(), 'ledger-repartition-'));
+const opened: { close(): Promise<void> }[] = [];
 afterAll(() => rmSync(folder, { recursive: true }));
 
-/** Repartitions the history into `count` partitions, and resolves to whether that was possible. */
-async function divide(history: readonly Command[][], count: number): Promise<boolean> {
+/** Repartitions the logs, checks that the accounts are the same, and returns the new ledger. */
+async function repartitioned(
+  logs: readonly (readonly Buffer[])[],
+  count: number,
+): Promise<{ old: OldPartition[]; ledger: NewLedger }> {
   const place = mkdtempSync(join(folder, 'run-'));
-  const old = scratchMachine(files, join(place, 'none', 'snapshots'));
+  const old = logs.map(
+    (log, i) => new OldPartition(i, scratchMachine(files, join(place, 'none', 'snapshots'), i), log.values()),
+  );
   const partitions: NewPartition[] = [];
   for (let number = 0; number < count; number++) partitions.push(await NewPartition.open(number, files, place));
-  const replay = new LedgerReplay(old, partitions);
+  opened.push(...partitions, ...old.map(({ machine }) => machine));
+  const ledger = new NewLedger(partitions);
+  const replay = new LedgerReplay(old, ledger);
+  await replay.run();
+  compareAccounts(replay.oldReader, ledger.reader);
+  return { old, ledger };
+}
+
+async function logOf(partition: NewPartition): Promise<Buffer[]> {
+  const log: Buffer[] = [];
+  const source = await partition.toBackupSource({} as BackupHeader, 0);
+  for await (const { batches } of source.entries()) log.push(...batches);
+  return log;
+}
+
+/** Repartitions the history of one partition into each of the counts in turn. */
+async function divide(history: readonly Command[][], counts: readonly number[]): Promise<void> {
   const chain = new BatchChain();
+  const batchOf = (commands: readonly Command[]): Buffer =>
+    chain.next({ payload: encodeValues(RecordType.Ledger, commands.map(encodeCommand)), count: commands.length });
+  let logs = [[chain.next({ kind: BatchKind.Version, payload: encodeRulesVersion(3) }), ...history.map(batchOf)]];
+  let original: OldPartition | undefined;
   try {
-    await replay.replayBatch(chain.next({ kind: BatchKind.Version, payload: encodeRulesVersion(3) }));
-    for (const commands of history) {
-      const payload = encodeValues(RecordType.Ledger, commands.map(encodeCommand));
-      await replay.replayBatch(chain.next({ payload, count: commands.length }));
+    for (const count of counts) {
+      const { old, ledger } = await repartitioned(logs, count);
+      original ??= old[0]!;
+      logs = await Promise.all(ledger.partitions.map(logOf));
+      expectNothingNew(history.flat(), original.machine, ledger.partitions, ledger.reader);
     }
-    const now = new PartitionedReader({
-      partitionCount: count,
-      reader: (number) => (partitions[number] as NewPartition).reader,
-    });
-    compareAccounts(old.reader, now);
-    await expectNothingNew(history.flat(), old, partitions, now);
-    return true;
-  } catch (error) {
-    if (error instanceof StartupError && /would be in different partitions/.test(error.message)) return false;
-    throw error;
   } finally {
-    for (const partition of partitions) await partition.close();
-    await old.close();
+    for (const open of opened.splice(0)) await open.close();
   }
 }
 
 /** Checks that retrying a transfer returns its original result or a refusal, and never executes it twice. */
-async function expectNothingNew(
+function expectNothingNew(
   commands: readonly Command[],
   old: ReturnType<typeof scratchMachine>,
   partitions: readonly NewPartition[],
   now: PartitionedReader,
-): Promise<void> {
+): void {
   for (const command of commands) {
     if (command.kind !== 'transfer') continue;
     const [debit, credit] = [command.debit, command.credit].map((ref) => named(ref, old.reader));
@@ -81,7 +99,7 @@ async function expectNothingNew(
     const partition = partitions[route.partition] as NewPartition;
     let answer = before;
     partition.add(RecordType.Ledger, encodeCommand(route.command), '', (row) => (answer = row));
-    await partition.write(BatchKind.Records, 0);
+    partition.write(BatchKind.Records, 0);
     const isDone = before.result === ResultCode.OK;
     const isRefused = answer.result !== ResultCode.OK && answer.result !== ResultCode.TRANSFER_UNDER_WAY;
     if (isRefused || (isDone && answer.replayed && answer.amount === before.amount)) continue;
@@ -99,20 +117,15 @@ test('a refused transfer whose payer was opened by its own group stays refused',
   const opens = transfer({ id: uuid(1), from: 'a', to: 'naïve ☃', amount: '1', ledger: 'USD' });
   const refused = post({ id: uuid(2), to: uuid(3), from: 'a', payee: 'e' });
   const history = [[createLedger('USD', { autoOpen: true, min: undefined })], linked('order-1', opens, refused)];
-  for (const count of [1, 2, 3, 4]) expect(await divide(history, count)).toBe(true);
+  for (const count of [1, 2, 3, 4]) await expect(divide(history, [count])).resolves.toBeUndefined();
 });
 
-test('random histories of one partition are the same in several, and nobody can repeat what was done', async () => {
+test('random histories stay the same when they are repartitioned twice, and no transfer can be repeated', async () => {
   const seed = testSeed('LEDGER_SEED');
-  const inputs = fc.sample(fc.tuple(histories, fc.integer({ min: 1, max: 4 })), { seed, numRuns: RUNS });
-  let fit = 0;
-  for (const [history, count] of inputs) {
-    try {
-      if (await divide(history, count)) fit++;
-    } catch (error) {
-      const told = `To repeat: LEDGER_SEED=${seed} npm test -- test/offline/repartition-histories`;
-      throw new Error(`${(error as Error).message}\n${told}`, { cause: error });
-    }
+  const count = fc.integer({ min: 1, max: 4 });
+  for (const [history, ...counts] of fc.sample(fc.tuple(histories, count, count), { seed, numRuns: RUNS })) {
+    const told = `To repeat: LEDGER_SEED=${seed} npm test -- test/offline/repartition-histories`;
+    const failure = await divide(history, counts).catch((error: Error) => `${error.stack}\n${told}`);
+    expect(failure).toBeUndefined();
   }
-  expect(fit).toBeGreaterThan(RUNS / 4);
 }, 600_000);

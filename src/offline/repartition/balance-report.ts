@@ -1,5 +1,7 @@
 import { type AccountView, type BalanceView, type LedgerReader } from '../../ledger/reader';
 import { formatMinor } from '../../ledger/commands/amounts';
+import { invariant } from '../../ledger/invariant';
+import { isReservedName } from '../../partitions/account-placement';
 import { StartupError } from '../../platform/startup-error';
 
 const PAGE_SIZE = 1_000;
@@ -23,13 +25,12 @@ export function compareAccounts(before: LedgerReader, after: LedgerReader): read
     const newAccount = after.account(account.name);
     const oldBalance = before.balance(account.handle);
     const balance = newAccount && after.balance(newAccount.handle);
-    if (
-      !oldBalance ||
-      !newAccount ||
-      !balance ||
-      fingerprint(account, oldBalance) !== fingerprint(newAccount, balance)
-    ) {
-      throw new StartupError(`the account "${account.name}" would not be the same in the new partitions`, 1);
+    invariant(oldBalance !== undefined, 'Every account has a balance.');
+    const expected = fingerprint(account, oldBalance);
+    const found = newAccount && balance ? fingerprint(newAccount, balance) : 'missing';
+    if (found !== expected) {
+      const what = `the account "${account.name}" would be ${found} in the new partitions, but is ${expected} in the backup`;
+      throw new StartupError(`${what}. Stop all writes, and make a new backup`, 1);
     }
     const sum = sums.get(account.ledger.code);
     if (!sum) continue;
@@ -46,7 +47,7 @@ export function compareAccounts(before: LedgerReader, after: LedgerReader): read
 function* accountsOf(ledger: LedgerReader): Generator<AccountView> {
   for (let next = 1; ;) {
     const page = ledger.accountsFrom(next, PAGE_SIZE);
-    yield* page;
+    yield* page.filter(({ name }) => !isReservedName(name));
     const last = page.at(-1);
     if (!last) return;
     next = last.handle + 1;

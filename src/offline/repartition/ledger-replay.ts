@@ -1,157 +1,219 @@
-import { type LedgerMachine } from '../../group/ledger-machine';
-import { type Command, decodeCommand, encodeCommand } from '../../ledger/commands/command-codec';
+import { type Command, encodeCommand } from '../../ledger/commands/command-codec';
 import { type CommitPositionsCommand } from '../../ledger/commands/commands';
-import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../../ledger/commands/outcome-row';
-import { PACKED_ROW_BYTES } from '../../ledger/commands/packed-rows';
+import { type OutcomeRow } from '../../ledger/commands/outcome-row';
 import { ResultCode } from '../../ledger/commands/result-codes';
-import { BatchKind, payloadOf, readHeader } from '../../log/batch';
-import { type Chunk, ChunkFormatError, iterateChunks, RecordType } from '../../log/chunk';
-import { partitionOfAccount } from '../../partitions/account-placement';
+import { FIRST_STREAM_GROUP } from '../../ledger/metadata/catalog-table';
+import { RecordType } from '../../log/chunk';
+import { globalHandle } from '../../partitions/account-placement';
+import { PartitionedReader } from '../../partitions/ledger-reader';
+import { StartupError } from '../../platform/startup-error';
+import { assertSucceeded, type NewLedger } from './new-ledger';
 import { type NewPartition } from './new-partition';
+import { isStep, OldCrossTransfers } from './old-cross-transfers';
+import { type OldPartition, type OldRecord } from './old-partition';
 import { assertNotReserved, type DecidedTransfer, TransferPlacer } from './transfer-placer';
-import { transferAt } from '../../partitions/packed-rows';
-import { decidedRecord } from '../../ledger/splits/leg-records';
 
-/** Flush threshold per partition. It is far below the entry size limit, even if a transfer becomes several records. */
-const MAX_BUFFERED_BYTES = 512 << 10;
+const DEFAULT_SETTINGS = {
+  min: { kind: 'default' },
+  max: { kind: 'default' },
+  userData: 0n,
+  metadata: Buffer.alloc(0),
+} as const;
 
 /**
- * Replays the log of a single-partition ledger and writes equivalent records to the logs of the new partitions, in the
- * same order and with the same times and ids. Commands that had no effect are omitted.
+ * Replays the logs of the old partitions and writes equivalent records to the logs of the new ones, with the same times
+ * and ids. Commands that had no effect are omitted. The old logs are merged by time, except that a record waits for the
+ * records that it depends on, because the clocks of their leaders may have differed.
  */
 export class LedgerReplay {
+  readonly oldReader: PartitionedReader;
   readonly transfers: TransferPlacer;
+  private readonly crossTransfers: OldCrossTransfers;
   /** Maps old offsets of the default stream to new ones, at the start and end of each batch with produced records. */
   private readonly offsetMappings: { readonly from: number; readonly to: number }[] = [];
+  private readonly ledgerCodes = new Set<string>();
   /** Transfers collected so far for a transaction that is not yet complete. */
   private openTransaction: DecidedTransfer[] = [];
 
   constructor(
-    private readonly oldMachine: LedgerMachine,
-    private readonly partitions: readonly NewPartition[],
+    private readonly old: readonly OldPartition[],
+    private readonly ledger: NewLedger,
   ) {
-    this.transfers = new TransferPlacer(partitions, () => oldMachine.reader);
+    const reader = (number: number): OldPartition['machine']['reader'] => (old[number] as OldPartition).machine.reader;
+    this.oldReader = new PartitionedReader({ partitionCount: old.length, reader });
+    this.transfers = new TransferPlacer(ledger, this.oldReader, old.length > 1);
+    this.crossTransfers = new OldCrossTransfers(old, this.oldReader);
   }
 
-  async replayBatch(batch: Buffer): Promise<void> {
-    const header = readHeader(batch);
-    await this.oldMachine.prepare(batch, header);
-    const outcomes = this.oldMachine.apply(batch, header);
-    const { kind, time, baseOffset } = header;
-    if (kind !== BatchKind.Records && kind !== BatchKind.System) return;
-    const chunks = parseChunks(payloadOf(batch));
-    const hasProducedRecords = chunks.some(({ type }) => type !== RecordType.Ledger);
-    if (hasProducedRecords) this.offsetMappings.push({ from: baseOffset, to: this.firstPartition.nextOffset });
-    let at = 0;
-    for (const chunk of chunks) {
-      for (let i = 0; i < chunk.count; i++, at++) {
-        const row = at * OUTCOME_ROW_BYTES;
-        this.replayRecord(chunk, decidedRecord(chunk, i, outcomes, row), decodeOutcomeRow(outcomes, row));
-        const isFull = this.partitions.some(({ bufferedBytes: waitingBytes }) => waitingBytes > MAX_BUFFERED_BYTES);
-        if (isFull && this.openTransaction.length === 0) await this.write(kind, time);
-      }
+  /** @throws StartupError if the old ledger cannot be reproduced */
+  async run(): Promise<void> {
+    for (const partition of this.old) await partition.refill();
+    for (let next = this.nextPartition(); next; next = this.nextPartition()) {
+      this.replayReadyRecords(next);
+      await next.refill();
+      for (const partition of this.ledger.partitions) await partition.spool();
     }
-    await this.write(kind, time);
+    const stuck = this.old.find(({ next }) => next !== undefined);
+    if (stuck) {
+      throw new StartupError(
+        `offset ${stuck.nextOffset} of partition ${stuck.number} depends on a record that the backup does not have`,
+        1,
+      );
+    }
+    if (this.crossTransfers.undecidedCount === 0) return;
+    const what = `${this.crossTransfers.undecidedCount} cross-partition transfers were in flight when the backup was made`;
+    throw new StartupError(
+      `${what}. Stop all writes, wait until "ledger saga list" is empty, and make a new backup`,
+      1,
+    );
+  }
+
+  private nextPartition(): OldPartition | undefined {
+    const timeOf = ({ header }: OldPartition): number => header?.time ?? Infinity;
+    return this.old.filter((partition) => this.readyRecord(partition)).sort((a, b) => timeOf(a) - timeOf(b))[0];
+  }
+
+  private readyRecord({ number, next }: OldPartition): OldRecord | undefined {
+    const command = next?.command;
+    if (!next || !command) return next;
+    if (isStep(command)) return this.crossTransfers.isReady(number, command, next.outcome) ? next : undefined;
+    const isEarlyCopy = command.kind === 'create_ledger' && number > 0 && !this.ledgerCodes.has(command.code);
+    return isEarlyCopy ? undefined : next;
+  }
+
+  /** Replays the rest of the partition's current batch, up to the first record that has to wait. */
+  private replayReadyRecords(partition: OldPartition): void {
+    const { ledger } = this;
+    const start = { from: partition.nextOffset, to: ledger.at(0).nextOffset };
+    let hasProducedRecords = false;
+    if (partition.header) ledger.beginBatch(partition.header.kind, partition.header.time);
+    for (let record = this.readyRecord(partition); record; record = this.readyRecord(partition)) {
+      const { type, bytes, subject, command } = record;
+      hasProducedRecords ||= type !== RecordType.Ledger;
+      if (type !== RecordType.Ledger) ledger.at(0).add(type, Buffer.from(bytes), subject);
+      else if (command) this.replayCommand(partition.number, command, record);
+      partition.take();
+      if (this.openTransaction.length === 0) ledger.flushIfFull();
+    }
+    ledger.flush();
     if (hasProducedRecords)
-      this.offsetMappings.push({ from: baseOffset + header.count, to: this.firstPartition.nextOffset });
+      this.offsetMappings.push(start, { from: partition.nextOffset, to: ledger.at(0).nextOffset });
   }
 
-  private get firstPartition(): NewPartition {
-    return this.partitions[0] as NewPartition;
-  }
-
-  private async write(kind: number, time: number): Promise<void> {
-    for (const partition of this.partitions) await partition.write(kind, time);
-  }
-
-  private replayRecord(chunk: Chunk, bytes: Buffer, outcome: OutcomeRow): void {
-    const { type, subject, width } = chunk;
-    if (type !== RecordType.Ledger) return void this.firstPartition.add(type, Buffer.from(bytes), subject);
-    const command = width === PACKED_ROW_BYTES ? transferAt(bytes, 0) : decodeCommand(bytes);
-    if (command === undefined || outcome.result === ResultCode.MALFORMED_RECORD) return;
-    if (command.kind === 'transfer' || command.kind === 'refer') {
+  private replayCommand(partition: number, command: Command, record: OldRecord): void {
+    const { subject } = record;
+    const outcome = withGlobalHandles(partition, record.outcome);
+    if (isStep(command)) {
+      const { opened, transfer } = this.crossTransfers.take(partition, command, record);
+      if (opened !== undefined) this.openAutomatically(opened);
+      if (transfer) this.transfers.place([transfer]);
+    } else if (command.kind === 'transfer' || command.kind === 'refer') {
       this.openTransaction.push({ command, outcome, subject });
       if (this.openTransaction.length < (command.group?.size ?? 1)) return;
       this.transfers.place(this.openTransaction);
       this.openTransaction = [];
-    } else if (outcome.result === ResultCode.OK && !outcome.replayed)
-      this.replayOtherCommand(command, subject, outcome);
+    } else if (outcome.result === ResultCode.OK && !outcome.replayed) {
+      // All other partitions have only copies of the commands that concern the whole ledger.
+      if (!this.replayPartitionCommand(partition, command, subject, outcome) && partition === 0)
+        this.replayLedgerCommand(command, subject);
+    }
   }
 
-  private replayOtherCommand(
-    command: Exclude<Command, { kind: 'transfer' | 'refer' }>,
-    subject: string,
-    outcome: OutcomeRow,
-  ): void {
-    const add = (partition: NewPartition, changed: Command = command): void =>
-      void partition.add(RecordType.Ledger, encodeCommand(changed), subject, assertSucceeded);
+  private openAutomatically(name: string): void {
+    const ledger = this.oldReader.account(name)?.ledger.code ?? '';
+    add(this.ledger.partitionOf(name), { kind: 'open_account', name, ledger, ...DEFAULT_SETTINGS }, '');
+  }
+
+  /** Returns false unless the command concerns an account or a transfer of the old partition. */
+  private replayPartitionCommand(partition: number, command: Command, subject: string, outcome: OutcomeRow): boolean {
+    const { ledger } = this;
+    switch (command.kind) {
+      case 'open_account':
+        assertNotReserved(command.name);
+        add(ledger.partitionOf(command.name), command, subject);
+        return true;
+      case 'update_account': {
+        const name = this.nameOf(outcome.creditHandle || outcome.debitHandle);
+        add(ledger.partitionOf(name), { ...command, account: { name } }, subject);
+        return true;
+      }
+      case 'expire_hold': {
+        const hold = this.old[partition]?.machine.reader.hold(outcome.hold);
+        if (hold) ledger.expire(this.nameOf(outcome.debitHandle), hold.transferId);
+        return true;
+      }
+      case 'label_transfer':
+        if (command.origin === undefined) ledger.label(command, subject);
+        return true;
+      default:
+        return false;
+    }
+  }
+
+  private replayLedgerCommand(command: Command, subject: string): void {
+    const { partitions } = this.ledger;
+    const first = this.ledger.at(0);
     switch (command.kind) {
       case 'create_ledger':
       case 'set_dedup_age':
-        for (const partition of this.partitions) add(partition);
+        if (command.kind === 'create_ledger') this.ledgerCodes.add(command.code);
+        for (const partition of partitions) add(partition, command, subject);
         break;
-      case 'open_account':
-        assertNotReserved(command.name);
-        add(this.partitionOf(command.name));
-        break;
-      case 'update_account': {
-        const name = this.nameOf(outcome.creditHandle || outcome.debitHandle);
-        add(this.partitionOf(name), { ...command, account: { name } });
+      case 'commit_positions': {
+        const translated = this.translatePositions(command);
+        if (translated.positions.length > 0) add(first, translated, subject);
         break;
       }
-      case 'expire_hold':
-        add(this.partitionOf(this.nameOf(outcome.debitHandle)));
+      case 'claim_id':
+        // Every node finds the ids that the new partitions have used in its own replicas.
         break;
-      case 'commit_positions':
-        add(this.firstPartition, this.translatePositions(command));
+      case 'place_group':
+        // The new cluster places its own ledger partitions.
+        if (command.group >= FIRST_STREAM_GROUP) add(first, command, subject);
         break;
       case 'create_webhook':
       case 'delete_webhook':
       case 'report_webhook':
       case 'rotate_webhook_secret':
-        // Webhooks are dropped if there are several partitions, because they would only deliver the first one's
-        // records.
-        if (this.partitions.length === 1) add(this.firstPartition);
+        // A webhook's positions would be wrong in other partitions, so it is kept only if there are none.
+        if (partitions.length === 1 && this.old.length === 1) add(first, command, subject);
         break;
       default:
-        add(this.firstPartition);
+        add(first, command, subject);
     }
   }
 
   private nameOf(handle: number): string {
-    const account = this.oldMachine.reader.accountByHandle(handle);
+    const account = this.oldReader.accountByHandle(handle);
     if (!account) throw new Error(`The old ledger has no account ${handle}.`);
     return account.name;
   }
 
-  private partitionOf(account: string): NewPartition {
-    return this.partitions[partitionOfAccount(account, this.partitions.length)] as NewPartition;
-  }
-
-  /** Translates consumer positions to the new offsets. A consumer may receive some records again, but misses none. */
+  /**
+   * Translates consumer positions to the new offsets. A consumer may receive some records again, but misses none. If the
+   * old ledger had several partitions, their records are now interleaved, so the consumer has to start from the beginning.
+   */
   private translatePositions(command: CommitPositionsCommand): CommitPositionsCommand {
     if (command.stream !== '') return command;
-    const positions = command.positions.map((position) => ({
-      ...position,
-      nextOffset: this.offsetMappings.findLast(({ from }) => from <= position.nextOffset)?.to ?? 0,
-    }));
+    const translate = (nextOffset: number): number =>
+      this.old.length > 1 ? 0 : (this.offsetMappings.findLast(({ from }) => from <= nextOffset)?.to ?? 0);
+    const positions = command.positions
+      .filter(({ partition }) => partition < this.ledger.partitions.length)
+      .map((position) => ({ ...position, nextOffset: translate(position.nextOffset) }));
     return { ...command, positions };
   }
 }
 
-function assertSucceeded({ result }: OutcomeRow): void {
-  if (result !== ResultCode.OK)
-    throw new Error(
-      `A command that succeeded in the old ledger is refused in the new partitions, with result ${result}.`,
-    );
+function add(partition: NewPartition, command: Command, subject: string): void {
+  partition.add(RecordType.Ledger, encodeCommand(command), subject, assertSucceeded);
 }
 
-/** Returns no chunks if the payload is malformed, because the ledger refused the whole payload in that case. */
-function parseChunks(payload: Buffer): readonly Chunk[] {
-  try {
-    return iterateChunks(payload);
-  } catch (error) {
-    if (error instanceof ChunkFormatError) return [];
-    throw error;
-  }
+function withGlobalHandles(partition: number, outcome: OutcomeRow): OutcomeRow {
+  if (partition === 0) return outcome;
+  const { debitHandle, creditHandle } = outcome;
+  return {
+    ...outcome,
+    debitHandle: globalHandle(partition, debitHandle),
+    creditHandle: globalHandle(partition, creditHandle),
+  };
 }

@@ -2,9 +2,8 @@ import { join } from 'node:path';
 import { type LedgerMachine } from '../../group/ledger-machine';
 import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../../ledger/commands/outcome-row';
 import { encodeRulesVersion } from '../../ledger/rules-versions';
-import { ACCESS_CONTROL_VERSION } from '../../ledger/tables/tables';
 import { BatchKind, readHeader, sealBatch } from '../../log/batch';
-import { encodeValues, withSubject } from '../../log/chunk';
+import { encodeValues, iterateChunks, withSubject } from '../../log/chunk';
 import { boundaryAfter, INITIAL_BOUNDARY } from '../../log/continuity';
 import type { LogBoundary } from '../../log/log-store';
 import type { FileSystem } from '../../platform/files';
@@ -41,8 +40,7 @@ export class NewPartition {
     const machine = scratchMachine(files, join(folder, 'none', 'snapshots'), number);
     const log = await SpooledLog.open(join(folder, String(number)));
     const partition = new NewPartition(number, machine, log);
-    // Cross-partition transfers require this rules version.
-    await partition.append(BatchKind.Version, 0, 1, [encodeRulesVersion(ACCESS_CONTROL_VERSION)]);
+    partition.append(BatchKind.Version, 0, 1, [encodeRulesVersion(machine.rules.newest)]);
     return partition;
   }
 
@@ -69,13 +67,29 @@ export class NewPartition {
    * Writes the buffered records as one entry.
    * @param time the timestamp of the corresponding entry in the old log
    */
-  async write(kind: number, time: number): Promise<void> {
+  write(kind: number, time: number): void {
     const { records } = this;
     if (records.length === 0) return;
     this.records = [];
     this.bufferedBytes = 0;
-    const outcomes = await this.append(kind, records.length, time, chunksOf(records));
+    const outcomes = this.append(kind, records.length, time, chunksOf(records));
     records.forEach(({ check }, i) => check?.(decodeOutcomeRow(outcomes, i * OUTCOME_ROW_BYTES)));
+  }
+
+  /** Writes a chunk of ledger records as one entry, and returns their outcomes. No other records may be buffered. */
+  writeChunk(chunk: Buffer, subject: string, time: number): Buffer {
+    const count = iterateChunks(chunk).reduce((sum, part) => sum + part.count, 0);
+    return this.append(BatchKind.Records, count, time, [subject === '' ? chunk : withSubject(chunk, subject)]);
+  }
+
+  /** Returns the outcomes that `writeChunk` would return. */
+  dryRun(chunk: Buffer, time: number): Buffer {
+    return this.machine.runDryRun(time, (apply) => Buffer.from(apply(chunk)));
+  }
+
+  /** Moves written entries from memory to the temporary file. Call this regularly. */
+  spool(): Promise<void> {
+    return this.log.flushIfFull();
   }
 
   /** Returns the whole log as a backup source, from which the new data directory is created. */
@@ -99,7 +113,8 @@ export class NewPartition {
     await this.machine.close();
   }
 
-  private async append(kind: number, count: number, time: number, payload: readonly Buffer[]): Promise<Buffer> {
+  /** The machine archives no ids, so it needs no preparation for a batch. */
+  private append(kind: number, count: number, time: number, payload: readonly Buffer[]): Buffer {
     const { end } = this;
     const takesOffsets = kind === BatchKind.Records;
     const batch = sealBatch(
@@ -117,9 +132,8 @@ export class NewPartition {
       payload,
     );
     const header = readHeader(batch);
-    await this.machine.prepare(batch, header);
     const outcomes = this.machine.apply(batch, header);
-    await this.log.append(batch, takesOffsets ? outcomes : Buffer.alloc(0));
+    this.log.append(batch, takesOffsets ? Buffer.from(outcomes) : Buffer.alloc(0));
     this.end = boundaryAfter(header);
     return outcomes;
   }

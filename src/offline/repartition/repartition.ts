@@ -1,13 +1,16 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { PartitionedReader } from '../../partitions/ledger-reader';
 import { StartupError } from '../../platform/startup-error';
-import type { BackupSource } from '../../raft/backup';
+import type { BackupHeader, BackupSource } from '../../raft/backup';
 import { restore, type Restored, type RestoreOptions } from '../restore';
 import { scratchMachine } from '../scratch-machine';
 import { compareAccounts, type LedgerReport } from './balance-report';
 import { LedgerReplay } from './ledger-replay';
+import { NewLedger } from './new-ledger';
 import { NewPartition } from './new-partition';
+import { withDecisionsSettled } from './old-cross-transfers';
+import { OldPartition } from './old-partition';
+import { SpooledLog } from './spooled-log';
 
 interface RepartitionOptions extends RestoreOptions {
   /** Number of ledger partitions in the new cluster. */
@@ -29,68 +32,98 @@ const TEMPORARY_SUFFIX = '.repartitioning';
  */
 export async function repartition(options: RepartitionOptions): Promise<Repartitioned> {
   const { source, dataDir, files, partitions: count } = options;
-  assertReplayable(source);
   const folder = resolve(dataDir) + TEMPORARY_SUFFIX;
   await rm(folder, { recursive: true, force: true });
   await mkdir(folder, { recursive: true });
   const partitions: NewPartition[] = [];
+  const spools: SpooledLog[] = [];
   try {
     for (let number = 0; number < count; number++) partitions.push(await NewPartition.open(number, files, folder));
-    const { ledgers, changedRefusals } = await replay(options, partitions);
-    const restored = await restore({ ...options, source: await chainSources(partitions, source) });
+    const { logs, last } = await oldLogs(source, folder, spools);
+    const { ledgers, changedRefusals } = await replay(options, folder, logs, new NewLedger(partitions));
+    const restored = await restore({ ...options, source: await chainSources(partitions, source.header, last) });
     return { ...restored, ledgers, changedRefusals };
   } finally {
-    for (const partition of partitions) await partition.close();
+    for (const open of [...partitions, ...spools]) await open.close();
     await rm(folder, { recursive: true, force: true });
   }
 }
 
-function assertReplayable({ header: { partitions, before } }: BackupSource): void {
-  if (partitions > 1) {
-    const what = `the backup is of a ledger with ${partitions} partitions; so far, only a ledger with a single partition can be repartitioned`;
-    throw new StartupError(what, 1);
-  }
+function assertReplayable({ header: { group, before } }: BackupSource): void {
   if (before.index === 0) return;
-  const what = `the log in the backup begins with entry ${before.index + 1}, but the new partitions need it from the first one on`;
+  const what = `the log of partition ${group} in the backup begins with entry ${before.index + 1}, but the new partitions need it from the first one on`;
   throw new StartupError(`${what}. Make the backup on a node that still has all of it`, 1);
 }
 
-async function replay(
-  { source, files, dataDir, onProgress, expectedBytes }: RepartitionOptions,
-  partitions: readonly NewPartition[],
-): Promise<Pick<Repartitioned, 'ledgers' | 'changedRefusals'>> {
-  const oldMachine = scratchMachine(files, join(resolve(dataDir) + TEMPORARY_SUFFIX, 'none', 'snapshots'));
-  const ledger = new LedgerReplay(oldMachine, partitions);
-  let bytes = 0;
-  try {
-    for await (const piece of source.snapshot()) bytes += piece.length;
-    for await (const { batches } of source.entries()) {
-      for (const batch of batches) {
-        await ledger.replayBatch(batch);
-        bytes += batch.length;
-      }
-      onProgress(bytes, expectedBytes, 'replaying');
+/**
+ * Returns the log of each old partition. The last one is read from the backup itself, and the others are copied to
+ * temporary files first, which are added to `spools`.
+ */
+async function oldLogs(
+  backup: BackupSource,
+  folder: string,
+  spools: SpooledLog[],
+): Promise<{ readonly logs: readonly BackupSource[]; readonly last: BackupSource }> {
+  const logs: BackupSource[] = [];
+  for (
+    let source: BackupSource | undefined = backup;
+    source?.header.group === logs.length;
+    source = await source.next?.()
+  ) {
+    assertReplayable(source);
+    if (logs.length + 1 >= backup.header.partitions) return { logs: [...logs, source], last: source };
+    const spool = await SpooledLog.open(join(folder, `old-${logs.length}`));
+    spools.push(spool);
+    for await (const batch of batchesOf(source, () => undefined)) {
+      spool.append(batch, Buffer.alloc(0));
+      await spool.flushIfFull();
     }
-    const newReader = new PartitionedReader({
-      partitionCount: partitions.length,
-      reader: (number) => (partitions[number] as NewPartition).reader,
-    });
-    return {
-      ledgers: compareAccounts(oldMachine.reader, newReader),
-      changedRefusals: ledger.transfers.changedRefusals,
-    };
-  } finally {
-    await oldMachine.close();
+    logs.push(await spool.toBackupSource(source.header));
+  }
+  throw new StartupError(`the backup does not have partition ${logs.length} of the ledger`, 1);
+}
+
+async function* batchesOf(source: BackupSource, onBytes: (bytes: number) => void): AsyncGenerator<Buffer> {
+  for await (const piece of source.snapshot()) onBytes(piece.length);
+  for await (const { batches } of source.entries()) {
+    yield* batches;
+    onBytes(batches.reduce((sum, batch) => sum + batch.length, 0));
   }
 }
 
-/** Returns a backup source that yields the new partitions, followed by the backup's streams unchanged. */
-async function chainSources(partitions: readonly NewPartition[], backup: BackupSource): Promise<BackupSource> {
+async function replay(
+  { files, onProgress, expectedBytes }: RepartitionOptions,
+  folder: string,
+  logs: readonly BackupSource[],
+  ledger: NewLedger,
+): Promise<Pick<Repartitioned, 'ledgers' | 'changedRefusals'>> {
+  let doneBytes = 0;
+  const onBytes = (bytes: number): void => onProgress((doneBytes += bytes), expectedBytes, 'replaying');
+  const snapshots = join(folder, 'none', 'snapshots');
+  const old = logs.map(
+    (log, number) => new OldPartition(number, scratchMachine(files, snapshots, number), batchesOf(log, onBytes)),
+  );
+  try {
+    const replayed = new LedgerReplay(old, ledger);
+    await replayed.run();
+    const ledgers = withDecisionsSettled(old, () => compareAccounts(replayed.oldReader, ledger.reader));
+    return { ledgers, changedRefusals: replayed.transfers.changedRefusals };
+  } finally {
+    for (const { machine } of old) await machine.close();
+  }
+}
+
+/** Returns a backup source that yields the new partitions, followed by the streams that come after `lastOld`, unchanged. */
+async function chainSources(
+  partitions: readonly NewPartition[],
+  header: BackupHeader,
+  lastOld: BackupSource,
+): Promise<BackupSource> {
   const sources: BackupSource[] = [];
-  for (const partition of partitions) sources.push(await partition.toBackupSource(backup.header, partitions.length));
+  for (const partition of partitions) sources.push(await partition.toBackupSource(header, partitions.length));
   const sourceAt = (at: number): BackupSource => {
     const source = sources[at] as BackupSource;
-    return { ...source, next: async () => (at + 1 < sources.length ? sourceAt(at + 1) : backup.next?.()) };
+    return { ...source, next: async () => (at + 1 < sources.length ? sourceAt(at + 1) : lastOld.next?.()) };
   };
   return sourceAt(0);
 }

@@ -4,7 +4,10 @@ import type { BackedUpEntries, BackupHeader, BackupSource } from '../../raft/bac
 const HEADER_BYTES = 8;
 const PART_BYTES = 1 << 20;
 
-/** Spools a new partition's log to a temporary file, because its backup header is only known once it is complete. */
+/**
+ * A log in a temporary file. A new partition needs one because its backup header is known only when it is complete, and
+ * the old partitions because they are read side by side, while a backup has them one after the other.
+ */
 export class SpooledLog {
   private buffered: Buffer[] = [];
   private bufferedBytes = 0;
@@ -15,12 +18,15 @@ export class SpooledLog {
     return new SpooledLog(await open(path, 'wx+', 0o600));
   }
 
-  async append(batch: Buffer, outcomes: Buffer): Promise<void> {
+  append(batch: Buffer, outcomes: Buffer): void {
     const header = Buffer.alloc(HEADER_BYTES);
     header.writeUInt32LE(batch.length, 0);
     header.writeUInt32LE(outcomes.length, 4);
     this.buffered.push(header, batch, outcomes);
     this.bufferedBytes += HEADER_BYTES + batch.length + outcomes.length;
+  }
+
+  async flushIfFull(): Promise<void> {
     if (this.bufferedBytes >= PART_BYTES) await this.flush();
   }
 
@@ -54,7 +60,7 @@ export class SpooledLog {
   private async read(at: number, length: number): Promise<Buffer> {
     const bytes = Buffer.alloc(length);
     const { bytesRead } = await this.file.read(bytes, 0, length, at);
-    if (bytesRead !== length) throw new Error(`The file of a new partition ends at byte ${at + bytesRead}.`);
+    if (bytesRead !== length) throw new Error(`The temporary file of a partition ends at byte ${at + bytesRead}.`);
     return bytes;
   }
 }

@@ -1,4 +1,4 @@
-/** Writes records to the new partitions that reproduce the effect of the transfers in the old partition. */
+/** Writes records to the new partitions that reproduce the effect of the transfers in the old ledger. */
 import { encodeCommand } from '../../ledger/commands/command-codec';
 import { type AccountRef, type ReferringCommand, type TransferCommand } from '../../ledger/commands/commands';
 import { formatId } from '../../ledger/commands/identifiers';
@@ -7,8 +7,9 @@ import { burnsId, ResultCode, resultName } from '../../ledger/commands/result-co
 import { TransferFlag } from '../../ledger/commands/transfer-fields';
 import { type LedgerReader } from '../../ledger/reader';
 import { RecordType } from '../../log/chunk';
-import { isReservedName, partitionOfAccount } from '../../partitions/account-placement';
+import { isReservedName } from '../../partitions/account-placement';
 import { StartupError } from '../../platform/startup-error';
+import { type NewLedger } from './new-ledger';
 import { type NewPartition } from './new-partition';
 
 export type AnyTransfer = TransferCommand | ReferringCommand;
@@ -27,23 +28,24 @@ export class TransferPlacer {
   changedRefusals = 0;
 
   constructor(
-    private readonly partitions: readonly NewPartition[],
-    /** Returns the state of the old ledger after the transfers that are being placed. */
-    private readonly oldReader: () => LedgerReader,
+    private readonly ledger: NewLedger,
+    private readonly oldReader: LedgerReader,
+    /** Whether the order of the transfers may differ from that in which they were decided. */
+    private readonly isReordered: boolean,
   ) {}
 
   /** @param transfers a single transfer, or all transfers of one transaction */
   place(transfers: readonly DecidedTransfer[]): void {
     const [first] = transfers as readonly [DecidedTransfer, ...DecidedTransfer[]];
     if (transfers.some(({ outcome }) => outcome.replayed)) return;
+    if (!transfers.some(({ outcome: { result } }) => result === ResultCode.OK || burnsId(result))) return;
     const partitions = new Set(transfers.flatMap((transfer) => this.partitionsOf(transfer)));
     const hasPayers = transfers.every(
       ({ command, outcome }) => this.nameOf(command.debit, outcome.debitHandle) !== undefined,
     );
-    if (partitions.size === 1 && hasPayers) {
-      const [partition] = partitions as unknown as readonly [NewPartition];
-      const spendsId = transfers.some(({ outcome: { result } }) => result === ResultCode.OK || burnsId(result));
-      if (spendsId) for (const transfer of transfers) this.placeInPartition(partition, transfer);
+    const [partition] = partitions;
+    if (partition && partitions.size === 1 && hasPayers && this.hasSameResultsIn(partition, transfers)) {
+      for (const transfer of transfers) this.placeInPartition(partition, transfer);
       return;
     }
     // A transaction that spans partitions is split into separate transfers. A client that retries the transaction is
@@ -55,16 +57,29 @@ export class TransferPlacer {
     }
   }
 
+  /**
+   * A refusal may not come about in the same way if the order has changed, or if it concerns a transfer that is now in
+   * another partition. Such refusals are tried out first.
+   */
+  private hasSameResultsIn(partition: NewPartition, transfers: readonly DecidedTransfer[]): boolean {
+    if (transfers.every(({ outcome }) => outcome.result === ResultCode.OK)) return true;
+    if (!this.isReordered && transfers.every(({ command }) => command.kind === 'transfer')) return true;
+    const outcomes = this.ledger.tryIn(
+      partition,
+      transfers.map((transfer) => this.commandOf(transfer)),
+    );
+    return transfers.every(({ outcome }, i) => outcomes[i]?.result === outcome.result);
+  }
+
   private placeSuccessful(transfer: DecidedTransfer): void {
     const [payer, payee] = this.partitionsOf(transfer) as [NewPartition, NewPartition];
     if (payer === payee) return this.placeInPartition(payer, transfer);
     const { command, outcome, subject } = transfer;
-    if (command.kind === 'refer' || (command.flags & TransferFlag.PENDING) !== 0)
-      throw unsupportedCrossTransferError(transfer);
+    if (command.kind === 'refer' || (command.flags & TransferFlag.PENDING) !== 0) return this.execute(transfer);
     const [from, to] = [payer.number, payee.number];
-    const withNames = { ...command, ...this.withNames(transfer) } as TransferCommand;
+    const withNames = this.commandOf(transfer) as TransferCommand;
     const start = this.startCrossTransfer(payer, payee, withNames, subject, outcome);
-    const ledger = this.oldReader().ledgerByNumber(outcome.ledgerNumber);
+    const ledger = this.oldReader.ledgerByNumber(outcome.ledgerNumber);
     if (!ledger) throw new Error(`The old ledger has no ledger ${outcome.ledgerNumber}.`);
     const add = (partition: NewPartition, bytes: Buffer): void =>
       void partition.add(RecordType.Ledger, bytes, '', (newOutcome) => assertSameOutcome(transfer, newOutcome));
@@ -84,6 +99,16 @@ export class TransferPlacer {
       }),
     );
     add(payer, encodeCommand({ kind: 'decide_crossing', start, result: ResultCode.OK, finishes: true }));
+  }
+
+  /** Places a cross-partition transfer whose steps depend on the state: a hold, a change of one, or a reversal. */
+  private execute(transfer: DecidedTransfer): void {
+    const outcome = this.ledger.execute(this.commandOf(transfer), transfer.subject);
+    if ('result' in outcome) return assertSameOutcome(transfer, outcome);
+    throw new StartupError(
+      `transfer ${formatId(transfer.command.id)} would be ${outcome.name} in the new partitions`,
+      1,
+    );
   }
 
   private startCrossTransfer(
@@ -111,15 +136,15 @@ export class TransferPlacer {
     const hasPayer = this.nameOf(command.debit, outcome.debitHandle) !== undefined;
     // An unknown payee is also unknown to the payer's partition, which therefore gives the same result.
     const isPayeeUnknown = outcome.result === ResultCode.CREDIT_ACCOUNT_NOT_FOUND;
-    if (hasPayer && !wasInTransaction && (isPayeeUnknown || payer === payee))
-      return this.placeInPartition(payer, transfer);
-    if (hasPayer && isPayeeUnknown) return this.placeRefusedTransactionMember(payer, transfer);
+    const isLocal = hasPayer && !wasInTransaction && (isPayeeUnknown || payer === payee);
+    if (isLocal && this.hasSameResultsIn(payer, [transfer])) return this.placeInPartition(payer, transfer);
+    if (hasPayer && isPayeeUnknown && !this.isReordered) return this.placeRefusedTransactionMember(payer, transfer);
     const isPlain = command.kind === 'transfer' && (command.flags & TransferFlag.PENDING) === 0;
     if (isPlain && payer !== payee && outcome.debitHandle !== 0) {
       const start = this.startCrossTransfer(
         payer,
         payee,
-        { ...command, ...this.withNames(transfer) } as TransferCommand,
+        this.commandOf(transfer) as TransferCommand,
         subject,
         outcome,
       );
@@ -129,8 +154,8 @@ export class TransferPlacer {
       return;
     }
     this.changedRefusals++;
-    const refused = { ...command, ...this.withNames(transfer), credit: { handle: UNUSED_HANDLE } } as AnyTransfer;
-    for (const partition of hasPayer ? [payer] : this.partitions) {
+    const refused = { ...this.commandOf(transfer), credit: { handle: UNUSED_HANDLE } } as AnyTransfer;
+    for (const partition of hasPayer ? [payer] : this.ledger.partitions) {
       partition.add(RecordType.Ledger, encodeCommand(refused), subject, (newOutcome) => {
         if (!burnsId(newOutcome.result)) throw outcomeMismatchError(formatId(command.id), outcome, newOutcome);
       });
@@ -143,58 +168,54 @@ export class TransferPlacer {
    */
   private placeRefusedTransactionMember(payer: NewPartition, transfer: DecidedTransfer): void {
     const { command, outcome, subject } = transfer;
-    payer.add(
-      RecordType.Ledger,
-      encodeCommand({ ...command, ...this.withNames(transfer) } as AnyTransfer),
-      subject,
-      (newOutcome) => {
-        if (!burnsId(newOutcome.result)) throw outcomeMismatchError(formatId(command.id), outcome, newOutcome);
-        if (newOutcome.result !== outcome.result) this.changedRefusals++;
-      },
-    );
+    payer.add(RecordType.Ledger, encodeCommand(this.commandOf(transfer)), subject, (newOutcome) => {
+      if (!burnsId(newOutcome.result)) throw outcomeMismatchError(formatId(command.id), outcome, newOutcome);
+      if (newOutcome.result !== outcome.result) this.changedRefusals++;
+    });
   }
 
   private placeInPartition(partition: NewPartition, transfer: DecidedTransfer): void {
-    const { command, subject } = transfer;
-    const bytes = encodeCommand({ ...command, ...this.withNames(transfer) } as AnyTransfer);
-    partition.add(RecordType.Ledger, bytes, subject, (newOutcome) => assertSameOutcome(transfer, newOutcome));
+    const bytes = encodeCommand(this.commandOf(transfer));
+    partition.add(RecordType.Ledger, bytes, transfer.subject, (newOutcome) => assertSameOutcome(transfer, newOutcome));
   }
 
   /** Returns the new partitions of the payer and the payee. */
   private partitionsOf({ command, outcome }: DecidedTransfer): readonly [NewPartition, NewPartition] {
     const partitionFor = (ref: AccountRef | undefined, handle: number): NewPartition | undefined => {
       const name = this.nameOf(ref, handle);
-      return name === undefined ? undefined : this.partitions[partitionOfAccount(name, this.partitions.length)];
+      return name === undefined ? undefined : this.ledger.partitionOf(name);
     };
     const [payer, payee] = [
       partitionFor(command.debit, outcome.debitHandle),
       partitionFor(command.credit, outcome.creditHandle),
     ];
-    const fallback = payer ?? payee ?? this.partitions[0];
-    if (!fallback) throw new Error('A ledger has at least one partition.');
+    const fallback = payer ?? payee ?? this.ledger.at(0);
     return [payer ?? fallback, payee ?? fallback];
   }
 
   /**
    * Replaces account handles with names, because handles change. An account that the command omits, to inherit it from
-   * the transfer that it refers to, stays omitted.
+   * the transfer that it refers to, stays omitted. The conditions of a successful transfer are dropped, because they held
+   * at the time, and the versions of balances change.
    */
-  private withNames({ command, outcome }: DecidedTransfer): Pick<AnyTransfer, 'debit' | 'credit'> {
+  private commandOf({ command, outcome }: DecidedTransfer): AnyTransfer {
     const withNames = (ref: AccountRef | undefined, handle: number): AccountRef | undefined => {
       if (ref === undefined || 'name' in ref) return ref;
       const name = this.nameOf(ref, handle);
       return name === undefined ? { handle: UNUSED_HANDLE + 1 + (ref.handle % UNUSED_HANDLE) } : { name };
     };
     return {
+      ...command,
       debit: withNames(command.debit, outcome.debitHandle),
       credit: withNames(command.credit, outcome.creditHandle),
-    };
+      conditions: outcome.result === ResultCode.OK ? undefined : command.conditions,
+    } as AnyTransfer;
   }
 
   /** @param handle the handle from the outcome, which is 0 if the account did not exist at the time */
   private nameOf(ref: AccountRef | undefined, handle: number): string | undefined {
     if (ref && 'name' in ref) return ref.name;
-    return handle === 0 ? undefined : this.oldReader().accountByHandle(handle)?.name;
+    return handle === 0 ? undefined : this.oldReader.accountByHandle(handle)?.name;
   }
 }
 
@@ -207,7 +228,7 @@ export function assertNotReserved(name: string): void {
 function assertSameOutcome({ command, outcome }: DecidedTransfer, newOutcome: OutcomeRow): void {
   if (
     newOutcome.result === outcome.result &&
-    (outcome.result !== ResultCode.OK || newOutcome.amount === outcome.amount)
+    (outcome.result !== ResultCode.OK || newOutcome.amountMoved === outcome.amountMoved)
   )
     return;
   throw outcomeMismatchError(formatId(command.id), outcome, newOutcome);
@@ -219,9 +240,4 @@ function outcomeMismatchError(id: string, oldReader: OutcomeRow, newOutcome: Out
     `transfer ${id} was ${formatOutcome(oldReader)}, but would be ${formatOutcome(newOutcome)} in the new partitions`,
     1,
   );
-}
-
-function unsupportedCrossTransferError({ command }: DecidedTransfer): StartupError {
-  const what = `transfer ${formatId(command.id)} is a hold or a reversal between accounts that would be in different partitions, which is not possible yet`;
-  return new StartupError(`${what}. Choose another number of partitions`, 1);
 }

@@ -1,0 +1,128 @@
+import { encodeCommand } from '../../ledger/commands/command-codec';
+import { type Command, type LabelTransferCommand } from '../../ledger/commands/commands';
+import { formatId, normaliseId } from '../../ledger/commands/identifiers';
+import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../../ledger/commands/outcome-row';
+import { ResultCode, resultName } from '../../ledger/commands/result-codes';
+import { invariant } from '../../ledger/invariant';
+import { BatchKind } from '../../log/batch';
+import { encodeValues, RecordType } from '../../log/chunk';
+import { partitionOfAccount } from '../../partitions/account-placement';
+import { settlementOf } from '../../partitions/cross/cross-transfer-steps';
+import { type Outcome } from '../../partitions/ledger';
+import { dryRunCommands } from '../../partitions/ledger-dry-run';
+import { PartitionedReader } from '../../partitions/ledger-reader';
+import { type NewPartition } from './new-partition';
+
+/** Flush threshold per partition. It is far below the entry size limit, even if a transfer becomes several records. */
+const MAX_BUFFERED_BYTES = 512 << 10;
+
+/**
+ * The partitions of the new ledger. Most records are buffered and written in large entries. A command whose records
+ * depend on the state is executed at once instead, with an entry for each step.
+ */
+export class NewLedger {
+  readonly reader: PartitionedReader;
+  private kind: number = BatchKind.Records;
+  private time = 0;
+
+  constructor(readonly partitions: readonly NewPartition[]) {
+    this.reader = new PartitionedReader({
+      partitionCount: partitions.length,
+      reader: (number) => this.at(number).reader,
+    });
+  }
+
+  at(number: number): NewPartition {
+    return this.partitions[number] as NewPartition;
+  }
+
+  partitionOf(account: string): NewPartition {
+    return this.at(partitionOfAccount(account, this.partitions.length));
+  }
+
+  /** Sets the kind and the timestamp for the next records, which are those of their batch in the old log. */
+  beginBatch(kind: number, time: number): void {
+    this.flush();
+    this.kind = kind;
+    this.time = time;
+  }
+
+  flush(): void {
+    for (const partition of this.partitions) partition.write(this.kind, this.time);
+  }
+
+  /** Call this only between transactions, whose records must be in one entry. */
+  flushIfFull(): void {
+    if (this.partitions.some(({ bufferedBytes }) => bufferedBytes > MAX_BUFFERED_BYTES)) this.flush();
+  }
+
+  /** Routes a command and takes all of its steps, as a node would. */
+  execute(command: Command, subject: string): Outcome {
+    this.flush();
+    const partitions = this.partitions.map((partition) => ({
+      reader: partition.reader,
+      apply: (chunk: Buffer): Buffer => partition.writeChunk(chunk, subject, this.time),
+    }));
+    return dryRunCommands([command], partitions, this.reader)[0] as Outcome;
+  }
+
+  /** Returns the outcomes that commands would have in one partition, without writing them. */
+  tryIn(partition: NewPartition, commands: readonly Command[]): OutcomeRow[] {
+    this.flush();
+    const rows = partition.dryRun(chunkOf(...commands), this.time);
+    return commands.map((_, i) => decodeOutcomeRow(rows, i * OUTCOME_ROW_BYTES));
+  }
+
+  /** Releases an expired hold. Only the hold that expires first can be released, so earlier ones are released with it. */
+  expire(payer: string, transferId: string): void {
+    this.flush();
+    const partition = this.partitionOf(payer);
+    const id = normaliseId(transferId);
+    invariant(id !== undefined, 'The id of a stored transfer is valid.');
+    while (partition.reader.transferById(id)?.hold?.status === 'pending') {
+      const start = partition.nextOffset;
+      this.writeNow(partition, { kind: 'expire_hold' }, Math.max(this.time, partition.reader.nextExpiry() ?? 0));
+      const crossTransfer = partition.reader.crossTransfer(start);
+      const release =
+        crossTransfer && settlementOf(crossTransfer, { from: partition.number, start, oldest: start }, true);
+      if (!release) continue;
+      this.writeNow(this.at(crossTransfer.to), release, this.time);
+      this.writeNow(partition, { kind: 'finish_crossings', starts: [start] }, this.time);
+    }
+  }
+
+  /** Changes the labels of a transfer, on both sides if it has two. */
+  label({ id, change }: LabelTransferCommand, subject: string): void {
+    this.flush();
+    const [number] = this.reader.partitionsWith(id);
+    const transfer = number === undefined ? undefined : this.reader.transferIn(number, id);
+    if (number === undefined || !transfer) throw new Error(`The new partitions do not have transfer ${formatId(id)}.`);
+    this.writeNow(this.at(number), { kind: 'label_transfer', id, change, offset: transfer.offset }, this.time, subject);
+    if (!transfer.crossTransfer) return;
+    const { partition, start } = transfer.crossTransfer;
+    const arrived = this.at(partition).reader.incomingTransfer(number, start, transfer.id);
+    if (!arrived) return;
+    const origin = { partition: number, start };
+    this.writeNow(
+      this.at(partition),
+      { kind: 'label_transfer', id, change, offset: arrived.offset, origin },
+      this.time,
+      subject,
+    );
+  }
+
+  private writeNow(partition: NewPartition, command: Command, time: number, subject = ''): void {
+    assertSucceeded(decodeOutcomeRow(partition.writeChunk(chunkOf(command), subject, time)));
+  }
+}
+
+function chunkOf(...commands: readonly Command[]): Buffer {
+  return encodeValues(RecordType.Ledger, commands.map(encodeCommand));
+}
+
+export function assertSucceeded({ result }: OutcomeRow): void {
+  if (result === ResultCode.OK) return;
+  throw new Error(
+    `A command that succeeded in the old ledger is refused in the new partitions: ${resultName(result)}.`,
+  );
+}

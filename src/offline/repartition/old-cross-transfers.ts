@@ -1,0 +1,153 @@
+/**
+ * Turns the steps of the old ledger's cross-partition transfers back into whole transfers (see cross-transfer.ts). A
+ * transfer is replayed at its commit point. At that point the payer's partition has already put the amount on hold, and
+ * the payee has not spent it yet, so the transfer succeeds as a single step too.
+ */
+import { encodeCommand } from '../../ledger/commands/command-codec';
+import { type Command, type CrossTransferCommand, type CrossTransferRequest } from '../../ledger/commands/commands';
+import { type OutcomeRow } from '../../ledger/commands/outcome-row';
+import { ResultCode } from '../../ledger/commands/result-codes';
+import { TransferFlag } from '../../ledger/commands/transfer-fields';
+import { type LedgerReader } from '../../ledger/reader';
+import { encodeValues, RecordType } from '../../log/chunk';
+import { settlementOf } from '../../partitions/cross/cross-transfer-steps';
+import { type OldPartition, type OldRecord } from './old-partition';
+import { type DecidedTransfer } from './transfer-placer';
+
+interface UndecidedTransfer {
+  readonly transfer: CrossTransferRequest;
+  readonly subject: string;
+  /** False while the transfer waits for the payee's partition to accept it. */
+  isAccepted: boolean;
+  isReplayed: boolean;
+}
+
+/** What to replay for a step. */
+export interface StepEffects {
+  /** The name of an account that the step opened. Other records may use it before the transfer is replayed. */
+  readonly opened?: string | undefined;
+  readonly transfer?: DecidedTransfer | undefined;
+}
+
+export function isStep(command: Command): command is CrossTransferCommand {
+  return command.kind.endsWith('_crossing') || command.kind === 'finish_crossings';
+}
+
+export class OldCrossTransfers {
+  private readonly undecided = new Map<string, UndecidedTransfer>();
+
+  /** @param reader the combined view of the old partitions */
+  constructor(
+    private readonly partitions: readonly OldPartition[],
+    private readonly reader: LedgerReader,
+  ) {}
+
+  /** Whether the steps that came before this one in other partitions have been taken. */
+  isReady(partition: number, command: CrossTransferCommand, { result, replayed }: OutcomeRow): boolean {
+    if (replayed || result !== ResultCode.OK) return true;
+    switch (command.kind) {
+      case 'decide_crossing':
+        return this.undecided.get(keyOf(partition, command.start))?.isAccepted !== false;
+      case 'reserve_crossing':
+        return this.hasStarted(command);
+      case 'settle_crossing':
+      case 'resolve_crossing':
+        return this.hasStarted(command) && !this.undecided.has(keyOf(command.from, command.start));
+      default:
+        return true;
+    }
+  }
+
+  take(partition: number, command: CrossTransferCommand, { outcome, subject: writer }: OldRecord): StepEffects {
+    if (outcome.replayed) return {};
+    if (command.kind === 'start_crossing') {
+      const { multiPayer, transfer } = command;
+      // A proposal is repeated in the partition of its payer.
+      if (multiPayer && !multiPayer.proposal) return {};
+      const subject = multiPayer?.proposal?.subject ?? writer;
+      if (outcome.result !== ResultCode.TRANSFER_UNDER_WAY)
+        return { transfer: this.decided({ transfer, subject }, outcome) };
+      // A step that holds nothing changes an existing hold, which the payee has already accepted.
+      const isAccepted = outcome.effect !== 'held';
+      this.undecided.set(keyOf(partition, outcome.offset), { transfer, subject, isAccepted, isReplayed: false });
+      return { opened: outcome.openedDebit ? nameOf(transfer, 'debit') : undefined };
+    }
+    if (command.kind === 'reserve_crossing' && outcome.result === ResultCode.OK) {
+      const opened = outcome.openedCredit ? nameOf(command.transfer, 'credit') : undefined;
+      const started = this.undecided.get(keyOf(command.from, command.start));
+      if (!started) return { opened };
+      started.isAccepted = true;
+      // A hold waits for its decision, because its timeout counts from there.
+      started.isReplayed = command.settles === true && !isPending(started.transfer);
+      return { opened, transfer: started.isReplayed ? this.decided(started, outcome) : undefined };
+    }
+    if (command.kind !== 'decide_crossing') return {};
+    const started = this.undecided.get(keyOf(partition, command.start));
+    this.undecided.delete(keyOf(partition, command.start));
+    return started && !started.isReplayed ? { transfer: this.decided(started, outcome) } : {};
+  }
+
+  /** The number of transfers that have started, but have no decision yet. */
+  get undecidedCount(): number {
+    return this.undecided.size;
+  }
+
+  private hasStarted({ from, start }: { readonly from: number; readonly start: number }): boolean {
+    return (this.partitions[from]?.nextOffset ?? Infinity) > start;
+  }
+
+  private decided(
+    { transfer, subject }: Pick<UndecidedTransfer, 'transfer' | 'subject'>,
+    outcome: OutcomeRow,
+  ): DecidedTransfer {
+    const handleOf = (side: 'debit' | 'credit'): number => this.reader.account(nameOf(transfer, side))?.handle ?? 0;
+    const handles = {
+      debitHandle: outcome.debitHandle === 0 ? 0 : handleOf('debit'),
+      creditHandle: handleOf('credit'),
+    };
+    // The transfers of a transaction are decided in several places, so each is replayed on its own.
+    return {
+      command: { ...transfer, group: undefined, inheritedLabels: undefined },
+      subject,
+      outcome: { ...outcome, ...handles },
+    };
+  }
+}
+
+/**
+ * Runs `inspect` on the old state as it would be once every decision has reached the payee's partition. A backup can
+ * end between the two, for example just after a hold has expired.
+ */
+export function withDecisionsSettled<T>(partitions: readonly OldPartition[], inspect: () => T): T {
+  const settlements = partitions.flatMap(({ number: from, machine }) =>
+    machine.reader.crossTransfers().flatMap((crossTransfer) => {
+      const { start, to, decision } = crossTransfer;
+      const command =
+        decision && settlementOf(crossTransfer, { from, start, oldest: 0 }, decision.result === ResultCode.OK);
+      return command ? [{ to, record: encodeCommand(command) }] : [];
+    }),
+  );
+  const settleFrom = (number: number): T => {
+    const partition = partitions[number];
+    if (!partition) return inspect();
+    return partition.machine.runDryRun(0, (apply) => {
+      for (const { to, record } of settlements) if (to === number) apply(encodeValues(RecordType.Ledger, [record]));
+      return settleFrom(number + 1);
+    });
+  };
+  return settleFrom(0);
+}
+
+function keyOf(from: number, start: number): string {
+  return `${from} ${start}`;
+}
+
+/** A cross-partition transfer always has the names of both accounts. */
+function nameOf(transfer: CrossTransferRequest, side: 'debit' | 'credit'): string {
+  const account = transfer[side];
+  return 'name' in account ? account.name : '';
+}
+
+function isPending(transfer: CrossTransferRequest): boolean {
+  return transfer.kind === 'transfer' && (transfer.flags & TransferFlag.PENDING) !== 0;
+}

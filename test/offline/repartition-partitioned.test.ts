@@ -1,0 +1,103 @@
+import { join } from 'node:path';
+import { LedgerClient, type TransferInput } from '../../src/client';
+import { DirectorySource } from '../../src/offline/directory-source';
+import { repartition } from '../../src/offline/repartition/repartition';
+import { NodeFiles } from '../../src/platform/node-files';
+import { ClusterProcess } from '../support/cluster-process';
+import { SeededRandom } from '../support/seeded-random';
+import { testSeed } from '../support/test-seed';
+
+const NAMES = Array.from({ length: 8 }, (_, i) => `wallet-${i}`);
+const CALLERS = 12;
+const CALLS = 12;
+
+let cluster: ClusterProcess;
+let client: LedgerClient;
+
+beforeAll(async () => {
+  cluster = await ClusterProcess.start({ nodes: 1, flags: ['--partitions', '3'] });
+  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
+});
+
+afterAll(async () => {
+  await client?.close();
+  await cluster?.close();
+});
+
+/** Makes payments, holds, reversals and transactions among accounts with tight limits, so that their order matters. */
+async function write(random: SeededRandom, caller: number, sent: [TransferInput, string][]): Promise<void> {
+  const draw = (id: string): TransferInput => {
+    const payer = random.below(NAMES.length);
+    const payee = (payer + 1 + random.below(NAMES.length - 1)) % NAMES.length;
+    return { id, debitAccount: NAMES[payer]!, creditAccount: NAMES[payee]!, amount: String(1 + random.below(6)) };
+  };
+  for (let call = 0; call < CALLS; call++) {
+    const id = `${caller}-${call}`;
+    const transfer = draw(id);
+    const action = random.below(7);
+    if (action === 0) await client.transaction({ id: `${id} all`, transfers: [transfer, draw(`${id} second`)] });
+    else if (action === 1) await client.hold({ ...transfer, timeoutMs: 1 + random.below(20) });
+    else if (action <= 3) {
+      await client.hold(transfer);
+      await (action === 2 ? client.post(id, { amount: '1' }) : client.void(id));
+    } else {
+      sent.push([transfer, (await client.transfer(transfer)).result]);
+      if (action === 4) await client.reverse(id, { amount: '1' });
+    }
+  }
+}
+
+test('a ledger with three partitions, holds and reversals becomes one with two', async () => {
+  const seed = testSeed('LEDGER_SEED');
+  const limits = { ledger: 'USD', minBalance: '-10', maxBalance: '10' };
+  await client.openAccounts([
+    ...NAMES.map((name) => ({ name, ...limits })),
+    { name: 'bank', ledger: 'USD', minBalance: null },
+  ]);
+  const kept = NAMES.map((creditAccount) => ({
+    id: `kept ${creditAccount}`,
+    debitAccount: 'bank',
+    creditAccount,
+    amount: '1',
+  }));
+  for (const hold of kept) await client.hold(hold);
+  const sent: [TransferInput, string][] = [];
+  await Promise.all(Array.from({ length: CALLERS }, (_, i) => write(new SeededRandom(seed + i), i, sent)));
+  const balances = async (): Promise<string[][]> =>
+    (await client.balances(NAMES)).balances.map(({ posted, debitsPending, creditsPending }) => [
+      posted,
+      debitsPending,
+      creditsPending,
+    ]);
+  const node = cluster.node(0);
+  await node.until('the short holds to expire', 60_000, async () =>
+    (await balances()).every(([, debits, credits]) => debits === '0.00' && credits === '1.00'),
+  );
+  await node.until('all transfers to finish', 60_000, async () => (await client.sagas()).length === 0);
+  const before = await balances();
+  await client.close();
+  await cluster.stop(0);
+
+  const files = new NodeFiles();
+  const old = join(cluster.folder, 'old');
+  await files.rename(node.dataDir, old);
+  const source = await DirectorySource.open(files, old, () => undefined);
+  const options = { source, files, partitions: 2, nodeName: node.name, dataDir: node.dataDir, expectedBytes: 0 };
+  await repartition({ ...options, onProgress: () => undefined }).catch((error: Error) => {
+    throw new Error(`${error.message}\nTo repeat: LEDGER_SEED=${seed} npm test -- repartition-partitioned`, {
+      cause: error,
+    });
+  });
+  await cluster.restart(0);
+  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
+
+  await Promise.all(
+    sent.map(async ([transfer, result]) => {
+      const again = await client.transfer(transfer);
+      if (result === 'ok') expect(again).toMatchObject({ result, replayed: true });
+      else expect({ was: result, ...again }).not.toMatchObject({ result: 'ok' });
+    }),
+  );
+  expect(await balances()).toEqual(before);
+  for (const { id } of kept) expect(await client.post(id)).toMatchObject({ result: 'ok', amountMoved: '1.00' });
+}, 240_000);
