@@ -1,3 +1,5 @@
+import { setMaxListeners } from 'node:events';
+
 /** Resolves after `ms` milliseconds, or as soon as `signal` is aborted. */
 export function sleep(ms: number, signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
@@ -35,4 +37,54 @@ export class Backoff {
   reset(): void {
     this.attempts = 0;
   }
+}
+
+/** Interval between transactions of an embedded Postgres that keeps up with the log and is not being queried. */
+const PACING_INTERVAL_MS = 1_000;
+/** After a query, the projection follows the log without pauses for this long, because more queries are likely. */
+const UNPACED_PERIOD_MS = 5_000;
+
+/**
+ * Spaces out the transactions of the embedded Postgres. Without this, a steady stream of writes keeps it busy with tiny
+ * transactions, on the processors that the node needs. All its readers go through the node, so a query can end the pause.
+ */
+export class FetchPacer {
+  /** For each partition, the time before which its next fetch is not served. */
+  private readonly pausedUntil = new Map<number, number>();
+  private unpacedUntil = -Infinity;
+  private interrupt = sharedController();
+
+  /** @param now a monotonic clock, in milliseconds */
+  constructor(
+    private readonly now: () => number,
+    private readonly intervalMs = PACING_INTERVAL_MS,
+  ) {}
+
+  /** Resolves when the partition's next fetch may be served. */
+  async wait(partition: number): Promise<void> {
+    const ms = (this.pausedUntil.get(partition) ?? -Infinity) - this.now();
+    if (ms > 0) await sleep(ms, this.interrupt.signal);
+  }
+
+  /** Called when a fetch has delivered the newest batches of the partition. */
+  caughtUp(partition: number): void {
+    const now = this.now();
+    if (now >= this.unpacedUntil) this.pausedUntil.set(partition, now + this.intervalMs);
+  }
+
+  /** Ends all pauses, because a caller is waiting for the projection. */
+  hurry(): void {
+    this.unpacedUntil = this.now() + UNPACED_PERIOD_MS;
+    if (this.pausedUntil.size === 0) return;
+    this.pausedUntil.clear();
+    this.interrupt.abort();
+    this.interrupt = sharedController();
+  }
+}
+
+/** Returns a controller to whose signal every partition may add a listener. */
+function sharedController(): AbortController {
+  const controller = new AbortController();
+  setMaxListeners(0, controller.signal);
+  return controller;
 }

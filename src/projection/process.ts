@@ -5,7 +5,7 @@ import { extractCrashMessage } from '../platform/error-text';
 import { type HistoryResultOf, type AsOf, type HistoryQuery } from '../ledger/history';
 import { PendingHistoryQueries } from './history/pending-history-queries';
 import { HistoryRefusal } from './history/history-service';
-import { Backoff } from './pause';
+import { Backoff, FetchPacer } from './pause';
 import { PendingReads } from './pending-reads';
 import {
   type FromChild,
@@ -15,7 +15,7 @@ import {
   type ToChild,
 } from './protocol';
 import { type ReadResult, ReadRefusedError, type ReadRequest } from './read-rows';
-import { type PartitionLogs, type ProjectionStatus, STANDING_BY } from './source';
+import { type FetchResult, type PartitionLogs, type ProjectionStatus, STANDING_BY } from './source';
 
 interface ProjectionProcessOptions {
   /** The target database, and what to project into it: see {@link projectedPartitions}. */
@@ -48,6 +48,9 @@ const MAX_STDERR_CHARACTERS = 4_096;
 const CONTROL_PIPE_FD = 4;
 /** Limit on the child's JavaScript heap, per partition. Buffers and WebAssembly memory are limited elsewhere. */
 const HEAP_LIMIT_MIB = 256;
+
+/** On a busy node, a few more entries are committed while a fetch is being read. */
+const END_OF_LOG_SLACK = 16;
 
 const NOT_STARTED: ProjectionStatus = {
   state: 'paused',
@@ -83,6 +86,7 @@ export class ProjectionProcess {
   private readonly historyQueries = new PendingHistoryQueries(
     () => `it is ${this.status().state}${this.status().why && ` (${this.status().why})`}`,
   );
+  private readonly pacer = new FetchPacer(() => performance.now());
   private readonly statuses = new Map<number, ProjectionStatus>();
 
   constructor(private readonly options: ProjectionProcessOptions) {
@@ -109,6 +113,7 @@ export class ProjectionProcess {
     if (!child || !this.shouldRun) {
       return Promise.reject(new ReadRefusedError('unavailable', `The projection is not running: ${this.status().why}`));
     }
+    this.pacer.hurry();
     const timeoutMs = Math.min(request.timeoutMs, MAX_READ_MS[this.options.config.target.kind]);
     return this.reads.add(timeoutMs, signal, (number) =>
       this.send(child, { type: 'read', number, ...request, timeoutMs }),
@@ -118,6 +123,7 @@ export class ProjectionProcess {
   /** Resolves when the batch at `index` has been projected. Rejects with {@link ReadRefusedError} after `timeoutMs`. */
   async waitForIndex(index: number, timeoutMs: number, partition = this.options.config.group): Promise<void> {
     const until = performance.now() + timeoutMs;
+    this.pacer.hurry();
     while (this.status(partition).checkpointIndex < index) {
       const remainingMs = until - performance.now();
       if (remainingMs <= 0) throw this.behindError(index, timeoutMs, partition);
@@ -146,6 +152,7 @@ export class ProjectionProcess {
       // During a planned restart there is no child. The query is then sent to the new one when it starts.
       if (child) this.send(child, message);
     };
+    this.pacer.hurry();
     return this.historyQueries.submit(question, needs, deadlineMs, send, partition);
   }
 
@@ -159,6 +166,7 @@ export class ProjectionProcess {
   async stop(): Promise<void> {
     this.shouldRun = false;
     clearTimeout(this.restartTimer);
+    this.pacer.hurry();
     const { child } = this;
     if (child) {
       // A running statement would keep the embedded database from closing in time.
@@ -279,7 +287,12 @@ export class ProjectionProcess {
     const { request, group, fromIndex, maxBytes } = fetchMessage;
     if (!this.statuses.has(group))
       throw new Error(`The process asked for batches of group ${group}, which it does not project.`);
-    const { batches, commitIndex, nextOffset } = await this.options.source.fetch(fromIndex, maxBytes, group);
+    await this.pacer.wait(group);
+    if (this.child !== child) return;
+    const fetched = await this.options.source.fetch(fromIndex, maxBytes, group);
+    const isEmbedded = this.options.config.target.kind === 'embedded';
+    if (isEmbedded && isEndOfLog(fetched, fromIndex, maxBytes)) this.pacer.caughtUp(group);
+    const { batches, commitIndex, nextOffset } = fetched;
     if (this.child === child) this.send(child, { type: 'fetched', request, batches, commitIndex, nextOffset });
   }
 
@@ -305,4 +318,10 @@ export class ProjectionProcess {
     for (const wake of [...this.statusWaiters]) wake();
     this.options.onStatus?.(status, partition);
   }
+}
+
+/** Whether the fetch returned batches, and fewer than were asked for because the log has no more. */
+function isEndOfLog({ batches, commitIndex }: FetchResult, fromIndex: number, maxBytes: number): boolean {
+  const bytes = batches.reduce((sum, { batch }) => sum + batch.length, 0);
+  return bytes > 0 && bytes < maxBytes / 2 && commitIndex - (fromIndex + batches.length) < END_OF_LOG_SLACK;
 }

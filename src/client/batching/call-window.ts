@@ -1,7 +1,6 @@
-import { type CallLimits } from '../caller';
 import { type Timers } from '../environment';
 import { closedError } from '../errors';
-import { WaitQueue } from './wait-queue';
+import { type WaitLimits, WaitQueue } from './wait-queue';
 
 /** Interval between checks for waiting calls that have timed out. */
 const SWEEP_INTERVAL_MS = 50;
@@ -33,7 +32,7 @@ export class CallWindow {
   }
 
   /** Resolves when the caller has a place, which it must return with `leave`. Rejects with a LedgerError. */
-  enter(deadline: number, limits: CallLimits): Promise<void> {
+  enter(deadline: number, limits: WaitLimits): Promise<void> {
     this.stopSweeping ??= this.options.timers.every(SWEEP_INTERVAL_MS, () => this.sweep());
     return this.waiting.wait(deadline, limits);
   }

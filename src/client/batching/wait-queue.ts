@@ -1,5 +1,10 @@
-import { type CallLimits } from '../caller';
 import { abortedError, ClientReason, LedgerError, timeoutError } from '../errors';
+
+/** The timeout and abort signal of a call that waits. */
+export interface WaitLimits {
+  readonly timeoutMs: number;
+  readonly signal?: AbortSignal | undefined;
+}
 
 interface Waiter {
   readonly deadline: number;
@@ -23,7 +28,7 @@ export class WaitQueue {
    * Resolves when the caller is admitted. Rejects with a LedgerError if the queue is full or closed, or the call is
    * aborted or times out.
    */
-  wait(deadline: number, { timeoutMs, signal }: CallLimits): Promise<void> {
+  wait(deadline: number, { timeoutMs, signal }: WaitLimits): Promise<void> {
     if (this.callers.length >= this.maxWaiting) {
       const message = `${this.maxWaiting} calls are already queued; await some of them before making more.`;
       return Promise.reject(new LedgerError('RESOURCE_EXHAUSTED', ClientReason.BACKLOG_FULL, message));
