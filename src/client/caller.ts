@@ -1,6 +1,6 @@
 /** Makes unary calls: chooses a server and retries until the call times out. */
 import { type MethodDefinition } from '@grpc/grpc-js';
-import { CallBatcher } from './batching/call-batcher';
+import { CallBatcher, type Method } from './batching/call-batcher';
 import { CallWindow } from './batching/call-window';
 import { type Directory } from './directory';
 import { sleep, type ServerConnection, type Timers, unlessAborted } from './environment';
@@ -93,11 +93,16 @@ export class Caller {
   }
 
   /** Like `call`, but each attempt is sent together with the concurrent ones for the same server. */
-  async batched<Request, Response>(
+  batched<Request, Response>(
     plan: CallPlan,
     method: MethodDefinition<Request, Response>,
     request: Request,
   ): Promise<Response> {
+    // The encoded request takes much less memory while the call waits, and serves all attempts.
+    return this.sendBatched(plan, method, method.requestSerialize(request));
+  }
+
+  private async sendBatched<Response>(plan: CallPlan, method: Method<Response>, request: Buffer): Promise<Response> {
     const deadline = this.options.now() + plan.timeoutMs;
     const window = plan.kind === 'read' ? this.reads : this.writes;
     if (!window.tryEnter()) {

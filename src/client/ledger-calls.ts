@@ -93,16 +93,18 @@ export class LedgerCalls {
   }
 
   /** @param ids the ids of the transfers, in order */
-  async transaction(
+  transaction(
     id: string,
     transfers: readonly DryRunTransfer[],
     ids: readonly string[],
     options: Timed<CallOptions>,
   ): Promise<TransactionOutcome> {
     const request = { transfers: transfers.map((transfer, i) => transferOut(ids[i]!, transfer, id)) };
-    const response = await this.batchedWrite(options, LEDGER.CreateTransfers, request);
-    this.recordPosition(response.position);
-    return transactionOutcome(response, id, ids);
+    // An async function would keep the request in memory while the call waits.
+    return this.batchedWrite(options, LEDGER.CreateTransfers, request).then((response) => {
+      this.recordPosition(response.position);
+      return transactionOutcome(response, id, ids);
+    });
   }
 
   async send(id: string, input: SendInput, options: Timed<CallOptions>): Promise<FlowOutcome> {

@@ -33,9 +33,11 @@ export interface CallBatcherOptions {
   readonly onLeaderNamed: (name: string) => void;
 }
 
-interface PendingCall<Request = unknown, Response = unknown> {
-  readonly method: MethodDefinition<Request, Response>;
-  readonly request: Request;
+/** A unary method whose request is already encoded. */
+export type Method<Response> = Omit<MethodDefinition<unknown, Response>, 'requestSerialize'>;
+
+interface PendingCall<Response = unknown> {
+  readonly method: Method<Response>;
   readonly bytes: Buffer;
   readonly deadline: number;
   readonly traceparent: string;
@@ -67,21 +69,15 @@ export class CallBatcher {
   ) {}
 
   /** Makes one attempt at a call. Rejects with the LedgerError that `ServerConnection.unary` would reject with. */
-  call<Request, Response>(
-    method: MethodDefinition<Request, Response>,
-    request: Request,
-    timeoutMs: number,
-  ): Promise<Response> {
+  call<Response>(method: Method<Response>, bytes: Buffer, timeoutMs: number): Promise<Response> {
     const { connection } = this;
     const now = this.options.now();
-    if (now < this.unaryUntil) return connection.unary(method, request, timeoutMs);
-    const bytes = method.requestSerialize(request);
-    if (bytes.length > MAX_REQUEST_BYTES) return connection.unary(method, request, timeoutMs);
+    if (now < this.unaryUntil || bytes.length > MAX_REQUEST_BYTES) return this.unary(method, bytes, timeoutMs);
     const deadline = now + timeoutMs;
     const span = startSpan(method.path.slice(1));
     const result = connection.isReady
-      ? this.enqueue(method, request, bytes, deadline, span)
-      : connection.untilReady(timeoutMs).then(() => this.enqueue(method, request, bytes, deadline, span));
+      ? this.enqueue(method, bytes, deadline, span)
+      : connection.untilReady(timeoutMs).then(() => this.enqueue(method, bytes, deadline, span));
     return span ? inSpan(span, result) : result;
   }
 
@@ -91,15 +87,18 @@ export class CallBatcher {
     if (this.current) this.retire(this.current);
   }
 
-  private enqueue<Request, Response>(
-    method: MethodDefinition<Request, Response>,
-    request: Request,
+  private unary<Response>(method: Method<Response>, bytes: Buffer, timeoutMs: number): Promise<Response> {
+    return this.connection.unary<unknown, Response>({ ...method, requestSerialize: () => bytes }, bytes, timeoutMs);
+  }
+
+  private enqueue<Response>(
+    method: Method<Response>,
     bytes: Buffer,
     deadline: number,
     span: CallSpan | undefined,
   ): Promise<Response> {
     return new Promise((resolve, reject) => {
-      const call = { method, request, bytes, deadline, traceparent: span?.traceparent ?? '', resolve, reject };
+      const call = { method, bytes, deadline, traceparent: span?.traceparent ?? '', resolve, reject };
       if (this.queue.push(call as PendingCall) === 1) this.options.timers.soon(() => this.flush());
     });
   }
@@ -216,7 +215,7 @@ export class CallBatcher {
 
   private sendUnary(call: PendingCall): void {
     const timeoutMs = Math.max(1, call.deadline - this.options.now());
-    this.connection.unary(call.method, call.request, timeoutMs).then(
+    this.unary(call.method, call.bytes, timeoutMs).then(
       (response) => call.resolve(response),
       (error: unknown) => call.reject(error),
     );

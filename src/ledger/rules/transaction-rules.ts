@@ -1,4 +1,4 @@
-import { createHash, type Hash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { CommandRange, LogRecordField } from '../commands/command-codec';
 import { type DecimalBytes } from '../commands/decimal-bytes';
 import { OutcomeFlag } from '../commands/outcome-row';
@@ -257,32 +257,36 @@ export class TransactionRules {
   }
 }
 
-const DIGEST_DOMAIN = 'ledger-node/linked-group/v1\0';
+const DIGEST_DOMAIN = Buffer.from('ledger-node/linked-group/v1\0');
 
 /**
  * SHA-256 over the fields of all transfers, in order. It uses only the content of the commands and no ledger state, so
  * it never changes. Only insignificant zeros of a decimal amount are ignored.
  */
 class TransactionDigest {
-  private hash: Hash = createHash('sha256');
+  private parts: Buffer[] = [];
   private readonly coefficient = new Uint32Array(4);
 
   constructor(private readonly decimal: DecimalBytes) {}
 
   begin(): void {
-    this.hash = createHash('sha256').update(DIGEST_DOMAIN);
+    this.parts = [DIGEST_DOMAIN];
   }
 
   add(fields: TransferFields): void {
     const content = this.contentOf(fields);
-    const length = Buffer.alloc(4);
+    const length = Buffer.allocUnsafe(4);
     length.writeUInt32LE(content.length);
-    this.hash.update(length).update(content);
+    this.parts.push(length, content);
   }
 
   finish(): Uint32Array {
-    const digest = this.hash.digest();
-    return Uint32Array.from({ length: DIGEST_WORDS }, (_, i) => digest.readUInt32LE(4 * i));
+    // Hashing in one call costs a fraction of creating a Hash object and updating it.
+    const digest = hash('sha256', Buffer.concat(this.parts), 'buffer');
+    this.parts = [];
+    const words = new Uint32Array(DIGEST_WORDS);
+    for (let i = 0; i < DIGEST_WORDS; i++) words[i] = digest.readUInt32LE(4 * i);
+    return words;
   }
 
   private contentOf(fields: TransferFields): Buffer {

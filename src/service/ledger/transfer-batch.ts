@@ -51,7 +51,8 @@ function transactionSpans(items: readonly Transfer[]): TransactionSpan[] {
   for (let first = 0; first < items.length;) {
     const id = transactionIdOf(items[first]);
     let end = first + 1;
-    while (id !== '' && end < items.length && transactionIdOf(items[end]) === id) end++;
+    const isMember = (item: Transfer): boolean => item.group === items[first]?.group || transactionIdOf(item) === id;
+    while (id !== '' && end < items.length && isMember(items[end]!)) end++;
     if (id !== '') spans.push({ id, first, count: end - first });
     first = end;
   }
@@ -96,7 +97,8 @@ function linkTransaction(
     if (id instanceof ItemError) {
       commands[first + index] = id.info.name === 'id_invalid' ? itemError('group_invalid', 'group') : id;
     } else if (member instanceof ItemError) return;
-    else if (isAllValid) commands[first + index] = { ...member, group: { id, index, size: count } };
+    // With the spread first, V8 would give every command a shape of its own, which slows down all code that reads them.
+    else if (isAllValid) commands[first + index] = { group: { id, index, size: count }, ...member };
     else commands[first + index] = new ItemError(resultInfo(ResultCode.LINKED_TRANSFER_FAILED), 'group');
   });
 }
