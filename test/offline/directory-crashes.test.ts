@@ -60,13 +60,13 @@ async function expectComplete(place: string): Promise<void> {
   expect(report).toMatchObject({ clean: true, lastIndex: ENTRIES + 1, records: RECORDS, snapshots: 1 });
 }
 
-describe('killed after each of its changes of the disk', () => {
+describe('a kill after each change to the disk', () => {
   const recovered = (files: FileSystem, dataDir: string): Promise<unknown> =>
     recover({ dataDir, files, ...silent, confirm: () => Promise.resolve(true) });
   const again = (place: string): Promise<unknown> => recovered(new NodeFiles(), place);
 
   test(
-    'recover leaves the old directory as it was, under its own name or the one that it says, and can be repeated',
+    'recover leaves the old directory intact, under its own name or the reported one, and can be repeated',
     async () => {
       const seen = new Set<string>();
       const copy = (place: string): void => cpSync(old, place, { recursive: true });
@@ -101,7 +101,7 @@ describe('killed after each of its changes of the disk', () => {
   );
 
   test(
-    'restore leaves nothing under the name of the directory, or all of it, and can be repeated',
+    'restore leaves either no directory or a complete one, and can be repeated',
     async () => {
       const restored = async (files: FileSystem, dataDir: string): Promise<unknown> => {
         const source = await DirectorySource.open(files, old, silent.onFinding);

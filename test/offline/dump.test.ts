@@ -26,7 +26,7 @@ const records = (items: readonly DumpItem[]): DumpedRecord[] =>
   items.filter((item) => item.kind === 'record').filter(({ offset }) => offset !== undefined);
 
 describe('dump', () => {
-  test('gives every entry and every record once, in order, with what was decided', async () => {
+  test('prints every entry and record once, in order, with its outcome', async () => {
     const items = await dump(written.dataDir);
     expect(entries(items).map(({ header }) => header.index)).toEqual(entries(items).map((_, i) => i + 1));
     expect(records(items).map(({ offset }) => offset)).toEqual(Array.from({ length: 2 + 60 * 21 }, (_, i) => i));
@@ -42,7 +42,7 @@ describe('dump', () => {
     expect(configurations.every(({ voters }) => voters.length === 1)).toBe(true);
   });
 
-  test('where an entry is said to be, there it is', async () => {
+  test('prints the correct position of each entry', async () => {
     for (const { header, file, position } of entries(await dump(written.dataDir))) {
       const bytes = readAt(file, position, 160);
       expect(bytes.readUInt32LE(0)).toBe(BATCH_MAGIC);
@@ -61,7 +61,7 @@ describe('dump', () => {
     expect(decodeLedgerRecord(last!.value).outcome).toMatchObject({ ledger: 'USD' });
   });
 
-  test('what is damaged is named and passed over', async () => {
+  test('reports and skips damaged entries', async () => {
     const dataDir = written.copy();
     const whole = entries(await dump(dataDir));
     const { file, position, header } = whole.slice(20).find((entry) => entry.header.length > 1_000)!;
@@ -76,7 +76,7 @@ describe('dump', () => {
   });
 });
 
-test('an outcome that is damaged is named, and not shown', async () => {
+test('reports a damaged outcome instead of printing it', async () => {
   const dataDir = written.copy();
   const [first] = entries(await dump(dataDir));
   flipBit(`${first!.file}.outcomes`, 22 * 64 + 33);
@@ -89,7 +89,7 @@ test('an outcome that is damaged is named, and not shown', async () => {
 });
 
 describe('the commands', () => {
-  test('verify: exit 0 where all is well, 1 where it is not, 2 where there is nothing to look at', async () => {
+  test('verify exits 0 if the directory is intact, 1 if it is damaged and 2 if there is nothing to check', async () => {
     const clean = await runCommand(['verify', '--data-dir', written.dataDir]);
     expect(clean).toMatchObject({ code: 0, stderr: '' });
     expect(clean.stdout).toMatch(/\nclean\n$/);
@@ -112,7 +112,7 @@ describe('the commands', () => {
     }
   });
 
-  test('dump: a line for each, or a document', async () => {
+  test('dump prints one line or one JSON document for each entry', async () => {
     const text = await runCommand(['dump', '--data-dir', written.dataDir, '--from', '1261']);
     expect(text).toMatchObject({ code: 0, stderr: '' });
     expect(text.stdout).toMatch(

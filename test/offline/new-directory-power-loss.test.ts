@@ -85,7 +85,7 @@ async function expectComplete(dataDir: string, files: FaultyFiles): Promise<void
 }
 
 test(
-  'power lost at any moment of making a directory: it belongs to no cluster until all of it is durable',
+  'after a power loss during its creation, a directory belongs to no cluster unless all of it is durable',
   async () => {
     for (let operations = 0; ; operations += 1) {
       const dataDir = join(folder, String(operations));

@@ -54,7 +54,7 @@ test('tools show, back up and check the outcomes of plain transfers, which have 
   }
 }, 60_000);
 
-test('a damaged row that stands for a chunk is named once, and the others together', async () => {
+test('a damaged row that represents a chunk is reported once, and the others together', async () => {
   const dataDir = await directory();
   // The chunk is too large for the first segment, so it begins the second one.
   const second = filesBelow(dataDir).filter((name) => name.endsWith('.outcomes'))[1]!;

@@ -30,7 +30,7 @@ describe('the rows of a stopped node', () => {
   });
 
   test(
-    'are made from its log in a server, and held against it',
+    'are rebuilt from its log on a server, and verified against it',
     async () => {
       const progress: number[] = [];
       const rebuilt = await rebuildProjection({
@@ -60,7 +60,7 @@ describe('the rows of a stopped node', () => {
   );
 
   test(
-    'are held against the log as far back as it goes, and by their sums before that',
+    'are verified against the retained log, and by their sums before that',
     async () => {
       await rebuildProjection(options(written.dataDir, server.url));
       const log = (dataDir: string): string[] =>
@@ -105,7 +105,7 @@ describe('the rows of a stopped node', () => {
   );
 
   test(
-    'are made from its log in the embedded Postgres, and held against it',
+    'are rebuilt from its log in the embedded Postgres, and verified against it',
     async () => {
       const dataDir = written.copy();
       expect(await checkProjection(options(dataDir))).toBeUndefined();

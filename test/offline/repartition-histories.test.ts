@@ -113,7 +113,7 @@ function named(ref: AccountRef, old: LedgerReader): AccountRef | undefined {
   return 'name' in ref ? ref : account && { name: account.name };
 }
 
-test('a refused transfer whose payer was opened by its own group stays refused', async () => {
+test('a refused transfer whose payer was opened by its own transaction stays refused', async () => {
   const opens = transfer({ id: uuid(1), from: 'a', to: 'naïve ☃', amount: '1', ledger: 'USD' });
   const refused = post({ id: uuid(2), to: uuid(3), from: 'a', payee: 'e' });
   const history = [[createLedger('USD', { autoOpen: true, min: undefined })], linked('order-1', opens, refused)];

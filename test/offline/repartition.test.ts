@@ -35,7 +35,7 @@ async function write(client: LedgerClient): Promise<void> {
   await client.produce('a record of the default stream');
 }
 
-test('a ledger of the first release becomes one with several partitions, and nobody notices', async () => {
+test('a ledger of the first release is repartitioned without visible changes', async () => {
   await nodes.start('a', new Rules(RULES_VERSIONS.slice(0, 1)));
   const client = await nodes.client('a');
   await write(client);

@@ -81,8 +81,8 @@ function fingerprint(dataDir: string): [string, number, string][] {
   });
 }
 
-describe('a directory in which all is well', () => {
-  test('is clean, replayed from its first entry, with the state of each snapshot on the way', async () => {
+describe('an intact directory', () => {
+  test('is replayed from its first entry, and matches each snapshot on the way', async () => {
     const { report, findings } = await verify(written.dataDir);
     expect(findings).toEqual([]);
     expect(report).toMatchObject({ clean: true, damaged: 0, torn: 0, nodeName: 'node-1', firstIndex: 1, snapshots: 2 });
@@ -103,7 +103,7 @@ describe('a directory in which all is well', () => {
     expect(report.replayed).toMatchObject({ from: Number.parseInt(basename(snapshots(dataDir)[0]!), 10) });
   });
 
-  test('nothing is changed, not even what a start would clear away or cut off', async () => {
+  test('is not modified, not even where startup would clean up or truncate', async () => {
     const dataDir = killed.copy();
     // Leave a partial flush at the end. Starting a node would truncate it, remove the spare file and complete a vote.
     tearLastFlush(dataDir);
@@ -128,8 +128,8 @@ function tearLastFlush(dataDir: string): string {
   return path;
 }
 
-describe('what a crash explains', () => {
-  test('a torn tail is named, and is no damage', async () => {
+describe('the effects of a crash', () => {
+  test('a torn tail is reported, but not as damage', async () => {
     const dataDir = killed.copy();
     const path = tearLastFlush(dataDir);
     const { report, findings } = await verify(dataDir);
@@ -152,7 +152,7 @@ describe('what a crash explains', () => {
 });
 
 describe('damage', () => {
-  test('a tail that is torn although the node was stopped: where the log ended is known', async () => {
+  test('a torn tail after a clean stop is damage, because the end of the log is known', async () => {
     const dataDir = written.copy();
     const { lastIndex } = (await verify(dataDir)).report;
     tearLastFlush(dataDir);
@@ -164,7 +164,7 @@ describe('damage', () => {
     ]);
   });
 
-  test('all of it is named by file and place, not only the first', async () => {
+  test('every problem is reported with its file and position, not only the first', async () => {
     const dataDir = written.copy();
     const [first, second] = segments(dataDir) as [string, string];
     // Pick long batches, so that the flipped bits fall inside them however many short batches the node wrote first.
@@ -213,7 +213,7 @@ describe('damage', () => {
   });
 
   test.each(['an account', 'history'] as const)(
-    'a snapshot that holds another state than the log gives: %s',
+    'a snapshot whose state differs from a replay of the log: %s',
     async (what) => {
       const dataDir = written.copy();
       const newest = snapshots(dataDir).at(-1)!;

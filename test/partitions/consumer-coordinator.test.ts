@@ -131,7 +131,7 @@ class OneReplica implements GroupZeroReplica {
   }
 }
 
-test('members share the partitions, and go on where the others stopped', async () => {
+test('members share the partitions, and resume where the others stopped', async () => {
   const world = new World();
   const first = await world.join(0);
   expect(await world.shares(first)).toEqual([[0, 1, 2, 3, 4]]);
@@ -153,7 +153,7 @@ test('members share the partitions, and go on where the others stopped', async (
   expect(world.offsets()).toEqual([10, 11, 12, 13, 99]);
 });
 
-test('whoever waits for partitions is woken when they come', async () => {
+test('a member that waits for partitions is woken when it gets them', async () => {
   const world = new World();
   const first = await world.join(0);
   const second = await world.join(0);
@@ -167,7 +167,7 @@ test('whoever waits for partitions is woken when they come', async () => {
   await world.finish(Promise.all([first.leave(), second.leave()]));
 });
 
-test('others take over from a member that is cut off, and its positions do not count any more', async () => {
+test('others take over from a member that is cut off, and its commits are ignored', async () => {
   const world = new World();
   const [here, there] = [await world.join(0), await world.join(1)];
   await world.pass(3);
@@ -186,7 +186,7 @@ test('others take over from a member that is cut off, and its positions do not c
   expect(world.offsets()[lost]).toBe(7);
 });
 
-test('after a change of the leader everyone keeps what it has', async () => {
+test('after a leader change, every member keeps its partitions', async () => {
   const world = new World();
   const members = [await world.join(0), await world.join(1)];
   await world.pass(3);
@@ -203,7 +203,7 @@ test('after a change of the leader everyone keeps what it has', async () => {
   expect((await world.shares(...members, late)).map((share) => share.length).sort()).toEqual([1, 2, 2]);
 });
 
-test('what a leader gave and had not written yet does not count after another one has led', async () => {
+test('an unwritten assignment is void once another node has been leader', async () => {
   const world = new World();
   world.late.set('a', 3_000);
   const early = world.desks[0]!.join('billing', 'orders', 2_000);
@@ -236,7 +236,7 @@ test('the members of a leader whose process has ended are not waited for', async
   expect((await world.shares(members[1]!))[0]).toHaveLength(PARTITIONS);
 });
 
-test('members of a node that does not answer keep their partitions for a session', async () => {
+test('members of an unresponsive node keep their partitions for one session timeout', async () => {
   const world = new World();
   const members = [await world.join(0), await world.join(1)];
   await world.pass(3);
@@ -275,7 +275,7 @@ test('the default stream has consumers too; unknown streams and odd names are re
   await expect(world.join(0)).rejects.toMatchObject({ reason: 'NO_LEADER' });
 });
 
-test('what a member has claimed is remembered when it leaves at once, so that nobody claims the same epoch', () => {
+test("a member's claim is remembered even if it leaves at once, so that its epoch is not reused", () => {
   const sharing = new PartitionAssignor([1, 1], 0, 6_000);
   const of = { consumer: 'billing', stream: 'orders', createdAt: 1, member: 'first', holds: [], gaveBack: [] };
   const { claims } = sharing.handleHeartbeat({ ...of, round: 1, leaves: false }, 1);

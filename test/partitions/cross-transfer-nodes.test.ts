@@ -110,7 +110,7 @@ afterAll(async () => {
   await nodes.close();
 }, 120_000);
 
-test('payments between two partitions go on while each node stops and starts again', async () => {
+test('payments between two partitions continue while each node restarts', async () => {
   const paid = PARTITIONS.map(() => 0);
   let isRestarted = false;
   let next = 0;

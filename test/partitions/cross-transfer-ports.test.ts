@@ -69,7 +69,7 @@ function start(to: number, options: Partial<TransferOptions>, command?: Command)
   return { kind: 'start_crossing', transfer: (command ?? plain) as TransferCommand, from: 0, to };
 }
 
-test('a chunk with transfers to several partitions gets their final answers, and says where to look', async () => {
+test('a chunk with transfers to several partitions gets their final results and log positions', async () => {
   const local = transfer({ id: 'local', from: 'alice', to: 'carol', amount: '1' });
   const answer = await write(
     start(1, {}),
@@ -90,7 +90,7 @@ test('a chunk with transfers to several partitions gets their final answers, and
   expect((await write(local)).others).toBeUndefined();
 });
 
-test('a linked group is done in all partitions or in none', async () => {
+test('a transaction is applied in all partitions or in none', async () => {
   const group = (id: string, last: string): Command[] => {
     const to = [
       ['bob', 1],
@@ -110,7 +110,7 @@ test('a linked group is done in all partitions or in none', async () => {
   expect([at(0).posted('alice'), at(0).posted('carol'), at(2).posted('dora')]).toEqual(['7.00', '1.00', '1.00']);
 });
 
-describe('a linked group with payers in several partitions', () => {
+describe('a transaction with payers in several partitions', () => {
   const PLACES: Readonly<Record<string, number>> = { alice: 0, carol: 0, bob: 1, dora: 2, nobody: 2 };
   const group = (id: string, ...payments: (readonly [from: string, to: string, amount: string])[]): Command[] => {
     const members = payments.map(([from, to, amount], i) => transfer({ id: `${id}${i}`, from, to, amount }));
@@ -127,7 +127,7 @@ describe('a linked group with payers in several partitions', () => {
   const posted = (): string[] =>
     ['alice', 'carol', 'bob', 'dora'].map((name) => at(PLACES[name] as number).posted(name));
 
-  test('is done in all of them or in none, and the one that failed says why', async () => {
+  test('is applied in all of them or in none, and the failing transfer gives the reason', async () => {
     const refused = group('a', ['alice', 'dora', '1'], ['bob', 'carol', '1'], ['dora', 'bob', '0.5']);
     const results = ['linked_transfer_failed', 'insufficient_funds', 'linked_transfer_failed'];
     expect((await write(...refused)).results).toEqual(results);
@@ -140,7 +140,7 @@ describe('a linked group with payers in several partitions', () => {
     expect(posted()).toEqual(['6.00', '1.00', '0.50', '2.50']);
   });
 
-  test('has one answer, and its id stands for all of its transfers', async () => {
+  test('has one result, and its id covers all of its transfers', async () => {
     await write(start(1, { id: 'to bob' }));
     const [first, second] = [
       ['alice', 'dora', '2'],
@@ -154,7 +154,7 @@ describe('a linked group with payers in several partitions', () => {
     expect(posted()).toEqual(['7.00', '1.00', '0.00', '2.00']);
   });
 
-  test('is cancelled if a partition does not answer, and done when it is back', async () => {
+  test('is cancelled if a partition does not respond, and succeeds when it is back', async () => {
     await write(start(1, { id: 'to bob' }));
     const both = group('g', ['alice', 'dora', '2'], ['bob', 'carol', '1']);
     responseTimeoutMs = 1_000;
@@ -179,7 +179,7 @@ describe('a linked group with payers in several partitions', () => {
   });
 });
 
-test('a payment waits for a partition that does not answer, and a linked group is cancelled', async () => {
+test('a payment waits for a partition that does not respond, and a transaction is cancelled', async () => {
   responseTimeoutMs = 100;
   at(1).beforeCommit = () => {
     throw new NodeError('NO_LEADER', 'There is no leader.');
@@ -197,7 +197,7 @@ test('a payment waits for a partition that does not answer, and a linked group i
   expect(at(1).posted('bob')).toBe('2.00');
 });
 
-test('there is a limit on what is under way', () => {
+test('the number of in-flight transfers is limited', () => {
   expect(() => driver.assertCapacity(MAX_CROSS_TRANSFERS + 1)).toThrow(
     expect.objectContaining({ reason: 'OVERLOADED' }) as Error,
   );

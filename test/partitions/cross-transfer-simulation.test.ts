@@ -16,7 +16,7 @@ async function run(seed: number, killAt?: number): Promise<number> {
   }
 }
 
-test('transfers between partitions end on both sides, whoever dies and whatever is lost', async () => {
+test('cross-partition transfers end on both sides despite crashes and lost messages', async () => {
   for (let seed = FIRST; seed < FIRST + SEEDS; seed++) await run(seed);
 });
 

@@ -38,7 +38,7 @@ function follow(
   return { end: configuration, voters };
 }
 
-describe('the way of a group to the members that it should have', () => {
+describe('moving a group to its desired members', () => {
   test('adds before it removes', () => {
     const { end, voters } = follow(members(1, 2, 3), ids(1, 2, 4));
     expect([...end.voters].sort()).toEqual(ids(1, 2, 4));
@@ -58,7 +58,7 @@ describe('the way of a group to the members that it should have', () => {
     expect(nextMemberChange(view(members(1, 2), ids(1, 2, 9)))).toBeUndefined();
   });
 
-  test('leaves a member that must not vote a learner', () => {
+  test('does not promote a non-voter', () => {
     const learning = changedConfiguration(members(1, 2), { type: 'addLearner', server: server(3) }) as Configuration;
     const mayVote = (node: string): boolean => node !== id(3);
     expect(nextMemberChange(view(members(1, 2), ids(1, 2, 3), { mayVote }))).toMatchObject({ type: 'addLearner' });
@@ -66,7 +66,7 @@ describe('the way of a group to the members that it should have', () => {
     expect(nextMemberChange(view(learning, ids(1, 3), { mayVote }))).toEqual({ type: 'remove', id: id(2) });
   });
 
-  test('is at its end where all is as it should be, or nobody has said how it should be', () => {
+  test('does nothing if the members are as desired, or if no desired members are set', () => {
     expect(nextMemberChange(view(members(1, 2, 3), ids(1, 2, 3)))).toBeUndefined();
     expect(nextMemberChange(view(members(1, 2, 3), []))).toBeUndefined();
   });

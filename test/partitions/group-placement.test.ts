@@ -20,7 +20,7 @@ describe('the first members of groups', () => {
     expect([...groupsPerNode(placed, nodes).values()]).toEqual([6, 6, 6, 6, 6]);
   });
 
-  test('even out what was there before', () => {
+  test('even out an existing imbalance', () => {
     const before = { group: 65_536, members: ['a', 'b', 'c'] };
     const [placed, ...others] = firstPlacements(
       [before, { group: 65_537, members: [] }],
@@ -31,7 +31,7 @@ describe('the first members of groups', () => {
     expect(placed).toEqual({ group: 65_537, members: ['d', 'a', 'b'] });
   });
 
-  test('are nodes that are down only where there are too few others', () => {
+  test('include nodes that are down only if there are too few others', () => {
     const [four] = firstPlacements(groups(1), ['a', 'b', 'c', 'd'], new Set(['b', 'c', 'd']));
     expect(four?.members).toEqual(['b', 'c', 'd']);
     const [three] = firstPlacements(groups(1), ['a', 'b', 'c'], new Set(['b', 'c']));
@@ -81,7 +81,7 @@ describe('moves', () => {
     for (const { members } of after) expect([...members].sort()).toEqual(three);
   });
 
-  test('make more copies when a cluster of one grows, and fewer when it shrinks', () => {
+  test('add replicas when a single-node cluster grows, and remove some when it shrinks', () => {
     const { groups: grown } = settle(placedOn(['a'], 2), three);
     for (const { members } of grown) expect([...members].sort()).toEqual(three);
     const { groups: shrunk } = settle(grown, ['a', 'b']);
@@ -117,7 +117,7 @@ describe('the partitions of the ledger', () => {
     expect(ledgerPlacements(placed, 3, all, all, new Set(all))).toEqual([]);
   });
 
-  test('begin with those who vote, and then get the others', () => {
+  test('start on the voters, and then add the other nodes', () => {
     const begun = [{ group: 1, members: ['a', 'b', 'c'] }];
     expect(ledgerPlacements([], 2, all, ['a', 'b', 'c'], new Set(all))).toEqual(begun);
     expect(ledgerPlacements(begun, 2, all, ['a', 'b', 'c'], new Set(all))).toEqual([{ group: 1, members: all }]);

@@ -84,12 +84,12 @@ describe('a dry run over two partitions', () => {
     return answer;
   }
 
-  test('lets money go on that has just come from the other one', () => {
+  test('can spend money that has just arrived from the other partition', () => {
     const routes = [route('a-bank', 'b-shop', '5'), route('b-shop', 'a-shop', '2'), route('a-shop', 'a-bank', '1')];
     expect(tried(routes)).toEqual({ results: ['ok', 'ok', 'ok'], posted: ['-400', '100', '0', '300'] });
   });
 
-  test('names what each side would refuse', () => {
+  test('reports the refusals of both sides', () => {
     const routes = [
       route('a-bank', 'b-shop', '11'),
       route('a-shop', 'b-shop', '1'),
@@ -100,7 +100,7 @@ describe('a dry run over two partitions', () => {
     expect(tried(routes)).toEqual({ results, posted: ['-1000', '0', '0', '1000'] });
   });
 
-  test('does all of a linked group or nothing', () => {
+  test('treats a transaction as atomic', () => {
     const id = { kind: 'text', text: 'both' } as const;
     const pair = (second: string): Route[] => [
       route('a-bank', 'b-shop', '1', { id, index: 0, size: 2 }),
@@ -111,7 +111,7 @@ describe('a dry run over two partitions', () => {
     expect(tried(pair('11'))).toEqual({ results: refused, posted: ['0', '0', '0', '0'] });
   });
 
-  test('does all of a linked group with payers in both or nothing', () => {
+  test('treats a transaction with payers in both partitions as atomic', () => {
     const id = { kind: 'text', text: 'both payers' } as const;
     const pair = (second: string): Route[] => {
       const routes = [

@@ -78,7 +78,7 @@ test('a transfer whose id is used goes to the partition that has used it, whoeve
   expect(route(pending({ id: 't', from: c, to: b, amount: '1' }))).toEqual([`0: ${c} to ${b}`]);
 });
 
-test('handles are those of the partition, and never name another account there', () => {
+test('handles are translated for the partition, and never refer to a different account there', () => {
   expect(route(pay(handleOfB, a), pay(handleOfC, d), pay(handleOfB, handleOfC))).toEqual([
     `0: #2 to ${a}`,
     `1: #2 to ${d}`,
@@ -92,7 +92,7 @@ test('handles are those of the partition, and never name another account there',
   ]);
 });
 
-test('what refers to a transfer goes where that is', () => {
+test("a transfer that refers to another one goes to that one's partition", () => {
   const hold = pending({ id: 'h', from: c, to: d, amount: '1' });
   expect(route(hold, post({ id: 'p', to: 'h' }), reversal({ id: 'r', to: 't' }))).toEqual([
     `1: ${c} to ${d}`,
@@ -106,7 +106,7 @@ test('what refers to a transfer goes where that is', () => {
   ]);
 });
 
-test('the partition of the first payer decides about a linked group', () => {
+test("the first payer's partition decides a transaction", () => {
   expect(route(...linked('g', pay(a, b), pay(b, a)))).toEqual([`0: ${a} to ${b}`, `0: ${b} to ${a}`]);
   expect(route(...linked('g', pay(a, b), pay(b, c)), pay(a, b))).toEqual([
     `0: ${a} to ${b} in 0`,

@@ -26,7 +26,7 @@ test('a name that is absent is an empty one', () => {
   expect(clusterConflict({ clusterId: A }, { clusterId: '', clusterName: '' })).toBeUndefined();
 });
 
-test('a conflict is told with both names and what to do', () => {
+test('a conflict is reported with both names and advice', () => {
   expect(nameConflictText('node "a"', 'prod', 'node "b"', undefined)).toBe(
     'node "a" was started with --cluster-name prod, node "b" with no --cluster-name: if they belong together, give both the ' +
       'same --cluster-name; if not, correct the address that leads from one to the other',

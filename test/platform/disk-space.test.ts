@@ -28,7 +28,7 @@ async function watch(free: number, reserveBytes = 100): Promise<Watched> {
 }
 
 describe('the alarm of a full disk', () => {
-  test('is raised below the reserve and taken back only when a quarter more is free', async () => {
+  test('is raised below the reserve, and cleared only when a quarter more is free', async () => {
     const watched = await watch(100);
     const { space } = watched;
     const seen: boolean[] = [space.full];
@@ -46,7 +46,7 @@ describe('the alarm of a full disk', () => {
     expect((await watch(5)).space.full).toBe(true);
   });
 
-  test('what can wait is not made on the reserve', async () => {
+  test('deferrable work does not use the reserve', async () => {
     const { space } = await watch(150);
     expect([space.hasSpaceFor(50), space.hasSpaceFor(51)]).toEqual([true, false]);
   });
@@ -55,7 +55,7 @@ describe('the alarm of a full disk', () => {
     expect(reserveFor(1_000_000)).toBeGreaterThan(2_000_000);
   });
 
-  test('a disk that cannot be asked is said once, and what was known holds on', async () => {
+  test('a failed measurement is reported once, and the last value is kept', async () => {
     const watched = await watch(50);
     watched.free = undefined;
     await watched.space.refresh();
@@ -68,8 +68,8 @@ describe('the alarm of a full disk', () => {
   });
 });
 
-describe('whoever found the disk full', () => {
-  test('raises the alarm and tries again when there is as much room as it wants', async () => {
+describe('a writer that found the disk full', () => {
+  test('raises the alarm, and retries when enough space is free', async () => {
     const watched = await watch(1_000);
     const { space } = watched;
     let tries = 0;
@@ -86,7 +86,7 @@ describe('whoever found the disk full', () => {
     expect(space.full).toBe(false);
   });
 
-  test('tries ever more rarely where there seems to be room and is none (a quota)', async () => {
+  test('backs off if space seems to be free but writes still fail (a quota)', async () => {
     const { space } = await watch(1_000_000);
     const looksPerTry: number[] = [];
     for (let i = 0; i < 8; i++) {
@@ -105,7 +105,7 @@ describe('whoever found the disk full', () => {
     expect(space.full).toBe(false);
   });
 
-  test('is told when nobody looks any more', async () => {
+  test('is rejected when the monitor closes', async () => {
     const { space } = await watch(0);
     const waiting = space.waitForSpace(1);
     space.close();
@@ -114,8 +114,8 @@ describe('whoever found the disk full', () => {
   });
 });
 
-describe('a disk that several share', () => {
-  test('is the same for all, and who closes it stops waiting alone', async () => {
+describe('a shared disk', () => {
+  test('has one state for all users, and closing one user ends only its own waits', async () => {
     const watched = await watch(50);
     const [one, other] = [watched.space.share(), watched.space.share()];
     expect([one.full, one.freeBytes, one.hasSpaceFor(1)]).toEqual([true, 50, false]);

@@ -12,14 +12,14 @@ describe('the clock of the system', () => {
     return millis > before - 100 && millis < Date.now() + 100;
   };
 
-  test('says microseconds, close to the wall clock', () => {
+  test('returns microseconds, close to the wall clock', () => {
     expect(isClose()).toBe(true);
     const times = Array.from({ length: 1_000 }, () => systemClock.wallMicros());
     expect(times.every((time) => Number.isSafeInteger(time))).toBe(true);
     expect(times.some((time) => time % 1_000 !== 0)).toBe(true);
   });
 
-  test.each([3_600_000, -3_600_000])('follows the wall clock when it is put right by %d ms', (step) => {
+  test.each([3_600_000, -3_600_000])('follows the wall clock when it is corrected by %d ms', (step) => {
     const real = Date.now.bind(Date);
     const before = systemClock.monotonicMs();
     jest.spyOn(Date, 'now').mockImplementation(() => real() + step);

@@ -8,7 +8,7 @@ const errorOf = (work) =>
     (error) => error,
   );
 
-test('says what an error of the system means, and about which file', async () => {
+test('explains a system error, and names the file', async () => {
   const missing = join(__dirname, 'missing');
   const error = await errorOf(readFile(missing));
   expect(reasonOf(error)).toBe('there is no such file or folder');
@@ -22,7 +22,7 @@ test('keeps messages that have no known code, on one line', () => {
   expect(errorText('just text')).toBe('just text');
 });
 
-describe('the last words of a process are its message', () => {
+describe("a process's last output becomes the error message", () => {
   test.each([
     ['a stack trace', 'Error: no rows\n    at main (/x/main.js:1:2)\n    at y (/x/y.js:3:4)', 'no rows'],
     [

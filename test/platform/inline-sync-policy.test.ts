@@ -12,7 +12,7 @@ function make() {
   return { syncs, wait, onOtherThread, learn: warmUp, here: (millis: number) => syncs.run(() => wait(millis)) };
 }
 
-test('this thread syncs only little, and after a row of quick syncs', async () => {
+test('the main thread syncs only small writes, and only after a series of quick syncs', async () => {
   const { syncs, onOtherThread } = make();
   for (let i = 0; i < 16; i++) {
     expect(syncs.allows(100)).toBe(false);
@@ -21,7 +21,7 @@ test('this thread syncs only little, and after a row of quick syncs', async () =
   expect([syncs.allows(100), syncs.allows(100_000)]).toEqual([true, false]);
 });
 
-test('after a slow sync, others must show first that the disk is quick again', async () => {
+test('after a slow sync, background syncs must first show that the disk is quick again', async () => {
   const { syncs, here, learn: warmUp } = make();
   await warmUp();
   here(6);
@@ -30,7 +30,7 @@ test('after a slow sync, others must show first that the disk is quick again', a
   expect(syncs.allows(100)).toBe(true);
 });
 
-test('a sync of much says nothing about those of little', async () => {
+test('a large sync does not affect the estimate for small ones', async () => {
   const { syncs, onOtherThread, learn: warmUp } = make();
   await warmUp();
   await onOtherThread(15, 4_000_000);
@@ -61,7 +61,7 @@ test('a very slow sync on another thread only has to be followed by quick ones',
   expect(syncs.allows(100)).toBe(true);
 });
 
-test('while another thread syncs, this one would wait for the same disk', async () => {
+test('the main thread does not sync while another thread is syncing the same disk', async () => {
   const { syncs, learn: warmUp } = make();
   await warmUp();
   let end = () => {};
@@ -87,7 +87,7 @@ test('syncs take at most a quarter of this thread’s time, however many files t
   expect(spent).toBeLessThan(2_600);
 });
 
-test('a sync that fails says so', async () => {
+test('a failed sync is reported', async () => {
   const { syncs } = make();
   const fail = () => {
     throw new Error('EIO');

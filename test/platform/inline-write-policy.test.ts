@@ -10,13 +10,13 @@ function make() {
   return { writes, wait, take };
 }
 
-test('only small writes are done at once', () => {
+test('only small writes are done inline', () => {
   const { writes } = make();
   expect(writes.allows(SMALL)).toBe(true);
   expect(writes.allows([...SMALL, Buffer.alloc(1_000)])).toBe(false);
 });
 
-test('when slow writes have taken too long, none is done at once for ten seconds', () => {
+test('after too much time in slow writes, none is done inline for ten seconds', () => {
   const { writes, wait, take } = make();
   for (let i = 0; i < 1_000; i++) take(2);
   take(50);
@@ -40,7 +40,7 @@ test('a slow write now and then changes nothing', () => {
   }
 });
 
-test('a write that fails slowly is slow, too', () => {
+test('a write that fails slowly counts as slow', () => {
   const { writes, wait } = make();
   const fail = () => {
     wait(100);

@@ -8,7 +8,7 @@ const folder = mkdtempSync(join(tmpdir(), 'large-writes-'));
 
 afterAll(() => rmSync(folder, { recursive: true }));
 
-test('large and small writes at any place give the file that was asked for', async () => {
+test('large and small writes at any position produce the expected file', async () => {
   const random = new SeededRandom(1);
   const file = await new NodeFiles().open(join(folder, 'random'), 'create');
   let expected = Buffer.alloc(0);

@@ -28,7 +28,7 @@ class FakeClock {
   }
 }
 
-test('jobs run at the multiples of their intervals, those of one moment together', () => {
+test('jobs run at multiples of their intervals, and coinciding jobs run together', () => {
   const world = new FakeClock();
   const ran: string[] = [];
   const job = (name: string) => () => void ran.push(`${name} ${world.now}`);

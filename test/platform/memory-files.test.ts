@@ -12,7 +12,7 @@ async function emptyFolder(capacityBytes: number): Promise<{ files: MemoryFiles;
 describeFileSystem('MemoryFiles', () => emptyFolder(64 * MIB));
 describeFullDisk('MemoryFiles', () => emptyFolder(16 * MIB));
 
-test('bytes across pages are read as they were written, and zeros follow a cut', async () => {
+test('bytes round-trip across pages, and zeros follow a truncation', async () => {
   const { files } = await emptyFolder(64 * MIB);
   const file = await files.open('/root/f', 'create');
   const bytes = Buffer.from(Array.from({ length: 300_000 }, (_, i) => (i % 251) + 1));

@@ -27,7 +27,7 @@ describeFileSystem('NodeFiles', async () => ({ files: new NodeFiles(), root: mak
 if (typeof smallDisk === 'string') reportSkipped('NodeFiles on a disk that fills up', smallDisk);
 else describeFullDisk('NodeFiles', async () => ({ files: new NodeFiles(), root: smallDisk.path }));
 
-test('files and folders are the owner’s alone', async () => {
+test('files and folders are accessible only to their owner', async () => {
   const files = new NodeFiles();
   const folder = join(makeRoot(), 'data');
   await files.makeDirectory(folder);
@@ -36,7 +36,7 @@ test('files and folders are the owner’s alone', async () => {
   expect(statSync(join(folder, 'f')).mode & 0o077).toBe(0);
 });
 
-test('free room is what df says, whatever size of transfer the file system prefers', async () => {
+test("free space matches df, regardless of the file system's preferred transfer size", async () => {
   const root = typeof smallDisk === 'string' ? makeRoot() : smallDisk.path;
   const [, , , available] = execFileSync('df', ['-Pk', root], { encoding: 'utf8' }).trim().split('\n')[1].split(/\s+/);
   const free = await new NodeFiles().freeBytes(root);
@@ -44,7 +44,7 @@ test('free room is what df says, whatever size of transfer the file system prefe
   expect(Math.abs(free / 1024 - Number(available))).toBeLessThan(typeof smallDisk === 'string' ? 1 << 20 : 64);
 });
 
-test('a file is given room without being written, where the system can do that', async () => {
+test('a file is preallocated without writing, if the system supports that', async () => {
   const files = new NodeFiles();
   const path = join(makeRoot(), 'f');
   await (await files.open(path, 'create')).close();

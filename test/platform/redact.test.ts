@@ -15,7 +15,7 @@ test.each([
 });
 
 test.each(['postgres://app@db/books', 'write kafka://user:password@host', 'http://host/ or me@example.com'])(
-  '%j has no secret and stays',
+  '%j has no secret and is unchanged',
   (text) => expect(redactSecrets(text)).toBe(text),
 );
 

@@ -10,13 +10,13 @@ async function withBallast(): Promise<FaultyFiles> {
   return files;
 }
 
-test('takes its room once, and closes what it opens', async () => {
+test('allocates its space once, and closes its files', async () => {
   const files = await withBallast();
   await ensureReserveFile(files, DIRECTORY);
   expect([files.usedBytes, files.openFiles]).toEqual([RESERVE_FILE_BYTES, 0]);
 });
 
-test('is given up on a full disk alone', async () => {
+test('is released only when the disk is full', async () => {
   const files = await withBallast();
   await deleteReserveFileIfDiskFull(files, DIRECTORY);
   expect(files.usedBytes).toBe(RESERVE_FILE_BYTES);
@@ -25,7 +25,7 @@ test('is given up on a full disk alone', async () => {
   expect(files.usedBytes).toBe(0);
 });
 
-test('a full disk without one, and a directory that is not there yet, are no failure', async () => {
+test('a full disk without a reserve file and a missing directory are not errors', async () => {
   const files = new FaultyFiles();
   files.capacityBytes = 0;
   await deleteReserveFileIfDiskFull(files, DIRECTORY);

@@ -13,7 +13,7 @@ const USD = {
 
 const account = (handle: number) => new CachedAccount(handle, USD, { min: undefined, max: undefined, closed: false });
 
-test('what is asked for stays, the rest goes, and only when it is told to', () => {
+test('eviction keeps recently used accounts, and happens only on request', () => {
   const known = new AccountCache(4);
   for (let handle = 1; handle <= 6; handle++) known.add(account(handle));
   expect(known.find(1)).toBeDefined();

@@ -57,7 +57,7 @@ describe('a restored cluster', () => {
   );
 
   test.each([2, 3, 4])(
-    'takes back the rows after the restore point, and keeps a copy (seed %i)',
+    'rolls back the rows after the restore point, and keeps a copy (seed %i)',
     async (seed) => {
       const [old, restored] = [historyOf(seed, 90), historyOf(seed, 10 * seed)];
       await project(old, CLUSTER);

@@ -16,7 +16,7 @@ function manualSource() {
 describe('the feed of batches', () => {
   const { signal } = new AbortController();
 
-  test('asks once until the answer is taken', async () => {
+  test('makes one request until its response is consumed', async () => {
     const { asked, feed } = manualSource();
     feed.request(1);
     feed.request(1);
@@ -26,7 +26,7 @@ describe('the feed of batches', () => {
     expect(asked.map(({ from }) => from)).toEqual([1, 8]);
   });
 
-  test('an answer that comes too late for one caller is there for the next', async () => {
+  test('a response that is too late for one caller is kept for the next', async () => {
     const { asked, feed } = manualSource();
     feed.request(1);
     expect(await feed.take(signal, 1)).toBeUndefined();
@@ -34,7 +34,7 @@ describe('the feed of batches', () => {
     expect(await feed.take(signal, 1)).toBe(ANSWER);
   });
 
-  test('a refusal reaches whoever takes it, also when nobody was waiting', async () => {
+  test('an error reaches the next caller, even if none was waiting', async () => {
     const { asked, feed } = manualSource();
     feed.request(1);
     asked[0]?.reject(new Error('trimmed'));

@@ -7,7 +7,7 @@ import { RunningProjector } from './running-projector';
 const MINUTES = 600_000;
 const pay = (id: string) => transfer({ id, from: 'bank', to: 'a', amount: '1' });
 
-describe.each(KINDS)('who wrote what, in %s', (kind) => {
+describe.each(KINDS)('the callers of records, in %s', (kind) => {
   let place: TestDatabase;
   let database: Database;
   const history = new History();
@@ -36,7 +36,7 @@ describe.each(KINDS)('who wrote what, in %s', (kind) => {
 
   const rowsOf = async (sql: string): Promise<object[]> => (await database.query(sql)).rows.map((row) => ({ ...row }));
 
-  test('is a row for all that one of them wrote in a row in a batch', async () => {
+  test("have one row for each consecutive range of a caller's records in a batch", async () => {
     expect(
       await rowsOf(
         'SELECT subject, first_offset::text AS a, last_offset::text AS b FROM ledger.callers ORDER BY last_offset',
@@ -48,7 +48,7 @@ describe.each(KINDS)('who wrote what, in %s', (kind) => {
     ]);
   });
 
-  test('stands in the history and in statements', async () => {
+  test('appear in the history and in statements', async () => {
     const said = { s1: 'shop', s2: 'shop', s3: 'shop', s4: 'shop', t1: 'till', n1: null, n2: null, older: null };
     for (const view of ['transfer_history', `account_statement WHERE account = 'a'`]) {
       const rows = (await rowsOf(`SELECT id, subject FROM ledger.${view}`)) as { id: string; subject: string | null }[];

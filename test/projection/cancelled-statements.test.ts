@@ -142,7 +142,7 @@ describe.each(KINDS)('a statement that does not end, in %s', (kind) => {
     );
   } else {
     test(
-      'a node that stands by waits for the rows that another node writes',
+      'a standby node waits for the rows that another node writes',
       async () => {
         const standby = start('two');
         try {

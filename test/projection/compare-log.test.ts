@@ -159,7 +159,7 @@ describe.each(KINDS)(`rows in %s against the log (${REPEAT})`, (kind) => {
   // therefore tests all columns on the slower database.
   const FEW = TABLES.filter(({ name }) => name === 'balances' || name === 'batches');
   test.each(kind === 'postgres' || isNightly() ? TABLES : FEW)(
-    'every column of $name is compared: a value that was changed is named, and one where there was none',
+    'every column of $name is compared, and changed or unexpected values are reported',
     async (table) => {
       const { at, key, leftOut, dropConstraints = '', name } = table;
       for (const [column, type] of await columnsOf(table)) {
@@ -189,7 +189,7 @@ describe.each(KINDS)(`rows in %s against the log (${REPEAT})`, (kind) => {
 
   const PLAIN = TABLES.filter(({ name }) => !['accounts', 'ledgers', 'checkpoint'].includes(name));
   test.each(PLAIN)(
-    'a row of $name that is missing is named, and one that is too much',
+    'a missing or extra row of $name is reported',
     async (table) => {
       const { at, key, dropConstraints = '', name } = table;
       const { rows } = await database.query(
@@ -216,7 +216,7 @@ describe.each(KINDS)(`rows in %s against the log (${REPEAT})`, (kind) => {
   );
 
   test(
-    'a ledger and an account that there are not are named, and so are rows of another partition',
+    'unknown ledgers, unknown accounts and rows of another partition are reported',
     async () => {
       const found = await differencesAfter((queries) =>
         queries.script(
@@ -240,7 +240,7 @@ describe.each(KINDS)(`rows in %s against the log (${REPEAT})`, (kind) => {
   );
 
   test(
-    'a transfer at the offset of a repeat is named, and many differences are counted',
+    'a transfer at the offset of a retry is reported, and many differences are counted',
     async () => {
       const columns = (await columnsOf(TABLES[0]!)).map(([column]) => column);
       const { rows } = await database.query(

@@ -29,7 +29,7 @@ describe('rows of a binary copy', () => {
     expect(() => writeNumeric(Buffer.alloc(200), 0, 10n ** 300n, 0)).toThrow('more than 250 digits');
   });
 
-  test('no byte is lost where one piece of memory ends and the next begins, wherever in a row that is', () => {
+  test('no byte is lost at a buffer boundary, wherever it falls in a row', () => {
     const count = 24_000;
     for (let shift = 0; shift < 11; shift++) {
       const rows = new CopyRows(2);
@@ -81,7 +81,7 @@ describe('rows of usual transfers', () => {
   );
   const amounts = fc.nat({ max: Number.MAX_SAFE_INTEGER });
 
-  test('are those that are written field by field', () => {
+  test('match those that are written field by field', () => {
     const handles = fc.tuple(fc.integer({ min: 1, max: 2 ** 40 }), fc.integer({ min: 1, max: 2 ** 40 }));
     const totals = fc.tuple(quantity, quantity, quantity, quantity);
     const userData = fc.oneof(fc.constant(undefined), fc.bigInt({ min: 0n, max: 2n ** 64n - 1n }));
@@ -124,7 +124,7 @@ describe('rows of usual transfers', () => {
     );
   });
 
-  test('a number has the digits that were written, whichever way it went', () => {
+  test('a number keeps its digits on every encoding path', () => {
     check(
       FILE,
       200,

@@ -42,7 +42,7 @@ describe.each(KINDS)('a database (%s)', (kind) => {
     await place.remove();
   });
 
-  test('takes and gives every type as text', async () => {
+  test('accepts and returns every type as text', async () => {
     const values = [
       'true',
       '-7',
@@ -117,7 +117,7 @@ describe.each(KINDS)('a database (%s)', (kind) => {
     ]);
   });
 
-  test('copies more than fits one piece', async () => {
+  test('copies more than fits in one buffer', async () => {
     const rows = new CopyRows(2);
     const long = 'x'.repeat(300_000);
     for (let i = 0; i < 5_000; i++) {
@@ -132,7 +132,7 @@ describe.each(KINDS)('a database (%s)', (kind) => {
     expect(Number(read.rows[0]?.['length'])).toBeGreaterThan(1_300_000);
   });
 
-  test('rolls back what rejects, and goes on', async () => {
+  test('rolls back a failed transaction, and continues', async () => {
     const failing = database.transaction(async (t) => {
       await t.query('INSERT INTO probe.numbers VALUES (1000, 1)');
       throw new Error('changed my mind');
@@ -151,7 +151,7 @@ describe.each(KINDS)('a database (%s)', (kind) => {
     expect(rows).toEqual([{ count: '0' }]);
   });
 
-  test('keeps house, and is usable afterwards', async () => {
+  test('runs maintenance, and is usable afterwards', async () => {
     await database.script(`
       CREATE SCHEMA ledger;
       CREATE TABLE ledger.balances AS SELECT n FROM generate_series(1, 1000) n;

@@ -20,7 +20,7 @@ describe('the folder of the embedded Postgres', () => {
 
   afterEach(() => rmSync(dir, { recursive: true, force: true }));
 
-  test('keeps what was closed cleanly', async () => {
+  test('keeps its data after a clean close', async () => {
     const folder = await EmbeddedFolder.open(dir);
     fill();
     expect(await EmbeddedFolder.isClean(dir)).toBe(false);
@@ -30,7 +30,7 @@ describe('the folder of the embedded Postgres', () => {
     expect(readFileSync(kept(), 'utf8')).toBe('something');
   });
 
-  test('starts with nothing where it was not, also when it was left while being opened', async () => {
+  test('starts empty after an unclean close, even one during opening', async () => {
     const folder = await EmbeddedFolder.open(dir);
     fill();
     await folder.leaveDirty();
@@ -43,7 +43,7 @@ describe('the folder of the embedded Postgres', () => {
     expect(existsSync(kept())).toBe(false);
   });
 
-  test('a mark of another layout counts for nothing', async () => {
+  test('ignores the marker of another layout', async () => {
     fill();
     writeFileSync(join(dir, 'clean'), 'closed cleanly, layout 0\n');
     await (await EmbeddedFolder.open(dir)).leaveDirty();
@@ -63,7 +63,7 @@ describe('the folder of the embedded Postgres', () => {
     await (await EmbeddedFolder.open(dir)).leaveDirty();
   });
 
-  test('a lock whose process is another one by now, or of which nothing was written, is stale', async () => {
+  test('a lock is stale if it is empty or its pid has been reused', async () => {
     const [stale, never] = [`${process.ppid} 1\n`, ''];
     for (const text of process.platform === 'linux' ? [stale, never] : [never]) {
       writeFileSync(join(dir, 'lock'), text);
@@ -72,7 +72,7 @@ describe('the folder of the embedded Postgres', () => {
     expect(existsSync(join(dir, 'lock'))).toBe(false);
   });
 
-  test('holds a database that is there again after a clean close, and gone after any other', async () => {
+  test('holds a database that survives only a clean close', async () => {
     const first = await EmbeddedDatabase.open(dir);
     await first.script('CREATE SCHEMA ledger; CREATE UNLOGGED TABLE ledger.kept AS SELECT 42 AS n');
     await first.close();

@@ -11,7 +11,7 @@ const OTHER_CLUSTER = 'f'.repeat(32);
 const MINUTES = 600_000;
 const SEED = 7;
 
-describe.each(KINDS)('what a projector into %s refuses', (kind) => {
+describe.each(KINDS)('a projector into %s refuses', (kind) => {
   let place: TestDatabase;
   let history: RandomHistory;
   let running: RunningProjector[] = [];
@@ -79,7 +79,7 @@ describe.each(KINDS)('what a projector into %s refuses', (kind) => {
   );
 
   test(
-    'to go on while the log is behind the rows; it does when the log is there again',
+    'to continue while the log is behind the rows, until the log catches up',
     async () => {
       const all = history.lastIndex;
       history.commit(all - 5);

@@ -16,7 +16,7 @@ import { until } from './until';
 
 const MINUTES = 600_000;
 
-describe('a Postgres that somebody else has set up', () => {
+describe('an externally managed Postgres', () => {
   let place: TestDatabase;
   let server: TestPostgres;
   let history: RandomHistory;
@@ -53,7 +53,7 @@ describe('a Postgres that somebody else has set up', () => {
   }
 
   test(
-    'may speak German: after an error the projection goes on by itself',
+    'may report errors in German, and the projection still recovers from them',
     async () => {
       const german = await inGerman(server.url);
       const running = new RunningProjector({ ...place, open: () => PostgresDatabase.connect(german.url) }, history);
@@ -70,7 +70,7 @@ describe('a Postgres that somebody else has set up', () => {
   );
 
   test(
-    'may limit its users: the limits do not hold for the projection',
+    'may set limits for its users, which do not apply to the projection',
     async () => {
       const limits = {
         statement_timeout: '300ms',
@@ -107,7 +107,7 @@ describe('a Postgres that somebody else has set up', () => {
   );
 
   test(
-    'may have a database of another encoding: it is refused where it could not hold every name',
+    'is refused if its encoding cannot represent every name',
     async () => {
       for (const [name, encoding] of Object.entries({ latin: 'LATIN1', ascii: 'SQL_ASCII' })) {
         await admin.query(
@@ -128,7 +128,7 @@ describe('a Postgres that somebody else has set up', () => {
   );
 
   test(
-    'may be restarted: reads go on without an error on the way',
+    'may be restarted without a read error',
     async () => {
       const running = new RunningProjector(place, history);
       await running.reaches(history.lastIndex);

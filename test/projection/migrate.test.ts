@@ -53,7 +53,7 @@ describe.each(KINDS)('a database of an earlier schema (%s)', (kind) => {
   afterEach(() => place.empty(), MINUTES);
 
   test(
-    `with all transfers in one table goes on with them as the first part (${REPEAT})`,
+    `with all transfers in one table keeps that table as the first part (${REPEAT})`,
     async () => {
       const history = new RandomHistory(SEED);
       history.grow(40);
@@ -91,7 +91,7 @@ describe.each(KINDS)('a database of an earlier schema (%s)', (kind) => {
   );
 
   test(
-    `of plain transfers alone is brought up to this one with its rows, and gone on with (${REPEAT})`,
+    `with only plain transfers is migrated with its rows, and the projection continues (${REPEAT})`,
     async () => {
       const history = new RandomHistory(SEED, 'plain');
       history.grow(40);

@@ -15,7 +15,7 @@ const REPEAT = `LEDGER_TEST_SEED=${SEED} npm test -- test/projection/part-indexe
 const IDENTITY = { clusterId: CLUSTER, group: 0, projector: 'parts' };
 const PART = 128;
 
-describe('indexes that are made beside the rows of the next part', () => {
+describe('indexes that are built while the next part is filled', () => {
   let place: TestDatabase;
   let history: RandomHistory;
 
@@ -74,7 +74,7 @@ describe('indexes that are made beside the rows of the next part', () => {
     ['beside its own', true],
     ['before its own', false],
   ])(
-    `where they cannot be made the projector says so, no row is lost, and the next one makes them %s (${REPEAT})`,
+    `a failed build is reported, loses no rows, and is redone by the next projector %s (${REPEAT})`,
     async (_, isBeside) => {
       await expect(project(refusedAfter(1))).rejects.toThrow(
         /^The indexes of ledger.transfers_\d+ could not be made: Postgres cannot be reached: too many connections$/,
@@ -89,7 +89,7 @@ describe('indexes that are made beside the rows of the next part', () => {
   );
 
   test(
-    `where there is no second connection, they are made on the first one (${REPEAT})`,
+    `without a second connection, they are built on the first one (${REPEAT})`,
     async () => {
       await project(refusedAfter(0));
       expect(await look()).toEqual({ without: [], reached: history.lastIndex });
@@ -98,7 +98,7 @@ describe('indexes that are made beside the rows of the next part', () => {
   );
 
   test(
-    `two who make those of one part do not trip over each other (${REPEAT})`,
+    `two concurrent builds for the same part do not conflict (${REPEAT})`,
     async () => {
       await expect(project(refusedAfter(1))).rejects.toThrow('too many connections');
       const { without } = await look();
@@ -116,7 +116,7 @@ describe('indexes that are made beside the rows of the next part', () => {
   );
 
   test(
-    `somebody who reads a part for long holds nobody up: its key is declared later (${REPEAT})`,
+    `a long reader of a part blocks nothing, because the key is declared later (${REPEAT})`,
     async () => {
       await expect(project(refusedAfter(1))).rejects.toThrow('too many connections');
       const [part] = (await look()).without;

@@ -254,7 +254,7 @@ describe('the rows of two partitions in one database', () => {
   );
 
   test(
-    'have the balances of both states, now and then',
+    'match the current and past balances of both states',
     async () => {
       const rows = await query(
         `SELECT account, handle, posted, debits_pending, version, opened_offset, in_transit::text

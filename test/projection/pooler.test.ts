@@ -60,7 +60,7 @@ describe.each(POOLERS)('a projection through a pooler in transaction mode', ({ k
     }
 
     test(
-      'writes, reads and answers, and leaves nothing in the sessions of others',
+      "writes and reads, and leaves no state in other clients' sessions",
       async () => {
         const running = new ProjectionProcess({
           config: { ...IDENTITY, partitions: 1, target: { kind: 'postgres', url: pooler.url } },
@@ -115,7 +115,7 @@ describe.each(POOLERS)('a projection through a pooler in transaction mode', ({ k
       MINUTES,
     );
 
-    test('is not rebuilt there, and says how it is', async () => {
+    test('refuses a rebuild, and explains the alternative', async () => {
       const target = { kind: 'postgres', url: pooler.url } as const;
       const rebuilt = rebuild({ identity: IDENTITY, target, source: history, onProgress: () => undefined });
       await expect(rebuilt).rejects.toThrow('give --database-url the address of the server itself');

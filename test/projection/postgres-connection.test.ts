@@ -57,7 +57,7 @@ describe('a connection to Postgres', () => {
     });
 
   test(
-    'is encrypted, and the server checked, as far as sslmode says',
+    'is encrypted and verified according to sslmode',
     async () => {
       expect(await encryption(ADDRESS, 'sslmode=prefer')).toEqual(['false', null]);
       await expect(encryption(ADDRESS, 'sslmode=require')).rejects.toThrow('does not support SSL');

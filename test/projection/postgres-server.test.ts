@@ -45,7 +45,7 @@ describe('a projection into a Postgres server', () => {
   }
 
   test(
-    'outlives a restart and a crash of the server, and catches up',
+    'survives a restart and a crash of the server, and catches up',
     async () => {
       for (const fail of [() => server.kill9(), () => server.restart()]) {
         history.grow(20);
@@ -63,7 +63,7 @@ describe('a projection into a Postgres server', () => {
   );
 
   test(
-    'outlives an administrator who ends its session',
+    'survives the termination of its session by an administrator',
     async () => {
       await withDatabase((database) =>
         database.query(
@@ -115,7 +115,7 @@ describe('a projection into a Postgres server', () => {
   );
 
   test(
-    'makes a reader wait for what a token names',
+    'lets a reader wait for a consistency token',
     async () => {
       const client = new Client({ connectionString: server.url });
       await client.connect();

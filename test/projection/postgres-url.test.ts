@@ -46,7 +46,7 @@ describe('the URL of a Postgres', () => {
     ['postgres://h/books?client_encoding=latin1', '"client_encoding" is not a parameter, or a value of it'],
     ['postgres://h/books?gssencmode=require', '"gssencmode" is not a parameter, or a value of it'],
     ['postgres://h/books?connect_timeout=soon', 'connect_timeout is not a whole number of seconds'],
-  ])('%s is refused with what to write', (url, advice) => {
+  ])('%s is refused with advice', (url, advice) => {
     expect(() => parse(url)).toThrow(PostgresUrlError);
     expect(() => parse(url)).toThrow(advice);
   });
@@ -79,7 +79,7 @@ describe('the URL of a Postgres', () => {
     expect(parse('postgres://h').database).toBe('somebody');
   });
 
-  test('takes what hosting providers and other drivers write', () => {
+  test('accepts the forms that hosting providers and other drivers use', () => {
     const neon = parse('postgresql://me:p@a-pooler.b.example/books?sslmode=require&channel_binding=require');
     expect(neon).toMatchObject({ sslMode: 'require', requiresChannelBinding: true });
     const prisma =
@@ -89,7 +89,7 @@ describe('the URL of a Postgres', () => {
     expect(parse('postgres://h/books?sslmode=no-verify').sslMode).toBe('require');
   });
 
-  test('checks the certificate as far as sslmode says', () => {
+  test('verifies the certificate according to sslmode', () => {
     const folder = mkdtempSync(join(tmpdir(), 'ledger-certificate-'));
     const ca = join(folder, 'ca.pem');
     writeFileSync(ca, 'a certificate');

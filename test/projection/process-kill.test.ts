@@ -101,7 +101,7 @@ describe.each(KINDS)('a projection into %s whose process is killed', (kind) => {
   }, MINUTES);
 
   test.each(Array.from({ length: ROUNDS[kind] }, (_, round) => round))(
-    `neither loses nor doubles a row: rows and position are one transaction (pitfall 29; ${REPEAT}; round %i)`,
+    `neither loses nor duplicates a row: rows and position are one transaction (pitfall 29; ${REPEAT}; round %i)`,
     async (round) => {
       const random = randomFrom(SEED + round);
       const history = new RandomHistory(SEED + round);

@@ -66,7 +66,7 @@ describe('the process of the projection', () => {
   afterAll(() => place.remove(), MINUTES);
 
   test(
-    'pulls, at low priority, and tells how far it has come; may be started again',
+    'pulls batches at low priority, reports its progress, and can be restarted',
     async () => {
       const history = new RandomHistory(1);
       history.grow(30);
@@ -93,7 +93,7 @@ describe('the process of the projection', () => {
   );
 
   test(
-    'answers reads, of rows that reflect what the reader has seen',
+    'answers reads from rows that are at least as new as the reader requires',
     async () => {
       const history = new RandomHistory(4);
       const running = start(history);
@@ -117,7 +117,7 @@ describe('the process of the projection', () => {
   );
 
   test(
-    'asks for one answer at a time and never for more than it said',
+    'has one request in flight at a time, and never exceeds its declared size',
     async () => {
       const history = new RandomHistory(2);
       history.grow(200);
@@ -139,7 +139,7 @@ describe('the process of the projection', () => {
   );
 
   test(
-    'shows why it is paused: the node lacks the range, a source that fails, a program that ends',
+    'reports why it is paused: a missing range, a failing source or an exited process',
     async () => {
       const history = new RandomHistory(3);
       let missing = true;
@@ -169,7 +169,7 @@ describe('the process of the projection', () => {
   );
 
   test(
-    'stops at once while the node owes it an answer',
+    'stops at once while it waits for the node',
     async () => {
       const history = new RandomHistory(4);
       const running = start({
@@ -250,7 +250,7 @@ describe('a projection whose node ends', () => {
   );
 
   test(
-    'is ended after the grace when it is stuck in a loop',
+    'is killed after the grace period if it is stuck in a loop',
     async () => {
       const [node, projection] = await startNode(stuckEntry(50));
       node.kill('SIGKILL');

@@ -103,7 +103,7 @@ describe.each(KINDS)('the projection into %s', (kind) => {
   );
 
   test(
-    `finds the balance of all that counts up to a moment, whenever it was posted (${REPEAT})`,
+    `finds the balance as of an effective time, regardless of posting time (${REPEAT})`,
     async () => {
       const history = new History();
       const names = ['from', 'to', 'other'];
@@ -136,7 +136,7 @@ describe.each(KINDS)('the projection into %s', (kind) => {
   );
 
   test(
-    'a row that cannot be written pauses it with the reason; nothing is skipped, and it goes on when it can',
+    'pauses with the reason if a row cannot be written, skips nothing, and resumes when it can',
     async () => {
       const history = new RandomHistory(SEED);
       history.grow(10);

@@ -37,7 +37,7 @@ describe.each(KINDS)('reading the rows of a projection into %s', (kind) => {
     await place.remove();
   }, MINUTES);
 
-  test('answers with columns, values and the place that they reflect', async () => {
+  test('returns columns, values and the log position that they reflect', async () => {
     const answer = await read('SELECT name, ledger, max_balance, NULL AS x, 1 AS x FROM accounts WHERE name = $1', {
       parameters: ['bank'],
     });
@@ -53,7 +53,7 @@ describe.each(KINDS)('reading the rows of a projection into %s', (kind) => {
     expect((await read('SELECT 1 WHERE false')).rows).toEqual([]);
   });
 
-  test('gives as many rows as were asked for, and says that there are more', async () => {
+  test('returns the requested number of rows, and reports that there are more', async () => {
     const { rows, isCut } = await read('SELECT n FROM generate_series(1, 50) n', { maxRows: 7 });
     expect(rows.flat()).toEqual(['1', '2', '3', '4', '5', '6', '7']);
     expect(isCut).toBe(true);
@@ -63,7 +63,7 @@ describe.each(KINDS)('reading the rows of a projection into %s', (kind) => {
     await expect(read(`SELECT repeat('x', 1200000)`)).rejects.toMatchObject({ reason: 'refused' });
   });
 
-  test('reads no more of a huge result or error than an answer holds', async () => {
+  test('reads no more of a huge result or error than fits in a response', async () => {
     const huge = await read(`SELECT repeat(repeat('x', 1000), 500 + n) FROM generate_series(1, 10000) n`, {
       maxRows: 10_000,
     });
@@ -98,7 +98,7 @@ describe.each(KINDS)('reading the rows of a projection into %s', (kind) => {
     expect((await read('SELECT count(*) FROM ledger.transfers')).rows).toEqual(before);
   });
 
-  test('leaves nothing behind of what a statement sets', async () => {
+  test('discards the settings that a statement changes', async () => {
     await read(
       `SELECT set_config('default_transaction_read_only', 'on', false), set_config('search_path', 'x', false)`,
     );
@@ -108,7 +108,7 @@ describe.each(KINDS)('reading the rows of a projection into %s', (kind) => {
   });
 
   if (kind === 'postgres') {
-    test('ends what takes too long, and answers several at a time', async () => {
+    test('cancels slow statements, and runs several at a time', async () => {
       const slow = Array.from({ length: 6 }, () => read('SELECT pg_sleep(60)', { timeoutMs: 200 }));
       for (const one of slow) await expect(one).rejects.toMatchObject({ reason: 'late' });
       expect((await read('SELECT 1')).rows).toEqual([['1']]);

@@ -137,7 +137,7 @@ describe.each(KINDS)('a projection into %s', (kind) => {
   );
 
   test(
-    `is made anew with the same rows, indexes and functions, and gone on with (${REPEAT})`,
+    `is rebuilt with the same rows, indexes and functions, and continues (${REPEAT})`,
     async () => {
       const indexes = () =>
         withDatabase((database) =>
@@ -162,7 +162,7 @@ describe.each(KINDS)('a projection into %s', (kind) => {
 
   if (kind === 'postgres') {
     test(
-      'is kept while a rebuild fails, while it is projected into, and where others depend on it',
+      'is kept if a rebuild fails, if a projector is running, or if other objects depend on it',
       async () => {
         await expect(rebuildIt('f'.repeat(32))).rejects.toThrow(`The database holds the rows of cluster ${CLUSTER}`);
         const projecting = new RunningProjector(place, history);
@@ -189,7 +189,7 @@ describe.each(KINDS)('a projection into %s', (kind) => {
     );
 
     test(
-      'is made anew in more parts than a transaction has locks for, however long its statistics take',
+      'is rebuilt with more parts than a transaction can lock, however long the statistics take',
       async () => {
         const whole = history.fetch.bind(history);
         history.fetch = (from) => whole(from, 1_000);

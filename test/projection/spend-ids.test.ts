@@ -18,7 +18,7 @@ describe.each(KINDS)('refusals that spend their id (%s)', (kind) => {
   afterAll(() => place.remove(), MINUTES);
 
   test(
-    'are the first of their id where no row has spent it, in a part that nobody has looked at before',
+    'spend it only if no earlier row has, even in a part that has not been read yet',
     async () => {
       const rows = ROWS[kind];
       const { signal } = new AbortController();

@@ -118,7 +118,7 @@ describe.each(KINDS)('transfers in parts (%s)', (kind) => {
   );
 
   test(
-    `far behind, then as they come, then far behind again, in one database (${REPEAT})`,
+    `one database handles catching up, keeping up and catching up again (${REPEAT})`,
     async () => {
       for (const isBehind of [true, false, true]) {
         await project(isBehind);
@@ -159,8 +159,8 @@ describe.each(KINDS)('transfers in parts (%s)', (kind) => {
   );
 });
 
-describe('parts that are not there', () => {
-  test('are made for the offsets of the rows alone, next to each other or with a gap', () => {
+describe('missing parts', () => {
+  test('are created only for the offsets of the rows, with or without gaps', () => {
     const parts = new TransferParts(0, 100);
     const bounds = (first: number, last: number) =>
       [...parts.allocate(first, last)].map((part) => [part.first, part.end]);

@@ -36,7 +36,7 @@ test('a witness is sent the size it knows, the hashes from there, and the checkp
   expect(() => witnessRequest(1, Array<Buffer>(64).fill(hash), checkpoint)).toThrow(ProofError);
 });
 
-test('a checkpoint that witnesses have signed is still one; other text is not', () => {
+test('a checkpoint with witness signatures still parses, and other text does not', () => {
   const checkpoint = signCheckpoint(head, privateKey);
   expect(checkpointSize(`${checkpoint}— witness.example/w1 AAAA\n`)).toBe(42);
   for (const wrong of [

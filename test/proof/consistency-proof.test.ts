@@ -18,7 +18,7 @@ async function continued(older = world.proofs.head()): Promise<ConsistencyProof>
   return { older, newer: newer!, path };
 }
 
-test('a head is continued by every later one, however far the log has gone', async () => {
+test('a head is consistent with every later one, however far the log has grown', async () => {
   const older = world.proofs.head();
   for (const entries of [0, 1, 100, 26, 1, 200]) {
     world.addNoOps(entries);
@@ -29,7 +29,7 @@ test('a head is continued by every later one, however far the log has gone', asy
   }
 });
 
-test('two heads that were kept are connected, also long after', async () => {
+test('two saved heads can be proven consistent much later', async () => {
   world.addNoOps(200);
   const older = world.proofs.head();
   world.addNoOps(150);
@@ -40,7 +40,7 @@ test('two heads that were kept are connected, also long after', async () => {
   verifyConsistency({ older, newer, path }, world.keys);
 });
 
-test('goes through a file', async () => {
+test('round-trips through a file', async () => {
   world.addNoOps(70);
   const older = world.proofs.head();
   world.addNoOps(70);
@@ -54,7 +54,7 @@ test('goes through a file', async () => {
   expect(() => parseConsistency(other)).toThrow('is not "ledger-node/consistency/1"');
 });
 
-describe('what does not hold is refused', () => {
+describe('an invalid proof is refused', () => {
   test('a history that was changed, by the same node and key', async () => {
     const older = world.proofs.head();
     const other = new ProofFixture(world.keyPair);

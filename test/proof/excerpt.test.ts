@@ -72,7 +72,7 @@ test('a change of any byte, field or length is refused', () => {
   }
 });
 
-test('it holds only with the head and the key that it was signed with, and within that head', () => {
+test('it is valid only with the head and key that it was signed with, and within that head', () => {
   world.addNoOps(1);
   expect(check({ head: world.proofs.head() })).toThrow('signature of the excerpt');
 

@@ -47,7 +47,7 @@ const blockOf = (tree: MerkleTree, leaf: number): Buffer[] | undefined => {
 };
 
 describe('the history tree', () => {
-  test('has the root of nothing while it is empty, and a leaf as its own root', () => {
+  test('has the empty hash as its root while it is empty, and a single leaf is its own root', () => {
     expect(new MerkleTree().root()).toEqual(NONE);
     expect(treeOf(1).root()).toEqual(leafOf(0));
   });
@@ -72,7 +72,7 @@ describe('the history tree', () => {
     }
   });
 
-  test.each(SIZES)('of %i leaves comes back from what is captured of it, and grows on', (size) => {
+  test.each(SIZES)('of %i leaves is restored from a capture, and keeps growing', (size) => {
     const tree = treeOf(size);
     const captured = tree.capture();
     for (let i = size; i < size + 300; i++) tree.append(leafOf(i));
@@ -83,7 +83,7 @@ describe('the history tree', () => {
     expect(restored.root()).toEqual(tree.root());
   });
 
-  test.each(SIZES)('of %i leaves proves that it continues each smaller one, and no other', (from) => {
+  test.each(SIZES)('of %i leaves proves consistency with each of its prefixes, and with no other tree', (from) => {
     const tree = treeOf(1300);
     const older = { size: from, root: plainRoot(0, from) };
     for (const to of SIZES.filter((size) => size >= from)) {
@@ -109,7 +109,7 @@ describe('the history tree', () => {
     expect(tree.leavesNeeded(299)).toBeUndefined();
   });
 
-  test('refuses what it has not', () => {
+  test('refuses leaves that it does not have', () => {
     const tree = treeOf(300);
     expect(() => tree.path(300, undefined)).toThrow(RangeError);
     expect(() => tree.path(-1, undefined)).toThrow(RangeError);

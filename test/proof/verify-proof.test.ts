@@ -10,7 +10,7 @@ beforeEach(() => {
 });
 
 describe('the proof of a transfer', () => {
-  test('says what was asked for, what was decided, and where it is', async () => {
+  test('states the request, the outcome and the position', async () => {
     const offset = world.add([payment('a', '1'), payment('b', '0.5'), payment('c', '2')]) + 1;
     const proof = await world.proofs.prove('b', offset);
     expect(verifyProof(proof, world.keys)).toMatchObject({
@@ -28,7 +28,7 @@ describe('the proof of a transfer', () => {
     });
   });
 
-  test('is of a refusal as of a payment, and of a repeat nothing moves', async () => {
+  test('works for refusals as for payments, and shows that a retry moved nothing', async () => {
     world.add([payment('a', '1')]);
     const other = world.add([payment('a', '7')]);
     expect(verifyProof(await world.proofs.prove('a', other), world.keys)).toMatchObject({
@@ -42,12 +42,12 @@ describe('the proof of a transfer', () => {
     });
   });
 
-  test('finds its record behind values in the same batch', async () => {
+  test('finds its record after produced values in the same batch', async () => {
     const offset = world.addAfterValue(payment('a', '1'));
     expect(verifyProof(await world.proofs.prove('a', offset), world.keys)).toMatchObject({ id: 'a', offset });
   });
 
-  test('stays small, however far the log has gone on: about twenty hashes for a million entries, here ten', async () => {
+  test('grows logarithmically with the log', async () => {
     const offset = world.add([payment('a', '1')]);
     world.addNoOps(1000);
     const proof = await world.proofs.prove('a', offset);
@@ -55,7 +55,7 @@ describe('the proof of a transfer', () => {
     expect(verifyProof(proof, world.keys)).toMatchObject({ id: 'a', entry: 2, size: 1002 });
   });
 
-  test('holds of any entry at any size of the log', async () => {
+  test('is valid for any entry at any size of the log', async () => {
     const offsets: [string, number][] = [];
     for (let i = 0; i < 300; i++) {
       if (i % 37 === 0) offsets.push([`t${i}`, world.add([payment(`t${i}`, '1')])]);
@@ -64,14 +64,14 @@ describe('the proof of a transfer', () => {
     for (const [id, offset] of offsets) verifyProof(await world.proofs.prove(id, offset), world.keys);
   });
 
-  test('goes through a file', async () => {
+  test('round-trips through a file', async () => {
     const offset = world.add([payment('a', '1')]);
     const proof = await world.proofs.prove('a', offset);
     expect(parseProof(JSON.stringify(proofJson(proof)))).toEqual(proof);
   });
 });
 
-describe('what does not hold is refused', () => {
+describe('an invalid proof is refused', () => {
   let proof: TransferProof;
   const refused = (changed: Partial<TransferProof>, keys = world.keys): string => {
     try {
@@ -129,7 +129,7 @@ describe('what does not hold is refused', () => {
     expect(refused({ path: proof.path.slice(1) })).toContain('signed root does not cover');
   });
 
-  test('a head that somebody else has signed, with a key of his own', () => {
+  test('a head that was signed with another key', () => {
     const { privateKey, publicKey } = generateKeyPairSync('ed25519');
     const forged = signHead(proof.head, privateKey);
     expect(refused({ head: forged })).toContain('published key');
@@ -158,7 +158,7 @@ describe('what does not hold is refused', () => {
   });
 });
 
-test('keys are read from a file, and are keys', () => {
+test('keys are read from a file and validated', () => {
   const publicKey = [...new ProofFixture().keys.keys.values()][0]!.toString('base64');
   const file = { cluster: CLUSTER, keys: [{ node: NODE, name: 'dev', publicKey }] };
   expect(parseKeys(JSON.stringify(file)).keys.get(NODE)?.toString('base64')).toBe(publicKey);
@@ -167,7 +167,7 @@ test('keys are read from a file, and are keys', () => {
   expect(() => parseKeys(JSON.stringify({ ...file, keys: [{ node: NODE, publicKey: 'AAAA' }] }))).toThrow('32 bytes');
 });
 
-test('what is signed is lines that any program can make', () => {
+test('the signed text consists of lines that any program can reproduce', () => {
   const head = new ProofFixture().proofs.head();
   expect(headText(head)).toBe(
     `ledger-node head 1\ncluster ${CLUSTER}\ngroup 0\nnode ${NODE}\nsize 1\nroot ${head.root.toString('hex')}\n` +

@@ -4,7 +4,7 @@ import { clientDefinition, protoFolder, publishedPackage, serverDefinition } fro
 import { Malformed } from '../../src/proto/malformed';
 
 describe('the published protos', () => {
-  test('lie in the folder that is found', () => {
+  test('are in the resolved folder', () => {
     expect(existsSync(join(protoFolder(), 'ledger/v1/record.proto'))).toBe(true);
   });
 
@@ -45,7 +45,7 @@ describe('the published protos', () => {
 describe('a server that decodes a request', () => {
   const produce = serverDefinition('log.v1.Log').Produce!;
 
-  test('delivers a fault instead of throwing it', () => {
+  test('returns an error instead of throwing it', () => {
     const decoded: unknown = produce.requestDeserialize(Buffer.from([0x0a, 0x04, 0x0a, 0x09, 1, 2]));
     expect(decoded).toBeInstanceOf(Malformed);
     expect((decoded as Malformed).reason).toBe('record.value is cut off: 9 bytes announced, 2 left');

@@ -12,7 +12,7 @@ describe('google.rpc.Status', () => {
     expect(bytes.toString('hex')).toBe(`080e12026e6f1a${(any.length / 2).toString(16)}${any}`);
   });
 
-  test('comes back as it went', () => {
+  test('round-trips', () => {
     const status = {
       code: 3,
       message: 'füñf',

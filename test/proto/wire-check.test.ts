@@ -16,7 +16,7 @@ function faultOf(bytes: Buffer): string | undefined {
   return decoded instanceof Malformed ? decoded.reason : undefined;
 }
 
-describe('the strict look at the wire', () => {
+describe('strict validation of the wire format', () => {
   test.each<[string, Buffer, string]>([
     ['text that is not UTF-8', transferWith(1, [0x61, 0xff]), 'transfers.id is not valid UTF-8'],
     [
@@ -78,7 +78,7 @@ describe('the strict look at the wire', () => {
     );
   });
 
-  test('answers any bytes at all with a message or a fault', () => {
+  test('returns a message or an error for any bytes', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 64 }), (bytes) => {
         expect(typeof transfers.requestDeserialize(Buffer.from(bytes))).toBe('object');

@@ -8,13 +8,13 @@ const PUBLIC = '203.0.113.5';
 const PUBLIC_6 = '2001:db8::1';
 const INSIDE = ['127.0.0.1', '10.1.2.3', '192.168.0.1', '172.31.0.1', '0.0.0.0', '::1', 'fd00::1', 'fe80::1'];
 
-test('nothing is allowed unless it is said', () => {
+test('nothing is allowed by default', () => {
   const targets = new AllowedTargets(NO_TARGETS);
   for (const host of ['shop.example', PUBLIC, ...INSIDE]) expect(targets.mayAllow(host)).toBe(false);
   expect(targets.allows('shop.example', PUBLIC)).toBe(false);
 });
 
-test('a name allows its host alone, and a star all below it that are public', () => {
+test('a name allows only that host, and a wildcard allows its public subdomains', () => {
   const targets = new AllowedTargets({ ...NO_TARGETS, names: ['shop.example', '*.pay.example'] });
   expect(targets.allows('shop.example', '10.1.2.3')).toBe(true);
   expect(targets.mayAllow('other.example')).toBe(false);
@@ -24,7 +24,7 @@ test('a name allows its host alone, and a star all below it that are public', ()
   for (const address of INSIDE) expect([address, targets.allows('a.pay.example', address)]).toEqual([address, false]);
 });
 
-test('public means what is reached over the internet', () => {
+test('public means reachable over the internet', () => {
   const targets = new AllowedTargets({ ...NO_TARGETS, isPublicAllowed: true });
   for (const address of [PUBLIC, PUBLIC_6]) expect([address, targets.allows('a', address)]).toEqual([address, true]);
   // The last three embed an IPv4 address that is not public.

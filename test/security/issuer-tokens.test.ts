@@ -47,7 +47,7 @@ function secretToken(): Promise<string> {
     .sign(readFileSync(issuer.keys));
 }
 
-test('new keys in the file count at once, and the old ones no more', async () => {
+test('new keys in the file apply at once, and the old ones stop working', async () => {
   const old = await issuer.token('alice');
   await tokens.verify(old);
   await issuer.changeKey();
@@ -58,7 +58,7 @@ test('new keys in the file count at once, and the old ones no more', async () =>
   await expect(tokens.verify(old)).rejects.toMatchObject({ code: 'UNAUTHENTICATED' });
 });
 
-test('fetches the keys from a URL, and says so while it is out of reach', async () => {
+test('fetches the keys from a URL, and reports when it is unreachable', async () => {
   const server = createServer((_request, response) => response.end(readFileSync(issuer.keys)));
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const keys = `http://127.0.0.1:${(server.address() as AddressInfo).port}/keys.json`;

@@ -41,7 +41,7 @@ describe('certificates whose files change', () => {
   });
   afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
-  test('a new pair is taken, and handed on', async () => {
+  test('a new pair is loaded and passed on', async () => {
     const heard = [];
     certificates.onChange((material) => heard.push(material.cert.toString()));
     await certificates.refresh();
@@ -53,7 +53,7 @@ describe('certificates whose files change', () => {
     expect(lines).toEqual(['loaded new server certificates; open connections are not affected']);
   });
 
-  test('a bad one keeps the old one, and is told once', async () => {
+  test('an invalid pair is reported once, and the old one is kept', async () => {
     const before = certificates.material;
     writeFileSync(files.key, (await issue(50)).key);
     // The first failure is not reported, because the certificate and key may be in the middle of being written.
@@ -64,7 +64,7 @@ describe('certificates whose files change', () => {
     expect(certificates.material).toBe(before);
   });
 
-  test('warns from thirty days before the end, once a day', async () => {
+  test('a daily warning starts thirty days before expiry', async () => {
     expect(lines).toEqual([]);
     now += 11 * DAY;
     for (let i = 0; i < 3; i += 1) await certificates.refresh();

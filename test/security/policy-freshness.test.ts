@@ -56,7 +56,7 @@ test('a follower of a cluster without access control confirms once a second', as
   expect(answers).toEqual([true, false, true, false]);
 });
 
-test('writes go on in the order in which they came, each with the outcome of its own confirmation', async () => {
+test('writes proceed in order of arrival, each with the outcome of its own confirmation', async () => {
   const { asked, freshness } = node({ term: 2 });
   const order: string[] = [];
   const write = (name: string) =>

@@ -28,12 +28,12 @@ describe('files that a node cannot start with', () => {
     checkTlsMaterial(await readTlsFiles(use, files), { use, files, nodeName: 'node-1', now: Date.now() });
   }
 
-  test('good ones are taken', async () => {
+  test('valid files are accepted', async () => {
     await check();
     await check({ uses: ['serverAuth'], commonName: 'anything' }, {}, 'server');
   });
 
-  test('a certificate names its authority byte for byte, as Go demands', async () => {
+  test('a certificate names its issuer byte for byte, as Go requires', async () => {
     const { cert } = await authority.issue({ commonName: 'node-1', uses: BOTH, days: 90 });
     const issued = new X509Certificate(cert);
     const own = new X509Certificate(authority.pair.cert);
@@ -51,7 +51,7 @@ describe('files that a node cannot start with', () => {
     await expect(check(request)).rejects.toThrow(`--peer-tls-${flag} ${files.cert}: `);
   });
 
-  test('parts that do not belong together, or are something else', async () => {
+  test('parts that do not match, or are of the wrong type', async () => {
     const other = await Authority.create('others', 100);
     await expect(check({}, { key: other.pair.key })).rejects.toThrow(
       'key: this key does not belong to the certificate',

@@ -23,16 +23,19 @@ function cutOff({ nodes, network }: Simulation, leader: string) {
   for (const { name } of nodes) if (name !== leader) network.cutLink(name, leader);
 }
 
-test.each([5, 25, 45, 65, 400])('a leader that has rested for %i ms gets its time to hear others', async (millis) => {
-  const { sim, replica, name, wake } = await restingGroup();
-  cutOff(sim, name);
-  sim.time.after(millis * MILLISECOND, wake);
-  await sim.until('end of the rest', 1, () => !replica.isQuiescent);
-  expect(replica.isLeader).toBe(true);
-  await sim.until('end of its leadership', 1, () => !replica.isLeader);
-});
+test.each([5, 25, 45, 65, 400])(
+  'a leader that was quiescent for %i ms gets a full timeout to hear from others',
+  async (millis) => {
+    const { sim, replica, name, wake } = await restingGroup();
+    cutOff(sim, name);
+    sim.time.after(millis * MILLISECOND, wake);
+    await sim.until('end of the rest', 1, () => !replica.isQuiescent);
+    expect(replica.isLeader).toBe(true);
+    await sim.until('end of its leadership', 1, () => !replica.isLeader);
+  },
+);
 
-test('a leader that is paused for moments loses no time to hear others by that', async () => {
+test('short pauses of a leader do not shorten its time to hear from others', async () => {
   const { sim, life, replica, name, wake } = await restingGroup();
   cutOff(sim, name);
   wake();

@@ -21,7 +21,7 @@ const read = (value: bigint, called: number, answered: number): AccountOperation
 const kind = (...operations: AccountOperation[]) => checkAccount(operations).kind;
 
 describe('the checker of linearizability', () => {
-  test('takes what happened one after the other', () => {
+  test('accepts a sequential history', () => {
     expect(kind()).toBe('linearizable');
     expect(kind(add(5n, 0, 1), read(5n, 2, 3), add(-2n, 4, 5), read(3n, 6, 7))).toBe('linearizable');
   });
@@ -35,15 +35,15 @@ describe('the checker of linearizability', () => {
     expect(kind(add(5n, 0, 9), read(0n, 1, 2), read(5n, 3, 4))).toBe('linearizable');
   });
 
-  test('lets operations at the same time come in any order', () => {
+  test('accepts concurrent operations in any order', () => {
     expect(kind(add(-3n, 0, 9), add(3n, 1, 8), read(3n, 2, 3), read(0n, 4, 5))).toBe('linearizable');
   });
 
-  test('lets what was never answered happen at any later time', () => {
+  test('lets an unanswered operation take effect at any later time', () => {
     expect(kind(add(5n, 0, Infinity), read(0n, 1, 2), read(0n, 3, 4), read(5n, 5, 6))).toBe('linearizable');
   });
 
-  test('needs every operation that took effect to have had its conditions', () => {
+  test('requires the preconditions of every operation that took effect', () => {
     expect(kind(add(-1n, 0, 1), add(5n, 2, 3))).toBe('impossible');
   });
 
@@ -55,7 +55,7 @@ describe('the checker of linearizability', () => {
     });
   });
 
-  test('gives up in the end, and says so', () => {
+  test('gives up at its limit, and reports that', () => {
     const many = Array.from({ length: 14 }, (_, i) => add(BigInt(2 ** i), 0, 1));
     expect(checkAccount([...many, read(-1n, 2, 3)], 1_000).kind).toBe('undecided');
   });

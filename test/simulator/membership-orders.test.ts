@@ -49,8 +49,8 @@ function cluster() {
   return { time, members, isMember, until, removeOne };
 }
 
-describe('whoever orders that a machine is removed', () => {
-  test('does not empty it while a leader that had not heard of its farewell has taken it in again', async () => {
+describe('the removal of a machine', () => {
+  test('does not wipe it while a leader that missed its departure has readmitted it', async () => {
     const before = cluster();
     const undisturbed = await before.removeOne();
     let events = 0;
@@ -66,7 +66,7 @@ describe('whoever orders that a machine is removed', () => {
     expect(isMember(node)).toBe(false);
   });
 
-  test('removes what is left of it where a leader takes it in with an answer that it gave before it was emptied', async () => {
+  test('removes its old identity if a leader readmits it based on a response from before the wipe', async () => {
     const { members, isMember, until, removeOne } = cluster();
     const { node, server } = await removeOne();
     await until(() => node.duty === 'spare');

@@ -70,7 +70,7 @@ describe('a scene', () => {
     expect(await cutsWhenHealedAt(100 * MILLISECOND, wait)).toBe(1);
   });
 
-  test.each(WAITS)('goes on when it has waited for %s, and mends its links at the end', async (_what, wait) => {
+  test.each(WAITS)('continues after waiting for %s, and repairs its links at the end', async (_what, wait) => {
     expect(await cutsWhenHealedAt(1 * SECOND, wait)).toBe(2);
   });
 });

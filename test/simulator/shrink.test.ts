@@ -14,8 +14,8 @@ function bug(seconds: number, needed: readonly FaultKind[], message = failure.me
   };
 }
 
-describe('a run that found something', () => {
-  test('is made as short as it can be, with no kind of fault that it does not need', async () => {
+describe('a failing run', () => {
+  test('is shrunk to the shortest run with the fewest kinds of faults', async () => {
     const { choice } = await shrink(parseRunOptions(['--seed', '7']), failure, bug(3, ['kill', 'clock']));
     expect(choice.seconds).toBe(3);
     expect(choice.without).not.toContain('kill');
@@ -23,7 +23,7 @@ describe('a run that found something', () => {
     expect(choice.without).toContain('rot');
   });
 
-  test('stays as it is where everything smaller finds something else', async () => {
+  test('is left unchanged if every smaller run fails differently', async () => {
     const given = parseRunOptions(['--seed', '7', '--seconds', '9']);
     const result = await shrink(given, failure, bug(1, [], 'Violation: durability: it is gone'));
     expect(result.choice).toEqual(given);

@@ -12,7 +12,7 @@ test.each(REPAIRS)('the program logs "%s" with the words "%s", by which the simu
   expect(logged.filter((text) => text.includes(words))).not.toEqual([]);
 });
 
-test('a sync fails, too, when the file has no name any more', async () => {
+test('a sync also fails if the file has been unlinked', async () => {
   const sim = new Simulation({ seed: 1, nodes: 3, seconds: 1 });
   const node = sim.nodes[0]!;
   node.boot();

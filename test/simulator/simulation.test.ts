@@ -28,7 +28,7 @@ describe('simulated clusters of 3 and 5 nodes, with 1 and 3 partitions', () => {
     expect(totalOf(text, 'linearizable reads')).toBeGreaterThan(0);
   });
 
-  test('do the same again with the same seed, also in several processes, and something else with another', async () => {
+  test('are deterministic for a seed, also across processes, and differ for another seed', async () => {
     const again = await simulateCleanly('--seed', 6, '--seeds', 2, '--seconds', SECONDS, '--jobs', 2);
     expect(tracesIn(again)).toEqual(tracesIn(text).slice(1));
     expect(new Set(tracesIn(text).map((line) => line.split('trace ')[1])).size).toBe(3);
@@ -36,7 +36,7 @@ describe('simulated clusters of 3 and 5 nodes, with 1 and 3 partitions', () => {
 });
 
 describe('the command', () => {
-  test('leaves out the kinds of faults that it is told to, and begins no seed after its time', async () => {
+  test('omits the excluded kinds of faults, and starts no seed after its time limit', async () => {
     const text = await simulateCleanly('--seeds', 9, '--minutes', 1e-9, '--seconds', 2, '--only', 'clock');
     // Activating newer rules is not a fault: a simulated cluster starts with the first version, and its members support
     // later ones. Quiescence is not a fault either.

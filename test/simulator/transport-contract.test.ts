@@ -66,7 +66,7 @@ class SimulatedEnd implements TransportEnd {
   }
 }
 
-describeTransport('The simulated network, in fair weather,', async () => {
+describeTransport('The simulated network, without faults,', async () => {
   const time = new VirtualTime();
   const network = new Network(time, new SeededRandom(1), new FaultCounts());
   const ends = new Map<string, SimulatedEnd>();

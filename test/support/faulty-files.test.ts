@@ -28,7 +28,7 @@ function sectorsOf(files: FaultyFiles): number[] {
 }
 
 describe('a loss of power', () => {
-  test('leaves what was synced, and any sectors of what was not', async () => {
+  test('keeps synced data, and arbitrary sectors of unsynced data', async () => {
     const files = await withFile();
     expect(sectorsOf(files.afterPowerLoss('nothing'))).toEqual([1, 1, 1, 1]);
     expect(sectorsOf(files.afterPowerLoss('everything'))).toEqual([2, 2, 2, 2]);
@@ -38,7 +38,7 @@ describe('a loss of power', () => {
     expect(seen.size).toBe(16);
   });
 
-  test('takes what a sync that failed has forgotten, also where the next one succeeded', async () => {
+  test('loses data that a failed sync dropped, even if the next sync succeeded', async () => {
     const files = await withFile();
     files.inode('/d/f').dropUnsynced();
     const file = await files.open('/d/f', 'update');
@@ -48,7 +48,7 @@ describe('a loss of power', () => {
     expect(sectorsOf(files.afterPowerLoss('everything'))).toEqual([1, 3, 1, 1]);
   });
 
-  test('takes names back whose folder was not synced', async () => {
+  test('reverts names whose folder was not synced', async () => {
     const files = await withFile();
     await files.rename('/d/f', '/d/g');
     expect(files.afterPowerLoss('nothing').namesIn('/d')).toEqual(['f']);
@@ -68,7 +68,7 @@ describe('a loss of power', () => {
 });
 
 describe('a disk of bounded capacity', () => {
-  test('does a write as far as it fits, and counts files without a name while they are open', async () => {
+  test('writes as much as fits, and counts unlinked files while they are open', async () => {
     const files = new FaultyFiles();
     files.capacityBytes = 1_000;
     await files.makeDirectory('/d');

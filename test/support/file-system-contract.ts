@@ -20,7 +20,7 @@ export function describeFileSystem(name: string, make: () => Promise<{ files: Fi
     const context: Context = { files: () => files, folder: () => folder, path: (file) => join(folder, file) };
     describe('files', () => describeFiles(context));
     describe('names', () => describeNames(context));
-    test('the room on the disk of a folder is told; that of a folder that is not there is a fault', async () => {
+    test('free space is reported for a folder, and a missing folder is an error', async () => {
       expect(await files.freeBytes(folder)).toBeGreaterThan(1_000_000);
       expect(await codeOf(files.freeBytes(join(folder, 'missing')))).toBe('ENOENT');
     });
@@ -33,7 +33,7 @@ export function describeFileSystem(name: string, make: () => Promise<{ files: Fi
  */
 export function describeFullDisk(name: string, make: () => Promise<{ files: FileSystem; root: string }>): void {
   describe(`${name} on a disk that fills up`, () => {
-    test('refuses what does not fit with ENOSPC, overwrites all the same, and goes on when there is room', async () => {
+    test('refuses growth with ENOSPC, allows overwrites, and continues when there is space', async () => {
       const { files, root } = await make();
       const [kept, large] = [join(root, 'kept'), join(root, 'large')];
       const file = await files.open(kept, 'create');
@@ -70,7 +70,7 @@ interface Context {
 }
 
 function describeFiles({ files, folder, path }: Context): void {
-  test('folders are made with those above them, and once', async () => {
+  test('folders are created with their parents, idempotently', async () => {
     await files().makeDirectory(folder());
     expect(await files().exists(folder())).toBe(true);
     expect(await files().list(folder())).toEqual([]);
@@ -104,7 +104,7 @@ function describeFiles({ files, folder, path }: Context): void {
     await file.close();
   });
 
-  test('truncation cuts, and what is written behind the end begins after zeros', async () => {
+  test('truncation shortens a file, and a write past the end leaves zeros in the gap', async () => {
     const file = await files().open(path('f'), 'create');
     await file.write([Buffer.from('abcdef')], 0);
     await file.truncate(2);
@@ -129,7 +129,7 @@ function describeFiles({ files, folder, path }: Context): void {
 }
 
 function describeNames({ files, folder, path }: Context): void {
-  test('names come, change and go; a rename replaces', async () => {
+  test('files can be created, renamed and removed, and a rename replaces its target', async () => {
     for (const name of ['b', 'a']) await (await files().open(path(name), 'create')).close();
     expect(await files().list(folder())).toEqual(['a', 'b']);
     const file = await files().open(path('a'), 'update');
@@ -151,7 +151,7 @@ function describeNames({ files, folder, path }: Context): void {
     await reader.close();
   });
 
-  test('a folder goes with everything in it, and its neighbours stay', async () => {
+  test('a folder is removed with its contents, and its siblings stay', async () => {
     for (const name of ['gone', 'gone2']) {
       await files().makeDirectory(join(path(name), 'inner'));
       await (await files().open(join(path(name), 'inner', 'file'), 'create')).close();

@@ -39,7 +39,7 @@ export function describeLogStore(name: string, make: MakeLog): void {
     describe('searching by time', () => describeTimes(() => log));
     describe('truncating a suffix', () => describeSuffixTruncation(context));
     describe('truncating a prefix', () => describePrefixTruncation(context));
-    describe('starting again behind a snapshot', () => describeReset(context));
+    describe('resetting to a snapshot', () => describeReset(context));
     describe('closing', () => describeClosing(context));
   });
 }
@@ -101,7 +101,7 @@ function describeAppending({ log, chain, appendMany }: Context): void {
 }
 
 function describeDurability({ log, appendMany }: Context): void {
-  test('nothing is durable before sync, everything appended before it after it (pitfall 17)', async () => {
+  test('entries become durable at sync, and not before (pitfall 17)', async () => {
     appendMany(3);
     expect(log().durableIndex).toBe(0);
     const synced = log().sync();
@@ -139,7 +139,7 @@ function describeDurability({ log, appendMany }: Context): void {
 }
 
 function describeReading({ log, appendMany }: Context): void {
-  test('at least one entry, however large, and then no more than was asked for', async () => {
+  test('returns at least one entry, and otherwise no more than requested', async () => {
     const batches = appendMany(10);
     const size = batches[0]!.length;
     expect(await log().read(3, 1)).toEqual([batches[2]]);
@@ -194,7 +194,7 @@ function describeSuffixTruncation({ log, appendMany }: Context): void {
     expect(log().cached(5, EVERYTHING)).toEqual([]);
   });
 
-  test('a suffix goes, never a prefix (pitfall 13)', async () => {
+  test('removes a suffix, never a prefix (pitfall 13)', async () => {
     const batches = appendMany(12, 3_000);
     await log().sync();
     await log().truncateSuffix(4);
@@ -203,7 +203,7 @@ function describeSuffixTruncation({ log, appendMany }: Context): void {
     expect(await log().read(4, EVERYTHING)).toEqual([]);
   });
 
-  test('everything can go', async () => {
+  test('can remove every entry', async () => {
     const [first] = appendMany(3);
     await log().sync();
     await log().truncateSuffix(1);
@@ -222,7 +222,7 @@ function describeSuffixTruncation({ log, appendMany }: Context): void {
 }
 
 function describePrefixTruncation({ log, appendMany }: Context): void {
-  test('a prefix goes, never a suffix; what is kept is all there (pitfall 13)', async () => {
+  test('removes a prefix, never a suffix, and keeps the rest intact (pitfall 13)', async () => {
     const batches = appendMany(40, 3_000);
     await log().sync();
     await log().truncatePrefix(30);
@@ -253,7 +253,7 @@ function describePrefixTruncation({ log, appendMany }: Context): void {
 function describeReset({ log, appendMany }: Context): void {
   const at: LogBoundary = { index: 100, term: 9, nextOffset: 5_000, hash: Buffer.alloc(32, 3), time: 1_000_000 };
 
-  test('the log is empty and continues behind the boundary', async () => {
+  test('the log is empty and continues after the boundary', async () => {
     appendMany(5);
     await log().sync();
     await log().reset(at);
@@ -287,7 +287,7 @@ function describeReset({ log, appendMany }: Context): void {
 }
 
 function describeClosing({ log, appendMany }: Context): void {
-  test('afterwards calls are refused, and closing again is not a fault', async () => {
+  test('later calls are refused, and closing again is not an error', async () => {
     appendMany(1);
     const next = BatchChain.after(log().cached(1, 1)![0]!).next();
     await log().close();

@@ -26,7 +26,7 @@ export function describeTimes(log: () => LogStore): void {
     ]);
   });
 
-  test('a time that was truncated is not found, and one before what was dropped leads to the beginning', async () => {
+  test('a truncated time is not found, and a time before the dropped prefix leads to the first entry', async () => {
     const chain = new BatchChain();
     const batches = chain.many(20, { payload: Buffer.alloc(3_000) });
     for (const batch of batches) log().append(batch);

@@ -49,7 +49,7 @@ export function describeStateMachine(name: string, { make, meaningful }: Machine
       }
     });
 
-    test('whatever a batch holds, each record that takes an offset has an outcome, and what follows goes on (pitfall 32)', () => {
+    test('every record with an offset has an outcome whatever the batch holds, and later batches apply (pitfall 32)', () => {
       const machine = make(1);
       for (const batch of log) {
         const { kind, count } = readHeader(batch);
@@ -71,7 +71,7 @@ export function describeStateMachine(name: string, { make, meaningful }: Machine
       expect(other.hash()).toBe(one.hash());
     });
 
-    test('what is Raft’s own changes nothing', () => {
+    test("Raft's internal entries change nothing", () => {
       const machine = make(1);
       const before = machine.hash();
       const chain = new BatchChain();
@@ -98,7 +98,7 @@ function applyAll(machine: StateMachine, batches: readonly Buffer[]): Buffer[] {
 }
 
 function describeSnapshots(make: MachineUnderTest['make'], log: readonly Buffer[]): void {
-  test('a snapshot at any index restores that state; what follows is decided as if there had been none', async () => {
+  test('a snapshot at any index restores that state, and later batches have the same outcomes', async () => {
     const outcomes = applyAll(make(1), log);
     const source = make(1);
     for (const [at, batch] of log.entries()) {
@@ -142,7 +142,7 @@ function describeSnapshots(make: MachineUnderTest['make'], log: readonly Buffer[
     expect(restored.hash()).toBe(before);
   });
 
-  test('a snapshot that stands elsewhere than it is said to is refused, and nothing has changed', async () => {
+  test('a snapshot whose position differs from the declared one is refused, and changes nothing', async () => {
     const machine = make(1);
     applyAll(machine, log);
     const before = machine.hash();

@@ -123,7 +123,7 @@ test('records from the creation on arrive in order, signed', async () => {
   expect(desk.posts.get('shop')).toEqual({ done: 3, failed: 0 });
 });
 
-test('what is refused comes again with the same id, before anything else', async () => {
+test('a refused record is resent with the same id, before any other', async () => {
   let refusals = 4;
   answer = (value) => (value === 'b' && refusals-- > 0 ? [500, 302, 404, 503][refusals]! : 200);
   await create();
@@ -138,7 +138,7 @@ test('what is refused comes again with the same id, before anything else', async
   expect(desk.posts.get('shop')).toEqual({ done: 3, failed: 4 });
 });
 
-test('a paused webhook goes on where it was', async () => {
+test('a paused webhook resumes at its position', async () => {
   await create();
   await produce('a');
   // A request that is in flight when the webhook is paused is sent again after it resumes.
@@ -152,7 +152,7 @@ test('a paused webhook goes on where it was', async () => {
   expect(valuesOf(arrived)).toEqual(['a', 'b']);
 });
 
-test('it is paused when the receiver has failed for too long, and at once when that is gone', async () => {
+test('it is paused if the receiver fails for too long, and at once if the receiver is gone', async () => {
   await desk.stop();
   desk = start(1);
   answer = () => 500;
@@ -193,7 +193,7 @@ test('a URL that the nodes may not send to is refused', async () => {
   await expect(tried(url)).rejects.toMatchObject({ reason: 'WEBHOOK_NOT_ALLOWED' });
 });
 
-test('an address that is not allowed gets no request, although another node has taken the webhook', async () => {
+test('a disallowed address gets no request, even if another node accepted the webhook', async () => {
   port.webhookTargets = { ...LOOPBACK, isPublicAllowed: true, names: ['localhost'] };
   const other = url.replace('127.0.0.1', 'localhost');
   await desk.stop();

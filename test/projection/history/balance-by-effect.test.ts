@@ -102,7 +102,7 @@ describe.each(KINDS)(`a balance by effective time in %s (${REPEAT})`, (kind) => 
     history.batches.map(({ batch }) => readHeader(batch)).map(({ baseOffset, count }) => baseOffset + count - 1);
 
   test.each(['alice', 'bank', 'bob'])(
-    'of %s is the sum of what counts up to a place, of what was reflected, wherever both are',
+    'of %s sums the projected transfers that are effective up to the given point',
     async (name) => {
       const past = new SlowPast(history);
       const account = history.state.reader.account(name) as AccountView;

@@ -24,7 +24,7 @@ const BATCHES = testSize(25, 100);
 /** Number of points in time at which every account is checked. */
 const SAMPLED_TIMES = testSize(3, 12);
 
-describe.each(KINDS)(`the past in %s (${REPEAT})`, (kind) => {
+describe.each(KINDS)(`history in %s (${REPEAT})`, (kind) => {
   let place: TestDatabase;
   let projector: RunningProjector;
   let desk: HistoryService;
@@ -85,7 +85,7 @@ describe.each(KINDS)(`the past in %s (${REPEAT})`, (kind) => {
     );
 
   test(
-    'knows the balance of every account after any record, as a replay up to there has it',
+    'returns the balance of every account after any record, matching a replay',
     async () => {
       for (const index of points()) {
         const { offset, reader } = past.replayTo(index);
@@ -100,7 +100,7 @@ describe.each(KINDS)(`the past in %s (${REPEAT})`, (kind) => {
   );
 
   test(
-    'knows it at any time of the ledger: the instant of a batch is within, the one before is not',
+    'returns the balance at any posting time, including a batch at exactly that time',
     async () => {
       const alice = history.state.reader.account('alice')!;
       for (const { time, offset } of past.entries.filter((_, i) => i % 40 === 0)) {
@@ -116,7 +116,7 @@ describe.each(KINDS)(`the past in %s (${REPEAT})`, (kind) => {
   );
 
   test(
-    'knows it at any time by which transfers count',
+    'returns the balance at any effective time',
     async () => {
       for (const name of ['alice', 'bank']) {
         const account = history.state.reader.account(name)!;
@@ -275,7 +275,7 @@ describe.each(KINDS)(`the past in %s (${REPEAT})`, (kind) => {
   );
 
   test(
-    'pages stay as they were while records come, and what the rows do not reflect yet is refused in time',
+    'pages are stable while records arrive, and a read beyond the projected rows times out',
     async () => {
       const bank = history.state.reader.account('bank')!.handle;
       const dated = { account: bank, limit: 20, by: 'effective' as const };

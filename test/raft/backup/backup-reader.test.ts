@@ -75,7 +75,7 @@ beforeAll(async () => {
   backup = await collected(writeBackup(source()));
 });
 
-test('what was written is read again, however the bytes come', async () => {
+test('a backup round-trips, however the input is chunked', async () => {
   for (const pieceBytes of [1, 16, 97, backup.length]) {
     const { snapshot, batches, rows } = await readAll(backup, pieceBytes);
     expect(snapshot.equals(SNAPSHOT)).toBe(true);
@@ -85,7 +85,7 @@ test('what was written is read again, however the bytes come', async () => {
   expect((await BackupReader.open(inPieces(backup, 50))).header).toEqual(source().header);
 });
 
-test('any byte that is another is refused, with a place at or before it', async () => {
+test('any changed byte is refused, with a position at or before it', async () => {
   for (let position = 0; position < backup.length; position += 1) {
     const spoilt = Buffer.from(backup);
     spoilt[position]! ^= 1 << (position % 8);
@@ -96,7 +96,7 @@ test('any byte that is another is refused, with a place at or before it', async 
   }
 });
 
-test('a backup that was cut off anywhere is refused, and so is one that something follows', async () => {
+test('a backup that is truncated anywhere or has trailing bytes is refused', async () => {
   for (let length = 0; length < backup.length; length += 1) {
     await expect(readAll(backup.subarray(0, length), 4_096)).rejects.toThrow(BackupError);
   }

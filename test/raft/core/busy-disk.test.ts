@@ -31,7 +31,7 @@ test('a voter does not campaign against the candidate that waits for its vote', 
   expect(solo.core.status().role).toBe('preCandidate');
 });
 
-test('nodes with such disks elect a leader', () => {
+test('nodes with slow disks elect a leader', () => {
   const cluster = new Cluster(3, { storage: [LONG, LONG] });
   cluster.runUntil(() => cluster.leaders().length === 1, 'a leader', 20 * LONG);
 });

@@ -22,7 +22,7 @@ test('one configuration has one encoding, whatever the order it was put together
   expect(decodeConfiguration(encodeConfiguration(mixed))).toEqual(tidy);
 });
 
-describe('bytes that are no configuration are refused with the reason', () => {
+describe('an invalid configuration is refused with the reason', () => {
   const good = { voters: [id(1)], votersOutgoing: [], learners: [], servers: [server(1)] };
   test.each<[string, unknown, RegExp]>([
     ['null', null, /not a JSON object/],
@@ -55,7 +55,7 @@ describe('bytes that are no configuration are refused with the reason', () => {
     expect(decode).toThrow(reason);
   });
 
-  test('what is not JSON at all', () => {
+  test('bytes that are not JSON', () => {
     expect(() => decodeConfiguration(Buffer.from([0xff, 0, 1]))).toThrow(ConfigurationFormatError);
   });
 });

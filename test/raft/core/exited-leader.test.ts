@@ -26,7 +26,7 @@ function asked(solo: Solo, type: 'preVote' | 'vote', term: number): boolean | un
 }
 
 describe('a follower that is told that its leader is gone', () => {
-  test('asks for votes well before the least election timeout, with a pre-vote', () => {
+  test('starts a pre-vote well before the minimum election timeout', () => {
     const solo = follower();
     solo.core.peerGone(id(2));
     solo.turn();
@@ -36,7 +36,7 @@ describe('a follower that is told that its leader is gone', () => {
     expect(solo.core.status().term).toBe(1);
   });
 
-  test('gives its vote to another, which one that has not been told denies', () => {
+  test('grants a vote that an uninformed follower denies', () => {
     const told = follower();
     const untold = follower();
     told.core.peerGone(id(2));
@@ -54,7 +54,7 @@ describe('a follower that is told that its leader is gone', () => {
     expect(solo.core.status()).toMatchObject({ term: 1, vote: id(2) });
   });
 
-  test('follows it again, and for a whole election timeout, where it speaks after all', () => {
+  test('follows that leader again for a whole election timeout if it turns out to be alive', () => {
     const solo = follower();
     solo.core.peerGone(id(2));
     solo.hear(2, 'heartbeat', { term: 1, commit: 0, context: 0 });
@@ -65,7 +65,7 @@ describe('a follower that is told that its leader is gone', () => {
     expect(asked(solo, 'vote', 2)).toBeUndefined();
   });
 
-  test('asks again soon when the others were not ready for it, as long as it is told so', () => {
+  test('retries soon if the others were not ready, as long as the reports continue', () => {
     const solo = follower();
     solo.core.peerGone(id(2));
     solo.tick(2);
@@ -77,7 +77,7 @@ describe('a follower that is told that its leader is gone', () => {
   });
 });
 
-test('that a peer is gone which does not lead changes nothing', () => {
+test('ignores a report that a non-leader is gone', () => {
   const solo = follower();
   solo.core.peerGone(id(3));
   solo.tick(LEAST - 1);

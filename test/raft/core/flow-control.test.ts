@@ -31,7 +31,7 @@ test('a probe is one append at a time; the first acceptance opens the window', (
   expect(peer(solo, 2)).toMatchObject({ state: 'replicate', match: 11, next: 12 });
 });
 
-test('at most maxInflightMessages appends are on their way; answers free the window', () => {
+test('at most maxInflightMessages appends are in flight, and responses free the window', () => {
   const solo = new Solo([1, 2, 3], { maxInflightMessages: 3 });
   solo.lead();
   for (let i = 0; i < 6; i++) solo.propose(`v${i}`);
@@ -48,7 +48,7 @@ test('at most maxInflightMessages appends are on their way; answers free the win
   expect(peer(solo, 2)).toMatchObject({ inflightMessages: 2, next: 8 });
 });
 
-test('no more appends go out once maxInflightBytes are on their way', () => {
+test('no more appends are sent once maxInflightBytes are in flight', () => {
   const solo = new Solo([1, 2, 3], { maxInflightMessages: 100, maxInflightBytes: 20 });
   solo.lead();
   for (let i = 0; i < 6; i++) solo.propose('0123456');
@@ -90,7 +90,7 @@ describe('entries that are not in memory', () => {
     return solo;
   };
 
-  test('are asked for, and the peer waits for them alone', () => {
+  test('are requested, and only that peer waits for them', () => {
     const solo = behind();
     expect(solo.readies.at(-1)?.reads).toEqual([{ peer: id(2), from: 4 }]);
     solo.propose('x');
@@ -108,7 +108,7 @@ describe('entries that are not in memory', () => {
     expect(solo.readies.at(-1)?.reads).toEqual([{ peer: id(2), from: 4 }]);
   });
 
-  test('are of no use when the peer has moved on, was not waiting, or this node leads no more', () => {
+  test('are discarded if the peer has moved on or was not waiting, or if this node has lost leadership', () => {
     const solo = behind();
     expect(solo.core.appendFor(id(2), solo.log.read(5, 1000, 5))).toBe(false);
     expect(solo.core.appendFor(id(3), solo.log.read(4, 1000, 5))).toBe(false);
@@ -116,7 +116,7 @@ describe('entries that are not in memory', () => {
     expect(solo.core.appendFor(id(2), solo.log.read(4, 1000, 5))).toBe(false);
   });
 
-  test('are of no use when the log was cut under a snapshot beyond them while they were read: the peer gets the snapshot', () => {
+  test('are discarded if the log was compacted past them during the read, and the peer gets the snapshot', () => {
     const solo = behind();
     const loaded = solo.log.read(4, 1000, 5);
     solo.log.truncatePrefix(9);
@@ -125,7 +125,7 @@ describe('entries that are not in memory', () => {
     expect(solo.readies.at(-1)?.snapshotsToSend).toEqual([{ to: id(2) }]);
   });
 
-  test('have to be those of the log', () => {
+  test('must match the log', () => {
     const solo = behind();
     expect(() => solo.core.appendFor(id(2), [entry(4, 7)])).toThrow(RaftInvariantError);
   });
@@ -164,7 +164,7 @@ describe('a peer that needs entries which are gone', () => {
     expect(peer(solo, 2).state).toBe('snapshot');
   });
 
-  test('goes on behind the snapshot when it was sent, after a sign of life', () => {
+  test('continues after the snapshot once it was sent and the peer responds', () => {
     const solo = farBehind();
     solo.core.snapshotStatus(id(2), true, 103);
     solo.turn();
@@ -174,7 +174,7 @@ describe('a peer that needs entries which are gone', () => {
     expect(solo.sent('append').map((m) => m.prevIndex)).toEqual([103]);
   });
 
-  test('goes on as soon as it says that it has what the log can continue', () => {
+  test('continues as soon as it reports a position within the log', () => {
     const solo = farBehind();
     solo.hearAccept(2, 60);
     expect(peer(solo, 2)).toMatchObject({ state: 'snapshot', match: 60 });
@@ -182,7 +182,7 @@ describe('a peer that needs entries which are gone', () => {
     expect(peer(solo, 2)).toMatchObject({ state: 'replicate', match: 102 });
   });
 
-  test('is sent another one when that failed, after a sign of life', () => {
+  test('gets another snapshot after a failure, once it responds', () => {
     const solo = farBehind();
     solo.core.snapshotStatus(id(2), false);
     solo.turn();

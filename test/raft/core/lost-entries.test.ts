@@ -10,10 +10,10 @@ const cut = (terms: number[]) =>
     terms.map((term, n) => entry(n + 1, term)),
   );
 
-describe('a node whose log may have been longer', () => {
+describe('a node that may have lost the end of its log', () => {
   const doubtful = () => new Solo([1, 2, 3], { mayHaveLost: { index: 5, term: 2 } }, cut([1, 1, 2]));
 
-  test('does not campaign, whatever calls for it', () => {
+  test('never campaigns', () => {
     const solo = doubtful();
     solo.tick(100);
     solo.core.campaign();
@@ -36,7 +36,7 @@ describe('a node whose log may have been longer', () => {
     expect(solo.sent('voteResp').map((m) => m.reject)).toEqual([!granted]);
   });
 
-  test('is as good as before when a leader has brought it there, durably', () => {
+  test('recovers once a leader has durably replicated up to the lost position', () => {
     const solo = doubtful();
     solo.hearAppend(2, 2, [3, 2], [entry(4, 2)]);
     solo.sync();
@@ -48,14 +48,14 @@ describe('a node whose log may have been longer', () => {
     expect(solo.readies.filter((ready) => ready.lossRecovered)).toHaveLength(1);
   });
 
-  test('and when an entry of a later term shows that what is missing was never committed', () => {
+  test('also recovers when an entry of a later term shows that the lost entries were never committed', () => {
     const solo = doubtful();
     solo.hearAppend(2, 3, [3, 2], [entry(4, 3)]);
     solo.sync();
     expect(solo.core.status().mayHaveLost).toBe(false);
   });
 
-  test('tells a leader that still counts it, also where there is nothing to send', () => {
+  test('reports the loss to a leader that still counts it, even if there is nothing to send', () => {
     const solo = doubtful();
     solo.hear(2, 'heartbeat', { term: 2, commit: 5, context: 0 });
     solo.sync();
@@ -65,14 +65,14 @@ describe('a node whose log may have been longer', () => {
     expect(solo.core.status().commit).toBe(0);
   });
 
-  test('one that has lost nothing fails loudly instead', () => {
+  test('a node without a recorded loss fails loudly instead', () => {
     const solo = new Solo([1, 2, 3], {}, cut([1, 1, 2]));
     expect(() => solo.hear(2, 'heartbeat', { term: 2, commit: 5, context: 0 })).toThrow(
       /acknowledged entries are lost/,
     );
   });
 
-  test('where the snapshot is as new as what was lost there is no doubt', () => {
+  test('there is no loss if the snapshot covers the lost position', () => {
     const meta = { index: 5, term: 2, configuration: configuration([1, 2, 3]) };
     const log = new MemoryLog({ index: 5, term: 2 });
     const solo = new Solo([1, 2, 3], { mayHaveLost: { index: 5, term: 2 }, snapshotMeta: meta }, log);
@@ -82,7 +82,7 @@ describe('a node whose log may have been longer', () => {
   });
 });
 
-test('a leader takes back what it counted for such a node, and brings it up again', () => {
+test('a leader resets its match index for such a node, and catches it up again', () => {
   const solo = new Solo([1, 2, 3]);
   solo.lead();
   for (const value of ['a', 'b', 'c']) solo.propose(value);

@@ -41,7 +41,7 @@ test('4.2.1 a new learner takes entries from a leader that it does not know, bef
   expect(solo.sent('appendResp').map((m) => m.index)).toEqual([2]);
 });
 
-test('a node without a configuration never campaigns, and answers who asks', () => {
+test('a node without a configuration never campaigns, but responds to requests', () => {
   const solo = new Solo([], { snapshotMeta: { index: 0, term: 0, configuration: configuration([]) } });
   solo.tick(100);
   expect(solo.core.status()).toMatchObject({ role: 'follower', term: 0 });
@@ -80,7 +80,7 @@ test('a learner is promoted only when it has caught up and answers', () => {
   expect(cluster.change(1, { type: 'promote', id: id(2) })).toMatchObject({ term: 1 });
 });
 
-describe('a change that makes no sense is refused', () => {
+describe('an invalid change is refused', () => {
   const base = configuration([1, 2], [3]);
   const solo = new Solo([1, 2], { snapshotMeta: { index: 0, term: 0, configuration: base } });
   solo.lead();
@@ -109,7 +109,7 @@ describe('a change that makes no sense is refused', () => {
     expect(alone.core.proposeConfiguration({ type: 'replace', old: id(1), server: server(2) })).toBe('no_voter_left');
   });
 
-  test('a follower refuses all', () => {
+  test('a follower refuses every change', () => {
     const follower = new Solo([1, 2, 3]);
     expect(follower.core.proposeConfiguration({ type: 'remove', id: id(2) })).toBe('not_leader');
   });

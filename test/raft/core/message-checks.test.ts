@@ -51,7 +51,7 @@ describe('a message that no correct peer sends is refused and changes nothing', 
     expect(solo.core.ready()).toBeUndefined();
   });
 
-  test('the refusal says what, from whom and why', () => {
+  test('the refusal names the message, the sender and the reason', () => {
     const solo = new Solo([1, 2, 3]);
     expect(() => solo.core.step({ ...append, entries: [entry(1, 1), entry(3, 1)] })).toThrow(
       `The message append from ${id(2)} was not processed: entry 3 of term 1 follows entry 1 of term 1.`,
@@ -59,7 +59,7 @@ describe('a message that no correct peer sends is refused and changes nothing', 
   });
 });
 
-describe('what cannot happen while nobody lies ends the process', () => {
+describe('a violated invariant stops the process', () => {
   test('two leaders in one term', () => {
     const solo = new Solo([1, 2, 3]);
     solo.hearAppend(2, 1, [0, 0], []);
@@ -73,12 +73,12 @@ describe('what cannot happen while nobody lies ends the process', () => {
     expect(() => solo.sync()).toThrow(/returned entry 2/);
   });
 
-  test('a random source that gives no chance', () => {
+  test('a random source that returns an invalid value', () => {
     expect(() => new Solo([1, 2, 3], { random: { next: () => 1 } })).toThrow(/not in \[0, 1\)/);
   });
 });
 
-describe('a replica that does not keep the contract of Ready is found out', () => {
+describe('a replica that breaks the Ready contract is detected', () => {
   test('entries that were not appended', () => {
     const solo = new Solo([1, 2, 3]);
     solo.lead();

@@ -6,7 +6,7 @@ import { id } from './memory-log';
  * and reports.
  */
 
-describe('pitfall 12: no peer stays for ever in probe or snapshot state after something was lost', () => {
+describe('pitfall 12: no peer stays forever in probe or snapshot state after something was lost', () => {
   const withFollowerBehind = (lostReports: number) => {
     const cluster = new Cluster(3, { lostReports });
     cluster.makeLeader(1);
@@ -33,7 +33,7 @@ describe('pitfall 12: no peer stays for ever in probe or snapshot state after so
     expect(state(cluster)).toBe('replicate');
   });
 
-  test("the follower's word that it has installed the snapshot", () => {
+  test("the follower's confirmation that it has installed the snapshot", () => {
     const cluster = withFollowerBehind(0);
     cluster.node(1).compact(0);
     cluster.restart(3);
@@ -60,7 +60,7 @@ describe('pitfall 12: no peer stays for ever in probe or snapshot state after so
     expect(state(cluster)).toBe('replicate');
   });
 
-  test('appends that were sent ahead, the window full of them', () => {
+  test('a full window of pipelined appends', () => {
     const cluster = new Cluster(3, { options: { maxInflightMessages: 3 } });
     cluster.makeLeader(1);
     cluster.passes = (m) => !(m.type === 'append' && m.to === id(3));

@@ -30,7 +30,7 @@ describe('pitfall 14: a new leader answers no read before it has committed in it
 });
 
 describe('pitfall 15: a deposed leader answers no read', () => {
-  test('cut off while others go on', () => {
+  test('when it is partitioned while the others continue', () => {
     const cluster = new Cluster(3);
     cluster.makeLeader(1);
     cluster.partition([1], [2, 3]);
@@ -68,7 +68,7 @@ describe('pitfall 15: a deposed leader answers no read', () => {
   });
 });
 
-test('pitfall 16: a leader that was stopped for longer than the election timeout answers nothing from before', () => {
+test('pitfall 16: a leader that was paused beyond the election timeout answers no earlier read', () => {
   const cluster = new Cluster(3);
   cluster.makeLeader(1);
   // Node 1 is suspended, including its clock, while the others elect a leader and commit.
@@ -90,7 +90,7 @@ test('pitfall 16: a leader that was stopped for longer than the election timeout
 });
 
 describe('pitfall 17: the leader counts itself only after its own sync', () => {
-  test('one of two others does not make a majority with a log that is not on the disk', () => {
+  test("one of two followers does not form a majority with the leader's unsynced log", () => {
     const solo = new Solo([1, 2, 3]);
     solo.lead();
     solo.propose('x');

@@ -12,7 +12,7 @@ function peer(solo: Solo, n: number): PeerStatus {
   return found;
 }
 
-test('pitfall 6: a late or doubled append removes nothing that was acknowledged after it', () => {
+test('pitfall 6: a late or duplicate append removes nothing that was acknowledged after it', () => {
   const solo = new Solo([1, 2, 3]);
   solo.hearAppend(2, 1, [0, 0], [entry(1, 1)]);
   solo.hearAppend(2, 1, [1, 1], [entry(2, 1), entry(3, 1)]);
@@ -34,7 +34,7 @@ describe('pitfall 7: a follower commits up to the last matched entry, not up to 
     expect(solo.core.status().commit).toBe(1);
   });
 
-  test('by a heartbeat: the leader tells nobody to commit what it may not have', () => {
+  test('by a heartbeat: the leader never tells a follower to commit entries that it may lack', () => {
     const solo = new Solo([1, 2, 3]);
     solo.lead();
     solo.propose('x');
@@ -50,7 +50,7 @@ describe('pitfall 7: a follower commits up to the last matched entry, not up to 
   });
 });
 
-describe('pitfall 8: a late, doubled or wrong answer moves match and next neither back nor too far', () => {
+describe('pitfall 8: a late, duplicate or wrong response moves match and next neither back nor too far', () => {
   const leader = () => {
     const solo = new Solo([1, 2, 3]);
     solo.lead();
@@ -102,8 +102,8 @@ describe('pitfall 8: a late, doubled or wrong answer moves match and next neithe
   });
 });
 
-describe('pitfall 9: entries that were replaced before they were handed over are seen nowhere any more', () => {
-  test('not by the log, not by a leader that sends it on', () => {
+describe('pitfall 9: entries that were replaced before they were handed to storage disappear everywhere', () => {
+  test('from the log, and from the messages that a leader sends', () => {
     const solo = new Solo([1, 2, 3]);
     const step = (from: number, term: number, prev: [number, number], entries: ReturnType<typeof entry>[]) =>
       solo.core.step({
@@ -126,7 +126,7 @@ describe('pitfall 9: entries that were replaced before they were handed over are
     expect(solo.sent('append').at(-1)?.entries.slice(0, 1)).toEqual([entry(2, 2, 'new')]);
   });
 
-  test('a conflict below what was handed over is cut from the log, once', () => {
+  test('a conflict below the entries that were handed to storage truncates the log once', () => {
     const solo = new Solo([1, 2, 3]);
     solo.hearAppend(2, 1, [0, 0], [entry(1, 1), entry(2, 1), entry(3, 1)]);
     solo.hearAppend(3, 2, [1, 1], [entry(2, 2)]);
@@ -135,7 +135,7 @@ describe('pitfall 9: entries that were replaced before they were handed over are
   });
 });
 
-describe('pitfall 10: a write in flight does not count for what has replaced it, nor for what has replaced that (ABA)', () => {
+describe('pitfall 10: an in-flight write does not count for the entries that replace it (ABA)', () => {
   test('entries of term 1, replaced in term 2, and back again in term 3', () => {
     const solo = new Solo([1, 2, 3, 4, 5]);
     const first = [entry(1, 1), entry(2, 1)];
@@ -155,7 +155,7 @@ describe('pitfall 10: a write in flight does not count for what has replaced it,
     expect(durable).toEqual([0, 0, 2]);
   });
 
-  test('what a leader of the same term has replaced', () => {
+  test('entries that a leader of the same term has replaced', () => {
     const solo = new Solo([1, 2, 3], { hardState: { term: 2, vote: '' } });
     solo.hearAppend(2, 2, [0, 0], [entry(1, 1), entry(2, 1)]);
     const [old] = solo.unsynced;
@@ -190,21 +190,21 @@ describe('pitfall 11: the uncommitted tail of a leader that is cut off is bounde
     expect(solo.propose('123')).toMatchObject({ index: 4 });
   });
 
-  test('a proposal larger than the bound passes when it is alone', () => {
+  test('a proposal larger than the limit is accepted if it is the only one', () => {
     const solo = new Solo([1, 2, 3], { maxUncommittedBytes: 4 });
     solo.lead();
     expect(solo.propose('123456')).toMatchObject({ index: 2 });
     expect(solo.propose('1')).toBe('too_much_uncommitted');
   });
 
-  test('a change of the configuration passes: it may be what brings a majority back', () => {
+  test('a configuration change is accepted, because it may restore a majority', () => {
     const solo = new Solo([1, 2, 3], { maxUncommittedBytes: 4 });
     solo.lead();
     solo.propose('1234');
     expect(solo.core.proposeConfiguration({ type: 'remove', id: id(3) })).toMatchObject({ index: 3 });
   });
 
-  test('what a former leadership left uncommitted does not count', () => {
+  test('uncommitted entries from an earlier leadership do not count', () => {
     const solo = new Solo([1, 2, 3], { maxUncommittedBytes: 10 });
     solo.lead();
     solo.propose('1234567890');

@@ -71,7 +71,7 @@ describe('pitfall 23: log and snapshot meet without a gap or an overlap', () => 
     expect(() => new Solo([1, 2, 3], { snapshotMeta: snapshot(at.index, at.term) }, log)).toThrow(RaftInvariantError);
   });
 
-  test('a replica that installed something else is found out', () => {
+  test('a replica that installed a different snapshot is detected', () => {
     const solo = new Solo([1, 2, 3]);
     solo.hear(2, 'snapshot', { term: 3, meta: snapshot(10, 2) });
     solo.sync();
@@ -81,7 +81,7 @@ describe('pitfall 23: log and snapshot meet without a gap or an overlap', () => 
   });
 });
 
-describe('pitfall 24: no snapshot over a newer state, and each with the configuration of its index', () => {
+describe('pitfall 24: a snapshot never replaces newer state, and has the configuration of its index', () => {
   const withEntries = () => {
     const solo = new Solo([1, 2, 3]);
     solo.hearAppend(2, 1, [0, 0], [entry(1, 1), entry(2, 1), entry(3, 1)], 2);

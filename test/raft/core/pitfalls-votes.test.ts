@@ -19,8 +19,8 @@ test('pitfall 1: an entry of an earlier term is not committed by counting replic
   expect(solo.core.status().commit).toBe(3);
 });
 
-describe('pitfall 2: no vote and no term is told before it is durable', () => {
-  test('a vote leaves only after the sync', () => {
+describe('pitfall 2: no vote or term is sent before it is durable', () => {
+  test('a vote is sent only after the sync', () => {
     const solo = new Solo([1, 2, 3]);
     solo.hear(2, 'vote', { term: 1, lastIndex: 0, lastTerm: 0, transfer: false });
     expect(solo.sent('voteResp')).toEqual([]);
@@ -40,7 +40,7 @@ describe('pitfall 2: no vote and no term is told before it is durable', () => {
     expect(solo.core.status().role).toBe('leader');
   });
 
-  test('power fails at any moment of an election: nobody votes twice in a term', () => {
+  test('no node votes twice in a term after a power loss at any point of an election', () => {
     // The cluster's invariant checks cover every vote that a node sends.
     for (let seed = 1; seed <= 40; seed++) {
       const cluster = new Cluster(3, { seed, storage: [1, 8], delay: [1, 5] });
@@ -103,7 +103,7 @@ describe('pitfall 3: a vote is not forgotten within its term', () => {
   });
 });
 
-describe('pitfall 4: the election timer is started anew only by a leader of this term and by a vote that is granted', () => {
+describe('pitfall 4: only the current leader or a granted vote resets the election timer', () => {
   const longLog = () => new MemoryLog({ index: 0, term: 0 }, [entry(1, 1), entry(2, 4)]);
   const follower = () => {
     const solo = new Solo([1, 2, 3], { hardState: { term: 5, vote: '' } }, longLog());
@@ -134,7 +134,7 @@ describe('pitfall 4: the election timer is started anew only by a leader of this
     expect(solo.sent('preVote')).toHaveLength(2);
   });
 
-  test('but a granted vote and a heartbeat of this term do start it anew', () => {
+  test('but a granted vote and a heartbeat of this term do reset it', () => {
     for (const calm of [
       (solo: Solo) => solo.hear(2, 'vote', { term: 6, lastIndex: 9, lastTerm: 4, transfer: false }),
       (solo: Solo) => solo.hear(2, 'heartbeat', { term: 5, commit: 0, context: 0 }),
@@ -147,7 +147,7 @@ describe('pitfall 4: the election timer is started anew only by a leader of this
   });
 });
 
-describe('pitfall 5: no half-connected or removed node disturbs those who have a leader', () => {
+describe('pitfall 5: a partly connected or removed node does not disrupt a cluster with a leader', () => {
   test.each([
     { what: 'of five nodes, two see only a third', nodes: 5, links: ['12', '13', '23', '34', '35'] },
     {
@@ -181,7 +181,7 @@ describe('pitfall 5: no half-connected or removed node disturbs those who have a
     expect([cluster.leaders(), cluster.status(3).term]).toEqual([[1], 1]);
   });
 
-  test('a removed node that does not know it asks in vain', () => {
+  test('a node that is unaware of its removal gets no votes', () => {
     const cluster = new Cluster(4);
     cluster.makeLeader(1);
     cluster.partition([1, 2, 3], [4]);
@@ -193,7 +193,7 @@ describe('pitfall 5: no half-connected or removed node disturbs those who have a
     expect(cluster.status(4).role).not.toBe('leader');
   });
 
-  test('a leader that can send but not receive gives way', () => {
+  test('a leader that can send but not receive steps down', () => {
     const cluster = new Cluster(3);
     cluster.makeLeader(1);
     cluster.passes = (m) => m.to !== id(1);

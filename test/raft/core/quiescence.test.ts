@@ -46,7 +46,7 @@ test('a group without work sends nothing, and keeps its leader', () => {
   expect(cluster.leaders()).toEqual([1]);
 });
 
-test('a write wakes it, reaches everybody, and lets it rest again', () => {
+test('a write wakes it and reaches all members, and it quiesces again', () => {
   const world = new World();
   const { cluster } = world;
   cluster.propose(1, 'b');
@@ -68,7 +68,7 @@ test('the others elect a leader when they lose the connection to theirs', () => 
   world.untilAllRest(2, 3);
 });
 
-test('who was away gets what it lacks, although the others rested meanwhile', () => {
+test('a member that was away catches up, although the others quiesced meanwhile', () => {
   const world = new World();
   const { cluster } = world;
   cluster.crash(3);
@@ -83,7 +83,7 @@ test('who was away gets what it lacks, although the others rested meanwhile', ()
   expect([cluster.applied.get(id(3)), cluster.leaders()]).toEqual([['a', 'b'], [1]]);
 });
 
-test('a leader that rests answers no read before a majority has confirmed it', () => {
+test('a quiescent leader answers no read before a majority has confirmed it', () => {
   const { cluster } = new World();
   const answers = (): number => cluster.readies.filter(({ ready }) => ready.readStates.length > 0).length;
   cluster.partition([1], [2, 3]);
@@ -92,7 +92,7 @@ test('a leader that rests answers no read before a majority has confirmed it', (
   expect([answers(), cluster.leaders().includes(1)]).toEqual([0, false]);
 });
 
-test('a follower that is woken asks its leader for a sign of life, and does not campaign', () => {
+test('a woken follower asks its leader for a heartbeat, and does not campaign', () => {
   const world = new World();
   const { cluster } = world;
   cluster.call(2, (core) => core.wake());
@@ -101,7 +101,7 @@ test('a follower that is woken asks its leader for a sign of life, and does not 
   expect(cluster.status(2)).toMatchObject({ term: 1, leader: id(1) });
 });
 
-test('a leader without a majority does not rest, but gives up', () => {
+test('a leader without a majority steps down instead of quiescing', () => {
   const world = new World();
   const { cluster } = world;
   for (const n of [2, 3]) cluster.crash(n);

@@ -105,7 +105,7 @@ describe('in every case of up to five voters', () => {
   ];
 
   test.each(halves)(
-    '%j leaving %j: an election is won by majorities, and lost when they cannot come',
+    '%j leaving %j: an election is won with both majorities, and lost when one is impossible',
     (voters, outgoing) => {
       const both = [voters, outgoing].filter((half) => half.length > 0);
       for (const votes of all(Math.max(...voters, ...outgoing), letters)) {

@@ -9,7 +9,7 @@ function logWith(...pending: ReturnType<typeof entry>[]): { log: RaftLog; below:
   return { log, below };
 }
 
-test('what is pending hides what it replaces', () => {
+test('pending entries hide those that they replace', () => {
   const { log } = logWith(entry(3, 2, 'new'));
   expect([log.lastIndex, log.lastTerm, log.termAt(2), log.termAt(3), log.termAt(4)]).toEqual([3, 2, 1, 2, undefined]);
   expect(log.entries(2, 1000, 10)).toEqual([entry(2, 1)]);
@@ -17,7 +17,7 @@ test('what is pending hides what it replaces', () => {
   expect(log.durable).toBe(2);
 });
 
-test('pending entries are replaced before they are handed over, the log is cut once, at the lowest place', () => {
+test('replacing pending entries truncates the log once, at the lowest index', () => {
   const { log } = logWith(entry(3, 2), entry(4, 2), entry(5, 2));
   log.replaceFrom([entry(4, 3)]);
   expect(log.lastIndex).toBe(4);
@@ -26,7 +26,7 @@ test('pending entries are replaced before they are handed over, the log is cut o
   expect(log.hasPending).toBe(false);
 });
 
-test('entries that follow the log cut nothing', () => {
+test('entries that extend the log truncate nothing', () => {
   const { log } = logWith(entry(4, 2), entry(5, 2));
   log.replaceFrom([entry(5, 3)]);
   expect(log.takeChanges()).toEqual({ truncateFrom: undefined, entries: [entry(4, 2), entry(5, 3)] });
@@ -38,7 +38,7 @@ test.each([
   [1000, 10, 3],
   [9, 10, 2],
   [1, 10, 1],
-])('at most %d bytes and %d entries of what is pending: %d', (bytes, count, given) => {
+])('a limit of %d bytes and %d entries returns this many pending entries: %d', (bytes, count, given) => {
   const { log } = logWith(entry(4, 2), entry(5, 2), entry(6, 2));
   expect(log.entries(4, bytes, count)).toHaveLength(given);
 });

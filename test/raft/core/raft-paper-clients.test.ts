@@ -109,7 +109,7 @@ describe('8 client interaction, 6.4 reads', () => {
 });
 
 describe('9.6 pre-vote, 6.2 check quorum, 4.2.3 disruptive servers', () => {
-  test('a candidate asks first, and raises no term, its own included', () => {
+  test("a pre-vote raises no term, not even the candidate's own", () => {
     const solo = new Solo([1, 2, 3], { hardState: { term: 3, vote: '' } });
     solo.tick(200);
     expect(solo.core.status()).toMatchObject({ role: 'preCandidate', term: 3 });
@@ -133,7 +133,7 @@ describe('9.6 pre-vote, 6.2 check quorum, 4.2.3 disruptive servers', () => {
     expect(solo.core.status().role).toBe('candidate');
   });
 
-  test.each(['preVote', 'vote'] as const)('who hears a leader ignores a %s, of whatever term', (type) => {
+  test.each(['preVote', 'vote'] as const)('a node with a live leader ignores a %s of any term', (type) => {
     const solo = new Solo([1, 2, 3]);
     solo.hear(2, 'heartbeat', { term: 1, commit: 0, context: 0 });
     solo.tick(9);
@@ -173,7 +173,7 @@ describe('9.6 pre-vote, 6.2 check quorum, 4.2.3 disruptive servers', () => {
     expect(solo.core.status().role).toBe(role);
   });
 
-  test('a node that comes back with a newer term is led again', () => {
+  test('a node that returns with a newer term rejoins the cluster', () => {
     const cluster = new Cluster(3);
     cluster.makeLeader(1);
     cluster.crash(3);

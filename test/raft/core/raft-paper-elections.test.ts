@@ -88,7 +88,7 @@ describe('5.2 leader election', () => {
     { voters: 5, granted: 1, refused: 2, role: 'candidate' },
     { voters: 5, granted: 2, refused: 0, role: 'leader' },
     { voters: 5, granted: 1, refused: 3, role: 'follower' },
-  ])('of $voters voters, $granted others for and $refused against: $role', ({ voters, granted, refused, role }) => {
+  ])('of $voters voters, $granted others grant and $refused refuse: $role', ({ voters, granted, refused, role }) => {
     const solo = new Solo(Array.from({ length: voters }, (_, n) => n + 1));
     solo.core.campaign();
     for (let n = 2; n <= voters; n++) solo.hear(n, 'preVoteResp', { term: 1, reject: false });
@@ -97,7 +97,7 @@ describe('5.2 leader election', () => {
     expect(solo.core.status().role).toBe(role);
   });
 
-  test('votes are given to the first who asks, once a term, and again to the same', () => {
+  test('a vote goes to the first candidate of a term, and again to the same one', () => {
     const solo = new Solo([1, 2, 3]);
     const ask = (from: number) => {
       solo.hear(from, 'vote', { term: 1, lastIndex: 0, lastTerm: 0, transfer: false });
@@ -107,7 +107,7 @@ describe('5.2 leader election', () => {
     expect([ask(2), ask(3), ask(2)]).toEqual([[false], [true], [false]]);
   });
 
-  test('a doubled vote counts once', () => {
+  test('a duplicate vote counts once', () => {
     const solo = new Solo([1, 2, 3, 4, 5]);
     solo.core.campaign();
     for (const n of [2, 3]) solo.hear(n, 'preVoteResp', { term: 1, reject: false });

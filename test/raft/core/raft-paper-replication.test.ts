@@ -69,7 +69,7 @@ describe('5.3 log replication', () => {
     expect(solo.sent('append').at(-1)).toMatchObject({ entries: [], commit: 2 });
   });
 
-  test('what is proposed in one turn travels together', () => {
+  test('proposals of one turn are sent together', () => {
     const solo = new Solo([1, 2, 3]);
     solo.lead();
     for (const value of ['a', 'b', 'c']) solo.core.propose(EntryKind.records, [Buffer.from(value)], 1);
@@ -160,7 +160,7 @@ describe('5.3 log replication', () => {
     expect(cluster.applied.get(id(3))).toEqual(cluster.applied.get(id(1)));
   });
 
-  test('a minority cannot commit, and what it took is replaced when it comes back', () => {
+  test('a minority cannot commit, and its entries are replaced when it returns', () => {
     const cluster = new Cluster(5);
     cluster.makeLeader(1);
     cluster.partition([1, 2], [3, 4, 5]);
@@ -181,7 +181,7 @@ describe('5.3 log replication', () => {
 });
 
 describe('5.4.2 committing entries from previous terms', () => {
-  test('figure 8: an older entry on a majority is not committed by being there', () => {
+  test('figure 8: an entry of an older term is not committed just because a majority has it', () => {
     // (c): S1 leads term 4 again; index 2 of term 2 reaches S3, so S1, S2, S3 have it.
     const solo = new Solo([1, 2, 3, 4, 5], { hardState: { term: 3, vote: '' } }, logOf([1, 2]));
     solo.lead(false);

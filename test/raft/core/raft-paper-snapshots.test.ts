@@ -46,7 +46,7 @@ describe('5.6 timing and availability', () => {
     expect([1, 2, 3, 4, 5].map((n) => cluster.status(n).term)).toEqual([term, term, term, term, term]);
   });
 
-  test('broadcast time above it: nobody leads, nothing unsafe happens, and it is over as soon as messages are fast again', () => {
+  test('broadcast time above the election timeout: there is no leader and nothing unsafe, until messages are fast again', () => {
     const cluster = new Cluster(3, { delay: [3 * ELECTION_TIMEOUT[1], 5 * ELECTION_TIMEOUT[1]] });
     for (let timeout = 0; timeout < 50; timeout += 1) {
       cluster.run(ELECTION_TIMEOUT[1]);
@@ -59,7 +59,7 @@ describe('5.6 timing and availability', () => {
     for (const n of [1, 2, 3]) expect(cluster.applied.get(id(n))).toEqual(['now']);
   });
 
-  test('available while a majority runs, not without one, and again when it is back, whoever it is made of', () => {
+  test('the cluster is available exactly while any majority is running', () => {
     const cluster = new Cluster(5);
     cluster.makeLeader(1);
     proposeMany(cluster, 1, ['five']);
@@ -111,7 +111,7 @@ describe('7 log compaction', () => {
     expect(solo.core.status()).toMatchObject({ firstIndex: 6, lastIndex: 6 });
   });
 
-  test('a follower compacts by itself, and nobody sees a difference', () => {
+  test('a follower compacts on its own, with no visible effect', () => {
     const cluster = new Cluster(3);
     cluster.makeLeader(1);
     proposeMany(cluster, 1, ['a', 'b']);
@@ -128,7 +128,7 @@ describe('7 log compaction', () => {
     expect(cluster.applied.get(id(3))).toEqual(['a', 'b', 'c', 'd']);
   });
 
-  test('a leader sends a snapshot to whom it cannot send the next entry any more, and to nobody else', () => {
+  test('a leader sends a snapshot only to peers whose next entry it has compacted', () => {
     const solo = new Solo([1, 2, 3]);
     solo.lead();
     for (const value of ['a', 'b', 'c']) solo.propose(value);
@@ -182,7 +182,7 @@ describe('7 InstallSnapshot, figure 13', () => {
     expect(solo.sent('appendResp')).toEqual([expect.objectContaining({ to: id(2), term: 5, reject: true })]);
   });
 
-  test('it is a word of the leader: a candidate of its term follows, and no election begins meanwhile', () => {
+  test('it counts as a message from the leader: a candidate of its term steps down, and no election starts', () => {
     const solo = new Solo([1, 2, 3]);
     solo.core.campaign();
     solo.hear(3, 'preVoteResp', { term: 1, reject: false });
@@ -217,7 +217,7 @@ describe('7 InstallSnapshot, figure 13', () => {
     expect(solo.sent('appendResp').map((m) => [m.reject, m.index])).toEqual([[false, index]]);
   });
 
-  test('5: an older snapshot than its own is not taken, although the log does not show any more what it covers', () => {
+  test('5: a snapshot older than its own is ignored, although the log no longer has those entries', () => {
     const log = new MemoryLog({ index: 5, term: 2 }, [entry(6, 3)]);
     const solo = new Solo([1, 2, 3], { snapshotMeta: snapshot(5, 2) }, log);
     solo.hear(2, 'snapshot', { term: 4, meta: snapshot(3, 1) });

@@ -2,7 +2,7 @@ import { MAX_PENDING_READS, ReadQueue } from '../../../src/raft/core/read-queue'
 import { id } from './memory-log';
 import { Solo } from './solo';
 
-test('the reads that wait are bounded, and the refused one is told so', () => {
+test('waiting reads are limited, and excess reads are refused', () => {
   const solo = new Solo([1, 2, 3]);
   solo.lead();
   for (let context = 1; context <= MAX_PENDING_READS; context++) solo.core.readIndex(context);
@@ -15,7 +15,7 @@ test('the reads that wait are bounded, and the refused one is told so', () => {
   expect(solo.core.status().pendingReads).toBe(0);
 });
 
-test('the rounds under way are bounded: what comes meanwhile shares the next one', () => {
+test('in-flight rounds are limited, and later reads share the next round', () => {
   const queue = new ReadQueue();
   const started = [];
   for (let context = 1; context <= 20; context++) {

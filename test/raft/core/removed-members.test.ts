@@ -9,11 +9,11 @@ function changed(from: Configuration, change: Parameters<typeof changedConfigura
   return to;
 }
 
-describe('who is removed for good', () => {
+describe('a permanently removed member', () => {
   const three = configuration([1, 2, 3]);
   const two = changed(three, { type: 'remove', id: id(2), forGood: true });
 
-  test('is no member, and is remembered through every later change, and on the disk', () => {
+  test('stays recorded through later changes and on disk', () => {
     expect(two).toMatchObject({ voters: [id(1), id(3)], removed: [{ id: id(2), name: server(2).name }] });
     const later: Configuration[] = [
       changed(two, { type: 'addLearner', server: server(4) }),
@@ -27,7 +27,7 @@ describe('who is removed for good', () => {
     for (const one of later) expect(one.removed).toEqual(two.removed);
   });
 
-  test('is forgotten when it is readmitted, or taken in again', () => {
+  test('is forgotten when it is readmitted or added again', () => {
     const readmitted = changed(two, { type: 'readmit', name: server(2).name });
     expect(readmitted).not.toHaveProperty('removed');
     expect(changed(two, { type: 'addLearner', server: server(2) })).not.toHaveProperty('removed');
@@ -46,7 +46,7 @@ describe('who is removed for good', () => {
     expect(one.removed!.some((removed) => removed.id === id(10))).toBe(false);
   });
 
-  test('a removal that is not for good is not remembered, and is encoded as ever', () => {
+  test('a temporary removal is not recorded, and keeps the earlier encoding', () => {
     const left = changed(three, { type: 'remove', id: id(2) });
     expect(left).not.toHaveProperty('removed');
     expect(encodeConfiguration(left).toString()).not.toContain('removed');

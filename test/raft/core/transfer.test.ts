@@ -30,7 +30,7 @@ test('a target that is behind gets the log first', () => {
   expect(cluster.node(3).log.lastIndex).toBeGreaterThanOrEqual(2);
 });
 
-test('proposals are refused meanwhile; it is given up after the least election timeout', () => {
+test('proposals are refused during a transfer, which is abandoned after the minimum election timeout', () => {
   const solo = new Solo([1, 2, 3]);
   solo.lead();
   solo.core.transferLeadership(id(2));
@@ -46,7 +46,7 @@ test('proposals are refused meanwhile; it is given up after the least election t
   expect(solo.propose('x')).toMatchObject({ term: 1 });
 });
 
-test('a second request takes the place of the first, the same again changes nothing', () => {
+test('a second request replaces the first, and repeating a request changes nothing', () => {
   const solo = new Solo([1, 2, 3]);
   solo.lead();
   solo.propose('x');
@@ -61,7 +61,7 @@ test('a second request takes the place of the first, the same again changes noth
   expect(solo.sent('timeoutNow').map((m) => m.to)).toEqual([id(3)]);
 });
 
-test('only a voter, another one, by the leader', () => {
+test('only the leader can transfer, and only to another voter', () => {
   const solo = new Solo([1, 2, 3]);
   expect(solo.core.transferLeadership(id(2))).toBe('not_leader');
   solo.lead();
@@ -71,14 +71,14 @@ test('only a voter, another one, by the leader', () => {
   expect(solo.core.transferLeadership(id(4))).toBe('not_a_voter');
 });
 
-test('a target that is removed is one no more', () => {
+test('removing the target cancels the transfer', () => {
   const solo = new Solo([1, 2, 3]);
   solo.lead();
   solo.core.proposeConfiguration({ type: 'remove', id: id(3) });
   expect(solo.core.transferLeadership(id(3))).toBe('not_a_voter');
 });
 
-test('the call to campaign is heeded only from the leader of the term', () => {
+test('the order to campaign is accepted only from the leader of the term', () => {
   const solo = new Solo([1, 2, 3]);
   solo.hear(2, 'heartbeat', { term: 3, commit: 0, context: 0 });
   solo.hear(3, 'timeoutNow', { term: 3 });
@@ -90,7 +90,7 @@ test('the call to campaign is heeded only from the leader of the term', () => {
   expect(solo.sent('vote').map((m) => m.transfer)).toEqual([true, true]);
 });
 
-test('a vote asked for by the leader is not denied because that leader is heard', () => {
+test('a vote that the leader requested is granted although that leader is alive', () => {
   const solo = new Solo([1, 2, 3]);
   solo.hear(2, 'heartbeat', { term: 3, commit: 0, context: 0 });
   solo.hear(3, 'vote', { term: 4, lastIndex: 0, lastTerm: 0, transfer: true });

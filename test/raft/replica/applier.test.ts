@@ -79,13 +79,13 @@ describe('Applier', () => {
     expect(world.applied).toEqual([1, 2, 3, 4, 5]);
   });
 
-  test('goes on behind the snapshot that the state came from', () => {
+  test('continues after the snapshot that the state came from', () => {
     const world = new World(5, 3);
     world.applier.committed(5);
     expect(world.applied).toEqual([4, 5]);
   });
 
-  test('so many may wait for the log to be applied, and not more; when it is, others may', async () => {
+  test('limits the number of waiters, and accepts new ones once they are served', async () => {
     const world = new World(5);
     const waiting = Array.from({ length: MAX_WAITERS }, () => world.applier.waitFor(2, 1_000));
     await expect(world.applier.waitFor(2, 1_000)).rejects.toMatchObject({ reason: 'OVERLOADED' });
@@ -97,7 +97,7 @@ describe('Applier', () => {
     await next;
   });
 
-  test('leaves the event loop its turn after a slice, and goes on in the next', () => {
+  test('yields to the event loop after a time slice, and continues in the next turn', () => {
     const world = new World(5);
     world.onApply = () => (world.clock.monotonic += 5);
     world.applier.committed(5);
@@ -121,7 +121,7 @@ describe('Applier', () => {
     expect(world.applied).toEqual([1, 2, 3, 4]);
   });
 
-  test('what becomes committed while a batch is applied follows in the same go', () => {
+  test('applies entries that commit during a batch in the same run', () => {
     const world = new World(3);
     world.onApply = ({ index }) => world.applier.committed(Math.min(3, index + 1));
     world.applier.committed(1);
@@ -129,7 +129,7 @@ describe('Applier', () => {
   });
 
   describe('a state that is being replaced', () => {
-    test('takes nothing until it stands at its new place', async () => {
+    test('receives no batches until it is at its new position', async () => {
       const world = new World(2);
       world.applier.committed(1);
       world.applier.pause();
@@ -171,7 +171,7 @@ describe('Applier', () => {
       },
     );
 
-    test('is not hurt by a read that the log refused meanwhile', async () => {
+    test('is not affected by a read that the log refused meanwhile', async () => {
       const world = new World(4);
       jest.spyOn(world.log, 'cached').mockReturnValueOnce(undefined);
       jest.spyOn(world.log, 'read').mockRejectedValueOnce(new LogRangeError('truncated', 'reset'));
@@ -183,7 +183,7 @@ describe('Applier', () => {
       expect(world.applied).toEqual([4]);
     });
 
-    test('answers those who waited for an index that it has now', async () => {
+    test('resolves the waiters whose index the new state covers', async () => {
       const world = new World(1);
       const waiting = world.applier.waitFor(10, 1_000);
       world.applier.pause();
@@ -193,8 +193,8 @@ describe('Applier', () => {
     });
   });
 
-  describe('who waits for an index', () => {
-    test('is answered when it is applied, or at once', async () => {
+  describe('a waiter for an index', () => {
+    test('is resolved when the index is applied, or at once if it already is', async () => {
       const world = new World(3);
       const order: number[] = [];
       const waits = [3, 1, 2].map((index) => world.applier.waitFor(index, 1_000).then(() => order.push(index)));
@@ -207,7 +207,7 @@ describe('Applier', () => {
       await world.applier.waitFor(2, 0);
     });
 
-    test('waits no longer than his deadline', async () => {
+    test('waits no longer than its deadline', async () => {
       const world = new World(3);
       const late = world.applier.waitFor(1, 100);
       const patient = world.applier.waitFor(1, 101);
@@ -219,7 +219,7 @@ describe('Applier', () => {
       await patient;
     });
 
-    test('is told at a stop, and so is who comes after it; nothing more is applied', async () => {
+    test('is rejected at a stop, as are later waiters, and nothing more is applied', async () => {
       const world = new World(3);
       const stopping = new ReplicaError('STOPPING', 'bye');
       const outcomes = Promise.allSettled([world.applier.waitFor(1, 1_000)]);
@@ -232,8 +232,8 @@ describe('Applier', () => {
     });
   });
 
-  describe('what ends the process', () => {
-    test('a machine that throws: the same batch would throw again', () => {
+  describe('fatal errors', () => {
+    test('the state machine throws, because the same batch would throw again', () => {
       const world = new World(2);
       const bug = new Error('invariant');
       world.onApply = () => {
@@ -246,7 +246,7 @@ describe('Applier', () => {
       expect(world.failures).toHaveLength(1);
     });
 
-    test('a disk that cannot give what is committed', async () => {
+    test('the disk cannot read a committed entry', async () => {
       const world = new World(2);
       jest.spyOn(world.log, 'cached').mockReturnValue(undefined);
       jest.spyOn(world.log, 'read').mockRejectedValueOnce(new Error('EIO'));
@@ -255,14 +255,14 @@ describe('Applier', () => {
       expect(world.failures).toEqual([new Error('EIO')]);
     });
 
-    test('a log that gives another batch than was asked for', () => {
+    test('the log returns a different batch than requested', () => {
       const world = new World(3);
       jest.spyOn(world.log, 'cached').mockReturnValueOnce(world.log.cached(2, 1));
       world.applier.committed(3);
       expect(world.failures).toEqual([new Error('The next batch to apply is 1, but the log returned batch 2.')]);
     });
 
-    test('but no failing read after the stop', async () => {
+    test('do not include a read that fails after the stop', async () => {
       const world = new World(2);
       jest.spyOn(world.log, 'cached').mockReturnValue(undefined);
       jest.spyOn(world.log, 'read').mockRejectedValueOnce(new Error('closed'));
@@ -274,8 +274,8 @@ describe('Applier', () => {
   });
 });
 
-describe('an applier whose machine has more to write than it may keep', () => {
-  test('applies nothing until that is written, and goes on by itself', async () => {
+describe('an applier whose state machine has too much unwritten data', () => {
+  test('applies nothing until that is written, and then resumes', async () => {
     const world = new World(5);
     let written: () => void = () => undefined;
     world.onApply = ({ index }) => {
@@ -295,8 +295,8 @@ describe('an applier whose machine has more to write than it may keep', () => {
   });
 });
 
-describe('an applier whose machine has to read before it can take a batch', () => {
-  test('applies what is committed then, not what stood behind the batch when it was read', async () => {
+describe('an applier whose state machine must read before it applies a batch', () => {
+  test('applies the entries that are committed by then, not those that followed the batch when it was read', async () => {
     const world = new World(2);
     const [, second] = world.log.cached(1, 1 << 20)!;
     world.log.append(world.chain.next({ payload: Buffer.from('never committed') }));
@@ -319,7 +319,7 @@ describe('an applier whose machine has to read before it can take a batch', () =
     expect(taken[2]).toEqual(readHeader(third).hash);
   });
 
-  test('reads for each batch when its turn has come, and once', async () => {
+  test("reads once for each batch, when it is that batch's turn", async () => {
     const world = new World(4);
     const asked: number[] = [];
     const prepared = new Set<number>();

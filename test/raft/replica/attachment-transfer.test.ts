@@ -7,7 +7,7 @@ import { CALLS, TransferEnd } from './transfer-end';
 
 const LENGTH_BYTES = 8;
 
-describe('a snapshot that leans on other files', () => {
+describe('a snapshot with attached files', () => {
   const peers = new Map<string, TransferEnd>();
   let leader: TransferEnd;
   let follower: TransferEnd;
@@ -57,14 +57,14 @@ describe('a snapshot that leans on other files', () => {
     expect(leader.sent.filter(({ method }) => method === CALLS.chunk || method === CALLS.attachmentChunk)).toEqual([]);
   };
 
-  test('all of them are there when it is offered', async () => {
+  test('is offered only when all of them have arrived', async () => {
     expect(await leader.transfer.send(follower.id, 5)).toBe(40);
     expect(arrived()).toEqual([true, true, true]);
     expect(follower.steps).toHaveLength(1);
     expect(follower.received).toBe(1 + runs.length);
   });
 
-  test('a late call of an earlier attempt does not let one file pass for another', async () => {
+  test('does not mistake one file for another after a late call from an earlier attempt', async () => {
     leader.onTheWay = async (method, body) => {
       if (method === CALLS.attachmentFinish) await beginsLate();
       return body;
@@ -75,7 +75,7 @@ describe('a snapshot that leans on other files', () => {
     await again();
   });
 
-  test('where the sender does not say which file it ends, the snapshot is not offered without them all', async () => {
+  test('is not offered without all files, even if the sender does not name the file that it completes', async () => {
     leader.onTheWay = async (method, body) => {
       if (method !== CALLS.attachmentFinish) return body;
       await beginsLate();

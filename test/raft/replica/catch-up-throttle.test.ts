@@ -31,7 +31,7 @@ class HandClock {
 
 const MIB = 1 << 20;
 
-describe('the pace at which a peer that is behind is served', () => {
+describe('the throttle for a lagging peer', () => {
   const clock = new HandClock();
   let pace = new CatchUpThrottle(clock, clock, MIB);
   beforeEach(() => {
@@ -39,11 +39,11 @@ describe('the pace at which a peer that is behind is served', () => {
     pace = new CatchUpThrottle(clock, clock, MIB);
   });
 
-  test('is no wait for a peer that got nothing', () => {
+  test('does not delay a peer that has received nothing', () => {
     expect(pace.untilAllowed('a')).toBeUndefined();
   });
 
-  test('whoever asks again while it waits is loaded for once, from where it wants it last', async () => {
+  test('loads once for repeated requests during a wait, from the latest requested index', async () => {
     const loaded: number[] = [];
     const load = (from: number): void => void loaded.push(from);
     expect(pace.whenAllowed('a', 1, load)).toBeUndefined();
@@ -62,7 +62,7 @@ describe('the pace at which a peer that is behind is served', () => {
     expect(clock.timersLeft).toBe(0);
   });
 
-  test('is as long as what it got takes', async () => {
+  test('waits in proportion to the bytes sent', async () => {
     pace.sent('a', MIB / 2);
     const turn = pace.untilAllowed('a');
     expect(clock.waits).toEqual([500]);
@@ -73,21 +73,21 @@ describe('the pace at which a peer that is behind is served', () => {
     expect(pace.untilAllowed('a')).toBeUndefined();
   });
 
-  test('counts the time that has passed by itself', () => {
+  test('counts the time that has already passed', () => {
     pace.sent('a', MIB);
     clock.pass(750);
     void pace.untilAllowed('a');
     expect(clock.waits).toEqual([250]);
   });
 
-  test('adds up what is sent ahead of its time', () => {
+  test('accumulates the bytes that are sent ahead of schedule', () => {
     pace.sent('a', MIB);
     pace.sent('a', MIB);
     void pace.untilAllowed('a');
     expect(clock.waits).toEqual([2_000]);
   });
 
-  test('is not saved up by a peer that takes nothing for long', () => {
+  test('gives no credit to a peer that was idle for long', () => {
     pace.sent('a', MIB);
     clock.pass(3_600_000);
     pace.sent('a', MIB);
@@ -95,7 +95,7 @@ describe('the pace at which a peer that is behind is served', () => {
     expect(clock.waits).toEqual([1_000]);
   });
 
-  test('is faster than the log grows', () => {
+  test('allows a higher rate than the growth of the log', () => {
     pace.sent('a', 10 * MIB);
     pace.logGrew(5 * MIB);
     expect(pace.untilAllowed('a')).toBeUndefined();
@@ -105,7 +105,7 @@ describe('the pace at which a peer that is behind is served', () => {
     expect(clock.waits).toEqual([2_000]);
   });
 
-  test('has to be some bytes', () => {
+  test('requires a positive rate', () => {
     expect(() => new CatchUpThrottle(clock, clock, 0)).toThrow(RangeError);
     expect(() => new CatchUpThrottle(clock, clock, Number.NaN)).toThrow(RangeError);
   });

@@ -29,7 +29,7 @@ describe('a follower that lacks more than the leader has in memory', () => {
       .filter(({ to }) => to === C)
       .flatMap(({ entries }) => entries.map(({ index }) => index));
 
-  test('is sent what the disk has', async () => {
+  test('is sent entries from the disk', async () => {
     const cached = node.log.cached.bind(node.log);
     const notInMemory = (from: number, bytes: number): Buffer[] | undefined =>
       from < 3 ? undefined : cached(from, bytes);
@@ -43,7 +43,7 @@ describe('a follower that lacks more than the leader has in memory', () => {
     expect(node.failures).toEqual([]);
   });
 
-  test('a disk that cannot give it now is asked again, and the leader goes on', async () => {
+  test('a failed disk read is retried, and the leader continues', async () => {
     jest.spyOn(node.log, 'cached').mockReturnValue(undefined);
     const read = jest.spyOn(node.log, 'read').mockRejectedValue(new Error('EIO'));
     reject();
@@ -60,7 +60,7 @@ describe('a follower that lacks more than the leader has in memory', () => {
     expect(sentToC()[0]).toBe(1);
   });
 
-  test('a log that is damaged there ends the process: the next one mends it, and no leader leaves a peer behind for ever', async () => {
+  test('a damaged log stops the process, so that a restart repairs it and no peer stays behind forever', async () => {
     const where = { file: '/node/log/1.log', position: 512, fromIndex: 1, toIndex: 1 };
     const damage = new LogDamageError(where, 'A batch does not have the CRC that its header states.');
     jest.spyOn(node.log, 'cached').mockReturnValue(undefined);
@@ -71,7 +71,7 @@ describe('a follower that lacks more than the leader has in memory', () => {
     expect(sentToC()).toEqual([]);
   });
 
-  test('what is under a snapshot comes as a snapshot, one at a time, again where it did not get through', async () => {
+  test('compacted entries are sent as a snapshot, one at a time, with retries', async () => {
     await node.log.truncatePrefix(3);
     reject();
     await node.settle();
@@ -95,7 +95,7 @@ describe('a snapshot of the leader', () => {
   };
   const boundary = { index: 40, term: 3, nextOffset: 40, hash: Buffer.alloc(32, 1), time: 9 };
 
-  test('is installed when what was on its way to the disk is there, and acknowledged when it is installed', async () => {
+  test('is installed after pending writes finish, and acknowledged after it is installed', async () => {
     const node = new LoneReplica([B, C]);
     node.voteDisk.isSlow = true;
     const order: string[] = [];

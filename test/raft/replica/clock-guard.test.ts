@@ -17,7 +17,7 @@ describe('ClockGuard', () => {
   const ahead = (peer: string, micros: number): void => guard.observe(peer, clock.wall - micros);
   const trusted = (...others: string[]): boolean => guard.trusts(SELF, [SELF, ...others]);
 
-  test('is trusted where there is nobody else, or nobody was heard yet', () => {
+  test('is trusted if there are no peers, or none has responded yet', () => {
     expect(trusted()).toBe(true);
     expect(trusted('b', 'c')).toBe(true);
     expect(guard.trusts(SELF, [])).toBe(true);
@@ -41,7 +41,7 @@ describe('ClockGuard', () => {
     expect(trusted('b', 'c')).toBe(true);
   });
 
-  test('of two voters the other one decides; and of more, where it is the only one that is heard', () => {
+  test("uses the single peer's clock if there are two voters, or if only one peer responds", () => {
     ahead('b', LIMIT_MICROS + 1);
     expect(trusted('b')).toBe(false);
     expect(trusted('b', 'c')).toBe(false);
@@ -69,7 +69,7 @@ describe('ClockGuard', () => {
     expect(trusted('b', 'c')).toBe(true);
   });
 
-  test('a step of this clock shows at once, before anybody is heard again', () => {
+  test('detects a step of the local clock at once, without new samples', () => {
     for (const voter of ['b', 'c']) ahead(voter, 0);
     clock.wall += 3_600_000_000;
     clock.monotonic += 10;
@@ -78,20 +78,17 @@ describe('ClockGuard', () => {
     expect(trusted('b', 'c')).toBe(true);
   });
 
-  test('time that passes between two samples is no lead', () => {
+  test('does not count the time between two samples as skew', () => {
     for (const voter of ['b', 'c']) ahead(voter, 0);
     clock.wall += 4_000_000;
     clock.monotonic += 4_000;
     expect(trusted('b', 'c')).toBe(true);
   });
 
-  test.each([0, -1, 1.5, Number.NaN, Number.POSITIVE_INFINITY, 2 ** 60])(
-    'a peer that says %d says nothing',
-    (micros) => {
-      for (const voter of ['c', 'd']) ahead(voter, LIMIT_MICROS + 1);
-      ahead('e', 0);
-      guard.observe('b', micros);
-      expect(trusted('b', 'c', 'd', 'e')).toBe(true);
-    },
-  );
+  test.each([0, -1, 1.5, Number.NaN, Number.POSITIVE_INFINITY, 2 ** 60])('ignores a peer that reports %d', (micros) => {
+    for (const voter of ['c', 'd']) ahead(voter, LIMIT_MICROS + 1);
+    ahead('e', 0);
+    guard.observe('b', micros);
+    expect(trusted('b', 'c', 'd', 'e')).toBe(true);
+  });
 });

@@ -40,7 +40,7 @@ describe('a snapshot that is damaged or gone', () => {
     expect(group.events.of('warn')).toHaveLength(1);
   });
 
-  test('with none that can be read and a log that reaches back, it begins with the configuration that they had', async () => {
+  test('without a readable one but with a complete log, the node starts with their configuration', async () => {
     await open();
     await group.write(3);
     await group.snapshotter.take();
@@ -63,7 +63,7 @@ describe('a snapshot that is damaged or gone', () => {
     expect(await group.store.check(group.store.newest!)).toBeUndefined();
   });
 
-  test('with none that can be read and no log that reaches back, the node says so and does not start', async () => {
+  test('without a readable one or a complete log, the node reports that and does not start', async () => {
     await open({ retentionBytes: 1 });
     for (let round = 0; round < 3; round += 1) {
       await group.write(100);
@@ -91,7 +91,7 @@ describe('a snapshot that is damaged or gone', () => {
     await expect(open()).rejects.toThrow('Remove the data directory');
   });
 
-  test('a log that ends below a snapshot that is gone is not taken for the whole', async () => {
+  test('a log that ends before a missing snapshot is not treated as complete', async () => {
     await open();
     await group.write(2);
     const configuration = CONFIGURATION;

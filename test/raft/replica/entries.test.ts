@@ -21,7 +21,7 @@ describe('the log as the core sees it', () => {
     expect(entryOf(chain.next(configuration(7))).config).toEqual(configurationOf(7));
   });
 
-  test('is asked for what is in memory, bounded in bytes and in number', () => {
+  test('is read from memory, limited in bytes and in number', () => {
     const log = new MemoryLog();
     for (const batch of new BatchChain().many(5)) log.append(batch);
     const view = logView(log);
@@ -31,7 +31,7 @@ describe('the log as the core sees it', () => {
     expect(view.cachedEntries(0, 1, 9)).toBeUndefined();
   });
 
-  test('every configuration in the log counts, committed or not, from behind the snapshot on', async () => {
+  test('every configuration after the snapshot counts, committed or not', async () => {
     const log = new MemoryLog();
     const chain = new BatchChain();
     for (const next of [{}, configuration(1), {}, configuration(2), configuration(3), {}]) log.append(chain.next(next));
@@ -49,7 +49,7 @@ describe('the log as the core sees it', () => {
     expect(await found(2)).toHaveLength(2);
   });
 
-  test('what a peer calls an entry has to be that entry, of this group', () => {
+  test('an entry from a peer must match its declared position and this group', () => {
     const entry = entryOf(new BatchChain(undefined, 3).next());
     expect(() => verifyEntry(entry, 3)).not.toThrow();
     expect(() => verifyEntry(entry, 0)).toThrow('group 3 labelled as entry 1 of term 1, kind 0, group 0');

@@ -8,7 +8,7 @@ describe('a replica whose disk is full', () => {
   let node: LoneReplica;
   afterEach(() => node.stop());
 
-  test('refuses new writes and those that wait, and takes them again when there is room', async () => {
+  test('refuses new and queued writes, and accepts writes again when there is space', async () => {
     node = new LoneReplica([]);
     node.ticks(10);
     await node.settle();
@@ -28,7 +28,7 @@ describe('a replica whose disk is full', () => {
     expect(node.failures).toEqual([]);
   });
 
-  test('leads, reads and changes the membership all the same', async () => {
+  test('still leads, serves reads and changes the membership', async () => {
     node = new LoneReplica([B, C]);
     node.diskFull = true;
     await node.lead(B, C);
@@ -38,7 +38,7 @@ describe('a replica whose disk is full', () => {
     expect(node.log.lastIndex).toBe(2);
   });
 
-  test('does not fill its memory with answers to a leader that repeats itself while the disk stands still', async () => {
+  test('does not accumulate responses to a retrying leader while the disk is stalled', async () => {
     node = new LoneReplica([B, C]);
     node.logDisk.isSlow = true;
     const entry = entryOf(new BatchChain().next({ term: 3, payload: encodeValues(0, [Buffer.from('x')]) }));
@@ -58,7 +58,7 @@ describe('a replica whose disk is full', () => {
     expect(node.sentOf('appendResp')).toHaveLength(answers + 1);
   });
 
-  test('that is stopped while it waits for room ends without a fault', async () => {
+  test('that is stopped while it waits for space exits without an error', async () => {
     node = new LoneReplica([B, C]);
     node.logDisk.isSlow = true;
     const entry = entryOf(new BatchChain().next({ term: 3, payload: encodeValues(0, [Buffer.from('x')]) }));

@@ -17,14 +17,14 @@ describe('LogTime', () => {
     clock.wall += 1_000 * millis;
   };
 
-  test('is the wall clock, where the log is older', () => {
+  test('is the wall clock if the log is older', () => {
     expect(now()).toBe(clock.wall);
     time.setLastEntryTime(clock.wall);
     pass(5_000);
     expect(now()).toBe(clock.wall);
   });
 
-  test('runs on slower from a log that is ahead, until the clock has caught up', () => {
+  test('advances more slowly from a log that is ahead, until the clock has caught up', () => {
     const ahead = clock.wall + HOUR;
     time.setLastEntryTime(ahead);
     pass(60_000);
@@ -47,7 +47,7 @@ describe('LogTime', () => {
     expect(last).toBeGreaterThan(clock.wall + HOUR - 2_000_000);
   });
 
-  test('an entry that did not take the clock does not hold it up', () => {
+  test('is not held back by an entry that did not use the clock', () => {
     const ahead = clock.wall + HOUR;
     time.setLastEntryTime(ahead);
     pass(60_000);
@@ -55,7 +55,7 @@ describe('LogTime', () => {
     expect(now()).toBe(ahead + 45_000_000);
   });
 
-  test('what was cut off the log leaves nothing behind', () => {
+  test('is not affected by truncated entries', () => {
     const start = clock.wall;
     time.setLastEntryTime(start);
     time.setLastEntryTime(start + HOUR);
@@ -64,7 +64,7 @@ describe('LogTime', () => {
     expect(now()).toBe(clock.wall);
   });
 
-  test('a clock that is not to be believed does not count, and time passes all the same', () => {
+  test('ignores an untrusted clock, but still advances', () => {
     time.setLastEntryTime(clock.wall);
     const start = clock.wall;
     pass(1_000);

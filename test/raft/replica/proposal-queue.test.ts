@@ -15,7 +15,7 @@ describe('ProposalQueue', () => {
     return made;
   };
 
-  test('gives all that waits as one batch, in order of arrival', () => {
+  test('returns all waiting proposals as one batch, in order of arrival', () => {
     const waiting = [push(), push(), push()];
     expect([queue.size, queue.queuedBytes]).toEqual([3, 30]);
     expect(queue.take()).toEqual(waiting);
@@ -38,7 +38,7 @@ describe('ProposalQueue', () => {
     ]);
   });
 
-  test('one that is larger than a batch travels alone', () => {
+  test('a proposal that is larger than a batch is sent alone', () => {
     push({ bytes: 500, count: 100 });
     push();
     expect(queue.take()).toHaveLength(1);
@@ -70,11 +70,11 @@ describe('ProposalQueue', () => {
     expect(() => push({ bytes: 1 })).toThrow(/50 writes with 50 bytes are waiting/);
   });
 
-  test('takes one that is larger than the whole queue where nothing else waits', () => {
+  test('accepts a proposal that is larger than the whole queue if the queue is empty', () => {
     expect(() => push({ bytes: 5_000 })).not.toThrow();
   });
 
-  test('what is put back comes first again', () => {
+  test('returned proposals come first again', () => {
     const first = [push({ bytes: 60 }), push({ bytes: 40 })];
     const second = push({ bytes: 30 });
     queue.putBack(queue.take());
@@ -84,7 +84,7 @@ describe('ProposalQueue', () => {
     expect(queue.queuedBytes).toBe(0);
   });
 
-  test('what waited past its deadline is refused, nothing of it happens, and its place is free again', () => {
+  test('a proposal past its deadline is refused, is never applied, and frees its slot', () => {
     const late = push({ deadlineAt: 10 });
     const inTime = push({ deadlineAt: 11 });
     queue.expire(10);

@@ -41,14 +41,14 @@ describe('ProposalWaiters', () => {
     expect(inTime.ending).toMatchObject({ baseOffset: 102 });
   });
 
-  test('nobody waits for most batches', () => {
+  test('batches without waiters are ignored', () => {
     const waiting = proposal();
     waiters.add(7, 2, [waiting]);
     waiters.applied(headerOf(6, 2), Buffer.alloc(ROW));
     expect([waiting.ending, waiters.size]).toEqual([undefined, 1]);
   });
 
-  test('an entry of another term at its index: it was overwritten for good, nothing of it happened', () => {
+  test("an entry of another term at a proposal's index means that the proposal was not applied", () => {
     const waiting = proposal();
     waiters.add(7, 2, [waiting]);
     waiters.applied(headerOf(7, 3), Buffer.alloc(ROW));
@@ -62,7 +62,7 @@ describe('ProposalWaiters', () => {
    * succeeded.
    */
   describe('an overwritten entry', () => {
-    test('may still be committed: it is answered, and the later one at its index is not', () => {
+    test('may still be committed, in which case it succeeds and the later one at its index fails', () => {
       const [first, second] = [proposal(), proposal()];
       waiters.add(7, 2, [first]);
       waiters.add(7, 4, [second]);
@@ -73,7 +73,7 @@ describe('ProposalWaiters', () => {
       expect(waiters.size).toBe(0);
     });
 
-    test('or the later one is', () => {
+    test('fails if the later one is committed', () => {
       const [first, second] = [proposal(), proposal()];
       waiters.add(7, 2, [first]);
       waiters.add(7, 4, [second]);
@@ -82,7 +82,7 @@ describe('ProposalWaiters', () => {
       expect(second.ending).toMatchObject({ term: 4 });
     });
 
-    test('or neither, or nobody knows in time', () => {
+    test('fails with the later one if neither commits, or times out as unknown', () => {
       const [first, second, third] = [proposal({ deadlineAt: 10 }), proposal(), proposal()];
       waiters.add(7, 2, [first]);
       waiters.add(7, 4, [second, third]);
@@ -93,7 +93,7 @@ describe('ProposalWaiters', () => {
     });
   });
 
-  test('a snapshot that covers an entry does not tell what became of it', () => {
+  test('a snapshot that covers an entry leaves its outcome unknown', () => {
     const [under, above] = [proposal(), proposal()];
     waiters.add(7, 2, [under]);
     waiters.add(8, 2, [above]);
@@ -102,7 +102,7 @@ describe('ProposalWaiters', () => {
     expect([above.ending, waiters.size]).toEqual([undefined, 1]);
   });
 
-  test('at a stop nobody knows what becomes of the rest', () => {
+  test('a stop leaves the remaining outcomes unknown', () => {
     const waiting = [proposal(), proposal()];
     waiters.add(7, 2, waiting);
     waiters.rejectAll();

@@ -51,7 +51,7 @@ describe('ReadRounds', () => {
     expect(reader.ending).toBe(42);
   });
 
-  test('whoever asks while a round is under way waits for the next: that one began after the question', async () => {
+  test('a read that arrives during a round waits for the next round, which starts after it', async () => {
     const first = world.read();
     const [second, third] = [world.read(), world.read()];
     expect(world.started).toEqual([1]);
@@ -65,7 +65,7 @@ describe('ReadRounds', () => {
     expect(world.started).toEqual([1, 2]);
   });
 
-  test('a round that is lost or refused is started again, together with those who came meanwhile', async () => {
+  test('a lost or refused round is restarted, together with the reads that arrived meanwhile', async () => {
     const [first, second] = [world.read(), world.read()];
     world.now = RETRY_MS - 1;
     world.rounds.tick();
@@ -78,7 +78,7 @@ describe('ReadRounds', () => {
     expect([first.ending, second.ending]).toEqual([7, 7]);
   });
 
-  test('the answer to a round that was given up says nothing: whoever joined later asked after it', async () => {
+  test('the response to an abandoned round is ignored, because later reads arrived after it', async () => {
     const first = world.read();
     world.now = RETRY_MS;
     const second = world.read();
@@ -92,7 +92,7 @@ describe('ReadRounds', () => {
     expect([first.ending, second.ending]).toEqual([43, 43]);
   });
 
-  test('nobody waits beyond his deadline, in the round or before it', async () => {
+  test('no read waits beyond its deadline, in a round or before it', async () => {
     const [first, second] = [world.read(150), world.read(50)];
     world.now = 50;
     world.rounds.tick();
@@ -107,7 +107,7 @@ describe('ReadRounds', () => {
     expect(world.started).toEqual([1]);
   });
 
-  test('so many may wait, and not more', async () => {
+  test('the number of waiting reads is limited', async () => {
     const readers = Array.from({ length: MAX_READERS + 1 }, () => world.read());
     await world.seen();
     expect(readers.map(({ ending }) => ending)).toEqual([undefined, undefined, undefined, undefined, 'OVERLOADED']);
@@ -118,7 +118,7 @@ describe('ReadRounds', () => {
     expect(another.ending).toBeUndefined();
   });
 
-  test('at a stop everyone is told', async () => {
+  test('a stop rejects all waiting reads', async () => {
     const readers = [world.read(), world.read()];
     world.rounds.rejectAll(new ReplicaError('STOPPING', 'bye'));
     await world.seen();
@@ -128,7 +128,7 @@ describe('ReadRounds', () => {
     expect(world.started).toEqual([1]);
   });
 
-  test('a process numbers its rounds in other numbers than the one before: late answers to that one say nothing', async () => {
+  test('a restarted process uses different round numbers, so late responses to the old one are ignored', async () => {
     const random = new SeededRandom(494);
     const begun = new Set<number>();
     for (let life = 0; life < 1_000; life += 1) {

@@ -4,7 +4,7 @@ import { entryOf } from '../../../src/raft/replica/entries';
 import { BatchChain } from '../../support/batch-chain';
 import { B, C, LoneReplica } from './lone-replica';
 
-describe('what depends on the disk waits for the disk', () => {
+describe('responses that depend on the disk wait for it', () => {
   let node: LoneReplica;
   afterEach(() => node.stop());
 
@@ -40,7 +40,7 @@ describe('what depends on the disk waits for the disk', () => {
     expect(node.sentOf('appendResp')).toMatchObject([{ to: B, term: 3, reject: false, index: 2 }]);
   });
 
-  test('a leader hears of new entries before this node applies earlier ones', async () => {
+  test('a leader gets the acknowledgement of new entries before this node applies earlier ones', async () => {
     node = new LoneReplica([B, C]);
     const [first, ...later] = entries(3, 3);
     append([first!], 3);
@@ -53,7 +53,7 @@ describe('what depends on the disk waits for the disk', () => {
     expect(node.applied).toEqual([1]);
   });
 
-  test('an acknowledgement never overtakes the term that it was given in', async () => {
+  test('an acknowledgement is never sent before its term is durable', async () => {
     node = new LoneReplica([B, C]);
     node.voteDisk.isSlow = true;
     append(entries(1, 3), 3);
@@ -103,7 +103,7 @@ describe('what depends on the disk waits for the disk', () => {
     await write;
   });
 
-  test('followers hear of a commit when the caller has its answer and no new entries carry it', async () => {
+  test("followers learn of a commit after the caller's response, if no new entries carry it", async () => {
     node = new LoneReplica([B, C]);
     await node.lead(B, C);
     const write = node.submit('a');
@@ -197,7 +197,7 @@ describe('what peers send is checked', () => {
 });
 
 describe('a leader whose clock is ahead', () => {
-  test('does not propose while a majority says so, and does again when it does not', async () => {
+  test('does not propose while a majority reports the skew, and resumes afterwards', async () => {
     const node = new LoneReplica([B, C]);
     await node.lead(B, C);
     const { term } = node.replica.status();
@@ -221,7 +221,7 @@ describe('a leader whose clock is ahead', () => {
 describe('the time of the log', () => {
   const HOUR = 3_600_000_000;
 
-  test('goes on after the clock was ahead for a moment, also for who only asks', async () => {
+  test('keeps advancing after the clock was briefly ahead, also for readers', async () => {
     const node = new LoneReplica([]);
     node.ticks(10);
     await node.settle();
@@ -246,7 +246,7 @@ describe('the time of the log', () => {
     await node.stop();
   });
 
-  test('a vote says what the time is for who gives it', async () => {
+  test("a vote carries the voter's current time", async () => {
     const node = new LoneReplica([B, C]);
     node.receive({ type: 'vote', from: B, term: 5, lastIndex: 0, lastTerm: 0, transfer: true });
     await node.settle();
@@ -255,7 +255,7 @@ describe('the time of the log', () => {
   });
 });
 
-describe('how fresh the state is', () => {
+describe('the staleness of the state', () => {
   test('counts from when a read was asked for, not from when it was answered', async () => {
     const node = new LoneReplica([]);
     node.ticks(10);
@@ -279,7 +279,7 @@ describe('how fresh the state is', () => {
 });
 
 describe('bounds', () => {
-  test('a leader without a majority lets only so much wait uncommitted, the rest waits its turn or its deadline', async () => {
+  test('a leader without a majority limits its uncommitted entries, and other writes wait until their deadline', async () => {
     const node = new LoneReplica([B, C], { uncommittedBytes: 2_000 });
     await node.lead(B, C);
     const outcomes: string[] = [];
@@ -299,7 +299,7 @@ describe('bounds', () => {
     await node.stop();
   });
 
-  test('a stop tells who waits: not proposed is STOPPING, proposed is unknown; later nothing is taken', async () => {
+  test('a stop fails queued writes with STOPPING, leaves proposed ones unknown, and refuses new ones', async () => {
     const node = new LoneReplica([B, C]);
     await node.lead(B, C);
     const proposed = node.submit('a');

@@ -18,7 +18,7 @@ describe('Replica', () => {
     expect(leader.machine.values).toEqual(['a', 'b', 'c']);
   });
 
-  test('what arrives together travels in one batch and is synced once', async () => {
+  test('concurrent writes share one batch and one sync', async () => {
     cluster = new ReplicaCluster(3);
     const leader = await cluster.leader();
     const before = leader.log.stats().batches;

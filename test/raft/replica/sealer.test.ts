@@ -50,14 +50,14 @@ describe('Sealer', () => {
     expect(times).toEqual([first, first + 1, first + 2, first + 7]);
   });
 
-  test('also after a leader whose clock was ahead', () => {
+  test('time also increases after a leader whose clock was ahead', () => {
     clock.wall += 60_000_000;
     log.append(seal(1));
     clock.wall -= 60_000_000;
     expect(readHeader(sealerOf(log).seal(BatchKind.NoOp, 2, 2, 1, [], 0)).time).toBe(log.lastTime + 1);
   });
 
-  test('goes on while the clock is behind the log, whoever leads', () => {
+  test('time advances while the clock is behind the log, under any leader', () => {
     clock.wall += 3_600_000_000;
     log.append(seal(1));
     const ahead = log.lastTime;
@@ -73,11 +73,11 @@ describe('Sealer', () => {
     expect(log.lastTime).toBe(ahead + 1_500_001);
   });
 
-  test('the first entry of all takes the clock, whatever it is', () => {
+  test('the very first entry uses the clock, whatever its value', () => {
     expect(readHeader(seal(1, { kind: BatchKind.NoOp })).time).toBe(clock.wall);
   });
 
-  test('an election and a change of members do not take the clock: only records move the time of the log', () => {
+  test("elections and membership changes do not use the clock, so only records advance the log's time", () => {
     log.append(seal(1));
     const { lastTime } = log;
     clock.wall += 365 * 24 * 3_600_000_000;
@@ -88,7 +88,7 @@ describe('Sealer', () => {
     expect(log.lastTime).toBe(clock.wall);
   });
 
-  test('after its own entries were overwritten it continues what is in the log now, not what it sealed last', async () => {
+  test('continues from the current log after its own entries were overwritten', async () => {
     log.append(seal(1));
     log.append(seal(2, { count: 9 }));
     await log.truncateSuffix(2);
@@ -98,7 +98,7 @@ describe('Sealer', () => {
     expect(header.previousHash).toEqual(log.lastHash);
   });
 
-  test('a gap is a broken invariant, not a batch', () => {
+  test('a gap is an invariant violation', () => {
     log.append(seal(1));
     expect(() => seal(3)).toThrow('Cannot seal batch 3: the log ends at 1');
   });

@@ -34,7 +34,7 @@ describe('SnapshotTransfer', () => {
     peers.clear();
   });
 
-  test('moves the newest snapshot, chunk by chunk, and offers it to the core as its sender’s', async () => {
+  test('sends the newest snapshot in chunks, and offers it to the core with its sender', async () => {
     await write(leader, 3, 0.5);
     await write(leader, 40);
     expect(await leader.transfer.send(follower.id, 5)).toBe(40);
@@ -52,7 +52,7 @@ describe('SnapshotTransfer', () => {
     ]);
   });
 
-  test('says from where on the peer needs the log, before anything is sent, and lets it read the whole before its answer', async () => {
+  test('pins the log for the peer before sending, and lets the peer verify the snapshot before it responds', async () => {
     await write(leader, 40);
     leader.onTheWay = lost;
     await leader.transfer.send(follower.id, 5);
@@ -69,7 +69,7 @@ describe('SnapshotTransfer', () => {
     expect(leader.sent).toEqual([]);
   });
 
-  test('goes on where a lost connection ended it', async () => {
+  test('resumes after a lost connection', async () => {
     await write(leader, 40);
     leader.onTheWay = (method, body) => (method === CALLS.chunk && leader.sent.length === 4 ? lost() : body);
     expect(await leader.transfer.send(follower.id, 5)).toBeUndefined();
@@ -82,7 +82,7 @@ describe('SnapshotTransfer', () => {
     expect(follower.steps).toHaveLength(1);
   });
 
-  test('goes on where a restart of the receiver ended it', async () => {
+  test('resumes after a restart of the receiver', async () => {
     await write(leader, 40);
     leader.onTheWay = (method, body) => (method === CALLS.chunk && leader.sent.length === 4 ? lost() : body);
     await leader.transfer.send(follower.id, 5);
@@ -94,7 +94,7 @@ describe('SnapshotTransfer', () => {
     expect(same(leader, follower, '40-2.snap')).toBe(true);
   });
 
-  test('begins anew with a newer snapshot, and leaves nothing of the older attempt', async () => {
+  test('restarts with a newer snapshot, and removes the older attempt', async () => {
     await write(leader, 40);
     leader.onTheWay = (method, body) => (method === CALLS.finish ? lost() : body);
     await leader.transfer.send(follower.id, 5);
@@ -123,7 +123,7 @@ describe('SnapshotTransfer', () => {
     expect(await leader.transfer.send(follower.id, 5)).toBe(40);
   });
 
-  test('a snapshot that has rotted at its sender is set aside there, and another one is asked for', async () => {
+  test('a snapshot that is corrupt at its sender is quarantined there, and a new one is requested', async () => {
     await write(leader, 3, 0.5);
     await write(leader, 40);
     const path = join(leader.folder, '40-2.snap');
@@ -138,7 +138,7 @@ describe('SnapshotTransfer', () => {
     expect(await leader.transfer.send(follower.id, 5)).toBe(41);
   });
 
-  test('a second sender takes over; the first is told that it did not begin', async () => {
+  test('a second sender takes over, and the first is told that its transfer is not active', async () => {
     const other = await End.open('00000000000000c3', peers);
     await write(leader, 40);
     await write(other, 50, 0.5);
@@ -215,7 +215,7 @@ describe('SnapshotTransfer', () => {
     expect(leader.events.errors()).toEqual([expect.stringContaining(`from ${MIB} on`)]);
   });
 
-  test('an error that nobody foresaw is not taken for a peer that is away', async () => {
+  test('an unexpected error is not mistaken for an unreachable peer', async () => {
     await write(leader, 40, 0.5);
     const bug = new TypeError('a bug');
     leader.onTheWay = () => {

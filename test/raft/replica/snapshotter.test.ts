@@ -31,7 +31,7 @@ describe('Snapshotter', () => {
   });
 
   describe('takes a snapshot', () => {
-    test('of everything that is applied, with its place and its membership', async () => {
+    test('of all applied entries, with its position and membership', async () => {
       await open();
       await group.write(5);
       expect(await group.snapshotter.take()).toBe(5);
@@ -49,7 +49,7 @@ describe('Snapshotter', () => {
       expect(group.machine.flushes).toBe(1);
     });
 
-    test('while writes go on: what came after its begin does not show in it', async () => {
+    test('while writes continue, and excludes those after its start', async () => {
       await open();
       await group.write(5);
       const taking = group.snapshotter.take();
@@ -62,7 +62,7 @@ describe('Snapshotter', () => {
       expect(group.machine.state).toEqual(entries(8));
     });
 
-    test('not twice of the same state, and none of nothing', async () => {
+    test('only if the state is new and not empty', async () => {
       await open();
       expect(await group.snapshotter.take()).toBe(0);
       expect(snapshotFiles()).toEqual([]);
@@ -72,7 +72,7 @@ describe('Snapshotter', () => {
       expect(group.machine.flushes).toBe(1);
     });
 
-    test('after so many bytes of log, and keeps two', async () => {
+    test('after the configured number of log bytes, and keeps two', async () => {
       await open({ snapshotBytes: 1_000 });
       const taken: number[] = [];
       for (let round = 0; round < 3; round += 1) {
@@ -95,7 +95,7 @@ describe('Snapshotter', () => {
       expect(group.snapshotter.newestIndex).toBeGreaterThan(3);
     });
 
-    test('and gives what it took up where it failed before anybody read it', async () => {
+    test('and releases its capture if it fails before reading it', async () => {
       await open();
       await group.write(3);
       const ended: number[] = [];
@@ -111,7 +111,7 @@ describe('Snapshotter', () => {
       expect(await group.snapshotter.take()).toBe(3);
     });
 
-    test('and drops the log that is under all kept snapshots and beyond what is to be kept', async () => {
+    test('and drops the log that all kept snapshots cover and that exceeds the retention limit', async () => {
       await open({ retentionBytes: 1 });
       await group.write(100);
       await group.snapshotter.take();
@@ -126,7 +126,7 @@ describe('Snapshotter', () => {
       expect(group.machine.state).toEqual(entries(300));
     });
 
-    test('but leaves what somebody has still to read, up to four times as much', async () => {
+    test('but keeps entries that a reader still needs, up to four times the limit', async () => {
       await open({ retentionBytes: 10_000 });
       let read = 1;
       group.unread.setReader('projection', () => read);
@@ -149,7 +149,7 @@ describe('Snapshotter', () => {
       expect(bytes()).toBeLessThan(20_000);
     });
 
-    test('but never a byte of log where nothing was said about it', async () => {
+    test('but drops no log unless retention is configured', async () => {
       await open();
       for (let round = 0; round < 3; round += 1) {
         await group.write(100);
@@ -160,7 +160,7 @@ describe('Snapshotter', () => {
   });
 
   describe('at the start', () => {
-    test('a new node begins at nothing; the first node of a cluster with its first configuration', async () => {
+    test('a new node starts empty, and a bootstrap node starts with its first configuration', async () => {
       await open();
       expect(group.restored).toEqual({ index: 0, term: 0, configuration: EMPTY_CONFIGURATION });
       await group.stable.saveSnapshot(0, { index: 0, term: 0, file: '', configuration: CONFIGURATION });
@@ -193,7 +193,7 @@ describe('Snapshotter', () => {
       );
     };
 
-    test('replaces state and log; writes go on behind it', async () => {
+    test('replaces the state and the log, and writes continue after it', async () => {
       await open();
       await group.write(3);
       await received(40, entries(30));
@@ -225,7 +225,7 @@ describe('Snapshotter', () => {
       expect(group.log.lastIndex).toBe(3);
     });
 
-    test('pitfall 25: is read whole before anything is emptied; one that cannot be read leaves all as it was', async () => {
+    test('pitfall 25: is verified before anything is cleared, so an unreadable one changes nothing', async () => {
       await open();
       await group.write(2);
       await group.snapshotter.take();
@@ -239,7 +239,7 @@ describe('Snapshotter', () => {
       expect(group.stable.snapshot(0)).toMatchObject({ index: 2 });
     });
 
-    test('pitfall 25: whoever reads a snapshot reads it from its beginning, however often and by how many', async () => {
+    test('pitfall 25: every reader reads a snapshot from its beginning', async () => {
       await open();
       await group.write(4);
       await group.snapshotter.take();
@@ -255,7 +255,7 @@ describe('Snapshotter', () => {
       expect(await whole()).toBe(expected);
     });
 
-    test('none is taken while it is installed: the state is not that of the log then', async () => {
+    test('blocks new snapshots during its installation, because the state does not match the log', async () => {
       await open();
       await group.write(3);
       await received(40, entries(30));

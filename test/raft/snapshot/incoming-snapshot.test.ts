@@ -46,7 +46,7 @@ describe('receiving a snapshot', () => {
     await incoming.abort();
   });
 
-  test('goes on after a restart where it has ended', async () => {
+  test('resumes after a restart', async () => {
     const { chunks, pieces, total } = await sender();
     const files = new FaultyFiles();
     const first = await (await openStore(files)).beginReceive(metaAt(40), total);
@@ -61,7 +61,7 @@ describe('receiving a snapshot', () => {
     expect(files.openFiles).toBe(0);
   });
 
-  test('of another one removes what was received before; giving up leaves nothing', async () => {
+  test('replaces an earlier partial one, and aborting leaves no files', async () => {
     const { pieces, total } = await sender();
     const files = new FaultyFiles();
     const store = await openStore(files);
@@ -97,7 +97,7 @@ describe('receiving a snapshot', () => {
     expect(store.newest?.meta.index).toBe(40);
   });
 
-  test('that is another one than was announced is refused (a snapshot labelled N holds another state)', async () => {
+  test('that differs from the announced one is refused (a snapshot labelled N holds another state)', async () => {
     const { pieces, total } = await sender();
     const store = await openStore(new FaultyFiles());
     const incoming = await store.beginReceive(metaAt(41), total);
@@ -106,7 +106,7 @@ describe('receiving a snapshot', () => {
     expect(store.list()).toEqual([]);
   });
 
-  test('after a loss of power is never taken for whole when it is not', async () => {
+  test('never mistakes a partial file for a complete one after a power loss', async () => {
     const { pieces, total, chunks } = await sender();
     for (let lost = 0; lost < 40; lost++) {
       const files = new FaultyFiles();
@@ -127,7 +127,7 @@ describe('receiving a snapshot', () => {
     }
   });
 
-  test('what a failed sync may have lost is not gone on with: what is whole later survives a loss of power', async () => {
+  test('does not resume from data that a failed sync may have lost', async () => {
     const { pieces, total } = await sender();
     const whole = Buffer.concat(pieces);
     const files = new FaultyFiles();

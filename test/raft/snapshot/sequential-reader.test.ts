@@ -38,7 +38,7 @@ describe('a file that is read from its beginning to its end', () => {
     expect(await reader.next(10)).toHaveLength(0);
   });
 
-  test('begins where it is told', async () => {
+  test('starts at the given position', async () => {
     const bytes = content(MIB + 100);
     const reader = new SequentialReader(new MemoryFile(bytes), 90);
     expect((await reader.next(MIB)).equals(bytes.subarray(90, 90 + MIB))).toBe(true);
@@ -54,7 +54,7 @@ describe('a file that is read from its beginning to its end', () => {
     expect(file.reading).toBe(0);
   });
 
-  test('that cannot be read tells whoever asks, and nobody else', async () => {
+  test('reports a read error only to the caller that reads', async () => {
     const reader = new SequentialReader({ read: () => Promise.reject(new Error('the disk is gone')) }, 0);
     await reader.settled();
     await expect(reader.next(1)).rejects.toThrow('the disk is gone');

@@ -97,7 +97,7 @@ async function expectRecovery(files: FaultyFiles, promised: ReadonlySet<number>)
   expect((await openStore(files)).list().map(({ meta }) => meta.index)).toEqual([50]);
 }
 
-describe('power lost at any operation of', () => {
+describe('a power loss at any operation of', () => {
   test.each(Object.keys(scenarios))('%s', async (name) => {
     const scenario = scenarios[name] as Scenario;
     for (let operations = 0, ended = false; !ended; operations += 1) {
@@ -119,7 +119,7 @@ describe('power lost at any operation of', () => {
     }
   });
 
-  test('receiving: what an interrupted attempt has brought is not asked for again, and is checked at the end', async () => {
+  test('receiving: data from an interrupted attempt is not requested again, and is verified at the end', async () => {
     const { pieces, total } = await sent(20);
     const whole = Buffer.concat(pieces);
     for (const survival of ['nothing', 'everything', new SeededRandom(4)] as Survival[]) {

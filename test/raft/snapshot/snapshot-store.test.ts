@@ -13,7 +13,7 @@ import { CLUSTER, contentOf, DIRECTORY, metaAt, openStore, someChunks } from './
 const random = new SeededRandom(7);
 
 describe('snapshots', () => {
-  test('come back as they were written, on the real disk too, after a restart', async () => {
+  test('round-trip across a restart, also on the real disk', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'ledger-node-snapshots-'));
     try {
       const directory = join(folder, 'snapshots');
@@ -58,7 +58,7 @@ describe('snapshots', () => {
     await expect(store.removeOld(0)).rejects.toThrow(RangeError);
   });
 
-  test('are not there at all when their source fails or the disk is full', async () => {
+  test('leave no file if their source fails or the disk is full', async () => {
     const files = new FaultyFiles();
     const store = await openStore(files);
     const source = function* () {
@@ -95,7 +95,7 @@ describe('snapshots', () => {
     expect(files.namesIn(DIRECTORY)).toEqual(['5-2.snap.damaged']);
   });
 
-  test('a chunk that no reader would take is refused', async () => {
+  test('a chunk that no reader would accept is refused', async () => {
     const store = await openStore(new FaultyFiles());
     await expect(store.write(metaAt(1), [Buffer.alloc((16 << 20) + 1)])).rejects.toThrow(RangeError);
     expect(store.list()).toEqual([]);
@@ -111,7 +111,7 @@ describe('a damaged snapshot', () => {
     return { files, bytes };
   }
 
-  test('is noticed, whichever single bit is flipped, and the one before it is taken', async () => {
+  test('is detected whichever bit is flipped, and the previous one is used', async () => {
     const { files, bytes } = await stored();
     const inode = files.inode(join(DIRECTORY, '2-2.snap'));
     for (let bit = 0; bit < bytes * 8; bit++) {
@@ -126,7 +126,7 @@ describe('a damaged snapshot', () => {
     expect(files.openFiles).toBe(0);
   }, 600_000);
 
-  test('is noticed at whatever length it ends, and when something follows it', async () => {
+  test('is detected if it is truncated anywhere or has trailing bytes', async () => {
     const { files, bytes } = await stored();
     for (let length = 0; length < bytes; length++) {
       const cut = files.afterPowerLoss('everything');
@@ -155,7 +155,7 @@ describe('a damaged snapshot', () => {
   });
 });
 
-test('a loss of power at any moment leaves no snapshot that is not whole, and none that was reported is gone', async () => {
+test('a power loss at any point leaves no partial snapshot, and loses no completed one', async () => {
   const chunks = someChunks(random, 6);
   const life = async (files: FaultyFiles, reported: number[]) => {
     const store = await openStore(files);

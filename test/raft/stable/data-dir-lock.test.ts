@@ -28,7 +28,7 @@ function lockedBy(dataDir: string, pid: number, start = systemProcesses.startOf(
 }
 
 describe('the lock of a data directory', () => {
-  test('is taken, refuses a second holder with words, and is given back', () => {
+  test('is acquired, refuses a second holder with a message, and is released', () => {
     const dataDir = join(scratchFolder(), 'new');
     const lock = DataDirLock.acquire(dataDir);
     expect(() => DataDirLock.acquire(dataDir)).toThrow(DataDirInUseError);
@@ -49,13 +49,13 @@ describe('the lock of a data directory', () => {
     lock.release();
   });
 
-  test('of a process whose number another one has now is taken over', () => {
+  test('is taken over if its pid has been reused', () => {
     const dataDir = scratchFolder();
     lockedBy(dataDir, someProcess().pid, 'another boot/17');
     DataDirLock.acquire(dataDir).release();
   });
 
-  test('where the system does not say when a process started, its number decides', () => {
+  test('relies on the pid if the system does not report start times', () => {
     const dataDir = scratchFolder();
     const silent: ProcessTable = { ownPid: 4711, isAlive: (pid) => pid === 4711, startOf: () => undefined };
     const lock = DataDirLock.acquire(dataDir, silent);
@@ -64,16 +64,13 @@ describe('the lock of a data directory', () => {
     expect(existsSync(join(dataDir, 'lock'))).toBe(false);
   });
 
-  test.each(['', 'junk', '{"pid":-1}', '{"pid":"1"}', 'null'])(
-    'that is no lock of ours (%j) is taken over',
-    (content) => {
-      const dataDir = scratchFolder();
-      writeFileSync(join(dataDir, 'lock'), content);
-      DataDirLock.acquire(dataDir).release();
-    },
-  );
+  test.each(['', 'junk', '{"pid":-1}', '{"pid":"1"}', 'null'])('with foreign content (%j) is taken over', (content) => {
+    const dataDir = scratchFolder();
+    writeFileSync(join(dataDir, 'lock'), content);
+    DataDirLock.acquire(dataDir).release();
+  });
 
-  test('is not given back by somebody who does not hold it any more', () => {
+  test('is not released by a former holder', () => {
     const dataDir = scratchFolder();
     const lock = DataDirLock.acquire(dataDir);
     lockedBy(dataDir, 1);
@@ -82,7 +79,7 @@ describe('the lock of a data directory', () => {
   });
 });
 
-test('a process is told from another one by when it started', async () => {
+test('processes are distinguished by their start time', async () => {
   const child = someProcess();
   const start = systemProcesses.startOf(child.pid);
   expect(start).toBeDefined();

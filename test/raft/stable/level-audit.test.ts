@@ -27,7 +27,7 @@ const content = (directory: string): Map<string, Buffer> =>
 const isChecked = (name: string): boolean => /\.(log|ldb)$|^MANIFEST|^CURRENT$/.test(name);
 
 describe('the files of the database', () => {
-  test.each([1, 2, 5])('are sound after %i lives', async (times) => {
+  test.each([1, 2, 5])('are valid after %i restarts', async (times) => {
     const directory = await written(times, 150);
     expect(await auditLevel(files, directory)).toEqual([]);
     expect(await auditLevel(files, join(directory, 'nowhere'))).toEqual([]);

@@ -81,7 +81,7 @@ describe('a store with damage', () => {
     await store.close();
   });
 
-  test('a record under the wrong key, or spoilt, is left out and named; an identity is not', async () => {
+  test('a misplaced or corrupt record is skipped and reported, but a damaged identity is fatal', async () => {
     const dataDir = await prepared();
     await tamper(dataDir, (db) =>
       db.write([
@@ -137,7 +137,7 @@ describe('a full disk', () => {
     return { store: await LevelStableStore.open({ dataDir, files, openKeyValues }), disk };
   }
 
-  test('is what opening says where the database finds no room, not that something is damaged', async () => {
+  test('is reported as a full disk on opening, not as damage', async () => {
     const dataDir = await prepared();
     const openKeyValues = (directory: string) => BreakingKeyValues.open(directory, undefined, { full: true });
     await expect(LevelStableStore.open({ dataDir, files, openKeyValues })).rejects.toMatchObject({ code: 'DISK_FULL' });
@@ -156,7 +156,7 @@ describe('a full disk', () => {
     await again.close();
   });
 
-  test('that has space again is as if nothing had been', async () => {
+  test('works normally once space is free again', async () => {
     const dataDir = await prepared();
     const { store, disk } = await onDiskThatFills(dataDir);
     disk.full = true;

@@ -19,7 +19,7 @@ class SlowKeyValues extends MemoryKeyValues {
 
 const change = (key: string, value = key): Change => [key, Buffer.from(value)];
 
-test('what arrives during a write is written together, in its order', async () => {
+test('updates that arrive during a write are written together, in order', async () => {
   const keyValues = new SlowKeyValues();
   const { database } = await StableDatabase.open(async () => keyValues);
   const first = database.write([change('a')]);

@@ -59,7 +59,7 @@ function describeIdentity(newPlace: () => StorePlace): void {
     });
   });
 
-  test('keeps who it belongs to, once and for all', async () => {
+  test('stores its identity permanently', async () => {
     const place = newPlace();
     await opened(place, async (store) => {
       await expect(store.createGroup(0)).rejects.toMatchObject({ code: 'NOT_INITIALISED' });
@@ -138,7 +138,7 @@ function describeVotes(newPlace: () => StorePlace): void {
     });
   });
 
-  test('keeps the last of many saves that are under way together', async () => {
+  test('keeps the last of many concurrent saves', async () => {
     const place = await withGroup(newPlace());
     await opened(place, async (store) => {
       await Promise.all([1, 2, 3, 4, 5].map((term) => store.saveHardState(0, { term, vote: '' })));

@@ -77,14 +77,14 @@ async function crashAt(operation: number, cut: Cut): Promise<void> {
   }
 }
 
-describe('a power cut at every operation of a short life', () => {
-  test.each<Cut>(['not done', 'half done', 'done'])('that is left %s keeps what was answered', async (cut) => {
+describe('a power loss at every operation of a short run', () => {
+  test.each<Cut>(['not done', 'half done', 'done'])('that is left %s keeps every acknowledged save', async (cut) => {
     const operations = await operationsOfALife();
     expect(operations).toBeGreaterThan(25);
     for (let operation = 1; operation <= operations; operation++) await crashAt(operation, cut);
   });
 
-  test('and after it nothing is answered any more', async () => {
+  test('and no save is acknowledged after it', async () => {
     const dataDir = scratchFolder();
     const power = new Power(12, 'not done');
     const store = await openOn(dataDir, power);

@@ -14,7 +14,7 @@ const record = (sequence: number): SlotRecord => ({
 });
 
 describe('the file of votes', () => {
-  test('a vote that a failed sync has forgotten is written again by the next process before it is believed', async () => {
+  test('a vote that a failed sync dropped is rewritten by the next process before it is trusted', async () => {
     const files = new FaultyFiles();
     await files.makeDirectory('/g');
     const file = await VoteFile.create(files, '/g/vote', record(1));

@@ -113,7 +113,7 @@ test('a vote is not answered before both copies are synced (a vote that is answe
   await store.close();
 });
 
-test('what a killed process left unsynced is synced before anybody relies on it', async () => {
+test('data that a killed process left unsynced is synced before it is used', async () => {
   const files = new FaultyFiles();
   const disk = { full: false };
   const open = () =>

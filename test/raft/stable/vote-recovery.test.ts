@@ -44,7 +44,7 @@ function outcome(copies: Pick<VoteCopies, 'slots' | 'level'>): number | 'doubtfu
   return term * 2 + (vote === '' ? 0 : 1);
 }
 
-describe('what a crash leaves while save n + 1 is written', () => {
+describe('the state after a crash during save n + 1', () => {
   const rows = Array.from({ length: WRITES }, (_, i) => i + 1).flatMap(
     (n): [string, number, [Slot, Slot], LevelVote, number][] => [
       ['nothing of it', n, clean(n), level(n), n],
@@ -59,19 +59,19 @@ describe('what a crash leaves while save n + 1 is written', () => {
     expect(outcome({ slots: copies, level: inLevel })).toBe(expected);
   });
 
-  test('a group that is being made: in the database, without its file', () => {
+  test('a group that is being created is in the database but has no file', () => {
     expect(recover({ slots: 'missing', level: level(1) })).toMatchObject({ kind: 'ok', finish: 'file' });
     expect(recover({ slots: 'missing', level: level(2) })).toMatchObject({ kind: 'doubtful' });
   });
 
-  test('a new incarnation that is being made: the file is of the one before', () => {
+  test("a new incarnation that is being created still has the previous one's file", () => {
     const owner = { ...OWNER, nodeId: '00000000000000b2', incarnation: 2 };
     expect(recoverVote({ owner, slots: clean(5), level: level(1) })).toMatchObject({ kind: 'ok', finish: 'file' });
     expect(recoverVote({ owner, slots: clean(5), level: level(2) })).toMatchObject({ kind: 'doubtful' });
   });
 });
 
-describe('what a full disk and then a crash leave', () => {
+describe('the state after a full disk and then a crash', () => {
   /** Save n was the last one that the database accepted. The next k saves are only in the vote file. */
   const rows = [1, 2, 3, 4].flatMap((n) => [1, 2, 3].map((k) => [n, k] as const));
 
@@ -88,7 +88,7 @@ describe('what a full disk and then a crash leave', () => {
   });
 });
 
-describe('one copy that has forgotten or is damaged never makes an older vote', () => {
+describe('one stale or damaged copy never restores an older vote', () => {
   test.each(Array.from({ length: WRITES }, (_, i) => i + 2))('after save %d', (n) => {
     const levels: VoteCopies['level'][] = ['missing', 'damaged'];
     for (let old = 1; old < n; old++) levels.push(level(old));
@@ -142,7 +142,7 @@ describe('every flipped bit of a vote file', () => {
   });
 });
 
-test('a slot comes back as it was written', () => {
+test('a slot round-trips', () => {
   const record: SlotRecord = {
     group: 12,
     sequence: Number.MAX_SAFE_INTEGER,

@@ -16,14 +16,14 @@ describe('waits between attempts', () => {
     }
   });
 
-  test('stay at their bound for ever', () => {
+  test('stay at their bound forever', () => {
     const backoff = new Backoff({ next: () => 1 }, 50, 1_000);
     for (let i = 0; i < 5_000; i++) backoff.next();
     expect(backoff.next()).toBe(1_000);
   });
 });
 
-test('warnings that a stranger provokes are counted, not written, beyond a few', () => {
+test('warnings that an unknown peer causes are counted instead of logged after the first few', () => {
   let now = 0;
   const lines: string[] = [];
   const allowance = new LogRateLimiter(

@@ -45,7 +45,7 @@ describe('calls', () => {
     expect(answers.every((answer, i) => answer.equals(bodies[i] ?? Buffer.alloc(0)))).toBe(true);
   });
 
-  test('tell the handler who asks, for which group, and until when', async () => {
+  test('give the handler the caller, the group and the deadline', async () => {
     const [a, b] = await pair();
     b.transport.handle(9, async ({ from, peer, group, deadline }) => {
       const leftMs = deadline - performance.now();
@@ -74,7 +74,7 @@ describe('calls', () => {
     });
   });
 
-  test('a handler that breaks is an INTERNAL error there and a log line here', async () => {
+  test('a handler that throws causes an INTERNAL error for the caller and a local log line', async () => {
     const [a, b] = await pair();
     b.transport.handle(9, () => {
       throw new TypeError('broken');
@@ -84,7 +84,7 @@ describe('calls', () => {
     expect(b.logged('a call from a peer failed')).toHaveLength(1);
   });
 
-  test('of a method that nobody handles are refused', async () => {
+  test('of an unknown method are refused', async () => {
     const [a, b] = await pair();
     const error = await failure(a.transport.call(b.id, 0, 77, Buffer.alloc(0), { deadlineMs: LONG_TIMEOUT_MS }));
     expect(error).toMatchObject({ code: 'UNIMPLEMENTED', reason: 'METHOD_UNKNOWN', remote: true });
@@ -102,7 +102,7 @@ describe('calls', () => {
     expect(String(await ask(0))).toBe('group 0');
   });
 
-  test('beyond what a node works on for one peer are refused, and the others go on', async () => {
+  test('beyond the per-peer limit are refused, and the others continue', async () => {
     const [a, b] = await pair({ limits: { maxServedCalls: 4 } });
     let release: () => void = () => undefined;
     const released = new Promise<void>((resolve) => (release = resolve));
@@ -117,8 +117,8 @@ describe('calls', () => {
   });
 });
 
-describe('a call that fails says whether it may have been done', () => {
-  test('not: no address, nobody there, too large, stopped', async () => {
+describe('a failed call reports whether it may have been executed', () => {
+  test('not executed: no address, no listener, too large or stopped', async () => {
     const [a] = await pair({ limits: { maxFrameBytes: 4096 } });
     const options = { deadlineMs: LONG_TIMEOUT_MS };
     const none = Buffer.alloc(0);
@@ -140,7 +140,7 @@ describe('a call that fails says whether it may have been done', () => {
     });
   });
 
-  test('not: the deadline passed during the handshake', async () => {
+  test('not executed: the deadline passed during the handshake', async () => {
     const silent = new RawServer();
     open.push(silent);
     const a = await node(1);
@@ -149,7 +149,7 @@ describe('a call that fails says whether it may have been done', () => {
     expect(error).toMatchObject({ code: 'DEADLINE_EXCEEDED', reason: 'DEADLINE_BEFORE_SENT', sent: false });
   });
 
-  test('perhaps: the deadline passed after it was sent', async () => {
+  test('unknown: the deadline passed after it was sent', async () => {
     const [a, b] = await pair();
     // This call opens the connection, so that the next call is sent immediately.
     await a.transport.call(b.id, 0, ECHO, Buffer.alloc(0), { deadlineMs: LONG_TIMEOUT_MS });
@@ -157,7 +157,7 @@ describe('a call that fails says whether it may have been done', () => {
     expect(error).toMatchObject({ code: 'DEADLINE_EXCEEDED', reason: 'NO_ANSWER', sent: true, remote: false });
   });
 
-  test('perhaps: the peer died while it worked on it', async () => {
+  test('unknown: the peer died while it was handling the call', async () => {
     const [a, b] = await pair();
     let reached = false;
     b.transport.handle(9, () => {
@@ -170,7 +170,7 @@ describe('a call that fails says whether it may have been done', () => {
     expect(await pending).toMatchObject({ code: 'UNAVAILABLE', reason: 'CONNECTION_LOST', sent: true, remote: false });
   });
 
-  test('per call: those that had left when the connection broke, and those that had not', async () => {
+  test('a broken connection distinguishes sent calls from unsent ones', async () => {
     const b = await node(2);
     const between: Socket[] = [];
     const pipe = new RawServer((socket) => {
@@ -205,7 +205,7 @@ describe('a call that fails says whether it may have been done', () => {
 });
 
 describe('a call to an address', () => {
-  test('says who answered, also when that is this node itself', async () => {
+  test('identifies the node that responded, even if it is this node', async () => {
     const [a, b] = await pair();
     const other = await a.transport.callAddress(b.address, ECHO, Buffer.from('x'), { deadlineMs: LONG_TIMEOUT_MS });
     expect([other.peer.nodeId, other.body.toString()]).toEqual([b.id, 'x']);
@@ -225,7 +225,7 @@ describe('a call to an address', () => {
     expect(await failure(bad)).toMatchObject({ sent: false });
   });
 
-  test('that nobody answers fails at its deadline', async () => {
+  test('without a response fails at its deadline', async () => {
     const [, b] = await pair();
     const deadlineMs = 2 * LONG_TIMEOUT_MS;
     let reachDeadline: () => void = () => undefined;

@@ -20,7 +20,7 @@ async function node(
   return made;
 }
 
-test('a peer whose process has ended is gone, and told to be so again and again until it is back', async () => {
+test('a peer whose process has exited is reported as gone repeatedly, until it returns', async () => {
   const a = await node(1);
   const b = await node(2, {}, await lastingAddress());
   a.transport.setAddress(b.id, b.address);
@@ -36,7 +36,7 @@ test('a peer whose process has ended is gone, and told to be so again and again 
   await until('they are connected again', () => a.transport.statistics(b.id)?.connected === true);
 });
 
-test('a peer whose address refuses while it holds a connection of its own is not gone', async () => {
+test('a peer that refuses connections but has an open one of its own is not gone', async () => {
   const a = await node(1);
   const b = await node(2);
   b.transport.setAddress(a.id, a.address);

@@ -30,7 +30,7 @@ function faultOf(bytes: Buffer): WireErrorKind | undefined {
 const SEED = testSeed('FRAME_SEED');
 
 describe('frames', () => {
-  test('come back whole however the stream is cut', () => {
+  test('round-trip however the stream is chunked', () => {
     const part = fc.uint8Array({ maxLength: 3000 }).map((bytes) => Buffer.from(bytes));
     const frame = fc.record({ parts: fc.array(part, { maxLength: 4 }), group: fc.nat(), checked: fc.nat({ max: 4 }) });
     fc.assert(

@@ -73,14 +73,14 @@ describe('the handshake', () => {
     expect(refusalIn(newcomer.received())).toContain('node "seven" with no --cluster-name');
   });
 
-  test('a hello with a cluster name is one that older programs read, with a longer name of the node', () => {
+  test('older programs read a hello with a cluster name as one with a longer node name', () => {
     const named = encodeHello({ ...HELLO, clusterName: 'prod' });
     expect(named).toEqual(encodeHello({ ...HELLO, nodeName: 'seven@prod' }));
     expect(decodeHello(named)).toEqual({ ...HELLO, clusterName: 'prod' });
     expect(decodeHello(encodeHello(HELLO))).toEqual(HELLO);
   });
 
-  test('lets a node without a cluster in, and one may call from there', async () => {
+  test('admits a node without a cluster, and lets it make calls', async () => {
     const a = await node(1);
     a.transport.handle(1, async ({ peer }) => Buffer.from(peer.clusterId === '' ? 'welcome' : 'back again'));
     const joiner = new TestNode({
@@ -110,7 +110,7 @@ describe('the handshake', () => {
     });
   });
 
-  test('refuses a peer of another version with words', async () => {
+  test('refuses a peer of another version with a message', async () => {
     const a = await node(1);
     const body = encodeHello(HELLO);
     body.writeUInt16LE(2, 4);

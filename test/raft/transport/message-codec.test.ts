@@ -15,13 +15,13 @@ function frameOf(message: Message, group = 3): Frame {
 
 describe('the codec of Raft messages', () => {
   test.each(everyMessage(FROM, TO).map((message) => [message.type, message] as const))(
-    '%s comes back',
+    '%s round-trips',
     (_type, message) => {
       expect(decodeMessage(frameOf(message), FROM, TO)).toEqual({ ...message, group: 3 });
     },
   );
 
-  test('knows every type and every refusal, under a number of its own', () => {
+  test('has a unique number for every message type and refusal', () => {
     const types = new Set(everyMessage(FROM, TO).map((message) => message.type));
     expect([...types].sort()).toEqual(Object.keys(MESSAGE_NUMBERS).sort());
     for (const numbers of [MESSAGE_NUMBERS, REFUSAL_NUMBERS]) {
@@ -29,7 +29,7 @@ describe('the codec of Raft messages', () => {
     }
   });
 
-  test('sends batches as the buffers that they are, and receives them as slices of the frame', () => {
+  test('sends batches without copying, and receives them as slices of the frame', () => {
     const append = everyMessage(FROM, TO).find((message) => message.type === 'append' && message.entries.length > 0);
     if (append?.type !== 'append') throw new Error('The messages hold no append with entries.');
     const encoded = encodeMessage(append);
@@ -73,7 +73,7 @@ describe('the codec of Raft messages', () => {
     }
   });
 
-  test('refuses to send ids and numbers that cannot be', () => {
+  test('refuses to encode invalid ids and numbers', () => {
     const vote: Message = { type: 'vote', from: FROM, to: TO, term: 1, lastIndex: 1, lastTerm: 1, transfer: false };
     expect(() => encodeMessage({ ...vote, from: 'n1' })).toThrow(/16 lower-case hex digits/);
     expect(() => encodeMessage({ ...vote, term: -1 })).toThrow(/safe integer/);

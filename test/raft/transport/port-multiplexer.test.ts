@@ -87,7 +87,7 @@ describe('one port for peers and clients', () => {
     expect([peers, clients]).toEqual([[], []]);
   });
 
-  test('beyond the bound of silent connections the oldest goes, and a live one gets in', async () => {
+  test('beyond the limit of silent connections, the oldest is closed and a live one is accepted', async () => {
     const { address, peers, lines } = await multiplexer({ maxSilent: 3, firstByteMs: LONG_TIMEOUT_MS });
     const silent = Array.from({ length: 5 }, () => dial(address));
     await until('two are closed', () => silent.filter((one) => one.closed()).length === 2);
@@ -96,7 +96,7 @@ describe('one port for peers and clients', () => {
     expect(lines.some((line) => line.message.includes('closed the oldest'))).toBe(true);
   });
 
-  test('a connection that closes at once is nobody', async () => {
+  test('a connection that closes at once is ignored', async () => {
     const { address, peers, clients } = await multiplexer();
     const { socket, closed } = dial(address);
     socket.end();

@@ -22,7 +22,7 @@ function contexts(at: TestNode): number[] {
 }
 
 describe('Raft messages between two nodes', () => {
-  test('arrive in order, with their group and sender, the first of them though no connection was there', async () => {
+  test('arrive in order with their group and sender, including one sent before the connection existed', async () => {
     const a = await node(1);
     const b = await node(2);
     a.transport.setAddress(b.id, b.address);
@@ -89,7 +89,7 @@ describe('Raft messages between two nodes', () => {
   });
 });
 
-describe('a peer that goes and comes', () => {
+describe('a peer that disconnects and returns', () => {
   test('is connected again after its process is back, on the same address', async () => {
     const a = await node(1);
     const first = await new TestNode({ id: 2 }).listen(await lastingAddress());
@@ -111,7 +111,7 @@ describe('a peer that goes and comes', () => {
     expect(a.transport.statistics(second.id)).toMatchObject({ connected: true, queuedBytes: 0 });
   });
 
-  test('is spoken to at its new address', async () => {
+  test('is reached at its new address', async () => {
     const a = await node(1);
     const b = await node(2);
     a.transport.setAddress(b.id, '127.0.0.1:1');
@@ -123,7 +123,7 @@ describe('a peer that goes and comes', () => {
     });
   });
 
-  test('with another data directory is not spoken to, and the log says why', async () => {
+  test('with another data directory gets no messages, and the log says why', async () => {
     const a = await node(1);
     const b = await node(2);
     a.transport.setAddress(nodeId(9), b.address);
@@ -238,7 +238,7 @@ describe('the bound on what waits for a peer', () => {
     expect(a.unreachable).toContain(b.id);
   });
 
-  test('a message that no frame holds is refused loudly', async () => {
+  test('a message that is too large for a frame is refused loudly', async () => {
     const a = await node(1, { limits: { maxFrameBytes: 1000 } });
     a.transport.setAddress(nodeId(2), '127.0.0.1:1');
     const entries = [entry(1, 1, EntryKind.records, Buffer.alloc(2000))];

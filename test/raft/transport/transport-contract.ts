@@ -79,7 +79,7 @@ function describeMessages(pair: () => TransportPair): void {
     expect(a.received[0]).toMatchObject({ type: 'preVoteResp', from: b.id, to: a.id, term: 4, reject: true });
   });
 
-  test('to nobody, or to one that is gone, are lost without a word', async () => {
+  test('to an unknown or departed peer are dropped silently', async () => {
     const { a, b, until } = pair();
     a.send({ type: 'timeoutNow', from: a.id, to: nodeId(99), term: 3 });
     a.send({ type: 'timeoutNow', from: a.id, to: b.id, term: 3 });
@@ -91,7 +91,7 @@ function describeMessages(pair: () => TransportPair): void {
 }
 
 function describeCalls(pair: () => TransportPair): void {
-  test('many at once get each its own answer, whatever the order of the answers', async () => {
+  test('concurrent calls each get their own response, in any order', async () => {
     const { a, b, settled } = pair();
     const waiting: (() => void)[] = [];
     b.handle(ECHO, ({ body }) => {
@@ -107,7 +107,7 @@ function describeCalls(pair: () => TransportPair): void {
     expect(answers.map(String)).toEqual(calls.map((_, n) => `answer to ${n}`));
   });
 
-  test('tell the handler who asks, and run it once each', async () => {
+  test('give the handler the caller, and run it once each', async () => {
     const { a, b, settled } = pair();
     const seen: string[] = [];
     b.handle(ECHO, async ({ from, body }) => {
@@ -118,7 +118,7 @@ function describeCalls(pair: () => TransportPair): void {
     expect(seen).toEqual([`${a.id} one`, `${a.id} two`]);
   });
 
-  test('carry nothing, and much', async () => {
+  test('carry empty and large bodies', async () => {
     const { a, b, settled } = pair();
     b.handle(ECHO, async ({ body }) => body);
     for (const bytes of [0, 1, 300_000]) {
@@ -140,7 +140,7 @@ function describeFailures(pair: () => TransportPair): void {
     throw new Error(`A call was to fail with a CallError, and gave ${String(error)}.`);
   };
 
-  test('a handler chooses what its caller sees; it is known that the peer answered', async () => {
+  test("a handler's error reaches the caller, marked as remote", async () => {
     const { a, b } = pair();
     b.handle(ECHO, async () => {
       throw new CallError('FAILED_PRECONDITION', 'NOT_JOINING', 'no thanks', { sent: true });
@@ -150,20 +150,20 @@ function describeFailures(pair: () => TransportPair): void {
     expect([error.remote, error.sent]).toEqual([true, true]);
   });
 
-  test('any other fault of a handler is INTERNAL', async () => {
+  test('any other error of a handler is INTERNAL', async () => {
     const { a, b } = pair();
     b.handle(ECHO, () => Promise.reject(new TypeError('a fault of the program')));
     const error = await failure(a.call(b.id, ECHO, Buffer.alloc(1), LONG));
     expect(error).toMatchObject({ code: 'INTERNAL', reason: 'HANDLER_FAILED', remote: true });
   });
 
-  test('a method that nobody serves was certainly not done', async () => {
+  test('an unknown method was certainly not executed', async () => {
     const { a, b } = pair();
     const error = await failure(a.call(b.id, 77, Buffer.alloc(1), LONG));
     expect(error).toMatchObject({ code: 'UNIMPLEMENTED', reason: 'METHOD_UNKNOWN', remote: true });
   });
 
-  test('a peer that does not answer: at the deadline, and nobody knows what it did', async () => {
+  test('a call to an unresponsive peer fails at the deadline with an unknown outcome', async () => {
     const { a, b, settled } = pair();
     b.handle(SILENT, () => new Promise(() => undefined));
     b.handle(ECHO, async ({ body }) => body);
@@ -173,7 +173,7 @@ function describeFailures(pair: () => TransportPair): void {
     expect(error).toMatchObject({ code: 'DEADLINE_EXCEEDED', sent: true, remote: false });
   });
 
-  test('a peer that is gone was certainly not asked, or nobody knows; it did not answer', async () => {
+  test('a call to a departed peer is either unsent or unknown, and never marked as remote', async () => {
     const { a, b, settled } = pair();
     b.handle(ECHO, async ({ body }) => body);
     await settled(a.call(b.id, ECHO, Buffer.alloc(1), LONG));
@@ -183,7 +183,7 @@ function describeFailures(pair: () => TransportPair): void {
     expect(error.remote).toBe(false);
   });
 
-  test('a peer that dies while it works: the caller learns that it may have been done', async () => {
+  test('a call to a peer that dies while handling it has an unknown outcome', async () => {
     const { a, b, until } = pair();
     let working = false;
     b.handle(SILENT, () => {

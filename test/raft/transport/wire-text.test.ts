@@ -3,7 +3,7 @@ import { WireReader } from '../../../src/raft/transport/wire-reader';
 import { truncateText, WireWriter } from '../../../src/raft/transport/wire-writer';
 
 describe('fields on the wire', () => {
-  test('come back, also where the writer had to grow at any one of them', () => {
+  test('round-trip, even if the writer had to grow at any of them', () => {
     for (let capacity = 1; capacity < 60; capacity++) {
       const bytes = new WireWriter(capacity)
         .u16(0xfedc)
@@ -38,7 +38,7 @@ describe('fields on the wire', () => {
     expect(() => new WireWriter().text('äää', 5, 'The name')).toThrow(/The name has 6 bytes/);
   });
 
-  test('text is cut to what fits, and stays text', () => {
+  test('text is truncated to fit, and stays valid UTF-8', () => {
     expect(truncateText('short', 10)).toBe('short');
     const cut = truncateText('€'.repeat(5000), 1000);
     expect(Buffer.byteLength(cut)).toBeLessThanOrEqual(1000);

@@ -13,7 +13,7 @@ beforeEach(() => {
 });
 
 describe('the policy of the cluster', () => {
-  test('counts as soon as it is applied, with its roles, and ends', () => {
+  test('applies with its roles as soon as it is committed, and can be removed', () => {
     let text = 'p, root, *, read';
     const policy = new ClusterPolicy(() => text, events);
     const mayRead = (subject: string) => policy.permissions()?.of(subject).allowsAll('read');
@@ -24,7 +24,7 @@ describe('the policy of the cluster', () => {
     expect(policy.permissions()).toBeUndefined();
   });
 
-  test('lets no caller in while it cannot be used, and quotes it only in the log', () => {
+  test('admits no caller while it is unusable, and quotes it only in the log', () => {
     let text = 'p, secret-name';
     const policy = new ClusterPolicy(() => text, events);
     for (const _ of [1, 2])
@@ -47,7 +47,7 @@ describe('a policy in a file', () => {
 
   afterEach(() => rmSync(folder, { recursive: true }));
 
-  test('is taken when it changes, and kept when the new one is bad', async () => {
+  test('is reloaded when it changes, and kept if the new one is invalid', async () => {
     const policy = await PolicyFiles.open({ policy: file }, events);
     const may = (subject: string) => policy.permissions().of(subject).allowsAll('read');
     expect([may('root'), may('shop')]).toEqual([true, false]);

@@ -19,7 +19,7 @@ m = r.sub == p.sub && r.obj == p.obj && r.act == p.act
 const GO_POLICY = 'p, root, *, produce\np, root, *, consume\n';
 
 describe('the files of the Go ledger', () => {
-  test('let root produce and consume, and nobody neither', async () => {
+  test('let root produce and consume, and deny both to the user nobody', async () => {
     const policy = await Policy.read(GO_POLICY, GO_MODEL);
     for (const action of ['produce', 'consume'] as const) {
       expect(policy.grantsOf('root').allows(action, '*')).toBe(true);
@@ -59,7 +59,7 @@ describe('our own model', () => {
   });
 });
 
-test('a right to some streams is none to the log of the ledger', async () => {
+test("permission for some streams does not cover the ledger's log", async () => {
   const policy = await Policy.read('p, shop, stream/orders.*, produce\np, shop, stream/orders.new, admin');
   const shop = policy.grantsOf('shop');
   expect(shop.allows('produce', 'stream/orders.new')).toBe(true);
@@ -69,7 +69,7 @@ test('a right to some streams is none to the log of the ledger', async () => {
   expect(shop.allowsAll('produce')).toBe(false);
 });
 
-test('a line that forbids counts also for whoever has a right to *', async () => {
+test('a deny rule also applies to a caller with permission for *', async () => {
   const model = BUILT_IN_MODEL.replace('p = sub, obj, act', 'p = sub, obj, act, eft').replace(
     'some(where (p.eft == allow))',
     'some(where (p.eft == allow)) && !some(where (p.eft == deny))',

@@ -36,13 +36,13 @@ describe('the list of mutations', () => {
     }
   });
 
-  test('is printed with every name and what the program does then', () => {
+  test('is printed with every name and its effect', () => {
     const lines = mutationList().split('\n');
     expect(lines.filter((line) => /^\S/.test(line))).toEqual(ALL_MUTATIONS.map(({ name }) => name));
     expect(lines[1]).toContain(ALL_MUTATIONS[0]!.breaks);
   });
 
-  test('is told apart from what is not in it', () => {
+  test('refuses an unknown name', () => {
     expect(mutationNamed(ALL_MUTATIONS[0]!.name)).toBe(ALL_MUTATIONS[0]);
     expect(() => mutationNamed('no-such-bug')).toThrow('There is no mutation "no-such-bug"');
   });
@@ -51,14 +51,14 @@ describe('the list of mutations', () => {
 describe('an edit', () => {
   const edit = { file: 'src/a.ts', original: 'a + b', replacement: 'a - b' };
 
-  test('is made where its fragment is, once', () => {
+  test('is applied once, at its fragment', () => {
     expect(applyEdit('return a + b;', edit)).toBe('return a - b;');
     const editor = editorFor({ name: 'x', source: 'x', breaks: 'X.', edits: [edit] }, '/root');
     expect(editor('/root/src/a.ts', 'return a + b;')).toBe('return a - b;');
     expect(editor('/root/src/b.ts', 'return a + b;')).toBe('return a + b;');
   });
 
-  test('is refused where the source has moved on', () => {
+  test('is refused if the source no longer matches', () => {
     expect(() => applyEdit('return b + a;', edit)).toThrow(EditError);
     expect(() => applyEdit('a + b; a + b;', edit)).toThrow('holds this fragment 2 times');
   });

@@ -35,7 +35,7 @@ describe('the search for planted bugs', () => {
     expect(sampleFor('0')).toEqual(samples[0]);
   });
 
-  test('says how it is used where it is used otherwise', async () => {
+  test('prints its usage for invalid arguments', async () => {
     expect(await output('--planted-bugs', 'no-such-bug')).toMatchObject({ status: 2 });
     expect(await output('--all-planted-bugs', '--jobs', '0')).toMatchObject({ status: 2 });
     expect(await output('--all-planted-bugs', '--planted-bug-sample', 'a')).toMatchObject({ status: 2 });
@@ -49,7 +49,7 @@ describe('the verdict on a run', () => {
     expect(verdictIn(text, 1, null)).toEqual({ kind: 'found', seed: 12, property: 'one vote a term' });
   });
 
-  test('names the assertion of the program where that was first', () => {
+  test("names the program's assertion if that failed first", () => {
     const text = 'seed 3: RaftInvariantError: Entry 7 is committed\n';
     expect(verdictIn(text, 1, null)).toEqual({ kind: 'found', seed: 3, property: 'its own RaftInvariantError' });
   });
@@ -69,7 +69,7 @@ describe('the verdict on a run', () => {
       null,
     ],
     ['it took more than 30 minutes', '', null, 'SIGTERM'],
-  ])('is none where %s', (why, text, status, signal) => {
+  ])('is absent if %s', (why, text, status, signal) => {
     expect(verdictIn(text, status, signal)).toEqual({ kind: 'missed', why });
   });
 });

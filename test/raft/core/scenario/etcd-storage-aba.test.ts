@@ -101,6 +101,6 @@ test('a write of an entry that was replaced counts for nothing, whatever stands 
   ]);
 });
 
-test('a word of etcd’s that has no counterpart is said so', () => {
+test('an etcd command without a counterpart is reported', () => {
   expect(() => translated('forget-leader 1')).toThrow('"forget-leader" has no counterpart here');
 });

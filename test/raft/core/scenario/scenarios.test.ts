@@ -24,7 +24,7 @@ test.each(files)('%s', (name) => {
   else expect(now).toBe(text);
 });
 
-test('an unknown command, and a node that is not there, are faults of the script', () => {
+test('an unknown command or node is a script error', () => {
   expect(() => played('fly 1\n')).toThrow('line 1: "fly" is no command');
   expect(() => played('add-nodes 1 voters=(1)\n\ncampaign 2\n')).toThrow('line 3: There is no node 2');
 });
