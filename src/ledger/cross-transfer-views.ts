@@ -12,6 +12,7 @@ import {
 } from './tables/cross-transfer-table';
 import { type Tables } from './tables/tables';
 import { TransferExtras } from './tables/transfer-extras';
+import { type ResultCode } from './commands/result-codes';
 
 /**
  * A cross-partition transfer as seen by the payer's partition. It is either undecided or waiting for the payee's side
@@ -46,6 +47,8 @@ export interface CrossTransferView {
   readonly decision: CrossTransferDecision | undefined;
   /** Set if the transfer belongs to a multi-payer transaction. */
   readonly multiPayer: MultiPayerInfo | undefined;
+  /** For a proposal: the refusal that the payee's account is known to cause. A proposal stores it in place of an amount. */
+  readonly payeeRefusal?: ResultCode;
 }
 
 /** A cross-partition transfer as seen by the payee's partition. */
@@ -85,6 +88,7 @@ export function crossTransferView(tables: Tables, crossTransfer: OpenCrossTransf
     earlierChanges: earlierChangesOf(tables, crossTransfer),
     decision,
     multiPayer,
+    ...(kind === 'proposal' && crossTransfer.amount !== 0n && { payeeRefusal: Number(crossTransfer.amount) }),
   };
 }
 

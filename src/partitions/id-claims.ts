@@ -90,7 +90,7 @@ export class IdClaims {
     for (let round = 0; steps.length > 0 && round < MAX_STEPS; round++) {
       steps = (await this.submit(steps, remainingMs())).flatMap(([{ wanted, command }, outcome]) => {
         if (outcome.result !== ResultCode.OK) {
-          denials.set(wanted, denialOf(outcome.result, command.from));
+          denials.set(wanted, denialOf(outcome.result, command));
           return [];
         }
         const { debitHandle: owner, creditHandle: generation } = outcome;
@@ -124,8 +124,11 @@ export class IdClaims {
   }
 }
 
-function denialOf(result: ResultCode, partition: number): Denial {
-  if (result === ResultCode.EXISTS) return { kind: 'used', partition };
+function denialOf(result: ResultCode, { from, isTransaction }: ClaimIdCommand): Denial {
+  // A retry of a transaction has the same first payer, so it would not claim the id for another partition.
+  if (result === ResultCode.EXISTS && isTransaction)
+    return { kind: 'refused', result: ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS };
+  if (result === ResultCode.EXISTS) return { kind: 'used', partition: from };
   return {
     kind: 'refused',
     result: result === ResultCode.TRANSFER_UNDER_WAY ? ResultCode.PARTITION_UNAVAILABLE : result,

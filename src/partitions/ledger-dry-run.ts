@@ -11,6 +11,7 @@ import { type Outcome } from './ledger';
 import { type PartitionedReader } from './ledger-reader';
 import { isRoute, LedgerRoutes, type Route, withGlobalHandles } from './ledger-routes';
 import { dryRunMultiPayerTransaction } from './cross/multi-payer-dry-run';
+import { nextRound, unitsOf } from './call-rounds';
 
 /** Applies a chunk to a partition's dry-run state, and returns the outcomes. */
 export type Apply = (chunk: Buffer) => Buffer;
@@ -30,10 +31,18 @@ export function dryRunCommands(
   partitions: readonly DryRunPartition[],
   reader: PartitionedReader,
 ): readonly Outcome[] {
-  const routed = new LedgerRoutes(partitions.length, reader).routesOf(commands);
-  const rows = new LedgerDryRun((number) => partitions[number] as DryRunPartition).run(routed.filter(isRoute));
-  let next = 0;
-  return routed.map((route) => (isRoute(route) ? withGlobalHandles(route, rows[next++] as OutcomeRow, reader) : route));
+  const run = new LedgerDryRun((number) => partitions[number] as DryRunPartition);
+  const outcomes: Outcome[] = [];
+  for (let pending = unitsOf(commands); pending.length > 0;) {
+    const round = nextRound(pending, new LedgerRoutes(partitions.length, reader));
+    const routed = round.flatMap(({ routes }) => routes);
+    const rows = run.run(routed.filter(isRoute));
+    let next = 0;
+    for (const route of routed)
+      outcomes.push(isRoute(route) ? withGlobalHandles(route, rows[next++] as OutcomeRow, reader) : route);
+    pending = pending.slice(round.length);
+  }
+  return outcomes;
 }
 
 /**

@@ -49,6 +49,8 @@ export class LedgerRoutes {
    * for a cross-partition transfer.
    */
   private readonly routedPartitions = new Map<string, number | undefined>();
+  /** The accounts that the commands routed so far may open, so that it says nothing if this node lacks them. */
+  private readonly mayBeOpened = new Set<string>();
 
   /** @param knownOwner returns the partition that has used an id, if the caller knows more than this node's replicas */
   constructor(
@@ -114,6 +116,7 @@ export class LedgerRoutes {
   /** Returns the refusal that a payee in another partition causes, as far as this node knows that account. */
   private payeeRefusal({ debit, credit, ledger }: TransferCommand): ResultCode | undefined {
     const payee = this.accountOf(credit);
+    if (!payee && 'name' in credit && this.mayBeOpened.has(credit.name)) return undefined;
     if (!payee) return this.reader.ledger(ledger)?.autoOpen === true ? undefined : ResultCode.CREDIT_ACCOUNT_NOT_FOUND;
     const expected = ledger === '' ? (this.accountOf(debit) ?? payee).ledger.code : ledger;
     if (payee.ledger.code !== expected) return ResultCode.ACCOUNTS_MUST_HAVE_THE_SAME_LEDGER;
@@ -177,13 +180,17 @@ export class LedgerRoutes {
       case 'seal_period':
         return { partition: 0, command };
       case 'open_account':
+        this.mayBeOpened.add(command.name);
         return isReservedName(command.name)
           ? VALIDATION_ERRORS.account_name_invalid
           : { partition: partitionOfAccount(command.name, this.count), command };
       case 'update_account':
         return this.update(command);
-      case 'transfer':
-        return this.transfer(command);
+      case 'transfer': {
+        const route = this.transfer(command);
+        this.noteOpenings(command, route);
+        return route;
+      }
       case 'refer':
         return this.refer(command);
       case 'label_transfer':
@@ -191,6 +198,14 @@ export class LedgerRoutes {
       default:
         throw new Error(`A command of the kind ${command.kind} has no partition.`);
     }
+  }
+
+  /** A transfer that names its ledger may open its accounts. */
+  private noteOpenings({ debit, credit, ledger }: TransferCommand, route: Routed): void {
+    const isRefused =
+      !isRoute(route) || (route.command.kind === 'start_crossing' && route.command.payeeRefusal !== undefined);
+    if (ledger === '' || isRefused) return;
+    for (const ref of [debit, credit]) if ('name' in ref) this.mayBeOpened.add(ref.name);
   }
 
   private update(command: UpdateAccountCommand): Routed {
@@ -250,20 +265,25 @@ export class LedgerRoutes {
   private refer(command: ReferringCommand): Routed {
     const { debit, credit, to } = command;
     const id = formatId(to);
-    const known = this.routedPartitions.has(id) ? [this.routedPartitions.get(id)] : this.partitionsOf(command);
+    const stored = this.partitionsOf(command);
+    const isNew = stored.length === 0 && this.routedPartitions.has(id);
+    const known = isNew ? [this.routedPartitions.get(id)] : stored;
     if (known.length > 1) return VALIDATION_ERRORS.id_ambiguous;
     // If no partition has the transfer, any partition can report that it was not found.
     const payer = payerOf(command);
     const partition = known.length > 0 ? known[0] : payer === undefined ? 0 : this.partitionOf(payer);
     if (partition === undefined) return VALIDATION_ERRORS.partitions_must_be_same;
-    const other = this.routedPartitions.has(id) ? undefined : this.reader.transferIn(partition, to);
-    const target = command.action === 'reverse' ? (other?.crossTransfer?.partition ?? partition) : partition;
+    const other = isNew ? undefined : this.reader.transferIn(partition, to);
+    // If the other transfer is not one that the command can refer to, its payer's partition reports that.
+    const isReversal = command.action === 'reverse';
+    const isReferable = other?.result === ResultCode.OK && (isReversal ? other.moved > 0n : other.kind === 'pending');
+    const crossing = isReferable ? other.crossTransfer : undefined;
+    const target = isReversal ? (crossing?.partition ?? partition) : partition;
     const missing = this.partitionReportingMissing(command);
     const retry = this.toIdOwner(command, missing ?? target);
     if (retry) return retry;
     if (missing !== undefined) return localRoute(missing, command);
-    if (other?.crossTransfer !== undefined)
-      return this.referToCrossTransfer(command, partition, other, other.crossTransfer);
+    if (other && crossing) return this.referToCrossTransfer(command, partition, other, crossing);
     if ([debit, credit].some((ref) => ref && this.partitionOf(ref) !== partition)) {
       return this.toIdOwner(command) ?? resultInfo(this.mismatchOf(command, other));
     }
@@ -272,13 +292,11 @@ export class LedgerRoutes {
   }
 
   /** If the command names an account that does not exist, returns a partition whose rules report that account. */
-  private partitionReportingMissing({ debit, credit, group }: ReferringCommand): number | undefined {
+  private partitionReportingMissing({ debit, credit }: ReferringCommand): number | undefined {
     const given = [debit, credit].filter((ref) => ref !== undefined);
-    // An earlier transfer of the same call may open the account.
-    const mayBeOpened = group !== undefined || this.routedPartitions.size > 0;
-    return given[0] && !mayBeOpened && given.some((ref) => !this.accountOf(ref))
-      ? this.partitionOf(given[0])
-      : undefined;
+    const isMissing = (ref: AccountRef): boolean =>
+      !this.accountOf(ref) && !('name' in ref && this.mayBeOpened.has(ref.name));
+    return given[0] && given.some(isMissing) ? this.partitionOf(given[0]) : undefined;
   }
 
   /** Returns the refusal for a command that names other accounts than those of the transfer that it refers to. */
@@ -332,7 +350,7 @@ export class LedgerRoutes {
     { partition: payee, start }: CrossTransferLocation,
   ): Routed {
     const isReversal = command.action === 'reverse';
-    if (!this.namesPartiesOf(command, other) || (isReversal && other.moved === 0n)) {
+    if (!this.namesPartiesOf(command, other)) {
       return this.toIdOwner(command) ?? resultInfo(this.mismatchOf(command, other));
     }
     const [payer, payeeName] = [{ name: other.debitAccount }, { name: other.creditAccount }];

@@ -34,7 +34,7 @@ const NOT_DONE = resultInfo(ResultCode.PARTITION_UNAVAILABLE);
 export class LedgerWrite {
   private readonly until: number;
   private readonly positions: GroupPosition[] = [];
-  /** The partitions that have used ids of this call, as learned from claims. See `idKey`. */
+  /** The partitions that have used transfer ids of this call, as learned from claims. See `idKey`. */
   private readonly idOwners = new Map<string, number>();
   private chunks = 0;
   private baseOffset = -1;
@@ -145,15 +145,9 @@ export class LedgerWrite {
     isRetry: boolean,
   ): Promise<readonly RoutedUnit[]> {
     const router = this.router();
-    // An id that is already used needs no claim. Every payer's partition remembers a multi-payer transaction.
-    const wanted = round.flatMap(({ ids }) =>
-      ids.filter(
-        (one) =>
-          !(one.isTransaction ? ids : [one]).some(({ partition }) =>
-            router.isUsedIn(one.id, one.isTransaction, partition),
-          ),
-      ),
-    );
+    const wanted = round
+      .flatMap(({ ids }) => ids)
+      .filter((one) => !router.isUsedIn(one.id, one.isTransaction, one.partition));
     const denials = await this.claims.claim(wanted, isRetry, () => this.remainingMs());
     if (denials.size === 0) return round;
     const claimed: RoutedUnit[] = [];
@@ -162,7 +156,7 @@ export class LedgerWrite {
       const own = unit.ids.flatMap((id) => denials.get(id) ?? []);
       for (const one of unit.ids) {
         const denial = denials.get(one);
-        if (denial?.kind === 'used') this.idOwners.set(idKey(one.id, one.isTransaction), denial.partition);
+        if (denial?.kind === 'used') this.idOwners.set(idKey(one.id, false), denial.partition);
       }
       const refusal = own.find((denial) => denial.kind === 'refused' && !mustRepeat(denial.result));
       if (refusal?.kind === 'refused')
@@ -278,7 +272,7 @@ export class LedgerWrite {
 
   private router(): LedgerRoutes {
     return new LedgerRoutes(this.partitions.count, this.partitions.combinedReader, (id, isTransaction) =>
-      this.idOwners.size === 0 ? undefined : this.idOwners.get(idKey(id, isTransaction)),
+      this.idOwners.size === 0 || isTransaction ? undefined : this.idOwners.get(idKey(id, isTransaction)),
     );
   }
 

@@ -9,30 +9,36 @@ const CALLS = Number(process.env['DOORS_CALLS'] ?? 250);
 const SEED = testSeed('DOORS_SEED');
 const REPEAT = `To repeat: DOORS_SEED=${SEED} DOORS_CALLS=${CALLS} npm test -- test/integration/apis-against-model`;
 
-let postgres: TestPostgres;
-let cluster: ClusterProcess;
+describe.each([1, 4])('with %i partitions', (partitions) => {
+  let postgres: TestPostgres;
+  let cluster: ClusterProcess;
 
-beforeAll(async () => {
-  postgres = await start();
-  cluster = await ClusterProcess.start({ nodes: 3, databases: [postgres.url, 'off', 'off'], flags: STEADY });
-});
+  beforeAll(async () => {
+    postgres = await start();
+    cluster = await ClusterProcess.start({
+      nodes: 3,
+      databases: [postgres.url, 'off', 'off'],
+      flags: [...STEADY, '--partitions', String(partitions)],
+    });
+  });
 
-afterAll(async () => {
-  await cluster?.close();
-  await postgres?.stop();
-});
+  afterAll(async () => {
+    await cluster?.close();
+    await postgres?.stop();
+  });
 
-test('random transfers through every API of three nodes match the model', async () => {
-  const history = new ApiHistory(cluster, SEED, 1);
-  try {
-    await history.run(CALLS);
-    await expectEverywhere(history);
-  } catch (error) {
-    throw new Error(`${error instanceof Error ? error.message : String(error)}\n${REPEAT}`, { cause: error });
-  } finally {
-    history.doors.close();
-  }
-  const doors = ['call', 'batch', 'rows', 'payment', 'transaction', 'command', 'account'];
-  const results = ['ok', 'replayed', 'insufficient_funds', 'linked_transfer_failed'];
-  expect([...doors, ...results].filter((what) => !history.tally.has(what))).toEqual([]);
+  test('random transfers through every API of three nodes match the model', async () => {
+    const history = new ApiHistory(cluster, SEED, partitions);
+    try {
+      await history.run(CALLS);
+      await expectEverywhere(history);
+    } catch (error) {
+      throw new Error(`${error instanceof Error ? error.message : String(error)}\n${REPEAT}`, { cause: error });
+    } finally {
+      history.doors.close();
+    }
+    const doors = ['call', 'batch', 'rows', 'payment', 'transaction', 'command', 'account'];
+    const results = ['ok', 'replayed', 'insufficient_funds', 'linked_transfer_failed'];
+    expect([...doors, ...results].filter((what) => !history.tally.has(what))).toEqual([]);
+  });
 });

@@ -69,7 +69,8 @@ export class CrossTransferPayerRules {
     const group = transactionRangeOf(context.offset, transfer.group);
     const digest = command.multiPayer?.digest ?? command.transactionDigest;
     const isDecidedHere = command.multiPayer?.proposal === undefined;
-    if (isDecidedHere && this.transactionIds.answerById(fields, digest, context)) return true;
+    if (isDecidedHere && this.transactionIds.answerById(fields, digest, command.multiPayer !== undefined, context))
+      return true;
     if (command.multiPayer === undefined) {
       if (!multiPayer.refuseIfSubset(fields, context)) this.startUncoordinated(command, bytes, group, context);
       return true;
@@ -111,7 +112,7 @@ export class CrossTransferPayerRules {
     const { fields, rules } = this;
     const result = this.decideStart(command, context);
     const unsettled = result === ResultCode.OK ? this.unsettled(rules.originalRow) : undefined;
-    const conflict = this.transactionIds.conflictOf(fields, result);
+    const conflict = this.transactionIds.conflictOf(fields, result, command.transactionDigest !== undefined);
     const isNew = rules.originalRow < 0 && result !== ResultCode.TRANSFER_UNDER_WAY;
     // Only the first transfer that fails may use up its id. Older rules also stored the refusals of later ones.
     const yieldsToFailure = result === ResultCode.OK || this.tables.rulesVersion >= PARTITION_GUARANTEES_VERSION;

@@ -39,7 +39,7 @@ export class MultiPayerRules {
    * @param group the offset range of the transaction's records
    */
   propose(
-    { from, to, multiPayer, transfer, reversed }: StartCrossTransferCommand,
+    { from, to, multiPayer, transfer, reversed, payeeRefusal }: StartCrossTransferCommand,
     bytes: Buffer,
     group: TransactionRange,
     context: ApplyContext,
@@ -62,7 +62,7 @@ export class MultiPayerRules {
       to,
       debit: 0,
       credit: 0,
-      amount: 0n,
+      amount: BigInt(payeeRefusal ?? ResultCode.OK),
       moved: 0n,
       subject: context.subject >>> SUBJECT_SHIFT,
       id: new Uint32Array(4),

@@ -24,10 +24,10 @@ export class TransactionIdRules {
    * Writes the outcome of a transfer if the id of its transaction determines it, and returns whether it did.
    * @param digest identifies the transfers of the transaction; undefined if the record has none
    */
-  answerById(fields: TransferFields, digest: Buffer | undefined, context: ApplyContext): boolean {
+  answerById(fields: TransferFields, digest: Buffer | undefined, isProposal: boolean, context: ApplyContext): boolean {
     const { notes } = this.tables;
     if (!this.appliesTo(fields)) return false;
-    if (this.rules.waiting.isClaimedElsewhere(fields, true)) {
+    if (this.rules.waiting.isClaimedElsewhere(fields, true) || (isProposal && this.isInFlightWithoutProposal(fields))) {
       context.writeResult(this.rules.waiting.postpone(fields, 0, 0));
       return true;
     }
@@ -50,13 +50,18 @@ export class TransactionIdRules {
    * Checks a transfer of a transaction whose payers are all in this partition against an earlier transaction with the
    * same id. Call this right after `TransferRules.decide`. Returns a refusal, or undefined if the transfer may go on.
    */
-  conflictOf(fields: TransferFields, result: ResultCode): ResultCode | undefined {
-    const { crossTransfers, notes } = this.tables;
+  conflictOf(fields: TransferFields, result: ResultCode, hasDigest: boolean): ResultCode | undefined {
+    const { crossTransfers, notes, transfers } = this.tables;
     if (!this.appliesTo(fields)) return undefined;
     // The newest note describes the last transfer of the earlier transaction, whose rows are consecutive.
     const last = notes.find(NoteKind.TRANSACTION_MEMBER, fields.group.words);
     if (last === undefined) {
-      const isNew = this.rules.originalRow < 0 && result !== ResultCode.TRANSFER_UNDER_WAY;
+      // A retry of a refused transaction was answered by its digest, so this transfer was refused outside of it.
+      const { originalRow } = this.rules;
+      const earlier: ResultCode =
+        hasDigest && originalRow >= 0 && result === ResultCode.OK ? transfers.result(originalRow) : ResultCode.OK;
+      if (earlier !== ResultCode.OK) return earlier;
+      const isNew = originalRow < 0 && result !== ResultCode.TRANSFER_UNDER_WAY;
       const isTaken =
         isNew && fields.groupIndex === 0 && crossTransfers.hasUndecidedTransaction(transactionIdOf(fields));
       return isTaken ? this.rules.waiting.postpone(fields, 0, 0) : undefined;
@@ -85,6 +90,13 @@ export class TransactionIdRules {
     note.writeDoubleLE(context.offset, Refusal.OFFSET);
     note.writeDoubleLE(context.time, Refusal.TIME);
     this.tables.notes.add(NoteKind.TRANSACTION_REFUSAL, fields.group.words, note);
+  }
+
+  /** A proposal joins a multi-payer transaction with the same id, but has to wait for any other transaction. */
+  private isInFlightWithoutProposal(fields: TransferFields): boolean {
+    const { crossTransfers } = this.tables;
+    const id = transactionIdOf(fields);
+    return crossTransfers.proposals.firstOf(id) === undefined && crossTransfers.hasUndecidedTransaction(id);
   }
 
   private appliesTo(fields: TransferFields): boolean {

@@ -134,6 +134,11 @@ export class TransferRules {
       if (plan.credit === 0) return ResultCode.EXISTS_WITH_DIFFERENT_LIMITS;
     }
     const result = this.checkNew(fields, time);
+    if (result === ResultCode.CREDIT_ACCOUNT_NOT_FOUND && this.payeeRefusal === result) {
+      // The refusal is stored like one for a missing local payee, so that retries are compared in the same way.
+      plan.credit = 0;
+      plan.remote = undefined;
+    }
     if (waiting.dependsOnTransfersInFlight(result, fields, plan)) return waiting.postpone(fields, debit, credit);
     if (result === ResultCode.OK && plan.referenced >= 0 && !this.inheritLabels(fields))
       return ResultCode.LABELS_TOO_LARGE;

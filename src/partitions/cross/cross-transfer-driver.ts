@@ -514,14 +514,18 @@ export function linkOutcomes(rows: Buffer): void {
   const { OK, LINKED_TRANSFER_FAILED, TRANSFER_UNDER_WAY, EXISTS, EXISTS_WITH_DIFFERENT_TRANSFERS } = ResultCode;
   const isDone = results.every(({ result }) => result === (OK as number));
   if (isDone || results.some(({ result }) => result === (TRANSFER_UNDER_WAY as number))) return;
-  // This result applies to the whole transaction, so every row keeps it.
-  if (results.every(({ result }) => result === (EXISTS_WITH_DIFFERENT_TRANSFERS as number))) return;
+  // This result applies to the whole transaction.
+  const isOtherTransaction = results.some(({ result }) => result === (EXISTS_WITH_DIFFERENT_TRANSFERS as number));
+  const isRetry = results.every(({ isReplay }) => isReplay);
   const cause = results.find(
     ({ result, isReplay }) => result !== (LINKED_TRANSFER_FAILED as number) && (result !== (OK as number) || isReplay),
   );
   for (const { at, result } of results) {
     const own = result === (OK as number) ? EXISTS : result;
-    rows.writeUInt8(at === cause?.at ? own : LINKED_TRANSFER_FAILED, at);
+    const linked = at === cause?.at ? own : LINKED_TRANSFER_FAILED;
+    rows.writeUInt8(isOtherTransaction ? EXISTS_WITH_DIFFERENT_TRANSFERS : linked, at);
+    if (!isRetry)
+      rows.writeUInt16LE(rows.readUInt16LE(at + 2) & ~(OutcomeFlag.REPLAYED | OutcomeFlag.REFUSED_BEFORE), at + 2);
     rows.fill(0, at + AMOUNT_AT, at + AMOUNT_AT + 16);
   }
 }

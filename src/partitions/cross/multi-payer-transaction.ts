@@ -103,12 +103,13 @@ export class MultiPayerTransaction {
     to,
     transfer,
     holdStart,
+    payeeRefusal,
   }: Proposal): StartCrossTransferCommand {
     const { oldest, partition } = this.options;
     const { digest, from } = spread;
     const proposal = { partition, start, oldest: oldest(start), subject };
     const reversed = transfer.kind === 'refer' ? holdStart : undefined;
-    return { kind: 'start_crossing', transfer, from, to, reversed, multiPayer: { digest, proposal } };
+    return { kind: 'start_crossing', transfer, from, to, reversed, payeeRefusal, multiPayer: { digest, proposal } };
   }
 
   /**

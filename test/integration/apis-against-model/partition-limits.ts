@@ -2,8 +2,8 @@
 import { normaliseId } from '../../../src/ledger/commands/identifiers';
 import { partitionOfKey } from '../../../src/partitions/key-partition';
 import { keyOf } from '../../ledger/model/facts';
-import { type Model } from '../../ledger/model/model';
-import { type TransferRequest, type Unit } from './transfer-request';
+import { Model } from '../../ledger/model/model';
+import { commandsOf, type TransferRequest, type Unit } from './transfer-request';
 
 /** Returns the units, without those that a ledger with several partitions may decide differently than the model. */
 export function comparableUnits(units: readonly Unit[], model: Model, partitions: number): Unit[] {
@@ -44,5 +44,24 @@ function isComparableTransaction(
   const opensAccounts = names.some(
     (name) => name.startsWith('DEV') && !model.facts.accounts.some((account) => account.name === name),
   );
-  return !opensAccounts && !payers.some((payer) => payees.includes(payer));
+  if (opensAccounts || payers.some((payer) => payees.includes(payer))) return false;
+  if (
+    unit.transfers.some(({ refersTo }) => refersTo !== '') ||
+    new Set(unit.transfers.map(({ id }) => id)).size < parties.length
+  )
+    return false;
+  if (partitionsOf(payers) === 1) return true;
+  const { groups, transfers } = model.facts;
+  const reusesId =
+    !groups.has(keyOf(normaliseId(unit.group)!)) &&
+    unit.transfers.some(({ id }) => transfers.has(keyOf(normaliseId(id)!)));
+  return unit.transfers.every(({ kind }) => kind === 'plain') && !reusesId && !failsBeforeLast(unit, model);
+}
+
+/** The transfers of a multi-payer transaction are checked at the same time, so each one that fails uses up its id. */
+function failsBeforeLast(unit: Unit, { facts }: Model): boolean {
+  const copy = new Model();
+  copy.facts = structuredClone(facts);
+  const outcomes = copy.applyAll(commandsOf(unit), 0, Date.now() * 1000);
+  return outcomes.slice(0, -1).some(({ result }) => result !== 'ok' && result !== 'linked_transfer_failed');
 }

@@ -18,19 +18,40 @@ const LATE_RUNS = ['--partitions', '3', '--nodes', '3', '--seconds', '8', '--onl
 
 const BUGS: readonly Mutation[] = [
   {
-    name: 'payee-knows-transfers-by-id',
-    runs: LATE_RUNS,
-    source: 'an early design of this program',
-    breaks: "The payee's partition knows a transfer by its id, which a payer in another partition may use too.",
+    name: 'used-id-is-given-away',
+    source: 'the claims of src/partitions/id-claims.ts',
+    breaks: 'A partition gives an id to another one although its own transfer with that id is in flight or done.',
     edits: [
       {
-        file: PAYEE,
-        original: `const known = crossTransfers.incomingAt(from, start);`,
-        replacement: `const places = (this.places ??= new Map());
-    const key = formatId(transfer.id);
-    const first = places.get(key) ?? { from, start };
-    places.set(key, first);
-    const known = crossTransfers.incomingAt(first.from, first.start);`,
+        file: 'src/ledger/rules/claim-rules.ts',
+        original: `const { reader, tables } = this;`,
+        replacement: `const { tables } = this;
+    const reader = { isUsed: (..._: unknown[]) => false, isInFlight: (..._: unknown[]) => false };`,
+      },
+    ],
+  },
+  {
+    name: 'read-ignores-the-commit-point',
+    source: 'atomic visibility',
+    breaks: "A read shows a transfer on the payee's account before it shows it on the payer's.",
+    edits: [
+      {
+        file: 'src/partitions/reads/committed-view.ts',
+        original: `.incomingAt(from, start)?.status === 'posted';`,
+        replacement: `.incomingAt(from, start)?.status === 'held';`,
+      },
+    ],
+  },
+  {
+    name: 'read-ignores-a-lagging-replica',
+    source: 'consistent cuts (Chandy and Lamport)',
+    breaks: 'A read shows a step in one partition without the step in another one that caused it.',
+    runs: ['--partitions', '3', '--nodes', '3', '--seconds', '8'],
+    edits: [
+      {
+        file: 'src/partitions/reads/accounts-port.ts',
+        original: `if (lagging.length === 0) {`,
+        replacement: `if (lagging.length >= 0) {`,
       },
     ],
   },

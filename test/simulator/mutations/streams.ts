@@ -52,8 +52,8 @@ export const STREAM_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'src/ledger/metadata/position-rules.ts',
-        original: `if (epoch < current) result = ResultCode.EXISTS;`,
-        replacement: `if (epoch < 0) result = ResultCode.EXISTS;`,
+        original: `if (epoch < current) result = MetadataResult.STALE_EPOCH;`,
+        replacement: `if (epoch < 0) result = MetadataResult.STALE_EPOCH;`,
       },
       {
         file: 'src/ledger/metadata/position-rules.ts',

@@ -1,0 +1,104 @@
+import { type GroupPort } from '../../src/group/node-port';
+import { decodeCommand } from '../../src/ledger/commands/command-codec';
+import { type Command } from '../../src/ledger/commands/commands';
+import { resultName } from '../../src/ledger/commands/result-codes';
+import { iterateChunks } from '../../src/log/chunk';
+import { systemCrossTransferClock as time } from '../../src/partitions/cross/cross-transfer-clock';
+import { CrossTransferDriver } from '../../src/partitions/cross/cross-transfer-driver';
+import { completingWrite, partitionOf } from '../../src/partitions/cross/cross-transfer-ports';
+import { type Outcome } from '../../src/partitions/ledger';
+import { PartitionedLedger } from '../../src/partitions/ledger-partitions';
+import { SingleNodePort } from '../support/single-node-port';
+
+const DEADLINE_MS = 20_000;
+const QUIET = { debug: () => undefined, info: () => undefined, warn: () => undefined, error: () => undefined };
+
+/** A record that is kept from being committed. */
+export interface HeldRecord {
+  /** Resolves when the record has arrived at its partition. */
+  readonly arrived: Promise<void>;
+  release(): void;
+}
+
+/** The real ledger of several partitions and their drivers, on in-memory groups that a test can delay. */
+export class InMemoryPartitions {
+  readonly groups: readonly SingleNodePort[];
+  readonly ledger: PartitionedLedger;
+  private readonly drivers: readonly CrossTransferDriver[];
+
+  constructor(partitionCount: number) {
+    const groups = Array.from({ length: partitionCount }, () => new SingleNodePort());
+    this.groups = groups;
+    this.drivers = groups.map((group, partition) => {
+      const partitionAt = (other: number) => partitionOf(groups[other]!);
+      return new CrossTransferDriver({
+        partition,
+        ledger: () => group.reader,
+        partitionAt,
+        isLeader: () => true,
+        time,
+        events: QUIET,
+      });
+    });
+    const ports = groups.map((group, partition): GroupPort => {
+      const submit = completingWrite(
+        (...write) => group.submit(...write),
+        this.drivers[partition]!,
+        () => time.now(),
+      );
+      return new Proxy(group, {
+        get: (target, name): unknown => {
+          const value: unknown = name === 'submit' ? submit : Reflect.get(target, name);
+          return typeof value === 'function' ? value.bind(target) : value;
+        },
+      });
+    });
+    const { ledger: single } = groups[0]!.backend;
+    this.ledger = new PartitionedLedger({
+      source: {
+        partitionCount,
+        clusterId: groups[0]!.info.clusterId,
+        port: (number) => ports[number]!,
+        reader: (number) => groups[number]!.reader,
+      },
+      history: single.history,
+      readRows: single.readRows,
+      beginDryRun: single.beginDryRun,
+    });
+    for (const driver of this.drivers) driver.start();
+  }
+
+  async submit(...commands: Command[]): Promise<readonly Outcome[]> {
+    return (await this.ledger.submit(commands, { subject: '', deadlineMs: DEADLINE_MS })).outcomes;
+  }
+
+  /** Submits the commands, and returns the names of their results. Replays are marked. */
+  async results(...commands: Command[]): Promise<string[]> {
+    return (await this.submit(...commands)).map(nameOf);
+  }
+
+  /** Delays the next chunk of the partition that begins with a command of this kind. */
+  holdBack(partition: number, kind: Command['kind']): HeldRecord {
+    const group = this.groups[partition]!;
+    let release = (): void => undefined;
+    const released = new Promise<void>((resolve) => (release = resolve));
+    const arrived = new Promise<void>((resolve) => {
+      group.beforeCommit = ({ chunk }) => {
+        const [first] = iterateChunks(chunk);
+        if ((first!.width === 0 ? decodeCommand(first!.record(0))?.kind : 'transfer') !== kind) return undefined;
+        group.beforeCommit = () => undefined;
+        resolve();
+        return released;
+      };
+    });
+    return { arrived, release };
+  }
+
+  stop(): void {
+    for (const driver of this.drivers) driver.stop();
+  }
+}
+
+export function nameOf(outcome: Outcome): string {
+  return 'result' in outcome ? `${resultName(outcome.result)}${outcome.replayed ? ' again' : ''}` : outcome.name;
+}

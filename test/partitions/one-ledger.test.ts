@@ -1,0 +1,259 @@
+/** Several partitions keep the guarantees of one. Each test delays a step so that the critical order is certain. */
+import { uuidForPartition } from '../../src/client';
+import { encodeCommand } from '../../src/ledger/commands/command-codec';
+import { type Command } from '../../src/ledger/commands/commands';
+import { normaliseId } from '../../src/ledger/commands/identifiers';
+import { decodeOutcomeRow } from '../../src/ledger/commands/outcome-row';
+import { encodePackedRows } from '../support/record-bytes';
+import { resultName } from '../../src/ledger/commands/result-codes';
+import { type LedgerReader } from '../../src/ledger/reader';
+import { LedgerState } from '../../src/ledger/state';
+import { encodeValues } from '../../src/log/chunk';
+import {
+  createLedger,
+  LedgerUnderTest,
+  linked,
+  openAccount,
+  pending,
+  post,
+  reversal,
+  transfer,
+  update,
+} from '../ledger/ledger-under-test';
+import { InMemoryPartitions, nameOf } from './in-memory-partitions';
+
+let partitions: InMemoryPartitions;
+
+/** Of four partitions, a and e are in 0, d and h in 1, c and g in 2, b and f in 3. Each starts with 100.00. */
+beforeEach(async () => {
+  partitions = new InMemoryPartitions(4);
+  await partitions.submit(createLedger('USD'), createLedger('EUR', { autoOpen: true }));
+  await partitions.submit(openAccount('bank', { min: 'none' }), ...[...'abcdefgh'].map((name) => openAccount(name)));
+  await partitions.submit(...[...'abcdefgh'].map((to) => pay(`fund ${to}`, 'bank', to, '100')));
+});
+
+afterEach(() => partitions.stop());
+
+function pay(id: string, from: string, to: string, amount = '1', ledger = ''): Command {
+  return transfer({ id, from, to, amount, ledger });
+}
+
+async function read<T>(names: readonly string[], look: (reader: LedgerReader) => T): Promise<T> {
+  return (await partitions.ledger.ofAccounts(names).read({ level: 'LINEARIZABLE' }, 60_000, look)).value;
+}
+
+/** Returns `posted/debits pending/credits pending` of each account, in cents. */
+function balances(...names: string[]): Promise<string[]> {
+  return read(names, (reader) =>
+    names.map((name) => {
+      const { posted, debitsPending, creditsPending } = reader.balance(reader.account(name)!.handle)!;
+      return `${posted}/${debitsPending}/${creditsPending}`;
+    }),
+  );
+}
+
+describe('an id', () => {
+  test.each([0, 1, 2, 3])(
+    'whose home is partition %i is paid once when payers of all partitions use it at once',
+    async (home) => {
+      const id = uuidForPartition(home);
+      const results = await Promise.all(
+        ['ae', 'dc', 'cg', 'ba'].map(([from, to]) => partitions.results(pay(id, from!, to!))),
+      );
+      expect(results.flat().sort()).toEqual([...Array<string>(3).fill('exists_with_different_debit_account'), 'ok']);
+    },
+  );
+
+  test("needs no claim if its home is the payer's partition", async () => {
+    const submitted = (): number =>
+      partitions.groups.reduce((sum, group) => sum + group.submitted.filter(({ kind }) => kind === 'system').length, 0);
+    const before = submitted();
+    expect(await partitions.results(pay(uuidForPartition(1), 'd', 'h'))).toEqual(['ok']);
+    expect(submitted()).toBe(before);
+  });
+
+  test('that was refused without being used up can move on, also back to a partition that has given it away', async () => {
+    const id = uuidForPartition(0);
+    for (const [from, to] of ['dh', 'cg', 'ae', 'dh', 'bf']) {
+      expect(await partitions.results(pay(id, from!, to!, '0.001'))).toEqual(['amount_precision']);
+    }
+    expect(await partitions.results(pay(id, 'c', 'g'))).toEqual(['ok']);
+    expect(await partitions.results(pay(id, 'a', 'e'), pay(id, 'c', 'g'))).toEqual([
+      'exists_with_different_debit_account',
+      'ok again',
+    ]);
+  });
+
+  test('cannot be used by a late packed row after another partition has claimed it', async () => {
+    const id = uuidForPartition(0);
+    const [debitHandle, creditHandle] = ['a', 'e'].map((name) => partitions.ledger.reader.account(name)!.handle) as [
+      number,
+      number,
+    ];
+    const bytes = Buffer.from(id.replaceAll('-', ''), 'hex');
+    const rows = encodePackedRows([
+      { id: bytes, debitHandle, creditHandle, amount: 1n, userData: 0n, code: 0, flags: 0 },
+    ]);
+    const held = partitions.holdBack(0, 'transfer');
+    const late = partitions.ledger.submitRows(rows, { subject: '', deadlineMs: 60_000 });
+    await held.arrived;
+    expect(await partitions.results(pay(id, 'd', 'h'))).toEqual(['ok']);
+    held.release();
+    expect(nameOf(decodeOutcomeRow((await late).outcomes))).toBe('exists_with_different_debit_account');
+  });
+
+  test('goes to the first transfer of a call that has it, and can be referred to later in that call', async () => {
+    const hold = pending({ id: 'hold', from: 'a', to: 'c', amount: '5' });
+    const commands = [
+      pay('x', 'd', 'h'),
+      pay('x', 'a', 'e'),
+      hold,
+      post({ id: 'post', to: 'hold' }),
+      reversal({ id: 'back', to: 'post' }),
+    ];
+    const expected = ['ok', 'exists_with_different_debit_account', 'ok', 'ok', 'ok'];
+    expect(partitions.ledger.dryRun(commands, (outcomes) => outcomes.map(nameOf))).toEqual(expected);
+    expect(await partitions.results(...commands)).toEqual(expected);
+  });
+});
+
+describe('the id of a transaction', () => {
+  const SHAPES = {
+    local: ['ae', 'ae'],
+    'local elsewhere': ['cg', 'cg'],
+    crossing: ['ac', 'ab'],
+    'multi-payer': ['da', 'bc'],
+    'multi-payer elsewhere': ['ab', 'cd'],
+  };
+  const pairs = Object.keys(SHAPES).flatMap((first) => Object.keys(SHAPES).map((second) => [first, second]));
+  const transaction = (shape: string, prefix: string): Command[] =>
+    linked('order', ...SHAPES[shape as keyof typeof SHAPES].map(([from, to], i) => pay(`${prefix} ${i}`, from!, to!)));
+
+  test.each(pairs)('is used once by concurrent transactions that are %s and %s', async (first, second) => {
+    const both = [transaction(first, 'first'), transaction(second, 'second')];
+    const results = await Promise.all(both.map((commands) => partitions.results(...commands)));
+    expect(results.map((one) => one.join()).sort()).toEqual([
+      'exists_with_different_transfers,exists_with_different_transfers',
+      'ok,ok',
+    ]);
+    const again = await Promise.all(both.map((commands) => partitions.results(...commands)));
+    expect(again.map(([result]) => result!.startsWith('ok'))).toEqual(results.map(([result]) => result === 'ok'));
+    expect(again).toContainEqual(['ok again', 'ok again']);
+  });
+
+  test.each(['a', 'd'])(
+    'keeps its permanent refusal when the first payer, %s, has run out of money since',
+    async (first) => {
+      await partitions.submit(update('c', { max: '100' }));
+      const commands = linked('order', pay('one', first, 'b', '50'), pay('two', 'e', 'c'));
+      expect(await partitions.results(...commands)).toEqual(['linked_transfer_failed', 'exceeds_max_balance']);
+      expect(await partitions.results(pay('drain', first, 'f', '100'))).toEqual(['ok']);
+      for (let repeat = 0; repeat < 2; repeat++) {
+        expect(await partitions.results(...commands)).toEqual([
+          'linked_transfer_failed again',
+          'exceeds_max_balance again',
+        ]);
+      }
+    },
+  );
+});
+
+describe('a read', () => {
+  test('shows a transfer on both accounts from its commit point on, and on neither before', async () => {
+    const [reserve, decide] = [partitions.holdBack(2, 'reserve_crossing'), partitions.holdBack(0, 'decide_crossing')];
+    const paid = partitions.results(pay('x', 'a', 'c'));
+    await reserve.arrived;
+    expect(await balances('a', 'c')).toEqual(['10000/0/0', '10000/0/0']);
+    reserve.release();
+    await decide.arrived;
+    expect([await balances('a', 'c'), await balances('a')]).toEqual([['9900/0/0', '10100/0/0'], ['9900/0/0']]);
+    const lookup = read(['a', 'b', 'c', 'd'], (reader) => reader.transferById(normaliseId('x')!)?.moved);
+    await balances('a');
+    decide.release();
+    expect([await lookup, await paid]).toEqual([100n, ['ok']]);
+  });
+
+  test('shows all of a transaction whose last payee has not been paid yet', async () => {
+    const settle = partitions.holdBack(3, 'settle_crossing');
+    const paid = partitions.results(...linked('order', pay('one', 'a', 'c'), pay('two', 'd', 'b', '2')));
+    await settle.arrived;
+    expect(await balances('a', 'c', 'd', 'b')).toEqual(['9900/0/0', '10100/0/0', '9800/0/0', '10200/0/0']);
+    settle.release();
+    await paid;
+  });
+
+  test("shows the post of a hold before the payee's partition has applied it", async () => {
+    await partitions.submit(pending({ id: 'hold', from: 'a', to: 'c', amount: '5' }));
+    const resolve = partitions.holdBack(2, 'resolve_crossing');
+    const posted = partitions.results(post({ id: 'post', to: 'hold', amount: '2' }));
+    await resolve.arrived;
+    expect([await balances('a', 'c'), await balances('c')]).toEqual([['9800/0/0', '10200/0/0'], ['10200/0/0']]);
+    resolve.release();
+    await posted;
+  });
+});
+
+describe('a refusal', () => {
+  test('is never caused by the hold of a transfer that fails, and the call keeps its order', async () => {
+    await partitions.submit(update('b', { max: '100' }));
+    const commands = [pay('doomed', 'a', 'b', '60'), pay('good', 'a', 'e', '100'), pay('late', 'a', 'e', '30')];
+    expect(await partitions.results(...commands)).toEqual(['exceeds_max_balance', 'ok', 'insufficient_funds']);
+  });
+
+  test('is never caused by the reservation of a transaction that fails', async () => {
+    await partitions.submit(update('b', { max: '100' }), update('c', { max: '101' }));
+    const decide = partitions.holdBack(0, 'decide_crossing');
+    const doomed = partitions.results(...linked('order', pay('one', 'a', 'c'), pay('two', 'a', 'b')));
+    await decide.arrived;
+    const postponed = partitions.holdBack(1, 'decide_crossing');
+    const good = partitions.results(pay('good', 'd', 'c'));
+    await postponed.arrived;
+    postponed.release();
+    decide.release();
+    expect([await doomed, await good]).toEqual([['linked_transfer_failed', 'exceeds_max_balance'], ['ok']]);
+  });
+
+  test('names the payee before the balance of the payer, and leaves no account behind', async () => {
+    await partitions.submit(update('b', { closed: true }));
+    const commands = [pay('1', 'a', 'nobody', '999'), pay('2', 'a', 'b', '999'), pay('3', 'new', 'c', '1', 'EUR')];
+    expect(await partitions.results(...commands)).toEqual([
+      'credit_account_not_found',
+      'credit_account_closed',
+      'accounts_must_have_the_same_ledger',
+    ]);
+    expect(partitions.ledger.reader.account('new')).toBeUndefined();
+  });
+
+  test('is not reported for a payee that a dry run has just opened', () => {
+    const commands = [openAccount('newcomer'), ...[...'adcb'].map((from) => pay(`from ${from}`, from, 'newcomer'))];
+    expect(partitions.ledger.dryRun(commands, (outcomes) => outcomes.map(nameOf))).toEqual(Array<string>(5).fill('ok'));
+  });
+});
+
+describe('a claim', () => {
+  /** A `claim_id` record as the log stores it: partition 0 gives the text id "x" to partition 2. */
+  const STORED = Buffer.from('a202051201782802', 'hex');
+  const claim = (ledger: LedgerUnderTest): string =>
+    resultName(ledger.apply(encodeValues(1, [STORED]), 'system')[0]!.result);
+
+  test('keeps its stored form, and survives a snapshot', () => {
+    expect(
+      encodeCommand({ kind: 'claim_id', id: normaliseId('x')!, isTransaction: false, from: 0, to: 2, generation: 0 }),
+    ).toEqual(STORED);
+    const ledger = LedgerUnderTest.withAccounts('a');
+    expect(claim(ledger)).toBe('ok');
+    const restored = LedgerState.restore(ledger.state.snapshot());
+    restored.assertInvariants();
+    expect(restored.hash()).toBe(ledger.state.hash());
+    const batch = { time: ledger.time + 1, baseOffset: ledger.offset, kind: 'records' } as const;
+    const outcome = decodeOutcomeRow(restored.apply(batch, encodeValues(1, [encodeCommand(pay('x', 'bank', 'a'))])));
+    expect([nameOf(outcome), restored.reader.transferById(normaliseId('x')!)]).toEqual([
+      'partition_unavailable',
+      undefined,
+    ]);
+  });
+
+  test('is malformed under rules version 3', () => {
+    expect(claim(new LedgerUnderTest(undefined, 3))).toBe('malformed_record');
+  });
+});
