@@ -3,6 +3,7 @@
  * addresses, periodically refreshes the member list, and avoids a failed server only temporarily, so it finds every
  * server that recovers.
  */
+import { type Placement, SINGLE_PARTITION } from '../partitions/account-placement';
 import { clientDefinition } from '../proto/load';
 import { type GetServersResponse } from '../proto/log-v1';
 import { type ClientEnvironment, type ServerConnection } from './environment';
@@ -54,8 +55,8 @@ interface DirectoryOptions {
 }
 
 export class Directory {
-  /** The number of partitions of the ledger. It stays 1 with servers that do not report it. */
-  ledgerPartitions = 1;
+  /** How the ledger places accounts. It stays at one partition with servers that do not report it. */
+  placement: Placement = SINGLE_PARTITION;
   private readonly entries = new Map<string, Entry>();
   private readonly stopRefreshing: () => void;
   private refreshing: Promise<void> | undefined;
@@ -256,7 +257,8 @@ export class Directory {
     try {
       const response: GetServersResponse = await entry.connection.unary(GET_SERVERS, {}, DISCOVERY_TIMEOUT_MS);
       this.answered(entry.connection);
-      if (response.ledger_partitions > 1) this.ledgerPartitions = response.ledger_partitions;
+      if (response.ledger_partitions > 1)
+        this.placement = { partitions: response.ledger_partitions, hasKeys: response.placement_keys };
       return response.servers.slice(0, MAX_SERVERS).map((server) => ({
         id: server.id,
         address: server.rpc_addr,

@@ -1,6 +1,7 @@
 /** The TypeScript client. See docs/client.md. */
 export { LedgerClient } from './ledger-client';
 export { LedgerError, ClientReason, type ErrorCode } from './errors';
+export { placementKeyOf } from '../partitions/account-placement';
 export { partitionOfKey } from '../partitions/key-partition';
 export type { LogStream } from './streams/log-stream';
 export { packTransfers } from './batching/row-packing';

@@ -186,7 +186,7 @@ export class LedgerClient {
       ...shared,
       pipe: this.transferPipe,
       maxQueued,
-      ledgerPartitions: () => directory.ledgerPartitions,
+      placement: () => directory.placement,
     });
     this.rowPipe = new BatchPipe({
       directory,

@@ -3,7 +3,7 @@
  * claimed from the partition that it belongs to, which costs one more commit.
  */
 import { normaliseName } from '../ledger/commands/identifiers';
-import { partitionOfAccount, partitionOfHandle } from '../partitions/account-placement';
+import { partitionOfAccount, partitionOfHandle, type Placement } from '../partitions/account-placement';
 import { type TransferInput } from './types';
 import { uuidV7 } from './uuid-v7';
 
@@ -27,8 +27,8 @@ export function uuidForHandle(handle: unknown): string {
 }
 
 /** Returns a new id for a transfer that has not been validated yet. */
-export function newTransferId({ debitAccount, debitHandle }: TransferInput, partitions: number): string {
-  if (partitions <= 1) return uuidV7();
+export function newTransferId({ debitAccount, debitHandle }: TransferInput, placement: Placement): string {
+  if (placement.partitions <= 1) return uuidV7();
   const name = typeof debitAccount === 'string' ? normaliseName(debitAccount) : undefined;
-  return name === undefined ? uuidForHandle(debitHandle) : uuidForPartition(partitionOfAccount(name, partitions));
+  return name === undefined ? uuidForHandle(debitHandle) : uuidForPartition(partitionOfAccount(name, placement));
 }

@@ -11,6 +11,7 @@ interface FirstLedgerOptions {
   readonly dev: boolean;
   /** How long the cluster remembers ids, in milliseconds. Undefined means forever. */
   readonly dedupAge: number | undefined;
+  readonly placementKeys?: boolean;
 }
 
 const ROUNDING_REJECT = 0;
@@ -24,7 +25,7 @@ const RETRY_MS = 50;
  */
 export async function createFirstLedger(
   group: GroupRuntime,
-  { dev, dedupAge }: FirstLedgerOptions,
+  { dev, dedupAge, placementKeys = false }: FirstLedgerOptions,
   events: EventLog,
 ): Promise<void> {
   const usd = encodeCommand({
@@ -39,7 +40,9 @@ export async function createFirstLedger(
   // The dedup age and the ledger go into one entry. Otherwise an id could be used before the age is set, and be
   // forgotten too early.
   const limit = dedupAge === undefined ? [] : [encodeCommand({ kind: 'set_dedup_age', ageMs: dedupAge })];
-  const records = [...limit, usd];
+  // For the same reason, no account can be opened before the placement is set.
+  const placement = placementKeys ? [encodeCommand({ kind: 'use_placement_keys' })] : [];
+  const records = [...limit, ...placement, usd];
   const chunk = encodeValues(RecordType.Ledger, records);
   const { machine, replica } = group;
   while (machine.reader.ledger('USD') === undefined) {
@@ -58,6 +61,9 @@ export async function createFirstLedger(
     }
   }
   warnIfDedupAgeDiffers(machine.reader.dedupAgeMs(), dedupAge, events);
+  if (placementKeys && !machine.reader.hasPlacementKeys()) {
+    events.warn({}, '--placement-keys has no effect: the cluster was created without it');
+  }
 }
 
 /**

@@ -15,6 +15,7 @@ import {
 import { IdKind, TransferFlag } from './commands/transfer-fields';
 import { toBigInt64, word } from './commands/words';
 import { invariant } from './invariant';
+import { noteKey, NoteKind } from './tables/note-table';
 import { findIncomingTransfer } from './tables/incoming-transfer';
 import { type AccessKey } from './metadata/access-table';
 import { type CatalogPartition, type CatalogStream } from './metadata/catalog-table';
@@ -241,6 +242,8 @@ export interface LedgerReader {
   countExpiredHolds(time: number, limit: number): number;
   /** How long ids are remembered, in milliseconds; 0 means forever. */
   dedupAgeMs(): number;
+  /** Whether accounts are placed by the keys in their names. Only partition 0 stores this. */
+  hasPlacementKeys(): boolean;
   counts(): LedgerCounts;
   /** In the order of creation. */
   accessKeys(): readonly AccessKey[];
@@ -403,6 +406,10 @@ export class StateReader implements LedgerReader {
 
   countExpiredHolds(time: number, limit: number): number {
     return this.tables.expiries.countExpired(time, limit);
+  }
+
+  hasPlacementKeys(): boolean {
+    return this.tables.notes.find(NoteKind.PLACEMENT_KEYS, noteKey(0)) !== undefined;
   }
 
   dedupAgeMs(): number {

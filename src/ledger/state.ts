@@ -31,6 +31,7 @@ import { writeSnapshot } from './snapshot/snapshot-writer';
 import { StateHasher, StateSlices } from './snapshot/state-hash';
 import { assertInvariants } from './snapshot/state-invariants';
 import { recordDigest } from './metadata/idempotency-key-table';
+import { noteKey, NoteKind } from './tables/note-table';
 import { type ArchivedRow, type RowArchive } from './tables/row-archive';
 import {
   CONSUMER_ADMIN_VERSION,
@@ -399,6 +400,9 @@ export class LedgerState {
           return this.refuseMalformed();
         this.rules.claims.apply(command, context);
         break;
+      case 'use_placement_keys':
+        if (!this.usePlacementKeys()) return this.refuseMalformed();
+        break;
       case 'set_dedup_age':
         // Only a system record, which has no offset, may set this.
         if (context.offset >= 0) return this.refuseMalformed();
@@ -448,6 +452,16 @@ export class LedgerState {
         if (!this.rules.crossTransfers.apply(command, context)) return this.refuseMalformed();
     }
     context.nextRecord();
+  }
+
+  /** Returns false unless this is a system record under rules that know it. */
+  private usePlacementKeys(): boolean {
+    const { context, tables } = this;
+    if (context.offset >= 0 || tables.rulesVersion < PARTITION_GUARANTEES_VERSION) return false;
+    // Once there is a ledger, there may be accounts, and they must stay where they are.
+    if (tables.ledgers.count === 0) tables.notes.add(NoteKind.PLACEMENT_KEYS, noteKey(0), new Uint8Array(0));
+    context.write(ResultCode.OK, 0, 0, 0, undefined);
+    return true;
   }
 
   private applyAccess(command: AccessCommand): void {

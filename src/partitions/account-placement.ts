@@ -11,11 +11,33 @@ const HANDLES_PER_PARTITION = 0x1_0000_0000;
 export const IN_TRANSIT_PREFIX = 'in-transit:';
 const IN_TRANSIT = /^in-transit:(\d{1,4}):/;
 
+/** The rule that maps account names to partitions. It is fixed when a cluster is created. */
+export interface Placement {
+  readonly partitions: number;
+  /** Whether only the placement key of a name is hashed. */
+  readonly hasKeys: boolean;
+}
+
+export const SINGLE_PARTITION: Placement = { partitions: 1, hasKeys: false };
+
+/**
+ * Returns the part of an account's name that selects its partition in a cluster with `--placement-keys`: the text between
+ * the first `{` and the next `}`. If there is no such text, it returns the whole name.
+ *
+ * @example
+ * const partition = partitionOfKey(placementKeyOf('{shop-7}:cash'), 4);
+ */
+export function placementKeyOf(name: string): string {
+  const open = name.indexOf('{');
+  const close = open < 0 ? -1 : name.indexOf('}', open);
+  return close > open + 1 ? name.slice(open + 1, close) : name;
+}
+
 /** @param name a normalized account name */
-export function partitionOfAccount(name: string, count: number): number {
+export function partitionOfAccount(name: string, { partitions: count, hasKeys }: Placement): number {
   if (count === 1) return 0;
   const own = name.startsWith(IN_TRANSIT_PREFIX) ? Number(IN_TRANSIT.exec(name)?.[1] ?? count) : count;
-  return own < count ? own : partitionOfKey(name, count);
+  return own < count ? own : partitionOfKey(hasKeys ? placementKeyOf(name) : name, count);
 }
 
 export function isReservedName(name: string): boolean {

@@ -6,6 +6,7 @@
 
 const OFFSET_BASIS = 0x811c9dc5;
 const PRIME = 0x01000193;
+const NOT_ASCII = /[\u0080-\uffff]/;
 
 /**
  * @param key a string is hashed as UTF-8
@@ -17,6 +18,11 @@ export function partitionOfKey(key: string | Uint8Array, count: number): number 
     throw new RangeError(`The number of partitions must be an integer of at least 1, but it is ${count}.`);
   }
   let hash = OFFSET_BASIS;
-  for (const byte of typeof key === 'string' ? Buffer.from(key, 'utf8') : key) hash = Math.imul(hash ^ byte, PRIME);
+  if (typeof key === 'string' && !NOT_ASCII.test(key)) {
+    // Every routed transfer hashes its names several times, so avoid encoding them.
+    for (let i = 0; i < key.length; i++) hash = Math.imul(hash ^ key.charCodeAt(i), PRIME);
+  } else {
+    for (const byte of typeof key === 'string' ? Buffer.from(key, 'utf8') : key) hash = Math.imul(hash ^ byte, PRIME);
+  }
   return Math.abs((hash | 0) % count);
 }

@@ -9,7 +9,6 @@ import {
 import { WriteTimes } from '../group/write-times';
 import { type Command } from '../ledger/commands/commands';
 import { type LedgerReader } from '../ledger/reader';
-import { partitionOfAccount } from './account-placement';
 import { AccountsPort } from './reads/accounts-port';
 import { type CrossTransferClock, systemCrossTransferClock } from './cross/cross-transfer-clock';
 import { type CommandResults, type Ledger, type Outcome, type PackedResult, type WriteOptions } from './ledger';
@@ -49,6 +48,10 @@ export class PartitionedLedger implements Ledger {
     return this.partitions.wholeReader;
   }
 
+  partitionOf(account: string): number {
+    return this.partitions.combinedReader.partitionOf(account);
+  }
+
   partition(number: number): GroupPort {
     return this.partitions.port(number);
   }
@@ -70,7 +73,7 @@ export class PartitionedLedger implements Ledger {
   }
 
   ofAccounts(names: readonly string[]): WatchPort {
-    const distinct = new Set(names.map((name) => partitionOfAccount(name, this.partitionCount)));
+    const distinct = new Set(names.map((name) => this.partitionOf(name)));
     const ascending = [...distinct].sort((a, b) => a - b);
     return new AccountsPort(this.partitions, ascending, names);
   }

@@ -13,7 +13,15 @@ import {
   type TransactionView,
   type TransferView,
 } from '../ledger/reader';
-import { localHandle, globalHandle, partitionOfAccount, partitionOfHandle } from './account-placement';
+import { localHandle, globalHandle, partitionOfAccount, partitionOfHandle, type Placement } from './account-placement';
+
+export interface PartitionStates {
+  readonly partitionCount: number;
+  /** Returns this node's applied state of a partition, or an empty state if the partition is not open here. */
+  reader(partition: number): LedgerReader;
+  /** Called before an account is placed while partition 0 is still empty. A node throws, because it may be behind. */
+  onUnknownPlacement?(): void;
+}
 import { commonLabels } from '../ledger/transaction-views';
 import { ResultCode } from '../ledger/commands/result-codes';
 import { type InFlightReader } from '../ledger/in-flight-reader';
@@ -23,7 +31,26 @@ import { type InFlightReader } from '../ledger/in-flight-reader';
  * read from partition 0.
  */
 export class PartitionedReader implements LedgerReader {
-  constructor(private readonly source: { readonly partitionCount: number; reader(partition: number): LedgerReader }) {}
+  private knownPlacement: Placement | undefined;
+
+  constructor(private readonly source: PartitionStates) {}
+
+  /** Returns the partition of an account, whether it exists or not. */
+  partitionOf(name: string): number {
+    return this.count === 1 ? 0 : partitionOfAccount(name, this.knownPlacement ?? this.readPlacement());
+  }
+
+  /** The placement is set in the entry that creates the first ledger, and never changes afterwards. */
+  private readPlacement(): Placement {
+    const placement = { partitions: this.count, hasKeys: this.hasPlacementKeys() };
+    if (this.at(0).ledgers().length > 0) this.knownPlacement = placement;
+    else this.source.onUnknownPlacement?.();
+    return placement;
+  }
+
+  hasPlacementKeys(): boolean {
+    return this.at(0).hasPlacementKeys();
+  }
 
   private get count(): number {
     return this.source.partitionCount;
@@ -68,7 +95,7 @@ export class PartitionedReader implements LedgerReader {
   }
 
   account(name: string): AccountView | undefined {
-    const partition = partitionOfAccount(name, this.count);
+    const partition = this.partitionOf(name);
     const account = this.at(partition).account(name);
     return account && toGlobalAccount(partition, account);
   }
@@ -240,7 +267,7 @@ export class PartitionedReader implements LedgerReader {
    */
   private toGlobalTransfer(partition: number, view: TransferView): TransferView {
     const handleOf = (local: number, name: string): number => {
-      const isHere = partitionOfAccount(name, this.count) === partition;
+      const isHere = this.partitionOf(name) === partition;
       return isHere || local === 0 ? globalHandle(partition, local) : (this.account(name)?.handle ?? 0);
     };
     const { crossTransfer: crossing, id, reversedBy } = view;

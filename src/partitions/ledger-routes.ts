@@ -14,7 +14,7 @@ import { ResultCode, type ResultInfo, resultInfo, VALIDATION_ERRORS } from '../l
 import { TransferFlag } from '../ledger/commands/transfer-fields';
 import { MAX_CROSS_TRANSFERS_PER_TRANSACTION } from '../ledger/rules/cross-transfer-rules';
 import { transactionDigest } from '../ledger/commands/transaction-digest';
-import { localHandle, isReservedName, globalHandle, partitionOfAccount, partitionOfHandle } from './account-placement';
+import { localHandle, isReservedName, globalHandle, partitionOfHandle } from './account-placement';
 import { type CrossTransferLocation, type TransferView, type AccountView } from '../ledger/reader';
 import { type PartitionedReader } from './ledger-reader';
 import { type OutcomeRow } from '../ledger/commands/outcome-row';
@@ -145,12 +145,12 @@ export class LedgerRoutes {
     if (first?.kind === 'split' && first.request) return this.split(unit as readonly SplitCommand[], first.request);
     const own = unit.map((command) => this.routeOf(command));
     const routes = unitSize(first) > 0 ? this.routeTransaction(own) : own;
-    const refusal = routes.every(isRoute) ? conditionRefusal(routes, this.count) : undefined;
+    const refusal = routes.every(isRoute) ? conditionRefusal(routes, this.reader) : undefined;
     return refusal === undefined ? routes : refuseTransaction(routes, 0, refusal);
   }
 
   private split(records: readonly SplitCommand[], original: SplitRequest): readonly Routed[] {
-    const routed = routeSplit(original, this.count, this.reader);
+    const routed = routeSplit(original, this.reader);
     if (!('partition' in routed)) return records.map(() => routed);
     const { partition, request } = routed;
     const isUsedElsewhere = (id: TransferId, isTransaction: boolean): boolean =>
@@ -183,7 +183,7 @@ export class LedgerRoutes {
         this.mayBeOpened.add(command.name);
         return isReservedName(command.name)
           ? VALIDATION_ERRORS.account_name_invalid
-          : { partition: partitionOfAccount(command.name, this.count), command };
+          : { partition: this.reader.partitionOf(command.name), command };
       case 'update_account':
         return this.update(command);
       case 'transfer': {
@@ -413,7 +413,7 @@ export class LedgerRoutes {
   }
 
   private partitionOf(ref: AccountRef): number {
-    if ('name' in ref) return partitionOfAccount(ref.name, this.count);
+    if ('name' in ref) return this.reader.partitionOf(ref.name);
     const partition = partitionOfHandle(ref.handle);
     return partition < this.count ? partition : 0;
   }

@@ -59,6 +59,8 @@ export interface Ledger extends ReadPort, Pick<GroupPort, 'reader' | 'barrier' |
   /** Histogram of write latencies, which the service layer records. */
   readonly writeTimes: WriteTimes;
 
+  /** Returns the number of the partition that an account is in, or would be in. Throws a NodeError while that is unknown. */
+  partitionOf(account: string): number;
   /** Returns the log and state of one partition. Throws a NodeError if it does not exist or is not available yet. */
   partition(number: number): GroupPort;
   /**

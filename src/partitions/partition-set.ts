@@ -1,18 +1,16 @@
 import { decodePositions, encodePositions, tokenInvalid } from '../group/consistency-token';
 import { type Consistency, type GroupPort, type GroupPosition } from '../group/node-port';
 import { type LedgerReader } from '../ledger/reader';
-import { PartitionedReader } from './ledger-reader';
+import { PartitionedReader, type PartitionStates } from './ledger-reader';
 import { type CrossTransferClock } from './cross/cross-transfer-clock';
 
 /** How a node reaches the partitions of the ledger. */
-export interface PartitionSource {
+export interface PartitionSource extends PartitionStates {
   /** The number of partitions. It is 1 until the node belongs to a cluster. */
   readonly partitionCount: number;
   readonly clusterId: string;
   /** Returns a partition, which need not be on this node. Throws a NodeError if it is not available. */
   port(partition: number): GroupPort;
-  /** Returns this node's applied state of a partition, or an empty state if the partition is not open here. */
-  reader(partition: number): LedgerReader;
 }
 
 /** The partitions of a ledger, with the positions and consistency tokens that span them. */

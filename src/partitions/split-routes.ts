@@ -3,7 +3,7 @@ import { type Command } from '../ledger/commands/commands';
 import { type Condition } from '../ledger/commands/conditions';
 import { type ResultInfo, VALIDATION_ERRORS } from '../ledger/commands/result-codes';
 import { type SplitRequest } from '../ledger/splits/split';
-import { isReservedName, partitionOfAccount } from './account-placement';
+import { isReservedName } from './account-placement';
 import { type PartitionedReader } from './ledger-reader';
 
 function inOtherPartition(message: string): ResultInfo {
@@ -21,7 +21,7 @@ export interface RoutedSplit {
   readonly request: SplitRequest;
 }
 
-export function routeSplit(request: SplitRequest, count: number, reader: PartitionedReader): RoutedSplit | ResultInfo {
+export function routeSplit(request: SplitRequest, reader: PartitionedReader): RoutedSplit | ResultInfo {
   const { order, conditions } = request;
   const payers =
     order.action === 'send' ? order.sources.map(({ account }) => account) : order.targets.map(({ debit }) => debit);
@@ -31,16 +31,16 @@ export function routeSplit(request: SplitRequest, count: number, reader: Partiti
       : order.targets.map(({ credit }) => credit);
   if (payers.some(isReservedName)) return VALIDATION_ERRORS.debit_account_invalid;
   if (payees.some(isReservedName)) return VALIDATION_ERRORS.credit_account_invalid;
-  const [from = 0, ...others] = payers.map((name) => partitionOfAccount(name, count));
+  const [from = 0, ...others] = payers.map((name) => reader.partitionOf(name));
   if (others.some((partition) => partition !== from)) return SOURCES_APART;
 
-  const to = payees.map((name) => partitionOfAccount(name, count));
+  const to = payees.map((name) => reader.partitionOf(name));
   // A transaction that crossed partitions also used that protocol for its transfers within one partition.
   const crosses =
     order.action === 'send'
       ? to.some((partition) => partition !== from)
       : order.targets.some(({ id }) => reader.transferIn(from, id)?.crossTransfer);
-  if (!canEvaluate(conditions, [from], crosses ? payees : [], count)) return CONDITION_APART;
+  if (!canEvaluate(conditions, [from], crosses ? payees : [], reader)) return CONDITION_APART;
   return { partition: from, request: crosses ? { ...request, partitions: { from, to } } : request };
 }
 
@@ -50,7 +50,7 @@ export function routeSplit(request: SplitRequest, count: number, reader: Partiti
  */
 export function conditionRefusal(
   routes: readonly { readonly partition: number; readonly command: Command }[],
-  count: number,
+  reader: PartitionedReader,
 ): ResultInfo | undefined {
   const conditions = routes.flatMap(({ command }) => {
     const transfer = command.kind === 'start_crossing' ? command.transfer : command;
@@ -64,7 +64,7 @@ export function conditionRefusal(
     conditions,
     routes.map(({ partition }) => partition),
     payees,
-    count,
+    reader,
   )
     ? undefined
     : CONDITION_APART;
@@ -75,11 +75,11 @@ function canEvaluate(
   conditions: readonly Condition[],
   partitions: readonly number[],
   latePayees: readonly string[],
-  count: number,
+  reader: PartitionedReader,
 ): boolean {
   return conditions.every(
     ({ account, test }) =>
-      partitions.every((partition) => partition === partitionOfAccount(account, count)) &&
+      partitions.every((partition) => partition === reader.partitionOf(account)) &&
       (test === 'version' || !latePayees.includes(account)),
   );
 }

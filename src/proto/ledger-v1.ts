@@ -1320,6 +1320,7 @@ export interface LogRecord<N = string> {
   set_chart?: SetChart<N> | null;
   close_period?: ClosePeriod<N> | null;
   seal_period?: SealPeriod<N> | null;
+  use_placement_keys?: UsePlacementKeys | null;
 }
 
 export interface LogRecordOut {
@@ -1356,6 +1357,7 @@ export interface LogRecordOut {
   set_chart?: SetChartOut | null;
   close_period?: ClosePeriodOut | null;
   seal_period?: SealPeriodOut | null;
+  use_placement_keys?: UsePlacementKeysOut | null;
 }
 
 export interface LoggedCondition {
@@ -2304,6 +2306,10 @@ export interface UpdateAccountsResponseOut {
   position?: ReadPositionOut | null;
 }
 
+export type UsePlacementKeys = object;
+
+export type UsePlacementKeysOut = object;
+
 export interface WatchBalancesRequest<N = string> {
   accounts: string[];
   consistency: Consistency<N> | null;
@@ -2502,6 +2508,7 @@ export interface Messages {
   'ledger.v1.UpdateAccount': MessageTypeDefinition<UpdateAccountOut, UpdateAccount>;
   'ledger.v1.UpdateAccountsRequest': MessageTypeDefinition<UpdateAccountsRequestOut, UpdateAccountsRequest>;
   'ledger.v1.UpdateAccountsResponse': MessageTypeDefinition<UpdateAccountsResponseOut, UpdateAccountsResponse>;
+  'ledger.v1.UsePlacementKeys': MessageTypeDefinition<UsePlacementKeysOut, UsePlacementKeys>;
   'ledger.v1.WatchBalancesRequest': MessageTypeDefinition<WatchBalancesRequestOut, WatchBalancesRequest>;
   'ledger.v1.WatchBalancesResponse': MessageTypeDefinition<WatchBalancesResponseOut, WatchBalancesResponse>;
 }

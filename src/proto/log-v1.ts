@@ -156,11 +156,13 @@ export type GetServersRequestOut = object;
 export interface GetServersResponse {
   servers: Server[];
   ledger_partitions: number;
+  placement_keys: boolean;
 }
 
 export interface GetServersResponseOut {
   servers?: ServerOut[];
   ledger_partitions?: number;
+  placement_keys?: boolean;
 }
 
 export interface JoinConsumerRequest<N = string> {

@@ -7,12 +7,15 @@ import { homeOfId } from '../../src/partitions/id-placement';
 const homeOf = (id: string, count: number): number => homeOfId(normaliseId(id)!, count);
 
 test.each([2, 3, 64])("a generated id belongs to the payer's partition among %i", (count) => {
+  const placement = { partitions: count, hasKeys: false };
+  const keyed = newTransferId({ debitAccount: '{Bob}:cash' }, { partitions: count, hasKeys: true });
+  expect(homeOf(keyed, count)).toBe(partitionOfKey('Bob', count));
   for (const name of ['Alice', 'Bob', 'José']) {
-    const id = newTransferId({ debitAccount: ` ${name.normalize('NFD')} ` }, count);
+    const id = newTransferId({ debitAccount: ` ${name.normalize('NFD')} ` }, placement);
     expect(homeOf(id, count)).toBe(partitionOfKey(name, count));
   }
   const debitHandle = globalHandle(count - 1, 7);
-  expect(homeOf(newTransferId({ debitHandle }, count), count)).toBe(count - 1);
+  expect(homeOf(newTransferId({ debitHandle }, placement), count)).toBe(count - 1);
   const row = packTransfers([{ debitHandle, creditHandle: 1, amountMinor: 1n }]);
   expect(homeOf(row.toString('hex', 0, 16), count)).toBe(count - 1);
 });

@@ -1,13 +1,14 @@
 import { join } from 'node:path';
-import { LedgerClient, type TransferInput } from '../../src/client';
+import { LedgerClient, partitionOfKey, type TransferInput } from '../../src/client';
 import { DirectorySource } from '../../src/offline/directory-source';
 import { repartition } from '../../src/offline/repartition/repartition';
+import { partitionOfHandle } from '../../src/partitions/account-placement';
 import { NodeFiles } from '../../src/platform/node-files';
 import { ClusterProcess } from '../support/cluster-process';
 import { SeededRandom } from '../support/seeded-random';
 import { testSeed } from '../support/test-seed';
 
-const NAMES = Array.from({ length: 8 }, (_, i) => `wallet-${i}`);
+const NAMES = Array.from({ length: 8 }, (_, i) => `{shop-${i >> 1}}:wallet-${i}`);
 const CALLERS = 12;
 const CALLS = 12;
 
@@ -15,7 +16,7 @@ let cluster: ClusterProcess;
 let client: LedgerClient;
 
 beforeAll(async () => {
-  cluster = await ClusterProcess.start({ nodes: 1, flags: ['--partitions', '3'] });
+  cluster = await ClusterProcess.start({ nodes: 1, flags: ['--partitions', '3', '--placement-keys'] });
   client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
 });
 
@@ -23,6 +24,13 @@ afterAll(async () => {
   await client?.close();
   await cluster?.close();
 });
+
+async function expectPlacedByKeys(partitions: number): Promise<void> {
+  const handles = await Promise.all(NAMES.map(async (name) => (await client.account(name)).account.handle));
+  const expected = NAMES.map((_, i) => partitionOfKey(`shop-${i >> 1}`, partitions));
+  expect(handles.map((handle) => partitionOfHandle(Number(handle)))).toEqual(expected);
+  expect(expected).not.toEqual(NAMES.map((name) => partitionOfKey(name, partitions)));
+}
 
 /** Makes payments, holds, reversals and transactions among accounts with tight limits, so that their order matters. */
 async function write(random: SeededRandom, caller: number, sent: [TransferInput, string][]): Promise<void> {
@@ -47,13 +55,14 @@ async function write(random: SeededRandom, caller: number, sent: [TransferInput,
   }
 }
 
-test('a ledger with three partitions, holds and reversals becomes one with two', async () => {
+test('a ledger with three partitions, placement keys, holds and reversals becomes one with two', async () => {
   const seed = testSeed('LEDGER_SEED');
   const limits = { ledger: 'USD', minBalance: '-10', maxBalance: '10' };
   await client.openAccounts([
     ...NAMES.map((name) => ({ name, ...limits })),
     { name: 'bank', ledger: 'USD', minBalance: null },
   ]);
+  await expectPlacedByKeys(3);
   const kept = NAMES.map((creditAccount) => ({
     id: `kept ${creditAccount}`,
     debitAccount: 'bank',
@@ -99,5 +108,6 @@ test('a ledger with three partitions, holds and reversals becomes one with two',
     }),
   );
   expect(await balances()).toEqual(before);
+  await expectPlacedByKeys(2);
   for (const { id } of kept) expect(await client.post(id)).toMatchObject({ result: 'ok', amountMoved: '1.00' });
 }, 240_000);

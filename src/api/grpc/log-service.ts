@@ -81,5 +81,6 @@ function getServers(api: GrpcApi): GetServersResponse {
   return {
     servers: servers.map(({ id, rpcAddr, isLeader }) => ({ id, rpc_addr: rpcAddr, is_leader: isLeader })),
     ledger_partitions: partitionCount > 1 ? partitionCount : 0,
+    placement_keys: api.node.ledger.reader.hasPlacementKeys(),
   };
 }

@@ -13,6 +13,7 @@ interface RepartitionOptions extends OutputOptions {
   readonly partitions: string;
   readonly dataDir: string;
   readonly nodeName?: string;
+  readonly placementKeys: boolean;
 }
 
 export function addRepartitionCommand(program: Command): void {
@@ -22,11 +23,23 @@ export function addRepartitionCommand(program: Command): void {
     .requiredOption('--from <FILE>', 'backup file, or - for stdin')
     .requiredOption('--partitions <N>', `number of partitions of the new ledger: 1 to ${MAX_TOKEN_POSITIONS}`)
     .requiredOption('--data-dir <DIR>', 'a new or empty directory')
+    .option(
+      '--placement-keys',
+      'place accounts by the part of their names in braces (default: as in the backup)',
+      false,
+    )
     .option('--node-name <NAME>', 'name of the node (default: as in the backup)');
   addOutputOptions(command).action((options: RepartitionOptions) => run(options));
 }
 
-async function run({ from, partitions: given, dataDir, nodeName, ...output }: RepartitionOptions): Promise<void> {
+async function run({
+  from,
+  partitions: given,
+  dataDir,
+  nodeName,
+  placementKeys,
+  ...output
+}: RepartitionOptions): Promise<void> {
   const partitions = Number(given);
   if (!/^\d+$/.test(given) || partitions < 1 || partitions > MAX_TOKEN_POSITIONS) {
     throw new StartupError(`--partitions ${given}: expected a whole number from 1 to ${MAX_TOKEN_POSITIONS}`, 2);
@@ -40,6 +53,7 @@ async function run({ from, partitions: given, dataDir, nodeName, ...output }: Re
       dataDir,
       expectedBytes,
       partitions,
+      placementKeys,
       files: new NodeFiles(),
       nodeName: nodeName ?? source.header.nodeName,
       onProgress: (done, total, label) => printer.progress(done, total, label),

@@ -18,6 +18,7 @@ import {
   retryWithId,
   unknownOutcome,
 } from '../errors';
+import { type Placement, SINGLE_PARTITION } from '../../partitions/account-placement';
 import { ProtobufWriter } from '../../proto/codec/protobuf-writer';
 import { fieldsOf } from '../shape';
 import { WaitQueue } from './wait-queue';
@@ -41,7 +42,7 @@ interface TransferBatcherOptions {
   readonly timers: Timers;
   readonly nextSequence: () => number;
   /** Returns the number of the ledger's partitions, for which ids are generated. Defaults to 1. */
-  readonly ledgerPartitions?: () => number;
+  readonly placement?: () => Placement;
   /** Maximum number of transfers that are encoded but not yet sent. Further transfers wait for capacity. */
   readonly maxQueued: number;
   /** Maximum number of transfers that wait for capacity. Further transfers are rejected. */
@@ -99,7 +100,7 @@ export class TransferBatcher {
     { timeoutMs, signal }: CallLimits,
     traceparent?: string,
   ): Promise<TransferOutcome> {
-    const id = transfer.id ?? newTransferId(transfer, this.options.ledgerPartitions?.() ?? 1);
+    const id = transfer.id ?? newTransferId(transfer, this.options.placement?.() ?? SINGLE_PARTITION);
     const deadline = this.options.now() + timeoutMs;
     if (signal === undefined && !this.closing && this.queued < this.options.maxQueued && this.waitQueue.size === 0) {
       return this.enqueue(id, transfer, deadline, timeoutMs, traceparent);

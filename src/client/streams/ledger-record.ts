@@ -18,6 +18,7 @@ const COMMANDS = [
   'transfer',
   'expire_hold',
   'set_dedup_age',
+  'use_placement_keys',
   'create_access_key',
   'revoke_access_key',
   'set_access_policy',

@@ -68,6 +68,7 @@ export const LogRecordField = {
   CLAIM_ID: 36,
   SPLIT: 40,
   LABEL_TRANSFER: 41,
+  USE_PLACEMENT_KEYS: 70,
 } as const;
 
 const EMPTY: Buffer = Buffer.alloc(0);
@@ -108,6 +109,9 @@ export function encodeCommand(command: Command): Buffer {
       break;
     case 'claim_id':
       record.message(LogRecordField.CLAIM_ID, encodeClaim(command));
+      break;
+    case 'use_placement_keys':
+      record.message(LogRecordField.USE_PLACEMENT_KEYS, EMPTY);
       break;
     case 'set_dedup_age':
       record.message(LogRecordField.SET_DEDUP_AGE, encodeSetDedupAge(command));
@@ -368,6 +372,7 @@ export class CommandRange {
 function isCommandField(field: number): boolean {
   if (field <= LogRecordField.SET_ACCESS_POLICY) return field !== LogRecordField.UNDECODABLE;
   if (field === LogRecordField.SPLIT || field === LogRecordField.LABEL_TRANSFER) return true;
+  if (field === LogRecordField.USE_PLACEMENT_KEYS) return true;
   const isCrossTransfer = field >= LogRecordField.START_CROSSING && field <= LogRecordField.CLAIM_ID;
   return isCrossTransfer || isCatalogField(field) || isWebhookField(field) || isAccountingField(field);
 }
@@ -503,6 +508,7 @@ export function decodeNonTransfer(
   if (isAccountingField(field)) return readAccountingCommand(field, bytes.subarray(start, end));
   if (isWebhookField(field)) return readWebhookCommand(field, bytes, start, end);
   if (field === LogRecordField.CLAIM_ID) return decodeClaim(bytes, start, end);
+  if (field === LogRecordField.USE_PLACEMENT_KEYS) return start === end ? { kind: 'use_placement_keys' } : undefined;
   if (field === LogRecordField.SPLIT) return decodeSplit(bytes, start, end);
   if (field === LogRecordField.LABEL_TRANSFER) return decodeLabelTransfer(bytes, start, end);
   const message = new MessageFields();

@@ -134,6 +134,11 @@ export interface SetDedupAgeCommand {
   readonly ageMs: number;
 }
 
+/** Places accounts by the key in their names; see partitions/account-placement.ts. Written when a cluster is created. */
+export interface UsePlacementKeysCommand {
+  readonly kind: 'use_placement_keys';
+}
+
 /** Adds an access key. Commands for access keys and the policy are system records, and require rules version 3. */
 export interface CreateAccessKeyCommand {
   readonly kind: 'create_access_key';
@@ -390,6 +395,7 @@ export type Command =
   | SplitCommand
   | ExpireHoldCommand
   | SetDedupAgeCommand
+  | UsePlacementKeysCommand
   | ClaimIdCommand
   | AccessCommand
   | CatalogCommand

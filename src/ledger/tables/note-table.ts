@@ -17,6 +17,8 @@ export const NoteKind = {
   TRANSACTION_MEMBER: 5,
   /** The permanent refusal of a cross-partition transaction that this partition decided. The key is the transaction's id. */
   TRANSACTION_REFUSAL: 30,
+  /** Present if accounts are placed by their placement keys. The key is 0, and the value is empty. */
+  PLACEMENT_KEYS: 70,
 } as const;
 export type NoteKind = (typeof NoteKind)[keyof typeof NoteKind];
 

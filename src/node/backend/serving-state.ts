@@ -104,6 +104,12 @@ export class ServingState implements PartitionSource {
     return this.runtime(group)?.machine.reader ?? this.options.emptyReader;
   }
 
+  onUnknownPlacement(): void {
+    throw notReadyError(
+      'This node does not know yet which partitions the accounts are in; try again, or ask another one.',
+    );
+  }
+
   /** Returns a partition of the ledger or of a stream. Throws a NodeError if it does not exist or is not available. */
   port(group: number): GroupPort {
     if (group === FIRST_GROUP) return this.partitionPort(group);

@@ -59,6 +59,8 @@ export interface NodeConfig {
   readonly catchUpBytes: number;
   /** How long ids are remembered, if this node bootstraps the cluster. Undefined for no limit. */
   readonly dedupAge: number | undefined;
+  /** Whether accounts are placed by the keys in their names, if this node bootstraps the cluster. */
+  readonly placementKeys: boolean;
   /** Maximum number of remembered refusals per caller and hour; Infinity for no limit. */
   readonly refusalQuota: number;
   /** Resource limits for each caller and for all callers together. */
@@ -238,6 +240,7 @@ const SCHEMA = z.strictObject({
   'log-format': z.enum(['json', 'pretty']).optional(),
   insecure: flag,
   dev: flag,
+  'placement-keys': flag,
 });
 
 export type RawOptions = Readonly<Record<string, string | boolean>>;
@@ -275,6 +278,7 @@ export function nodeConfig(raw: RawOptions, isTerminal: boolean): NodeConfig {
     archive: archiveOf(options),
     archiveInterval: options['archive-interval'],
     catchUpBytes: options['catch-up-bytes'],
+    placementKeys: options['placement-keys'],
     dedupAge: options['dedup-age'],
     refusalQuota: options['refusal-quota'],
     quotas: quotaOverridesOf(options),

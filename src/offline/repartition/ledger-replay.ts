@@ -1,4 +1,4 @@
-import { type Command, encodeCommand } from '../../ledger/commands/command-codec';
+import { type Command } from '../../ledger/commands/command-codec';
 import { type CommitPositionsCommand } from '../../ledger/commands/commands';
 import { type OutcomeRow } from '../../ledger/commands/outcome-row';
 import { ResultCode } from '../../ledger/commands/result-codes';
@@ -7,8 +7,8 @@ import { RecordType } from '../../log/chunk';
 import { globalHandle } from '../../partitions/account-placement';
 import { PartitionedReader } from '../../partitions/ledger-reader';
 import { StartupError } from '../../platform/startup-error';
-import { assertSucceeded, type NewLedger } from './new-ledger';
-import { type NewPartition } from './new-partition';
+import { AccountingReplay } from './accounting-replay';
+import { add, type NewLedger } from './new-ledger';
 import { isStep, OldCrossTransfers } from './old-cross-transfers';
 import { type OldPartition, type OldRecord } from './old-partition';
 import { assertNotReserved, type DecidedTransfer, TransferPlacer } from './transfer-placer';
@@ -28,6 +28,7 @@ const DEFAULT_SETTINGS = {
 export class LedgerReplay {
   readonly oldReader: PartitionedReader;
   readonly transfers: TransferPlacer;
+  private readonly accounting: AccountingReplay;
   private readonly crossTransfers: OldCrossTransfers;
   /** Maps old offsets of the default stream to new ones, at the start and end of each batch with produced records. */
   private readonly offsetMappings: { readonly from: number; readonly to: number }[] = [];
@@ -42,6 +43,7 @@ export class LedgerReplay {
     const reader = (number: number): OldPartition['machine']['reader'] => (old[number] as OldPartition).machine.reader;
     this.oldReader = new PartitionedReader({ partitionCount: old.length, reader });
     this.transfers = new TransferPlacer(ledger, this.oldReader, old.length > 1);
+    this.accounting = new AccountingReplay(ledger, old.length > 1);
     this.crossTransfers = new OldCrossTransfers(old, this.oldReader);
   }
 
@@ -53,6 +55,7 @@ export class LedgerReplay {
       await next.refill();
       for (const partition of this.ledger.partitions) await partition.spool();
     }
+    this.accounting.finish();
     const stuck = this.old.find(({ next }) => next !== undefined);
     if (stuck) {
       throw new StartupError(
@@ -159,6 +162,15 @@ export class LedgerReplay {
         if (command.kind === 'create_ledger') this.ledgerCodes.add(command.code);
         for (const partition of partitions) add(partition, command, subject);
         break;
+      case 'use_placement_keys':
+        this.ledger.flush();
+        if (this.oldReader.hasPlacementKeys()) this.ledger.usePlacementKeys();
+        break;
+      case 'set_chart':
+      case 'close_period':
+      case 'seal_period':
+        this.accounting.replay(command, subject);
+        break;
       case 'commit_positions': {
         const translated = this.translatePositions(command);
         if (translated.positions.length > 0) add(first, translated, subject);
@@ -202,10 +214,6 @@ export class LedgerReplay {
       .map((position) => ({ ...position, nextOffset: translate(position.nextOffset) }));
     return { ...command, positions };
   }
-}
-
-function add(partition: NewPartition, command: Command, subject: string): void {
-  partition.add(RecordType.Ledger, encodeCommand(command), subject, assertSucceeded);
 }
 
 function withGlobalHandles(partition: number, outcome: OutcomeRow): OutcomeRow {

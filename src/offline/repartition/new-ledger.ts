@@ -6,7 +6,6 @@ import { ResultCode, resultName } from '../../ledger/commands/result-codes';
 import { invariant } from '../../ledger/invariant';
 import { BatchKind } from '../../log/batch';
 import { encodeValues, RecordType } from '../../log/chunk';
-import { partitionOfAccount } from '../../partitions/account-placement';
 import { settlementOf } from '../../partitions/cross/cross-transfer-steps';
 import { type Outcome } from '../../partitions/ledger';
 import { dryRunCommands } from '../../partitions/ledger-dry-run';
@@ -23,7 +22,8 @@ const MAX_BUFFERED_BYTES = 512 << 10;
 export class NewLedger {
   readonly reader: PartitionedReader;
   private kind: number = BatchKind.Records;
-  private time = 0;
+  /** The timestamp of the current batch of the old log. */
+  time = 0;
 
   constructor(readonly partitions: readonly NewPartition[]) {
     this.reader = new PartitionedReader({
@@ -37,14 +37,21 @@ export class NewLedger {
   }
 
   partitionOf(account: string): NewPartition {
-    return this.at(partitionOfAccount(account, this.partitions.length));
+    return this.at(this.reader.partitionOf(account));
+  }
+
+  /** Must be called before the first ledger is created. */
+  usePlacementKeys(): void {
+    if (this.reader.hasPlacementKeys()) return;
+    add(this.at(0), { kind: 'use_placement_keys' }, '');
+    this.at(0).write(BatchKind.System, this.time);
   }
 
   /** Sets the kind and the timestamp for the next records, which are those of their batch in the old log. */
   beginBatch(kind: number, time: number): void {
     this.flush();
     this.kind = kind;
-    this.time = time;
+    this.time = Math.max(time, this.time);
   }
 
   flush(): void {
@@ -120,7 +127,12 @@ function chunkOf(...commands: readonly Command[]): Buffer {
   return encodeValues(RecordType.Ledger, commands.map(encodeCommand));
 }
 
-export function assertSucceeded({ result }: OutcomeRow): void {
+/** Buffers a command that must succeed. */
+export function add(partition: NewPartition, command: Command, subject: string): void {
+  partition.add(RecordType.Ledger, encodeCommand(command), subject, assertSucceeded);
+}
+
+function assertSucceeded({ result }: OutcomeRow): void {
   if (result === ResultCode.OK) return;
   throw new Error(
     `A command that succeeded in the old ledger is refused in the new partitions: ${resultName(result)}.`,

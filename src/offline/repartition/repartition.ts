@@ -15,6 +15,8 @@ import { SpooledLog } from './spooled-log';
 interface RepartitionOptions extends RestoreOptions {
   /** Number of ledger partitions in the new cluster. */
   readonly partitions: number;
+  /** Places accounts by the keys in their names. A ledger that already does so always continues to. */
+  readonly placementKeys?: boolean;
 }
 
 export interface Repartitioned extends Restored {
@@ -92,7 +94,7 @@ async function* batchesOf(source: BackupSource, onBytes: (bytes: number) => void
 }
 
 async function replay(
-  { files, onProgress, expectedBytes }: RepartitionOptions,
+  { files, onProgress, expectedBytes, placementKeys = false }: RepartitionOptions,
   folder: string,
   logs: readonly BackupSource[],
   ledger: NewLedger,
@@ -104,6 +106,7 @@ async function replay(
     (log, number) => new OldPartition(number, scratchMachine(files, snapshots, number), batchesOf(log, onBytes)),
   );
   try {
+    if (placementKeys) ledger.usePlacementKeys();
     const replayed = new LedgerReplay(old, ledger);
     await replayed.run();
     const ledgers = withDecisionsSettled(old, () => compareAccounts(replayed.oldReader, ledger.reader));

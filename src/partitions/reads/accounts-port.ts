@@ -1,7 +1,6 @@
 import { NodeError } from '../../errors/node-error';
 import { type Consistency, type NodePosition, type ReadResult, type WatchPort } from '../../group/node-port';
 import { type LedgerReader } from '../../ledger/reader';
-import { partitionOfAccount } from '../account-placement';
 import { pause } from '../cross/cross-transfer-clock';
 import { type PartitionSet } from '../partition-set';
 import { CommittedView } from './committed-view';
@@ -103,7 +102,7 @@ export class AccountsPort implements WatchPort {
     if (partitions.length === set.count) return partitions;
     const involved = new Set(partitions);
     for (const name of this.names) {
-      const reader = set.reader(partitionOfAccount(name, set.count));
+      const reader = set.reader(set.combinedReader.partitionOf(name));
       const handle = reader.account(name)?.handle ?? 0;
       // Any partition may be the one that decides about a pending credit or a multi-payer transaction.
       if ((reader.balance(handle)?.creditsPending ?? 0n) > 0n) return set.all;

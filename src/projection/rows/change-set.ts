@@ -344,6 +344,7 @@ export class ChangeSet {
 /** System commands that produce no rows. */
 const COMMANDS_WITHOUT_ROWS: ReadonlySet<Command['kind']> = new Set<Command['kind']>([
   'set_dedup_age',
+  'use_placement_keys',
   'create_access_key',
   'revoke_access_key',
   'set_access_policy',

@@ -3,7 +3,6 @@ import { type LabelTransferCommand } from '../../ledger/commands/commands';
 import { normaliseId } from '../../ledger/commands/identifiers';
 import { ResultCode, resultInfo } from '../../ledger/commands/result-codes';
 import { type LedgerReader, type TransferView } from '../../ledger/reader';
-import { partitionOfAccount } from '../../partitions/account-placement';
 import { type Ledger } from '../../partitions/ledger';
 import { type LabelTransferRequest } from '../../proto/ledger-v1';
 import { type CallContext } from '../call-context';
@@ -44,7 +43,7 @@ export async function labelTransfer(
 function forPayee(ledger: Ledger, transfer: TransferView, command: LabelTransferCommand): LabelTransferCommand[] {
   const { crossTransfer, debitAccount, id, result } = transfer;
   if (crossTransfer === undefined || result !== ResultCode.OK) return [];
-  const origin = { partition: partitionOfAccount(debitAccount, ledger.partitionCount), start: crossTransfer.start };
+  const origin = { partition: ledger.partitionOf(debitAccount), start: crossTransfer.start };
   const arrived = ledger.partition(crossTransfer.partition).reader.incomingTransfer(origin.partition, origin.start, id);
   if (arrived === undefined) throw errorForResult(resultInfo(ResultCode.TRANSFER_UNDER_WAY));
   return [{ ...command, offset: arrived.offset, origin }];

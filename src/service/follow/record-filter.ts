@@ -28,6 +28,7 @@ const COMMANDS = new Set([
   'update_account',
   'expire_hold',
   'set_dedup_age',
+  'use_placement_keys',
   'set_chart',
   'close_period',
   'seal_period',

@@ -1,6 +1,5 @@
 /** Inclusion proofs for transfers, signed heads of the log, and consistency proofs between two heads. */
 import { formatId, normaliseId } from '../../ledger/commands/identifiers';
-import { partitionOfAccount } from '../../partitions/account-placement';
 import { type SignedHead } from '../../proof/signed-head';
 import { type TransferProof } from '../../proof/transfer-proof';
 import { EVERYTHING } from '../../security/permissions/objects';
@@ -25,7 +24,7 @@ export async function proofOf(
   const { value } = await readAt(ledger, consistency, budget, (reader) =>
     readableTransfer(reader, access, reader.transferById(id)),
   );
-  const log = ledger.partition(partitionOfAccount(value.debitAccount, ledger.partitionCount));
+  const log = ledger.partition(ledger.partitionOf(value.debitAccount));
   if (log.prove === undefined) throw proofsUnimplemented();
   // A batch holds other callers' transfers and produced values, which only the permission to read the log covers.
   const kind = access.grants.allows('consume', EVERYTHING) ? 'batch' : 'excerpt';

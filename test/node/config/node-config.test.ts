@@ -19,6 +19,7 @@ const refusal = (flags: RawOptions): string => {
 describe('the configuration of a node', () => {
   test('has the defaults of the contract', () => {
     expect(configOf({ 'node-name': 'n1' })).toEqual({
+      archiveInterval: 30_000,
       bootstrap: false,
       bootstrapExpect: undefined,
       clusterName: '',
@@ -36,6 +37,7 @@ describe('the configuration of a node', () => {
       nonVoter: false,
       database: { kind: 'embedded' },
       partitions: 1,
+      placementKeys: false,
       segmentBytes: 64 << 20,
       retentionBytes: undefined,
       retentionAge: undefined,

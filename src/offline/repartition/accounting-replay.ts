@@ -1,0 +1,47 @@
+import { type AccountingCommand, type ClosePeriodCommand } from '../../ledger/accounting/accounting-commands';
+import { BatchKind } from '../../log/batch';
+import { add, type NewLedger } from './new-ledger';
+
+/** Replays the charts, closed periods and seals of the old partition 0 into the new partitions. */
+export class AccountingReplay {
+  private revision = 0;
+  private waitingCloses: { readonly command: ClosePeriodCommand; readonly subject: string }[] = [];
+
+  /**
+   * @param wasPartitioned whether the old ledger had several partitions. The others then accepted transfers for a period
+   * until its close reached them, so the close is replayed only when the period is sealed.
+   */
+  constructor(
+    private readonly ledger: NewLedger,
+    private readonly wasPartitioned: boolean,
+  ) {}
+
+  replay(command: AccountingCommand, subject: string): void {
+    const { ledger } = this;
+    if (command.kind === 'set_chart') {
+      // The copies of a chart must have the same revision in all partitions.
+      this.revision = Math.max(command.revision || ledger.time, this.revision + 1);
+      for (const partition of ledger.partitions) add(partition, { ...command, revision: this.revision }, subject);
+    } else if (command.kind === 'close_period') {
+      this.waitingCloses.push({ command, subject });
+      if (!this.wasPartitioned) this.close(() => true);
+    } else {
+      this.close((close) => close.ledger === command.ledger && close.before <= command.before);
+      add(ledger.at(0), command, subject);
+    }
+  }
+
+  /** Closes the periods that have no seal yet. Call this after the last record. */
+  finish(): void {
+    this.ledger.beginBatch(BatchKind.Records, this.ledger.time);
+    this.close(() => true);
+    this.ledger.flush();
+  }
+
+  private close(isDue: (command: ClosePeriodCommand) => boolean): void {
+    for (const { command, subject } of this.waitingCloses) {
+      if (isDue(command)) for (const partition of this.ledger.partitions) add(partition, command, subject);
+    }
+    this.waitingCloses = this.waitingCloses.filter(({ command }) => !isDue(command));
+  }
+}

@@ -1,0 +1,60 @@
+import { encodeCommand } from '../../src/ledger/commands/command-codec';
+import { type Command } from '../../src/ledger/commands/commands';
+import { LedgerState } from '../../src/ledger/state';
+import { encodeValues, RecordType } from '../../src/log/chunk';
+import { placementKeyOf } from '../../src/partitions/account-placement';
+import { partitionOfKey } from '../../src/partitions/key-partition';
+import { PartitionedReader } from '../../src/partitions/ledger-reader';
+import { createLedger } from '../ledger/ledger-under-test';
+
+const USE_KEYS: Command = { kind: 'use_placement_keys' };
+const NAME = '{shop-7}:cash';
+
+function stateAfter(
+  commands: readonly Command[],
+  { rules = 4, kind = 'system' as 'system' | 'records' } = {},
+): LedgerState {
+  const state = new LedgerState();
+  state.switchRules(rules);
+  state.apply({ kind, time: 1, baseOffset: 0 }, encodeValues(RecordType.Ledger, commands.map(encodeCommand)));
+  return state;
+}
+
+test.each([
+  ['{shop-7}:cash', 'shop-7'],
+  ['a:{b}:{c}', 'b'],
+  ['{{a}}', '{a'],
+  ['{}{a}', '{}{a}'],
+  ['}a{', '}a{'],
+  ['Alice', 'Alice'],
+])('the placement key of %s is %s', (name, key) => {
+  expect(placementKeyOf(name)).toBe(key);
+});
+
+test('placement keys survive a snapshot, and are part of the state hash', () => {
+  const state = stateAfter([USE_KEYS, createLedger('USD')]);
+  const restored = LedgerState.restore(state.snapshot());
+  expect([restored.reader.hasPlacementKeys(), restored.hash()]).toEqual([true, state.hash()]);
+  expect(stateAfter([createLedger('USD'), USE_KEYS]).hash()).not.toBe(state.hash());
+});
+
+test('placement keys cannot be turned on after the first ledger, by an ordinary record, or under older rules', () => {
+  const states = [
+    stateAfter([createLedger('USD'), USE_KEYS]),
+    stateAfter([USE_KEYS], { kind: 'records' }),
+    stateAfter([USE_KEYS], { rules: 3 }),
+  ];
+  expect(states.map(({ reader }) => reader.hasPlacementKeys())).toEqual([false, false, false]);
+});
+
+test('a node that is behind places no account until it knows the rule', () => {
+  let state = new LedgerState();
+  const onUnknownPlacement = (): never => {
+    throw new Error('not ready');
+  };
+  const reader = new PartitionedReader({ partitionCount: 64, reader: () => state.reader, onUnknownPlacement });
+  expect(() => reader.partitionOf(NAME)).toThrow('not ready');
+  state = stateAfter([USE_KEYS, createLedger('USD')]);
+  expect(reader.partitionOf(NAME)).toBe(partitionOfKey('shop-7', 64));
+  expect(partitionOfKey(NAME, 64)).not.toBe(partitionOfKey('shop-7', 64));
+});
