@@ -55,6 +55,15 @@ test('a transfer is never recorded under the subject of another caller', async (
   ]);
 });
 
+test('of two calls that require the same version of a balance, only the first succeeds', async () => {
+  await pay('open');
+  const conditions = [{ account: 'Alice', test: 'version', value: '1', number: 1 } as const];
+  expect(await Promise.all([pay('a', { conditions }), pay('b', { conditions })])).toMatchObject([
+    { outcomes: [{ result: ResultCode.OK }] },
+    { outcomes: [{ result: ResultCode.CONDITION_FAILED }] },
+  ]);
+});
+
 test('a chunk has at most 256 transfers', async () => {
   await Promise.all(Array.from({ length: 300 }, (_, i) => pay(`id-${i}`)));
   expect(port.submitted.map(({ count }) => count)).toEqual([256, 44]);

@@ -138,7 +138,10 @@ function sendHttp(row: Omit<HttpRow, 'title' | 'status'>): Promise<{ status: num
 
 async function httpMistake(row: HttpRow): Promise<string | undefined> {
   const { status: got, text } = await sendHttp(row);
-  const isRight = got === row.status && (row.code === undefined || text.includes(`"code":"${row.code}"`));
+  // A batch reports the status of each transfer in its body.
+  const isBatch = got === 200 && row.url.endsWith('/transfer-batches');
+  const reported = isBatch ? (JSON.parse(text) as { results: { status: number }[] }).results[0]?.status : got;
+  const isRight = reported === row.status && (row.code === undefined || text.includes(`"code":"${row.code}"`));
   return isRight && text.length <= MAX_RESPONSE_BYTES ? undefined : `${row.title}: ${got} ${text.slice(0, 200)}`;
 }
 

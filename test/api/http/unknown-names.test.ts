@@ -13,7 +13,9 @@ interface Schema {
 
 interface Operation {
   readonly parameters?: readonly { readonly name: string; readonly in: string; readonly schema: { type: string } }[];
-  readonly requestBody?: { readonly content: Readonly<Record<string, { readonly schema: Schema }>> };
+  readonly requestBody?: {
+    readonly content: Readonly<Record<string, { readonly schema: Schema; readonly example?: object }>>;
+  };
 }
 
 interface Document {
@@ -103,13 +105,13 @@ test('every operation refuses undocumented fields and lists the valid ones', asy
   let bodies = 0;
   for (const [pattern, operationsOfPath] of Object.entries(paths)) {
     for (const [method, { requestBody }] of Object.entries(operationsOfPath)) {
-      const name = requestBody?.content['application/json']?.schema.$ref?.split('/').at(-1);
+      const media = requestBody?.content['application/json'];
+      const name = media?.schema.$ref?.split('/').at(-1);
       if (name === undefined) continue;
       const schema = components.schemas[name];
       const where = `${method} ${pattern}`;
       expect([where, schema?.additionalProperties]).toEqual([where, false]);
-      const list = schema?.properties?.transfers ? { transfers: [] } : {};
-      const refusal = await ask(method.toUpperCase(), concrete(pattern), { ...list, max_balanc: '5' });
+      const refusal = await ask(method.toUpperCase(), concrete(pattern), { ...media?.example, max_balanc: '5' });
       expect([where, refusal]).toMatchObject([where, { status: 400, code: 'field_unknown' }]);
       expect(refusal.message).toContain('"max_balanc"');
       expect([where, ...named(refusal.message)]).toEqual([where, ...sorted(Object.keys(schema?.properties ?? {}))]);
