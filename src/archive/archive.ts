@@ -3,11 +3,13 @@
  *
  *   0 u32 magic "LNAR"   4 u16 format version = 1   6 u16 1 if it is encrypted, else 0
  *
- * A plain object continues with its content, and a SHA-256 over those 8 bytes, its key and its content. An encrypted
+ * A plain object continues with its content, and a CRC-32 over those 8 bytes, its key and its content. An encrypted
  * one continues with a 12-byte nonce, and its content and tag in AES-256-GCM, with those 8 bytes and its key as
- * associated data. Because the key is covered, an object is not accepted under another name.
+ * associated data. Because the key is covered, an object is not accepted under another name. Batches, snapshots
+ * and runs also have SHA-256 hashes of their own, which a restore verifies.
  */
-import { createHash, randomBytes } from 'node:crypto';
+import { randomBytes } from 'node:crypto';
+import { crc32 } from 'node:zlib';
 import { type z } from 'zod';
 import { Keyring, KeyringError, NONCE_BYTES } from '../discovery/keyring';
 import { StartupError } from '../platform/startup-error';
@@ -25,7 +27,7 @@ export interface ArchiveSettings {
 const MAGIC = 0x52414e4c;
 const VERSION = 1;
 const PREFACE_BYTES = 8;
-const HASH_BYTES = 32;
+const CHECKSUM_BYTES = 4;
 const CLUSTER_ID = /^[0-9a-f]{32}$/;
 const DEFAULT_REGION = 'us-east-1';
 
@@ -75,10 +77,9 @@ export class Archive {
     const nonce = randomBytes(NONCE_BYTES);
     const sealed = this.keyring
       ? [nonce, this.keyring.encrypt(nonce, label, Buffer.concat(content))]
-      : [...content, hashOf([label, ...content])];
-    const bytes = Buffer.concat([preface, ...sealed]);
-    await this.store.put(key, bytes);
-    return bytes.length;
+      : [...content, checksumOf([label, ...content])];
+    await this.store.put(key, [preface, ...sealed]);
+    return sealed.reduce((sum, { length }) => sum + length, PREFACE_BYTES);
   }
 
   /** Resolves to undefined if there is no such object. */
@@ -110,7 +111,7 @@ export class Archive {
   }
 
   private unseal(key: string, bytes: Buffer): Buffer {
-    if (bytes.length < PREFACE_BYTES + NONCE_BYTES || bytes.readUInt32LE(0) !== MAGIC) {
+    if (bytes.length < PREFACE_BYTES + CHECKSUM_BYTES || bytes.readUInt32LE(0) !== MAGIC) {
       throw this.error(key, 'is truncated, or is not an object of an archive');
     }
     const version = bytes.readUInt16LE(4);
@@ -126,8 +127,8 @@ export class Archive {
       if (!decrypted) throw this.error(key, 'is truncated or altered, or was encrypted with another key');
       return decrypted;
     }
-    const content = sealed.subarray(0, -HASH_BYTES);
-    if (!hashOf([label, content]).equals(sealed.subarray(-HASH_BYTES))) {
+    const content = sealed.subarray(0, -CHECKSUM_BYTES);
+    if (!checksumOf([label, content]).equals(sealed.subarray(-CHECKSUM_BYTES))) {
       throw this.error(key, 'is truncated or altered: its checksum does not match');
     }
     return content;
@@ -138,10 +139,10 @@ function labelOf(preface: Buffer, key: string): Buffer {
   return Buffer.concat([preface, Buffer.from(`${key}\n`)]);
 }
 
-function hashOf(parts: readonly Buffer[]): Buffer {
-  const hash = createHash('sha256');
-  for (const part of parts) hash.update(part);
-  return hash.digest();
+function checksumOf(parts: readonly Buffer[]): Buffer {
+  const checksum = Buffer.alloc(CHECKSUM_BYTES);
+  checksum.writeUInt32LE(parts.reduce((crc, part) => crc32(part, crc), 0));
+  return checksum;
 }
 
 async function loadKeys(path: string): Promise<Keyring> {

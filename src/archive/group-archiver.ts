@@ -1,6 +1,6 @@
 import { type GroupRuntime } from '../group/group-runtime';
 import { FIRST_STREAM_GROUP } from '../ledger/metadata/catalog-table';
-import { type ArchivedLog } from './archived-log';
+import { type ArchivedLog, type Head } from './archived-log';
 import { GroupUploader, LOG_OBJECT_BYTES, type Uploader } from './group-uploader';
 
 export interface GroupArchiverOptions {
@@ -34,9 +34,8 @@ export class GroupArchiver {
     private readonly log: ArchivedLog,
     private readonly options: GroupArchiverOptions,
   ) {
-    const { projectionFeed, snapshots, attachments } = group;
-    const read = async (fromIndex: number, maxBytes: number) =>
-      (await projectionFeed.fetch(fromIndex, maxBytes)).batches;
+    const { snapshots, attachments } = group;
+    const read = (fromIndex: number, maxBytes: number) => group.storedEntries(fromIndex, maxBytes);
     const firstAvailableIndex = (): Promise<number> => group.firstAvailableIndex();
     this.uploader = new GroupUploader(log, { firstAvailableIndex, read, snapshots, attachments }, options.uploader);
     this.currentAt = options.now();
@@ -51,7 +50,7 @@ export class GroupArchiver {
     return this.group.replica.appliedIndex > this.archivedIndex;
   }
 
-  /** An upper bound for the age of the oldest write that is not archived. It is 0 on a follower. */
+  /** How long ago the archive was last up to date, or this node became the leader. It is 0 on a follower. */
   get lagMs(): number {
     return this.isLeader && this.isBehind ? this.options.now() - this.currentAt : 0;
   }
@@ -83,17 +82,24 @@ export class GroupArchiver {
       return;
     }
     const { replica, log } = this.group;
+    const head = await this.log.head();
     const [time, { bytes }] = [replica.logMicros(), log.stats()];
-    // After the barrier, this node has applied every write that any leader acknowledged before `time`.
+    // After the barrier, this node has applied all that the head covers, and every write acknowledged before `time`.
     await replica.linearizable(BARRIER_TIMEOUT_MS);
-    await this.uploadApplied(time);
+    await this.uploadApplied(head, time);
     this.uploadedAt = this.currentAt = startedAt;
     this.bytesAtUpload = bytes;
   }
 
-  /** Uploads all applied entries. Any member may do that, since they are committed. */
-  async uploadApplied(completeUntil = 0): Promise<void> {
-    for await (const index of this.uploader.uploadLog(this.group.replica.appliedIndex, completeUntil)) {
+  /** Uploads the applied entries, unless a new leader has done so. Any member may do that, since they are committed. */
+  async flush(): Promise<void> {
+    const head = await this.log.head();
+    if (head && head.last.index >= this.group.replica.appliedIndex) this.archivedIndex = head.last.index;
+    else await this.uploadApplied(head, 0);
+  }
+
+  private async uploadApplied(head: Head | undefined, completeUntil: number): Promise<void> {
+    for await (const index of this.uploader.uploadLog(head, this.group.replica.appliedIndex, completeUntil)) {
       this.archivedIndex = index;
     }
   }

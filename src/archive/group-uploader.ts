@@ -1,8 +1,8 @@
+import { type StoredEntry } from '../group/storage/stored-entries';
 import { type SeenOffset } from '../ledger/commands/seen-offsets';
 import { type BatchHeader, readHeader } from '../log/batch';
 import { boundaryAfter, continuityViolation } from '../log/continuity';
 import { dependentEntry } from '../partitions/consistent-cut';
-import { type FetchedBatch } from '../projection/source';
 import { type Attachment, type AttachmentStore, type SnapshotStore } from '../raft/snapshot';
 import { type ArchivedLog, type Head } from './archived-log';
 import { ArchivedSnapshots } from './archived-snapshots';
@@ -13,7 +13,7 @@ export interface UploadSource {
   /** The first index from which this node or a peer has the log. */
   firstAvailableIndex(): Promise<number>;
   /** Reads one or more applied entries. Rejects if they are nowhere to be found. */
-  read(fromIndex: number, maxBytes: number): Promise<readonly FetchedBatch[]>;
+  read(fromIndex: number, maxBytes: number): Promise<readonly StoredEntry[]>;
   readonly snapshots: Pick<SnapshotStore, 'newest' | 'newestValid' | 'read'>;
   readonly attachments: Pick<AttachmentStore, 'check' | 'read'>;
 }
@@ -25,7 +25,7 @@ export interface Uploader extends Pick<Head, 'clusterName' | 'nodeName' | 'parti
   readonly signal: AbortSignal;
 }
 
-/** A log object ends with the read that reaches this size. Hashing it blocks the event loop for a few milliseconds. */
+/** A log object ends with the read that reaches this size. Sealing it blocks the event loop for a few milliseconds. */
 export const LOG_OBJECT_BYTES = 4 << 20;
 const READ_BYTES = 512 << 10;
 
@@ -53,10 +53,15 @@ export class GroupUploader {
 
   /**
    * Uploads the applied entries up to `lastIndex`, and yields the archived index after each step.
+   * @param archived the head as it was read before `lastIndex` was chosen
    * @param completeUntil a log time before which no write after `lastIndex` was acknowledged; 0 if none is known
    */
-  async *uploadLog(lastIndex: number, completeUntil: number): AsyncGenerator<number, void, undefined> {
-    let head = await this.log.head();
+  async *uploadLog(
+    archived: Head | undefined,
+    lastIndex: number,
+    completeUntil: number,
+  ): AsyncGenerator<number, void, undefined> {
+    let head = archived;
     if (head) await this.assertSameHistory(head, lastIndex);
     else this.forgetSnapshots();
     let next = head ? head.last.index + 1 : await this.source.firstAvailableIndex();

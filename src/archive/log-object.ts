@@ -10,7 +10,8 @@
 import { z } from 'zod';
 import { OUTCOME_ROW_BYTES } from '../ledger/commands/outcome-row';
 import { type SeenOffset } from '../ledger/commands/seen-offsets';
-import { readExpandedRows, rowsToStore } from '../group/storage/plain-outcomes';
+import { readExpandedRows } from '../group/storage/plain-outcomes';
+import { type StoredEntry } from '../group/storage/stored-entries';
 import { type BatchHeader, readHeader, verifyBatch } from '../log/batch';
 import { boundaryAfter, continuityViolation } from '../log/continuity';
 import { type FetchedBatch } from '../projection/source';
@@ -60,9 +61,8 @@ export function encodeLogObjectStart(neededBefore: readonly SeenOffset[]): Buffe
   return [words(padded.length), padded];
 }
 
-export function encodeEntry({ batch, outcomes }: FetchedBatch): Buffer[] {
+export function encodeEntry({ batch, runs }: StoredEntry): Buffer[] {
   const { baseOffset } = readHeader(batch);
-  const runs = rowsToStore(batch, outcomes);
   // The rows are copied, because a view would keep all the outcomes of the batch in memory.
   const encoded = runs.map(({ offset, rows }) =>
     Buffer.concat([words(offset - baseOffset, rows.length / OUTCOME_ROW_BYTES), rows]),

@@ -1,5 +1,6 @@
 import { type GroupRuntime } from '../group/group-runtime';
 import { type GroupArchive, type GroupHistory } from '../group/storage/group-archive';
+import { FIRST_STREAM_GROUP } from '../ledger/metadata/catalog-table';
 import { type LogBoundary } from '../log/log-store';
 import { type EventLog, type Scheduler } from '../platform/environment';
 import { errorText } from '../platform/error-text';
@@ -44,7 +45,8 @@ const TICK_MS = 250;
 const MAX_RETRY_DELAY_MS = 5_000;
 /** Each job holds a few objects in memory. The limits are separate, so that large snapshots never hold up the log. */
 const MAX_RUNNING: Readonly<Record<ArchiveJob, number>> = { log: 4, snapshot: 1, head: 2 };
-const FLUSH_TIMEOUT_MS = 2_000;
+/** Applies twice: before and after the handover of leadership. */
+const STOP_TIMEOUT_MS = 1_500;
 
 /** Archives the groups that this node leads, in the background. No write ever waits for it. */
 export class NodeArchiver {
@@ -96,35 +98,47 @@ export class NodeArchiver {
     return { state: failure === undefined ? 'running' : `failing: ${failure}`, lagMs, storedBytes, failures };
   }
 
-  /** Call this before the node hands over its leadership. No more jobs are started. */
-  beginStop(): void {
+  /**
+   * Call this before the node hands over its leadership. It renews the heads of the ledger's partitions, so that a
+   * restore can end at any time before the stop. No more jobs are started afterwards. Never rejects.
+   */
+  async beginStop(): Promise<void> {
     this.stopTicking?.();
     this.stopTicking = undefined;
     this.ledAtStop = [...this.groups.values()].filter(({ archiver }) => archiver.isLeader);
+    const partitions = this.ledAtStop.filter(({ archiver }) => archiver.group.id < FIRST_STREAM_GROUP);
+    await this.finishUploads(partitions, (archiver) => archiver.run('log'));
   }
 
   /** Tries for a short time to upload the rest of the log, since the whole cluster may be stopping. */
   async stop(): Promise<void> {
     this.stopTicking?.();
-    let timer: NodeJS.Timeout | undefined;
-    const timeout = new Promise((resolve) => (timer = setTimeout(resolve, FLUSH_TIMEOUT_MS)));
-    const waiting = [...this.ledAtStop];
-    await Promise.race([Promise.all(Array.from({ length: MAX_RUNNING.log }, () => this.flush(waiting))), timeout]);
-    clearTimeout(timer);
+    const behind = (): ArchivedGroup[] => this.ledAtStop.filter(({ archiver }) => archiver.isBehind);
+    await this.finishUploads(behind(), (archiver) => archiver.flush());
     this.stopped.abort();
     this.options.archive.close();
-    if (this.ledAtStop.some(({ archiver }) => archiver.isBehind)) {
+    if (behind().length > 0) {
       this.options.events.warn({}, 'the newest entries are not archived yet; the next leader uploads them');
     }
   }
 
-  private async flush(waiting: ArchivedGroup[]): Promise<void> {
-    for (let next = waiting.pop(); next && !this.stopped.signal.aborted; next = waiting.pop()) {
-      const { archiver, jobs } = next;
-      await jobs.log.running;
-      if (!archiver.isBehind) continue;
-      await archiver.uploadApplied().catch((error: unknown) => this.failed(archiver, jobs.log, error));
-    }
+  /** Runs one more upload of each group's log, and resolves when they are done or the time is up. */
+  private async finishUploads(
+    groups: ArchivedGroup[],
+    upload: (archiver: GroupArchiver) => Promise<void>,
+  ): Promise<void> {
+    const work = async (): Promise<void> => {
+      for (let next = groups.pop(); next && !this.stopped.signal.aborted; next = groups.pop()) {
+        const { archiver, jobs } = next;
+        const running = (jobs.log.running ?? Promise.resolve()).then(() => upload(archiver));
+        jobs.log.running = running.catch((error: unknown) => this.failed(archiver, jobs.log, error));
+        await jobs.log.running;
+      }
+    };
+    let timer: NodeJS.Timeout | undefined;
+    const timeout = new Promise((resolve) => (timer = setTimeout(resolve, STOP_TIMEOUT_MS)));
+    await Promise.race([Promise.all(Array.from({ length: MAX_RUNNING.log }, work)), timeout]);
+    clearTimeout(timer);
   }
 
   private tick(): void {

@@ -48,6 +48,7 @@ import { RulesUpgrade } from './rules-upgrade';
 import { serveSnapshots, snapshotTransfer } from './peers/snapshot-calls';
 import { StateMonitor } from './integrity/state-monitor';
 import { StorageMaintenance } from './storage/storage-maintenance';
+import { readStoredEntries, type StoredEntry } from './storage/stored-entries';
 import { TransferProofs } from './integrity/transfer-proofs';
 import { WriteForwarding } from './write-forwarding';
 import { type LeaderWrite, leaderWrite, type ResumeTraces } from './leader-write';
@@ -294,6 +295,11 @@ export class GroupRuntime {
 
   takeSnapshot(): Promise<number> {
     return this.storage.snapshotter.take();
+  }
+
+  storedEntries(fromIndex: number, maxBytes: number): Promise<readonly StoredEntry[]> {
+    const { log, outcomes } = this.storage;
+    return readStoredEntries({ log, outcomes, feed: this.projectionFeed }, fromIndex, maxBytes);
   }
 
   /** Returns 1 if this node or a peer that answers has the whole log, and otherwise where the local log begins. */

@@ -229,7 +229,7 @@ export class LedgerNode {
     this.stopAsked.abort();
     // Wait for a start in progress. It ends after its current step, which still needs the parts that are already open.
     await this.starting?.catch(() => undefined);
-    this.archiver?.beginStop();
+    await this.archiver?.beginStop();
     const others = this.groups?.handOverBeforeStop(HANDOVER_TIMEOUT_MS);
     try {
       await this.group?.handOverBeforeStop(HANDOVER_TIMEOUT_MS);

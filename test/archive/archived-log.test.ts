@@ -6,6 +6,7 @@ import { withOutcomes } from '../../src/archive/log-object';
 import { parseArchiveUrl } from '../../src/archive/store/archive-url';
 import { LIST_PAGE_SIZE, type ObjectStore } from '../../src/archive/store/object-store';
 import { Keyring } from '../../src/discovery/keyring';
+import { rowsToStore } from '../../src/group/storage/plain-outcomes';
 import { INITIAL_BOUNDARY } from '../../src/log/continuity';
 import { RandomHistory } from '../projection/random-history';
 
@@ -16,8 +17,8 @@ class MemoryStore implements ObjectStore {
   readonly objects = new Map<string, Buffer>();
   listings = 0;
 
-  async put(key: string, bytes: Buffer): Promise<void> {
-    this.objects.set(key, bytes);
+  async put(key: string, parts: readonly Buffer[]): Promise<void> {
+    this.objects.set(key, Buffer.concat(parts));
   }
 
   async get(key: string): Promise<Buffer | undefined> {
@@ -48,7 +49,11 @@ async function upload(log: ArchivedLog, history: RandomHistory, lastIndex: numbe
     log,
     {
       firstAvailableIndex: async () => 1,
-      read: async (fromIndex, maxBytes) => (await history.fetch(fromIndex, maxBytes)).batches,
+      read: async (fromIndex, maxBytes) =>
+        (await history.fetch(fromIndex, maxBytes)).batches.map(({ batch, outcomes }) => ({
+          batch,
+          runs: rowsToStore(batch, outcomes),
+        })),
       snapshots: { newest: undefined, newestValid: unused, read: unused },
       attachments: { check: unused, read: unused },
     },
@@ -61,7 +66,8 @@ async function upload(log: ArchivedLog, history: RandomHistory, lastIndex: numbe
       signal: new AbortController().signal,
     },
   );
-  for await (const index of uploader.uploadLog(lastIndex, 0)) expect(index).toBeLessThanOrEqual(lastIndex);
+  for await (const index of uploader.uploadLog(await log.head(), lastIndex, 0))
+    expect(index).toBeLessThanOrEqual(lastIndex);
 }
 
 test('entries and outcomes come back unchanged, although a former leader set the head back', async () => {

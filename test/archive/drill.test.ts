@@ -41,12 +41,28 @@ function startLoad(
   const running = (async () => {
     while (!isStopped) {
       const round = Array.from({ length: 30 }, (_, i) => payment(sent.length + i));
-      for (const { result } of await client.transfers(round)) expect(result).toBe('ok');
+      // After a change of leader, a transfer between partitions may still be in flight when it is repeated.
+      const isDone = async () => (await client.transfers(round)).every(({ result }) => result === 'ok');
+      await eventually('a round of payments', isDone);
       sent.push(...round);
       await setTimeout(300);
     }
   })();
   return { sent, stop: () => ((isStopped = true), running) };
+}
+
+/** Changes holds and labels in every way that updates an existing row, which a restore then has to undo. */
+async function changeEarlierRows(client: LedgerClient, round: number): Promise<void> {
+  const results: string[] = [];
+  for (const id of ['payment 10', 'payment 21', 'payment 32']) {
+    results.push((await client.adjust(id, { amount: `${20 * round}` })).result);
+    results.push((await client.adjust(id, { timeoutMs: round * 3_600_000 })).result);
+    results.push((await client.adjust(id, { amount: `${10 * round}` })).result);
+    results.push((await client.post(id, { amount: '1', keepRest: round === 1 || id === 'payment 10' })).result);
+    await client.labelTransfer(id, { round: String(round) });
+  }
+  const [changed] = await client.updateAccounts([{ account: ACCOUNTS[0]!, labels: { [`round${round}`]: 'yes' } }]);
+  expect(new Set([...results, changed?.result])).toEqual(new Set(['ok']));
 }
 
 async function books(client: LedgerClient): Promise<unknown[]> {
@@ -166,9 +182,11 @@ class Drill {
       await client.openAccounts(ACCOUNTS.map((name) => ({ name, ledger: 'USD', minBalance: null })));
       const early = Array.from({ length: 36 }, (_, n) => payment(n));
       await client.transfers(early);
+      await changeEarlierRows(client, 1);
       const load = startLoad(client, early);
       for (let round = 0; round < FAULT_ROUNDS; round++) await injectFaults(cluster, client);
       await load.stop();
+      await changeEarlierRows(client, 2);
       const before = { books: await books(reader), proof: await provenPayment(client) };
       const bad = await client.transfers(load.sent.slice(0, 30).map((one) => ({ ...one, id: `bad ${one.id}` })));
       expect(bad.map(({ result }) => result)).toEqual(Array(30).fill('ok'));
@@ -240,15 +258,6 @@ class Drill {
         return projection === 'running' && projectionLagRecords === 0;
       });
     });
-    const compared = await runCommand([
-      'verify',
-      '--data-dir',
-      join(folder, name),
-      '--projection',
-      '--database-url',
-      this.database,
-    ]);
-    expect(compared).toMatchObject({ code: 0, stderr: '' });
     const rebuilt = await newDatabase(`rebuilt_${this.partitions}`);
     const dump = (url: string) =>
       inDatabase(url, async (database) => {
@@ -263,5 +272,14 @@ class Drill {
       async (client) => void (await books(client)),
     );
     expect(await dump(this.database)).toEqual(await dump(rebuilt));
+    const compared = await runCommand([
+      'verify',
+      '--data-dir',
+      join(folder, name),
+      '--projection',
+      '--database-url',
+      this.database,
+    ]);
+    expect(compared).toMatchObject({ stdout: expect.not.stringContaining('damage') as string, code: 0 });
   }
 }

@@ -20,13 +20,13 @@ export class FolderStore implements ObjectStore {
   /** @param root must exist. It is not created, so that a missing mount does not go unnoticed. */
   constructor(private readonly root: string) {}
 
-  put(key: string, bytes: Buffer): Promise<void> {
+  put(key: string, parts: readonly Buffer[]): Promise<void> {
     return this.run(key, 'written', async () => {
       const path = join(this.root, key);
       await this.makeFolder(dirname(key));
       const temporary = `${path}.${randomBytes(4).toString('hex')}${TEMPORARY_SUFFIX}`;
       try {
-        await writeDurably(temporary, bytes);
+        await writeDurably(temporary, parts);
         await rename(temporary, path);
       } catch (error) {
         await rm(temporary, { force: true });
@@ -91,10 +91,13 @@ export class FolderStore implements ObjectStore {
   }
 }
 
-async function writeDurably(path: string, bytes: Buffer): Promise<void> {
+async function writeDurably(path: string, parts: readonly Buffer[]): Promise<void> {
   const file = await open(path, 'wx', 0o600);
   try {
-    await file.writeFile(bytes);
+    const { bytesWritten } = await file.writev(parts);
+    // A write that fails half way is reported as a short one.
+    if (bytesWritten < parts.reduce((sum, { length }) => sum + length, 0))
+      throw new Error('the disk is full or failing');
     await file.sync();
   } finally {
     await file.close();

@@ -42,9 +42,11 @@ export class S3Store implements ObjectStore {
     });
   }
 
-  put(key: string, bytes: Buffer): Promise<void> {
+  put(key: string, parts: readonly Buffer[]): Promise<void> {
     return this.request(key, 'written', async (abortSignal) => {
-      await this.client.send(new PutObjectCommand({ ...this.objectAt(key), Body: bytes }), { abortSignal });
+      await this.client.send(new PutObjectCommand({ ...this.objectAt(key), Body: Buffer.concat(parts) }), {
+        abortSignal,
+      });
     });
   }
 

@@ -82,7 +82,7 @@ export function newClusterLines({ nodeName, clusterId, verified }: Restored, dat
 /** Lists the groups that are missing from the backup. In a larger cluster, each node holds only some of the groups. */
 function lostLines(groups: readonly number[]): string[] {
   if (groups.length === 0) return [];
-  return [`LOST: ${groups.length} partitions of streams, which this node did not hold: groups ${groups.join(', ')}`];
+  return [`LOST: ${groups.length} partitions of streams, which the source does not have: groups ${groups.join(', ')}`];
 }
 
 /** Returns the size of the backup file, or 0 for stdin, whose size is unknown. */

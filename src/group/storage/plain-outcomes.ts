@@ -90,6 +90,22 @@ export async function readExpandedRows(
   return rows;
 }
 
+/** Returns the stored rows of a batch whose records are all in plain chunks, and undefined for any other batch. */
+export async function readPlainRows(
+  batch: Buffer,
+  readRow: (offset: number) => Promise<Buffer>,
+): Promise<readonly StoredRows[] | undefined> {
+  const chunks = packedChunks(batch);
+  if (chunks.reduce((sum, { count }) => sum + count, 0) !== readHeader(batch).count) return undefined;
+  const stored: StoredRows[] = [];
+  for (const { offset } of chunks) {
+    const rows = await readRow(offset);
+    if (!isForChunk(rows) || firstCorruptOutcome(rows, offset) >= 0) return undefined;
+    stored.push({ offset, rows });
+  }
+  return stored;
+}
+
 /** The chunks of packed rows that are large enough to be stored as one row. */
 function packedChunks(batch: Buffer): readonly PackedChunk[] {
   const { kind, baseOffset, count } = readHeader(batch);

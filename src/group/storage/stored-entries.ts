@@ -1,0 +1,54 @@
+import { readHeader } from '../../log/batch';
+import { LogDamageError, LogRangeError } from '../../log/log-errors';
+import type { LogStore } from '../../log/log-store';
+import type { OutcomeStore } from '../../log/outcomes';
+import type { ProjectionSource } from '../../projection/source';
+import { readPlainRows, rowsToStore, type StoredRows } from './plain-outcomes';
+
+/** An applied entry with its outcomes in their compact form. */
+export interface StoredEntry {
+  readonly batch: Buffer;
+  readonly runs: readonly StoredRows[];
+}
+
+interface StoredEntrySources {
+  readonly log: Pick<LogStore, 'read'>;
+  readonly outcomes: Pick<OutcomeStore, 'read'>;
+  /** Verifies and repairs outcomes, and gets entries that this node lacks from elsewhere. */
+  readonly feed: ProjectionSource;
+}
+
+/**
+ * Reads about `maxBytes` of applied entries. The outcomes of plain packed transfers are not expanded on the way, which
+ * would be a third of the cost of archiving them.
+ */
+export async function readStoredEntries(
+  sources: StoredEntrySources,
+  fromIndex: number,
+  maxBytes: number,
+): Promise<readonly StoredEntry[]> {
+  const plain = await leadingPlainEntries(sources, fromIndex, maxBytes);
+  if (plain.length > 0) return plain;
+  const { batches } = await sources.feed.fetch(fromIndex, maxBytes);
+  return batches.map(({ batch, outcomes }) => ({ batch, runs: rowsToStore(batch, outcomes) }));
+}
+
+/** An entry that is not applied yet has no outcomes, so it is never among the results. */
+async function leadingPlainEntries(
+  { log, outcomes }: StoredEntrySources,
+  fromIndex: number,
+  maxBytes: number,
+): Promise<readonly StoredEntry[]> {
+  const found: StoredEntry[] = [];
+  try {
+    for (const batch of await log.read(fromIndex, maxBytes)) {
+      const runs = readHeader(batch).count > 0 && (await readPlainRows(batch, (offset) => outcomes.read(offset, 1)));
+      if (!runs) break;
+      found.push({ batch, runs });
+    }
+  } catch (error) {
+    // The feed reads dropped and damaged entries from a peer.
+    if (!(error instanceof LogRangeError) && !(error instanceof LogDamageError)) throw error;
+  }
+  return found;
+}
