@@ -1,8 +1,8 @@
 /** Runs `task` once after `millis` milliseconds. Returns a function that cancels the timer. */
-export type ScheduleOnce = (millis: number, task: () => void) => () => void;
+export type ScheduleOnce = (ms: number, task: () => void) => () => void;
 
-export const systemScheduleOnce: ScheduleOnce = (millis, task) => {
-  const timer = setTimeout(task, millis);
+export const systemScheduleOnce: ScheduleOnce = (ms, task) => {
+  const timer = setTimeout(task, ms);
   timer.unref();
   return () => clearTimeout(timer);
 };
@@ -22,7 +22,7 @@ export class ChangeSignal {
   }
 
   /** Resolves at the next `notify`, after `millis`, or when `signal` is aborted, whichever comes first. */
-  next(millis: number, signal?: AbortSignal): Promise<void> {
+  next(ms: number, signal?: AbortSignal): Promise<void> {
     if (signal?.aborted) return Promise.resolve();
     return new Promise((resolve) => {
       const done = (): void => {
@@ -31,7 +31,7 @@ export class ChangeSignal {
         signal?.removeEventListener('abort', done);
         resolve();
       };
-      const cancel = this.after(millis, done);
+      const cancel = this.after(ms, done);
       this.waiters.add(done);
       signal?.addEventListener('abort', done);
     });

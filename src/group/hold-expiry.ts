@@ -71,11 +71,11 @@ export class HoldExpiry {
     const { replica, reader } = this.options;
     const next = this.stopPolling && replica.isLeader ? reader().nextExpiry() : undefined;
     if (next === undefined || next >= this.scheduledExpiry) return;
-    const millis = (next - replica.logMicros()) / 1_000;
-    if (millis > POLL_INTERVAL_MS) return;
+    const ms = (next - replica.logMicros()) / 1_000;
+    if (ms > POLL_INTERVAL_MS) return;
     this.cancelTimer?.();
     this.scheduledExpiry = next;
-    this.cancelTimer = this.environment.after(Math.max(BATCH_WINDOW_MS, millis), () => this.run());
+    this.cancelTimer = this.environment.after(Math.max(BATCH_WINDOW_MS, ms), () => this.run());
   }
 
   private run(): void {

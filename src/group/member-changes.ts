@@ -14,7 +14,7 @@ interface MemberChangesOptions {
   readonly handOver: (deadlineMs: number) => Promise<void>;
   /** Monotonic clock in milliseconds. */
   readonly now: () => number;
-  readonly pause: (millis: number) => Promise<void>;
+  readonly pause: (ms: number) => Promise<void>;
 }
 
 const POLL_MS = 20;

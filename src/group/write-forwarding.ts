@@ -33,7 +33,7 @@ interface WriteForwardingOptions {
   /** The version of the rules that this node has applied. */
   readonly rulesVersion: () => number;
   /** Resolves after `millis`, or as soon as the leader changes. */
-  readonly leaderChange: (millis: number) => Promise<void>;
+  readonly leaderChange: (ms: number) => Promise<void>;
 }
 
 /** Maximum pause before the next attempt. It ends early when there is a new leader. */

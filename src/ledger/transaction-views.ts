@@ -74,10 +74,10 @@ function membersOf(
   id: TransferId,
 ): Pick<StoredTransaction<number>, 'size' | 'members'> {
   const key = idFieldsOf(id);
-  const crossing = notes.findAll(NoteKind.TRANSACTION_MEMBER, key.id.words);
-  if (crossing[0] !== undefined) {
-    const members = crossing.map((bytes) => ({ index: bytes.readUInt16LE(4), transfer: bytes.readUInt32LE(0) }));
-    return { size: crossing[0].readUInt16LE(6), members: members.sort((a, b) => a.index - b.index) };
+  const memberNotes = notes.findAll(NoteKind.TRANSACTION_MEMBER, key.id.words);
+  if (memberNotes[0] !== undefined) {
+    const members = memberNotes.map((bytes) => ({ index: bytes.readUInt16LE(4), transfer: bytes.readUInt32LE(0) }));
+    return { size: memberNotes[0].readUInt16LE(6), members: members.sort((a, b) => a.index - b.index) };
   }
   const row = transactions.find(key.source, key.id);
   const size = row < 0 ? 0 : transactions.size(row);

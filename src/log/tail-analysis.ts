@@ -78,15 +78,15 @@ class TailAnalyzer {
   }
 
   async analyze(): Promise<TailAnalysis> {
-    const { endPosition, lastMark, problem: fault } = this.scan;
+    const { endPosition, lastMark, problem } = this.scan;
     const dirtyEnd = await this.lastNonZero(endPosition);
-    if (dirtyEnd === endPosition && (fault === undefined || endPosition === this.size)) return { verdict: 'clean' };
+    if (dirtyEnd === endPosition && (problem === undefined || endPosition === this.size)) return { verdict: 'clean' };
     const laterMark = await this.findMark(nextMarkPosition(endPosition), dirtyEnd);
     if (laterMark) {
       const good = await this.findBatch(endPosition, laterMark.position);
       return this.damaged(good?.index ?? laterMark.firstIndex);
     }
-    if (fault !== undefined && lastMark) return this.analyzeFlush(lastMark, dirtyEnd);
+    if (problem !== undefined && lastMark) return this.analyzeFlush(lastMark, dirtyEnd);
     return this.analyzeWithoutMark(nextMarkPosition(endPosition), dirtyEnd);
   }
 

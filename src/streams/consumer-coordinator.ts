@@ -35,7 +35,7 @@ export interface ConsumerCoordinatorOptions {
   /** Monotonic clock in milliseconds. */
   readonly now: () => number;
   /** Runs `task` once after `millis` milliseconds. */
-  readonly after: (millis: number, task: () => void) => void;
+  readonly after: (ms: number, task: () => void) => void;
   readonly signal: () => Pick<ChangeSignal, 'next' | 'notify'>;
   /**
    * Session timeout: a member that sends no heartbeat for this long is considered dead, and its partitions are
@@ -76,8 +76,8 @@ export class ConsumerCoordinator {
       throw new NodeError('CONSUMER_NAME_INVALID', message, { field: 'consumer' });
     }
     const { now, signal, newName, sessionTimeoutMs } = this.options;
-    const heartbeat = (request: ConsumerHeartbeat, millis: number): Promise<HeartbeatResponse> =>
-      this.heartbeat(request, millis);
+    const heartbeat = (request: ConsumerHeartbeat, ms: number): Promise<HeartbeatResponse> =>
+      this.heartbeat(request, ms);
     const memberOptions = { consumer, stream, name: newName(), heartbeat, now, signal, sessionTimeoutMs };
     const member = await ConsumerMember.join(memberOptions, deadlineMs);
     this.localMemberReports();

@@ -38,7 +38,7 @@ interface ConsumerSessionsOptions {
   readonly catalog: () => CatalogReader;
   /** Monotonic clock in milliseconds. */
   readonly now: () => number;
-  readonly after: (millis: number, task: () => void) => void;
+  readonly after: (ms: number, task: () => void) => void;
   /**
    * Session timeout: a member that sends no heartbeat for this long is considered dead, and its partitions are
    * reassigned.

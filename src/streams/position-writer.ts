@@ -17,7 +17,7 @@ interface PositionWriterOptions {
    */
   readonly replica: Pick<Replica, 'submit' | 'leaderId'> & { status(): Pick<CoreStatus, 'term'> };
   /** Runs `task` once after `millis` milliseconds. */
-  readonly after: (millis: number, task: () => void) => void;
+  readonly after: (ms: number, task: () => void) => void;
 }
 
 interface PendingWrite {

@@ -29,7 +29,7 @@ const KEYS = new Map(['shop', 'root'].map((subject) => [subject, { subject, by: 
 const LEDGER = clientDefinition('ledger.v1.Ledger');
 
 let port: SingleNodePort;
-let rights: Permissions;
+let granted: Permissions;
 let grpc: GrpcDoor;
 let http: HttpDoorUnderTest;
 const clients: Partial<Record<'shop' | 'root', Client>> = {};
@@ -39,7 +39,7 @@ const [SHOP_1, SHOP_2, BANK, ALICE] = [1, 2, 3, 4];
 beforeEach(async () => {
   port = new SingleNodePort();
   port.createUsd({ noMinimum: true });
-  rights = new Permissions(await Policy.read(POLICY));
+  granted = new Permissions(await Policy.read(POLICY));
   const authentication = new Authentication({
     tls: false,
     isRequired: () => true,
@@ -47,7 +47,7 @@ beforeEach(async () => {
   });
   const admission = new Admission({
     authentication,
-    policy: { permissions: () => rights, ensureCaughtUp: () => undefined },
+    policy: { permissions: () => granted, ensureCaughtUp: () => undefined },
     hasExternalAuth: false,
     clock: systemClock,
     log: { warn: () => undefined },
@@ -379,9 +379,9 @@ describe('a foreign account looks like a missing one', () => {
 
 test('changing an account shows its balance only with the permission to read it', async () => {
   const close = () => get('/accounts/alice', 'shop', { method: 'PATCH', body: '{"closed": false}' });
-  rights.change(await Policy.read('p, shop, *, open'));
+  granted.change(await Policy.read('p, shop, *, open'));
   expect((await close()).body).toEqual(expect.not.objectContaining({ balance: expect.anything() }));
-  rights.change(await Policy.read('p, shop, *, open\np, shop, *, read'));
+  granted.change(await Policy.read('p, shop, *, open\np, shop, *, read'));
   expect((await close()).body.balance.posted).toBe('1.00');
 });
 
@@ -389,7 +389,7 @@ test('a payment opens a new account unless the policy gives its name to another 
   await root(LEDGER.CreateLedgers, {
     ledgers: [{ code: 'PTS', scale: 0, auto_open: true, default_no_min_balance: true }],
   });
-  rights.change(
+  granted.change(
     await Policy.read(
       `${POLICY}p, shop, debit/PTS/shop:*, transfer\np, shop, credit/PTS/*, transfer\np, other, account/USD/other:*, open`,
     ),
@@ -407,7 +407,7 @@ describe('a changed policy', () => {
   test('ends a watch', async () => {
     const stream = follow(clients.shop!, LEDGER.WatchBalances, { accounts: ['shop:1'] });
     await stream.first(1);
-    rights.change(await Policy.read('p, root, *, transfer'));
+    granted.change(await Policy.read('p, root, *, transfer'));
     await root(LEDGER.CreateTransfers, { transfers: [pay('later', 'bank', 'shop:1')] });
     expect(await stream.ending()).toMatchObject({ code: 7, reason: 'NOT_PERMITTED' });
     expect(stream.received).toHaveLength(1);
@@ -418,14 +418,14 @@ describe('a changed policy', () => {
     const records = follow(clients.root!, clientDefinition('log.v1.Log').ConsumeStream, { offset: 0 });
     const events = await fetch(`${http.url}/api/v1/records/events`, { headers: { authorization: 'Bearer root' } });
     await Promise.all([watch.first(1), records.first(6)]);
-    rights.change(await Policy.read('p, shop, account/USD/shop:2, read\np, root, stream/orders, consume'));
+    granted.change(await Policy.read('p, shop, account/USD/shop:2, read\np, root, stream/orders, consume'));
     for (const stream of [watch, records]) expect(await stream.ending()).toMatchObject({ reason: 'NOT_PERMITTED' });
     expect(await events.text()).toContain('"code":"not_permitted"');
   });
 
   test('ends a stream of batches', async () => {
     const stream = openStream(clients.shop!, LEDGER.SubmitBatches);
-    rights.change(await Policy.read('p, root, *, transfer'));
+    granted.change(await Policy.read('p, root, *, transfer'));
     stream.call.write({ sequence: '1', rows: Buffer.alloc(64) });
     expect(await stream.ending()).toMatchObject({ code: 7, reason: 'NOT_PERMITTED' });
   });

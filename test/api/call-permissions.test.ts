@@ -40,7 +40,7 @@ const tokens = new Map<string, string>();
 beforeAll(async () => {
   issuer = await TokenIssuer.create();
   const lines = ['root', 'leaver'].flatMap((name) => ACTIONS.map((action) => `p, ${name}, *, ${action}`));
-  const rights = new Permissions(await Policy.read(lines.join('\n')));
+  const granted = new Permissions(await Policy.read(lines.join('\n')));
   const port = new SingleNodePort();
   port.createUsd();
   admission = new Admission({
@@ -50,7 +50,7 @@ beforeAll(async () => {
       tokens: new IssuerTokens({ issuer: ISSUER, audience: AUDIENCE, keys: issuer.keys }),
       keys: new IssuedKeys(() => port.ledger),
     }),
-    policy: { permissions: () => rights, ensureCaughtUp: () => undefined },
+    policy: { permissions: () => granted, ensureCaughtUp: () => undefined },
     hasExternalAuth: true,
     clock: systemClock,
     log: { warn: (fields) => warnings.push(fields) },

@@ -31,15 +31,15 @@ describe('every API reports an error under the same name', () => {
     [ResultCode.ACCOUNTS_MUST_HAVE_THE_SAME_LEDGER, status.FAILED_PRECONDITION, 422],
     [ResultCode.OVERFLOW, status.FAILED_PRECONDITION, 422],
   ])('result %i', (code, grpc, http) => {
-    const fault = errorForResult(resultInfo(code));
-    expect([fault.grpcStatus, fault.httpStatus, fault.reason]).toEqual([grpc, http, ResultCode[code]]);
+    const problem = errorForResult(resultInfo(code));
+    expect([problem.grpcStatus, problem.httpStatus, problem.reason]).toEqual([grpc, http, ResultCode[code]]);
   });
 
   test('every validation error is a client error', () => {
     for (const error of Object.keys(VALIDATION_ERRORS) as ValidationErrorName[]) {
-      const fault = errorForResult(refusalInfo(error), 'field');
-      expect([fault.grpcStatus, fault.httpStatus]).toEqual([status.INVALID_ARGUMENT, 400]);
-      expect(fault.fieldViolations).toEqual([{ field: 'field', description: fault.message }]);
+      const problem = errorForResult(refusalInfo(error), 'field');
+      expect([problem.grpcStatus, problem.httpStatus]).toEqual([status.INVALID_ARGUMENT, 400]);
+      expect(problem.fieldViolations).toEqual([{ field: 'field', description: problem.message }]);
     }
   });
 
@@ -52,8 +52,12 @@ describe('every API reports an error under the same name', () => {
     ['OUT_OF_RANGE', 400, false],
     ['NOT_FOUND', 404, false],
   ])('the node error %s is HTTP %i; retryable: %s', (code, http, retry) => {
-    const fault = toApiError(new NodeError('NO_LEADER', 'Because.', { code }), 'here', unexpected);
-    expect([fault.grpcStatus, fault.httpStatus, fault.retryAfterMs !== undefined]).toEqual([status[code], http, retry]);
+    const problem = toApiError(new NodeError('NO_LEADER', 'Because.', { code }), 'here', unexpected);
+    expect([problem.grpcStatus, problem.httpStatus, problem.retryAfterMs !== undefined]).toEqual([
+      status[code],
+      http,
+      retry,
+    ]);
   });
 });
 
@@ -70,8 +74,8 @@ test('ok is not an error', () => {
 
 test('an unexpected error is INTERNAL, hides its details and is reported', () => {
   const reported: unknown[] = [];
-  const fault = toApiError(new TypeError('secret'), 'Produce', (error, where) => reported.push(error, where));
-  expect([fault.code, fault.httpStatus, fault.message]).toEqual([
+  const problem = toApiError(new TypeError('secret'), 'Produce', (error, where) => reported.push(error, where));
+  expect([problem.code, problem.httpStatus, problem.message]).toEqual([
     'INTERNAL',
     HTTP_STATUS.INTERNAL,
     expect.not.stringContaining('secret'),
@@ -80,9 +84,9 @@ test('an unexpected error is INTERNAL, hides its details and is reported', () =>
 });
 
 test('a message fits a header: bounded, and without unpaired surrogates', () => {
-  const fault = new ApiError('NOT_FOUND', `\ud800${'x'.repeat(10_000)}`);
-  expect(fault.message).toHaveLength(513);
-  expect(() => encodeURI(fault.message)).not.toThrow();
+  const problem = new ApiError('NOT_FOUND', `\ud800${'x'.repeat(10_000)}`);
+  expect(problem.message).toHaveLength(513);
+  expect(() => encodeURI(problem.message)).not.toThrow();
   expect(invalid('f', 'JSON_INVALID', 'why')).toMatchObject({ fieldViolations: [{ field: 'f', description: 'why' }] });
 });
 

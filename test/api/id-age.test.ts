@@ -35,8 +35,8 @@ afterEach(async () => {
   expect(grpc.unforeseen.errors).toEqual([]);
 });
 
-function madeAt(millis: number): string {
-  return `${millis
+function madeAt(ms: number): string {
+  return `${ms
     .toString(16)
     .padStart(12, '0')
     .replace(/^(.{8})/, '$1-')}-7${uuidV7().slice(15)}`;

@@ -51,10 +51,10 @@ beforeAll(async () => {
   writeFileSync(files.ca, authority.pair.cert);
   const events = { info: () => undefined, warn: () => undefined };
   const certificates = await LiveCertificates.open({ use: 'server', files, nodeName: 'n1', events, now: Date.now });
-  const rights = new Permissions(await Policy.read(ACTIONS.map((action) => `p, root, *, ${action}`).join('\n')));
+  const granted = new Permissions(await Policy.read(ACTIONS.map((action) => `p, root, *, ${action}`).join('\n')));
   const admission = new Admission({
     authentication: new Authentication({ tls: true, isRequired: () => true }),
-    policy: { permissions: () => rights, ensureCaughtUp: () => undefined },
+    policy: { permissions: () => granted, ensureCaughtUp: () => undefined },
     hasExternalAuth: true,
     clock: systemClock,
     log: events,

@@ -11,7 +11,7 @@ import { encodePackedRows } from '../support/record-bytes';
 const { OpenAccounts, CreateTransfers, SubmitBatches, GetBalance } = clientDefinition('ledger.v1.Ledger');
 const HOUR = 3_600_000;
 
-function fault(quota: RefusalQuota, subject: string): ApiError | undefined {
+function problem(quota: RefusalQuota, subject: string): ApiError | undefined {
   try {
     quota.admit(subject);
     return undefined;
@@ -28,39 +28,39 @@ describe('the quota of refusals', () => {
   test('allows a burst, and refills at the hourly rate', () => {
     const quota = new RefusalQuota(10, clock);
     quota.charge('a', 9);
-    expect(fault(quota, 'a')).toBeUndefined();
+    expect(problem(quota, 'a')).toBeUndefined();
     quota.charge('a', 2);
-    const refused = fault(quota, 'a');
+    const refused = problem(quota, 'a');
     expect(refused).toMatchObject({ code: 'RESOURCE_EXHAUSTED', reason: 'REFUSAL_QUOTA', httpStatus: 429 });
     // The bucket refills at ten an hour and needs two: one to repay the overdraft and one to spend.
     expect(refused?.retryAfterMs).toBe(HOUR / 5);
     time += HOUR / 5 - 1;
-    expect(fault(quota, 'a')).toBeDefined();
+    expect(problem(quota, 'a')).toBeDefined();
     time += 1;
-    expect(fault(quota, 'a')).toBeUndefined();
+    expect(problem(quota, 'a')).toBeUndefined();
     quota.charge('a', 1);
     time += 100 * HOUR;
     quota.charge('a', 11);
-    expect(fault(quota, 'a')).toBeDefined();
+    expect(problem(quota, 'a')).toBeDefined();
   });
 
   test('is separate for each caller', () => {
     const quota = new RefusalQuota(10, clock);
     quota.charge('a', 10);
-    expect([fault(quota, 'a') === undefined, fault(quota, 'b') === undefined]).toEqual([false, true]);
+    expect([problem(quota, 'a') === undefined, problem(quota, 'b') === undefined]).toEqual([false, true]);
   });
 
   test('tracks a limited number of callers', () => {
     const quota = new RefusalQuota(1, clock);
     for (let i = 0; i <= 4096; i++) quota.charge(`caller ${i}`, 1);
-    expect(fault(quota, 'caller 0')).toBeUndefined();
-    expect(fault(quota, 'caller 1')).toBeDefined();
+    expect(problem(quota, 'caller 0')).toBeUndefined();
+    expect(problem(quota, 'caller 1')).toBeDefined();
   });
 
   test('can be turned off', () => {
     const quota = new RefusalQuota(Infinity, clock);
     quota.charge('a', 1e9);
-    expect(fault(quota, 'a')).toBeUndefined();
+    expect(problem(quota, 'a')).toBeUndefined();
   });
 
   test.each([

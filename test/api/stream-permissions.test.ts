@@ -25,18 +25,18 @@ type Subject = (typeof SUBJECTS)[number];
 const LOG = clientDefinition('log.v1.Log');
 const record = { value: Buffer.from('paid') };
 
-let rights: Permissions;
+let granted: Permissions;
 let grpc: GrpcDoor;
 let http: HttpDoorUnderTest;
 const clients = new Map<Subject, Client>();
 
 beforeEach(async () => {
   const port = new SingleNodePort();
-  rights = new Permissions(await Policy.read(POLICY));
+  granted = new Permissions(await Policy.read(POLICY));
   const keys = new Map(SUBJECTS.map((subject) => [subject as string, { subject, by: 'key' } as const]));
   const admission = new Admission({
     authentication: new Authentication({ tls: false, isRequired: () => true, keys: { find: (key) => keys.get(key) } }),
-    policy: { permissions: () => rights, ensureCaughtUp: () => undefined },
+    policy: { permissions: () => granted, ensureCaughtUp: () => undefined },
     hasExternalAuth: false,
     clock: systemClock,
     log: { warn: () => undefined },
@@ -131,7 +131,7 @@ test('revoking a permission also ends open streams', async () => {
   const member = openStream(of('billing'), LOG.JoinConsumer);
   member.call.write({ consumer: 'b', stream: 'orders' });
   await Promise.all([reading.first(1), member.first(2)]);
-  rights.change(await Policy.read(POLICY.replace('stream/orders*, consume', 'stream/orders.*, consume')));
+  granted.change(await Policy.read(POLICY.replace('stream/orders*, consume', 'stream/orders.*, consume')));
   await call(of('root'), LOG.Produce, { record, stream: 'orders' });
   const wanted = refused('billing not permitted to consume to stream/orders');
   expect(await reading.ending()).toMatchObject(wanted);

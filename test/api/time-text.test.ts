@@ -103,10 +103,10 @@ describe('a point in history', () => {
 
 describe('microseconds as a number', () => {
   test('are refused if they look like another unit, now or in fifty years', () => {
-    for (const millis of [Date.UTC(1990, 0, 1), Date.UTC(2024, 4, 31, 12, 4, 56), Date.UTC(2076, 0, 1)]) {
-      expect([millis, Math.floor(millis / 1000)].map(isPlausibleMicros)).toEqual([false, false]);
-      expect(isPlausibleMicros(millis * 1000)).toBe(true);
-      expect(guessTimeFromDigits(String(millis))).toBe(guessTimeFromDigits(String(millis * 1000)));
+    for (const ms of [Date.UTC(1990, 0, 1), Date.UTC(2024, 4, 31, 12, 4, 56), Date.UTC(2076, 0, 1)]) {
+      expect([ms, Math.floor(ms / 1000)].map(isPlausibleMicros)).toEqual([false, false]);
+      expect(isPlausibleMicros(ms * 1000)).toBe(true);
+      expect(guessTimeFromDigits(String(ms))).toBe(guessTimeFromDigits(String(ms * 1000)));
     }
     const others = [20_240_531, 20_240_531_120_000, 45_443, -1, 0.5, 2 ** 53, Number.NaN];
     expect(others.filter(isPlausibleMicros)).toEqual([]);

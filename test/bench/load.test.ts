@@ -33,14 +33,14 @@ describe('Latencies', () => {
 
 describe('runClosedLoop', () => {
   test('keeps exactly the given number of calls in flight, and counts their work', async () => {
-    let underWay = 0;
+    let inFlight = 0;
     let most = 0;
     const abort = new AbortController();
     const call = async (n: number): Promise<number> => {
       if (n === 50) abort.abort();
-      most = Math.max(most, ++underWay);
+      most = Math.max(most, ++inFlight);
       await new Promise((resolve) => setImmediate(resolve));
-      underWay -= 1;
+      inFlight -= 1;
       return 3;
     };
     const result = await runClosedLoop({ inFlight: 7, seconds: 60, signal: abort.signal, call });

@@ -125,8 +125,8 @@ describe('a ledger-node in the foreground', () => {
     const { code, stderr } = await start('--bootstrap', option, `127.0.0.1:${address.port}`).ended;
     holder.close();
     expect(code).toBe(1);
-    const fault = `ledger-node: ${option} 127\\.0\\.0\\.1:${address.port} cannot be listened on: [^\\n]+`;
-    expect(stderr).toMatch(new RegExp(`^${fault}\\n$`));
+    const problem = `ledger-node: ${option} 127\\.0\\.0\\.1:${address.port} cannot be listened on: [^\\n]+`;
+    expect(stderr).toMatch(new RegExp(`^${problem}\\n$`));
   });
 
   test('reads options from a file and the environment, and flags take precedence', async () => {

@@ -79,10 +79,10 @@ describe('a change of the leader', () => {
   test('by election causes refused writes to be resent', async () => {
     let refusals = 0;
     cluster.leader = undefined;
-    for (const door of cluster.doors) {
-      door.beforeWrite = () => {
+    for (const api of cluster.doors) {
+      api.beforeWrite = () => {
         if (++refusals > 5) cluster.leader = 'node-2';
-        if (cluster.leader !== door.name) throw noLeader();
+        if (cluster.leader !== api.name) throw noLeader();
       };
     }
     expect(await client.transfer(TRANSFER)).toMatchObject({ result: 'ok', replayed: false });
@@ -104,8 +104,8 @@ describe('an overloaded leader', () => {
 describe('the deadline', () => {
   test('of a transfer that no server accepts reports the last refusal, and nothing is applied', async () => {
     const refusal = { code: 'RESOURCE_EXHAUSTED', reason: 'OVERLOADED' } as const;
-    for (const door of cluster.doors) {
-      door.beforeWrite = () => {
+    for (const api of cluster.doors) {
+      api.beforeWrite = () => {
         // The retry delay exceeds the caller's timeout, so the call times out between attempts rather than during one.
         throw new NodeError(refusal.reason, 'Too much waits.', { retryAfterMs: 60_000 });
       };
@@ -116,7 +116,7 @@ describe('the deadline', () => {
 
   test('of a transfer that was sent but not answered reports an unknown outcome', async () => {
     const stuck = promiseWithKey();
-    for (const door of cluster.doors) door.beforeWrite = () => stuck.promise;
+    for (const api of cluster.doors) api.beforeWrite = () => stuck.promise;
     const answer = client.transfer(TRANSFER, { timeoutMs: 1_000 });
     await expect(answer).rejects.toMatchObject({ reason: 'OUTCOME_UNKNOWN', outcomeUnknown: true });
     stuck.open();
@@ -134,7 +134,7 @@ describe('the deadline', () => {
 
   test('of a read expires if no server responds', async () => {
     const stuck = promiseWithKey();
-    for (const door of cluster.doors) door.beforeRead = () => stuck.promise;
+    for (const api of cluster.doors) api.beforeRead = () => stuck.promise;
     const read = client.balance('A', { timeoutMs: 200 });
     // The server's "not available yet" error races with the timeout, so either code is correct.
     await expect(read.catch((error: LedgerError) => error.code)).resolves.toMatch(/^(UNAVAILABLE|DEADLINE_EXCEEDED)$/);
@@ -144,15 +144,15 @@ describe('the deadline', () => {
 
 describe('an unreachable cluster', () => {
   test('cannot be connected to', async () => {
-    await Promise.all(cluster.doors.map((door) => door.die()));
+    await Promise.all(cluster.doors.map((api) => api.die()));
     const connecting = cluster.connect({ timeoutMs: 100 });
     await expect(connecting).rejects.toMatchObject({ code: 'UNAVAILABLE', reason: 'NO_CLUSTER' });
   });
 
   test('is found again when it returns, and in-flight transfers complete', async () => {
-    await Promise.all(cluster.doors.map((door) => door.die()));
+    await Promise.all(cluster.doors.map((api) => api.die()));
     const answer = client.transfer(TRANSFER, { timeoutMs: 60_000 });
-    await Promise.all(cluster.doors.map((door) => door.listen()));
+    await Promise.all(cluster.doors.map((api) => api.listen()));
     expect(await answer).toMatchObject({ result: 'ok' });
     expect(cluster.shared.posted('B')).toBe('1.00');
   });

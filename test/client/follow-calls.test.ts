@@ -102,9 +102,9 @@ describe('consumeStream with a filter', () => {
       if (i % 2 === 0) expected.push((await pay('Alice', 'Bob', '1')).offset);
       else await client.produce('noise');
       if (i % 10 !== 5) continue;
-      const door = cluster.door(1 + (i % 20 === 5 ? 0 : 1));
-      await door.die();
-      await door.listen();
+      const api = cluster.door(1 + (i % 20 === 5 ? 0 : 1));
+      await api.die();
+      await api.listen();
     }
     await eventually('all of them', () => seen.length === expected.length);
     expect(seen).toEqual(expected);

@@ -32,7 +32,7 @@ describe('a transfer', () => {
 
   test('goes to the leader, wherever the client first asked', async () => {
     await client.transfer({ debitAccount: 'Alice', creditAccount: 'Bob', amount: '1', ledger: 'USD' });
-    expect(cluster.doors.map((door) => door.writes)).toEqual([1, 0, 0]);
+    expect(cluster.doors.map((api) => api.writes)).toEqual([1, 0, 0]);
   });
 
   test('that is retried gets the original result', async () => {

@@ -51,7 +51,7 @@ describe('produce', () => {
   test('is not resent if its outcome is unknown', async () => {
     cluster.door(0).beforeAnswer = () => cluster.door(0).die();
     await expect(client.produce('once')).rejects.toMatchObject({ reason: 'OUTCOME_UNKNOWN', outcomeUnknown: true });
-    expect(cluster.doors.map((door) => door.writes)).toEqual([1, 0, 0]);
+    expect(cluster.doors.map((api) => api.writes)).toEqual([1, 0, 0]);
   });
 
   test('is resent if at-least-once delivery was requested', async () => {
@@ -146,9 +146,9 @@ describe('consumeStream', () => {
     for (let i = 0; i < count; i++) {
       await client.produce(`v${i}`);
       if (i % 60 === 30) {
-        const door = cluster.door(1 + (i % 120 === 30 ? 0 : 1));
-        await door.die();
-        await door.listen();
+        const api = cluster.door(1 + (i % 120 === 30 ? 0 : 1));
+        await api.die();
+        await api.listen();
       }
     }
     expect((await records).map((record) => record.value.toString())).toEqual(
@@ -172,7 +172,7 @@ describe('consumeStream', () => {
     await client.produce('b');
     cluster.shared.firstOffset = 1;
     await expect(take(client.consumeStream(0), 1)).rejects.toMatchObject({ code: 'OUT_OF_RANGE' });
-    await Promise.all(cluster.doors.map((door) => door.die()));
+    await Promise.all(cluster.doors.map((api) => api.die()));
     await expect(take(client.consumeStream(1, { timeoutMs: 100 }), 1)).rejects.toMatchObject({ code: 'UNAVAILABLE' });
   });
 

@@ -23,11 +23,11 @@ afterEach(async () => {
 });
 
 /** Replaces a server of this cluster with a server of another cluster at the same address. */
-async function replace(door) {
-  await door.die();
+async function replace(api) {
+  await api.die();
   const [stranger] = other.doors;
   await stranger.die();
-  stranger.address = door.address;
+  stranger.address = api.address;
   await stranger.listen();
 }
 

@@ -18,7 +18,7 @@ afterEach(async () => {
   expect(cluster.unforeseen).toEqual([]);
 });
 
-const readsOf = (): number[] => cluster.doors.map((door) => door.reads);
+const readsOf = (): number[] => cluster.doors.map((api) => api.reads);
 
 describe('reads', () => {
   test('go to the followers in turn', async () => {
@@ -52,7 +52,7 @@ describe('reads', () => {
   });
 
   test('and writes use the given addresses if the advertised ones are unreachable', async () => {
-    for (const door of cluster.doors) cluster.advertised.set(door.name, `127.0.0.1:${cluster.doors.indexOf(door) + 1}`);
+    for (const api of cluster.doors) cluster.advertised.set(api.name, `127.0.0.1:${cluster.doors.indexOf(api) + 1}`);
     const outside = await cluster.connect({ refreshIntervalMs: 50 });
     const transfer = { debitAccount: 'Alice', creditAccount: 'Bob', amount: '1', ledger: 'USD' };
     for (let i = 0; i < 5; i++) expect(await outside.transfer(transfer)).toMatchObject({ result: 'ok' });
@@ -94,8 +94,8 @@ describe('consistency', () => {
   });
 
   test('that no server can meet is refused after each server was tried once', async () => {
-    for (const door of cluster.doors) {
-      door.beforeRead = () => {
+    for (const api of cluster.doors) {
+      api.beforeRead = () => {
         throw new NodeError('STALE_READ', 'Behind.');
       };
     }

@@ -91,8 +91,8 @@ test('a server error in the middle of a write leaves the outcome unknown', async
 });
 
 test('a write that no server accepted is reported as not applied, with its id for a retry', async () => {
-  for (const door of cluster.doors) {
-    door.beforeWrite = () => {
+  for (const api of cluster.doors) {
+    api.beforeWrite = () => {
       // The retry delay exceeds the caller's timeout, so the call times out between attempts rather than during one.
       throw new NodeError('OVERLOADED', 'Too much waits.', { retryAfterMs: 60_000 });
     };
@@ -157,7 +157,7 @@ describe('a signal', () => {
     ]) {
       expect(await errorOf(call)).toMatchObject({ reason: 'ABORTED', outcomeUnknown: false });
     }
-    expect(cluster.doors.map((door) => door.writes)).toEqual([0, 0]);
+    expect(cluster.doors.map((api) => api.writes)).toEqual([0, 0]);
   });
 
   test('that is aborted while a write is in flight leaves its outcome unknown', async () => {

@@ -234,11 +234,11 @@ async function votes(client: LedgerClient, n: number): Promise<boolean> {
   return members.some(({ name, suffrage }) => name === `node-${n + 1}` && suffrage === 'voter');
 }
 
-function withDeadline<T>(promise: Promise<T>, millis: number): Promise<T> {
+function withDeadline<T>(promise: Promise<T>, durationMs: number): Promise<T> {
   return new Promise((resolve, reject) => {
     const timer = setTimeout(
-      () => reject(new Error(`The damaged node neither started nor ended in ${millis} ms.`)),
-      millis,
+      () => reject(new Error(`The damaged node neither started nor ended in ${durationMs} ms.`)),
+      durationMs,
     );
     promise.then(resolve, reject).finally(() => clearTimeout(timer));
   });

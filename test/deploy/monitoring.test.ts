@@ -11,7 +11,7 @@ import { anchors, read, ROOT } from '../docs/documents';
 import { describeWith } from './program';
 
 const RULES = 'deploy/monitoring/alerts.yaml';
-const PATIENCE = 120_000;
+const TIMEOUT_MS = 120_000;
 const alerts = parse(read(RULES)).groups.flatMap(({ rules }) => rules);
 const panels = JSON.parse(read('deploy/monitoring/grafana-dashboard.json')).panels;
 
@@ -56,12 +56,12 @@ describeWith('prometheus', 'a Prometheus with the alerts and the dashboard', () 
   const ask = async (path) => (await (await fetch(`http://${address}/api/v1/${path}`)).json()).data;
 
   async function until(what, condition) {
-    const end = performance.now() + PATIENCE;
+    const end = performance.now() + TIMEOUT_MS;
     for (;;) {
       const found = await condition().catch(() => false);
       if (found) return found;
       if (prometheus.exitCode !== null) throw new Error(`Prometheus ended with status ${prometheus.exitCode}.`);
-      if (performance.now() > end) throw new Error(`Waited ${PATIENCE} ms for ${what}.`);
+      if (performance.now() > end) throw new Error(`Waited ${TIMEOUT_MS} ms for ${what}.`);
       await pause(100);
     }
   }

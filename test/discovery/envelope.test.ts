@@ -7,7 +7,7 @@ import { clock, CLUSTER, tagsOf } from './nodes';
 
 const keyring = Keyring.parse(randomBytes(32).toString('base64'));
 const SENDER = 'node-1.example:8301';
-const LONGEST = `${'x'.repeat(MAX_ADDRESS_BYTES - 6)}:65535`;
+const LONGEST_ADDRESS = `${'x'.repeat(MAX_ADDRESS_BYTES - 6)}:65535`;
 
 test.each([
   ['plain', undefined],
@@ -66,9 +66,20 @@ test('reports why a datagram cannot be opened', () => {
 });
 
 test('the longest record fits one datagram, from the longest address', () => {
-  const sealer = new EnvelopeSealer(LONGEST, keyring, clock);
-  const tags = tagsOf('n'.repeat(63), { rpcAddr: LONGEST, formatVersion: 65_535, partitions: 65_536, nonVoter: true });
-  const record = encodeRecord({ gossipAddr: LONGEST, tags, state: 'left', incarnation: 2 ** 50, goneForMs: 2 ** 50 });
+  const sealer = new EnvelopeSealer(LONGEST_ADDRESS, keyring, clock);
+  const tags = tagsOf('n'.repeat(63), {
+    rpcAddr: LONGEST_ADDRESS,
+    formatVersion: 65_535,
+    partitions: 65_536,
+    nonVoter: true,
+  });
+  const record = encodeRecord({
+    gossipAddr: LONGEST_ADDRESS,
+    tags,
+    state: 'left',
+    incarnation: 2 ** 50,
+    goneForMs: 2 ** 50,
+  });
   // swim prefixes a record with a type byte, and packs it into a compound message with a count and a length.
   expect(record.length + 1 + 5).toBeLessThan(sealer.maxMessageBytes);
   expect(sealer.seal(CLUSTER, Buffer.alloc(sealer.maxMessageBytes)).length).toBe(MAX_DATAGRAM_BYTES);

@@ -5,9 +5,9 @@ import { fences, read, ROOT } from '../docs/documents';
 
 test("the Go ledger's policy lets only root use the log", async () => {
   const policy = await Policy.read(read('examples/go-ledger/policy.csv'));
-  const rights = (name) => ['produce', 'consume'].filter((action) => policy.grantsOf(name).allows(action, '*'));
-  expect(rights('root')).toEqual(['produce', 'consume']);
-  expect(rights('nobody')).toEqual([]);
+  const permissions = (name) => ['produce', 'consume'].filter((action) => policy.grantsOf(name).allows(action, '*'));
+  expect(permissions('root')).toEqual(['produce', 'consume']);
+  expect(permissions('nobody')).toEqual([]);
 });
 
 describeWith('go', 'the Go ledger', () => {

@@ -8,7 +8,7 @@ import { rulesUpTo } from '../support/test-rules';
 import { NodesInProcess } from '../node/node-in-process';
 import type { RecordedEvents } from '../node/recorded-events';
 
-const PATIENCE = 900_000;
+const TIMEOUT_MS = 900_000;
 const NAMES = ['a', 'b', 'c'];
 
 /** Private fields of a node. No API or flag exposes them, so the test accesses them directly. */
@@ -34,12 +34,12 @@ beforeEach(async () => {
     { name: 'Alice', ledger: 'USD', minBalance: null },
     { name: 'Bob', ledger: 'USD' },
   ]);
-}, PATIENCE);
+}, TIMEOUT_MS);
 
 afterEach(async () => {
   await client.close();
   await nodes.close();
-}, PATIENCE);
+}, TIMEOUT_MS);
 
 const insides = (name: string): NodeInternals => nodes.node(name) as unknown as NodeInternals;
 const leader = (): string => NAMES.find((name) => insides(name).group.replica.isLeader) ?? '';
@@ -140,5 +140,5 @@ test.each([
     });
     expect(insides(broken).backend.cluster.readiness().ready).toBe(true);
   },
-  PATIENCE,
+  TIMEOUT_MS,
 );

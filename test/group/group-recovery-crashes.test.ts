@@ -4,7 +4,7 @@ import { SeededRandom } from '../support/seeded-random';
 import { DamagedMember, TERM } from './repair-kit';
 import { isPowerLoss } from './storage-crash-kit';
 
-const PATIENCE = 300_000;
+const TIMEOUT_MS = 300_000;
 const batches = new BatchChain().many(20, { payload: Buffer.alloc(300, 3) });
 const hex = (some: readonly Buffer[]): string[] => some.map((batch) => batch.toString('hex'));
 
@@ -96,6 +96,6 @@ describe('a power loss at any point of a startup that discards part of the log',
         return;
       }
     },
-    PATIENCE,
+    TIMEOUT_MS,
   );
 });

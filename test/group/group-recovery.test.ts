@@ -99,8 +99,8 @@ describe('damage that no peer can repair', () => {
     expect(lastIndex).toBeLessThan(12);
     expect(hex(await readWholeLog(storage.log))).toEqual(hex(batches.slice(0, lastIndex)));
     expect(storage.mayHaveLost).toEqual({ index: 20, term: TERM });
-    const aside = member.namesInLog().filter((name) => name.endsWith('.damaged-1'));
-    expect(aside.map((name) => name.replace('.damaged-1', ''))).toEqual(
+    const quarantined = member.namesInLog().filter((name) => name.endsWith('.damaged-1'));
+    expect(quarantined.map((name) => name.replace('.damaged-1', ''))).toEqual(
       before.filter((name) => Number.parseInt(name, 10) > lastIndex),
     );
     await storage.close();

@@ -2,7 +2,7 @@ import { AgeRetention } from '../../src/raft/replica/age-retention';
 import { formatted, StorageKit } from './storage-kit';
 import { losePowerEverywhere, refusedRecords, SMALL, type Reference, type Scenario } from './storage-crash-kit';
 
-const PATIENCE = 300_000;
+const TIMEOUT_MS = 300_000;
 const AGE_MS = 10_000;
 const SMALL_BATCH = refusedRecords(1);
 const LARGE_BATCH = refusedRecords(2, 1_500);
@@ -156,6 +156,6 @@ describe('a power loss at any point of', () => {
     async (name) => {
       expect(await losePowerEverywhere(scenarios[name] as Scenario)).toBeGreaterThan(20);
     },
-    PATIENCE,
+    TIMEOUT_MS,
   );
 });

@@ -49,7 +49,7 @@ class Leader {
       call: (to, method, body) => (method === PEER_CALLS.identify ? this.identify(to) : call(body)),
       handOver: async () => void (this.handedOver += 1),
       now: () => this.time,
-      pause: async (millis) => void (this.time += millis),
+      pause: async (ms) => void (this.time += ms),
     });
   }
 }

@@ -110,14 +110,14 @@ class BatchGenerator {
     return encodeValues(kind === 0 ? RecordType.Value : RecordType.Ledger, values);
   }
 
-  /** @param faults number of transfers that are not plain */
-  private packed(records: number, faults: number): Buffer {
+  /** @param invalidRows number of transfers that are not plain */
+  private packed(records: number, invalidRows: number): Buffer {
     const inEuro = this.random.chance(0.2);
     const rows = Array.from({ length: records }, () => {
       const [from, to] = inEuro ? [7, 8] : [1 + this.random.below(3), 4 + this.random.below(2)];
       const amount = this.random.chance(0.1) ? 2n ** 70n : BigInt(1 + this.random.below(1000));
       const row = packed(this.next++, from, to, amount, { userData: BigInt(this.random.below(9)), code: 3 });
-      return this.random.chance(faults) ? this.unlike(row) : row;
+      return this.random.chance(invalidRows) ? this.unlike(row) : row;
     });
     return encodeRows(encodePackedRows(rows));
   }

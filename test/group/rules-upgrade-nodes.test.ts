@@ -2,7 +2,7 @@ import { StartupError } from '../../src/platform/startup-error';
 import { rulesUpTo } from '../support/test-rules';
 import { NodesInProcess } from '../node/node-in-process';
 
-const PATIENCE = 600_000;
+const TIMEOUT_MS = 600_000;
 
 async function startupError(starting: Promise<unknown>): Promise<StartupError> {
   const error: unknown = await starting.then(
@@ -18,7 +18,7 @@ describe('new rules, on full nodes that emulate different program versions', () 
   beforeEach(() => {
     nodes = new NodesInProcess();
   });
-  afterEach(() => nodes.close(), PATIENCE);
+  afterEach(() => nodes.close(), TIMEOUT_MS);
 
   const produceAt = async (name: string, value: string): Promise<void> => {
     const client = await nodes.client(name);
@@ -60,7 +60,7 @@ describe('new rules, on full nodes that emulate different program versions', () 
       await nodes.start('d', rulesUpTo(3));
       await nodes.untilVoters('a', 4);
     },
-    PATIENCE,
+    TIMEOUT_MS,
   );
 
   test(
@@ -69,6 +69,6 @@ describe('new rules, on full nodes that emulate different program versions', () 
       await nodes.start('a', rulesUpTo(3));
       expect(await nodes.status('a')).toMatchObject({ rulesVersion: 3, rulesKnown: 3 });
     },
-    PATIENCE,
+    TIMEOUT_MS,
   );
 });

@@ -11,8 +11,8 @@ class Clock {
   now = 1_700_000_000_000;
   private timers: { every: number; due: number; task: () => void }[] = [];
 
-  every = (millis: number, task: () => void): (() => void) => {
-    const timer = { every: millis, due: this.now + millis, task };
+  every = (ms: number, task: () => void): (() => void) => {
+    const timer = { every: ms, due: this.now + ms, task };
     this.timers.push(timer);
     return () => (this.timers = this.timers.filter((other) => other !== timer));
   };
@@ -20,9 +20,9 @@ class Clock {
   wallMicros = (): number => this.now * 1_000;
 
   /** Advances by `millis` in a few large steps. An overdue timer runs only once per step. */
-  async pass(millis: number, steps = 10): Promise<void> {
+  async pass(ms: number, steps = 10): Promise<void> {
     for (let step = 0; step < steps; step++) {
-      this.now += millis / steps;
+      this.now += ms / steps;
       for (const timer of this.timers) {
         if (timer.due > this.now) continue;
         timer.due = this.now + timer.every;

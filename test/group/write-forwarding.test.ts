@@ -61,8 +61,8 @@ class World {
       tracing: { group: 5, now: () => this.now, committedAt: () => this.now },
     }),
     resumeTraces: (parents) => this.traces.get(parents.join()),
-    leaderChange: async (millis) => {
-      this.now += Math.min(millis, STEP_MS);
+    leaderChange: async (ms) => {
+      this.now += Math.min(ms, STEP_MS);
       this.onWait();
     },
   });

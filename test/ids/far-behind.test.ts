@@ -10,7 +10,7 @@ import { IDS_DIRECTORY } from '../../src/ids/id-store';
 import { parseRunFileName } from '../../src/ids/run-format';
 import { DamagedCluster, NODES, until } from '../damage/damaged-cluster';
 
-const PATIENCE = 120_000;
+const TIMEOUT_MS = 120_000;
 const KIB = 1024;
 /** Each round writes a third of a MiB to the log, of which one MiB is retained. */
 const ROUNDS = 15;
@@ -25,8 +25,8 @@ beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'ledger-far-behind-'));
   cluster = await DamagedCluster.at(folder, FLAGS);
   for (let n = 0; n < NODES; n++) expect(await cluster.start(n, n === 0)).toBeUndefined();
-  client = await cluster.client([0, 1], PATIENCE);
-  await until('three voters', PATIENCE, async () => {
+  client = await cluster.client([0, 1], TIMEOUT_MS);
+  await until('three voters', TIMEOUT_MS, async () => {
     const members = await client.members();
     return members.filter(({ suffrage }) => suffrage === 'voter').length === NODES;
   });
@@ -35,13 +35,13 @@ beforeAll(async () => {
     { name: 'bank', ledger: 'USD', minBalance: null },
     { name: 'alice', ledger: 'USD' },
   ]);
-}, PATIENCE);
+}, TIMEOUT_MS);
 
 afterAll(async () => {
   await client.close();
   await cluster.stopAll();
   rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
-}, PATIENCE);
+}, TIMEOUT_MS);
 
 function transfersOf(round: number): (TransferInput & { readonly id: string })[] {
   return Array.from({ length: TRANSFERS }, (_, i) => ({
@@ -80,19 +80,19 @@ test(
       }
     }
     const left = before!.status!.groups[0]!.lastIndex;
-    await until('the others to drop what it lacks', PATIENCE, async () => {
+    await until('the others to drop what it lacks', TIMEOUT_MS, async () => {
       const serving = (await client.status({})).flatMap(({ status }) => status?.groups[0] ?? []);
       return serving.length === NODES - 1 && serving.every(({ firstIndex }) => firstIndex > left + 1);
     });
     expect(await cluster.start(away)).toBeUndefined();
-    await until('one state on all nodes', PATIENCE, agree);
+    await until('one state on all nodes', TIMEOUT_MS, agree);
 
-    const returned = await cluster.client([away], PATIENCE);
+    const returned = await cluster.client([away], TIMEOUT_MS);
     const [server] = (await returned.status({})).filter(({ address }) => address === cluster.rpcAddress(away));
     // The first entries that the node missed are not in its log, because it received them as a snapshot.
     expect(server?.status?.groups[0]?.firstIndex).toBeGreaterThan(left + 1);
     let runs: string[] = [];
-    await until('some runs', PATIENCE, async () => {
+    await until('some runs', TIMEOUT_MS, async () => {
       runs = readdirSync(join(cluster.dataDir(away), 'groups', '0', IDS_DIRECTORY)).filter((file) =>
         file.endsWith('.rows'),
       );
@@ -105,15 +105,15 @@ test(
     }
     const shown = await returned.getTransfer('order 5', { consistency: 'stale' });
     expect(Buffer.from(shown.metadata)).toEqual(metadataOf(5));
-    await until('it to lead', PATIENCE, async () => (await returned.transferLeadership('node-3')) === 'node-3');
+    await until('it to lead', TIMEOUT_MS, async () => (await returned.transferLeadership('node-3')) === 'node-3');
     for (let round = 0; round < ROUNDS; round++) {
       for (const { id, offset, replayed } of await client.transfers(transfersOf(round))) {
         expect([replayed, offset]).toEqual([true, done.get(id)]);
       }
     }
-    await until('one state on all nodes', PATIENCE, agree);
+    await until('one state on all nodes', TIMEOUT_MS, agree);
     expect(cluster.fatal).toEqual([]);
     await returned.close();
   },
-  3 * PATIENCE,
+  3 * TIMEOUT_MS,
 );

@@ -104,9 +104,9 @@ test('closing waits for in-flight lookups, and later lookups are refused', async
   const store = await written.open();
   const { archive } = store;
   const ids = written.idsOf(written.rows.map((_, row) => row));
-  const underWay = store.lookUp(ids);
+  const inFlight = store.lookUp(ids);
   await store.stop();
-  expect(await underWay).toHaveLength(written.rows.length);
+  expect(await inFlight).toHaveLength(written.rows.length);
   expect(() => archive.lookUp(ids)).toThrow('closed');
   expect(written.files.openFiles).toBe(0);
 });

@@ -175,14 +175,14 @@ async function nanosPerId(
   idOf: (i: number, into: Uint32Array, at: number) => void,
 ): Promise<number> {
   const ids = new Uint32Array(BATCH * WORDS);
-  let millis = 0;
+  let ms = 0;
   for (let batch = 0; batch < batches; batch++) {
     for (let i = 0; i < BATCH; i++) idOf(batch * BATCH + i, ids, i * WORDS);
     const began = performance.now();
     await archive.lookUp(ids);
-    millis += performance.now() - began;
+    ms += performance.now() - began;
   }
-  return (millis * 1e6) / (batches * BATCH);
+  return (ms * 1e6) / (batches * BATCH);
 }
 
 function seconds(since: number): number {

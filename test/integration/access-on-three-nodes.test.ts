@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { ClusterProcess, STEADY } from '../support/cluster-process';
 import { ledger } from '../cli/ledger/run-command';
 
-const PATIENCE = 120_000;
+const TIMEOUT_MS = 120_000;
 const NODES = [0, 1, 2];
 let cluster: ClusterProcess;
 
@@ -33,7 +33,7 @@ async function ask(node: number, key: string, path: string, body?: object): Prom
 async function untilAll(key: string, path: string, status: number): Promise<void> {
   for (const node of NODES) {
     const what = `status ${status} for ${path}`;
-    await cluster.node(node).until(what, PATIENCE, async () => (await ask(node, key, path)).status === status);
+    await cluster.node(node).until(what, TIMEOUT_MS, async () => (await ask(node, key, path)).status === status);
   }
 }
 

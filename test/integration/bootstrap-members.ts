@@ -7,7 +7,7 @@ import { NodeProcess } from '../../src/bench/node-process';
 import { LedgerClient } from '../../src/client';
 import { type SeededRandom } from '../support/seeded-random';
 
-export interface FoundersOptions {
+export interface BootstrapMembersOptions {
   readonly count: number;
   /**
    * Returns the flags, which are the same for all nodes. `addresses` lists all gossip addresses, separated by commas.
@@ -22,7 +22,7 @@ export class BootstrapMembers {
     readonly nodes: readonly NodeProcess[],
   ) {}
 
-  static async createNodes({ count, flags }: FoundersOptions): Promise<BootstrapMembers> {
+  static async createNodes({ count, flags }: BootstrapMembersOptions): Promise<BootstrapMembers> {
     const folder = mkdtempSync(join(tmpdir(), 'ledger-founders-'));
     const ports = (await freePorts(3 * count)).map((port) => `127.0.0.1:${port}`);
     const addresses = Array.from({ length: count }, (_, i) => {
@@ -55,8 +55,8 @@ export class BootstrapMembers {
     return [...new Set(serving.map(({ cluster }) => String(cluster)))];
   }
 
-  async untilSaid(node: NodeProcess, message: RegExp, patience = 120_000): Promise<void> {
-    await node.until(`it to say ${message.source}`, patience, async () => message.test(node.log(1 << 22)));
+  async untilSaid(node: NodeProcess, message: RegExp, waitLimitMs = 120_000): Promise<void> {
+    await node.until(`it to say ${message.source}`, waitLimitMs, async () => message.test(node.log(1 << 22)));
   }
 
   /** Waits until each node is serving or has exited. */

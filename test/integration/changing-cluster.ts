@@ -8,7 +8,7 @@ import { NodeProcess, type NodeAddresses } from '../../src/bench/node-process';
 import { NodeCommand } from '../cli/node-command';
 import { STEADY } from '../support/cluster-process';
 
-const PATIENCE = 120_000;
+const TIMEOUT_MS = 120_000;
 /** Each poll opens a connection, which takes CPU time from the nodes. */
 const POLL_MS = 100;
 
@@ -86,7 +86,7 @@ export class ChangingCluster {
     asked = 'node-1',
   ): Promise<Map<string, MemberView>> {
     let members = new Map<string, MemberView>();
-    await this.node(asked).until(what, PATIENCE, async () => {
+    await this.node(asked).until(what, TIMEOUT_MS, async () => {
       members = await this.members(asked);
       if (condition(members)) return true;
       await pause(POLL_MS);

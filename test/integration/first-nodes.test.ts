@@ -18,28 +18,28 @@ const together = (expected: number) => (addresses: string) => [
 ];
 
 describe('nodes that are started with the same flags', () => {
-  let founders: BootstrapMembers;
-  afterEach(() => founders.close());
+  let bootstrapMembers: BootstrapMembers;
+  afterEach(() => bootstrapMembers.close());
 
   test(
     'bootstrap a cluster once the expected number is present, and later nodes join it',
     async () => {
-      founders = await BootstrapMembers.createNodes({ count: 4, flags: together(3) });
-      const [a, b, c, late] = founders.nodes;
+      bootstrapMembers = await BootstrapMembers.createNodes({ count: 4, flags: together(3) });
+      const [a, b, c, late] = bootstrapMembers.nodes;
       for (const node of [a!, b!]) node.start();
-      await founders.untilSaid(a!, /"2 of 3 nodes are ready to begin a cluster"/);
-      expect(founders.clusters()).toEqual([]);
+      await bootstrapMembers.untilSaid(a!, /"2 of 3 nodes are ready to begin a cluster"/);
+      expect(bootstrapMembers.clusters()).toEqual([]);
       c!.start();
       await Promise.all([a!, b!, c!].map((node) => node.untilReady(READY)));
       late!.start();
       await late!.untilReady(READY);
-      await founders.expectOneLedger();
+      await bootstrapMembers.expectOneLedger();
       // A node that has lost its disk must not bootstrap a new cluster.
       await a!.kill9();
       rmSync(a!.dataDir, { recursive: true });
       a!.start();
       await a!.untilReady(READY);
-      await founders.expectOneLedger();
+      await bootstrapMembers.expectOneLedger();
     },
     4 * READY,
   );
@@ -50,18 +50,18 @@ describe('nodes that are started with the same flags', () => {
       for (let seed = SEED; seed < SEED + RUNS; seed += 1) {
         const random = new SeededRandom(seed);
         const count = 3 + (RUNS > 1 ? random.below(3) : 0);
-        founders = await BootstrapMembers.createNodes({
+        bootstrapMembers = await BootstrapMembers.createNodes({
           count,
           flags: together(Math.floor(count / 2) + 1 + random.below(2)),
         });
         try {
-          await founders.startSomehow(random);
-          await Promise.all(founders.nodes.map((node) => node.untilReady(READY)));
-          await founders.expectOneLedger();
+          await bootstrapMembers.startSomehow(random);
+          await Promise.all(bootstrapMembers.nodes.map((node) => node.untilReady(READY)));
+          await bootstrapMembers.expectOneLedger();
         } catch (error) {
           throw new Error(`To repeat: ${repeat(seed)}\n${String(error)}`, { cause: error });
         } finally {
-          await founders.close();
+          await bootstrapMembers.close();
         }
       }
     },
@@ -74,25 +74,27 @@ describe('nodes that are started with the same flags', () => {
       for (let seed = SEED; seed < SEED + RUNS; seed += 1) {
         const random = new SeededRandom(seed);
         const count = 2 + random.below(2);
-        founders = await BootstrapMembers.createNodes({
+        bootstrapMembers = await BootstrapMembers.createNodes({
           count,
           flags: (addresses) => ['--bootstrap', '--start-join-addrs', addresses],
         });
         try {
-          for (const node of founders.nodes) node.start();
-          await Promise.all(founders.nodes.map((node) => founders.untilSaid(node, /asking for the cluster/)));
+          for (const node of bootstrapMembers.nodes) node.start();
+          await Promise.all(
+            bootstrapMembers.nodes.map((node) => bootstrapMembers.untilSaid(node, /asking for the cluster/)),
+          );
           await pause(random.below(3_000));
-          for (const node of founders.nodes) if (random.chance(0.7)) node.suspend();
+          for (const node of bootstrapMembers.nodes) if (random.chance(0.7)) node.suspend();
           await pause(random.below(5_000));
-          for (const node of founders.nodes) node.resume();
-          await founders.untilDecided();
-          const said = founders.nodes.map((node) => node.log(1 << 22));
+          for (const node of bootstrapMembers.nodes) node.resume();
+          await bootstrapMembers.untilDecided();
+          const said = bootstrapMembers.nodes.map((node) => node.log(1 << 22));
           expect(said.filter((log) => log.includes('a new cluster begins here'))).toHaveLength(1);
           expect(said.filter((log) => log.includes('ledger-node: --bootstrap refused: '))).toHaveLength(count - 1);
         } catch (error) {
           throw new Error(`To repeat: ${repeat(seed)}\n${String(error)}`, { cause: error });
         } finally {
-          await founders.close();
+          await bootstrapMembers.close();
         }
       }
     },

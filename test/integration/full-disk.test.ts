@@ -6,7 +6,7 @@ import { mountSmallDisk, type SmallDisk } from '../support/small-disk';
 import { ChangingCluster } from './changing-cluster';
 
 const MIB = 1 << 20;
-const PATIENCE = 120_000;
+const TIMEOUT_MS = 120_000;
 const SMALL = ['--segment-bytes', '1MiB'];
 /** Timeout for a write that a full disk refuses. All other writes must complete within it too. */
 const HURRY = { timeoutMs: 15_000 };
@@ -42,7 +42,7 @@ function fill({ path }: SmallDisk, left: number): () => void {
 /** The test is skipped where no disk can be mounted. */
 function onSmallDisk(name: string, run: (disk: SmallDisk) => Promise<void>): void {
   if (typeof disk === 'string') reportSkipped(name, disk);
-  else test(name, () => run(disk), 4 * PATIENCE);
+  else test(name, () => run(disk), 4 * TIMEOUT_MS);
 }
 
 test('a small disk that cannot be mounted says why', () => {
@@ -53,7 +53,7 @@ onSmallDisk(
   'a node whose disk fills up refuses writes, serves reads, lives, and goes on when there is room',
   async () => {
     const node = await cluster.start('node-1', { flags: SMALL, first: ['--bootstrap'], again: [] });
-    await node.untilReady(PATIENCE);
+    await node.untilReady(TIMEOUT_MS);
     const value = (n: number): Buffer => Buffer.concat([Buffer.from(`${n} `), Buffer.alloc(100_000, 'x')]);
 
     let written = 0;
@@ -99,9 +99,9 @@ onSmallDisk(
     // The node stops and restarts cleanly on a full disk, and keeps its data.
     expect(await node.stop()).toMatchObject({ code: 0 });
     node.start();
-    await node.untilReady(PATIENCE);
+    await node.untilReady(TIMEOUT_MS);
     disks[0]?.resize(64 * MIB);
-    await node.until('writes to be taken again', PATIENCE, async () => {
+    await node.until('writes to be taken again', TIMEOUT_MS, async () => {
       try {
         return (await cluster.ask('node-1', (client) => client.produce(value(written), HURRY))) === written;
       } catch (error) {
@@ -121,7 +121,7 @@ onSmallDisk(
     const node = cluster.node('node-1');
     await cluster.ask('node-1', (client) => client.transferLeadership('node-1'));
 
-    const makeRoom = fill(small, 2 * MIB);
+    const freeSpace = fill(small, 2 * MIB);
     await cluster.until(
       'another leader',
       (members) => [...members.values()].some((one) => one.isLeader && one.name !== 'node-1'),
@@ -137,8 +137,8 @@ onSmallDisk(
     expect(await http('node-1', '/healthz')).toMatchObject({ status: 200 });
     await cluster.ask('node-1', async (client) => expect((await client.consume(0)).offset).toBe(0));
 
-    makeRoom();
-    await node.until('the follower to catch up', PATIENCE, async () => {
+    freeSpace();
+    await node.until('the follower to catch up', TIMEOUT_MS, async () => {
       const found = /^ledger_log_next_offset\{group="0"\} (\d+)$/m.exec(await node.metrics());
       return Number(found?.[1]) > offset && !(await saysFull('node-1'));
     });
@@ -152,27 +152,27 @@ onSmallDisk(
     const value = Buffer.alloc(200_000, 'z');
     const lagging = cluster.node('node-1');
     small.resize(40 * MIB);
-    await lagging.until('the ballast', PATIENCE, async () => {
+    await lagging.until('the ballast', TIMEOUT_MS, async () => {
       if (existsSync(join(small.path, 'ballast'))) return true;
       await cluster.ask('node-2', (client) => client.produce(value));
       return false;
     });
-    const makeRoom = fill(small, 0);
+    const freeSpace = fill(small, 0);
     expect(await lagging.stop()).toMatchObject({ code: 0 });
     const oldest = join(small.path, 'groups', '0', 'log', '00000000000000000001.log');
     expect(existsSync(oldest)).toBe(true);
     const node = await cluster.start('node-1', { flags: [...SMALL, '--retention-bytes', '2MiB'] });
-    await node.untilReady(PATIENCE);
-    await node.until('old segments to go', PATIENCE, async () => {
+    await node.untilReady(TIMEOUT_MS);
+    await node.until('old segments to go', TIMEOUT_MS, async () => {
       if (!existsSync(oldest)) return true;
       await cluster.ask('node-2', (client) => client.produce(value));
       return false;
     });
 
     const offset = await cluster.ask('node-2', (client) => client.produce(value));
-    await node.until('the follower to catch up', PATIENCE, async () => {
+    await node.until('the follower to catch up', TIMEOUT_MS, async () => {
       return Number(/^ledger_log_next_offset\{group="0"\} (\d+)$/m.exec(await node.metrics())?.[1]) > offset;
     });
-    makeRoom();
+    freeSpace();
   },
 );

@@ -5,7 +5,7 @@ import { LedgerClient, LedgerError } from '../../src/client';
 import { ClusterProcess } from '../support/cluster-process';
 
 const PARTITIONS = 6;
-const PATIENCE = 120_000;
+const TIMEOUT_MS = 120_000;
 /** Number of records that each partition accepts between two kills. */
 const BETWEEN_KILLS = 20;
 /** Minimum number of streams that are created and deleted. */
@@ -25,7 +25,7 @@ describe('streams on three nodes that are killed in turn, and then all at once',
 
   beforeAll(async () => {
     cluster = await ClusterProcess.start({ nodes: 3, flags: ['--snapshot-bytes', '1MiB'] });
-    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: PATIENCE });
+    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS });
     await client.createStream('orders', PARTITIONS);
   });
 
@@ -61,7 +61,7 @@ describe('streams on three nodes that are killed in turn, and then all at once',
       until: node.until.bind(node),
     }))) {
       const folders = (): string[] => readdirSync(join(dataDir, 'groups')).sort();
-      await until(`the groups of deleted streams to go from ${name}`, PATIENCE, () =>
+      await until(`the groups of deleted streams to go from ${name}`, TIMEOUT_MS, () =>
         Promise.resolve(folders().join() === expected.join()),
       );
     }
@@ -100,7 +100,7 @@ describe('streams on three nodes that are killed in turn, and then all at once',
   /** Resolves when each partition has accepted more records. */
   async function untilWritten(): Promise<void> {
     const wanted = acknowledged.map(({ size }) => size + BETWEEN_KILLS);
-    const deadline = performance.now() + PATIENCE;
+    const deadline = performance.now() + TIMEOUT_MS;
     while (acknowledged.some(({ size }, partition) => size < wanted[partition]!)) {
       if (performance.now() > deadline) {
         const sizes = acknowledged.map(({ size }) => size).join();
@@ -111,7 +111,7 @@ describe('streams on three nodes that are killed in turn, and then all at once',
   }
 
   async function check(address: string): Promise<void> {
-    const one = await LedgerClient.connect({ addresses: [address], timeoutMs: PATIENCE });
+    const one = await LedgerClient.connect({ addresses: [address], timeoutMs: TIMEOUT_MS });
     try {
       for (const [partition, places] of acknowledged.entries()) {
         const { nextOffset } = await one.stream('orders').range(partition);

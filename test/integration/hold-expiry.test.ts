@@ -7,19 +7,19 @@ import { NodeConnections } from './node-connections';
 const HOLDS = 20;
 /** Long enough that no hold expires before the test advances the nodes' clocks, however long the setup takes. */
 const TIMEOUT_MS = 3_600_000;
-const PATIENCE = 120_000;
+const WAIT_LIMIT_MS = 120_000;
 
 describe('holds that expire while their leader is dead', () => {
   const clock = new WallClock();
   let cluster: ClusterProcess;
-  let doors: NodeConnections;
+  let apis: NodeConnections;
   let client: LedgerClient;
 
   beforeAll(async () => {
     Object.assign(process.env, clock.environment);
     cluster = await ClusterProcess.start({ nodes: 3, flags: STEADY });
-    doors = new NodeConnections(cluster);
-    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: PATIENCE });
+    apis = new NodeConnections(cluster);
+    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: WAIT_LIMIT_MS });
     await client.openAccounts([
       { name: 'funding', ledger: 'USD', minBalance: null },
       { name: 'Alice', ledger: 'USD' },
@@ -29,7 +29,7 @@ describe('holds that expire while their leader is dead', () => {
 
   afterAll(async () => {
     await client?.close();
-    doors?.close();
+    apis?.close();
     await cluster?.close();
     for (const name of Object.keys(clock.environment)) delete process.env[name];
     clock.remove();
@@ -45,26 +45,26 @@ describe('holds that expire while their leader is dead', () => {
     const old = await cluster.leader();
     await cluster.kill9(old);
     clock.setAhead(2 * TIMEOUT_MS);
-    await cluster.node((old + 1) % 3).until('the holds to be let go of', PATIENCE, async () => {
-      return (await doors.pending('Alice')).every((pending) => pending === '1.00');
+    await cluster.node((old + 1) % 3).until('the holds to be let go of', WAIT_LIMIT_MS, async () => {
+      return (await apis.pending('Alice')).every((pending) => pending === '1.00');
     });
     await cluster.restart(old);
     await cluster.untilVoters(3);
 
     const [expired, forEver] = [HoldStatus.EXPIRED, HoldStatus.PENDING];
     for (const node of [0, 1, 2]) {
-      const views = await Promise.all(ids.map((id) => doors.lookUp(node, id)));
+      const views = await Promise.all(ids.map((id) => apis.lookUp(node, id)));
       expect(views.map(({ hold: one }) => one!.status)).toEqual(ids.map(() => expired));
-      expect((await doors.lookUp(node, 'for-ever')).hold!.status).toBe(forEver);
+      expect((await apis.lookUp(node, 'for-ever')).hold!.status).toBe(forEver);
       const late = { id: `late-${node}`, kind: TransferKind.POST, pending_id: ids[node]! };
-      expect(await doors.create(node, late)).toMatchObject([{ result: 'pending_transfer_expired' }]);
+      expect(await apis.create(node, late)).toMatchObject([{ result: 'pending_transfer_expired' }]);
     }
-    expect(await doors.pending('Alice')).toEqual(['1.00', '1.00', '1.00']);
+    expect(await apis.pending('Alice')).toEqual(['1.00', '1.00', '1.00']);
     expect((await client.balance('Alice')).available).toBe(`${HOLDS}.00`);
 
     const { expiries, made } = await recordsOfHolds();
     expect(expiries).toEqual(made);
-    expect(new Set(await doors.stateHashes()).size).toBe(1);
+    expect(new Set(await apis.stateHashes()).size).toBe(1);
   });
 
   /** Returns the ids of the expiring holds, in order of creation and in order of release. */

@@ -8,7 +8,7 @@ import { SeededRandom } from '../support/seeded-random';
 const LEDGER = clientDefinition('ledger.v1.Ledger');
 const ROUNDS = 3;
 const READS = 20;
-const PATIENCE = 120_000;
+const TIMEOUT_MS = 120_000;
 /** How long the old leader gets requests while it is isolated. This exceeds its maximum election timeout. */
 const ISOLATED_MS = 3_000;
 const REFUSALS: readonly unknown[] = ['UNAVAILABLE', 'DEADLINE_EXCEEDED'];
@@ -25,7 +25,7 @@ describe('a leader that was suspended while another was elected', () => {
 
   beforeAll(async () => {
     cluster = await SoakCluster.start(3, new SeededRandom(1), findings);
-    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: PATIENCE });
+    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS });
     await client.openAccounts([
       { name: 'funding', ledger: 'USD', minBalance: null },
       { name: 'Alice', ledger: 'USD' },
@@ -47,7 +47,7 @@ describe('a leader that was suspended while another was elected', () => {
         leaderNamed: () => undefined,
         admit: () => undefined,
       });
-      await connection.unary(LEDGER.GetBalance, { account: 'Alice' }, PATIENCE);
+      await connection.unary(LEDGER.GetBalance, { account: 'Alice' }, TIMEOUT_MS);
       old.suspend();
       const others = cluster.nodes.filter((node) => node !== old).map(({ name }) => name);
       const cut = others.flatMap((name) => [
@@ -89,7 +89,7 @@ describe('a leader that was suspended while another was elected', () => {
 
   async function leader(): Promise<SoakCluster['nodes'][number]> {
     let name: string | undefined;
-    await cluster.nodes[0]!.process.until('a leader', PATIENCE, async () => {
+    await cluster.nodes[0]!.process.until('a leader', TIMEOUT_MS, async () => {
       const members = await client.members();
       name = members.find(({ isLeader }) => isLeader)?.name;
       return name !== undefined;

@@ -302,8 +302,8 @@ describe('a ledger of two partitions on three nodes', () => {
     const longer = await client.consistencyProof(older);
     expect(longer.newer).toMatchObject({ group: 1 });
     verifyConsistency(longer, published);
-    const crossing = await client.transfer({ debitAccount: payerB, creditAccount: shopA, amount: '0.20' });
-    const both = await client.proof(crossing.id);
+    const crossTransfer = await client.transfer({ debitAccount: payerB, creditAccount: shopA, amount: '0.20' });
+    const both = await client.proof(crossTransfer.id);
     const command = { kind: 'transfer', credit: { name: shopA } };
     expect(verifyProof(both, published)).toMatchObject({ kind: 'batch', result: 'ok', amount: '0.20', command });
     const { start, decision } = splitProof(both)!;

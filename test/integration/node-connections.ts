@@ -8,7 +8,7 @@ import { type CreateTransfersResponse, type TransferOut, type TransferView } fro
 import { clientDefinition } from '../../src/proto/load';
 
 const LEDGER = clientDefinition('ledger.v1.Ledger');
-const PATIENCE = 120_000;
+const TIMEOUT_MS = 120_000;
 
 export interface Outcome {
   readonly result: string;
@@ -26,24 +26,24 @@ export class NodeConnections {
 
   /** Creates transfers through one node. */
   async create(node: number, ...transfers: TransferOut[]): Promise<Outcome[]> {
-    return outcomesOf(await this.at(node).unary(LEDGER.CreateTransfers, { transfers }, PATIENCE));
+    return outcomesOf(await this.at(node).unary(LEDGER.CreateTransfers, { transfers }, TIMEOUT_MS));
   }
 
   async lookUp(node: number, id: string): Promise<TransferView> {
-    const { transfer } = await this.at(node).unary(LEDGER.GetTransfer, { id }, PATIENCE);
+    const { transfer } = await this.at(node).unary(LEDGER.GetTransfer, { id }, TIMEOUT_MS);
     if (!transfer) throw new Error(`Node ${node} answered no transfer.`);
     return transfer;
   }
 
   async posted(node: number, account: string): Promise<string> {
-    const { balance } = await this.at(node).unary(LEDGER.GetBalance, { account }, PATIENCE);
+    const { balance } = await this.at(node).unary(LEDGER.GetBalance, { account }, TIMEOUT_MS);
     return balance?.posted ?? '';
   }
 
   /** Returns an account's pending amount as each running node reports it. */
   async pending(account: string): Promise<string[]> {
     return this.everywhere(async (connection) => {
-      const { balance } = await connection.unary(LEDGER.GetBalance, { account }, PATIENCE);
+      const { balance } = await connection.unary(LEDGER.GetBalance, { account }, TIMEOUT_MS);
       return balance?.debits_pending ?? '';
     });
   }
@@ -57,7 +57,7 @@ export class NodeConnections {
   async stateHashes(): Promise<string[]> {
     const client = await LedgerClient.connect({ addresses: this.cluster.addresses, timeoutMs: 60_000 });
     try {
-      for (const end = performance.now() + PATIENCE; performance.now() < end; await pause(50)) {
+      for (const end = performance.now() + TIMEOUT_MS; performance.now() < end; await pause(50)) {
         const groups = (await client.status({ stateHash: true })).map(({ status }) => status?.groups[0]);
         const isEven = groups.every((group) => group !== undefined && group.appliedIndex === groups[0]?.appliedIndex);
         if (isEven) return groups.map((group) => group?.stateHash ?? '');
@@ -111,11 +111,11 @@ export class ResponseDroppingProxy {
 
   static async before(address: string): Promise<ResponseDroppingProxy> {
     const target = Number(address.split(':')[1]);
-    const server = createServer((near) => door.pass(near, connect({ port: target, host: '127.0.0.1' })));
+    const server = createServer((near) => api.pass(near, connect({ port: target, host: '127.0.0.1' })));
     server.listen(0, '127.0.0.1');
     await once(server, 'listening');
-    const door = new ResponseDroppingProxy(server, (server.address() as AddressInfo).port);
-    return door;
+    const api = new ResponseDroppingProxy(server, (server.address() as AddressInfo).port);
+    return api;
   }
 
   private pass(near: Socket, far: Socket): void {

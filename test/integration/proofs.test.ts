@@ -5,20 +5,20 @@ import { join } from 'node:path';
 import { ledger } from '../cli/ledger/run-command';
 import { DevNode } from './dev-node';
 
-const PATIENCE = 600_000;
+const TIMEOUT_MS = 600_000;
 let node: DevNode;
 let folder: string;
 
 beforeAll(async () => {
   node = await DevNode.start();
   folder = mkdtempSync(join(tmpdir(), 'ledger-proofs-'));
-}, PATIENCE);
+}, TIMEOUT_MS);
 
 afterAll(async () => {
   rmSync(folder, { recursive: true, force: true });
   expect(node.unexpectedErrors()).toEqual([]);
   expect(await node.stop()).toBe(0);
-}, PATIENCE);
+}, TIMEOUT_MS);
 
 const run = (...args: string[]) => ledger(['--addr', `127.0.0.1:${node.rpcPort}`, '--timeout', '60s', ...args]);
 const file = (name: string): string => join(folder, name);
@@ -51,7 +51,7 @@ test(
     expect(await offline(file('missing.json'), '--keys', file('keys.json'))).toMatchObject({ exitCode: 2 });
     expect(await offline(file('proof.json'))).toMatchObject({ exitCode: 2 });
   },
-  PATIENCE,
+  TIMEOUT_MS,
 );
 
 test('a proof honors the requested consistency, and a head is signed by the node that was asked', async () => {

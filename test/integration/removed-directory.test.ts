@@ -1,23 +1,23 @@
 import { cpSync, renameSync, rmSync } from 'node:fs';
 import { ChangingCluster } from './changing-cluster';
 
-const PATIENCE = 120_000;
+const TIMEOUT_MS = 120_000;
 const NAMES = ['node-1', 'node-2', 'node-3'];
 const cluster = new ChangingCluster();
 
 beforeAll(async () => {
   await cluster.start('node-1', { first: ['--bootstrap'] });
-  await cluster.node('node-1').untilReady(PATIENCE);
+  await cluster.node('node-1').untilReady(TIMEOUT_MS);
   for (const name of NAMES.slice(1)) await cluster.start(name);
   for (const name of NAMES.slice(1)) await cluster.untilVoter(name);
-}, 4 * PATIENCE);
+}, 4 * TIMEOUT_MS);
 
 afterAll(() => cluster.close());
 
 /** Waits for a node to exit by itself, and returns its exit code and whether it logged the reason. */
 async function ending(name: string): Promise<{ code: number | null; said: boolean }> {
   const node = cluster.node(name);
-  const until = performance.now() + PATIENCE;
+  const until = performance.now() + TIMEOUT_MS;
   while (node.isRunning && performance.now() < until) await new Promise((resolve) => setTimeout(resolve, 20));
   expect(node.isRunning).toBe(false);
   const { code } = await node.stop();
@@ -35,7 +35,7 @@ test('an idle follower exits when its data directory is replaced by a copy', asy
   rmSync(dataDir, { recursive: true });
   renameSync(`${dataDir}.moved`, dataDir);
   cluster.node(follower).start();
-  await cluster.node(follower).untilReady(PATIENCE);
+  await cluster.node(follower).untilReady(TIMEOUT_MS);
 });
 
 test('a leader whose data directory is deleted ends, another one leads, and nothing acknowledged is missing', async () => {
@@ -51,7 +51,7 @@ test('a leader whose data directory is deleted ends, another one leads, and noth
     () => undefined,
     (error: unknown) => error,
   );
-  const until = performance.now() + PATIENCE;
+  const until = performance.now() + TIMEOUT_MS;
   while (acknowledged.size < 20 && performance.now() < until) await new Promise((resolve) => setTimeout(resolve, 5));
   rmSync(cluster.node(leader).dataDir, { recursive: true, force: true, maxRetries: 10 });
   expect(await ending(leader)).toEqual({ code: 1, said: true });

@@ -54,9 +54,9 @@ async function startTenants(nodes: number, partitions: number): Promise<void> {
   const published = (await ledger(['--addr', lastNode().rpc, '--timeout', '60s', 'keys'])).stdout;
   writeFileSync(file('keys.json'), published);
   keys = parseKeys(published);
-  const founder = await LedgerClient.connect(options);
-  const tokens = await Promise.all(['root', 'shop', 'auditor'].map((name) => founder.createAccessKey(name)));
-  await founder.close();
+  const admin = await LedgerClient.connect(options);
+  const tokens = await Promise.all(['root', 'shop', 'auditor'].map((name) => admin.createAccessKey(name)));
+  await admin.close();
   const [root, shop, auditor] = await Promise.all(
     tokens.map((accessToken) => LedgerClient.connect({ ...options, accessToken })),
   );

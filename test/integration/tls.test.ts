@@ -9,7 +9,7 @@ import { securePeer } from '../../src/security/peer-tls';
 import { ledger } from '../cli/ledger/run-command';
 import { TestNode } from '../raft/transport/peer-fixtures';
 
-const PATIENCE = 120_000;
+const TIMEOUT_MS = 120_000;
 const BOTH = ['serverAuth', 'clientAuth'];
 const DAY = 86_400_000;
 
@@ -28,7 +28,7 @@ describe('a cluster with TLS', () => {
       cert: readFileSync(join(certs, `${name}.crt`), 'utf8'),
       key: readFileSync(join(certs, `${name}.key`), 'utf8'),
     });
-  const connect = (credentials, timeoutMs = PATIENCE) =>
+  const connect = (credentials, timeoutMs = TIMEOUT_MS) =>
     LedgerClient.connect({ addresses: cluster.addresses, timeoutMs, ...credentials });
 
   /** Writes a client certificate to files, in the form that the client accepts. */
@@ -64,11 +64,11 @@ describe('a cluster with TLS', () => {
     await client.close();
     const { http } = cluster.node(0).addresses;
     const withoutCertificate = { caFile: cluster.credentials.caFile };
-    expect(await httpGet(http, '/healthz', PATIENCE, withoutCertificate)).toMatchObject({ status: 200 });
-    expect(JSON.parse((await httpGet(http, '/api/v1/cluster', PATIENCE, withoutCertificate)).text).code).toBe(
+    expect(await httpGet(http, '/healthz', TIMEOUT_MS, withoutCertificate)).toMatchObject({ status: 200 });
+    expect(JSON.parse((await httpGet(http, '/api/v1/cluster', TIMEOUT_MS, withoutCertificate)).text).code).toBe(
       'credentials_required',
     );
-    expect(JSON.parse((await httpGet(http, '/healthz', PATIENCE)).text).code).toBe('tls_required');
+    expect(JSON.parse((await httpGet(http, '/healthz', TIMEOUT_MS)).text).code).toBe('tls_required');
   });
 
   test('works with the command: a named cluster, bulk import, proofs, measurements', async () => {
@@ -141,7 +141,7 @@ describe('a cluster with TLS', () => {
   });
 
   test('reloads the certificates of all nodes and clients under load, and loses nothing', async () => {
-    const client = await connect(cluster.credentials, PATIENCE);
+    const client = await connect(cluster.credentials, TIMEOUT_MS);
     await client.openAccounts([{ name: 'Bob', ledger: 'USD' }]);
     let acknowledged = 0;
     let done = false;
@@ -162,7 +162,7 @@ describe('a cluster with TLS', () => {
           .log(1 << 24)
           .slice(began[i])
           .includes(`loaded new ${what} certificates`);
-      await node.until('new certificates', PATIENCE, async () => said('server') && said('peer'));
+      await node.until('new certificates', TIMEOUT_MS, async () => said('server') && said('peer'));
     }
     // The node's connections are re-established, with the new certificates at both ends.
     await cluster.stop(await cluster.leader());

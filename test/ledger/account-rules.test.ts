@@ -74,9 +74,9 @@ describe('CreateLedger', () => {
     { defaultMaxBalance: -1n },
     { defaultMinBalance: -(10n ** 38n) },
     { defaultMaxBalance: 10n ** 38n },
-  ])('case %# is malformed', (fault) => {
+  ])('case %# is malformed', (problem) => {
     const ledger = new LedgerUnderTest();
-    expect(result(ledger, { ...usd, ...fault })).toBe('malformed_record');
+    expect(result(ledger, { ...usd, ...problem })).toBe('malformed_record');
     expect(ledger.state.reader.counts().ledgers).toBe(0);
   });
 });
@@ -159,9 +159,9 @@ describe('OpenAccount', () => {
     ['malformed_record', { max: { kind: 'given', text: '-1' } }],
     ['malformed_record', { max: { kind: 'given', text: 'lots' } }],
     ['malformed_record', { metadata: Buffer.alloc(1025) }],
-  ])('%s (case %#)', (name, fault) => {
+  ])('%s (case %#)', (name, problem) => {
     const ledger = withUsd();
-    expect(result(ledger, { ...alice, ...fault })).toBe(name);
+    expect(result(ledger, { ...alice, ...problem })).toBe(name);
     expect(ledger.state.reader.counts().accounts).toBe(0);
   });
 

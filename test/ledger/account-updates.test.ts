@@ -119,8 +119,8 @@ describe('a bound on how long ids are remembered', () => {
   const NOW = 1_700_000_000_000;
 
   /** Returns a UUIDv7 with the given time in milliseconds. */
-  function uuid7(millis: number): string {
-    const time = millis.toString(16).padStart(12, '0');
+  function uuid7(ms: number): string {
+    const time = ms.toString(16).padStart(12, '0');
     return `${time.slice(0, 8)}-${time.slice(8)}-7000-8000-00000000000${1}`;
   }
 
@@ -151,9 +151,9 @@ describe('a bound on how long ids are remembered', () => {
 
   test('ids that carry no time, or one too far ahead, are refused', () => {
     const ledger = bounded();
-    const ulid = (millis: number): string => {
+    const ulid = (ms: number): string => {
       let text = '';
-      for (let i = 0, rest = millis; i < 10; i++, rest = Math.floor(rest / 32)) {
+      for (let i = 0, rest = ms; i < 10; i++, rest = Math.floor(rest / 32)) {
         text = '0123456789ABCDEFGHJKMNPQRSTVWXYZ'[rest % 32] + text;
       }
       return `${text}0123456789abcdef`.replace(/[ilo]/g, '0');

@@ -118,8 +118,8 @@ describe('exact to 38 digits', () => {
       fc.string({ unit: fc.constantFrom('0', '1', '9', '.', '-', 'e', ' '), maxLength: 8 }),
     );
     const property = fc.property(texts, scales, fc.boolean(), (text, scale, halfUp) => {
-      const door = minorFromText(text, scale, halfUp ? 'half_up' : 'reject');
-      expect(kernelReads(text, scale, halfUp)).toEqual('error' in door ? door.error : door.minor);
+      const api = minorFromText(text, scale, halfUp ? 'half_up' : 'reject');
+      expect(kernelReads(text, scale, halfUp)).toEqual('error' in api ? api.error : api.minor);
     });
     check('amounts', testSize(1000, 3000), property);
   });

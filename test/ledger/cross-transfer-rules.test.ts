@@ -142,12 +142,12 @@ test('a retry is told that the transfer is in flight until the payee is credited
     const command = asTransfer({ id: 'x', from: 'alice', to: 'bob', amount: '4.00', ledger: 'USD' });
     return both.payers.do({ kind: 'start_crossing', transfer: command, from: PAYERS, to: PAYEES })[0] as object;
   };
-  const underWay = { result: ResultCode.TRANSFER_UNDER_WAY, offset: start, replayed: true };
-  expect(repeat()).toMatchObject(underWay);
+  const inFlight = { result: ResultCode.TRANSFER_UNDER_WAY, offset: start, replayed: true };
+  expect(repeat()).toMatchObject(inFlight);
   both.reserve();
   const decidedAt = both.payers.offset;
   both.decide();
-  expect(repeat()).toMatchObject(underWay);
+  expect(repeat()).toMatchObject(inFlight);
   both.settle();
   both.finish(start);
   expect(repeat()).toMatchObject({ result: ResultCode.OK, offset: decidedAt, amountMoved: 400n, replayed: true });

@@ -88,7 +88,7 @@ const STATES: Readonly<Record<string, (state: LedgerState) => void>> = {
   },
   'spread-groups-decider': ({ reader }) => {
     const open = reader.crossTransferStarts().map((start) => reader.crossTransfer(start));
-    const proposals = open.filter((crossing) => crossing?.kind === 'proposal');
+    const proposals = open.filter((crossTransfer) => crossTransfer?.kind === 'proposal');
     const failed = ResultCode.LINKED_TRANSFER_FAILED;
     const results = [failed, ResultCode.INSUFFICIENT_FUNDS, 0, 0, undefined, undefined];
     expect(proposals.map((proposal) => proposal?.decision?.result)).toEqual(results);

@@ -85,8 +85,8 @@ describe('the validation of a packed batch', () => {
     [undefined, { id: Buffer.concat([Buffer.alloc(15), Buffer.of(1)]) }],
     [undefined, { id: Buffer.concat([Buffer.alloc(15, 0xff), Buffer.of(1)]) }],
     [undefined, { debitHandle: 2 ** 32 + 7, creditHandle: 7 }],
-  ])('%s (case %#) is found, with its row', (error, fault) => {
-    const rows = encodePackedRows([good, good, { ...good, ...fault }]);
+  ])('%s (case %#) is found, with its row', (error, problem) => {
+    const rows = encodePackedRows([good, good, { ...good, ...problem }]);
     expect(validateRows(rows)).toEqual(error === undefined ? undefined : { row: 2, error });
   });
 

@@ -27,7 +27,7 @@ const fields: BatchFields = {
   previousHash: Buffer.alloc(32, 0xab),
 };
 
-function faultOf(action: () => unknown): string {
+function errorOf(action: () => unknown): string {
   try {
     action();
   } catch (error) {
@@ -67,7 +67,7 @@ describe('a sealed batch', () => {
     for (let bit = 0; bit < batch.length * 8; bit++) {
       const rotten = Buffer.from(batch);
       rotten[bit >> 3] = rotten[bit >> 3]! ^ (1 << (bit & 7));
-      expect(faultOf(() => checkBatch(rotten))).not.toBe('none');
+      expect(errorOf(() => checkBatch(rotten))).not.toBe('none');
     }
   });
 
@@ -76,8 +76,8 @@ describe('a sealed batch', () => {
     const forged = sealBatch(fields, [Buffer.from('pay 900')]);
     batch.copy(forged, 128, 128, 160);
     forged.writeUInt32LE(crc32(forged.subarray(12), crc32(forged.subarray(0, 8))), 8);
-    expect(faultOf(() => checkBatch(forged))).toBe('none');
-    expect(faultOf(() => verifyBatch(forged))).toBe('hash');
+    expect(errorOf(() => checkBatch(forged))).toBe('none');
+    expect(errorOf(() => verifyBatch(forged))).toBe('hash');
   });
 
   test('takes a payload of 4 MiB and no more', () => {
@@ -106,19 +106,19 @@ describe('bytes that are not a batch', () => {
   const batch = sealBatch({ ...fields, previousHash: NO_HASH }, [Buffer.from('abc')]);
 
   test('say why', () => {
-    expect(faultOf(() => readHeader(batch.subarray(0, 159)))).toBe('short');
-    expect(faultOf(() => verifyBatch(batch.subarray(0, 160)))).toBe('short');
-    expect(faultOf(() => verifyBatch(Buffer.concat([batch, Buffer.alloc(8)])))).toBe('short');
-    expect(faultOf(() => readHeader(Buffer.alloc(200)))).toBe('magic');
+    expect(errorOf(() => readHeader(batch.subarray(0, 159)))).toBe('short');
+    expect(errorOf(() => verifyBatch(batch.subarray(0, 160)))).toBe('short');
+    expect(errorOf(() => verifyBatch(Buffer.concat([batch, Buffer.alloc(8)])))).toBe('short');
+    expect(errorOf(() => readHeader(Buffer.alloc(200)))).toBe('magic');
     const newer = Buffer.from(batch);
     newer.writeUInt16LE(2, 4);
-    expect(faultOf(() => readHeader(newer))).toBe('unsupported');
+    expect(errorOf(() => readHeader(newer))).toBe('unsupported');
     const long = Buffer.from(batch);
     long.writeUInt32LE(0xffff_fff8, 12);
-    expect(faultOf(() => readHeader(long))).toBe('length');
+    expect(errorOf(() => readHeader(long))).toBe('length');
     const huge = Buffer.from(batch);
     huge.fill(0xff, 16, 24);
-    expect(faultOf(() => readHeader(huge))).toBe('field');
+    expect(errorOf(() => readHeader(huge))).toBe('field');
   });
 
   test('always cause a format error', () => {
@@ -126,7 +126,7 @@ describe('bytes that are not a batch', () => {
     for (let i = 0; i < 2_000; i++) {
       const bytes = random.chance(0.5) ? random.bytes(random.below(400)) : Buffer.from(batch);
       if (bytes.length > 0) bytes[random.below(bytes.length)] = random.below(256);
-      faultOf(() => verifyBatch(bytes));
+      errorOf(() => verifyBatch(bytes));
     }
   });
 

@@ -11,7 +11,7 @@ import { nameOf } from '../node/membership/members';
 import { CrashingProcess } from './crashing-process';
 import { ENTRIES, fingerprint, RECORDS, smallDirectory } from './small-directory';
 
-const PATIENCE = 600_000;
+const TIMEOUT_MS = 600_000;
 /** A retry syncs as much as the first attempt, so only every sixth crash that leaves a partial directory is retried. */
 const RETRY_EVERY = 6;
 const silent = { onFinding: () => undefined, onProgress: () => undefined };
@@ -97,7 +97,7 @@ describe('a kill after each change to the disk', () => {
       expect([...seen]).toEqual(['nothing happened', 'between the renames', 'done']);
       expect(changes).toBeGreaterThan(30);
     },
-    PATIENCE,
+    TIMEOUT_MS,
   );
 
   test(
@@ -133,6 +133,6 @@ describe('a kill after each change to the disk', () => {
       );
       expect([...seen]).toEqual(['nothing', 'done']);
     },
-    PATIENCE,
+    TIMEOUT_MS,
   );
 });

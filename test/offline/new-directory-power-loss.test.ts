@@ -14,7 +14,7 @@ import type { Survival } from '../support/faulty-inode';
 import { SeededRandom } from '../support/seeded-random';
 import { ENTRIES, RECORDS, smallDirectory } from './small-directory';
 
-const PATIENCE = 300_000;
+const TIMEOUT_MS = 300_000;
 
 let folder: string;
 let outcomes: Buffer;
@@ -103,5 +103,5 @@ test(
       return;
     }
   },
-  PATIENCE,
+  TIMEOUT_MS,
 );

@@ -90,8 +90,8 @@ class World {
         });
       },
       now: () => this.time.now / MILLISECOND,
-      after: (millis, task) => void this.time.after((millis + (this.late.get(id) ?? 0)) * MILLISECOND, task),
-      signal: () => new ChangeSignal((millis, task) => this.time.after(millis * MILLISECOND, task)),
+      after: (ms, task) => void this.time.after((ms + (this.late.get(id) ?? 0)) * MILLISECOND, task),
+      signal: () => new ChangeSignal((ms, task) => this.time.after(ms * MILLISECOND, task)),
       sessionTimeoutMs: 6_000,
       newName: () => `member ${(this.names += 1)}`,
     });

@@ -25,9 +25,9 @@ export const PLANTED_BUGS: readonly KnownBug[] = [
   {
     name: 'the payee keeps no mark of what was cancelled before it arrived',
     plant: () => ({
-      rewrite: (command, { crossTransfers: crossings }) => {
+      rewrite: (command, { crossTransfers }) => {
         if (command.kind !== 'settle_crossing' || command.posts) return command;
-        return crossings.incomingAt(command.from, command.start) ? command : undefined;
+        return crossTransfers.incomingAt(command.from, command.start) ? command : undefined;
       },
     }),
     linked: 1,

@@ -14,7 +14,7 @@ import { recordedEvents } from '../node/recorded-events';
 const NAMES = ['a', 'b', 'c'];
 const PARTITIONS = [0, 1];
 const PAYERS = 8;
-const MILLIS = 2_000;
+const TIMEOUT_MS = 2_000;
 
 const nodes = new NodesInProcess();
 /** One driver for each partition on each running node. Only the leader's driver is active. */
@@ -55,7 +55,7 @@ function write(name: string, partition: number, ...commands: Command[]): Promise
   const chunk = encodeValues(1, commands.map(encodeCommand));
   return groupOf(name, partition).submit(
     { type: 1, kind: 'records', chunk, count: commands.length, subject: '' },
-    MILLIS,
+    TIMEOUT_MS,
   );
 }
 
@@ -74,7 +74,7 @@ async function pay(from: number, n: number): Promise<ResultCode> {
       const leader = [...drivers.keys()].find((name) => leads(name, from));
       if (leader === undefined) return undefined;
       const begun = await write(leader, from, { kind: 'start_crossing', transfer: payment, from, to });
-      const answer = await drivers.get(leader)?.[from]?.complete(begun, MILLIS);
+      const answer = await drivers.get(leader)?.[from]?.complete(begun, TIMEOUT_MS);
       const [row] = decodeRows(answer?.outcomes ?? Buffer.alloc(0));
       return row === undefined || row.result >= ResultCode.TRANSFER_UNDER_WAY ? undefined : row;
     },

@@ -28,7 +28,7 @@ import { isRoute, LedgerRoutes } from '../../src/partitions/ledger-routes';
 import { PartitionedReader } from '../../src/partitions/ledger-reader';
 import { type BalanceView, type LedgerReader } from '../../src/ledger/reader';
 import { SeededRandom } from '../support/seeded-random';
-import { crossingTime, type PlantedBug, SimNetwork, SimPartition, SLOWEST_SECONDS } from './cross-transfer-world';
+import { crossTransferClock, type PlantedBug, SimNetwork, SimPartition, SLOWEST_SECONDS } from './cross-transfer-world';
 
 /** An invariant violation. The first word of the message names the check. */
 export class Violation extends Error {
@@ -81,12 +81,12 @@ const QUIET = { debug: () => undefined, info: () => undefined, warn: () => undef
  * if an invariant fails. Returns the number of messages sent.
  */
 export async function runCrossTransfers(options: RunOptions): Promise<number> {
-  const run = new CrossingRun(options);
+  const run = new CrossTransferRun(options);
   await run.toTheEnd();
   return run.messages;
 }
 
-class CrossingRun {
+class CrossTransferRun {
   private readonly time = new VirtualTime();
   private readonly random: SeededRandom;
   private readonly partitions: readonly SimPartition[];
@@ -195,7 +195,7 @@ class CrossingRun {
       partitionAt: (other) => this.network.to(other),
       // A deposed leader may not know it yet, which must be harmless.
       isLeader: () => true,
-      time: crossingTime(this.time),
+      time: crossTransferClock(this.time),
       events: { ...QUIET, error: (fields) => (this.failure ??= fields['err'] as Error) },
       responseTimeoutMs: 3_000,
     });

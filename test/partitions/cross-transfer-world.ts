@@ -127,9 +127,9 @@ function commandOf(record: Buffer): Command {
   return command;
 }
 
-export function crossingTime(time: VirtualTime): CrossTransferClock {
+export function crossTransferClock(time: VirtualTime): CrossTransferClock {
   return {
     now: () => time.now / MILLISECOND,
-    after: (millis, task) => time.after(millis * MILLISECOND, task),
+    after: (ms, task) => time.after(ms * MILLISECOND, task),
   };
 }

@@ -39,8 +39,8 @@ function route(...commands: Command[]): string[] {
     if (!isRoute(routed)) return routed.name;
     const { partition, command } = routed;
     if (command.kind === 'start_crossing') {
-      const { multiPayer: spread, to, transfer: crossing } = command;
-      return `${partition}: ${parties(crossing)} in ${to}${spread ? ', proposed' : ''}`;
+      const { multiPayer: spread, to, transfer: crossTransfer } = command;
+      return `${partition}: ${parties(crossTransfer)} in ${to}${spread ? ', proposed' : ''}`;
     }
     return `${partition}: ${command.kind === 'transfer' ? parties(command) : command.kind}`;
   });

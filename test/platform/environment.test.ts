@@ -8,8 +8,8 @@ describe('the clock of the system', () => {
   /** Whether the clock is within 100 ms of the wall clock, even if this process is descheduled between the readings. */
   const isClose = (): boolean => {
     const before = Date.now();
-    const millis = systemClock.wallMicros() / 1_000;
-    return millis > before - 100 && millis < Date.now() + 100;
+    const ms = systemClock.wallMicros() / 1_000;
+    return ms > before - 100 && ms < Date.now() + 100;
   };
 
   test('returns microseconds, close to the wall clock', () => {

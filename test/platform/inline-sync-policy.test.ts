@@ -3,13 +3,13 @@ import { InlineSyncPolicy } from '../../src/platform/tuning/inline-sync-policy';
 function make() {
   let now = 0;
   const syncs = new InlineSyncPolicy(() => now);
-  const wait = (millis: number) => void (now += millis);
-  const onOtherThread = (millis: number, bytes = 100) => syncs.runInThreadPool(bytes, async () => wait(millis));
+  const wait = (ms: number) => void (now += ms);
+  const onOtherThread = (ms: number, bytes = 100) => syncs.runInThreadPool(bytes, async () => wait(ms));
   /** Runs fast syncs until the policy allows inline syncs. */
   const warmUp = async () => {
     for (let i = 0; i < 16; i++) await onOtherThread(0.5);
   };
-  return { syncs, wait, onOtherThread, learn: warmUp, here: (millis: number) => syncs.run(() => wait(millis)) };
+  return { syncs, wait, onOtherThread, learn: warmUp, here: (ms: number) => syncs.run(() => wait(ms)) };
 }
 
 test('the main thread syncs only small writes, and only after a series of quick syncs', async () => {
@@ -41,10 +41,10 @@ test.each([
   [25, 5_000],
   [300, 60_000],
   [9_000, 60_000],
-])('after a sync has stopped this thread for %d ms, other threads do them for %d ms', async (millis, pause) => {
+])('after a sync has stopped this thread for %d ms, other threads do them for %d ms', async (ms, pause) => {
   const { syncs, here, wait, learn: warmUp } = make();
   await warmUp();
-  here(millis);
+  here(ms);
   wait(pause - 1_000);
   await warmUp();
   expect(syncs.allows(100)).toBe(false);
@@ -76,7 +76,7 @@ test('syncs take at most a quarter of this thread’s time, however many files t
   const { syncs, here, wait, learn: warmUp } = make();
   await warmUp();
   let spent = 0;
-  for (let millis = 0; millis < 10_000; millis++) {
+  for (let ms = 0; ms < 10_000; ms++) {
     if (syncs.allows(100)) {
       here(0.9);
       spent += 0.9;

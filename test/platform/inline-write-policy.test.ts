@@ -5,8 +5,8 @@ const SMALL = [Buffer.alloc(20_000), Buffer.alloc(12_000)];
 function make() {
   let now = 0;
   const writes = new InlineWritePolicy(() => now);
-  const wait = (millis: number) => void (now += millis);
-  const take = (millis: number) => writes.run(() => (wait(millis), 32_000));
+  const wait = (ms: number) => void (now += ms);
+  const take = (ms: number) => writes.run(() => (wait(ms), 32_000));
   return { writes, wait, take };
 }
 

@@ -9,10 +9,10 @@ function manualScheduler(): Scheduler & { readonly running: Map<number, () => vo
     running,
     started,
     defer: (task) => task(),
-    every: (millis, task) => {
-      started.push(millis);
-      running.set(millis, task);
-      return () => void running.delete(millis);
+    every: (ms, task) => {
+      started.push(ms);
+      running.set(ms, task);
+      return () => void running.delete(ms);
     },
   };
 }

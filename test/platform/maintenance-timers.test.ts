@@ -7,8 +7,8 @@ class FakeClock {
   private waiting: { readonly at: number; readonly task: () => void } | undefined;
   readonly timers = new MaintenanceTimers(
     () => this.now,
-    (millis, task) => {
-      const timer = { at: this.now + millis, task };
+    (ms, task) => {
+      const timer = { at: this.now + ms, task };
       this.waiting = timer;
       return () => void (this.waiting === timer && (this.waiting = undefined));
     },

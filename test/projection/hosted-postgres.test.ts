@@ -133,10 +133,10 @@ describe('an externally managed Postgres', () => {
       const running = new RunningProjector(place, history);
       await running.reaches(history.lastIndex);
       await running.stop();
-      const desk = new ServerReadService(server.url);
+      const service = new ServerReadService(server.url);
       const past = new ServerHistory(server.url);
       const read = () =>
-        desk.read({ sql: 'SELECT count(*) FROM accounts', parameters: [], maxRows: 1, timeoutMs: 60_000 });
+        service.read({ sql: 'SELECT count(*) FROM accounts', parameters: [], maxRows: 1, timeoutMs: 60_000 });
       const answers = async () => [
         (await Promise.all([read(), read(), read()])).map(({ rows }) => rows),
         await past.rows(CHECKPOINT_QUERY, ['0']),
@@ -144,7 +144,7 @@ describe('an externally managed Postgres', () => {
       const before = await answers();
       await server.restart();
       expect(await answers()).toEqual(before);
-      await desk.close();
+      await service.close();
       await past.close();
     },
     MINUTES,

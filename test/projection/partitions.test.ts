@@ -174,12 +174,12 @@ describe('the rows of two partitions in one database', () => {
         `SELECT id, kind, debit_account AS payer, credit_account AS payee, amount_moved AS moved, result, subject
            FROM ledger.transfer_history ORDER BY id`,
       );
-      const crossing = { kind: 'plain', payer: 'Alice', payee: 'Bob', result: 'ok', subject };
+      const crossTransfer = { kind: 'plain', payer: 'Alice', payee: 'Bob', result: 'ok', subject };
       expect(history).toEqual([
         { id: 'inside', kind: 'plain', payer: 'Bob', payee: 'Carol', moved: '0.25', result: 'ok', subject: null },
-        { ...crossing, id: 'open', moved: '1.00' },
-        { ...crossing, id: 'paid', moved: '3.50' },
-        { ...crossing, id: 'too much', moved: '0.00', result: 'exceeds_max_balance' },
+        { ...crossTransfer, id: 'open', moved: '1.00' },
+        { ...crossTransfer, id: 'paid', moved: '3.50' },
+        { ...crossTransfer, id: 'too much', moved: '0.00', result: 'exceeds_max_balance' },
       ]);
       const statement = await query(
         `SELECT account, other_account AS other, change, pending_change AS pending, balance_after AS after, subject

@@ -10,12 +10,12 @@ const SEED = 11;
 
 describe.each(KINDS)('reading the rows of a projection into %s', (kind) => {
   let place: TestDatabase;
-  let desk: ReadService;
+  let service: ReadService;
   let database: Database | undefined;
   let history: RandomHistory;
 
   const read = (sql: string, options: Partial<ReadRequest> = {}) =>
-    desk.read({ sql, parameters: [], maxRows: 10, timeoutMs: 60_000, ...options });
+    service.read({ sql, parameters: [], maxRows: 10, timeoutMs: 60_000, ...options });
 
   beforeAll(async () => {
     place = await makeWarmTestDatabase(kind);
@@ -25,14 +25,14 @@ describe.each(KINDS)('reading the rows of a projection into %s', (kind) => {
     await projector.reaches(history.lastIndex);
     await projector.stop();
     database = await place.open();
-    desk =
+    service =
       place.target.kind === 'postgres'
         ? new ServerReadService(place.target.url)
         : new EmbeddedReadService(() => database);
   }, MINUTES);
 
   afterAll(async () => {
-    await desk.close();
+    await service.close();
     await database?.close();
     await place.remove();
   }, MINUTES);

@@ -209,7 +209,7 @@ describe.each(KINDS)('a projection into %s', (kind) => {
           expect((await withDatabase((database) => database.query(schemas))).rows).toEqual([{ nspname: 'ledger' }]);
           const statistics = script.mock.calls.filter(([sql]) => sql.includes('ANALYZE'));
           expect(statistics.length).toBeGreaterThan(0);
-          for (const [, patience] of statistics) expect(patience).toBe(FULL_SCAN_TIMEOUT_MS);
+          for (const [, timeoutMs] of statistics) expect(timeoutMs).toBe(FULL_SCAN_TIMEOUT_MS);
         } finally {
           script.mockRestore();
           await locks('DEFAULT');

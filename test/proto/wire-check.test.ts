@@ -11,7 +11,7 @@ function transferWith(number: number, bytes: readonly number[]): Buffer {
   return Buffer.from([0x0a, field.length, ...field]);
 }
 
-function faultOf(bytes: Buffer): string | undefined {
+function errorOf(bytes: Buffer): string | undefined {
   const decoded: unknown = transfers.requestDeserialize(bytes);
   return decoded instanceof Malformed ? decoded.reason : undefined;
 }
@@ -33,8 +33,8 @@ describe('strict validation of the wire format', () => {
     ['field number zero', Buffer.from([0x00, 0x00]), 'the message has a field number out of range'],
     ['a group', Buffer.from([0x0b, 0x0c]), 'transfers has wire type 3, expected 2'],
     ['an unknown group', Buffer.from([0x7b, 0x7c]), 'field 15 has wire type 3, which proto3 does not use'],
-  ])('refuses %s', (_name, bytes, fault) => {
-    expect(faultOf(bytes)).toContain(fault);
+  ])('refuses %s', (_name, bytes, problem) => {
+    expect(errorOf(bytes)).toContain(problem);
   });
 
   test('takes a list of numbers packed or one by one, and refuses one that is cut off', () => {
@@ -51,11 +51,11 @@ describe('strict validation of the wire format', () => {
 
   test('lets unknown fields of every wire type pass: a newer client may send them', () => {
     const unknown = [0x78, 1, 0x79, ...Array<number>(8).fill(1), 0x7a, 1, 65, 0x7d, 1, 1, 1, 1];
-    expect(faultOf(Buffer.from(unknown))).toBeUndefined();
+    expect(errorOf(Buffer.from(unknown))).toBeUndefined();
   });
 
   test('lets bytes be anything', () => {
-    expect(faultOf(transferWith(8, [0xff, 0x00, 0xed]))).toBeUndefined();
+    expect(errorOf(transferWith(8, [0xff, 0x00, 0xed]))).toBeUndefined();
   });
 
   test('lets every message pass that a client encodes', () => {

@@ -53,12 +53,12 @@ export class CheckQuorum {
     // No messages are sent while the group is quiescent.
     if (replica.isQuiescent || known.rested) known.since = known.awake;
     known.rested = replica.isQuiescent;
-    const { tickMs: tickMillis, electionTicks } = this.timing;
-    const patience = (2 * electionTicks[0] + 2) * tickMillis * MILLISECOND;
-    if (known.awake - known.since <= patience) return;
+    const { tickMs, electionTicks } = this.timing;
+    const timeoutMicros = (2 * electionTicks[0] + 2) * tickMs * MILLISECOND;
+    if (known.awake - known.since <= timeoutMicros) return;
     const { id, term, configuration } = status;
     const isHeard = (peer: NodeId): boolean =>
-      peer === id || known.awake - (known.heard.get(peer) ?? -Infinity) <= patience;
+      peer === id || known.awake - (known.heard.get(peer) ?? -Infinity) <= timeoutMicros;
     for (const half of [configuration.voters, configuration.votersOutgoing]) {
       const heard = half.filter(isHeard).length;
       if (half.length === 0 || 2 * heard > half.length) continue;

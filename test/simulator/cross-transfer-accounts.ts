@@ -17,13 +17,13 @@ export interface PartitionAccounts {
   readonly missing: string;
 }
 
-export const CROSSING_LEDGERS = ['USD', 'EUR'] as const;
+export const CROSS_TRANSFER_LEDGERS = ['USD', 'EUR'] as const;
 export const CREATE_LEDGERS: readonly Command[] = [
   createLedger('USD'),
   createLedger('EUR', { autoOpen: true, min: -1_000_000n }),
 ];
 
-export function crossingAccounts(partitions: number): readonly PartitionAccounts[] {
+export function crossTransferAccounts(partitions: number): readonly PartitionAccounts[] {
   return Array.from({ length: partitions }, (_, partition) => {
     const named = (role: string): string => nameIn(partition, partitions, role);
     return {

@@ -1,5 +1,5 @@
 import type { LedgerReader } from '../../src/ledger/reader';
-import { CROSSING_LEDGERS } from './cross-transfer-accounts';
+import { CROSS_TRANSFER_LEDGERS } from './cross-transfer-accounts';
 import { balanceOf } from './cross-transfer-history';
 import { violated } from './violation';
 
@@ -18,7 +18,7 @@ export function expectPartitionsAgree(partitions: readonly LedgerReader[], which
     const held = reader.incomingTransfers().filter(({ status }) => status === 'held').length;
     if (held > 0) violated('transfers end', `${which} ${number} holds ${held} arriving transfers for ever`);
     for (const [other, otherReader] of partitions.entries()) {
-      for (const ledger of CROSSING_LEDGERS) {
+      for (const ledger of CROSS_TRANSFER_LEDGERS) {
         const here = balanceOf(reader, `in-transit:${number}:${other}:${ledger}`);
         const there = balanceOf(otherReader, `in-transit:${other}:${number}:${ledger}`);
         const pair = `${which}s ${number} and ${other}`;

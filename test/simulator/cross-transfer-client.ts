@@ -17,7 +17,7 @@ const MAX_HOLD_MS = 2_000;
 /** While faults are being injected, a request is deferred to the end of the run after this many attempts. */
 const MAX_ATTEMPTS = 6;
 
-export interface CrossingWorld {
+export interface CrossTransferClientWorld {
   readonly nodes: readonly SimNode[];
   readonly requests: Requests;
   readonly trace: Trace;
@@ -30,7 +30,7 @@ export class CrossTransferClient {
   private ids = 0;
 
   constructor(
-    private readonly world: CrossingWorld,
+    private readonly world: CrossTransferClientWorld,
     private readonly name: string,
     private readonly random: SeededRandom,
   ) {}

@@ -1,6 +1,6 @@
 import type { SeededRandom } from '../support/seeded-random';
 import { namesOf } from './cross-transfer-accounts';
-import type { CrossingWorld } from './cross-transfer-client';
+import type { CrossTransferClientWorld } from './cross-transfer-client';
 import { balanceOf } from './cross-transfer-history';
 import { violated } from './violation';
 import { MILLISECOND } from './virtual-time';
@@ -9,7 +9,11 @@ const DEADLINE_MS = 500;
 const MAX_PAUSE_MS = 60;
 
 /** Makes linearizable reads of one account or of all accounts on random nodes, while transfers cross partitions. */
-export async function readBalances(world: CrossingWorld, random: SeededRandom, stopped: () => boolean): Promise<void> {
+export async function readBalances(
+  world: CrossTransferClientWorld,
+  random: SeededRandom,
+  stopped: () => boolean,
+): Promise<void> {
   const { accounts, history, nodes, requests } = world;
   const all = accounts.flatMap(namesOf);
   while (!stopped()) {

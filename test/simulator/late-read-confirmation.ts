@@ -8,7 +8,7 @@ import { MILLISECOND } from './virtual-time';
 /** Five voters are needed, so that the next leader has a majority without the two isolated nodes. */
 const MIN_VOTERS = 5;
 const PROPOSALS = 3;
-const PATIENCE_MS = 500;
+const MAX_WAIT_MS = 500;
 /** If a round of reads gets no response, the next round starts after this delay. */
 const ROUND_MS = 150;
 const READERS = 3;
@@ -69,7 +69,7 @@ export class LateReadConfirmation extends Scene {
     const next = (): SimNode | undefined =>
       others.find((node) => this.leads(node) && node.running!.replica.status().term > term);
     await this.until(() => next() !== undefined);
-    if (!(await this.resultOf(this.client.propose(next()!, PROPOSALS, PATIENCE_MS)))) return;
+    if (!(await this.resultOf(this.client.propose(next()!, PROPOSALS, MAX_WAIT_MS)))) return;
     trace.add(next()!.name, 'has committed more');
     const again = asked + slow - this.random.below(2 * ROUND_MS * MILLISECOND);
     await this.pause(Math.max(0, again - time.now));

@@ -146,12 +146,12 @@ const GIVEN_UP = new Set(['UNAVAILABLE', 'DEADLINE_EXCEEDED', 'RESOURCE_EXHAUSTE
 
 function environmentIn(world: ConnectionWorld): ClientEnvironment {
   const { time, random } = world;
-  const every = (millis: number, task: () => void): (() => void) => repeat(time, millis, task);
+  const every = (ms: number, task: () => void): (() => void) => repeat(time, ms, task);
   return {
     now: () => time.now / MILLISECOND,
     random: () => random.next(),
     timers: {
-      after: (millis, task) => time.after(millis * MILLISECOND, task),
+      after: (ms, task) => time.after(ms * MILLISECOND, task),
       every,
       everyInBackground: every,
       soon: (task) => {
@@ -163,10 +163,10 @@ function environmentIn(world: ConnectionWorld): ClientEnvironment {
   };
 }
 
-function repeat(time: VirtualTime, millis: number, task: () => void): () => void {
+function repeat(time: VirtualTime, ms: number, task: () => void): () => void {
   let cancel = (): void => undefined;
   const next = (): void => {
-    cancel = time.after(millis * MILLISECOND, () => {
+    cancel = time.after(ms * MILLISECOND, () => {
       next();
       task();
     });

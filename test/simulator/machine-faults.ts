@@ -5,7 +5,7 @@ import { MILLISECOND, SECOND } from './virtual-time';
 const USUAL_DISK_MICROS = 300;
 const MAX_SKEW_MICROS = 4_000_000;
 const MAX_LOOK_UP = 600 * MILLISECOND;
-const MAX_ROOM_ON_FULL_DISK = 2 * 1024 * 1024;
+const MAX_FREE_BYTES_ON_FULL_DISK = 2 * 1024 * 1024;
 const MAX_FULL = 4 * SECOND;
 
 /** Faults of a machine or its process, and operator actions on it. */
@@ -99,8 +99,8 @@ export class MachineFaults extends FaultInjector {
   fillDisk(): void {
     const node = this.any(this.inService);
     if (!node) return;
-    const room = this.random.chance(0.3) ? 0 : this.random.below(MAX_ROOM_ON_FULL_DISK);
-    node.disk.capacityBytes = node.disk.usedBytes + room;
+    const freeBytes = this.random.chance(0.3) ? 0 : this.random.below(MAX_FREE_BYTES_ON_FULL_DISK);
+    node.disk.capacityBytes = node.disk.usedBytes + freeBytes;
     this.report(node.name, 'disk full');
     this.targets.time.after(this.random.below(MAX_FULL), () => (node.disk.capacityBytes = Infinity));
   }

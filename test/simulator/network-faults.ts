@@ -47,8 +47,8 @@ export class NetworkFaults extends FaultInjector {
     if (!leader) return;
     const others = nodes.filter((node) => node !== leader);
     const kept = new Set<SimNode>([leader]);
-    const room = Math.floor((nodes.length - 1) / 2);
-    for (let at = this.random.below(room); at > 0; at -= 1) kept.add(this.any(others)!);
+    const maxMinority = Math.floor((nodes.length - 1) / 2);
+    for (let at = this.random.below(maxMinority); at > 0; at -= 1) kept.add(this.any(others)!);
     for (const one of nodes) {
       for (const other of nodes) if (kept.has(one) !== kept.has(other)) network.cutLink(one.name, other.name);
     }

@@ -9,7 +9,7 @@ import { HalfConnected, SETTLING_SECONDS, STEADY_SECONDS } from './half-connecte
 import { KINDS_ACCOUNTS, KindsClient } from './kinds-client';
 import { Leaderless, LEADERLESS_SECONDS, OUTAGE_TIMEOUT_MS, UNHEARD_SECONDS } from './leaderless';
 import { LibraryClient } from './library-client';
-import { leaderThatRests, Overslept } from './overslept';
+import { quiescentLeader, Overslept } from './overslept';
 import { RecordConsumer } from './record-consumer';
 import { PEACE_SECONDS, RECOVERY_SECONDS, Scenario, SETUP_SECONDS } from './scenario';
 import { SimClient } from './sim-client';
@@ -160,9 +160,9 @@ export class OnePartitionScenario extends Scenario {
   private async bearOversleeping(): Promise<void> {
     const { sim } = this;
     const nodes = this.voting;
-    await sim.until('leader that rests', RECOVERY_SECONDS, () => leaderThatRests(nodes) !== undefined);
+    await sim.until('leader that rests', RECOVERY_SECONDS, () => quiescentLeader(nodes) !== undefined);
     sim.network.isHealed = false;
-    const overslept = new Overslept({ ...sim, nodes }, leaderThatRests(nodes)!);
+    const overslept = new Overslept({ ...sim, nodes }, quiescentLeader(nodes)!);
     await sim.until('next leader', RECOVERY_SECONDS, () => overslept.nextLeader !== undefined);
     const client = this.client('early');
     const write = async (): Promise<boolean> => {

@@ -4,7 +4,7 @@ import { MILLISECOND } from './virtual-time';
 
 const SLOW_MICROS = 4_000 * MILLISECOND;
 
-export function leaderThatRests(nodes: readonly SimNode[]): SimNode | undefined {
+export function quiescentLeader(nodes: readonly SimNode[]): SimNode | undefined {
   return nodes.find(({ running }) => running?.replica.isLeader === true && running.replica.isQuiescent);
 }
 

@@ -7,7 +7,7 @@ import type { SimNode } from './sim-node';
 import { MILLISECOND } from './virtual-time';
 
 const PROPOSALS = 3;
-const PATIENCE_MS = 4_000;
+const MAX_WAIT_MS = 4_000;
 const RECORDS_AT_ONCE = 20;
 const MAX_BATCHES = 60;
 
@@ -47,7 +47,7 @@ export class Overtaken extends Scene {
     for (const node of others) network.cutLink(node.name, first.name);
     const replica = first.running!.replica;
     const { term, commit } = replica.status();
-    const proposed = Array.from({ length: PROPOSALS }, () => this.client.propose(first, 1, PATIENCE_MS));
+    const proposed = Array.from({ length: PROPOSALS }, () => this.client.propose(first, 1, MAX_WAIT_MS));
     const arrived = (): boolean =>
       others.some(({ running }) => (running?.storage.log.durableIndex ?? 0) >= Math.max(commit + 1, end()));
     const end = (): number => replica.status().lastIndex;

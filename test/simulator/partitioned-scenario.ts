@@ -4,9 +4,9 @@ import type { LedgerReader } from '../../src/ledger/reader';
 import { PartitionedReader } from '../../src/partitions/ledger-reader';
 import { openAccount, transfer } from '../ledger/ledger-under-test';
 import type { RunReport } from './client-history';
-import { CREATE_LEDGERS, crossingAccounts, namesOf, openingsOf } from './cross-transfer-accounts';
+import { CREATE_LEDGERS, crossTransferAccounts, namesOf, openingsOf } from './cross-transfer-accounts';
 import { areSettled, expectPartitionsAgree } from './cross-transfer-checks';
-import { CrossTransferClient, isRow, type CrossingWorld } from './cross-transfer-client';
+import { CrossTransferClient, isRow, type CrossTransferClientWorld } from './cross-transfer-client';
 import { CrossTransferHistory, isDone } from './cross-transfer-history';
 import { BANK, RICH_ACCOUNTS } from './draw-transfer';
 import { expectRestorable } from './restore-checks';
@@ -28,12 +28,12 @@ const RESTORES = 3;
 
 /** A run of a ledger with several partitions, each of which is a Raft group on all machines. */
 export class PartitionedScenario extends Scenario {
-  private readonly crossing: CrossingWorld;
+  private readonly crossing: CrossTransferClientWorld;
 
   constructor(sim: Simulation) {
     super(sim);
     const { nodes, requests, trace, partitions, groups } = sim;
-    const accounts = crossingAccounts(partitions);
+    const accounts = crossTransferAccounts(partitions);
     const newest = new PartitionedReader({
       partitionCount: partitions,
       reader: (partition) => groups[partition]!.committed.newestState(),

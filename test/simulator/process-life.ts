@@ -79,18 +79,18 @@ export class ProcessLife {
   /** Timers in milliseconds, the unit that the server uses. */
   readonly timers = {
     now: (): number => this.time.now / MILLISECOND,
-    after: (millis: number, task: () => void): (() => void) => this.after(millis * MILLISECOND, task),
+    after: (ms: number, task: () => void): (() => void) => this.after(ms * MILLISECOND, task),
   };
 
   readonly scheduler: Scheduler = {
     defer: (task) => {
       this.after(5, task);
     },
-    every: (millis, task) => {
+    every: (ms, task) => {
       let cancel = (): void => undefined;
       let isStopped = false;
       const next = (): void => {
-        cancel = this.after(millis * MILLISECOND, () => {
+        cancel = this.after(ms * MILLISECOND, () => {
           // A timer that fired while the process was paused is already queued, so cancelling cannot remove it.
           if (isStopped) return;
           next();

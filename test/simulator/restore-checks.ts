@@ -38,7 +38,7 @@ export async function expectRestorable(logs: readonly (readonly Buffer[])[], ran
       ledger: () => reader,
       partitionAt: (other) => partitions[other]!,
       isLeader: () => true,
-      time: { now: () => time.now / MILLISECOND, after: (millis, task) => time.after(millis * MILLISECOND, task) },
+      time: { now: () => time.now / MILLISECOND, after: (ms, task) => time.after(ms * MILLISECOND, task) },
       events: { debug: ignore, info: ignore, warn: ignore, error: (fields) => void errors.push(fields['err']) },
     }).start();
   }

@@ -26,7 +26,7 @@ const ATTEMPT_MS = 1_500;
 const MAX_ATTEMPTS = 20;
 /** The rows of the first this many transfers have been evicted from memory once there are twice as many transfers. */
 const OLD_TRANSFERS = 150;
-const IMPATIENCE = 0.15;
+const SHORT_TIMEOUT_SHARE = 0.15;
 const NOTHING = Buffer.alloc(0);
 
 export interface ClientWorld {
@@ -57,7 +57,7 @@ export class SimClient {
     /**
      * Probability of giving up after each further attempt, once several have failed. It is 0 in phases without faults.
      */
-    private readonly impatience = IMPATIENCE,
+    private readonly impatience = SHORT_TIMEOUT_SHARE,
   ) {}
 
   /** Runs until `stopped` returns true, and finishes the operation in progress. */

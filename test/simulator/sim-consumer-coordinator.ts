@@ -13,7 +13,7 @@ export function simConsumerCoordinator(
   { timers }: ProcessLife,
   transport: SimTransport,
 ): ConsumerCoordinator {
-  const desk = new ConsumerCoordinator({
+  const coordinator = new ConsumerCoordinator({
     replica,
     catalog: () => state.reader.catalog,
     call: (to, method, body, deadlineMs) => transport.call(to, group, method, body, { deadlineMs }),
@@ -27,7 +27,7 @@ export function simConsumerCoordinator(
     sessionTimeoutMs: 900,
     newName: () => machine.newId(),
   });
-  transport.handleInGroup(group, PEER_CALLS.consumerHeartbeat, (call) => desk.serve(call.body));
-  transport.handleInGroup(group, PEER_CALLS.consumerMembers, () => Promise.resolve(desk.serveMembers()));
-  return desk;
+  transport.handleInGroup(group, PEER_CALLS.consumerHeartbeat, (call) => coordinator.serve(call.body));
+  transport.handleInGroup(group, PEER_CALLS.consumerMembers, () => Promise.resolve(coordinator.serveMembers()));
+  return coordinator;
 }

@@ -31,10 +31,10 @@ const CALLER = 'simulated';
 export class SimServer {
   private readonly methods = new Map<string, { readonly definition: Method; readonly handler: unknown }>();
 
-  constructor(node: Backend, time: FeedClock, unforeseen: (error: unknown) => void) {
-    const door = new VirtualTimeServer(node, time, unforeseen);
-    this.add('log.v1.Log', logService(door));
-    this.add('ledger.v1.Ledger', ledgerService(door));
+  constructor(node: Backend, time: FeedClock, onUnexpected: (error: unknown) => void) {
+    const api = new VirtualTimeServer(node, time, onUnexpected);
+    this.add('log.v1.Log', logService(api));
+    this.add('ledger.v1.Ledger', ledgerService(api));
   }
 
   unary(path: string, request: Buffer, timeoutMs: number, back: (answer: Answer) => void): void {
@@ -142,9 +142,9 @@ class VirtualTimeServer extends GrpcApi {
   constructor(
     node: Backend,
     override readonly time: FeedClock,
-    unforeseen: (error: unknown) => void,
+    onUnexpected: (error: unknown) => void,
   ) {
-    super(node, DEFAULT_LIMITS, unforeseen, openAdmission({ clock: systemClock, log: { warn: () => undefined } }));
+    super(node, DEFAULT_LIMITS, onUnexpected, openAdmission({ clock: systemClock, log: { warn: () => undefined } }));
   }
 
   /** Simulations have no access control. */

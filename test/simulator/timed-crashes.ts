@@ -7,7 +7,7 @@ import { MILLISECOND } from './virtual-time';
 type CrashCondition = (operation: FileOperation, path: string, node: SimNode) => boolean;
 
 const SEGMENT = /\.log$/;
-const PATIENCE_MS = 3_000;
+const MAX_WAIT_MS = 3_000;
 
 /**
  * Crashes at critical moments that random timing rarely hits: between a write and its sync, between two renames, or
@@ -54,7 +54,7 @@ export class TimedCrashes extends FaultInjector {
       return true;
     };
     node.ambush = ambush;
-    this.targets.time.after(PATIENCE_MS * MILLISECOND, () => {
+    this.targets.time.after(MAX_WAIT_MS * MILLISECOND, () => {
       if (node.ambush === ambush) node.ambush = undefined;
     });
   }

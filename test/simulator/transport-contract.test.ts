@@ -13,7 +13,7 @@ import { ProcessLife } from './process-life';
 import { Trace } from './trace';
 import { VirtualTime } from './virtual-time';
 
-const PATIENCE_STEPS = 100_000;
+const MAX_WAIT_STEPS = 100_000;
 
 /** One process on the simulated network. */
 class SimulatedEnd implements TransportEnd {
@@ -83,7 +83,7 @@ describeTransport('The simulated network, without faults,', async () => {
   for (const end of [a, b]) ends.set(end.id, end);
   const until = async (what: string, condition: () => boolean): Promise<void> => {
     for (let steps = 0; !condition(); steps += 1) {
-      if (steps > PATIENCE_STEPS || !(await time.step())) throw new Error(`Still not so: ${what}.`);
+      if (steps > MAX_WAIT_STEPS || !(await time.step())) throw new Error(`Still not so: ${what}.`);
     }
   };
   return {

@@ -4,7 +4,7 @@ import type { Findings } from './findings';
 
 const VALUE_BYTES = 24 << 10;
 const PAUSE_MS = 60;
-const PATIENCE = 60_000;
+const TIMEOUT_MS = 60_000;
 
 /**
  * Produces values to grow the log, so that segments roll, snapshots are taken and old segments are deleted during the
@@ -23,7 +23,7 @@ export class Filler {
   }
 
   static async start(addresses: readonly string[], findings: Findings): Promise<Filler> {
-    return new Filler(await LedgerClient.connect({ addresses, timeoutMs: PATIENCE }), findings);
+    return new Filler(await LedgerClient.connect({ addresses, timeoutMs: TIMEOUT_MS }), findings);
   }
 
   async stop(): Promise<void> {

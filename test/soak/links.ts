@@ -27,8 +27,8 @@ export class Link {
   /** Resolves after the time that this many bytes take to reach the other end. */
   async carry(bytes: number): Promise<void> {
     await this.untilOpen();
-    const millis = this.delayMs + (bytes * 1000) / this.bytesPerSecond;
-    if (millis > 0) await new Promise((resolve) => setTimeout(resolve, millis));
+    const ms = this.delayMs + (bytes * 1000) / this.bytesPerSecond;
+    if (ms > 0) await new Promise((resolve) => setTimeout(resolve, ms));
     await this.untilOpen();
   }
 

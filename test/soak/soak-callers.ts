@@ -180,6 +180,6 @@ function describe(error: unknown): string {
   return error instanceof LedgerError ? `${error.code} ${error.reason}: ${error.message}` : String(error);
 }
 
-function pause(millis: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, millis));
+function pause(ms: number): Promise<void> {
+  return new Promise((resolve) => setTimeout(resolve, ms));
 }

@@ -132,10 +132,10 @@ export class SoakFaults {
   private suspend(): Promise<void> | undefined {
     const node = this.victim();
     if (!node || !this.mayLoseOne()) return undefined;
-    const millis = this.random.below(MAX_SUSPENSION_MS);
-    this.onFault(`${node.name}: SIGSTOP for ${millis} ms`);
+    const durationMs = this.random.below(MAX_SUSPENSION_MS);
+    this.onFault(`${node.name}: SIGSTOP for ${durationMs} ms`);
     node.suspend();
-    return wait(millis).then(() => {
+    return wait(durationMs).then(() => {
       if (node.condition === 'suspended') node.resume();
     });
   }
@@ -234,6 +234,6 @@ export class SoakFaults {
   }
 }
 
-function wait(millis: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, millis));
+function wait(durationMs: number): Promise<void> {
+  return new Promise((resolve) => setTimeout(resolve, durationMs));
 }

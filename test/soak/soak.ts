@@ -108,6 +108,6 @@ async function expectAgreement(client: LedgerClient, nodes: number, findings: Fi
   findings.add('agreement', `the nodes do not come to one state: ${seen.join(', ')}`);
 }
 
-function pause(millis: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, millis));
+function pause(ms: number): Promise<void> {
+  return new Promise((resolve) => setTimeout(resolve, ms));
 }

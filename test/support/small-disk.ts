@@ -29,9 +29,9 @@ export function mountSmallDisk(bytes: number, at?: string): SmallDisk | string {
   }
   return {
     path,
-    resize: (size) => demand(run('mount', '-o', `remount,size=${size}`, path)),
+    resize: (size) => requireSuccess(run('mount', '-o', `remount,size=${size}`, path)),
     unmount: () => {
-      demand(run('umount', path));
+      requireSuccess(run('umount', path));
       rmdirSync(path);
     },
   };
@@ -46,6 +46,6 @@ function run(command: string, ...args: string[]): string | undefined {
   return error?.message ?? stderr.trim();
 }
 
-function demand(complaint: string | undefined): void {
+function requireSuccess(complaint: string | undefined): void {
   if (complaint !== undefined) throw new Error(`The small disk did not do what was asked: ${complaint}`);
 }

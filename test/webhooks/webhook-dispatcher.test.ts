@@ -28,7 +28,7 @@ interface Arrived {
 }
 
 let port: SingleNodePort;
-let desk: WebhookDispatcher;
+let dispatcher: WebhookDispatcher;
 let isLeader: boolean;
 /** Number of times that the dispatcher has checked which webhooks to run. */
 let looks = 0;
@@ -59,11 +59,11 @@ beforeEach(() => {
   answer = () => 204;
   answerHeaders = { location: '/elsewhere' };
   arrived = [];
-  desk = start();
+  dispatcher = start();
 });
-afterEach(() => desk.stop());
+afterEach(() => dispatcher.stop());
 
-function start(giveUpMillis?: number): WebhookDispatcher {
+function start(giveUpMs?: number): WebhookDispatcher {
   const events = { debug: ignore, info: ignore, warn: ignore, error: fail };
   const one = new WebhookDispatcher({
     node: port.backend,
@@ -71,7 +71,7 @@ function start(giveUpMillis?: number): WebhookDispatcher {
     targets: LOOPBACK,
     events,
     now,
-    ...(giveUpMillis !== undefined && { giveUpMs: giveUpMillis }),
+    ...(giveUpMs !== undefined && { giveUpMs }),
   });
   one.start();
   return one;
@@ -120,7 +120,7 @@ test('records from the creation on arrive in order, signed', async () => {
   expect(Math.abs(Number(headers['webhook-timestamp']) - Date.now() / 1000)).toBeLessThan(60);
   expect(new Set(arrived.map((one) => one.headers['webhook-id'])).size).toBe(3);
   await until('the position', async () => (await listWebhooks(port.backend, CONTEXT))[0]?.lag === 0);
-  expect(desk.posts.get('shop')).toEqual({ done: 3, failed: 0 });
+  expect(dispatcher.posts.get('shop')).toEqual({ done: 3, failed: 0 });
 });
 
 test('a refused record is resent with the same id, before any other', async () => {
@@ -134,15 +134,15 @@ test('a refused record is resent with the same id, before any other', async () =
   expect(valuesOf(arrived)).toEqual(['a', 'b', 'b', 'b', 'b', 'b', 'c']);
   expect(new Set(arrived.slice(1, 6).map(({ headers }) => headers['webhook-id'])).size).toBe(1);
   await until('the state', async () => (await listWebhooks(port.backend, CONTEXT))[0]?.state === 'active');
-  await until('three posts', () => desk.posts.get('shop')?.done === 3);
-  expect(desk.posts.get('shop')).toEqual({ done: 3, failed: 4 });
+  await until('three posts', () => dispatcher.posts.get('shop')?.done === 3);
+  expect(dispatcher.posts.get('shop')).toEqual({ done: 3, failed: 4 });
 });
 
 test('a paused webhook resumes at its position', async () => {
   await create();
   await produce('a');
   // A request that is in flight when the webhook is paused is sent again after it resumes.
-  await until('a record to be taken', () => desk.posts.get('shop')?.done === 1);
+  await until('a record to be taken', () => dispatcher.posts.get('shop')?.done === 1);
   await pauseWebhook(port.backend, 'shop', CONTEXT);
   await until('it to be done', async () => (await listWebhooks(port.backend, CONTEXT))[0]?.lag === 0);
   await produce('b');
@@ -153,8 +153,8 @@ test('a paused webhook resumes at its position', async () => {
 });
 
 test('it is paused if the receiver fails for too long, and at once if the receiver is gone', async () => {
-  await desk.stop();
-  desk = start(1);
+  await dispatcher.stop();
+  dispatcher = start(1);
   answer = () => 500;
   await create();
   await produce('a');
@@ -196,11 +196,11 @@ test('a URL that the nodes may not send to is refused', async () => {
 test('a disallowed address gets no request, even if another node accepted the webhook', async () => {
   port.webhookTargets = { ...LOOPBACK, isPublicAllowed: true, names: ['localhost'] };
   const other = url.replace('127.0.0.1', 'localhost');
-  await desk.stop();
+  await dispatcher.stop();
   const none = { names: [], networks: [{ address: '127.0.0.3', prefix: 32 }], isPublicAllowed: false };
   const events = { debug: ignore, info: ignore, warn: ignore, error: fail };
-  desk = new WebhookDispatcher({ node: port.backend, isLeader: () => true, targets: none, events, now });
-  desk.start();
+  dispatcher = new WebhookDispatcher({ node: port.backend, isLeader: () => true, targets: none, events, now });
+  dispatcher.start();
   await createWebhook(port.backend, { name: 'shop', url: other, filter: undefined, from: undefined }, CONTEXT);
   await produce('a');
   await until('the state', async () => (await listWebhooks(port.backend, CONTEXT))[0]?.state === 'failing');

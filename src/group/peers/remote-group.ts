@@ -100,7 +100,7 @@ export class RemoteGroup implements GroupPort {
       now,
       // Every group except group 0 starts with this rules version, and group 0 is never remote.
       rulesVersion: () => ACCESS_CONTROL_VERSION,
-      leaderChange: (millis) => this.findLeader(millis),
+      leaderChange: (ms) => this.findLeader(ms),
     });
     this.records = new PeerRecords({ peers: members, call, events, now });
   }
@@ -195,7 +195,7 @@ export class RemoteGroup implements GroupPort {
     }
   }
 
-  private async findLeader(millis: number): Promise<void> {
+  private async findLeader(ms: number): Promise<void> {
     const startedAt = this.now();
     const before = this.known.leader;
     try {
@@ -206,7 +206,7 @@ export class RemoteGroup implements GroupPort {
     const { leader } = this.known;
     if (leader !== '' && leader !== before) return;
     // Wait out the interval, so that a group without a leader is not polled in a tight loop.
-    await this.positionChanged.next(Math.max(1, millis - (this.now() - startedAt)));
+    await this.positionChanged.next(Math.max(1, ms - (this.now() - startedAt)));
   }
 
   /** Queries the position, and retries until a member responds or the deadline passes. Rejects with NodeError. */

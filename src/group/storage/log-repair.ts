@@ -17,7 +17,7 @@ export interface RepairPeers {
   readonly alone: () => boolean;
   readonly call: CallMember;
   /** Sleeps for `millis`. Rejects if the node is stopped. */
-  readonly pause: (millis: number) => Promise<void>;
+  readonly pause: (ms: number) => Promise<void>;
 }
 
 interface LogRepairOptions {

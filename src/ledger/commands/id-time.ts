@@ -61,14 +61,14 @@ function timeOfUuid(words: Uint32Array): number | undefined {
 }
 
 function timeOfUlid(text: string): number | undefined {
-  let millis = 0;
+  let ms = 0;
   for (let i = 0; i < ULID_LENGTH; i++) {
     const digit = BASE_32.indexOf((text[i] as string).toUpperCase());
     if (digit < 0) return undefined;
-    if (i < ULID_TIME_DIGITS) millis = millis * 32 + digit;
+    if (i < ULID_TIME_DIGITS) ms = ms * 32 + digit;
   }
   // The ten digits have 50 bits, but a time has only 48.
-  return millis < 2 ** 48 ? millis * 1000 : undefined;
+  return ms < 2 ** 48 ? ms * 1000 : undefined;
 }
 
 function timeOfKsuid(text: string): number | undefined {

@@ -191,8 +191,8 @@ export class GroupSet {
    * All initial members start with the same configuration. A member that joins later gets the configuration from the
    * leader.
    */
-  private firstConfiguration({ members, isBootstrap: isFounding }: CatalogPartition): Configuration {
-    if (!isFounding) return EMPTY_CONFIGURATION;
+  private firstConfiguration({ members, isBootstrap }: CatalogPartition): Configuration {
+    if (!isBootstrap) return EMPTY_CONFIGURATION;
     const known = new Map(this.options.servers().map((server) => [server.id, server]));
     const serverOf = (id: NodeId): Server => known.get(id) ?? { id, name: id, rpcAddr: '' };
     return { voters: members, votersOutgoing: [], learners: [], servers: members.map(serverOf) };

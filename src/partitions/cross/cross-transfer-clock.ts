@@ -3,39 +3,35 @@ export interface CrossTransferClock {
   /** Monotonic time in milliseconds. */
   now(): number;
   /** Runs `task` once after `millis`. Returns a function that cancels the timer. */
-  after(millis: number, task: () => void): () => void;
+  after(ms: number, task: () => void): () => void;
 }
 
 export const systemCrossTransferClock: CrossTransferClock = {
   now: () => performance.now(),
-  after: (millis, task) => {
-    if (millis === 0) {
+  after: (ms, task) => {
+    if (ms === 0) {
       // `setTimeout` takes at least a millisecond, which would delay every step of a transfer.
       // It is not `unref`ed, because the event loop would then sleep until the next timer or message.
       const immediate = setImmediate(task);
       return () => clearImmediate(immediate);
     }
     // `unref`, so that pending timers don't keep the process of a stopped node alive.
-    const timer = setTimeout(task, millis).unref();
+    const timer = setTimeout(task, ms).unref();
     return () => clearTimeout(timer);
   },
 };
 
-export function pause(time: CrossTransferClock, millis: number): Promise<void> {
+export function pause(time: CrossTransferClock, ms: number): Promise<void> {
   return new Promise((resolve) => {
-    time.after(millis, resolve);
+    time.after(ms, resolve);
   });
 }
 
 /** Settles like `work`, or resolves to undefined after `millis`. The work is not cancelled. */
-export async function withTimeout<T>(
-  time: CrossTransferClock,
-  millis: number,
-  work: Promise<T>,
-): Promise<T | undefined> {
+export async function withTimeout<T>(time: CrossTransferClock, ms: number, work: Promise<T>): Promise<T | undefined> {
   let cancel = (): void => undefined;
   const timeout = new Promise<undefined>((resolve) => {
-    cancel = time.after(millis, () => resolve(undefined));
+    cancel = time.after(ms, () => resolve(undefined));
   });
   try {
     return await Promise.race([work, timeout]);

@@ -59,7 +59,7 @@ function hasEnded(ledger: Ledger, { from, start, status }: Saga<number>): boolea
 }
 
 function inProgress(reader: LedgerReader, partition: number): Saga<number>[] {
-  const payers = reader.crossTransfers().map((crossing) => payerSide(crossing, partition));
+  const payers = reader.crossTransfers().map((crossTransfer) => payerSide(crossTransfer, partition));
   const payees = reader.incomingTransfers().map((arrival) => payeeSide(arrival, partition));
   return [payers, payees].flatMap((side) => side.slice(0, MAX_SAGAS));
 }
@@ -119,8 +119,8 @@ function statusOf(hold: TransferView['hold']): string {
   return hold.status === 'pending' ? 'held' : hold.status;
 }
 
-function payerSide(crossing: CrossTransferView, from: number): Saga<number> {
-  const { start, time, to, transfer, ledger, scale, amount, subject, decision } = crossing;
+function payerSide(crossTransfer: CrossTransferView, from: number): Saga<number> {
+  const { start, time, to, transfer, ledger, scale, amount, subject, decision } = crossTransfer;
   return {
     side: 'payer',
     from,

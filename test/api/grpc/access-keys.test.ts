@@ -9,18 +9,18 @@ import { SingleNodePort } from '../../support/single-node-port';
 const { CreateAccessKey, ListAccessKeys, RevokeAccessKey } = clientDefinition('cluster.v1.Cluster');
 
 let port: SingleNodePort;
-let door: GrpcDoor;
+let api: GrpcDoor;
 let cluster: Client;
 
 beforeEach(async () => {
   port = new SingleNodePort();
-  door = await new GrpcDoor(port).listen();
-  cluster = door.client('cluster.v1.Cluster');
+  api = await new GrpcDoor(port).listen();
+  cluster = api.client('cluster.v1.Cluster');
 });
 
 afterEach(async () => {
-  await door.close();
-  expect(door.unforeseen.errors).toEqual([]);
+  await api.close();
+  expect(api.unforeseen.errors).toEqual([]);
 });
 
 test('a new key authenticates as its name until it is revoked', async () => {

@@ -9,18 +9,18 @@ const { Backup } = clientDefinition('cluster.v1.Cluster');
 const PIECE_BYTES = 3 * 1024 * 1024;
 
 let port: SingleNodePort;
-let door: GrpcDoor;
+let api: GrpcDoor;
 let cluster: Client;
 
 beforeEach(async () => {
   port = new SingleNodePort();
-  door = await new GrpcDoor(port).listen();
-  cluster = door.client('cluster.v1.Cluster');
+  api = await new GrpcDoor(port).listen();
+  cluster = api.client('cluster.v1.Cluster');
 });
 
 afterEach(async () => {
-  await door.close();
-  expect(door.unforeseen.errors).toEqual([]);
+  await api.close();
+  expect(api.unforeseen.errors).toEqual([]);
 });
 
 function begin(): ClientReadableStream<BackupChunk> {

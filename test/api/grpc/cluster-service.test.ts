@@ -7,18 +7,18 @@ const { Status, Members, TransferLeadership, AddMember, RemoveMember, TakeSnapsh
   clientDefinition('cluster.v1.Cluster');
 
 let port: SingleNodePort;
-let door: GrpcDoor;
+let api: GrpcDoor;
 let cluster: Client;
 
 beforeEach(async () => {
   port = new SingleNodePort();
-  door = await new GrpcDoor(port).listen();
-  cluster = door.client('cluster.v1.Cluster');
+  api = await new GrpcDoor(port).listen();
+  cluster = api.client('cluster.v1.Cluster');
 });
 
 afterEach(async () => {
-  await door.close();
-  expect(door.unforeseen.errors).toEqual([]);
+  await api.close();
+  expect(api.unforeseen.errors).toEqual([]);
 });
 
 describe('operator calls', () => {

@@ -10,18 +10,18 @@ import { eventually, follow } from './streams';
 const { ConsumeStream } = clientDefinition('log.v1.Log');
 
 let port: SingleNodePort;
-let door: GrpcDoor;
+let api: GrpcDoor;
 let log: Client;
 
 beforeEach(async () => {
   port = new SingleNodePort();
-  door = await new GrpcDoor(port).listen();
-  log = door.client('log.v1.Log');
+  api = await new GrpcDoor(port).listen();
+  log = api.client('log.v1.Log');
 });
 
 afterEach(async () => {
-  await door.close();
-  expect(door.unforeseen.errors).toEqual([]);
+  await api.close();
+  expect(api.unforeseen.errors).toEqual([]);
 });
 
 async function produce(...values: (string | Buffer)[]): Promise<void> {
@@ -134,7 +134,7 @@ describe('ConsumeStream', () => {
     const stream = follow(log, ConsumeStream, { offset: 0 });
     await stream.first(1);
     await eventually('the stream to wait', () => port.waiters === 1);
-    await door.grpc.close(60_000);
+    await api.grpc.close(60_000);
     expect(await stream.ending()).toMatchObject({ code: status.UNAVAILABLE, reason: 'SHUTTING_DOWN' });
     expect(port.waiters).toBe(0);
   });

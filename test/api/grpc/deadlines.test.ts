@@ -38,17 +38,17 @@ describe('the time budget of a call', () => {
 
 describe('a node that does not answer', () => {
   let port: SingleNodePort;
-  let door: GrpcDoor;
+  let api: GrpcDoor;
   let log: Client;
 
   beforeEach(async () => {
     port = new SingleNodePort();
     // Use the server's default deadline, so that only the server's clock matters, however slow the machine is.
-    door = await new GrpcDoor(port, { limits: { deadlineMs: 40 } }).listen();
-    log = door.client('log.v1.Log');
+    api = await new GrpcDoor(port, { limits: { deadlineMs: 40 } }).listen();
+    log = api.client('log.v1.Log');
   });
 
-  afterEach(() => door.close());
+  afterEach(() => api.close());
 
   test('does not keep a caller waiting until its own deadline', async () => {
     port.beforeCommit = () => new Promise<void>(() => undefined);
@@ -76,13 +76,13 @@ describe('a node that does not answer', () => {
   });
 
   test('or fails unexpectedly causes a reported internal error', async () => {
-    const fault = new TypeError('a bug');
+    const problem = new TypeError('a bug');
     port.beforeCommit = () => {
-      throw fault;
+      throw problem;
     };
     const failure = await failureOf(call(log, Produce, VALUE));
     expect(failure).toMatchObject({ code: status.INTERNAL, reason: 'INTERNAL' });
     expect(failure.message).not.toContain('a bug');
-    expect(door.unforeseen.errors).toEqual([{ error: fault, where: 'Produce' }]);
+    expect(api.unforeseen.errors).toEqual([{ error: problem, where: 'Produce' }]);
   });
 });

@@ -20,14 +20,14 @@ const LIMITS = { batchItems: 10, batchBytes: 8192, pageItems: 2 };
 type Stream = StreamUnderTest<DryRunRequestOut, DryRunResponse>;
 
 let port: SingleNodePort;
-let door: GrpcDoor;
+let api: GrpcDoor;
 let ledger: Client;
 
 beforeEach(async () => {
   port = new SingleNodePort();
   port.createUsd();
-  door = await new GrpcDoor(port, { limits: LIMITS }).listen();
-  ledger = door.client('ledger.v1.Ledger');
+  api = await new GrpcDoor(port, { limits: LIMITS }).listen();
+  ledger = api.client('ledger.v1.Ledger');
   const accounts = [
     { name: 'funds', ledger: 'USD', no_min_balance: true },
     { name: 'Alice', ledger: 'USD' },
@@ -38,8 +38,8 @@ beforeEach(async () => {
 });
 
 afterEach(async () => {
-  await door.close();
-  expect(door.unforeseen.errors).toEqual([]);
+  await api.close();
+  expect(api.unforeseen.errors).toEqual([]);
 });
 
 const seed = { id: 'seed', debit_account: 'funds', credit_account: 'Alice', amount: '10' };
@@ -214,9 +214,9 @@ describe('the copy of the state', () => {
   });
 
   test('ends when its caller is idle', async () => {
-    await door.close();
-    door = await new GrpcDoor(port, { limits: { ...LIMITS, dryRunIdleMs: 500 } }).listen();
-    ledger = door.client('ledger.v1.Ledger');
+    await api.close();
+    api = await new GrpcDoor(port, { limits: { ...LIMITS, dryRunIdleMs: 500 } }).listen();
+    ledger = api.client('ledger.v1.Ledger');
     const stream = open();
     stream.call.write(one('a'));
     expect(await stream.ending()).toMatchObject({ code: status.DEADLINE_EXCEEDED, reason: 'DRY_RUN_IDLE' });
@@ -224,9 +224,9 @@ describe('the copy of the state', () => {
   });
 
   test('ends at its time limit even if its caller is active', async () => {
-    await door.close();
-    door = await new GrpcDoor(port, { limits: { ...LIMITS, dryRunLifeMs: 700 } }).listen();
-    ledger = door.client('ledger.v1.Ledger');
+    await api.close();
+    api = await new GrpcDoor(port, { limits: { ...LIMITS, dryRunLifeMs: 700 } }).listen();
+    ledger = api.client('ledger.v1.Ledger');
     const stream = open();
     const talk = setInterval(() => stream.call.write(one('a')), 20);
     expect(await stream.ending()).toMatchObject({
@@ -242,7 +242,7 @@ describe('the copy of the state', () => {
     const stream = open();
     stream.call.write(one('a'));
     await stream.first(1);
-    const closing = door.grpc.close(60_000);
+    const closing = api.grpc.close(60_000);
     expect(await stream.ending()).toMatchObject({ code: status.UNAVAILABLE, reason: 'SHUTTING_DOWN' });
     await closing;
   });

@@ -13,14 +13,14 @@ const { OpenAccounts, CreateTransfers, DryRun, GetBalances } = clientDefinition(
 const { PENDING, POST } = TransferKind;
 
 let port: SingleNodePort;
-let door: GrpcDoor;
+let api: GrpcDoor;
 let ledger: Client;
 
 beforeEach(async () => {
   port = new SingleNodePort();
   port.createUsd();
-  door = await new GrpcDoor(port).listen();
-  ledger = door.client('ledger.v1.Ledger');
+  api = await new GrpcDoor(port).listen();
+  ledger = api.client('ledger.v1.Ledger');
   const accounts = [
     { name: 'funds', ledger: 'USD', no_min_balance: true },
     { name: 'Alice', ledger: 'USD' },
@@ -31,8 +31,8 @@ beforeEach(async () => {
 });
 
 afterEach(async () => {
-  await door.close();
-  expect(door.unforeseen.errors).toEqual([]);
+  await api.close();
+  expect(api.unforeseen.errors).toEqual([]);
 });
 
 const seed = { id: 'seed', debit_account: 'funds', credit_account: 'Alice', amount: '10' };

@@ -18,21 +18,21 @@ const LEDGER = clientDefinition('ledger.v1.Ledger');
 const LOG = clientDefinition('log.v1.Log');
 
 let port: SingleNodePort;
-let door: GrpcDoor;
+let api: GrpcDoor;
 let ledger: Client;
 let log: Client;
 
 beforeEach(async () => {
   port = new SingleNodePort();
   port.createUsd({ autoOpen: true, noMinimum: true });
-  door = await new GrpcDoor(port, { limiter: new Limiter({ quotas: { node: { streams: 3 } } }) }).listen();
-  ledger = door.client('ledger.v1.Ledger');
-  log = door.client('log.v1.Log');
+  api = await new GrpcDoor(port, { limiter: new Limiter({ quotas: { node: { streams: 3 } } }) }).listen();
+  ledger = api.client('ledger.v1.Ledger');
+  log = api.client('log.v1.Log');
 });
 
 afterEach(async () => {
-  await door.close();
-  expect(door.unforeseen.errors).toEqual([]);
+  await api.close();
+  expect(api.unforeseen.errors).toEqual([]);
 });
 
 async function pay(debit: string, credit: string, amount: string, id: string): Promise<void> {
@@ -163,7 +163,7 @@ describe('WatchBalances', () => {
   test('ends with a retryable error when the server stops', async () => {
     const stream = follow(ledger, LEDGER.WatchBalances, { accounts: ['Bob'] });
     await stream.first(1);
-    await door.grpc.close(60_000);
+    await api.grpc.close(60_000);
     expect(await stream.ending()).toMatchObject({ code: status.UNAVAILABLE, reason: 'SHUTTING_DOWN' });
   });
 });

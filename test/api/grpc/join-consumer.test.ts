@@ -7,13 +7,13 @@ import { eventually, openStream } from './streams';
 const LOG = clientDefinition('log.v1.Log');
 
 let port: SingleNodePort;
-let door: GrpcDoor;
+let api: GrpcDoor;
 let log: Client;
 
 beforeEach(async () => {
   port = new SingleNodePort();
-  door = await new GrpcDoor(port).listen();
-  log = door.client('log.v1.Log');
+  api = await new GrpcDoor(port).listen();
+  log = api.client('log.v1.Log');
   await call(log, LOG.CreateStream, { name: 'orders' });
   for (const value of ['a', 'b']) {
     await call(log, LOG.Produce, { record: { value: Buffer.from(value) }, stream: 'orders' });
@@ -21,8 +21,8 @@ beforeEach(async () => {
 });
 
 afterEach(async () => {
-  await door.close();
-  expect(door.unforeseen.errors).toEqual([]);
+  await api.close();
+  expect(api.unforeseen.errors).toEqual([]);
 });
 
 const join = (consumer = 'billing', stream = 'orders') => {
@@ -105,7 +105,7 @@ test('tells its members when the server stops', async () => {
   await member.first(3);
   member.call.write({ done: [{ partition: 0, next_offset: 2 }] });
   await eventually('both records to be done', () => offset() === 2);
-  const closed = door.grpc.close(60_000);
+  const closed = api.grpc.close(60_000);
   expect(await member.ending()).toMatchObject({ code: status.UNAVAILABLE, reason: 'SHUTTING_DOWN' });
   await closed;
 });

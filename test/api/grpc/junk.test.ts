@@ -15,16 +15,16 @@ import { junkOf } from '../junk-bytes';
 const { Produce } = clientDefinition('log.v1.Log');
 
 let port: SingleNodePort;
-let door: GrpcDoor;
+let api: GrpcDoor;
 let log: Client;
 let session: ClientHttp2Session;
 
 beforeEach(async () => {
   port = new SingleNodePort();
   port.createUsd({ autoOpen: true, noMinimum: true });
-  door = await new GrpcDoor(port).listen();
-  log = door.client('log.v1.Log');
-  session = connectHttp2(`http://${door.address}`);
+  api = await new GrpcDoor(port).listen();
+  log = api.client('log.v1.Log');
+  session = connectHttp2(`http://${api.address}`);
 });
 
 afterEach(async () => {
@@ -32,8 +32,8 @@ afterEach(async () => {
   const { response } = await call(log, Produce, { record: { value: Buffer.from('x') } });
   expect(Number(response.offset)).toBeGreaterThanOrEqual(0);
   session.destroy();
-  await door.close();
-  expect(door.unforeseen.errors).toEqual([]);
+  await api.close();
+  expect(api.unforeseen.errors).toEqual([]);
 });
 
 /** Adds the gRPC length prefix to a message (gRPC over HTTP/2, Length-Prefixed-Message). */

@@ -10,14 +10,14 @@ const { OpenAccounts, CreateTransfers, CreateLedgers, GetAccount, GetBalance, Ge
   clientDefinition('ledger.v1.Ledger');
 
 let port: SingleNodePort;
-let door: GrpcDoor;
+let api: GrpcDoor;
 let ledger: Client;
 
 beforeAll(async () => {
   port = new SingleNodePort();
   port.createUsd();
-  door = await new GrpcDoor(port).listen();
-  ledger = door.client('ledger.v1.Ledger');
+  api = await new GrpcDoor(port).listen();
+  ledger = api.client('ledger.v1.Ledger');
   await call(ledger, CreateLedgers, { ledgers: [{ code: 'JPY', scale: 0 }] });
   const accounts = [
     { name: 'funds', ledger: 'USD', no_min_balance: true },
@@ -45,8 +45,8 @@ beforeEach(() => {
 });
 
 afterAll(async () => {
-  await door.close();
-  expect(door.unforeseen.errors).toEqual([]);
+  await api.close();
+  expect(api.unforeseen.errors).toEqual([]);
 });
 
 const BALANCE = {

@@ -8,19 +8,19 @@ const { CreateLedgers, OpenAccounts, CreateTransfers } = clientDefinition('ledge
 const UUID = 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11';
 
 let port: SingleNodePort;
-let door: GrpcDoor;
+let api: GrpcDoor;
 let ledger: Client;
 
 beforeEach(async () => {
   port = new SingleNodePort();
   port.createUsd();
-  door = await new GrpcDoor(port).listen();
-  ledger = door.client('ledger.v1.Ledger');
+  api = await new GrpcDoor(port).listen();
+  ledger = api.client('ledger.v1.Ledger');
 });
 
 afterEach(async () => {
-  await door.close();
-  expect(door.unforeseen.errors).toEqual([]);
+  await api.close();
+  expect(api.unforeseen.errors).toEqual([]);
 });
 
 const pay: TransferOut = { id: UUID, debit_account: 'funds', credit_account: 'Alice', amount: '10' };
@@ -178,8 +178,8 @@ describe('CreateTransfers', () => {
     ['time_invalid', { effective_time: '1717113600000' }],
     ['time_invalid', { imported_time: '20240531' }],
     ['group_invalid', { group: 'é'.repeat(33) }],
-  ])('refuses an invalid item before the log: %s %j', async (result, fault) => {
-    const { results, position } = await transfer({ ...pay, ...fault });
+  ])('refuses an invalid item before the log: %s %j', async (result, problem) => {
+    const { results, position } = await transfer({ ...pay, ...problem });
     expect(results).toEqual([
       {
         result: { result, message: expect.any(String) as string, offset: '-1', timestamp: '0', replayed: false },
@@ -197,8 +197,8 @@ describe('CreateTransfers', () => {
     ['accounts_must_have_the_same_ledger', { ledger: 'XYZ' }, ''],
     ['accounts_must_be_different', { credit_account: '', credit_handle: 1 }, ''],
     ['exceeds_max_balance', { credit_account: 'Bob', amount: '100.01' }, '0.00'],
-  ])('refuses by the rules of money, in the log: %s', async (result, fault) => {
-    const { results } = await transfer({ ...pay, ...fault });
+  ])('refuses by the rules of money, in the log: %s', async (result, problem) => {
+    const { results } = await transfer({ ...pay, ...problem });
     expect(results[0]!.result).toMatchObject({ result, offset: '3' });
   });
 

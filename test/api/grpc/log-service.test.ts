@@ -10,18 +10,18 @@ const { CreateTransfers } = clientDefinition('ledger.v1.Ledger');
 const MIB = 1024 * 1024;
 
 let port: SingleNodePort;
-let door: GrpcDoor;
+let api: GrpcDoor;
 let log: Client;
 
 beforeEach(async () => {
   port = new SingleNodePort();
-  door = await new GrpcDoor(port).listen();
-  log = door.client('log.v1.Log');
+  api = await new GrpcDoor(port).listen();
+  log = api.client('log.v1.Log');
 });
 
 afterEach(async () => {
-  await door.close();
-  expect(door.unforeseen.errors).toEqual([]);
+  await api.close();
+  expect(api.unforeseen.errors).toEqual([]);
 });
 
 const produce = async (value: string | Buffer): Promise<string> => {
@@ -60,7 +60,7 @@ describe('Produce and Consume', () => {
   test('show a record of the ledger with its command and its outcome', async () => {
     port.createUsd({ autoOpen: true, noMinimum: true });
     const transfer = { id: 'order-1', debit_account: 'Alice', credit_account: 'Bob', amount: '0.5', ledger: 'USD' };
-    await call(door.client('ledger.v1.Ledger'), CreateTransfers, { transfers: [transfer] });
+    await call(api.client('ledger.v1.Ledger'), CreateTransfers, { transfers: [transfer] });
     const { record } = (await call(log, Consume, { offset: 0 })).response;
     expect(record!.type).toBe(1);
     expect(decodeLogRecord(record!.value)).toMatchObject({

@@ -10,20 +10,20 @@ const { ProduceStream } = clientDefinition('log.v1.Log');
 const value = (text: string): ProduceRequestOut => ({ record: { value: Buffer.from(text) } });
 
 let port: SingleNodePort;
-let door: GrpcDoor;
+let api: GrpcDoor;
 let log: Client;
 let stream: StreamUnderTest<ProduceRequestOut, ProduceResponse>;
 
 beforeEach(async () => {
   port = new SingleNodePort();
-  door = await new GrpcDoor(port).listen();
-  log = door.client('log.v1.Log');
+  api = await new GrpcDoor(port).listen();
+  log = api.client('log.v1.Log');
   stream = openStream(log, ProduceStream);
 });
 
 afterEach(async () => {
-  await door.close();
-  expect(door.unforeseen.errors).toEqual([]);
+  await api.close();
+  expect(api.unforeseen.errors).toEqual([]);
 });
 
 /** Blocks all further commits. Each call of `release` lets one chunk through. */
@@ -69,12 +69,12 @@ describe('ProduceStream', () => {
   });
 
   test('has one chunk in flight at a time, so that the values stay in order', async () => {
-    let underWay = 0;
+    let inFlight = 0;
     let most = 0;
     port.beforeCommit = async () => {
-      most = Math.max(most, ++underWay);
+      most = Math.max(most, ++inFlight);
       await new Promise((resolve) => setImmediate(resolve));
-      underWay--;
+      inFlight--;
     };
     for (let i = 0; i < 100; i++) stream.call.write(value(`value ${i}`));
     stream.call.end();
@@ -131,7 +131,7 @@ describe('ProduceStream', () => {
     expect(await stream.ending()).toMatchObject({ code: status.CANCELLED });
     port.beforeCommit = () => undefined;
     gate.release();
-    await door.grpc.close(60_000);
+    await api.grpc.close(60_000);
     expect(port.submitted).toHaveLength(1);
   });
 
@@ -139,7 +139,7 @@ describe('ProduceStream', () => {
     const gate = holdUp();
     stream.call.write(value('a'));
     await eventually('the first chunk to be submitted', gate.waiting);
-    const closed = door.grpc.close(60_000);
+    const closed = api.grpc.close(60_000);
     port.beforeCommit = () => undefined;
     gate.release();
     expect(await stream.ending()).toMatchObject({

@@ -30,17 +30,17 @@ const SERVING = 1;
 const NOT_SERVING = 2;
 const SERVICE_UNKNOWN = 3;
 
-let door: GrpcDoor;
+let api: GrpcDoor;
 let client: Client;
 
 beforeEach(async () => {
-  door = await new GrpcDoor(new SingleNodePort()).listen();
-  client = door.client('log.v1.Log');
+  api = await new GrpcDoor(new SingleNodePort()).listen();
+  client = api.client('log.v1.Log');
 });
 
 afterEach(async () => {
-  await door.close();
-  expect(door.unforeseen.errors).toEqual([]);
+  await api.close();
+  expect(api.unforeseen.errors).toEqual([]);
 });
 
 function watch(service: string): StreamUnderTest<{ service: string }, HealthResponse> {
@@ -55,7 +55,7 @@ describe('health', () => {
     'of %j is SERVING until it is set to NOT_SERVING',
     async (service) => {
       expect((await call(client, Check, { service })).response).toEqual({ status: SERVING });
-      door.grpc.setServing(false);
+      api.grpc.setServing(false);
       expect((await call(client, Check, { service })).response).toEqual({ status: NOT_SERVING });
     },
   );
@@ -67,11 +67,11 @@ describe('health', () => {
   test('can be watched: the current status, each change, and the end at shutdown', async () => {
     const stream = watch('log.v1.Log');
     expect(await stream.first(1)).toEqual([{ status: SERVING }]);
-    door.grpc.setServing(false);
-    door.grpc.setServing(false);
-    door.grpc.setServing(true);
+    api.grpc.setServing(false);
+    api.grpc.setServing(false);
+    api.grpc.setServing(true);
     expect(await stream.first(3)).toEqual([{ status: SERVING }, { status: NOT_SERVING }, { status: SERVING }]);
-    await door.grpc.close(60_000);
+    await api.grpc.close(60_000);
     expect(await stream.ending()).toMatchObject({ code: status.UNAVAILABLE, reason: 'SHUTTING_DOWN' });
     expect(stream.received.at(-1)).toEqual({ status: NOT_SERVING });
   });
@@ -101,7 +101,7 @@ function reflection(version: 'v1' | 'v1alpha'): StreamUnderTest<object, Reflecti
     MethodDefinition<object, ReflectionResponse>
   >;
   const Constructor = makeGenericClientConstructor(service, 'ServerReflection');
-  const tool = new Constructor(door.address, credentials.createInsecure(), { 'grpc.use_local_subchannel_pool': 1 });
+  const tool = new Constructor(api.address, credentials.createInsecure(), { 'grpc.use_local_subchannel_pool': 1 });
   const method = service['ServerReflectionInfo']!;
   const stream = tool.makeBidiStreamRequest(
     method.path,
@@ -140,7 +140,7 @@ describe.each(['v1', 'v1alpha'] as const)('reflection %s', (version) => {
     const stream = reflection(version);
     stream.call.write({ listServices: '*' });
     await stream.first(1);
-    await door.grpc.close(60_000);
+    await api.grpc.close(60_000);
     expect(await stream.ending()).toMatchObject({ code: status.UNAVAILABLE });
   });
 });
@@ -160,7 +160,7 @@ describe('a server that stops', () => {
   });
 
   test('accepts no new connections', async () => {
-    await door.grpc.close(1000);
+    await api.grpc.close(1000);
     const late = await failureOf(call(client, Produce, { record: { value: Buffer.from('x') } }, { deadlineMs: 1000 }));
     expect([status.UNAVAILABLE, status.DEADLINE_EXCEEDED]).toContain(late.code);
   });

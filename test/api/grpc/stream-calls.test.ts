@@ -11,18 +11,18 @@ import { eventually, follow, openStream } from './streams';
 const LOG = clientDefinition('log.v1.Log');
 
 let port: SingleNodePort;
-let door: GrpcDoor;
+let api: GrpcDoor;
 let log: Client;
 
 beforeEach(async () => {
   port = new SingleNodePort();
-  door = await new GrpcDoor(port).listen();
-  log = door.client('log.v1.Log');
+  api = await new GrpcDoor(port).listen();
+  log = api.client('log.v1.Log');
 });
 
 afterEach(async () => {
-  await door.close();
-  expect(door.unforeseen.errors).toEqual([]);
+  await api.close();
+  expect(api.unforeseen.errors).toEqual([]);
 });
 
 const create = async (name: string, partitions = 1) =>

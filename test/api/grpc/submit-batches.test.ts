@@ -13,15 +13,15 @@ import { encodePackedRows } from '../../support/record-bytes';
 const { OpenAccounts, SubmitBatches } = clientDefinition('ledger.v1.Ledger');
 
 let port: SingleNodePort;
-let door: GrpcDoor;
+let api: GrpcDoor;
 let ledger: Client;
 let stream: StreamUnderTest<SubmitBatchRequestOut, SubmitBatchResponse>;
 
 beforeEach(async () => {
   port = new SingleNodePort();
   port.createUsd();
-  door = await new GrpcDoor(port).listen();
-  ledger = door.client('ledger.v1.Ledger');
+  api = await new GrpcDoor(port).listen();
+  ledger = api.client('ledger.v1.Ledger');
   const accounts = [
     { name: 'funds', ledger: 'USD', no_min_balance: true },
     { name: 'Alice', ledger: 'USD', max_balance: '1000' },
@@ -32,8 +32,8 @@ beforeEach(async () => {
 });
 
 afterEach(async () => {
-  await door.close();
-  expect(door.unforeseen.errors).toEqual([]);
+  await api.close();
+  expect(api.unforeseen.errors).toEqual([]);
 });
 
 function row(id: number, fields: Partial<PackedTransfer> = {}): PackedTransfer {
@@ -217,7 +217,7 @@ describe('SubmitBatches, pipelined', () => {
     port.beforeCommit = () => new Promise<void>((resolve) => (release = resolve));
     stream.call.write({ sequence: 1, rows: range(1, 1) });
     await eventually('the batch to be submitted', () => release !== undefined);
-    const closed = door.grpc.close(60_000);
+    const closed = api.grpc.close(60_000);
     release!();
     expect(await stream.ending()).toMatchObject({ code: status.UNAVAILABLE, reason: 'SHUTTING_DOWN' });
     expect(stream.received).toMatchObject([{ sequence: '1', count: 1, error: null }]);

@@ -8,14 +8,14 @@ const { OpenAccounts, UpdateAccounts, CreateTransfers, GetAccount } = clientDefi
 const { NONE, SET, LEDGER_DEFAULT } = LimitChange;
 
 let port: SingleNodePort;
-let door: GrpcDoor;
+let api: GrpcDoor;
 let ledger: Client;
 
 beforeEach(async () => {
   port = new SingleNodePort();
   port.createUsd();
-  door = await new GrpcDoor(port).listen();
-  ledger = door.client('ledger.v1.Ledger');
+  api = await new GrpcDoor(port).listen();
+  ledger = api.client('ledger.v1.Ledger');
   const accounts = [
     { name: 'funds', ledger: 'USD', no_min_balance: true, imported_time: '1400000000000000' },
     { name: 'Alice', ledger: 'USD' },
@@ -25,8 +25,8 @@ beforeEach(async () => {
 });
 
 afterEach(async () => {
-  await door.close();
-  expect(door.unforeseen.errors).toEqual([]);
+  await api.close();
+  expect(api.unforeseen.errors).toEqual([]);
 });
 
 async function pay(id: string, from: string, to: string, amount: string): Promise<string> {
@@ -81,8 +81,8 @@ test.each<[string, AccountUpdateOut, string]>([
   ['amount_precision', { account: 'Alice', max_change: SET, max_balance: '20.001' }, '-1'],
   ['account_not_found', { account: 'nobody', closed: true }, '3'],
   ['account_not_found', { handle: 99, closed: true }, '3'],
-])('refuses %s: %j', async (result, fault, offset) => {
-  expect(await update(fault)).toEqual([[result, offset]]);
+])('refuses %s: %j', async (result, problem, offset) => {
+  expect(await update(problem)).toEqual([[result, offset]]);
 });
 
 test('refuses an empty batch', async () => {

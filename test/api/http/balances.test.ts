@@ -2,29 +2,29 @@ import { HttpDoorUnderTest } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 
 let port: SingleNodePort;
-let door: HttpDoorUnderTest;
+let server: HttpDoorUnderTest;
 
 beforeEach(async () => {
   port = new SingleNodePort();
   port.createUsd();
-  door = await new HttpDoorUnderTest(port).listen();
+  server = await new HttpDoorUnderTest(port).listen();
 });
 
 afterEach(async () => {
-  await door.close();
-  expect(door.unforeseen.errors).toEqual([]);
+  await server.close();
+  expect(server.unforeseen.errors).toEqual([]);
 });
 
 type Json = Record<string, unknown>;
 
 async function get(path: string): Promise<[number, Json]> {
-  const answer = await fetch(door.url + path);
+  const answer = await fetch(server.url + path);
   expect(answer.headers.get('content-type')).toBe('application/json');
   return [answer.status, (await answer.json()) as Json];
 }
 
 async function post(path: string, body: object): Promise<void> {
-  const answer = await fetch(`${door.url}/api/v1${path}`, { method: 'POST', body: JSON.stringify(body) });
+  const answer = await fetch(`${server.url}/api/v1${path}`, { method: 'POST', body: JSON.stringify(body) });
   expect(answer.status).toBe(201);
 }
 

@@ -3,18 +3,18 @@ import { SingleNodePort } from '../../support/single-node-port';
 
 describe('the cluster over HTTP', () => {
   let port: SingleNodePort;
-  let door: HttpDoorUnderTest;
+  let server: HttpDoorUnderTest;
 
   beforeAll(async () => {
     port = new SingleNodePort();
     port.createUsd({ autoOpen: true, noMinimum: true });
-    door = await new HttpDoorUnderTest(port).listen();
+    server = await new HttpDoorUnderTest(port).listen();
   });
-  afterAll(() => door.close());
+  afterAll(() => server.close());
 
   const ask = async (path: string, body?: object): Promise<[number, unknown]> => {
     const request = body ? { method: 'POST', body: JSON.stringify(body) } : {};
-    const answer = await fetch(`${door.url}/api/v1/${path}`, request);
+    const answer = await fetch(`${server.url}/api/v1/${path}`, request);
     return [answer.status, await answer.json()];
   };
 

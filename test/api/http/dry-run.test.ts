@@ -2,19 +2,19 @@ import { HttpDoorUnderTest } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 
 let port: SingleNodePort;
-let door: HttpDoorUnderTest;
+let server: HttpDoorUnderTest;
 
 beforeEach(async () => {
   port = new SingleNodePort();
   port.createUsd({ autoOpen: true });
-  door = await new HttpDoorUnderTest(port).listen();
+  server = await new HttpDoorUnderTest(port).listen();
   await post('/accounts', { name: 'funds', no_min_balance: true });
   await post('/transfers', { from: 'funds', to: 'Alice', amount: '10', request_id: 'c'.repeat(32) });
 });
 
 afterEach(async () => {
-  await door.close();
-  expect(door.unforeseen.errors).toEqual([]);
+  await server.close();
+  expect(server.unforeseen.errors).toEqual([]);
 });
 
 interface Answer {
@@ -23,7 +23,7 @@ interface Answer {
 }
 
 async function post(path: string, body: object): Promise<Answer> {
-  const answer = await fetch(`${door.url}/api/v1${path}`, { method: 'POST', body: JSON.stringify(body) });
+  const answer = await fetch(`${server.url}/api/v1${path}`, { method: 'POST', body: JSON.stringify(body) });
   return { status: answer.status, body: (await answer.json()) as Answer['body'] };
 }
 

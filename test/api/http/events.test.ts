@@ -7,7 +7,7 @@ import { eventually } from '../grpc/streams';
 import { rawRequest } from './raw-http';
 
 let port: SingleNodePort;
-let door: HttpDoorUnderTest;
+let server: HttpDoorUnderTest;
 const readers: EventReader[] = [];
 
 const withStreams = (streams: number): Limiter => new Limiter({ quotas: { node: { streams } } });
@@ -15,13 +15,13 @@ const withStreams = (streams: number): Limiter => new Limiter({ quotas: { node: 
 beforeEach(async () => {
   port = new SingleNodePort();
   port.createUsd({ autoOpen: true, noMinimum: true });
-  door = await new HttpDoorUnderTest(port, { limiter: withStreams(2), events: { heartbeatMs: 20 } }).listen();
+  server = await new HttpDoorUnderTest(port, { limiter: withStreams(2), events: { heartbeatMs: 20 } }).listen();
 });
 
 afterEach(async () => {
   for (const reader of readers.splice(0)) reader.leave();
-  await door.close();
-  expect(door.unforeseen.errors).toEqual([]);
+  await server.close();
+  expect(server.unforeseen.errors).toEqual([]);
 });
 
 interface ServerSentEvent {
@@ -47,7 +47,7 @@ class EventReader {
 
   static open(path: string, headers: Record<string, string> = {}): Promise<EventReader> {
     return new Promise((resolve, reject) => {
-      get(door.url + path, { headers, agent: false }, (answer) => {
+      get(server.url + path, { headers, agent: false }, (answer) => {
         const reader = new EventReader(answer);
         readers.push(reader);
         resolve(reader);
@@ -86,7 +86,7 @@ async function pay(from: string, to: string, amount: string, request_id: string)
     id: request_id,
     transfers: [{ from, to, amount, ledger: 'USD', request_id: `t-${request_id}` }],
   });
-  const answer = await fetch(`${door.url}/api/v1/transactions`, { method: 'POST', body });
+  const answer = await fetch(`${server.url}/api/v1/transactions`, { method: 'POST', body });
   expect(answer.status).toBe(201);
 }
 
@@ -132,26 +132,26 @@ describe('GET /api/v1/accounts/{name}/events', () => {
     await eventually('nobody to wait', () => port.waiters === 0);
     const other = await EventReader.open('/api/v1/accounts/Bob/events');
     await other.first(1);
-    await door.close(60_000);
+    await server.close(60_000);
     await eventually('the end', () => other.ended);
     expect(other.events.at(-1)).toMatchObject({ event: 'fault', data: { code: 'shutting_down' } });
   });
 
   test('refuses an unknown account, a bad token or a foreign origin before the stream starts', async () => {
-    const status = async (path: string, headers = {}) => (await fetch(door.url + path, { headers })).status;
+    const status = async (path: string, headers = {}) => (await fetch(server.url + path, { headers })).status;
     expect(await status('/api/v1/accounts/nobody/events')).toBe(404);
     expect(await status('/api/v1/accounts/%20/events')).toBe(400);
     await pay('Alice', 'Bob', '1', 'a');
     expect(await status('/api/v1/accounts/Bob/events', { 'Last-Event-ID': 'x'.repeat(300) })).toBe(400);
-    expect((await rawRequest(door.port, 'GET', '/api/v1/accounts/Bob/events', { Origin: 'http://evil' })).status).toBe(
-      403,
-    );
+    expect(
+      (await rawRequest(server.port, 'GET', '/api/v1/accounts/Bob/events', { Origin: 'http://evil' })).status,
+    ).toBe(403);
   });
 
   test('HEAD answers without a stream', async () => {
     await pay('Alice', 'Bob', '1', 'a');
     for (let i = 0; i < 5; i++) {
-      const answer = await fetch(`${door.url}/api/v1/accounts/Bob/events`, { method: 'HEAD' });
+      const answer = await fetch(`${server.url}/api/v1/accounts/Bob/events`, { method: 'HEAD' });
       expect([answer.status, answer.headers.get('content-type')]).toEqual([200, 'text/event-stream; charset=utf-8']);
     }
   });
@@ -160,7 +160,7 @@ describe('GET /api/v1/accounts/{name}/events', () => {
     await pay('Alice', 'Bob', '1', 'a');
     const first = await EventReader.open('/api/v1/accounts/Bob/events');
     await EventReader.open('/api/v1/records/events');
-    const refused = await fetch(`${door.url}/api/v1/accounts/Bob/events`);
+    const refused = await fetch(`${server.url}/api/v1/accounts/Bob/events`);
     expect([refused.status, ((await refused.json()) as { code: string }).code]).toEqual([429, 'too_many_streams']);
     await eventually('both to wait', () => port.waiters === 2);
     first.leave();
@@ -169,12 +169,12 @@ describe('GET /api/v1/accounts/{name}/events', () => {
   });
 
   test('disconnects a reader that stalls for too long', async () => {
-    await door.close();
-    door = await new HttpDoorUnderTest(port, { limiter: withStreams(1), events: { stallMs: 50 } }).listen();
+    await server.close();
+    server = await new HttpDoorUnderTest(port, { limiter: withStreams(1), events: { stallMs: 50 } }).listen();
     for (let i = 0; i < 64; i++) await produce(Buffer.alloc(512 * 1024, 'a'));
     const reader = await EventReader.open('/api/v1/records/events?from=0');
     reader.answer.pause();
-    const free = async () => (await fetch(`${door.url}/api/v1/records/events`, { method: 'HEAD' })).status === 200;
+    const free = async () => (await fetch(`${server.url}/api/v1/records/events`, { method: 'HEAD' })).status === 200;
     const deadline = Date.now() + 100_000;
     while (!(await free())) if (Date.now() > deadline) throw new Error('The reader is still served.');
     reader.answer.resume();
@@ -236,7 +236,7 @@ describe('GET /api/v1/records/events', () => {
   ])('refuses before the stream starts: %s %j', async (query, headers, status, code) => {
     await produce(Buffer.from('a'), Buffer.from('b'));
     port.firstOffset = 1;
-    const answer = await fetch(`${door.url}/api/v1/records/events${query}`, {
+    const answer = await fetch(`${server.url}/api/v1/records/events${query}`, {
       headers: headers as Record<string, string>,
     });
     expect([answer.status, ((await answer.json()) as { code: string }).code]).toEqual([status, code]);

@@ -2,21 +2,21 @@ import { HttpDoorUnderTest } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 
 let port: SingleNodePort;
-let door: HttpDoorUnderTest;
+let server: HttpDoorUnderTest;
 
 beforeEach(async () => {
   port = new SingleNodePort();
   port.createUsd();
-  door = await new HttpDoorUnderTest(port).listen();
+  server = await new HttpDoorUnderTest(port).listen();
 });
 
 afterEach(async () => {
-  await door.close();
-  expect(door.unforeseen.errors).toEqual([]);
+  await server.close();
+  expect(server.unforeseen.errors).toEqual([]);
 });
 
 async function post(path: string, body: object): Promise<[number, Record<string, unknown>, string | null]> {
-  const answer = await fetch(`${door.url}/api/v1${path}`, { method: 'POST', body: JSON.stringify(body) });
+  const answer = await fetch(`${server.url}/api/v1${path}`, { method: 'POST', body: JSON.stringify(body) });
   const json = (await answer.json()) as Record<string, unknown>;
   return [answer.status, json, answer.headers.get('idempotency-replayed')];
 }
@@ -92,7 +92,7 @@ test.each<[string, object]>([
   ['limits_invalid', { default_min_balance: '-5', default_no_min_balance: true }],
   ['amount_precision', { default_max_balance: '0.001' }],
   ['field_unknown', { name: 'Euro' }],
-])('is refused: %s %j', async (code, fault) => {
-  expect(await create({ code: 'EUR', scale: 2, ...fault })).toMatchObject([400, { code }, null]);
+])('is refused: %s %j', async (code, problem) => {
+  expect(await create({ code: 'EUR', scale: 2, ...problem })).toMatchObject([400, { code }, null]);
   expect(port.submitted).toEqual([]);
 });

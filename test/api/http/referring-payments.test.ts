@@ -6,31 +6,31 @@ const B = 'b0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11';
 const PAYMENT = { from: 'Alice', to: 'Bob', amount: '5', request_id: A };
 
 let port: SingleNodePort;
-let door: HttpDoorUnderTest;
+let server: HttpDoorUnderTest;
 
 beforeEach(async () => {
   port = new SingleNodePort();
   port.createUsd({ autoOpen: true });
-  door = await new HttpDoorUnderTest(port).listen();
+  server = await new HttpDoorUnderTest(port).listen();
   await post('/accounts', { name: 'funds', no_min_balance: true });
   await post('/transfers', { from: 'funds', to: 'Alice', amount: '10', request_id: 'c'.repeat(32) });
 });
 
 afterEach(async () => {
-  await door.close();
-  expect(door.unforeseen.errors).toEqual([]);
+  await server.close();
+  expect(server.unforeseen.errors).toEqual([]);
 });
 
 type Json = Readonly<Record<string, unknown>>;
 
 async function post(path: string, body: object): Promise<{ status: number; body: Json; again: boolean }> {
-  const answer = await fetch(`${door.url}/api/v1${path}`, { method: 'POST', body: JSON.stringify(body) });
+  const answer = await fetch(`${server.url}/api/v1${path}`, { method: 'POST', body: JSON.stringify(body) });
   const again = answer.headers.get('idempotency-replayed') === 'true';
   return { status: answer.status, body: (await answer.json()) as Json, again };
 }
 
 async function look(id: string): Promise<Json> {
-  return (await (await fetch(`${door.url}/api/v1/transfers/${id}`)).json()) as Json;
+  return (await (await fetch(`${server.url}/api/v1/transfers/${id}`)).json()) as Json;
 }
 
 describe('a payment that refers to another transfer', () => {
@@ -103,8 +103,8 @@ describe('a payment that refers to another transfer', () => {
     ['amount_invalid', { reverses: A, amount: '1e1' }],
     ['accounts_must_be_different', { reverses: A, to: 'Alice' }],
   ];
-  test.each(FOLLOWS)('is refused as in a transaction: %s %j', async (code, fault) => {
-    const transfer = { ...PAYMENT, request_id: B, ...fault };
+  test.each(FOLLOWS)('is refused as in a transaction: %s %j', async (code, problem) => {
+    const transfer = { ...PAYMENT, request_id: B, ...problem };
     expect(await post('/transfers', transfer)).toMatchObject({ status: 400, body: { code } });
     expect(await post('/transactions', { id: 'g', transfers: [transfer] })).toMatchObject({
       status: 400,

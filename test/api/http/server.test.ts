@@ -9,17 +9,17 @@ const MIB = 1024 * 1024;
 const PAYMENT = JSON.stringify({ from: 'A', to: 'B', amount: '1', request_id: 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11' });
 
 let port: SingleNodePort;
-let door: HttpDoorUnderTest;
+let server: HttpDoorUnderTest;
 
 async function start(options: ConstructorParameters<typeof HttpDoorUnderTest>[1] = {}): Promise<void> {
   port = new SingleNodePort();
   port.createUsd({ autoOpen: true, noMinimum: true });
-  door = await new HttpDoorUnderTest(port, options).listen();
+  server = await new HttpDoorUnderTest(port, options).listen();
 }
 
 afterEach(async () => {
-  await door.close();
-  expect(door.unforeseen.errors).toEqual([]);
+  await server.close();
+  expect(server.unforeseen.errors).toEqual([]);
 });
 
 describe('who may use this server', () => {
@@ -28,8 +28,8 @@ describe('who may use this server', () => {
   test.each(['localhost', '127.0.0.1', '127.1.2.3', '[::1]', 'LOCALHOST', 'ledger.example', 'Node-0.Pods.example'])(
     '%s may',
     async (name) => {
-      for (const host of [name, `${name}:${door.port}`, `${name}:9999`]) {
-        expect((await rawRequest(door.port, 'GET', '/api/v1/cluster', { Host: host })).status).toBe(200);
+      for (const host of [name, `${name}:${server.port}`, `${name}:9999`]) {
+        expect((await rawRequest(server.port, 'GET', '/api/v1/cluster', { Host: host })).status).toBe(200);
       }
     },
   );
@@ -37,10 +37,10 @@ describe('who may use this server', () => {
   test('probes and metrics collectors may use any host name and extra parameters', async () => {
     for (const path of ['/healthz', '/readyz', '/metrics', '/healthz?probe=1']) {
       for (const host of ['10.1.2.3:8000', 'whatever.example', '']) {
-        expect((await rawRequest(door.port, 'GET', path, { Host: host })).status).toBe(200);
+        expect((await rawRequest(server.port, 'GET', path, { Host: host })).status).toBe(200);
       }
     }
-    expect((await rawRequest(door.port, 'GET', '/healthzz', { Host: '10.1.2.3:8000' })).status).toBe(403);
+    expect((await rawRequest(server.port, 'GET', '/healthzz', { Host: '10.1.2.3:8000' })).status).toBe(403);
   });
 
   test.each([
@@ -55,7 +55,7 @@ describe('who may use this server', () => {
     '[::2]',
     'localhost:80:80',
   ])('the host %j may not', async (host) => {
-    const answer = await rawRequest(door.port, 'POST', '/api/v1/transfers', { Host: host }, PAYMENT);
+    const answer = await rawRequest(server.port, 'POST', '/api/v1/transfers', { Host: host }, PAYMENT);
     expect([answer.status, JSON.parse(answer.body)]).toMatchObject([403, { code: 'host_not_allowed' }]);
     expect(port.submitted).toEqual([]);
   });
@@ -63,22 +63,22 @@ describe('who may use this server', () => {
   test.each(['http://evil.example', 'null', 'http://localhost:1', 'https://localhost', 'file://', ''])(
     'a page of the origin %j may not',
     async (origin) => {
-      const answer = await rawRequest(door.port, 'POST', '/api/v1/transfers', { Origin: origin }, PAYMENT);
+      const answer = await rawRequest(server.port, 'POST', '/api/v1/transfers', { Origin: origin }, PAYMENT);
       expect([answer.status, JSON.parse(answer.body)]).toMatchObject([403, { code: 'origin_not_allowed' }]);
       expect(port.submitted).toEqual([]);
     },
   );
 
   test('its own page may', async () => {
-    const headers = { Origin: `http://localhost:${door.port}` };
-    expect((await rawRequest(door.port, 'POST', '/api/v1/transfers', headers, PAYMENT)).status).toBe(201);
+    const headers = { Origin: `http://localhost:${server.port}` };
+    expect((await rawRequest(server.port, 'POST', '/api/v1/transfers', headers, PAYMENT)).status).toBe(201);
   });
 
   test('the console of another member may read but not write', async () => {
     const member = { ...port.members()[0]!, name: 'node-2', pageUrl: 'http://127.0.0.1:7001' };
     port.members = () => [member, { ...member, suffrage: 'none', pageUrl: 'http://127.0.0.1:7002' }];
     const ask = (method: string, origin: string, headers = {}) =>
-      rawRequest(door.port, method, '/api/v1/cluster', { Origin: origin, ...headers });
+      rawRequest(server.port, method, '/api/v1/cluster', { Origin: origin, ...headers });
     for (const origin of ['http://127.0.0.1:7001', 'http://localhost:7001']) {
       const answer = await ask('GET', origin);
       expect([answer.status, answer.headers['access-control-allow-origin']]).toEqual([200, origin]);
@@ -92,29 +92,29 @@ describe('who may use this server', () => {
       expect(answer.status).toBe(403);
       expect(answer.headers).not.toHaveProperty('access-control-allow-origin');
     }
-    const page = await rawRequest(door.port, 'GET', '/');
+    const page = await rawRequest(server.port, 'GET', '/');
     expect(page.headers['content-security-policy']).toMatch(/; connect-src 'self' http:\/\/127\.0\.0\.1:7001$/);
-    const frame = await rawRequest(door.port, 'GET', '/reach');
+    const frame = await rawRequest(server.port, 'GET', '/reach');
     expect(frame.headers['content-security-policy']).toBe(
       "default-src 'none'; base-uri 'none'; form-action 'none'; frame-ancestors 'self'; connect-src 'self' http://127.0.0.1:7001",
     );
   });
 
   test('a request without a host may not', async () => {
-    const answer = parseAnswer(await exchange(door.port, 'GET /api/v1/cluster HTTP/1.0\r\n\r\n'));
+    const answer = parseAnswer(await exchange(server.port, 'GET /api/v1/cluster HTTP/1.0\r\n\r\n'));
     expect(answer.status).toBe(403);
   });
 });
 
 test('a server on a wildcard address accepts any IP address as host, but no unknown name', async () => {
   await start({ host: '0.0.0.0' });
-  expect((await rawRequest(door.port, 'GET', '/api/v1/cluster', { Host: '192.0.2.7:8000' })).status).toBe(200);
-  expect((await rawRequest(door.port, 'GET', '/api/v1/cluster', { Host: 'evil.example' })).status).toBe(403);
+  expect((await rawRequest(server.port, 'GET', '/api/v1/cluster', { Host: '192.0.2.7:8000' })).status).toBe(200);
+  expect((await rawRequest(server.port, 'GET', '/api/v1/cluster', { Host: 'evil.example' })).status).toBe(403);
 });
 
 test('an idle keep-alive connection outlives the header timeout', async () => {
   await start({ keepAliveMs: 60_000, headersTimeoutMs: 200 });
-  const socket = connect(door.port, '127.0.0.1');
+  const socket = connect(server.port, '127.0.0.1');
   const answers: string[] = [];
   socket.on('data', (data) => answers.push(String(data)));
   const request = `GET /healthz HTTP/1.1\r\nHost: localhost\r\n\r\n`;
@@ -131,27 +131,27 @@ describe('operator endpoints', () => {
   beforeEach(() => start());
 
   test('/healthz', async () => {
-    const answer = await fetch(`${door.url}/healthz`);
+    const answer = await fetch(`${server.url}/healthz`);
     expect([answer.status, await answer.json()]).toEqual([200, { status: 'ok' }]);
   });
 
   test('/readyz', async () => {
-    expect((await fetch(`${door.url}/readyz`)).status).toBe(200);
+    expect((await fetch(`${server.url}/readyz`)).status).toBe(200);
     port.ready = { ready: false, why: 'No leader is known.' };
-    const answer = await fetch(`${door.url}/readyz`);
+    const answer = await fetch(`${server.url}/readyz`);
     expect(answer.status).toBe(503);
     expect(answer.headers.get('retry-after')).toBe('1');
     expect(await answer.json()).toEqual({ status: 'unavailable', message: 'No leader is known.', code: 'not_ready' });
   });
 
   test('/metrics', async () => {
-    const answer = await fetch(`${door.url}/metrics`);
+    const answer = await fetch(`${server.url}/metrics`);
     expect(answer.headers.get('content-type')).toBe('text/plain; version=0.0.4; charset=utf-8');
     expect(await answer.text()).toContain('ledger_raft_applied_index{group="0"} 2');
   });
 
   test('/api/v1/cluster', async () => {
-    const answer = await fetch(`${door.url}/api/v1/cluster`);
+    const answer = await fetch(`${server.url}/api/v1/cluster`);
     expect(await answer.json()).toMatchObject({
       cluster_id: port.info.clusterId,
       node: { name: 'node-1', id: port.info.nodeId },
@@ -163,13 +163,13 @@ describe('operator endpoints', () => {
   });
 
   test('the console page may run only its own scripts', async () => {
-    const answer = await fetch(`${door.url}/`);
+    const answer = await fetch(`${server.url}/`);
     expect(answer.headers.get('content-type')).toBe('text/html; charset=utf-8');
     expect(answer.headers.get('content-security-policy')).toMatch(/default-src 'none'; script-src 'self';/);
     const [, script = ''] = /src="(\/assets\/[^"]+\.js)"/.exec(await answer.text()) ?? [];
-    const served = await fetch(door.url + script);
+    const served = await fetch(server.url + script);
     expect([served.status, served.headers.get('content-type')]).toEqual([200, 'text/javascript; charset=utf-8']);
-    expect((await fetch(`${door.url}/assets/index.js`)).status).toBe(404);
+    expect((await fetch(`${server.url}/assets/index.js`)).status).toBe(404);
   });
 });
 
@@ -187,7 +187,7 @@ describe('paths and methods', () => {
     ['OPTIONS', '/healthz', 405, 'method_not_allowed', 'GET, HEAD'],
     ['PROPFIND', '/healthz', 405, 'method_not_allowed', 'GET, HEAD'],
   ])('%s %s is %i', async (method, path, status, code, allow) => {
-    const answer = await rawRequest(door.port, method, path);
+    const answer = await rawRequest(server.port, method, path);
     expect([answer.status, JSON.parse(answer.body)]).toMatchObject([
       status,
       { code, message: expect.any(String) as string },
@@ -196,7 +196,7 @@ describe('paths and methods', () => {
   });
 
   test('HEAD is GET without the body', async () => {
-    const answer = await rawRequest(door.port, 'HEAD', '/healthz');
+    const answer = await rawRequest(server.port, 'HEAD', '/healthz');
     expect([answer.status, answer.body, answer.headers['content-length']]).toEqual([200, '', '15']);
   });
 });
@@ -205,7 +205,7 @@ describe('bodies', () => {
   beforeEach(() => start());
 
   const status = async (body: Buffer | string): Promise<unknown[]> => {
-    const answer = await fetch(`${door.url}/api/v1/transfers`, { method: 'POST', body });
+    const answer = await fetch(`${server.url}/api/v1/transfers`, { method: 'POST', body });
     return [answer.status, ((await answer.json()) as { code?: string }).code];
   };
 
@@ -219,13 +219,13 @@ describe('bodies', () => {
 
   test('with an oversized Content-Length are refused without being read', async () => {
     const headers = { Expect: '100-continue', 'Content-Length': String(50 * MIB) };
-    const answer = await rawRequest(door.port, 'POST', '/api/v1/transfers', headers);
+    const answer = await rawRequest(server.port, 'POST', '/api/v1/transfers', headers);
     expect(answer.status).toBe(413);
   });
 
   test('are requested with 100 Continue if the caller expects it', async () => {
     const headers = { Expect: '100-continue' };
-    const answer = await rawRequest(door.port, 'POST', '/api/v1/transfers', headers, PAYMENT);
+    const answer = await rawRequest(server.port, 'POST', '/api/v1/transfers', headers, PAYMENT);
     expect(answer.status).toBe(100);
     expect(answer.body).toContain('HTTP/1.1 201 Created');
   });
@@ -235,7 +235,7 @@ describe('bodies', () => {
     const chunk = `10000\r\n${'x'.repeat(65536)}\r\n`;
     const closed = new Promise<string>((resolve) => {
       let text = '';
-      const socket = connect(door.port, '127.0.0.1', () => {
+      const socket = connect(server.port, '127.0.0.1', () => {
         socket.write(head);
         const send = (): void => {
           while (socket.writable && socket.write(chunk));
@@ -254,15 +254,15 @@ describe('bodies', () => {
 describe('connections', () => {
   test('that are slow to send their headers are closed', async () => {
     await start({ headersTimeoutMs: 100, requestTimeoutMs: 200 });
-    const answer = parseAnswer(await exchange(door.port, 'GET /healthz HTTP/1.1\r\nHost: local'));
+    const answer = parseAnswer(await exchange(server.port, 'GET /healthz HTTP/1.1\r\nHost: local'));
     expect([answer.status, JSON.parse(answer.body)]).toMatchObject([408, { code: 'http_invalid' }]);
   });
 
   test('that are slow to send their body are closed', async () => {
     await start({ headersTimeoutMs: 100, requestTimeoutMs: 200 });
     const head = 'POST /api/v1/transfers HTTP/1.1\r\nHost: localhost\r\nContent-Length: 100\r\n\r\n{';
-    expect(parseAnswer(await exchange(door.port, head)).status).toBe(408);
-    expect((await fetch(`${door.url}/healthz`)).status).toBe(200);
+    expect(parseAnswer(await exchange(server.port, head)).status).toBe(408);
+    expect((await fetch(`${server.url}/healthz`)).status).toBe(200);
   });
 
   test('that send junk are answered 400 or closed', async () => {
@@ -271,10 +271,10 @@ describe('connections', () => {
     // Line breaks alone are not malformed: they may precede a request, so the server would keep waiting.
     const end = Buffer.from('x\r\n\r\n');
     const answers = await Promise.all(
-      Array.from({ length: 100 }, () => exchange(door.port, Buffer.concat([junk.bytes(1 + junk.below(100)), end]))),
+      Array.from({ length: 100 }, () => exchange(server.port, Buffer.concat([junk.bytes(1 + junk.below(100)), end]))),
     );
     for (const answer of answers) expect(answer).toMatch(/^(HTTP\/1.1 400 |$)/);
-    expect((await fetch(`${door.url}/healthz`)).status).toBe(200);
+    expect((await fetch(`${server.url}/healthz`)).status).toBe(200);
   });
 
   test('that send junk as a request’s body, path or query are answered', async () => {
@@ -284,8 +284,8 @@ describe('connections', () => {
       const body = junk.bytes(junk.below(200)).toString('latin1');
       const path = encodeURI(`/api/v1/accounts/${junk.bytes(8).toString('latin1')}`).replaceAll('%25', '%');
       const query = new URLSearchParams({ consistency: junk.bytes(4).toString('latin1'), token: body.slice(0, 50) });
-      const posted = await fetch(`${door.url}/api/v1/transfers`, { method: 'POST', body });
-      const got = await fetch(`${door.url}${path}?${query.toString()}`);
+      const posted = await fetch(`${server.url}/api/v1/transfers`, { method: 'POST', body });
+      const got = await fetch(`${server.url}${path}?${query.toString()}`);
       for (const answer of [posted, got]) {
         expect(answer.status).toBeGreaterThanOrEqual(400);
         expect(answer.status).toBeLessThan(500);
@@ -296,7 +296,7 @@ describe('connections', () => {
 
   test('with headers that are too large are refused', async () => {
     await start();
-    const answer = await rawRequest(door.port, 'GET', '/healthz', { 'X-Large': 'x'.repeat(20_000) });
+    const answer = await rawRequest(server.port, 'GET', '/healthz', { 'X-Large': 'x'.repeat(20_000) });
     expect(answer.status).toBe(431);
   });
 });
@@ -306,28 +306,28 @@ describe('a server that stops', () => {
     await start();
     let release: (() => void) | undefined;
     port.beforeCommit = () => new Promise<void>((resolve) => (release = resolve));
-    const pending = fetch(`${door.url}/api/v1/transfers`, { method: 'POST', body: PAYMENT });
+    const pending = fetch(`${server.url}/api/v1/transfers`, { method: 'POST', body: PAYMENT });
     while (release === undefined) await new Promise((resolve) => setTimeout(resolve, 5));
-    const closed = door.close(60_000);
+    const closed = server.close(60_000);
     release();
     const answer = await pending;
     expect([answer.status, answer.headers.get('connection')]).toEqual([201, 'close']);
     await closed;
-    await expect(fetch(`${door.url}/healthz`)).rejects.toThrow();
+    await expect(fetch(`${server.url}/healthz`)).rejects.toThrow();
   });
 
   test('aborts requests that outlast the grace period', async () => {
     await start();
     port.beforeCommit = () => new Promise<void>(() => undefined);
-    const pending = fetch(`${door.url}/api/v1/transfers`, { method: 'POST', body: PAYMENT }).catch(() => 'cut');
+    const pending = fetch(`${server.url}/api/v1/transfers`, { method: 'POST', body: PAYMENT }).catch(() => 'cut');
     while (port.submitted.length === 0) await new Promise((resolve) => setTimeout(resolve, 5));
-    await door.close(20);
+    await server.close(20);
     expect(await pending).toBe('cut');
   });
 
   test('reports an address that is already in use', async () => {
     await start();
-    const second = new HttpDoorUnderTest(port, { port: door.port });
+    const second = new HttpDoorUnderTest(port, { port: server.port });
     await expect(second.listen()).rejects.toMatchObject({ code: 'EADDRINUSE' });
   });
 });

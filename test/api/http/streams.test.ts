@@ -3,20 +3,20 @@ import { HttpDoorUnderTest } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 
 let port: SingleNodePort;
-let door: HttpDoorUnderTest;
+let server: HttpDoorUnderTest;
 
 beforeEach(async () => {
   port = new SingleNodePort();
-  door = await new HttpDoorUnderTest(port).listen();
+  server = await new HttpDoorUnderTest(port).listen();
 });
 
 afterEach(async () => {
-  await door.close();
-  expect(door.unforeseen.errors).toEqual([]);
+  await server.close();
+  expect(server.unforeseen.errors).toEqual([]);
 });
 
 async function ask(method: string, path: string, body?: object): Promise<[number, unknown]> {
-  const answer = await fetch(`${door.url}/api/v1/streams${path}`, {
+  const answer = await fetch(`${server.url}/api/v1/streams${path}`, {
     method,
     ...(body && { body: JSON.stringify(body) }),
   });
@@ -55,7 +55,10 @@ test('records are appended, each key in its partition', async () => {
 });
 
 test('records without a stream go to the log of the ledger', async () => {
-  const answer = await fetch(`${door.url}/api/v1/records`, { method: 'POST', body: '{"records":[{"value":"hello"}]}' });
+  const answer = await fetch(`${server.url}/api/v1/records`, {
+    method: 'POST',
+    body: '{"records":[{"value":"hello"}]}',
+  });
   expect([answer.status, await answer.json()]).toEqual([201, { records: [{ partition: 0, offset: 0 }] }]);
 });
 

@@ -50,11 +50,11 @@ export class LimitedNode {
     const lines = [...this.callers].flatMap((name) =>
       ACTIONS.filter((action) => action !== 'admin' || name === 'root').map((action) => `p, ${name}, *, ${action}`),
     );
-    const rights = new Permissions(Policy.parse(lines.join('\n')));
+    const granted = new Permissions(Policy.parse(lines.join('\n')));
     const find = (subject: string) => (this.callers.has(subject) ? ({ subject, by: 'key' } as const) : undefined);
     return new Admission({
       authentication: new Authentication({ tls: false, isRequired: () => true, keys: { find } }),
-      policy: { ...NO_POLICY, permissions: () => rights },
+      policy: { ...NO_POLICY, permissions: () => granted },
       hasExternalAuth: true,
       clock: systemClock,
       log: { warn: () => undefined },

@@ -74,17 +74,17 @@ describe('transfer and balance', () => {
 
   test('explain how to retry safely if there is no response', async () => {
     await run('transfer A B 1 --ledger USD');
-    for (const door of cluster.doors) door.beforeAnswer = () => new Promise(() => undefined);
+    for (const api of cluster.doors) api.beforeAnswer = () => new Promise(() => undefined);
     for (const command of ['transfer A B 1', 'transaction -']) {
       const stdin = '{"from": "A", "to": "B", "amount": "1"}';
       const lost = await run(`--timeout 5s ${command}`, { stdin });
       expect(lost).toMatchObject({ exitCode: 3, stdout: '', stderr: matching(/^ledger: outcome_unknown: /) });
       const id = /run the same command with --id (\S+)\n/.exec(lost.stderr)?.[1];
-      for (const door of cluster.doors) door.beforeAnswer = () => undefined;
+      for (const api of cluster.doors) api.beforeAnswer = () => undefined;
       const before = cluster.shared.posted('B');
       expect((await runJson(`${command} --id ${id}`, { stdin })).json()).toMatchObject([{ id, replayed: true }]);
       expect(cluster.shared.posted('B')).toBe(before);
-      for (const door of cluster.doors) door.beforeAnswer = () => new Promise(() => undefined);
+      for (const api of cluster.doors) api.beforeAnswer = () => new Promise(() => undefined);
     }
   });
 
@@ -248,8 +248,8 @@ describe('the cluster', () => {
   });
 
   test('gives exit status 3 if it has no leader', async () => {
-    for (const door of cluster.doors) {
-      door.beforeWrite = () => {
+    for (const api of cluster.doors) {
+      api.beforeWrite = () => {
         throw noLeader();
       };
     }

@@ -11,7 +11,7 @@ import { SeededRandom } from '../../support/seeded-random';
 import { NodesInProcess } from '../../node/node-in-process';
 import { testSeed } from '../../support/test-seed';
 
-const PATIENCE = 600_000;
+const TIMEOUT_MS = 600_000;
 const ACCOUNTS = 60;
 
 /** Private fields of a node, which the test accesses directly. */
@@ -32,7 +32,7 @@ afterEach(async () => {
   await client.close();
   await nodes.close();
   rmSync(folder, { recursive: true });
-}, PATIENCE);
+}, TIMEOUT_MS);
 
 const run = (args: string): Promise<CommandResult> =>
   ledger(['--addr', nodes.address('a'), '--timeout', '5m', ...args.split(' ')]);
@@ -165,6 +165,6 @@ describe.each([
       expect(readFileSync(`${path}.dry`, 'utf8')).toBe(readFileSync(`${path}.refused`, 'utf8'));
       expect((trial['balances'] as BalanceView[]).toSorted(byName)).toEqual((await allBalances()).toSorted(byName));
     },
-    PATIENCE,
+    TIMEOUT_MS,
   );
 });

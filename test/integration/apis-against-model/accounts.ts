@@ -11,7 +11,7 @@ import { expectEqual } from '../../ledger/long-history/agreement';
 import { type ApiHistory } from './history';
 
 const LEDGER = clientDefinition('ledger.v1.Ledger');
-const PATIENCE = 60_000;
+const TIMEOUT_MS = 60_000;
 const SOME = 12;
 const NONE = { userData: 0n, metadata: Buffer.alloc(0) };
 
@@ -38,7 +38,7 @@ export async function start(history: ApiHistory): Promise<void> {
   };
   // The cluster creates this ledger itself, with a record that has no offset.
   model.applyAll([{ kind: 'create_ledger', ...usd }], -1, 1);
-  await doors.grpc.at(history.node()).unary(LEDGER.CreateLedgers, { ledgers: MADE }, PATIENCE);
+  await doors.grpc.at(history.node()).unary(LEDGER.CreateLedgers, { ledgers: MADE }, TIMEOUT_MS);
   history.decide(OF_THE_MODEL.map((spec) => ({ kind: 'create_ledger' as const, ...spec })));
   for (const code of ['USD', 'JPY', 'WEI']) {
     const body = { name: `bank ${code}`, ledger: code, min_balance: null, max_balance: null };
@@ -86,7 +86,7 @@ async function open(history: ApiHistory, name: string, ledgerCode: string): Prom
   const door = draw.below(3);
   let found: string | undefined;
   if (door === 0) {
-    const { results } = await doors.grpc.at(node).unary(LEDGER.OpenAccounts, { accounts: [spec] }, PATIENCE);
+    const { results } = await doors.grpc.at(node).unary(LEDGER.OpenAccounts, { accounts: [spec] }, TIMEOUT_MS);
     found = results[0]?.result?.result;
   } else if (door === 1) {
     const { json, status } = await doors.request(node, 'POST', '/api/v1/accounts', spec);
@@ -114,7 +114,7 @@ async function update(
       max === 'default' ? LimitChange.LEDGER_DEFAULT : max === undefined ? LimitChange.KEEP : LimitChange.SET;
     const limits = { max_change: change, max_balance: change === LimitChange.SET ? (max ?? '') : '' };
     const accounts = [{ account: draw.named(name), ...limits, ...(closed === undefined ? {} : { closed }) }];
-    const { results } = await doors.grpc.at(at).unary(LEDGER.UpdateAccounts, { accounts }, PATIENCE);
+    const { results } = await doors.grpc.at(at).unary(LEDGER.UpdateAccounts, { accounts }, TIMEOUT_MS);
     return results[0]?.result;
   }
   const body = { ...(max && { max_balance: max }), ...(closed !== undefined && { closed }) };

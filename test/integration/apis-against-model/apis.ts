@@ -11,7 +11,7 @@ import { type Draw } from './random-transfers';
 import { type TransferRequest, type Unit } from './transfer-request';
 
 const LEDGER = clientDefinition('ledger.v1.Ledger');
-const PATIENCE = 60_000;
+const TIMEOUT_MS = 60_000;
 
 /** An API's result for one transfer. A field is undefined if that API does not report it. */
 export interface Answer {
@@ -49,8 +49,8 @@ export class Apis {
   async call(node: number, units: readonly Unit[]): Promise<Answer[]> {
     const request = { transfers: units.flatMap((unit) => this.messages(unit)) };
     const isTried = this.draw.below(3) === 0;
-    const tried = isTried && (await this.grpc.at(node).unary(LEDGER.DryRun, request, PATIENCE)).transfers;
-    const done = answersOf(await this.grpc.at(node).unary(LEDGER.CreateTransfers, request, PATIENCE));
+    const tried = isTried && (await this.grpc.at(node).unary(LEDGER.DryRun, request, TIMEOUT_MS)).transfers;
+    const done = answersOf(await this.grpc.at(node).unary(LEDGER.CreateTransfers, request, TIMEOUT_MS));
     if (tried)
       expectEqual(answersOf({ results: tried }).map(decisionOf), done.map(decisionOf), 'the answers, tried and done');
     return done;
@@ -178,7 +178,7 @@ export class Apis {
 
   private async submit(node: number, request: SubmitBatchRequestOut): Promise<SubmitBatchResponse> {
     const connection = this.grpc.at(node);
-    await connection.untilReady(PATIENCE);
+    await connection.untilReady(TIMEOUT_MS);
     const stream = connection.openTypedDuplex(LEDGER.SubmitBatches);
     stream.write(request);
     stream.end();

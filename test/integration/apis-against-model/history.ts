@@ -79,27 +79,27 @@ export class ApiHistory {
     await this.learnHandles();
     for (const { transfers } of units) for (const { id } of transfers) this.ids.add(id);
     const node = this.node();
-    const door = this.doorFor(units);
-    const where = `call ${call} of seed ${this.seed}, ${door} of node ${node + 1}: ${text(units)}`;
-    this.count(door);
-    const said = door === 'payment' ? [defaulted(units[0]!, this.model)] : units;
-    const rows = door === 'rows' ? this.rowsOf(units) : [];
-    const answers = await this.ask(door, node, units, rows);
-    const faults = said
-      .flatMap(faultsOf)
-      .map((fault) => fault && ((door === 'payment' && OF_PAYMENTS[fault]) || fault));
-    expectEqual(answers.length, faults.length, `the number of answers to ${where}`);
+    const server = this.doorFor(units);
+    const where = `call ${call} of seed ${this.seed}, ${server} of node ${node + 1}: ${text(units)}`;
+    this.count(server);
+    const said = server === 'payment' ? [defaulted(units[0]!, this.model)] : units;
+    const rows = server === 'rows' ? this.rowsOf(units) : [];
+    const answers = await this.ask(server, node, units, rows);
+    const problems = said
+      .flatMap(errorsOf)
+      .map((fault) => fault && ((server === 'payment' && OF_PAYMENTS[fault]) || fault));
+    expectEqual(answers.length, problems.length, `the number of answers to ${where}`);
     const commands =
-      door === 'rows'
+      server === 'rows'
         ? said.flatMap(commandsOf).map((one, i) => inRow(one, rows[i]!, (name) => this.account(name)))
         : said.flatMap(commandsOf);
-    const logged = commands.filter((_, i) => faults[i] === undefined);
+    const logged = commands.filter((_, i) => problems[i] === undefined);
     if (this.partitions > 1) this.time = Date.now() * 1000;
     else if (logged.length > 0) await this.learnTime(answers, commands, node);
     const outcomes = this.decide(logged);
     answers.forEach((answer, i) => {
       this.count(answer.replayed === true ? 'replayed' : answer.result);
-      const fault = faults[i];
+      const fault = problems[i];
       if (fault === undefined) this.compare(answer, outcomes.shift()!, `transfer ${i} of ${where}`);
       else expectEqual([answer.result, answer.offset ?? -1], [fault, -1], `transfer ${i} of ${where}`);
     });
@@ -138,12 +138,12 @@ export class ApiHistory {
     return this.draw.one(possible)!;
   }
 
-  private ask(door: string, node: number, units: readonly Unit[], rows: readonly Row[]): Promise<Answer[]> {
+  private ask(server: string, node: number, units: readonly Unit[], rows: readonly Row[]): Promise<Answer[]> {
     const { doors } = this;
-    if (door === 'call') return doors.call(node, units);
-    if (door === 'batch') return doors.batch(node, units);
-    if (door === 'rows') return doors.rows(node, rows);
-    return door === 'command' ? doors.command(node, units[0]!) : doors.http(node, units[0]!);
+    if (server === 'call') return doors.call(node, units);
+    if (server === 'batch') return doors.batch(node, units);
+    if (server === 'rows') return doors.rows(node, rows);
+    return server === 'command' ? doors.command(node, units[0]!) : doors.http(node, units[0]!);
   }
 
   private async learnHandles(): Promise<void> {
@@ -246,10 +246,10 @@ function defaulted(unit: Unit, { facts }: Model): Unit {
 }
 
 /** Returns the validation errors that occur before the log. An error in one transfer refuses its whole transaction. */
-function faultsOf({ group, transfers }: Unit): (string | undefined)[] {
-  const faults = transfers.map(({ fault }) => fault);
-  if (group === '' || faults.every((fault) => fault === undefined)) return faults;
-  return faults.map((fault) => fault ?? 'linked_transfer_failed');
+function errorsOf({ group, transfers }: Unit): (string | undefined)[] {
+  const problems = transfers.map(({ fault }) => fault);
+  if (group === '' || problems.every((fault) => fault === undefined)) return problems;
+  return problems.map((fault) => fault ?? 'linked_transfer_failed');
 }
 
 function inRow(command: Command, { minor }: Row, handleOf: (name: string) => number): Command {

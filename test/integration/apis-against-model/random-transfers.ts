@@ -12,7 +12,7 @@ const ACCOUNTS = 8;
 const HOURS = 3_600_000;
 
 /** Validation errors that need no state, each with the name that every API reports for it. */
-const FAULTS: readonly (readonly [string, Partial<TransferRequest>])[] = [
+const INVALID_FIELDS: readonly (readonly [string, Partial<TransferRequest>])[] = [
   ['amount_must_not_be_zero', { amount: '0.00' }],
   ['amount_invalid', { amount: '1,0' }],
   ['amount_precision', { amount: '1.00000000000000000001' }],
@@ -97,7 +97,7 @@ export class Draw {
   }
 
   private misshapen(plain: TransferRequest): TransferRequest {
-    const [fault, change] = this.one(FAULTS)!;
+    const [fault, change] = this.one(INVALID_FIELDS)!;
     const to = plain.from === plain.to ? `${plain.to}, another` : plain.to;
     return { ...plain, to, amount: '1', ledger: 'USD', importedTime: 0, ...change, fault };
   }

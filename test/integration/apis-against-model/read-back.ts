@@ -8,7 +8,7 @@ import { normaliseId } from '../../../src/ledger/commands/identifiers';
 import { type ApiHistory } from './history';
 
 const LEDGER = clientDefinition('ledger.v1.Ledger');
-const PATIENCE = 60_000;
+const TIMEOUT_MS = 60_000;
 const PAGE = 40;
 /** The node that has a projection in Postgres. */
 const WITH_ROWS = 0;
@@ -42,7 +42,7 @@ async function expectBalances({ doors, model }: ApiHistory, node: number): Promi
   const known = model.facts.accounts;
   const { balances } = await doors.grpc
     .at(node)
-    .unary(LEDGER.GetBalances, { accounts: known.map(({ name }) => name) }, PATIENCE);
+    .unary(LEDGER.GetBalances, { accounts: known.map(({ name }) => name) }, TIMEOUT_MS);
   const query = known.map(({ name }) => `account=${encodeURIComponent(name)}`).join('&');
   const { json } = await doors.request(node, 'GET', `/api/v1/balances?${query}`);
   known.forEach((account, i) => {
@@ -142,7 +142,7 @@ async function expectLists({ doors, model, partitions }: ApiHistory): Promise<vo
   let token = '';
   do {
     const page = { page_size: PAGE, page_token: token, kinds: ['plain', 'pending', 'post', 'void', 'reversal'] };
-    const answer = await doors.grpc.at(WITH_ROWS).unary(LEDGER.ListTransfers, page, PATIENCE);
+    const answer = await doors.grpc.at(WITH_ROWS).unary(LEDGER.ListTransfers, page, TIMEOUT_MS);
     found.push(...answer.transfers.map(({ transfer }) => transfer?.id ?? ''));
     token = answer.next_page_token;
   } while (token !== '');

@@ -19,8 +19,8 @@ describe('durations', () => {
     ['24h', 86_400_000],
     ['7d', 604_800_000],
     ['0.4ms', 0],
-  ])('%j is %d ms', (text, millis) => {
-    expect(parseDuration(text)).toBe(millis);
+  ])('%j is %d ms', (text, ms) => {
+    expect(parseDuration(text)).toBe(ms);
   });
 
   test.each(['', 'ms', '-1s', '1 year', '1e3', '1,5s', '0x10', 'Infinity', '1s 2s', '.5s'])(

@@ -40,7 +40,7 @@ describe('CatalogWatch', () => {
   });
 
   test('takes a step about every second while other parts of the state change', async () => {
-    for (let millis = 0; millis < 2_500; millis += 5) {
+    for (let ms = 0; ms < 2_500; ms += 5) {
       applied.notify();
       await jest.advanceTimersByTimeAsync(5);
     }

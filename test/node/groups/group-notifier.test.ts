@@ -9,7 +9,7 @@ class Turns {
     return this.task !== undefined;
   }
 
-  every(_millis: number, task: () => void): () => void {
+  every(_ms: number, task: () => void): () => void {
     this.task = task;
     return () => (this.task = undefined);
   }

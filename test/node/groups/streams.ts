@@ -63,9 +63,9 @@ export async function valuesIn(group: GroupPort): Promise<string[]> {
 export async function eventually<T>(
   what: string,
   look: () => Promise<T> | T,
-  patience = TIMEOUT_MS,
+  timeoutMs = TIMEOUT_MS,
 ): Promise<NonNullable<T>> {
-  const deadline = performance.now() + patience;
+  const deadline = performance.now() + timeoutMs;
   for (let last: unknown; ;) {
     try {
       const found = await look();

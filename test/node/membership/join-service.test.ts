@@ -20,7 +20,7 @@ describe('JoinService', () => {
   let clusterId: string;
   let saved: Adoption[];
   let save: (adoption: Adoption) => Promise<void>;
-  let desk: JoinService;
+  let service: JoinService;
   const identity = () => ({ clusterId, nodeId: idOf(2), name: nameOf(2), rpcAddr: rpcOf(2), rulesVersion: 3 });
 
   beforeEach(() => {
@@ -30,20 +30,20 @@ describe('JoinService', () => {
       saved.push(adoption);
       clusterId = adoption.clusterId;
     };
-    desk = new JoinService({ identity, save: (adoption) => save(adoption) });
+    service = new JoinService({ identity, save: (adoption) => save(adoption) });
   });
 
   test('identifies itself to any caller', async () => {
     const expected = { clusterId: '', nodeId: idOf(2), name: nameOf(2), rpcAddr: rpcOf(2), rulesVersion: 3 };
-    expect(decodeJson(await desk.identify(call({})))).toEqual(expected);
+    expect(decodeJson(await service.identify(call({})))).toEqual(expected);
   });
 
   test('is adopted once, and stores that before it confirms to the leader', async () => {
-    const adopted = desk.waitForAdoption();
-    await desk.adopt(adopt());
+    const adopted = service.waitForAdoption();
+    await service.adopt(adopt());
     expect(saved).toEqual([{ clusterId: CLUSTER, partitions: 1 }]);
     expect(await adopted).toEqual({ clusterId: CLUSTER, partitions: 1 });
-    await desk.adopt(adopt());
+    await service.adopt(adopt());
     expect(saved).toHaveLength(1);
   });
 
@@ -60,44 +60,49 @@ describe('JoinService', () => {
 
   test('is adopted or refused only by a cluster to which there is no objection', async () => {
     const wanted = 'd'.repeat(32);
-    const adopted = desk.waitForAdoption(async (id) =>
+    const adopted = service.waitForAdoption(async (id) =>
       id === wanted ? undefined : `${id} is not behind the addresses`,
     );
-    await expect(desk.adopt(adopt())).rejects.toMatchObject({ reason: 'NOT_TOLD_TO_JOIN', message: /is not behind/ });
-    await expect(desk.refuse(refuse())).rejects.toMatchObject({ reason: 'NOT_TOLD_TO_JOIN' });
+    await expect(service.adopt(adopt())).rejects.toMatchObject({
+      reason: 'NOT_TOLD_TO_JOIN',
+      message: /is not behind/,
+    });
+    await expect(service.refuse(refuse())).rejects.toMatchObject({ reason: 'NOT_TOLD_TO_JOIN' });
     expect(saved).toEqual([]);
-    await desk.adopt(adopt({ clusterId: wanted }));
+    await service.adopt(adopt({ clusterId: wanted }));
     expect(await adopted).toMatchObject({ clusterId: wanted });
   });
 
   test('an objection that cannot be decided ends the wait', async () => {
-    const waiting = desk.waitForAdoption(() => Promise.reject(new StartupError('two clusters', 2)));
-    const [answer, outcome] = await Promise.allSettled([desk.adopt(adopt()), waiting]);
+    const waiting = service.waitForAdoption(() => Promise.reject(new StartupError('two clusters', 2)));
+    const [answer, outcome] = await Promise.allSettled([service.adopt(adopt()), waiting]);
     expect(answer).toMatchObject({ status: 'rejected', reason: { message: 'two clusters' } });
     expect(outcome).toMatchObject({ status: 'rejected', reason: { message: 'two clusters' } });
   });
 
   test('bootstrapping and being adopted exclude each other', async () => {
-    const entered = desk.waitForAdoption();
+    const entered = service.waitForAdoption();
     const own = { clusterId: 'd'.repeat(32), partitions: 1 };
-    expect(await desk.enter(own, () => save(own))).toBe(true);
+    expect(await service.enter(own, () => save(own))).toBe(true);
     expect(await entered).toEqual(own);
-    await expect(desk.adopt(adopt())).rejects.toMatchObject({ reason: 'NOT_JOINING' });
-    expect(await desk.enter({ clusterId: CLUSTER, partitions: 1 }, () => Promise.reject(new Error('no')))).toBe(false);
+    await expect(service.adopt(adopt())).rejects.toMatchObject({ reason: 'NOT_JOINING' });
+    expect(await service.enter({ clusterId: CLUSTER, partitions: 1 }, () => Promise.reject(new Error('no')))).toBe(
+      false,
+    );
     expect(saved).toEqual([own]);
   });
 
   test('joins no second cluster', async () => {
-    const adopted = desk.waitForAdoption();
-    await desk.adopt(adopt());
+    const adopted = service.waitForAdoption();
+    await service.adopt(adopt());
     await adopted;
-    const other = desk.adopt(adopt({ clusterId: 'd'.repeat(32) }));
+    const other = service.adopt(adopt({ clusterId: 'd'.repeat(32) }));
     await expect(other).rejects.toMatchObject({ code: 'FAILED_PRECONDITION', reason: 'NOT_JOINING' });
     expect(clusterId).toBe(CLUSTER);
   });
 
   test('a node that looks for no cluster is not adopted', async () => {
-    await expect(desk.adopt(adopt())).rejects.toMatchObject({ reason: 'NOT_JOINING' });
+    await expect(service.adopt(adopt())).rejects.toMatchObject({ reason: 'NOT_JOINING' });
     expect(saved).toEqual([]);
   });
 
@@ -106,23 +111,23 @@ describe('JoinService', () => {
     ['into a cluster without an id', { clusterId: '' }, 'CLUSTER_ID_INVALID'],
     ['into a cluster with a bad id', { clusterId: `${'c'.repeat(31)}G` }, 'CLUSTER_ID_INVALID'],
   ])('an adoption %s is refused', async (_what, rest, reason) => {
-    void desk.waitForAdoption();
-    await expect(desk.adopt(adopt(rest))).rejects.toMatchObject({ reason });
+    void service.waitForAdoption();
+    await expect(service.adopt(adopt(rest))).rejects.toMatchObject({ reason });
     expect(saved).toEqual([]);
   });
 
   test.each([{ partitions: 'many' }, { partitions: 1.5 }, { clusterId: 7 }, { nodeId: undefined }])(
     'an adoption with %j is malformed',
     async (rest) => {
-      void desk.waitForAdoption();
-      await expect(desk.adopt(adopt(rest))).rejects.toThrow('A peer sent a JSON body');
+      void service.waitForAdoption();
+      await expect(service.adopt(adopt(rest))).rejects.toThrow('A peer sent a JSON body');
       expect(saved).toEqual([]);
     },
   );
 
   test('a refusal ends the wait with the reason, as wrong usage', async () => {
-    const waiting = desk.waitForAdoption();
-    const [, outcome] = await Promise.allSettled([desk.refuse(refuse()), waiting]);
+    const waiting = service.waitForAdoption();
+    const [, outcome] = await Promise.allSettled([service.refuse(refuse()), waiting]);
     expect(outcome).toMatchObject({ status: 'rejected' });
     await expect(waiting).rejects.toThrow(StartupError);
     await expect(waiting).rejects.toMatchObject({
@@ -132,24 +137,24 @@ describe('JoinService', () => {
   });
 
   test('a node whose program is too old says which rules the cluster requires', async () => {
-    const waiting = desk.waitForAdoption();
-    const [, outcome] = await Promise.allSettled([desk.refuse(refuse({ requiredRules: 5 })), waiting]);
+    const waiting = service.waitForAdoption();
+    const [, outcome] = await Promise.allSettled([service.refuse(refuse({ requiredRules: 5 })), waiting]);
     const message = expect.stringMatching(/version 5 of .* up to version 3\. Install a release that knows version 5/);
     expect(outcome).toMatchObject({ reason: { exitCode: 2, message: message as string } });
   });
 
   test('a refusal changes nothing if it is for another node, or if this node has a cluster', async () => {
-    const adopted = desk.waitForAdoption();
-    await expect(desk.refuse(refuse({ nodeId: idOf(3) }))).rejects.toMatchObject({ reason: 'NOT_ME' });
-    await desk.adopt(adopt());
-    await desk.refuse(refuse());
+    const adopted = service.waitForAdoption();
+    await expect(service.refuse(refuse({ nodeId: idOf(3) }))).rejects.toMatchObject({ reason: 'NOT_ME' });
+    await service.adopt(adopt());
+    await service.refuse(refuse());
     expect(await adopted).toMatchObject({ clusterId: CLUSTER });
   });
 
   test('a failure to store the adoption ends the wait, so that the node does not continue without it', async () => {
-    const waiting = desk.waitForAdoption();
+    const waiting = service.waitForAdoption();
     save = () => Promise.reject(new Error('disk full'));
-    const [answer, outcome] = await Promise.allSettled([desk.adopt(adopt()), waiting]);
+    const [answer, outcome] = await Promise.allSettled([service.adopt(adopt()), waiting]);
     expect(answer).toMatchObject({ status: 'rejected', reason: { message: 'disk full' } });
     expect(outcome).toMatchObject({ status: 'rejected', reason: { message: 'disk full' } });
   });

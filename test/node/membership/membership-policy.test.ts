@@ -130,9 +130,9 @@ describe('nextMembershipAction', () => {
       const candidates = [1, 2, 3, 4, 5, 6].map((number) => candidate(number));
       const full = configurationOf([1, 2, 3, 4, 5], [6]);
       expect(nextMembershipAction(view({ configuration: full, candidates }))).toBeUndefined();
-      const room = configurationOf([1, 2, 3, 4], [5, 6]);
+      const withFreeSeat = configurationOf([1, 2, 3, 4], [5, 6]);
       const caughtUp = (id: string): boolean => id === idOf(6);
-      const action = nextMembershipAction(view({ configuration: room, candidates, caughtUp }));
+      const action = nextMembershipAction(view({ configuration: withFreeSeat, candidates, caughtUp }));
       expect(action).toEqual({ kind: 'promote', id: idOf(6) });
     });
   });

@@ -34,23 +34,23 @@ export class KilledNodes {
   }
 
   /** @returns the violations that were found */
-  async toTheEnd(millis: number): Promise<string[]> {
+  async toTheEnd(ms: number): Promise<string[]> {
     process.env['NODE_OPTIONS'] = `--require ${join(__dirname, 'die-at-step.cjs')}`;
     process.env['DEATH_ORDER'] = this.order;
     const cluster = await ClusterProcess.start({ nodes: NODES, flags: ['--partitions', String(PARTITIONS)] });
     try {
-      return await this.underLoad(cluster, millis);
+      return await this.underLoad(cluster, ms);
     } finally {
       await cluster.close();
       rmSync(this.folder, { recursive: true });
     }
   }
 
-  private async underLoad(cluster: ClusterProcess, millis: number): Promise<string[]> {
+  private async underLoad(cluster: ClusterProcess, ms: number): Promise<string[]> {
     const payments = await Payments.begin(this.seed, cluster.addresses);
     try {
       const started = performance.now();
-      const until = started + millis;
+      const until = started + ms;
       do {
         for (const moment of this.shuffled()) {
           if (performance.now() >= until) break;

@@ -19,7 +19,7 @@ import { testSize } from '../../support/test-size';
 const SEED = testSeed('LEDGER_TEST_SEED');
 const REPEAT = `LEDGER_TEST_SEED=${SEED} npm test -- test/projection/history/history.test.ts`;
 const MINUTES = 240_000;
-const PATIENCE = 60_000;
+const TIMEOUT_MS = 60_000;
 const BATCHES = testSize(25, 100);
 /** Number of points in time at which every account is checked. */
 const SAMPLED_TIMES = testSize(3, 12);
@@ -27,14 +27,14 @@ const SAMPLED_TIMES = testSize(3, 12);
 describe.each(KINDS)(`history in %s (${REPEAT})`, (kind) => {
   let place: TestDatabase;
   let projector: RunningProjector;
-  let desk: HistoryService;
+  let service: HistoryService;
   let close: () => Promise<void>;
   const history = new DatedHistory(SEED);
   let past: SlowPast;
   let accounts: readonly AccountView[];
 
-  function ask<Q extends HistoryQuery>(question: Q, index = history.lastIndex): ReturnType<typeof desk.execute<Q>> {
-    return desk.execute(question, { index, offset: -1 }, PATIENCE);
+  function ask<Q extends HistoryQuery>(question: Q, index = history.lastIndex): ReturnType<typeof service.execute<Q>> {
+    return service.execute(question, { index, offset: -1 }, TIMEOUT_MS);
   }
 
   // A page is much slower in the embedded database, so it uses fewer and larger pages, except in the nightly run.
@@ -68,7 +68,7 @@ describe.each(KINDS)(`history in %s (${REPEAT})`, (kind) => {
       return own;
     };
     projector = new RunningProjector({ ...place, open: opened }, history);
-    desk = new HistoryService(database, { clusterId: CLUSTER, group: 0 }, () => performance.now());
+    service = new HistoryService(database, { clusterId: CLUSTER, group: 0 }, () => performance.now());
     close = () => database.close();
     await projector.reaches(history.lastIndex);
   }, MINUTES);
@@ -285,7 +285,7 @@ describe.each(KINDS)(`history in %s (${REPEAT})`, (kind) => {
         expect(meanwhile).toEqual(before);
         await projector.reaches(history.lastIndex);
       }
-      const ahead = desk.execute(
+      const ahead = service.execute(
         { kind: 'balance', account: bank, at: { offset: 1 } },
         { index: history.lastIndex + 1, offset: -1 },
         200,

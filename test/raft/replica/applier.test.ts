@@ -346,7 +346,7 @@ describe('Applier, while a snapshot arrives', () => {
   beforeEach(() => {
     world = new World(5);
     timers = new Set();
-    (world.scheduler as Scheduler).every = (_millis, task) => {
+    (world.scheduler as Scheduler).every = (_ms, task) => {
       timers.add(task);
       return () => void timers.delete(task);
     };

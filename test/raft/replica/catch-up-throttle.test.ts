@@ -10,17 +10,17 @@ class HandClock {
     return this.now;
   }
 
-  every(millis: number, task: () => void): () => void {
-    this.waits.push(millis);
-    const timer = { at: this.now + millis, task };
+  every(ms: number, task: () => void): () => void {
+    this.waits.push(ms);
+    const timer = { at: this.now + ms, task };
     this.timers.push(timer);
     return () => {
       this.timers = this.timers.filter((one) => one !== timer);
     };
   }
 
-  pass(millis: number): void {
-    this.now += millis;
+  pass(ms: number): void {
+    this.now += ms;
     for (const { at, task } of [...this.timers]) if (at <= this.now) task();
   }
 

@@ -12,9 +12,9 @@ describe('LogTime', () => {
   });
 
   const now = (): number => time.at(clock.wall);
-  const pass = (millis: number): void => {
-    clock.monotonic += millis;
-    clock.wall += 1_000 * millis;
+  const pass = (ms: number): void => {
+    clock.monotonic += ms;
+    clock.wall += 1_000 * ms;
   };
 
   test('is the wall clock if the log is older', () => {

@@ -170,8 +170,8 @@ export class LoneReplica {
     this.replica.receive({ ...message, to: SELF });
   }
 
-  submit(value: string, deadlineMillis = 1_000): Promise<Applied> {
-    return this.replica.submit(0, encodeValues(0, [Buffer.from(value)]), 1, deadlineMillis);
+  submit(value: string, deadlineMs = 1_000): Promise<Applied> {
+    return this.replica.submit(0, encodeValues(0, [Buffer.from(value)]), 1, deadlineMs);
   }
 
   async stop(): Promise<void> {

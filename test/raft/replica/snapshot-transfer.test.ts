@@ -183,19 +183,19 @@ describe('SnapshotTransfer', () => {
     [0, [1_000, 1_000, 1_000]],
     [400, [600, 600, 600]],
     [1_000, []],
-  ])('counts the %d ms that a chunk takes towards a pace of one chunk per second', async (callMillis, expected) => {
+  ])('counts the %d ms that a chunk takes towards a pace of one chunk per second', async (callMs, expected) => {
     let now = 0;
     const waits: number[] = [];
-    const every = (millis: number, task: () => void): (() => void) => {
-      waits.push(millis);
-      now += millis;
+    const every = (ms: number, task: () => void): (() => void) => {
+      waits.push(ms);
+      now += ms;
       queueMicrotask(task);
       return () => undefined;
     };
     const pace = new CatchUpThrottle({ monotonicMs: () => now }, { every }, MIB);
     const paced = await End.open('00000000000000c3', peers, undefined, pace);
     paced.onTheWay = (_method, body) => {
-      now += callMillis;
+      now += callMs;
       return body;
     };
     await write(paced, 40);

@@ -44,12 +44,12 @@ describe('the files of the database', () => {
         const rotten = Buffer.from(bytes);
         rotten[at] = rotten[at]! ^ (1 << random.below(8));
         writeFileSync(join(directory, name), rotten);
-        const faults = await auditLevel(files, directory);
+        const problems = await auditLevel(files, directory);
         flips += 1;
         // The padding of a table's footer is the only part that no check covers.
-        if (faults.length === 0)
+        if (problems.length === 0)
           expect([name.endsWith('.ldb'), at >= bytes.length - FOOTER_BYTES]).toEqual([true, true]);
-        for (const { file, position } of faults) {
+        for (const { file, position } of problems) {
           expect(file).toBe(join(directory, name));
           expect(position).toBeLessThanOrEqual(at);
         }

@@ -229,8 +229,8 @@ describe('a call to an address', () => {
     const [, b] = await pair();
     const deadlineMs = 2 * LONG_TIMEOUT_MS;
     let reachDeadline: () => void = () => undefined;
-    const after: Timers['after'] = (millis, task) => {
-      if (millis <= LONG_TIMEOUT_MS) return systemTimers.after(millis, task);
+    const after: Timers['after'] = (ms, task) => {
+      if (ms <= LONG_TIMEOUT_MS) return systemTimers.after(ms, task);
       reachDeadline = task;
       return () => undefined;
     };

@@ -16,7 +16,7 @@ function readAll(bytes: Buffer, chunkBytes: number): Frame[] {
   return frames;
 }
 
-function faultOf(bytes: Buffer): WireErrorKind | undefined {
+function errorOf(bytes: Buffer): WireErrorKind | undefined {
   try {
     readAll(bytes, bytes.length);
     return undefined;
@@ -75,10 +75,10 @@ describe('frames', () => {
     ['a reserved byte', (header) => header.writeUInt8(1, 7), 'malformed'],
     ['more checked bytes than there are', (header) => header.writeUInt32LE(1, 12), 'malformed'],
     ['a wrong checksum', (header) => header.writeUInt32LE(1, 16), 'checksum'],
-  ])('%s is refused', (_what, damage, fault) => {
+  ])('%s is refused', (_what, damage, problem) => {
     const header = Buffer.concat(encodeFrame(FrameType.ping, 0, [], 0));
     damage(header);
-    expect(faultOf(header)).toBe(fault);
+    expect(errorOf(header)).toBe(problem);
   });
 
   test('a body starts on a multiple of 8 bytes, so that rows in it can be read in place', () => {

@@ -168,8 +168,8 @@ describe('a peer that disconnects and returns', () => {
     const secure = (socket: Duplex): Promise<Duplex> => new Promise((resolve) => waiting.push(() => resolve(socket)));
     const late = new Set<() => void>();
     const connectMs = 1_234;
-    const after: Timers['after'] = (millis, task) => {
-      if (millis !== connectMs) return systemTimers.after(millis, task);
+    const after: Timers['after'] = (ms, task) => {
+      if (ms !== connectMs) return systemTimers.after(ms, task);
       late.add(task);
       return () => late.delete(task);
     };

@@ -12,8 +12,8 @@ g, oidc-role:cashiers, till
 
 const token = (subject: string, ...roles: string[]): Caller => ({ subject, by: 'jwt', roles });
 
-function permissionsOf(rights: Permissions, caller: Caller): string[] {
-  const grants = rights.ofCaller(caller);
+function permissionsOf(permissions: Permissions, caller: Caller): string[] {
+  const grants = permissions.ofCaller(caller);
   const asked = [
     ['admin', '*'],
     ['produce', 'stream/own'],
@@ -39,14 +39,14 @@ describe.each([
 });
 
 test('roles stay with their token, and follow a change of the policy', () => {
-  const rights = new Permissions(Policy.parse(LINES));
+  const permissions = new Permissions(Policy.parse(LINES));
   const auditor = token('bob', 'auditors');
   const account = { handle: 1, name: 'Bob', ledger: { code: 'USD' } };
-  expect(rights.ofCaller(auditor).allowsAccount('read', account)).toBe(true);
-  expect(rights.ofCaller(token('bob')).allowsAccount('read', account)).toBe(false);
-  rights.change(Policy.parse('p, oidc-role:auditors, *, admin'));
-  expect(permissionsOf(rights, auditor)).toEqual(['admin']);
-  expect(rights.policy.admins()).toEqual(['oidc-role:auditors']);
+  expect(permissions.ofCaller(auditor).allowsAccount('read', account)).toBe(true);
+  expect(permissions.ofCaller(token('bob')).allowsAccount('read', account)).toBe(false);
+  permissions.change(Policy.parse('p, oidc-role:auditors, *, admin'));
+  expect(permissionsOf(permissions, auditor)).toEqual(['admin']);
+  expect(permissions.policy.admins()).toEqual(['oidc-role:auditors']);
 });
 
 test('a model that can deny is refused together with roles', async () => {

@@ -1,6 +1,6 @@
 import type { Mutation } from './mutation';
 
-const RESTING = 'src/raft/core/quiescence.ts';
+const QUIESCENCE_FILE = 'src/raft/core/quiescence.ts';
 
 /** Bugs in quiescence: when a group may become quiescent, and what wakes it. */
 export const QUIESCENCE_MUTATIONS: readonly Mutation[] = [
@@ -10,7 +10,7 @@ export const QUIESCENCE_MUTATIONS: readonly Mutation[] = [
     breaks: 'A member goes on resting when it loses the connection to its leader, and nobody elects another.',
     edits: [
       {
-        file: RESTING,
+        file: QUIESCENCE_FILE,
         original: `if (r.isLeader ? r.progress.has(peer) : r.leader === peer) wakeFollower(r);`,
         replacement: `if (r.isLeader && r.progress.has(peer)) wakeFollower(r);`,
       },

@@ -172,10 +172,10 @@ test.each<[string, string, number]>([
   ['2025-07-01 09:00 America/Los_Angeles', '', Date.UTC(2025, 6, 1, 16)],
   ['2025-07-01 09:00 AEST', '--time-zone Europe/Paris', Date.UTC(2025, 5, 30, 23)],
   ['18/07/2025 09:00:00 BST', '--time-zone Europe/London', Date.UTC(2025, 6, 18, 8)],
-])('the date %s', async (date, options, millis) => {
+])('the date %s', async (date, options, ms) => {
   const own = node.newName();
   await node.bank(own, text(`Transaction ID,Date,Amount|${own},${date},5`), ...words(options));
-  expect(await node.client.getTransfer(own)).toMatchObject({ effectiveTime: millis * 1000 });
+  expect(await node.client.getTransfer(own)).toMatchObject({ effectiveTime: ms * 1000 });
 });
 
 describe('PayPal', () => {
