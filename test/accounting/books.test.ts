@@ -209,6 +209,73 @@ describe.each([
     expect(await http('accounts/gift:1/balance/proof')).toMatchObject({ status: 404, code: 'balance_not_sealed' });
   });
 
+  test.each(['debit', 'credit'])('reconciles a statement whose money comes in as a %s, once', async (side) => {
+    const bank = `checking:${side}`;
+    await client.openAccounts([bank, `suspense:${side}`].map((name) => ({ name, ledger: 'EUR', minBalance: null })));
+    const moves = {
+      'order-7': [40, 9],
+      twin1: [5, 11],
+      twin2: [5, 12],
+      plain: [-12, 10],
+      cheque: [-3, 12],
+      late: [8, 15],
+    } as const;
+    for (const [id, [amount, date]] of Object.entries(moves)) {
+      const [debitAccount, creditAccount] = amount > 0 === (side === 'debit') ? [bank, 'costs'] : ['costs', bank];
+      const labels: Record<string, string> = id === 'order-7' ? { order: 'A-77' } : {};
+      const effectiveTime = day(`2024-04-${String(date).padStart(2, '0')}`);
+      await client.transfer({
+        id: `${id}-${side}`,
+        debitAccount,
+        creditAccount,
+        amount: String(Math.abs(amount)),
+        effectiveTime,
+        labels,
+      });
+    }
+    const rows = [
+      '2024-04-01,Order a77,40.00,40.00',
+      '2024-04-10,Rent,-12.00,28.00',
+      '2024-04-11,Twin,5.00,33.00',
+      '2024-04-13,Fee,-0.50,32.50',
+      '2024-04-13,Late,8.00,40.50',
+    ];
+    const statement = file('statement.csv', ['Date,Description,Amount,Balance', ...rows, ''].join('\n'));
+    const reconcile = async (...flags: string[]) => {
+      const result = await run('--output=json', 'reconcile', statement, '--account', bank, ...flags);
+      expect(result).toMatchObject({ exitCode: 0 });
+      return result.json()[0] as any;
+    };
+    expect(await reconcile()).toMatchObject({
+      moneyIn: side,
+      matched: [
+        { line: 2, by: 'reference' },
+        { line: 3, by: 'amount' },
+        { line: 6, transfer: `late-${side}` },
+      ],
+      onlyAtBank: [
+        { line: 4, doubt: 'several_candidates' },
+        { line: 5, doubt: null },
+      ],
+      onlyInLedger: ['twin1', 'twin2', 'cheque'].map(() => ({ date: expect.stringMatching(/^2024-04-1[12]$/) })),
+      balances: {
+        bank: '40.50',
+        ledger: '35.00',
+        difference: '5.50',
+        onlyAtBank: '4.50',
+        onlyInLedger: '7.00',
+        datedLater: '8.00',
+        unexplained: '0.00',
+      },
+    });
+    const apply = () => reconcile('--apply', '--book', `suspense:${side}`);
+    expect(await apply()).toMatchObject({ applied: { labelled: 3, booked: 1 }, onlyAtBank: [{ line: 4 }] });
+    expect(await apply()).toMatchObject({
+      applied: { labelled: 0, booked: 0 },
+      balances: { ledger: '34.50', unexplained: '0.00' },
+    });
+  });
+
   test('a tenant gets sums and proofs of its own accounts only, and cannot change the books', async () => {
     const root = await client.createAccessKey('root');
     const admin = await LedgerClient.connect({ addresses: cluster.addresses, accessToken: root, timeoutMs: 120_000 });

@@ -39,6 +39,7 @@ describe('a node without a cluster', () => {
     parts: () => undefined,
     info: () => ({ clusterId: '', nodeName: 'n', nodeId: '', version: '0' }),
     emptyReader: new LedgerState().reader,
+    signingKey: () => undefined,
     metricsText: async () => '',
     projectionStatus: () => ({ state: 'starting', lagRecords: 0 }),
   });

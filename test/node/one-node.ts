@@ -42,6 +42,7 @@ export class OneNode {
       parts: () => ({ first: group, partitionCount: 1, cluster, consumers }),
       info: () => ({ clusterId: data.clusterId, nodeName: nameOf(1), nodeId: data.nodeId, version: '0.0.0' }),
       emptyReader: new LedgerState().reader,
+      signingKey: () => undefined,
       metricsText: async () => 'ledger_up 1\n',
       projectionStatus: () => ({ state: 'off', lagRecords: 0 }),
     });

@@ -1,4 +1,5 @@
 import type { Place } from '../support/faulty-files';
+import { dirname } from 'node:path';
 import { SEGMENT_HEADER_BYTES } from '../../src/log/segment-header';
 import { SECTOR_BYTES } from '../support/faulty-inode';
 import { FaultInjector } from './fault-injector';
@@ -80,9 +81,9 @@ export class DiskFaults extends FaultInjector {
     );
     this.report(node.name, 'write misdirected');
     node.lastWriteLost = true;
-    // Later writes to the log reveal that this write is missing.
+    // Later writes to the same group's log reveal that this write is missing.
     node.disk.astray = ({ path }) => {
-      if (SEGMENT.test(path)) {
+      if (SEGMENT.test(path) && dirname(path) === dirname(meant.path)) {
         node.lastWriteLost = false;
         node.disk.astray = undefined;
       }

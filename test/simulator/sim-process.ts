@@ -72,6 +72,7 @@ export class SimProcess {
       time: timers,
       info: () => ({ clusterId: machine.clusterId, nodeId: machine.id, nodeName: machine.name, version: '0.0.0' }),
       emptyReader: EMPTY_READER,
+      signingKey: () => undefined,
       metricsText: () => Promise.resolve(''),
       projectionStatus: () => ({ state: 'off', lagRecords: 0 }),
     });

@@ -2,7 +2,8 @@
  * A single in-memory node: the real ledger behind the real port interface, without Raft or a disk. Submitted commands
  * are applied immediately. Tests can delay calls, make them fail, or discard the oldest records.
  */
-import { randomUUID } from 'node:crypto';
+import { type SignedSeal, signSeal } from '../../src/proof/balance-proof';
+import { generateKeyPairSync, randomUUID } from 'node:crypto';
 import { resolve } from 'node:path';
 import { formatMinor } from '../../src/ledger/commands/amounts';
 import { encodeCommand } from '../../src/ledger/commands/command-codec';
@@ -337,6 +338,11 @@ export class SingleNodePort implements GroupPort, Streams, Cluster {
 
   leaderName(): string | undefined {
     return this.leader;
+  }
+
+  signSeal(seal: Parameters<Cluster['signSeal']>[0]): SignedSeal {
+    const { clusterId, nodeId } = this.info;
+    return signSeal({ ...seal, clusterId, nodeId }, generateKeyPairSync('ed25519').privateKey);
   }
 
   async metricsText(): Promise<string> {

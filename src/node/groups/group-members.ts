@@ -14,7 +14,10 @@ export interface MembersView {
   readonly mayVote: (id: NodeId) => boolean;
 }
 
-export type MemberChange = Extract<ConfigurationChange, { readonly type: 'addLearner' | 'promote' | 'remove' }>;
+export type MemberChange = Extract<
+  ConfigurationChange,
+  { readonly type: 'addLearner' | 'promote' | 'remove' | 'setVoters' }
+>;
 
 /**
  * Returns the next membership change that moves a group towards its desired members. Additions come before removals, so
@@ -32,5 +35,15 @@ export function nextMemberChange(view: MembersView): MemberChange | undefined {
   }
   const leaving = [...learners, ...voters].filter((id) => !wanted.includes(id));
   const next = leaving.find((id) => id !== self) ?? leaving[0];
-  return next === undefined ? undefined : { type: 'remove', id: next };
+  return next === undefined ? nextDemotion(view) : { type: 'remove', id: next };
+}
+
+/**
+ * Turns the voters that may no longer vote into learners, once every node that may vote is a voter. The leader keeps its
+ * vote, because it hands over first.
+ */
+function nextDemotion({ self, configuration, servers, mayVote }: MembersView): MemberChange | undefined {
+  const voters = configuration.voters.filter((id) => id === self || mayVote(id));
+  if (voters.length === configuration.voters.length) return undefined;
+  return servers.every(({ id }) => voters.includes(id) || !mayVote(id)) ? { type: 'setVoters', voters } : undefined;
 }

@@ -56,6 +56,7 @@ export class LedGroups {
       for (let step = 0; step < MAX_CHANGE_STEPS && (await this.changeMembers()); step++)
         await this.pause.next(CHANGE_INTERVAL_MS);
       await this.balanceLeaders();
+      await this.replaceRemovedLeaders();
     } catch (error) {
       this.options.events.debug({ err: error }, 'a group did not get its members or leader yet; trying again');
     } finally {
@@ -86,6 +87,7 @@ export class LedGroups {
   }
 
   private nameOf({ replica }: GroupRuntime, change: MemberChange): string | undefined {
+    if (change.type === 'setVoters') return undefined;
     const id = change.type === 'addLearner' ? change.server.id : change.id;
     const known = [...this.options.configuration().servers, ...replica.status().configuration.servers];
     return known.find((server) => server.id === id)?.name;
@@ -131,6 +133,23 @@ export class LedGroups {
       events.debug({ group: group.id, to }, 'handing a group to the member that should lead it');
       await handOver(group, to, this.options.environment.clock);
     }
+  }
+
+  /**
+   * Asks a leader that is no longer in the cluster to hand over. A node that was removed while it was unreachable may
+   * never learn of that. It no longer receives the catalog, so the group would keep its old members forever.
+   */
+  private async replaceRemovedLeaders(): Promise<void> {
+    const { groups, configuration, caughtUp, self } = this.options;
+    const hasRemovedLeader = ({ replica }: GroupRuntime): boolean =>
+      !replica.isLeader &&
+      replica.leaderId !== '' &&
+      !configuration().servers.some(({ id }) => id === replica.leaderId);
+    const affected = [...groups()].filter(hasRemovedLeader).slice(0, MAX_HANDOVERS_PER_STEP);
+    if (affected.length === 0) return;
+    // The leader may instead be a new member that this node does not know yet.
+    await caughtUp();
+    for (const group of affected.filter(hasRemovedLeader)) await handOver(group, self, this.options.environment.clock);
   }
 }
 

@@ -1,5 +1,6 @@
 import type { IncomingCall, PeerTransport } from '../../raft/transport';
 import { CallError } from '../../raft/transport';
+import { RulesVersionError } from '../../ledger/rules-versions';
 import { StartupError } from '../../platform/startup-error';
 import { decodeJson, encodeJson, numberField, PEER_CALLS, textField } from '../../group/peers/peer-calls';
 import { isClusterId } from './bootstrap-plan';
@@ -121,8 +122,9 @@ export class JoinService {
     const reason = textField(body, 'reason');
     // Leaders running version 0.1.0 send only the reason.
     const required = body['requiredRules'] === undefined ? undefined : numberField(body, 'requiredRules');
-    const why = required === undefined ? reason : rulesTooOld(required, this.identity.rulesVersion);
-    this.waiting.reject(new StartupError(`the cluster refuses this node: ${why}`, 2));
+    const cause =
+      required === undefined ? undefined : new RulesVersionError(rulesTooOld(required, this.identity.rulesVersion));
+    this.waiting.reject(new StartupError(`the cluster refuses this node: ${cause?.message ?? reason}`, 2, { cause }));
     return encodeJson({});
   }
 

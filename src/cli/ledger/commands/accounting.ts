@@ -1,10 +1,12 @@
 /** The commands for ledgers, charts of accounts, closed periods, journals and reconciliation. */
 import { type Command } from 'commander';
 import { type ClosedPeriod, sealJson } from '../../../client';
-import { timeMicros } from '../arguments';
+import { timeMicros, wholeNumber } from '../arguments';
+import { addReadingOptions } from '../import/import-options';
 import { type JournalOptions } from '../journal/export-journal';
 import { chosenLedger, LEDGER_OPTION } from '../ledger-choice';
 import { timeText } from '../output';
+import { type ReconcileFlags } from '../reconcile/run-reconcile';
 import { oneOf, type Session } from '../session';
 import { UsageError } from '../terminal';
 
@@ -42,6 +44,7 @@ export function addAccountingCommands(program: Command, session: () => Session):
     .option(...LEDGER_OPTION)
     .action(({ ledger }: LedgerFlag) => listPeriods(session(), ledger));
   addExportCommand(program, session);
+  addReconcileCommand(program, session);
 }
 
 function addExportCommand(program: Command, session: () => Session): void {
@@ -65,6 +68,31 @@ function addExportCommand(program: Command, session: () => Session): void {
         exportJournal(current, client, { ...flags, ledger: await chosenLedger(client, flags.ledger) }),
       );
     });
+}
+
+function addReconcileCommand(program: Command, session: () => Session): void {
+  const command = program
+    .command('reconcile')
+    .description('match a bank statement to the transfers of an account, and explain the difference')
+    .argument('<file>', 'statement in any format that `ledger import` reads, or "-" for stdin')
+    .requiredOption('--account <name>', 'account that mirrors the bank account')
+    .option(
+      '--days <number>',
+      'how many days apart a line and a transfer may be to match by amount',
+      wholeNumber('--days', 0, 366),
+      3,
+    )
+    .option(
+      '--money-in <debit|credit>',
+      'side on which the account books money that comes in (default: the side that matches)',
+      oneOf('--money-in', ['debit', 'credit']),
+    )
+    .option('--apply', 'store the matches as labels of the transfers', false)
+    .option('--book <account>', 'with --apply: book the lines that have no candidate against this account');
+  addReadingOptions(command).action(async (file: string, flags: ReconcileFlags) => {
+    const { runReconcile } = await import('../reconcile/run-reconcile.js');
+    await runReconcile(session(), file, flags);
+  });
 }
 
 async function listLedgers(session: Session): Promise<void> {

@@ -72,7 +72,7 @@ async function* entries(client: LedgerClient, { ledger, from, to }: JournalOptio
     ) {
       if (open) yield open.entry;
       const description = transfer.transaction || transfer.id;
-      open = { first: transfer, entry: { date, description, labels: {}, postings: [] } };
+      open = { first: transfer, entry: { date, description, labels: transfer.labels ?? {}, postings: [] } };
     }
     open.entry.postings.push([transfer.debitAccount, moved], [transfer.creditAccount, -moved]);
   }

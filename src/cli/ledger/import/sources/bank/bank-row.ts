@@ -14,6 +14,8 @@ export interface BankRow {
   readonly date?: string;
   /** The bank's id for the payment. */
   readonly reference?: string | undefined;
+  /** References that the payer gave. They are not imported, but `ledger reconcile` matches by them. */
+  readonly payerReferences?: string | undefined;
   /** Name of the counterparty. `counterAccount` is its account number. */
   readonly name?: string | undefined;
   readonly counterAccount?: string | undefined;

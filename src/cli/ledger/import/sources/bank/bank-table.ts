@@ -16,7 +16,7 @@ const READERS = { 'CAMT.053': camtRows, MT940: mt940Rows, OFX: ofxRows } as cons
 export type BankFormat = keyof typeof READERS;
 
 export const BANK_TABLE_HEADER =
-  'Row Type,Date,Account,Currency,Amount,Reference,Name,Counter Account,Description,Type,Balance Impact';
+  'Row Type,Date,Account,Currency,Amount,Reference,Name,Counter Account,Description,Type,Balance Impact,Payer References';
 
 /** The profile for reading the converted table. */
 export const BANK_TABLE_PROFILE: ImportProfile = {
@@ -80,6 +80,7 @@ function recordOf(row: BankRow): Buffer {
     amount,
     ...[reference, name, counterAccount, description, code].map(cellOf),
     isMemo === true ? 'Memo' : '',
+    cellOf(row.payerReferences),
   ];
   return encodeNumberedRecord(row.line, Buffer.from(cells.join(',')));
 }

@@ -195,6 +195,9 @@ class Statement {
       // A date without a time may have a zone offset. Remove it, because it is meaningless without a time.
       date: (date ?? '').replace(/^(\d{4}-\d\d-\d\d)(?:Z|[+-]\d\d:\d\d)$/, '$1'),
       reference: entry.get('AcctSvcrRef')?.replace(/^(?:NOTPROVIDED|NONREF)$/, ''),
+      payerReferences: [details('Refs/EndToEndId'), details('RmtInf/Strd/CdtrRefInf/Ref'), entry.get('NtryRef')].join(
+        ' ',
+      ),
       name: details(`${party}/Nm`, `${party}/Pty/Nm`),
       counterAccount: details(`${party}Acct/Id/IBAN`, `${party}Acct/Id/Othr/Id`),
       text: details('RmtInf/Ustrd', 'RmtInf/Strd/CdtrRefInf/Ref', 'AddtlTxInf') ?? entry.get('AddtlNtryInf'),

@@ -138,6 +138,7 @@ function paymentOf({ line, text }: Field, details: string, { account, currency }
     code,
     ...parts,
     text: parts.text || fallback,
+    payerReferences: fallback,
   };
 }
 

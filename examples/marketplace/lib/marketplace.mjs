@@ -1,0 +1,82 @@
+// All the money logic of a marketplace. Each job is one call, and none of them computes an amount.
+// Every write has an id, so each can be repeated after a timeout or a crash.
+
+const ledger = 'EUR';
+const BANK = 'bank:eur';
+
+// The braces keep a customer's two accounts in one partition, if the ledger has several.
+const cash = (customer) => `customers:{${customer}}:cash`;
+const bonus = (customer) => `customers:{${customer}}:bonus`;
+const payable = (seller) => `sellers:${seller}:payable`;
+
+export class Marketplace {
+  /** @param {import('../../../dist/client/index.js').LedgerClient} client */
+  constructor(client) {
+    this.client = client;
+  }
+
+  topUp({ id, customer, amount, effectiveTime }) {
+    return this.client.transfer({
+      id,
+      ledger,
+      debitAccount: BANK,
+      creditAccount: cash(customer),
+      amount,
+      effectiveTime,
+    });
+  }
+
+  grantBonus({ id, customer, amount, effectiveTime }) {
+    const accounts = { debitAccount: 'expenses:bonuses', creditAccount: bonus(customer) };
+    return this.client.transfer({ id, ledger, ...accounts, amount, effectiveTime });
+  }
+
+  /** Takes the bonus first and then cash, and splits the amount. With `pending`, the money is only put on hold. */
+  order({ order, customer, seller, amount, pending = false, effectiveTime }) {
+    return this.client.send({
+      id: `order-${order}`,
+      ledger,
+      labels: { order, seller },
+      amount,
+      from: [{ account: bonus(customer) }, { account: cash(customer) }],
+      to: [
+        { account: payable(seller), share: '85%' },
+        { account: 'income:fees', share: '12%' },
+        { account: 'tax:payable', share: 'remaining' },
+      ],
+      pending,
+      effectiveTime,
+    });
+  }
+
+  /** Captures a part of an order that is on hold, or without an amount all that is left. */
+  capture({ id, order, amount, effectiveTime }) {
+    return this.client.postTransaction(`order-${order}`, { id, amount, keepRest: amount !== undefined, effectiveTime });
+  }
+
+  /** The seller, the fees and the tax each give back their share. */
+  refund({ id, order, amount, effectiveTime }) {
+    return this.client.reverseTransaction(`order-${order}`, { id, amount, effectiveTime });
+  }
+
+  payOut({ id, seller, effectiveTime }) {
+    const accounts = { from: [{ account: payable(seller) }], to: [{ account: BANK }] };
+    return this.client.send({ id, ledger, amount: 'all', ...accounts, effectiveTime });
+  }
+
+  findOrder(order) {
+    return this.client.getTransaction(`order-${order}`);
+  }
+
+  owedToSellers() {
+    return this.client.accounting.totals(ledger, payable('*'));
+  }
+
+  trialBalance(from, to) {
+    return this.client.accounting.trialBalance(ledger, { from, to, depth: 1 });
+  }
+
+  closeMonth(before) {
+    return this.client.accounting.closePeriod(ledger, before);
+  }
+}

@@ -1,0 +1,138 @@
+/**
+ * Matches the lines of a bank statement to transfers. A pair is matched only if neither side has another candidate, so the
+ * result never depends on the order of the input. Amounts are in minor units, and positive for money that the bank received.
+ */
+
+export interface Item {
+  readonly amount: bigint;
+  /** Microseconds since the Unix epoch. A statement line may have no date. */
+  readonly time: number | undefined;
+  /** Ids, label values and words by which the other side may name this item. */
+  readonly references: readonly string[];
+}
+
+export interface StatementLine extends Item {
+  readonly id: string;
+}
+
+export interface LedgerItem extends Item {
+  readonly time: number;
+  /** The id of the statement line that an earlier reconciliation matched it to. */
+  readonly reconciledWith: string | undefined;
+}
+
+export type MatchedBy = 'earlier' | 'reference' | 'amount';
+/** Why a line without a match must not be booked as a new transfer. */
+export type Doubt = 'several_candidates' | 'amount_differs';
+
+export interface Matching<Line, Transfer> {
+  readonly matches: ReadonlyMap<Line, { readonly transfer: Transfer; readonly by: MatchedBy }>;
+  readonly doubts: ReadonlyMap<Line, Doubt>;
+}
+
+/** A match can remove the rival of another pair. More rounds than this would need a contrived statement. */
+const MAX_ROUNDS = 20;
+
+/** Up to two candidates of an item, which is enough to tell none, one and several apart. */
+type Finder<T> = (item: Item) => readonly T[];
+
+export function match<Line extends StatementLine, Transfer extends LedgerItem>(
+  allLines: readonly Line[],
+  allTransfers: readonly Transfer[],
+  windowMicros: number,
+): Matching<Line, Transfer> {
+  const matches = new Map<Line, { transfer: Transfer; by: MatchedBy }>();
+  const earlier = new Map(allTransfers.map((transfer) => [transfer.reconciledWith, transfer]));
+  for (const line of allLines) {
+    const transfer = earlier.get(line.id);
+    if (transfer?.amount === line.amount && earlier.delete(line.id)) matches.set(line, { transfer, by: 'earlier' });
+  }
+  let lines = allLines.filter((line) => !matches.has(line));
+  let transfers = allTransfers.filter(({ reconciledWith }) => reconciledWith === undefined);
+  const pair = (by: MatchedBy, finder: <T extends Item>(items: readonly T[]) => Finder<T>): boolean => {
+    const [findLines, findTransfers] = [finder(lines), finder(transfers)];
+    const taken = new Set<Transfer>();
+    for (const line of lines) {
+      const [transfer, rival] = findTransfers(line);
+      if (!transfer || rival || findLines(transfer).length > 1) continue;
+      matches.set(line, { transfer, by });
+      taken.add(transfer);
+    }
+    lines = lines.filter((line) => !matches.has(line));
+    transfers = transfers.filter((transfer) => !taken.has(transfer));
+    return taken.size > 0;
+  };
+  for (let round = 0, hasMatched = true; hasMatched && round < MAX_ROUNDS; round++) {
+    hasMatched =
+      pair('reference', (items) => byReference(items, true)) ||
+      pair('amount', (items) => byAmount(items, windowMicros));
+  }
+  return { matches, doubts: doubtsAbout(lines, transfers, windowMicros) };
+}
+
+function doubtsAbout<Line extends Item>(
+  lines: readonly Line[],
+  transfers: readonly Item[],
+  windowMicros: number,
+): Map<Line, Doubt> {
+  const [exact, near, named] = [
+    byReference(transfers, true),
+    byAmount(transfers, windowMicros),
+    byReference(transfers, false),
+  ];
+  const namedLines = byReference(lines, false);
+  const doubts = new Map<Line, Doubt>();
+  for (const line of lines) {
+    if (exact(line).length + near(line).length > 0) doubts.set(line, 'several_candidates');
+    else if (named(line).some((transfer) => namedLines(transfer).length === 1)) doubts.set(line, 'amount_differs');
+  }
+  return doubts;
+}
+
+function grouped<T, Key>(items: readonly T[], keysOf: (item: T) => Iterable<Key>): Map<Key, T[]> {
+  const groups = new Map<Key, T[]>();
+  for (const item of items) {
+    for (const key of keysOf(item)) {
+      const group = groups.get(key);
+      if (group) group.push(item);
+      else groups.set(key, [item]);
+    }
+  }
+  return groups;
+}
+
+function byReference<T extends Item>(items: readonly T[], needsSameAmount: boolean): Finder<T> {
+  const keysOf = ({ amount, references }: Item): Set<string> =>
+    new Set(needsSameAmount ? references.map((reference) => `${amount} ${reference}`) : references);
+  const groups = grouped(items, keysOf);
+  return (item) => {
+    const found = [...keysOf(item)].map((key) => groups.get(key) ?? []);
+    // A reference that many items share, such as a currency, must not outweigh one that only a single item has.
+    const unique = found.filter(({ length }) => length === 1).flat();
+    return [...new Set(unique.length > 0 ? unique : found.flatMap((group) => group.slice(0, 2)))];
+  };
+}
+
+/** A line without a date is a candidate at any time. */
+function byAmount<T extends Item>(items: readonly T[], windowMicros: number): Finder<T> {
+  const sorted = items.filter(({ time }) => time !== undefined).sort((a, b) => (a.time as number) - (b.time as number));
+  const dated = grouped(sorted, ({ amount }) => [amount]);
+  const undated = grouped(items, ({ amount, time }) => (time === undefined ? [amount] : []));
+  return ({ amount, time }) => {
+    const group = dated.get(amount) ?? [];
+    const [from, to] = time === undefined ? [-Infinity, Infinity] : [time - windowMicros, time + windowMicros];
+    const first = firstFrom(group, from);
+    const near = group.slice(first, first + 2).filter((one) => (one.time as number) <= to);
+    return [...near, ...(undated.get(amount)?.slice(0, 2) ?? [])];
+  };
+}
+
+function firstFrom(sorted: readonly Item[], time: number): number {
+  let [low, high] = [0, sorted.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if ((sorted[middle]?.time as number) < time) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}

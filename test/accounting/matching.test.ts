@@ -1,0 +1,74 @@
+import { match } from '../../src/cli/ledger/reconcile/matching';
+import { SeededRandom } from '../support/seeded-random';
+import { testSeed } from '../support/test-seed';
+
+const WINDOW = 3;
+const line = (id: string, amount: number, time: number | undefined, ...references: string[]) => ({
+  id,
+  amount: BigInt(amount),
+  time,
+  references,
+});
+const transfer = (id: string, amount: number, time: number, ...references: string[]) => ({
+  ...line(id, amount, time, ...references),
+  time,
+  reconciledWith: undefined as string | undefined,
+});
+
+function summary(lines, transfers): Record<string, string> {
+  const { matches, doubts } = match<any, any>(lines, transfers, WINDOW);
+  const textOf = (one) =>
+    matches.has(one) ? `${matches.get(one)!.transfer.id} by ${matches.get(one)!.by}` : (doubts.get(one) ?? 'none');
+  return Object.fromEntries(lines.map((one) => [one.id, textOf(one)]));
+}
+
+test('a reference wins over the date, and leaves the other transfer to the other line', () => {
+  const lines = [line('a', 10, 0, 'order7'), line('b', 10, 0)];
+  expect(summary(lines, [transfer('x', 10, 1), transfer('y', 10, 2, 'order7')])).toEqual({
+    a: 'y by reference',
+    b: 'x by amount',
+  });
+});
+
+test('a word that all items share does not hide their references', () => {
+  const lines = [line('a', 10, 0, 'eur', '7'), line('b', 10, 0, 'eur', '8')];
+  const transfers = [transfer('x', 10, 0, '8', 'eur'), transfer('y', 10, 0, '7', 'eur')];
+  expect(summary(lines, transfers)).toEqual({ a: 'y by reference', b: 'x by reference' });
+});
+
+test('it never chooses between two candidates, on either side', () => {
+  expect(summary([line('a', 10, 0)], [transfer('x', 10, 0), transfer('y', 10, 3)])).toEqual({
+    a: 'several_candidates',
+  });
+  const both = { a: 'several_candidates', b: 'several_candidates' };
+  expect(summary([line('a', 10, 0), line('b', 10, 2)], [transfer('x', 10, 0)])).toEqual(both);
+  expect(summary([line('a', 10, 0), line('b', 10, undefined)], [transfer('x', 10, 0)])).toEqual(both);
+});
+
+test('the amount, its sign and the window must agree', () => {
+  const lines = [line('a', 10, 0), line('b', -20, 0), line('c', 30, 0, 'order7')];
+  const transfers = [transfer('x', 10, 4), transfer('y', 20, 0), transfer('z', 31, 0, 'order7')];
+  expect(summary(lines, transfers)).toEqual({ a: 'none', b: 'none', c: 'amount_differs' });
+});
+
+test('the result depends on no order, and a second run after storing it finds nothing new', () => {
+  const seed = testSeed('MATCHING_SEED');
+  const random = new SeededRandom(seed);
+  const item = (id: string) =>
+    transfer(id, random.below(6), random.below(40), ...(random.chance(0.4) ? [`r${random.below(8)}`] : []));
+  try {
+    for (let round = 0; round < 200; round++) {
+      const [lines, transfers] = ['l', 't'].map((side) => Array.from({ length: 25 }, (_, i) => item(side + i))) as any;
+      const first = summary(lines, transfers);
+      expect(summary(lines.toReversed(), transfers.toReversed())).toEqual(first);
+      for (const [one, found] of match<any, any>(lines, transfers, WINDOW).matches)
+        found.transfer.reconciledWith = one.id;
+      const stored = Object.entries(first).map(([id, text]) => [id, text.replace(/by \w+/, 'by earlier')]);
+      expect(summary(lines, transfers)).toEqual(Object.fromEntries(stored));
+    }
+  } catch (error) {
+    throw new Error(`To repeat: MATCHING_SEED=${seed} ./scripts/test test/accounting/matching.test.ts`, {
+      cause: error,
+    });
+  }
+});
