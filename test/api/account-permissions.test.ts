@@ -438,3 +438,56 @@ test('a caller can ask whether it may make a payment, and both accounts are chec
   expect(await may('alice', 'shop:1')).toBe(false);
   expect(await may('shop:1', 'alice', 'EUR')).toBe(false);
 });
+
+describe('money flows', () => {
+  const order = (from: string[], more: object = {}) => ({
+    id: 'order',
+    amount: '0.60',
+    from: from.map((account) => ({ account })),
+    to: [
+      { account: 'shop:2', share: '1/2' },
+      { account: 'alice', share: 'remaining' },
+    ],
+    ...more,
+  });
+
+  test('a send needs every source, also one that it would not use, and a condition needs `read`', async () => {
+    expect(await refusal(LEDGER.Send, order(['shop:1', 'bank']))).toContain('bank');
+    expect(await refusal(LEDGER.Send, order(['shop:1'], { dry_run: true }))).toContain('alice');
+    const conditions = [{ account: 'alice', posted_gte: '1' }];
+    expect(await refusal(LEDGER.Send, order(['shop:1'], { conditions }))).toContain('alice');
+    expect(
+      await refusal(LEDGER.CreateTransfers, { transfers: [pay('t3', 'shop:1', 'alice', { conditions })] }),
+    ).toContain('alice');
+    expect((await shop(LEDGER.Send, order(['shop:1']))).result.result).toBe('ok');
+  });
+
+  test('a refund of a transaction needs the accounts that it debits', async () => {
+    await shop(LEDGER.Send, order(['shop:1']));
+    expect(await refusal(LEDGER.ReverseTransaction, { id: 'refund', transaction: 'order' })).not.toContain('alice');
+    expect((await root(LEDGER.ReverseTransaction, { id: 'refund', transaction: 'order' })).result.result).toBe('ok');
+  });
+
+  test('a transaction shows only the transfers that the caller may read, and a foreign one is not found', async () => {
+    await root(LEDGER.Send, order(['bank']));
+    expect(await shop(LEDGER.GetTransaction, { id: 'order' })).toMatchObject({
+      totals: { posted: '0.30' },
+      transfers: [{}],
+    });
+    await root(LEDGER.Send, order(['bank'], { id: 'foreign', to: [{ account: 'alice' }] }));
+    for (const id of ['foreign', 'unknown']) {
+      expect((await failureOf(shop(LEDGER.GetTransaction, { id }))).reason).toBe('TRANSACTION_NOT_FOUND');
+      expect((await failureOf(shop(LEDGER.ReverseTransaction, { id: 'r', transaction: id }))).reason).toBe(
+        'TRANSACTION_NOT_FOUND',
+      );
+    }
+  });
+
+  test('labels can be changed only by a caller who could make the transfer', async () => {
+    const labels = [{ key: 'seen', value: 'yes' }];
+    await shop(LEDGER.CreateTransfers, { transfers: [pay('t3', 'shop:1', 'alice')] });
+    expect((await shop(LEDGER.LabelTransfer, { id: 't3', labels })).transfer.labels).toEqual(labels);
+    await refusal(LEDGER.LabelTransfer, { id: 't1', labels });
+    expect((await failureOf(shop(LEDGER.LabelTransfer, { id: 't2', labels }))).reason).toBe('TRANSFER_NOT_FOUND');
+  });
+});

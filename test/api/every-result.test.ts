@@ -73,6 +73,7 @@ const OF_TRANSFERS: readonly Case[] = [
   ['exists_with_different_timeout', [hold], [{ ...hold, timeout_ms: 1 }]],
   differs('effective_time', { effective_time: 1 }),
   differs('imported_time', { imported_time: 1 }),
+  differs('labels', { labels: [{ key: 'order', value: '1' }] }),
   ['exists_with_different_transfers', linked(pay), linked({ ...pay, id: 'y' })],
   ['exists', [pay], linked(pay)],
   ['debit_account_not_found', [], [{ ...pay, debit_account: 'nobody' }]],
@@ -96,6 +97,8 @@ const OF_TRANSFERS: readonly Case[] = [
   ['insufficient_funds', [], [{ ...pay, debit_account: 'Alice', credit_account: 'funds' }]],
   ['exceeds_max_balance', [], [{ ...pay, credit_account: 'Bob', amount: '100.01' }]],
   ['overflow', [{ ...pay, id: 'y', amount: ALL_DIGITS }], [pay]],
+  ['condition_failed', [], [{ ...pay, conditions: [{ account: 'Alice', posted_lte: '0.99' }] }]],
+  ['labels_too_large', [], [{ ...pay, labels: [{ key: 'order', value: 'x'.repeat(2044) }] }]],
   ['linked_transfer_failed', [], linked(pay, { ...pay, id: 'y', debit_account: 'nobody' })],
 ];
 
@@ -112,15 +115,30 @@ const OF_OTHERS = [
 ];
 /** No API lets a malformed record reach the log, and the other two results need several partitions. */
 const NEVER = ['malformed_record', 'transfer_under_way', 'partition_unavailable'];
+/** No API shows the first one. test/ledger/money-flows has all three. */
+const OF_SENDS = ['record_unused', 'source_unlimited', 'send_amounts_mismatch'];
 
 function member(transfer: TransferOut): object {
-  const { id, debit_account, credit_account, kind = 0, metadata, user_data, group: _, ...rest } = transfer;
+  const {
+    id,
+    debit_account,
+    credit_account,
+    kind = 0,
+    metadata,
+    user_data,
+    labels,
+    conditions,
+    group: _,
+    ...rest
+  } = transfer;
   return {
     request_id: id,
     from: debit_account,
     to: credit_account,
     kind: KINDS[kind],
     ...rest,
+    if: conditions,
+    labels: labels && Object.fromEntries(labels.map(({ key = '', value }) => [key, value])),
     ...(metadata === undefined ? {} : { metadata: metadata.toString('base64') }),
     ...(user_data === undefined ? {} : { user_data: String(user_data) }),
   };
@@ -144,7 +162,7 @@ async function stop(): Promise<void> {
 
 test('these tests cover every ledger result', () => {
   const codes = Object.values(ResultCode).filter((code) => typeof code === 'number');
-  const met = ['ok', ...OF_TRANSFERS.map(([name]) => name), ...OF_OTHERS, ...NEVER];
+  const met = ['ok', ...OF_TRANSFERS.map(([name]) => name), ...OF_OTHERS, ...OF_SENDS, ...NEVER];
   expect(met.toSorted()).toEqual(codes.map((code) => resultInfo(code).name).toSorted());
 });
 

@@ -38,6 +38,23 @@ const STATES: Readonly<Record<string, (state: LedgerState) => void>> = {
     const packed = Buffer.from('a0eebc999c0b4ef8bb6d000000000001', 'hex');
     expect(reader.transferById({ kind: 'uuid', bytes: packed })?.subject).toBe('shop');
   },
+  'money-flows': ({ reader }) => {
+    const id = (text: string) => ({ kind: 'text', text }) as const;
+    expect(reader.account('a')?.labels).toEqual({ tier: 'gold' });
+    expect(reader.transactionById(id('order'))).toMatchObject({
+      labels: { order: 'zoë' },
+      members: [{ transfer: { moved: 34n } }, { transfer: { moved: 66n } }],
+    });
+    expect(reader.transactionById(id('refund'))).toMatchObject({
+      labels: { order: 'zoë' },
+      members: [{ transfer: { moved: 4n } }, { transfer: { moved: 6n } }],
+    });
+    expect(reader.transferById(id('hold'))).toMatchObject({
+      labels: { seen: 'yes' },
+      hold: { amount: 400n, changedBy: ['part', 'more'] },
+    });
+    expect(reader.transferById(id('stale'))?.result).toBe(ResultCode.CONDITION_FAILED);
+  },
   catalog: ({ reader: { catalog } }) => {
     expect(catalog.streams()).toEqual([
       {

@@ -79,7 +79,7 @@ export function published(command: Command): object {
     return { create_access_key: { name, hash, created_by } };
   }
   if (command.kind === 'transfer' || command.kind === 'refer') return publishedTransfer(command);
-  return publishedByName(command);
+  return publishedByName(command as Parameters<typeof publishedByName>[0]);
 }
 
 /** Converts the commands whose field names nearly match those in the .proto file. */

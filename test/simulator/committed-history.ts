@@ -119,7 +119,7 @@ export class CommittedHistory {
    */
   private judge(batch: Buffer, outcomes: Buffer, { reader, rulesVersion }: LedgerMachine): void {
     const { kind, time, baseOffset } = readHeader(batch);
-    const commands = byTheRules(() => this.model.take(batch, outcomes, decidedAt(time, rulesVersion)));
+    const commands = byTheRules(() => this.model.take(batch, outcomes, decidedAt(time, rulesVersion), rulesVersion));
     if (kind === BatchKind.Records) this.records.committed(baseOffset, commands, outcomes, reader);
     if (kind === BatchKind.Records) this.produced.committed(baseOffset, payloadOf(batch));
     if (kind === BatchKind.System) this.positions.committed(commands, reader);

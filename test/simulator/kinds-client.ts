@@ -6,10 +6,14 @@ import { ResultCode, burnsId, resultName } from '../../src/ledger/commands/resul
 import { TransferFlag } from '../../src/ledger/commands/transfer-fields';
 import type { SeededRandom } from '../support/seeded-random';
 import { contentsOf } from './transfer-contents';
-import { KindsHistory, type KindsOperation, textId } from './kinds-history';
+import { KindsHistory, type KindsOperation, type KindsSplit, textId } from './kinds-history';
 import type { SimClient } from './sim-client';
 import { MILLISECOND, type VirtualTime } from './virtual-time';
 import { violated } from './violation';
+import { derivedId } from '../../src/ledger/commands/derived-id';
+import type { SplitRequest } from '../../src/ledger/commands/split-command';
+import { legTransfer } from '../../src/ledger/splits/split';
+import { FlowDrawer, type MadeLeg, recordsOf } from '../ledger/money-flows/flow-drawer';
 
 /** No other client uses these accounts, so their balances can be checked in isolation. */
 export const KINDS_BANK = 'kinds-bank';
@@ -22,16 +26,19 @@ const RECENT = 30;
 const MAX_TIMEOUT_MS = 2_000;
 const OPENING_TRIES = 10;
 
-/** A client that makes, posts and voids holds, makes reversals and transactions, and closes and reopens accounts. */
+/** A client that makes, posts and voids holds, makes reversals, transactions and sends, and closes and reopens accounts. */
 export class KindsClient {
   readonly history = new KindsHistory();
   private ids = 0;
+  private readonly flows: FlowDrawer;
 
   constructor(
     private readonly writer: SimClient,
     private readonly random: SeededRandom,
     private readonly time: VirtualTime,
-  ) {}
+  ) {
+    this.flows = new FlowDrawer(random, KINDS_ACCOUNTS);
+  }
 
   async prepare(): Promise<boolean> {
     for (const name of KINDS_ACCOUNTS) {
@@ -52,6 +59,8 @@ export class KindsClient {
       await this.time.sleep(this.random.below(80 * MILLISECOND));
       const dice = this.random.next();
       if (dice < 0.08) await this.refundInParts();
+      else if (dice < 0.2) await this.sendAndFollowUp();
+      else if (dice < 0.26) await this.holdAndChange();
       else if (dice < 0.6) await this.submit(Array.from({ length: 1 + this.random.below(3) }, () => this.draw()));
       else if (dice < 0.8) await this.submit(this.drawGroup());
       else if (dice < 0.9) await this.repeat();
@@ -76,6 +85,47 @@ export class KindsClient {
       const part = { minor: BigInt(1 + this.random.below(most)) };
       await this.submit([{ ...reversalOf(balancing.id), amount: part, ...this.newId() }]);
     }
+  }
+
+  /** Makes a send, follows it up as a whole, and repeats it when the balances have changed. */
+  private async sendAndFollowUp(): Promise<void> {
+    const { flows } = this;
+    const send = flows.send();
+    const legs = await this.split(send);
+    if (legs.length === 0) return;
+    for (let left = 1 + this.random.below(3); left > 0; left--) {
+      await this.split(
+        flows.followUp(send.order.isPending ? flows.pick(['post', 'post', 'void'] as const) : 'reverse', send.id, legs),
+      );
+    }
+    await this.split(send);
+  }
+
+  /** Resolves to the transfers that the request has made, as far as the client knows. */
+  private async split(request: SplitRequest): Promise<MadeLeg[]> {
+    const split: KindsSplit = { id: request.id, outcomes: undefined };
+    this.history.splits.push(split);
+    const records = recordsOf(request);
+    const answer = await this.writer.write(records, () => undefined);
+    split.outcomes = answer && records.map((_, i) => decodeOutcomeRow(answer.outcomes, i * OUTCOME_ROW_BYTES));
+    return (split.outcomes ?? []).flatMap(({ leg, result }, index) => {
+      if (!leg || result !== ResultCode.OK) return [];
+      const { id, debit, credit } = legTransfer(request, leg, {
+        id: derivedId(request.id, index),
+        index,
+        size: leg.size,
+      });
+      return debit && credit && 'name' in debit && 'name' in credit
+        ? [{ id, debit: debit.name, credit: credit.name }]
+        : [];
+    });
+  }
+
+  /** Makes a hold with labels and conditions, and posts and adjusts it several times. */
+  private async holdAndChange(): Promise<void> {
+    const hold = { ...this.flows.transfer(), flags: TransferFlag.PENDING };
+    await this.submit([hold]);
+    for (let left = 3; left > 0; left--) await this.submit([this.flows.change(hold.id)]);
   }
 
   private newId() {

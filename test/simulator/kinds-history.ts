@@ -15,12 +15,20 @@ export interface KindsOperation {
   outcome: OutcomeRow | undefined;
 }
 
+export interface KindsSplit {
+  readonly id: TransferId;
+  /** Undefined if the client got no response. */
+  outcomes: readonly OutcomeRow[] | undefined;
+}
+
 /**
  * The requests and responses of the client that makes holds, transactions and reversals. No other client uses its
  * accounts.
  */
 export class KindsHistory {
   readonly operations: KindsOperation[] = [];
+  /** The ids of the sends and of the posts, voids and reversals of whole transactions, with their responses. */
+  readonly splits: KindsSplit[] = [];
 
   call(command: TransferItem): KindsOperation {
     const operation = { command, doubtful: false, refused: false, outcome: undefined };
@@ -40,6 +48,7 @@ export class KindsHistory {
       expectMatchesResponse(operation, view);
       if (view?.result === ResultCode.OK) views.set(formatId(id), view);
     }
+    for (const split of this.splits) for (const view of legsOf(reader, split)) views.set(view.id, view);
     this.expectWholeGroups(views);
     for (const view of views.values()) {
       expectResolved(view, views);
@@ -64,6 +73,21 @@ export class KindsHistory {
   }
 }
 
+/** Returns the successful transfers of a split, and checks that they are those that were acknowledged. */
+function legsOf(reader: LedgerReader, { id, outcomes }: KindsSplit): TransferView[] {
+  const legs = (reader.transactionById(id)?.members ?? [])
+    .map(({ transfer }) => transfer)
+    .filter(({ result }) => result === ResultCode.OK);
+  const told = outcomes
+    ?.filter(({ leg, result }) => leg && result === ResultCode.OK)
+    .map(({ offset, amountMoved }) => `${amountMoved} at ${offset}`)
+    .join();
+  const stored = legs.map(({ offset, moved }) => `${moved} at ${offset}`).join();
+  if (told && told !== stored)
+    violated('outcomes never change', `${formatId(id)} was acknowledged with ${told}, and has ${stored}`);
+  return legs;
+}
+
 /** Checks that an acknowledged outcome is stored unchanged, and that a definitely rejected transfer left no trace. */
 function expectMatchesResponse({ command, outcome, refused }: KindsOperation, view: TransferView | undefined): void {
   const id = formatId(command.id);
@@ -83,7 +107,9 @@ function expectMatchesResponse({ command, outcome, refused }: KindsOperation, vi
 /** Checks that a hold is resolved only once, either by the transfer that it names or by expiry. */
 function expectResolved({ id, hold }: TransferView, views: ReadonlyMap<string, TransferView>): void {
   if (!hold) return;
-  const resolving = [...views.values()].filter(({ kind, refersTo }) => refersTo === id && kind !== 'reversal');
+  const resolving = [...views.values()].filter(
+    (view) => view.refersTo === id && view.kind !== 'reversal' && !hold.changedBy?.includes(view.id),
+  );
   const isOpen = hold.status === 'pending' || hold.status === 'expired';
   const expected = isOpen ? [] : [hold.resolvedBy];
   if (resolving.map((view) => view.id).join() !== expected.join()) {

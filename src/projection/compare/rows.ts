@@ -3,7 +3,7 @@
  * counts, and the transfer sums. log.ts compares individual transfers with the log.
  */
 import { type LedgerReader } from '../../ledger/reader';
-import { ResultCode } from '../../ledger/commands/result-codes';
+import { ResultCode, resultName } from '../../ledger/commands/result-codes';
 import { compareAccounts, compareLedgers, type LastChangeOf } from './accounts';
 import { compareDatedTotals } from './dated-totals';
 import { compareHolds } from './holds';
@@ -91,7 +91,7 @@ async function compareCounts(
   differences: Differences,
   partitions: number,
 ): Promise<void> {
-  const { accounts, ledgers, transfers } = reader.counts();
+  const { accounts, ledgers, transfers, transfersByResult } = reader.counts();
   const expected = {
     ledgers,
     accounts,
@@ -102,8 +102,10 @@ async function compareCounts(
   const { rows } = await queries.query(
     `SELECT (SELECT count(*) FROM ledger.ledgers) AS ledgers, (SELECT count(*) FROM ledger.accounts) AS accounts,
             (SELECT count(*) FROM ledger.balances) AS balances,
-            (SELECT count(*) FROM ledger.transfers WHERE kind <> 'expiry') AS transfers,
+            (SELECT count(*) FROM ledger.transfers WHERE kind <> 'expiry' AND result = ANY ($1::text::text[])) AS transfers,
             (SELECT count(*) FROM ledger.transfers WHERE spends_id) AS "spent ids"`,
+    // The state does not count the results that were added after its snapshot format was fixed.
+    [`{${transfersByResult.map((_, result) => resultName(result)).join(',')}}`],
   );
   for (const [what, count] of Object.entries(expected)) {
     const found = Number(rows[0]?.[what]);

@@ -198,10 +198,21 @@ function requestedAmount(
 
 /** Returns the columns amount_held, amount_released, hold and expires_at. */
 function holdAmountColumns(outcome: OutcomeRow, scale: number, reader: LedgerReader, step?: StepRow): Expected[] {
-  const { amount, effect, hold } = outcome;
-  if (effect !== 'held') return [null, amountOrNull(releasedAmount(outcome, reader), scale), numberOrNull(hold), null];
-  // Only the payer's partition expires a hold, so the state of the payee's partition does not have the time.
-  const expiresAt = step?.role === 'arrival' ? undefined : timeOrNull(reader.hold(hold)?.expiresAt);
+  const { amount, effect, hold, keepsHold } = outcome;
+  if (effect !== 'held')
+    return [
+      null,
+      amountOrNull(releasedAmount(outcome, reader), scale),
+      numberOrNull(hold),
+      keepsHold ? undefined : null,
+    ];
+  // Between partitions, only the first step knows by how much a hold was increased.
+  const isIncrease = typeof step?.transfer === 'object' && step.transfer.kind === 'refer';
+  if (isIncrease)
+    return [step.role === 'crossing' ? amountOrNull(amount, scale) : undefined, null, numberOrNull(hold), undefined];
+  // Only the payer's partition expires a hold, and the state has only the latest expiry of a hold that was changed.
+  const view = reader.hold(hold);
+  const expiresAt = step?.role === 'arrival' || view?.changedBy ? undefined : timeOrNull(view?.expiresAt);
   return [amountOrNull(amount, scale), null, numberOrNull(hold), expiresAt];
 }
 
@@ -232,8 +243,14 @@ function totalsColumns(side: SideTotals | undefined): Expected[] {
 }
 
 /** Returns the columns log_offset, debit_account, credit_account and ended_offset of the hold's row. */
-function holdRowColumns({ effect, hold }: OutcomeRow, offset: string, debit: Expected, credit: Expected): Expected[] {
+function holdRowColumns(
+  { effect, hold, keepsHold }: OutcomeRow,
+  offset: string,
+  debit: Expected,
+  credit: Expected,
+): Expected[] {
   if (hold === 0) return [null, null, null, null];
   if (effect === 'none') return [undefined, undefined, undefined, undefined];
+  if (keepsHold) return [undefined, debit, credit, undefined];
   return effect === 'held' ? [offset, debit, credit, undefined] : [undefined, debit, credit, offset];
 }

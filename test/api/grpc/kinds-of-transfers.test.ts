@@ -62,6 +62,7 @@ describe('holds', () => {
       status: HoldStatus.PENDING,
       expires_at: String(Number(made.timestamp) + 60_000_000),
       resolved_by: '',
+      changed_by: [],
     });
     const post = { id: 'p', kind: POST, pending_id: 'h', amount: '4' };
     expect((await transfer(post)).results).toMatchObject([{ amount_moved: '4.00', amount_held: '' }]);

@@ -60,6 +60,7 @@ describe('POST /api/v1/accounts', () => {
     max_balance: null,
     closed: false,
     imported_time: null,
+    labels: {},
     user_data: '0',
     metadata: '',
     opened_at: expect.any(Number) as number,

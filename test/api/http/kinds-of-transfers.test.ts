@@ -67,6 +67,7 @@ describe('a pending payment', () => {
       status: 'pending',
       expires_at: (view['timestamp'] as number) + 60_000_000,
       resolved_by: null,
+      changed_by: [],
     });
     const posted = await post(`/transfers/${A}/post`, { request_id: 'ship-1', amount: '3' });
     expect(posted).toMatchObject({

@@ -7,6 +7,7 @@ interface Schema {
   readonly properties?: Readonly<Record<string, Schema>>;
   readonly required?: readonly string[];
   readonly items?: Schema;
+  readonly additionalProperties?: Schema | false;
   readonly anyOf?: readonly Schema[];
 }
 
@@ -68,7 +69,7 @@ function faults(value: unknown, schema: Schema, where: string): string[] {
     .filter((field) => !(field in object))
     .map((field) => `${where}: ${field} is missing`);
   return Object.entries(object).reduce((found, [field, part]) => {
-    const known = schema.properties?.[field];
+    const known = schema.properties?.[field] ?? (schema.additionalProperties || undefined);
     return known === undefined
       ? [...found, `${where}: ${field} is not described`]
       : [...found, ...faults(part, known, `${where}.${field}`)];

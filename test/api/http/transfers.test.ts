@@ -267,6 +267,7 @@ describe('a payment that was made', () => {
         balancing: false,
         effective_time: null,
         imported_time: null,
+        labels: {},
         timeout_ms: null,
         pending_id: null,
         reverses: null,

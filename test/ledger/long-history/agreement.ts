@@ -6,7 +6,9 @@ import { type Facts, type ModelOutcome } from '../model/facts';
 /** Converts an outcome row to the model's representation. */
 export function outcomeAt(rows: Buffer, i: number): ModelOutcome {
   const row = decodeOutcomeRow(rows, i * OUTCOME_ROW_BYTES);
-  const { replayed, amount, effect, hold, offset, timestamp: time } = row;
+  const { replayed, effect, hold, offset, timestamp: time } = row;
+  // The row of a refused leg keeps the amount that the leg would have had.
+  const amount = row.leg && resultName(row.result) !== 'ok' ? 0n : row.amount;
   return { result: resultName(row.result), replayed, amount, effect, hold, offset, time };
 }
 

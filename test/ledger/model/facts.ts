@@ -7,6 +7,8 @@ import {
 } from '../../../src/ledger/commands/command-codec';
 import { formatId, type TransferId } from '../../../src/ledger/commands/identifiers';
 import { TransferFlag } from '../../../src/ledger/commands/transfer-fields';
+import { type Condition } from '../../../src/ledger/commands/conditions';
+import { type Labels } from '../../../src/ledger/labels/labels';
 
 export type Effect = 'none' | 'held' | 'posted' | 'posted_part' | 'released';
 
@@ -42,6 +44,8 @@ export interface ModelAccount {
   credits: bigint;
   debitsHeld: bigint;
   creditsHeld: bigint;
+  /** Number of changes of the balance. */
+  version: number;
   closed: boolean;
   userData: bigint;
   metadata: string;
@@ -53,8 +57,12 @@ export interface ModelAccount {
 /** The fields of a transfer of any kind, as values that can be compared and copied. */
 export interface Content {
   id: string;
-  kind: 'plain' | 'pending' | 'post' | 'void' | 'reverse';
+  kind: 'plain' | 'pending' | 'post' | 'void' | 'adjust' | 'reverse';
   balancing: boolean;
+  keepRest: boolean;
+  /** As first sent, in the order of their keys. */
+  labels: [string, string][];
+  conditions: readonly Condition[];
   to: string;
   debit: AccountRef | undefined;
   credit: AccountRef | undefined;
@@ -81,6 +89,8 @@ export interface StoredTransfer {
   moved: bigint;
   /** The part of the moved amount that has been reversed. */
   reversed: bigint;
+  /** The current labels. */
+  labels: Labels;
 }
 
 export interface ModelHold {
@@ -100,6 +110,13 @@ export interface ModelTransaction {
   outcomes: ModelOutcome[];
 }
 
+export interface ModelSplit {
+  request: string;
+  labels: string;
+  /** The transfers that it became, or its one outcome if there are none. */
+  result: readonly (TransferCommand | ReferringCommand)[] | ModelOutcome;
+}
+
 export interface Facts {
   ledgers: Map<string, ModelLedger>;
   /** In order of opening. The account at index n has handle n + 1. */
@@ -110,6 +127,8 @@ export interface Facts {
   /** Holds by the id of the transfer that created them. */
   holdOf: Map<string, ModelHold>;
   groups: Map<string, ModelTransaction>;
+  /** Sends, and posts, voids and reversals of whole transactions, by their id. */
+  splits: Map<string, ModelSplit>;
 }
 
 export const BURNS = new Set([
@@ -119,6 +138,7 @@ export const BURNS = new Set([
   'credit_account_closed',
   'insufficient_funds',
   'exceeds_max_balance',
+  'condition_failed',
 ]);
 
 export function keyOf(id: TransferId): string {
@@ -142,8 +162,19 @@ export function contentOf(command: TransferCommand | ReferringCommand): Content 
     code,
     userData,
     metadata: command.metadata.toString('hex'),
-    timeoutMs: isTransfer ? (command.timeoutMs ?? 0) : 0,
+    timeoutMs: command.timeoutMs ?? 0,
+    keepRest: !isTransfer && command.keepRest === true,
+    labels: sortedLabels(command.labels),
+    conditions: command.conditions ?? [],
     effective: command.effectiveTime ?? 0,
     imported: command.importedTime ?? 0,
   };
+}
+
+export function sortedLabels(labels: Labels = {}): [string, string][] {
+  return Object.entries(labels).sort(([a], [b]) => (a < b ? -1 : 1));
+}
+
+export function textOf(value: unknown): string {
+  return JSON.stringify(value, (_, part: unknown) => (typeof part === 'bigint' ? `${part}n` : part));
 }

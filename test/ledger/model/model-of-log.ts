@@ -17,7 +17,13 @@ export class ModelOfLog {
    * @param time the time at which the records were applied
    * @returns the commands of the entry, with undefined for each record that a producer wrote
    */
-  take(batch: Buffer, outcomes: Buffer, time = readHeader(batch).time): readonly (Command | undefined)[] {
+  take(
+    batch: Buffer,
+    outcomes: Buffer,
+    time = readHeader(batch).time,
+    rulesVersion = Infinity,
+  ): readonly (Command | undefined)[] {
+    this.model.rulesVersion = rulesVersion;
     const { index, kind, baseOffset } = readHeader(batch);
     const isSystem = kind === BatchKind.System;
     if (kind !== BatchKind.Records && !isSystem) return [];

@@ -16,9 +16,14 @@ import {
   type ModelHold,
   type ModelLedger,
   type ModelOutcome,
+  sortedLabels,
+  textOf,
 } from './facts';
 import { checkpointFacts } from './undo';
 import { decide, difference, find, validationError, type Decision } from './transfers';
+import { type SplitCommand } from '../../../src/ledger/commands/split-command';
+import { areMet } from './conditions';
+import { transfersOf } from './splits';
 
 type Of<K extends Command['kind']> = Extract<Command, { kind: K }>;
 type AnyTransfer = TransferCommand | ReferringCommand;
@@ -35,7 +40,9 @@ export class Model {
     holds: [],
     holdOf: new Map(),
     groups: new Map(),
+    splits: new Map(),
   };
+  rulesVersion = Infinity;
   private offset = 0;
   private time = 0;
   private last: Decision | undefined;
@@ -48,7 +55,10 @@ export class Model {
       this.offset = base + outcomes.length;
       this.time = time;
       const group = 'group' in command ? command.group : undefined;
-      if (group === undefined) outcomes.push(this.apply(command));
+      if (this.rulesVersion < 4 && needsVersion4(command)) outcomes.push(this.answer('malformed_record'));
+      else if (command.kind === 'split')
+        outcomes.push(...this.split(commands.slice(outcomes.length, outcomes.length + command.size) as SplitCommand[]));
+      else if (group === undefined) outcomes.push(this.apply(command));
       else
         outcomes.push(
           ...this.group(group, commands.slice(outcomes.length, outcomes.length + group.size) as AnyTransfer[]),
@@ -69,8 +79,13 @@ export class Model {
         return this.expire();
       case 'set_dedup_age':
         throw new Error('The model remembers for ever.');
-      default:
+      case 'label_transfer':
+        return this.label(command);
+      case 'transfer':
+      case 'refer':
         return this.transfer(contentOf(command));
+      default:
+        throw new Error(`The model has no rule for ${command.kind}.`);
     }
   }
 
@@ -134,7 +149,7 @@ export class Model {
   private open(
     account: Pick<ModelAccount, 'name' | 'ledger' | 'min' | 'max' | 'userData' | 'metadata' | 'imported'>,
   ): ModelAccount {
-    const nothing = { debits: 0n, credits: 0n, debitsHeld: 0n, creditsHeld: 0n, closed: false };
+    const nothing = { debits: 0n, credits: 0n, debitsHeld: 0n, creditsHeld: 0n, version: 0, closed: false };
     const opened = { ...account, ...nothing, offset: this.offset, time: this.time };
     this.facts.accounts.push(opened);
     return opened;
@@ -161,6 +176,8 @@ export class Model {
     hold.status = 'expired';
     hold.debit.debitsHeld -= hold.amount;
     hold.credit.creditsHeld -= hold.amount;
+    hold.debit.version++;
+    hold.credit.version++;
     return { ...this.answer('ok', hold.amount), effect: 'released', hold: hold.number };
   }
 
@@ -174,6 +191,14 @@ export class Model {
     }
     const decision = decide(this.facts, content, this.time);
     this.last = decision;
+    const dependsOnBalances = ['ok', 'insufficient_funds', 'exceeds_max_balance'].includes(decision.result);
+    if (dependsOnBalances && !areMet(this.facts, content.conditions, 'versions')) decision.result = 'condition_failed';
+    if (decision.result === 'ok' && content.conditions.length > 0) {
+      const undo = checkpointFacts(this.facts, [content]);
+      this.perform(content, { ...decision });
+      if (!areMet(this.facts, content.conditions, 'balances')) decision.result = 'condition_failed';
+      undo();
+    }
     if (decision.result === 'ok') return this.perform(content, decision);
     const outcome = this.answer(decision.result);
     if (BURNS.has(outcome.result)) this.remember(content, decision, outcome, 0n);
@@ -182,7 +207,80 @@ export class Model {
 
   private remember(content: Content, decision: Decision, outcome: ModelOutcome, moved: bigint): void {
     const { debit, credit, ledger, minor } = decision;
-    this.facts.transfers.set(content.id, { content, outcome, debit, credit, ledger, minor, moved, reversed: 0n });
+    const inherited = outcome.result === 'ok' ? this.facts.transfers.get(content.to)?.labels : undefined;
+    const labels = { ...inherited, ...Object.fromEntries(content.labels) };
+    this.facts.transfers.set(content.id, {
+      content,
+      outcome,
+      debit,
+      credit,
+      ledger,
+      minor,
+      moved,
+      reversed: 0n,
+      labels,
+    });
+  }
+
+  /** The transfer must exist, and the labels must stay within their limits. */
+  private label({ id, change }: Of<'label_transfer'>): ModelOutcome {
+    const transfer = this.facts.transfers.get(keyOf(id))!;
+    const pairs = Object.entries({ ...transfer.labels, ...change });
+    transfer.labels = Object.fromEntries(pairs.filter((pair): pair is [string, string] => pair[1] !== null));
+    return this.answer('ok');
+  }
+
+  /** Changes or ends a hold, and returns the amount that is moved. */
+  private changeHold({ kind, keepRest, timeoutMs }: Content, hold: ModelHold, outcome: ModelOutcome): bigint {
+    const { amount } = outcome;
+    const before = hold.amount;
+    const rest = kind === 'adjust' ? amount : keepRest ? before - amount : 0n;
+    hold.debit.debitsHeld += rest - before;
+    hold.credit.creditsHeld += rest - before;
+    if (rest > 0n) hold.amount = rest;
+    else hold.status = kind === 'post' ? 'posted' : 'voided';
+    if (timeoutMs !== 0) hold.expiresAt = this.time + timeoutMs * 1000;
+    outcome.hold = hold.number;
+    if (kind === 'post') outcome.effect = rest === 0n && amount < before ? 'posted_part' : 'posted';
+    else outcome.effect = rest >= before ? 'held' : 'released';
+    if (kind === 'adjust') outcome.amount = rest > before ? rest - before : before - rest;
+    return kind === 'post' ? amount : 0n;
+  }
+
+  private split(records: readonly SplitCommand[]): ModelOutcome[] {
+    const base = this.offset;
+    const outcomes = [...this.decideSplit(records)];
+    for (this.offset = base + outcomes.length; outcomes.length < records.length; this.offset++)
+      outcomes.push(this.answer('record_unused'));
+    return outcomes;
+  }
+
+  private decideSplit(records: readonly SplitCommand[]): ModelOutcome[] {
+    const { groups, splits } = this.facts;
+    const request = records[0]!.request!;
+    const { id, order, conditions } = request;
+    // A repeat may find more posts to reverse, and may have other conditions.
+    const asked = {
+      request: textOf({ ...request, order: { ...order, targets: [] }, labels: {}, conditions: [] }),
+      labels: textOf(sortedLabels(request.labels)),
+    };
+    const known = splits.get(keyOf(id));
+    if (known ? known.request !== asked.request : groups.has(keyOf(id)))
+      return [this.answer('exists_with_different_transfers')];
+    if (known && known.labels !== asked.labels) return [this.answer('exists_with_different_labels')];
+    if (known && 'result' in known.result) return [{ ...known.result, replayed: true }];
+    const transfers =
+      (known?.result as AnyTransfer[] | undefined) ?? transfersOf(this.facts, request, records, this.time);
+    if (typeof transfers !== 'string' && transfers.length > 0) {
+      const outcomes = this.group({ id, index: 0, size: transfers.length }, transfers);
+      if (groups.has(keyOf(id))) splits.set(keyOf(id), { ...asked, result: transfers });
+      return outcomes;
+    }
+    let result = typeof transfers === 'string' ? transfers : 'ok';
+    const isStale = ['ok', 'insufficient_funds'].includes(result) && !areMet(this.facts, conditions, 'versions');
+    if (isStale || (result === 'ok' && !areMet(this.facts, conditions, 'balances'))) result = 'condition_failed';
+    if (result === 'ok' || BURNS.has(result)) splits.set(keyOf(id), { ...asked, result: this.answer(result) });
+    return [this.answer(result)];
   }
 
   private perform(content: Content, decision: Decision): ModelOutcome {
@@ -214,16 +312,12 @@ export class Model {
       credit.creditsHeld += amount;
       moved = 0n;
     } else if (hold !== undefined) {
-      const posts = content.kind === 'post';
-      outcome.hold = hold.number;
-      outcome.effect = posts ? (amount < hold.amount ? 'posted_part' : 'posted') : 'released';
-      hold.status = posts ? 'posted' : 'voided';
-      debit.debitsHeld -= hold.amount;
-      credit.creditsHeld -= hold.amount;
-      moved = posts ? amount : 0n;
+      moved = this.changeHold(content, hold, outcome);
     }
     debit.debits += moved;
     credit.credits += moved;
+    debit.version++;
+    credit.version++;
     if (reversed !== undefined) reversed.reversed += moved;
     this.remember(content, decision, outcome, moved);
     return outcome;
@@ -232,7 +326,7 @@ export class Model {
   private group({ id }: TransactionPosition, members: readonly AnyTransfer[]): ModelOutcome[] {
     const base = this.offset;
     const contents = members.map(contentOf);
-    const text = JSON.stringify(contents, (_, value: unknown) => (typeof value === 'bigint' ? `${value}n` : value));
+    const text = textOf(contents);
     const known = this.facts.groups.get(keyOf(id));
     const each = (outcome: (i: number) => ModelOutcome): ModelOutcome[] =>
       members.map((_, i) => {
@@ -277,4 +371,11 @@ export class Model {
     const decision = { ...last, debit: again(last.debit), credit: again(last.credit), ledger };
     this.remember(content, decision, this.answer(result), 0n);
   }
+}
+
+function needsVersion4(command: Command): boolean {
+  if (command.kind !== 'transfer' && command.kind !== 'refer')
+    return command.kind === 'split' || command.kind === 'label_transfer';
+  const { kind, keepRest, labels, conditions } = contentOf(command);
+  return kind === 'adjust' || keepRest || labels.length + conditions.length > 0;
 }

@@ -7,6 +7,7 @@ import {
   type ModelHold,
   type ModelLedger,
   type StoredTransfer,
+  textOf,
 } from './facts';
 
 /** The result of evaluating a transfer, and the effects that it would have. */
@@ -75,9 +76,12 @@ function firstError(facts: Facts, content: Content, time: number, decision: Deci
     return 'accounts_must_have_the_same_ledger';
   }
   if (content.imported > time) return 'imported_time_in_future';
-  if (content.kind === 'post' || content.kind === 'void') return holdError(facts, content, time, decision);
+  if (['post', 'void', 'adjust'].includes(content.kind)) return holdError(facts, content, time, decision);
   const why = content.kind === 'reverse' ? reversalError(facts, content, decision) : amountError(content, decision);
-  if (why !== 'ok') return why;
+  return why === 'ok' ? newAmountError(content, decision) : why;
+}
+
+function newAmountError(content: Content, decision: Decision): string {
   if (decision.debit?.closed === true) return 'debit_account_closed';
   if (decision.credit?.closed === true) return 'credit_account_closed';
   return limitError(content, decision);
@@ -111,11 +115,13 @@ function holdError(facts: Facts, content: Content, time: number, decision: Decis
   decision.minor = decision.amount = hold.amount;
   const why = amountError(content, decision);
   if (why !== 'ok') return why;
-  if (decision.amount > hold.amount) return 'pending_transfer_amount_exceeded';
+  if (decision.amount > hold.amount && content.kind !== 'adjust') return 'pending_transfer_amount_exceeded';
   if (hold.status === 'posted' || hold.status === 'voided') return `pending_transfer_already_${hold.status}`;
   if (hold.status === 'expired' || hold.expiresAt <= time) return 'pending_transfer_expired';
   decision.hold = hold;
-  return 'ok';
+  if (decision.amount <= hold.amount) return 'ok';
+  // An increase is checked like a new hold.
+  return newAmountError(content, { ...decision, amount: decision.amount - hold.amount });
 }
 
 function reversalError(facts: Facts, content: Content, decision: Decision): string {
@@ -154,8 +160,9 @@ function limitError(content: Content, decision: Decision): string {
 export function difference(facts: Facts, first: StoredTransfer, content: Content): string | undefined {
   const then = first.content;
   const kind = (one: Content): string => (one.kind === 'reverse' ? 'plain' : one.kind);
-  if (kind(then) !== kind(content) || then.balancing !== content.balancing) return 'flags';
-  if (then.to !== content.to) return then.kind === 'post' || then.kind === 'void' ? 'pending_id' : 'reverses';
+  if (kind(then) !== kind(content) || then.balancing !== content.balancing || then.keepRest !== content.keepRest)
+    return 'flags';
+  if (then.to !== content.to) return ['post', 'void', 'adjust'].includes(then.kind) ? 'pending_id' : 'reverses';
   if (!sameAccount(facts, first.debit, then.debit, content.debit)) return 'debit_account';
   if (!sameAccount(facts, first.credit, then.credit, content.credit)) return 'credit_account';
   const code = first.ledger?.code ?? then.ledger;
@@ -166,7 +173,8 @@ export function difference(facts: Facts, first: StoredTransfer, content: Content
   if (then.metadata !== content.metadata) return 'metadata';
   if (then.timeoutMs !== content.timeoutMs) return 'timeout';
   if (then.effective !== content.effective) return 'effective_time';
-  return then.imported === content.imported ? undefined : 'imported_time';
+  if (then.imported !== content.imported) return 'imported_time';
+  return textOf(then.labels) === textOf(content.labels) ? undefined : 'labels';
 }
 
 /** Whether both refer to the same account, or use the same name or handle for an account that did not exist. */
@@ -187,6 +195,7 @@ function sameAccount(
 function sameAmount(facts: Facts, first: StoredTransfer, content: Content): boolean {
   const then = first.content.amount;
   const asked = content.amount;
+  if (content.kind === 'adjust' && (then === undefined || asked === undefined)) return then === asked;
   if (first.minor === undefined) {
     if (then === undefined || asked === undefined) return then === asked;
     if ('text' in asked && 'text' in then) return strip(asked.text) === strip(then.text);

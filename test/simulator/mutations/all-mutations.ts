@@ -11,6 +11,7 @@ import { CORRUPTION_MUTATIONS } from './corruption';
 import { SNAPSHOT_MUTATIONS } from './snapshots';
 import { STREAM_MUTATIONS } from './streams';
 import { VOTE_MUTATIONS } from './votes';
+import { MONEY_FLOW_MUTATIONS } from './money-flows';
 
 /** Every bug that the simulator must find. `./scripts/simulate --all-planted-bugs` injects them one at a time. */
 export const ALL_MUTATIONS: readonly Mutation[] = [
@@ -26,6 +27,7 @@ export const ALL_MUTATIONS: readonly Mutation[] = [
   ...CLIENT_MUTATIONS,
   ...STREAM_MUTATIONS,
   ...CROSS_TRANSFER_MUTATIONS,
+  ...MONEY_FLOW_MUTATIONS,
 ];
 
 /** @throws RangeError if no mutation has this name */

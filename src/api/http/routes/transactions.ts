@@ -17,7 +17,7 @@ import { readAt } from '../../../service/ledger/reads';
 import { checkCount } from '../../../service/ledger/submit-items';
 import { decidingMember, type TransactionSpan, transferBatch } from '../../../service/ledger/transfer-batch';
 import { type TransferItem } from '../../../service/ledger/transfer-item';
-import { invalidJson } from '../body';
+import { asObject, invalidJson } from '../body';
 import * as field from '../fields';
 import { labelPairs, LabelsJson, parseConditions } from '../label-json';
 import { CONSISTENCY, consistencyOf } from '../query';
@@ -36,28 +36,38 @@ import {
 } from '../transaction-json';
 import { ListedTransfer, parseTransfers, STORED_TRANSFER, TRANSFER_RESULT } from '../transfer-json';
 
-const TransactionRequest = requestBody(
-  'TransactionRequest',
-  {
-    id: field.unboundedText().default('').describe('A UUID in any spelling, or another text of 1 to 64 bytes.'),
-    transfers: field.listOf(ListedTransfer).optional().describe('Give either this or `send`.'),
-    send: field.objectOf(SendBody, 'in send').optional(),
-    kind: field.oneOf(['plain', 'pending']).default('plain').describe('With `send`: `pending` makes holds.'),
-    timeout_ms: field.wholeNumberAsText.describe('With `send`: the holds expire this long after this request.'),
-    ...FLOW_FIELDS,
+const FIELDS = {
+  id: field.unboundedText().default('').describe('A UUID in any spelling, or another text of 1 to 64 bytes.'),
+  transfers: field.listOf(ListedTransfer).optional().describe('Give either this or `send`.'),
+  send: field.objectOf(SendBody, 'in send').optional(),
+  kind: field.oneOf(['plain', 'pending']).default('plain').describe('With `send`: `pending` makes holds.'),
+  timeout_ms: field.wholeNumberAsText.describe('With `send`: the holds expire this long after this request.'),
+  ...FLOW_FIELDS,
+};
+
+const AnyTransaction = requestBody('TransactionRequest', FIELDS, {
+  required: ['id'],
+  errorOrder: ['dry_run'],
+  example: {
+    id: 'sale-1',
+    transfers: [
+      { request_id: 'sale-1-price', from: 'Alice', to: 'Shop', amount: '10', ledger: 'USD' },
+      { request_id: 'sale-1-fee', from: 'Shop', to: 'Fees', amount: '0.30', ledger: 'USD' },
+    ],
   },
-  {
-    required: ['id'],
-    errorOrder: ['dry_run'],
-    example: {
-      id: 'sale-1',
-      transfers: [
-        { request_id: 'sale-1-price', from: 'Alice', to: 'Shop', amount: '10', ledger: 'USD' },
-        { request_id: 'sale-1-fee', from: 'Shop', to: 'Fees', amount: '0.30', ledger: 'USD' },
-      ],
-    },
-  },
+});
+
+const TransferList = requestBody(
+  undefined,
+  { ...FIELDS, transfers: field.listOf(ListedTransfer) },
+  { errorOrder: ['dry_run'] },
 );
+
+/** Without `send`, the field `transfers` is required. */
+const TransactionRequest: typeof AnyTransaction = {
+  ...AnyTransaction,
+  parse: (value) => ((asObject(value)['send'] ?? null) === null ? TransferList : AnyTransaction).parse(value),
+};
 
 /** Fields that `transfers` have for themselves. */
 const SEND_ONLY = ['kind', 'timeout_ms', 'code', 'user_data', 'metadata', 'effective_time'];
@@ -185,12 +195,11 @@ function followUpRoute(action: FollowUp['action'], summary: string): Route {
 
 /** The transfers get the labels of the transaction, except for keys that they set themselves. */
 function membersOf({ body, json }: HttpRequest<BodyOf<typeof TransactionRequest>>): Transfer[] {
-  if (body.transfers === undefined) throw invalidJson('transfers must be a list');
   const misplaced = SEND_ONLY.find((name) => (json[name] ?? null) !== null);
   if (misplaced !== undefined) throw invalidJson(`${misplaced} belongs to a send, or into each of the transfers`);
   const shared = labelPairs(body.labels);
   const conditions = parseConditions(body.if);
-  return parseTransfers(body.transfers).map((transfer, i) => ({
+  return parseTransfers(body.transfers ?? []).map((transfer, i) => ({
     ...transfer,
     group: body.id,
     labels: [...shared.filter(({ key }) => !transfer.labels.some((own) => own.key === key)), ...transfer.labels],

@@ -47,8 +47,7 @@ const TransferRequest = transferBody('TransferRequest', {
 });
 const followRequest = (name: string, more: readonly string[] = [], example = {}): RequestBody<TransferBody> =>
   transferBody(name, { only: [...FOLLOW_UP_FIELDS, ...more], example: { request_id: 'order-7-end', ...example } });
-const FollowRequest = followRequest('FollowRequest');
-const ResolveRequest = followRequest('ResolveRequest', ['keep_rest']);
+const FollowRequest = followRequest('FollowRequest', ['keep_rest']);
 const AdjustRequest = followRequest('AdjustRequest', ['timeout_ms'], { amount: '80.00' });
 
 const TransferUpdate = requestBody(
@@ -109,8 +108,8 @@ export const TRANSFER_ROUTES = [
       return ok({ ...STORED_TRANSFER.json(value), as_of: position });
     },
   }),
-  followUpRoute('post', 'Post a hold in full or in part', ResolveRequest),
-  followUpRoute('void', 'Void a hold', ResolveRequest),
+  followUpRoute('post', 'Post a hold in full or in part', FollowRequest),
+  followUpRoute('void', 'Void a hold', FollowRequest),
   followUpRoute('adjust', 'Change the amount or the timeout of a hold', AdjustRequest),
   followUpRoute('reverse', 'Reverse a transfer in full or in part', FollowRequest),
 ];

@@ -1,0 +1,27 @@
+import { type Condition } from '../../../src/ledger/commands/conditions';
+import { readDecimal } from './decimals';
+import { type Facts, type ModelAccount } from './facts';
+import { find } from './transfers';
+
+/** Undefined for an account without a minimum. */
+export function availableOf({ credits, debits, debitsHeld, min }: ModelAccount): bigint | undefined {
+  return min === undefined ? undefined : credits - debits - debitsHeld - min;
+}
+
+/** Whether the current state meets the versions, or the other conditions. */
+export function areMet(facts: Facts, conditions: readonly Condition[], part: 'versions' | 'balances'): boolean {
+  return conditions
+    .filter(({ test }) => (test === 'version') === (part === 'versions'))
+    .every((one) => isMet(facts, one));
+}
+
+function isMet(facts: Facts, { account: name, test, value }: Condition): boolean {
+  const account = find(facts, { name });
+  if (account === undefined) return false;
+  if (test === 'version') return account.version === Number(value);
+  const balance = test === 'available_gte' ? availableOf(account) : account.credits - account.debits;
+  if (balance === undefined) return true;
+  const { coefficient, digits } = readDecimal(value);
+  const [has, bound] = [balance * 10n ** BigInt(digits), coefficient * 10n ** BigInt(account.ledger.scale)];
+  return test === 'posted_lte' ? has <= bound : has >= bound;
+}

@@ -1,0 +1,61 @@
+import type { Mutation } from './mutation';
+
+const SOURCE = 'docs/rules-of-money.md';
+
+/** Bugs in sends, whole transactions, changes of holds and conditions. */
+export const MONEY_FLOW_MUTATIONS: readonly Mutation[] = [
+  {
+    name: 'send-loses-leftover-units',
+    source: SOURCE,
+    breaks: 'The units that are left after rounding go to nobody.',
+    edits: [{ file: 'src/ledger/splits/shares.ts', original: `return part + 1n;`, replacement: `return part;` }],
+  },
+  {
+    name: 'repeated-send-is-computed-again',
+    source: 'idempotency',
+    breaks: 'A repeated send is compared with legs that are computed from the new balances.',
+    edits: [
+      {
+        file: 'src/ledger/splits/split-rules.ts',
+        original: `if (note.legs.length > 0) return this.applyLegs(split, note.legs, context, applyRecords);`,
+        replacement: `if (note.legs.length > 0) return this.execute(split, context, applyRecords);`,
+      },
+    ],
+  },
+  {
+    name: 'refund-ignores-earlier-refunds',
+    source: SOURCE,
+    breaks: 'A partial refund is divided by what each leg moved, not by what it has left.',
+    edits: [
+      {
+        file: 'src/ledger/splits/follow-up-legs.ts',
+        original: `(entry < 0 ? 0n : reversals.sum(entry))`,
+        replacement: `0n`,
+      },
+    ],
+  },
+  {
+    name: 'partial-post-leaves-the-hold-whole',
+    source: SOURCE,
+    breaks: 'A post that keeps the rest does not reduce the hold.',
+    edits: [
+      {
+        file: 'src/ledger/rules/hold-rules.ts',
+        original: `subtract128(heldAmount, 0, plan.moved, 0);`,
+        replacement: ``,
+      },
+    ],
+  },
+  {
+    name: 'conditions-are-ignored',
+    source: SOURCE,
+    breaks: 'A transfer is made although one of its conditions fails.',
+    edits: [
+      {
+        file: 'src/ledger/rules/condition-rules.ts',
+        original: `if (failed === undefined) return result;`,
+        replacement: `if (result === ResultCode.OK || failed === undefined) return result;`,
+      },
+    ],
+  },
+];
