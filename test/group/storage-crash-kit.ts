@@ -113,7 +113,7 @@ export class Reference {
 
   private batchOf(hash: Buffer): Buffer {
     const batch = this.batches.get(hash.toString('hex'));
-    if (!batch) throw new Error('Something was found on the disk that nobody ever made.');
+    if (!batch) throw new Error('The disk contains a batch that was never written.');
     return batch;
   }
 }

@@ -5,7 +5,7 @@ const USAGE = `usage: ./scripts/cross-transfer-simulation [--seed N] [--seeds CO
 
 Runs transfers between partitions whose leaders die, over a network that loses and repeats messages.
   --seed N           the first seed (default 1)
-  --seeds COUNT      so many runs (default 1; without --seed 10000)
+  --seeds COUNT      the number of runs (default 1; without --seed 10000)
   --kill-at MESSAGE  one transfer, whose leaders die before this message instead of at random times
 `;
 

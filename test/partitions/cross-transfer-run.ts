@@ -467,7 +467,7 @@ function checkEnds(partitions: readonly SimPartition[]): void {
     if (reader.crossTransferStarts().length > 0) throw new Violation(`open: partition ${number} has not finished.`);
     const held = reader.incomingTransfers().filter(({ status }) => status === 'held');
     if (held.length > 0) {
-      throw new Violation(`held: partition ${number} holds ${held.length} transfers for ever.`);
+      throw new Violation(`held: partition ${number} holds ${held.length} transfers forever.`);
     }
   }
   for (const ledger of ['USD', 'EUR']) {

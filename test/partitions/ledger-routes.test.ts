@@ -72,7 +72,7 @@ test('transfers go to the partition of the payer', () => {
   ]);
 });
 
-test('a transfer whose id is used goes to the partition that has used it, whoever the payer is', () => {
+test('a transfer whose id is used goes to the partition that has used it, regardless of the payer', () => {
   const repeat = (from: string) => transfer({ id: 't', from, to: b, amount: '1' });
   expect(route(repeat(a), repeat(c))).toEqual([`0: ${a} to ${b}`, `0: ${c} to ${b}`]);
   expect(route(pending({ id: 't', from: c, to: b, amount: '1' }))).toEqual([`0: ${c} to ${b}`]);

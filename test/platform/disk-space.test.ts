@@ -51,7 +51,7 @@ describe('the alarm of a full disk', () => {
     expect([space.hasSpaceFor(50), space.hasSpaceFor(51)]).toEqual([true, false]);
   });
 
-  test('the reserve has room for the segment in use, the next one, and votes', () => {
+  test('the reserve has space for the segment in use, the next one, and votes', () => {
     expect(reserveFor(1_000_000)).toBeGreaterThan(2_000_000);
   });
 

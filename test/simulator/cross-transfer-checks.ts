@@ -16,7 +16,7 @@ export function areSettled(partitions: readonly LedgerReader[]): boolean {
 export function expectPartitionsAgree(partitions: readonly LedgerReader[], which: string): void {
   for (const [number, reader] of partitions.entries()) {
     const held = reader.incomingTransfers().filter(({ status }) => status === 'held').length;
-    if (held > 0) violated('transfers end', `${which} ${number} holds ${held} arriving transfers for ever`);
+    if (held > 0) violated('transfers end', `${which} ${number} holds ${held} arriving transfers forever`);
     for (const [other, otherReader] of partitions.entries()) {
       for (const ledger of CROSS_TRANSFER_LEDGERS) {
         const here = balanceOf(reader, `in-transit:${number}:${other}:${ledger}`);

@@ -9,15 +9,15 @@ export const USAGE = `usage: ./scripts/simulate [--seed N] [--seeds COUNT] [--no
        ./scripts/simulate --all-planted-bugs | --planted-bugs NAME,... | --planted-bug-sample KEY
        ./scripts/simulate --list-mutations
 
-Runs whole clusters of the real program on simulated machines, one a seed.
+Runs whole clusters of the real program on simulated machines, one cluster per seed.
   --seed N       the first seed (default 1)
-  --seeds COUNT  so many seeds from there on (default 1)
+  --seeds COUNT  the number of consecutive seeds (default 1)
   --nodes 3|5    nodes in a cluster (default: 3 for odd seeds, 5 for even ones)
   --partitions N partitions of the ledger, 1 to ${MAX_PARTITIONS} (default: 1 for two seeds, then several for two, and so on)
   --minutes M    begin no further seed after this much real time
   --seconds S    simulated seconds with faults (default 20)
-  --jobs N       so many processes (default 1); what is printed does not depend on it
-  --keep-going   go on behind a seed that found something, instead of ending there
+  --jobs N       the number of processes (default 1), which does not affect the output
+  --keep-going   continue after a seed that fails
   --without K,.. leave out kinds of faults: ${wrapped(FAULT_KINDS)}
   --only K,..    leave out all other kinds
   --shrink       look for a shorter run with fewer kinds of faults that still finds the same

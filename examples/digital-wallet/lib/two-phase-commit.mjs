@@ -36,7 +36,7 @@ export async function twoPhaseCommit({ say, databases, showBalances }) {
     .query("UPDATE accounts SET balance = balance - 2 WHERE name = 'A'")
     .catch((error) => error);
   say(`another payment of A: ${refused.message}`);
-  say('A stays locked until somebody decides by hand:');
+  say('A stays locked until an operator decides by hand:');
   for (const database of [first, second]) await database.query("COMMIT PREPARED 'transfer-1'");
   await showBalances('then');
   await Promise.all([first, second].map((database) => database.end()));

@@ -59,7 +59,7 @@ describe('a store with damage', () => {
     await mixed.close();
   });
 
-  test('whose database has forgotten a group does not know what it voted, and does not make the group anew', async () => {
+  test('whose database has forgotten a group does not know what it voted, and does not recreate the group', async () => {
     const dataDir = await prepared();
     await tamper(dataDir, (db) => db.write([['group/0/vote', undefined]]));
     const store = await openAt(dataDir);

@@ -164,7 +164,7 @@ function describeVotes(newPlace: () => StorePlace): void {
     });
   });
 
-  test('a deleted group is gone with its folder, and can be made anew without its votes', async () => {
+  test('a deleted group is gone with its folder, and can be recreated without its votes', async () => {
     const place = await withGroup(newPlace());
     await opened(place, async (store) => {
       await store.createGroup(12);

@@ -8,7 +8,7 @@ export const CLIENT_MUTATIONS: readonly Mutation[] = [
   {
     name: 'id-not-looked-for',
     source: '6.3',
-    breaks: 'A transfer that is asked for again with the same id is done again.',
+    breaks: 'A transfer that is retried with the same id is applied again.',
     edits: [
       {
         file: RULES,
@@ -20,7 +20,7 @@ export const CLIENT_MUTATIONS: readonly Mutation[] = [
   {
     name: 'refused-id-not-remembered',
     source: 'docs/rules-of-money.md',
-    breaks: 'A transfer that was refused is done when it is asked for again.',
+    breaks: 'A refused transfer is applied when it is retried.',
     edits: [
       {
         file: RULES,
@@ -32,7 +32,7 @@ export const CLIENT_MUTATIONS: readonly Mutation[] = [
   {
     name: 'apply-reads-the-clock',
     source: '3.2; the time of a batch is the leader’s',
-    breaks: 'Each node writes its own time into what it decides.',
+    breaks: 'Each node writes its own time into its outcomes.',
     edits: [
       {
         file: 'src/ledger/state.ts',
@@ -113,7 +113,7 @@ export const CLIENT_MUTATIONS: readonly Mutation[] = [
   {
     name: 'answer-to-whoever-waits-there',
     source: '3.5, figure 3.7',
-    breaks: 'Whoever waits at an index gets the answer to what was committed there, be it the entry of somebody else.',
+    breaks: 'A waiter gets the outcome of the entry committed at its index, even if that is a different entry.',
     edits: [{ file: WAITERS, original: `if (waiting.term === header.term)`, replacement: `if (waiting.term > 0)` }],
   },
   {
@@ -131,7 +131,7 @@ export const CLIENT_MUTATIONS: readonly Mutation[] = [
   {
     name: 'forwarded-again-after-it-was-sent',
     source: '6.3',
-    breaks: 'A write that may have reached the leader is taken for one that has not.',
+    breaks: 'A write that may have reached the leader is treated as unsent.',
     edits: [
       {
         file: 'src/group/write-forwarding.ts',
@@ -168,7 +168,7 @@ export const CLIENT_MUTATIONS: readonly Mutation[] = [
   {
     name: 'refund-of-what-was-asked-for',
     source: 'docs/rules-of-money.md',
-    breaks: 'The second refund of a balancing transfer is measured against what that one asked for, not what it moved.',
+    breaks: 'The second refund of a balancing transfer is limited by the requested amount instead of the moved amount.',
     edits: [
       {
         file: 'src/ledger/rules/reversal-rules.ts',
@@ -193,7 +193,7 @@ export const CLIENT_MUTATIONS: readonly Mutation[] = [
   {
     name: 'user-data-of-packed-rows-compared-by-half',
     source: 'docs/rules-of-money.md',
-    breaks: 'The same, of packed rows alone.',
+    breaks: 'A packed row whose user data differs in its upper half is treated as a retry.',
     edits: [
       {
         file: 'src/ledger/rules/packed-rules.ts',
@@ -219,7 +219,7 @@ export const CLIENT_MUTATIONS: readonly Mutation[] = [
   {
     name: 'one-side-of-a-transfer',
     source: 'docs/rules-of-money.md',
-    breaks: 'A transfer debits one account and credits nobody.',
+    breaks: 'A transfer debits one account and credits none.',
     edits: [
       {
         file: 'src/ledger/rules/posting.ts',

@@ -35,7 +35,7 @@ export const COMMIT_MUTATIONS: readonly Mutation[] = [
   {
     name: 'earlier-term-committed-by-counting',
     source: '3.6.2, figure 3.7; LogCabin, canonical/raft, NATS until 2026',
-    breaks: 'A leader takes an entry of an earlier term for committed because a majority holds it.',
+    breaks: 'A leader treats an entry of an earlier term as committed because a majority holds it.',
     edits: [
       {
         file: 'src/raft/core/commit.ts',
@@ -89,7 +89,7 @@ export const COMMIT_MUTATIONS: readonly Mutation[] = [
   {
     name: 'follower-acknowledges-before-the-sync',
     source: '3.8',
-    breaks: 'A follower says that it has entries which a loss of power still takes.',
+    breaks: 'A follower acknowledges entries that are not durable yet.',
     edits: [
       {
         file: 'src/raft/replica/ready-loop.ts',

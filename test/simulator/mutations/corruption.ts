@@ -7,7 +7,7 @@ export const CORRUPTION_MUTATIONS: readonly Mutation[] = [
   {
     name: 'torn-tail-taken-for-rot',
     source: 'NATS 2.12, TigerBeetle’s paper on recovery',
-    breaks: 'A torn write at the end of the log is taken for acknowledged entries that have rotted.',
+    breaks: 'A torn write at the end of the log is mistaken for corruption of acknowledged entries.',
     edits: [
       {
         file: JUDGEMENT,
@@ -19,7 +19,7 @@ export const CORRUPTION_MUTATIONS: readonly Mutation[] = [
   {
     name: 'rot-cut-like-a-torn-tail',
     source: 'NATS 2.12: one flipped bit on one node of five took half the data',
-    breaks: 'Entries that were durable and have rotted are cut off as if they had never been written whole.',
+    breaks: 'Corrupt durable entries are truncated as if they were a torn write.',
     edits: [
       {
         file: JUDGEMENT,

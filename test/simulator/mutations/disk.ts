@@ -15,7 +15,7 @@ export const DISK_MUTATIONS: readonly Mutation[] = [
   {
     name: 'flush-without-a-sync',
     source: '3.8',
-    breaks: 'What was appended to the log is taken for durable when it is written.',
+    breaks: 'Appended entries are treated as durable as soon as they are written.',
     edits: [{ file: WRITER, original: FLUSH, replacement: `    await file.write(parts, position);` }],
   },
   {
@@ -34,8 +34,7 @@ export const DISK_MUTATIONS: readonly Mutation[] = [
   {
     name: 'forgotten-by-a-failed-sync',
     source: 'this program, until its simulator found it; fsyncgate',
-    breaks:
-      'What a process finds in its log counts as durable after a sync, although one of the process before has failed.',
+    breaks: 'Entries found at startup count as durable after a sync, although a sync of the previous process failed.',
     edits: [WRITES_NOTHING_AGAIN],
   },
   {
@@ -69,7 +68,7 @@ export const DISK_MUTATIONS: readonly Mutation[] = [
   {
     name: 'opening-without-a-sync',
     source: 'this program, until its simulator found it',
-    breaks: 'What a killed process has written and not synced is taken for durable when the log is opened.',
+    breaks: 'Unsynced entries of a killed process are treated as durable when the log is opened.',
     edits: [
       { file: 'src/log/recovery.ts', original: `if (newer <= 1) await this.makeDurable(path);`, replacement: `` },
       WRITES_NOTHING_AGAIN,
@@ -78,7 +77,7 @@ export const DISK_MUTATIONS: readonly Mutation[] = [
   {
     name: 'votes-opened-without-a-sync',
     source: 'this program, until its simulator found it',
-    breaks: 'A vote that a killed process has written and not synced is taken for durable when it is read.',
+    breaks: 'A vote that a killed process has written but not synced is treated as durable when it is read.',
     edits: [
       {
         file: 'src/raft/stable/vote-file.ts',
@@ -132,8 +131,7 @@ export const DISK_MUTATIONS: readonly Mutation[] = [
   {
     name: 'outcomes-not-synced-before-the-log-goes',
     source: 'this program’s own rule',
-    breaks:
-      'What was decided about records is not durable when the log from which it could be derived again is dropped.',
+    breaks: 'Outcomes are not synced before the log from which they could be recomputed is dropped.',
     edits: [
       {
         file: 'src/raft/replica/snapshotter.ts',

@@ -107,7 +107,7 @@ export const MEMBERSHIP_MUTATIONS: readonly Mutation[] = [
   {
     name: 'learner-counted',
     source: '4.2.1',
-    breaks: 'What a learner has on its disk counts as if it voted.',
+    breaks: 'A learner counts towards the commit quorum.',
     edits: [
       {
         file: QUORUM,

@@ -11,9 +11,9 @@ Puts known bugs into the sources, one after the other, and runs the simulator un
   --all-planted-bugs        every bug of --list-mutations
   --planted-bugs NAME,...   these bugs
   --planted-bug-sample KEY  a few bugs that nearly every seed finds, chosen by any text, such as the hash of a commit
-  --jobs N                  so many bugs at a time (default 1)
+  --jobs N                  the number of bugs to search for at a time (default 1)
   --seed N                  the first seed (default 1)
-  --seeds COUNT             at most so many seeds for each bug (default 200)
+  --seeds COUNT             the maximum number of seeds for each bug (default 200)
 `;
 
 /** Time limit for one search, in case a bug causes an infinite loop. */

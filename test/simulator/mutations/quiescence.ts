@@ -7,7 +7,7 @@ export const QUIESCENCE_MUTATIONS: readonly Mutation[] = [
   {
     name: 'rest-without-a-leader',
     source: 'TiKV: hibernated regions whose leader was gone',
-    breaks: 'A member goes on resting when it loses the connection to its leader, and nobody elects another.',
+    breaks: 'A member stays quiescent when it loses the connection to its leader, so no new leader is elected.',
     edits: [
       {
         file: QUIESCENCE_FILE,
@@ -31,7 +31,7 @@ export const QUIESCENCE_MUTATIONS: readonly Mutation[] = [
   {
     name: 'resting-leader-answers-reads-alone',
     source: '6.4; a lease without an end',
-    breaks: 'A leader that rests takes the silence for its leadership, and answers reads without asking a majority.',
+    breaks: 'A quiescent leader assumes that it still leads, and answers reads without asking a majority.',
     edits: [
       {
         file: 'src/raft/core/read-index.ts',

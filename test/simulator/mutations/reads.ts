@@ -34,8 +34,7 @@ export const READ_MUTATIONS: readonly Mutation[] = [
   {
     name: 'read-by-a-lease-in-ticks',
     source: '6.4.1; etcd#20418',
-    breaks:
-      'A leader answers reads while it was heard lately by its own count of ticks, which stands still in a paused process.',
+    breaks: 'A leader answers reads under a lease counted in ticks, which stop while the process is paused.',
     edits: [
       {
         file: READ_INDEX,
@@ -81,7 +80,7 @@ export const READ_MUTATIONS: readonly Mutation[] = [
   {
     name: 'read-confirmed-by-a-round-given-up',
     source: '6.4',
-    breaks: 'The late answer to a round that was given up is taken for that of the round under way.',
+    breaks: 'A late response to an abandoned round is accepted for the current round.',
     edits: [
       {
         file: ROUNDS,
@@ -93,7 +92,7 @@ export const READ_MUTATIONS: readonly Mutation[] = [
   {
     name: 'rounds-numbered-anew-by-each-process',
     source: 'this program, seed 494',
-    breaks: 'The late answer to a round of the process before is taken for that to a round of this one.',
+    breaks: 'A late response to a round of the previous process is accepted for a round of this one.',
     edits: [
       {
         file: ROUNDS,
@@ -105,7 +104,7 @@ export const READ_MUTATIONS: readonly Mutation[] = [
   {
     name: 'read-does-not-wait-for-apply',
     source: '6.4',
-    breaks: 'A read knows how far its state has to be, and does not wait until it is.',
+    breaks: 'A read does not wait until its read index is applied.',
     edits: [
       {
         file: 'src/raft/replica/replica.ts',
@@ -119,7 +118,7 @@ export const READ_MUTATIONS: readonly Mutation[] = [
   {
     name: 'stale-bound-ignored',
     source: 'this program’s contract',
-    breaks: 'A read that may be so many milliseconds old is answered however old the state is.',
+    breaks: 'A read with a staleness bound is answered however old the state is.',
     edits: [
       {
         file: BARRIER,
@@ -131,8 +130,7 @@ export const READ_MUTATIONS: readonly Mutation[] = [
   {
     name: 'freshness-counted-from-the-answer',
     source: 'this program’s contract',
-    breaks:
-      'A state is taken for as new as the moment at which the leader’s answer was used, not at which it was asked.',
+    breaks: 'Staleness is measured from the leader’s response instead of from the request.',
     edits: [
       {
         file: 'src/raft/replica/replica.ts',

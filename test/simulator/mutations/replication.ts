@@ -56,7 +56,7 @@ export const REPLICATION_MUTATIONS: readonly Mutation[] = [
   {
     name: 'refusal-taken-for-a-match',
     source: '3.5; openraft',
-    breaks: 'The leader takes the hint of a refusal for what the follower has.',
+    breaks: 'The leader uses the hint in a rejection as the match index.',
     edits: [
       {
         file: 'src/raft/core/peer-responses.ts',
@@ -69,7 +69,7 @@ export const REPLICATION_MUTATIONS: readonly Mutation[] = [
   {
     name: 'answer-of-an-earlier-term-counted',
     source: '3.5',
-    breaks: 'An acknowledgement of an earlier term moves what a leader believes of a follower.',
+    breaks: 'An acknowledgement of an earlier term advances the match index of a follower.',
     edits: [
       {
         file: 'src/raft/core/step.ts',
@@ -121,7 +121,7 @@ function dispatch`,
   {
     name: 'window-never-opens-again',
     source: 'etcd',
-    breaks: 'Appends that were answered stay in the window of those on their way, until nothing more is sent.',
+    breaks: 'Acknowledged appends stay in the in-flight window, until nothing more is sent.',
     edits: [
       {
         file: 'src/raft/core/peer-responses.ts',
@@ -133,7 +133,7 @@ function dispatch`,
   {
     name: 'uncommitted-tail-without-bound',
     source: 'etcd',
-    breaks: 'A leader that is cut off from its majority takes writes without end.',
+    breaks: 'A leader that is cut off from its majority accepts writes without limit.',
     edits: [
       {
         file: 'src/raft/core/log/uncommitted-tail.ts',

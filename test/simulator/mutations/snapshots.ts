@@ -60,7 +60,7 @@ export const SNAPSHOT_MUTATIONS: readonly Mutation[] = [
   {
     name: 'extras-of-another-row',
     source: '6.3',
-    breaks: 'With a row that is read from a run the text id and the metadata of another one come.',
+    breaks: 'A row that is read from a run gets the text id and metadata of another row.',
     edits: [
       {
         file: 'src/ids/id-run.ts',
@@ -72,7 +72,7 @@ export const SNAPSHOT_MUTATIONS: readonly Mutation[] = [
   {
     name: 'snapshot-off-by-one',
     source: '5.1; RedisRaft',
-    breaks: 'After an installation the first entry behind the snapshot is passed over.',
+    breaks: 'After an installation the first entry after the snapshot is skipped.',
     edits: [
       {
         file: SNAPSHOTTER,

@@ -70,7 +70,7 @@ export const STREAM_MUTATIONS: readonly Mutation[] = [
   {
     name: 'members-of-a-lost-leadership-kept',
     source: 'this program’s contract',
-    breaks: 'A leader that is elected again gives out partitions as if nobody had led meanwhile.',
+    breaks: 'A leader that is elected again assigns partitions as if there had been no other leader meanwhile.',
     edits: [
       {
         file: 'src/streams/consumer-sessions.ts',
@@ -82,7 +82,7 @@ export const STREAM_MUTATIONS: readonly Mutation[] = [
   {
     name: 'partition-given-to-two',
     source: 'this program’s contract',
-    breaks: 'A partition that somebody has is given to another member in the same epoch.',
+    breaks: 'An assigned partition is given to another member in the same epoch.',
     edits: [
       {
         file: 'src/streams/partition-assignor.ts',

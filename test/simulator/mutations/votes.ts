@@ -129,7 +129,7 @@ function dispatch`,
   {
     name: 'half-connected-node-deposes-its-leader',
     source: '4.2.3, 9.6',
-    breaks: 'Whoever hears a leader helps to depose it: a node that hears nothing wins the leadership again and again.',
+    breaks: 'Nodes with a live leader grant votes, so a node that receives nothing keeps winning elections.',
     edits: [
       { file: 'src/raft/core/step.ts', original: `return !r.hasActiveLeader;`, replacement: `return true;` },
       {
