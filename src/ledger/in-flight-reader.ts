@@ -2,7 +2,7 @@ import { formatId, type TransferId } from './commands/identifiers';
 import { ResultCode } from './commands/result-codes';
 import { type IncomingCrossTransfer, type MultiPayerInfo, type OpenCrossTransfer } from './tables/cross-transfer-table';
 import { PARTITION_GUARANTEES_VERSION, type Tables } from './tables/tables';
-import { type IdFields, idFieldsOf } from './commands/transfer-fields';
+import { type IdFields, idFieldsOf, type IdSource } from './commands/transfer-fields';
 import { NoteKind } from './tables/note-table';
 
 /** The accounts and the remaining amount of a hold, with partition-local handles. */
@@ -40,7 +40,7 @@ export class InFlightReader {
   /** Whether a transfer or transaction has used up the id in this partition. */
   isUsed(transferId: TransferId, isTransaction: boolean): boolean {
     const { transactions, transfers } = this.tables;
-    const { source, id } = idFieldsOf(transferId);
+    const { source, id } = fieldsOf(transferId);
     if (isTransaction) return transactions.find(source, id) >= 0 || isCrossTransactionId(this.tables, id);
     return transfers.find(transfers.hashOf(id.words, 0), source, id) >= 0;
   }
@@ -48,7 +48,7 @@ export class InFlightReader {
   /** Whether an undecided transfer or transaction with this id has started in this partition. */
   isInFlight(transferId: TransferId, isTransaction: boolean): boolean {
     const { crossTransfers, transfers } = this.tables;
-    if (crossTransfers.oldest === undefined) return false;
+    if (!crossTransfers.hasOpen) return false;
     if (isTransaction) return crossTransfers.hasUndecidedTransaction(formatId(transferId));
     const { words } = idFieldsOf(transferId).id;
     const candidates = crossTransfers.undecidedWith(transfers.hashOf(words, 0));
@@ -100,4 +100,12 @@ export class InFlightReader {
     const number = this.tables.crossTransfers.findIncomingHold(from, start);
     return number === 0 ? undefined : this.hold(number);
   }
+}
+
+let lastId: { readonly id: TransferId; readonly fields: IdSource } | undefined;
+
+/** Remembers its last result, because the router asks every partition about the same id. */
+function fieldsOf(id: TransferId): IdSource {
+  if (lastId?.id !== id) lastId = { id, fields: idFieldsOf(id) };
+  return lastId.fields;
 }

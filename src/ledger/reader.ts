@@ -278,6 +278,8 @@ const STATUS_NAMES = {
   [HoldStatus.EXPIRED]: 'expired',
 } as const;
 
+const NO_METADATA: Buffer = Buffer.alloc(0);
+
 export class StateReader implements LedgerReader {
   readonly inFlight: InFlightReader;
   private readonly catalogReader: CatalogReader;
@@ -322,7 +324,7 @@ export class StateReader implements LedgerReader {
     const metadata = accounts.metadataRef(handle);
     const limit = accounts.limitsOf(handle);
     const labels = labelsOfAccount(this.tables, handle);
-    return {
+    const view = {
       handle,
       name: accounts.name(handle),
       ledger: this.ledgerOf(handle),
@@ -330,12 +332,12 @@ export class StateReader implements LedgerReader {
       maxBalance: limits.maximum(limit),
       closed: accounts.isClosed(handle),
       userData: accounts.userData(handle),
-      metadata: metadata === 0 ? Buffer.alloc(0) : arena.copyOf(metadata),
+      metadata: metadata === 0 ? NO_METADATA : arena.copyOf(metadata),
       openedAt: accounts.openedAt(handle),
       offset: accounts.offset(handle),
       importedTime: accounts.importedAt(handle) === 0 ? undefined : accounts.importedAt(handle),
-      ...(hasLabels(labels) && { labels }),
     };
+    return hasLabels(labels) ? { labels, ...view } : view;
   }
 
   accountsFrom(handle: number, limit: number, ledgerCode?: string): readonly AccountView[] {

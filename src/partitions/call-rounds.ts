@@ -3,9 +3,9 @@
  * if it depends on the outcome of an earlier one that another partition decides, or that takes several steps.
  */
 import { type Command } from '../ledger/commands/commands';
-import { formatId, type TransferId } from '../ledger/commands/identifiers';
+import { mapKeyOf, type TransferId } from '../ledger/commands/identifiers';
 import { type WantedId } from './id-claims';
-import { isRoute, type LedgerRoutes, type Route, type Routed, unitSize } from './ledger-routes';
+import { isRoute, type LedgerRoutes, type Routed, unitSize } from './ledger-routes';
 
 /** A command, or all commands of a transaction. */
 export interface Unit {
@@ -39,22 +39,23 @@ export function nextRound(units: readonly Unit[], router: LedgerRoutes): readonl
   /** The partition that decides each id of the round. */
   const deciders = new Map<string, number>();
   for (const unit of units) {
-    const references = units.length === 1 ? [] : unit.commands.flatMap(referenceOf);
-    if (references.some((id) => deciders.get(idKey(id, false)) === NOT_FINAL)) break;
-    const routes = router.routesOf(unit.commands);
-    const ids = routes.filter(isRoute).flatMap((route, i) => idsOf(route, i === 0));
-    if (units.length === 1) return [{ ...unit, routes, ids }];
+    const { first, commands } = unit;
+    if (commands.some((command) => command.kind === 'refer' && deciders.get(idKey(command.to, false)) === NOT_FINAL))
+      break;
+    const routes = router.routesOf(commands);
+    const ids = idsOf(routes);
+    if (units.length === 1) return [{ first, commands, routes, ids }];
     const keys = ids.map(({ id, isTransaction }) => idKey(id, isTransaction));
     const decider = deciderOf(routes);
     if (keys.some((key) => deciders.has(key) && (decider === NOT_FINAL || deciders.get(key) !== decider))) break;
     for (const key of keys) deciders.set(key, decider);
-    round.push({ ...unit, routes, ids });
+    round.push({ first, commands, routes, ids });
   }
   return round;
 }
 
 export function idKey(id: TransferId, isTransaction: boolean): string {
-  return `${isTransaction ? 'transaction' : 'transfer'} ${formatId(id)}`;
+  return isTransaction ? `transaction ${mapKeyOf(id)}` : mapKeyOf(id);
 }
 
 function deciderOf([first]: readonly Routed[]): number {
@@ -62,19 +63,21 @@ function deciderOf([first]: readonly Routed[]): number {
   return first.command.kind === 'start_crossing' || first.command.kind === 'split' ? NOT_FINAL : first.partition;
 }
 
-function referenceOf(command: Command): readonly TransferId[] {
-  return command.kind === 'refer' ? [command.to] : [];
-}
-
-/** @param isFirst whether this is the first command of its unit, whose partition also keeps the transaction's id */
-function idsOf({ partition, command }: Route, isFirst: boolean): readonly WantedId[] {
-  const transfer = command.kind === 'start_crossing' ? command.transfer : command;
-  if (transfer.kind !== 'transfer' && transfer.kind !== 'refer' && transfer.kind !== 'split') return [];
-  const own = {
-    id: transfer.id,
-    isTransaction: false,
-    partition: command.kind === 'start_crossing' ? command.from : partition,
-  };
-  const transaction = transfer.kind === 'split' ? transfer.request?.id : transfer.group?.id;
-  return isFirst && transaction ? [{ id: transaction, isTransaction: true, partition }, own] : [own];
+/** The partition of a unit's first command also keeps the transaction's id. */
+function idsOf(routes: readonly Routed[]): readonly WantedId[] {
+  const ids: WantedId[] = [];
+  for (const route of routes) {
+    if (!isRoute(route)) continue;
+    const { partition, command } = route;
+    const transfer = command.kind === 'start_crossing' ? command.transfer : command;
+    if (transfer.kind !== 'transfer' && transfer.kind !== 'refer' && transfer.kind !== 'split') continue;
+    const transaction = transfer.kind === 'split' ? transfer.request?.id : transfer.group?.id;
+    if (ids.length === 0 && transaction) ids.push({ id: transaction, isTransaction: true, partition });
+    ids.push({
+      id: transfer.id,
+      isTransaction: false,
+      partition: command.kind === 'start_crossing' ? command.from : partition,
+    });
+  }
+  return ids;
 }

@@ -9,7 +9,7 @@ import {
   type TransferCommand,
   type UpdateAccountCommand,
 } from '../ledger/commands/commands';
-import { formatId, type TransferId } from '../ledger/commands/identifiers';
+import { formatId, mapKeyOf, type TransferId } from '../ledger/commands/identifiers';
 import { ResultCode, type ResultInfo, resultInfo, VALIDATION_ERRORS } from '../ledger/commands/result-codes';
 import { TransferFlag } from '../ledger/commands/transfer-fields';
 import { MAX_CROSS_TRANSFERS_PER_TRANSACTION } from '../ledger/rules/cross-transfer-rules';
@@ -49,6 +49,8 @@ export class LedgerRoutes {
    * for a cross-partition transfer.
    */
   private readonly routedPartitions = new Map<string, number | undefined>();
+  /** Each account is needed several times. This cache is why a router must not be kept while the state changes. */
+  private readonly accounts = new Map<string | number, AccountView>();
   /** The accounts that the commands routed so far may open, so that it says nothing if this node lacks them. */
   private readonly mayBeOpened = new Set<string>();
 
@@ -131,6 +133,7 @@ export class LedgerRoutes {
   /** Routes each command. A command that a partitioned ledger can't execute gets a refusal instead of a route. */
   routesOf(commands: readonly Command[]): readonly Routed[] {
     if (this.count === 1) return commands.map((command) => ({ partition: 0, command }));
+    if (commands.length === 1) return this.routeUnit(commands);
     const routes: Routed[] = [];
     while (routes.length < commands.length) {
       const unit = commands.slice(routes.length, routes.length + Math.max(1, unitSize(commands[routes.length])));
@@ -227,8 +230,9 @@ export class LedgerRoutes {
     const retry = this.toIdOwner(command, partition);
     if (retry) return retry;
     const crosses = partition !== payee;
-    this.routedPartitions.set(formatId(command.id), crosses ? undefined : partition);
+    this.routedPartitions.set(mapKeyOf(command.id), crosses ? undefined : partition);
     if (!crosses) {
+      if ('name' in debit && 'name' in credit) return { partition, payee, command } as TransferRoute;
       return {
         partition,
         payee,
@@ -252,19 +256,16 @@ export class LedgerRoutes {
       };
     }
     const payeeRefusal = this.hasNewRules(from) ? this.payeeRefusal(transfer) : undefined;
-    return {
-      kind: 'start_crossing',
-      transfer: { ...transfer, debit: { name: debit }, credit: { name: credit } },
-      from,
-      to,
-      ...(payeeRefusal !== undefined && { payeeRefusal }),
-    };
+    const hasNames = 'name' in transfer.debit && 'name' in transfer.credit;
+    const named = hasNames ? transfer : { ...transfer, debit: { name: debit }, credit: { name: credit } };
+    const command = { kind: 'start_crossing', transfer: named, from, to } as const;
+    return payeeRefusal === undefined ? command : { payeeRefusal, ...command };
   }
 
   /** Routes a post, void or reversal according to the transfer that it refers to. */
   private refer(command: ReferringCommand): Routed {
     const { debit, credit, to } = command;
-    const id = formatId(to);
+    const id = mapKeyOf(to);
     const stored = this.partitionsOf(command);
     const isNew = stored.length === 0 && this.routedPartitions.has(id);
     const known = isNew ? [this.routedPartitions.get(id)] : stored;
@@ -287,7 +288,7 @@ export class LedgerRoutes {
     if ([debit, credit].some((ref) => ref && this.partitionOf(ref) !== partition)) {
       return this.toIdOwner(command) ?? resultInfo(this.mismatchOf(command, other));
     }
-    this.routedPartitions.set(formatId(command.id), partition);
+    this.routedPartitions.set(mapKeyOf(command.id), partition);
     return localRoute(partition, command);
   }
 
@@ -303,7 +304,7 @@ export class LedgerRoutes {
   private mismatchOf({ action, debit, credit, to }: ReferringCommand, other: TransferView | undefined): ResultCode {
     const [one, another] = [debit, credit].map((ref) => ref && this.accountOf(ref)?.ledger.number);
     if (one && another && one !== another) return ResultCode.ACCOUNTS_MUST_HAVE_THE_SAME_LEDGER;
-    const exists = other !== undefined || this.routedPartitions.has(formatId(to));
+    const exists = other !== undefined || this.routedPartitions.has(mapKeyOf(to));
     if (action === 'reverse') {
       if (!exists) return ResultCode.REVERSED_TRANSFER_NOT_FOUND;
       return other?.moved === 0n
@@ -357,7 +358,7 @@ export class LedgerRoutes {
     const [from, to] = isReversal ? [payee, partition] : [partition, payee];
     const parties = isReversal ? { debit: payeeName, credit: payer } : { debit: payer, credit: payeeName };
     const amount = command.amount ?? (isReversal ? { minor: other.moved } : undefined);
-    this.routedPartitions.set(formatId(command.id), undefined);
+    this.routedPartitions.set(mapKeyOf(command.id), undefined);
     const transfer = { ...command, ...parties, amount };
     return {
       partition: from,
@@ -405,7 +406,11 @@ export class LedgerRoutes {
   }
 
   private accountOf(ref: AccountRef): AccountView | undefined {
-    return 'name' in ref ? this.reader.account(ref.name) : this.reader.accountByHandle(ref.handle);
+    const key = 'name' in ref ? ref.name : ref.handle;
+    const account =
+      this.accounts.get(key) ?? (typeof key === 'string' ? this.reader.account(key) : this.reader.accountByHandle(key));
+    if (account) this.accounts.set(key, account);
+    return account;
   }
 
   private isReserved(ref: AccountRef): boolean {
@@ -419,7 +424,7 @@ export class LedgerRoutes {
   }
 
   private nameOf(ref: AccountRef): string | undefined {
-    return 'name' in ref ? ref.name : this.reader.accountByHandle(ref.handle)?.name;
+    return 'name' in ref ? ref.name : this.accountOf(ref)?.name;
   }
 }
 

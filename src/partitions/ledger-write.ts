@@ -11,6 +11,7 @@ import { idKey, nextRound, type RoutedUnit, type Unit, unitsOf } from './call-ro
 import { pause } from './cross/cross-transfer-clock';
 import { findReplayedTransactions, refusalsOf } from './cross/transaction-replays';
 import { type IdClaims, type WantedId } from './id-claims';
+import { homeOfId } from './id-placement';
 import { type CommandResults, type Outcome, type PackedResult, type WriteOptions } from './ledger';
 import { isRoute, LedgerRoutes, type Route, withGlobalHandles } from './ledger-routes';
 import { copyLedgers, isCopiedToPartitions } from './ledger-setup';
@@ -113,9 +114,12 @@ export class LedgerWrite {
     const outcomes: Outcome[] = commands.map(() => NOT_DONE);
     let pending: readonly Unit[] = unitsOf(commands);
     for (let delayMs = 0; pending.length > 0;) {
-      if (this.router().needsCatchUp(pending.flatMap((unit) => unit.commands)))
+      let router = this.router();
+      if (pending.some((unit) => router.needsCatchUp(unit.commands))) {
         await partitions.catchUp(this.remainingMs());
-      const round = nextRound(pending, this.router());
+        router = this.router();
+      }
+      const round = nextRound(pending, router);
       const claimed = usesClaims ? await this.claimIds(round, outcomes, isRetry || delayMs > 0) : round;
       await this.writeRound(claimed, outcomes);
       const unfinished = round.filter((unit) =>
@@ -145,9 +149,13 @@ export class LedgerWrite {
     isRetry: boolean,
   ): Promise<readonly RoutedUnit[]> {
     const router = this.router();
-    const wanted = round
-      .flatMap(({ ids }) => ids)
-      .filter((one) => !router.isUsedIn(one.id, one.isTransaction, one.partition));
+    const wanted: WantedId[] = [];
+    for (const { ids } of round) {
+      for (const one of ids) {
+        const isAtHome = !isRetry && homeOfId(one.id, this.partitions.count) === one.partition;
+        if (!isAtHome && !router.isUsedIn(one.id, one.isTransaction, one.partition)) wanted.push(one);
+      }
+    }
     const denials = await this.claims.claim(wanted, isRetry, () => this.remainingMs());
     if (denials.size === 0) return round;
     const claimed: RoutedUnit[] = [];

@@ -52,10 +52,12 @@ export function conditionRefusal(
   routes: readonly { readonly partition: number; readonly command: Command }[],
   reader: PartitionedReader,
 ): ResultInfo | undefined {
-  const conditions = routes.flatMap(({ command }) => {
+  const conditions: Condition[] = [];
+  for (const { command } of routes) {
     const transfer = command.kind === 'start_crossing' ? command.transfer : command;
-    return transfer.kind === 'transfer' || transfer.kind === 'refer' ? (transfer.conditions ?? []) : [];
-  });
+    if ((transfer.kind === 'transfer' || transfer.kind === 'refer') && transfer.conditions)
+      conditions.push(...transfer.conditions);
+  }
   if (conditions.length === 0) return undefined;
   const payees = routes.flatMap(({ command }) =>
     command.kind === 'start_crossing' && 'name' in command.transfer.credit ? [command.transfer.credit.name] : [],

@@ -90,6 +90,12 @@ export function formatId(id: TransferId): string {
   return id.kind === 'uuid' ? formatUuid(id.bytes) : id.text;
 }
 
+/** Returns a text that is unique for the id, for use in a Map. It is several times cheaper than `formatId`. */
+export function mapKeyOf(id: TransferId): string {
+  // A UUID has 16 characters here, all below U+0100, so no text id can have the same key.
+  return id.kind === 'uuid' ? id.bytes.toString('latin1') : `\u0100${id.text}`;
+}
+
 /**
  * Normalises an account name: NFC, no white space at either end, 1 to 128 bytes. Undefined if the name is not valid.
  *

@@ -270,11 +270,12 @@ export class CrossTransferPayerRules {
     const flags = posts ? this.post(crossTransfer, context) : 0;
     if (!posts && !usesExistingHold(started.kind))
       this.posting.release(crossTransfer.debit, crossTransfer.credit, rules.plan.moved, true);
-    const decided = { ...crossTransfer, hold: rules.plan.hold };
+    const { hold } = rules.plan;
     if (posts || burnsId(result)) this.store(result, crossTransfer, context);
     if (crossTransfer.multiPayer) multiPayer.storeTransaction(fields, crossTransfer.multiPayer.digest, result, context);
     const decision = { result, offset: context.offset, time: context.time };
-    tables.crossTransfers.putOpen({ ...decided, decision });
+    const decided = { ...crossTransfer, hold, decision };
+    tables.crossTransfers.putOpen(decided);
     tables.count(result);
     const inherits = ownPart(fields.labels).length < fields.labels.length && posts;
     this.writeDecisionOutcome(decided, decision, flags | (inherits ? OutcomeFlag.INHERITS_LABELS : 0), context);

@@ -8,6 +8,9 @@ import { type ApplyContext } from './apply-context';
  * cancel out when no transfer is in progress.
  */
 export class InTransitAccounts {
+  /** The encoded names by ledger and pair of partitions, because every step of a transfer looks one up. */
+  private readonly names = new Map<LedgerEntry, Map<number, Buffer>>();
+
   constructor(private readonly tables: Tables) {}
 
   /**
@@ -16,7 +19,7 @@ export class InTransitAccounts {
    */
   findOrOpen(localPartition: number, remotePartition: number, ledger: LedgerEntry, context: ApplyContext): number {
     const { accounts, arena, limits } = this.tables;
-    const name = Buffer.from(inTransitAccountName(localPartition, remotePartition, ledger.code), 'utf8');
+    const name = this.nameOf(localPartition, remotePartition, ledger);
     const found = accounts.findName(name, 0, name.length);
     if (found !== 0) return accounts.isInTransit(found) ? found : 0;
     const opened = accounts.open({
@@ -32,6 +35,16 @@ export class InTransitAccounts {
     });
     accounts.setInTransit(opened);
     return opened;
+  }
+
+  private nameOf(localPartition: number, remotePartition: number, ledger: LedgerEntry): Buffer {
+    let names = this.names.get(ledger);
+    if (!names) this.names.set(ledger, (names = new Map<number, Buffer>()));
+    const pair = localPartition * 0x1_0000 + remotePartition;
+    let name = names.get(pair);
+    if (!name)
+      names.set(pair, (name = Buffer.from(inTransitAccountName(localPartition, remotePartition, ledger.code), 'utf8')));
+    return name;
   }
 }
 

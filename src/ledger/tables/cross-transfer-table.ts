@@ -154,6 +154,10 @@ export class CrossTransferTable {
     return [...this.openByStart.keys()];
   }
 
+  get hasOpen(): boolean {
+    return this.openByStart.size > 0;
+  }
+
   /** Start offset of the oldest open transfer. */
   get oldest(): number | undefined {
     for (const start of this.openByStart.keys()) return start;
@@ -185,9 +189,10 @@ export class CrossTransferTable {
   /** Adds an open transfer, or replaces the one with the same start offset. */
   putOpen(crossTransfer: OpenCrossTransfer): void {
     const { start, id } = crossTransfer;
-    this.countReversal(this.openByStart.get(start), -1n);
+    const replaced = this.openByStart.get(start);
+    this.countReversal(replaced, -1n);
     this.countReversal(crossTransfer, 1n);
-    this.outgoingHolds.remove(this.openByStart.get(start));
+    this.outgoingHolds.remove(replaced);
     this.indexOpen(crossTransfer);
     this.openByStart.set(start, crossTransfer);
     const hash = this.hashOf(id);

@@ -381,7 +381,7 @@ function refLength(kind: number, account: AccountFields): number {
 function writeLocation(page: Uint8Array, at: number, { partition, start }: RemoteSide): number {
   page[at] = partition;
   page[at + 1] = partition >>> 8;
-  for (let i = 0; i < 6; i++) page[at + 2 + i] = Math.floor(start / 2 ** (8 * i));
+  for (let i = 0, rest = start; i < 6; i++, rest = Math.floor(rest / 256)) page[at + 2 + i] = rest;
   return at + REMOTE_LOCATION_BYTES;
 }
 

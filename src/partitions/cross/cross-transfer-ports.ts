@@ -1,7 +1,9 @@
 import { type GroupPort } from '../../group/node-port';
-import { decodeCommand, LogRecordField } from '../../ledger/commands/command-codec';
+import { CommandRange, decodeCommand, LogRecordField } from '../../ledger/commands/command-codec';
 import { type Command } from '../../ledger/commands/commands';
-import { WireType } from '../../ledger/commands/wire';
+import { decodeTransfer } from '../../ledger/commands/transfer-codec';
+import { TransferFields } from '../../ledger/commands/transfer-fields';
+import { WireReader, WireType } from '../../ledger/commands/wire';
 import { encodeValues, iterateChunks, RecordType } from '../../log/chunk';
 import { type CrossTransferPartition, type TransactionRange } from './cross-transfer';
 import { type CrossTransferDriver } from './cross-transfer-driver';
@@ -34,17 +36,29 @@ export function completingWrite(write: LeaderWrite, driver: CrossTransferDriver,
     const committed = await write(request, deadlineMs);
     // Skip transfers that another partition proposed. That partition waits for them and reports the result of the
     // whole transaction.
-    const own = starts
+    const linked = starts.filter(({ record }) => !isStandalone(record));
+    const own = linked
       .map(({ at, record }) => ({ at, command: decodeCommand(record) }))
       .filter(({ command }) =>
         command?.kind === 'split'
           ? command.request?.partitions !== undefined
           : command?.kind === 'start_crossing' && !command.multiPayer?.proposal,
       );
-    return own.length === 0
+    return own.length === 0 && linked.length === starts.length
       ? committed
       : driver.complete(committed, until - now(), transactionRanges(own, committed.outcomes), request.trace);
   };
+}
+
+const scratch = { range: new CommandRange(), reader: new WireReader(), fields: new TransferFields() };
+
+/** Whether a record starts a transfer outside any transaction. This is much cheaper than decoding the record. */
+function isStandalone(record: Buffer): boolean {
+  const { range, reader, fields } = scratch;
+  range.find(record, 0, record.length);
+  if (range.field !== LogRecordField.START_CROSSING) return false;
+  range.findInner(record, 1);
+  return decodeTransfer(reader, fields, record, range.start, range.end) && fields.groupSize === 0;
 }
 
 interface StartRecord {
