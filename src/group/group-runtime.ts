@@ -162,7 +162,7 @@ export class GroupRuntime {
     const { replica } = this;
     const call: CallMember = (to, method, body, deadlineMs) => transport.call(to, group, method, body, { deadlineMs });
     const now = (): number => this.now();
-    const leaderChange = (millis: number): Promise<void> => this.leaderSignal.next(millis);
+    const leaderChange = (ms: number): Promise<void> => this.leaderSignal.next(ms);
     const rulesVersion = (): number => machine.rulesVersion;
     const tracing = resumeTraces && { group, now, committedAt: () => replica.committedAt };
     const plainWrite = leaderWrite({ replica, nameOf, tracing });
@@ -240,10 +240,10 @@ export class GroupRuntime {
   private get maintenanceScheduler(): Pick<Scheduler, 'every'> {
     const { maintenance = this.environment.maintenance } = this.options;
     return {
-      every: (millis, task) => {
+      every: (ms, task) => {
         let left = 0;
-        return maintenance.every(millis, () => {
-          left -= millis;
+        return maintenance.every(ms, () => {
+          left -= ms;
           if (left > 0 && this.id !== 0 && this.replica.isQuiescent) return;
           left = QUIESCENT_MAINTENANCE_INTERVAL_MS;
           task();
@@ -488,7 +488,7 @@ export class GroupRuntime {
       call,
       handOver: (deadlineMs) => this.leadership.handOver('', deadlineMs),
       now: () => this.now(),
-      pause: (millis) => this.leaderSignal.next(millis),
+      pause: (ms) => this.leaderSignal.next(ms),
     });
   }
 
@@ -555,7 +555,7 @@ function watchDisk({ config, data, events, environment = systemEnvironment }: Gr
     files: data.files,
     directory,
     reserveBytes: reserveFor(config.segmentBytes),
-    every: (millis, task) => environment.maintenance.every(millis, task),
+    every: (ms, task) => environment.maintenance.every(ms, task),
     onChange: (full, freeBytes) => {
       if (full)
         events.error(
@@ -570,13 +570,13 @@ function watchDisk({ config, data, events, environment = systemEnvironment }: Gr
 
 /** Converts the configured intervals to ticks. A heartbeat interval is HEARTBEAT_TICKS ticks. */
 function timingOf({ heartbeatInterval, electionTimeout }: GroupOptions['config']): ReplicaTiming {
-  const tickMillis = heartbeatInterval / HEARTBEAT_TICKS;
+  const tickMs = heartbeatInterval / HEARTBEAT_TICKS;
   const [low, high] = electionTimeout;
-  const minTicks = Math.max(HEARTBEAT_TICKS + 1, Math.round(low / tickMillis));
+  const minTicks = Math.max(HEARTBEAT_TICKS + 1, Math.round(low / tickMs));
   return {
-    tickMs: tickMillis,
+    tickMs,
     heartbeatTicks: HEARTBEAT_TICKS,
-    quiesceTicks: Math.ceil(QUIESCE_AFTER_MS / tickMillis),
-    electionTicks: [minTicks, Math.max(minTicks + 1, Math.round(high / tickMillis))],
+    quiesceTicks: Math.ceil(QUIESCE_AFTER_MS / tickMs),
+    electionTicks: [minTicks, Math.max(minTicks + 1, Math.round(high / tickMs))],
   };
 }

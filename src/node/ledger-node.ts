@@ -183,9 +183,9 @@ export class LedgerNode {
     const grpc = this.openGrpc();
     const rpc = await this.unlessStopping(this.openRpc(data, grpc, certificates));
     const http = await this.unlessStopping(this.openHttp(certificates));
-    const desk = this.openJoinService(data, rpc);
+    const joinService = this.openJoinService(data, rpc);
     const gossip = await this.unlessStopping(this.startGossip(data));
-    await this.unlessStopping(this.enterCluster(data, desk, rpc, gossip));
+    await this.unlessStopping(this.enterCluster(data, joinService, rpc, gossip));
     checkPartitions(config, data.partitions, events);
     gossip.setTags(gossipTags(config, data, this.rpcAddr, this.rules.newest));
     this.archiver = archive && this.createArchiver(archive, data);
@@ -367,13 +367,18 @@ export class LedgerNode {
   }
 
   /** Bootstraps or joins a cluster. Resolves immediately if the node already belongs to one. */
-  private async enterCluster(data: DataDirectory, desk: JoinService, rpc: RpcPort, gossip: Gossip): Promise<void> {
+  private async enterCluster(
+    data: DataDirectory,
+    joinService: JoinService,
+    rpc: RpcPort,
+    gossip: Gossip,
+  ): Promise<void> {
     if (data.clusterId !== '') return;
     this.entry = new ClusterEntry({
       config: this.config,
       alone: this.config.dev || this.parts.alone === true,
       data,
-      joinService: desk,
+      joinService,
       gossip,
       transport: rpc.transport,
       callers: () => [...this.callers.values()],
@@ -560,16 +565,16 @@ export class LedgerNode {
   }
 
   private startWebhooks(group: GroupRuntime): void {
-    const desk = new WebhookDispatcher({
+    const dispatcher = new WebhookDispatcher({
       node: this.backend,
       isLeader: () => group.replica.isLeader,
       now: () => group.replica.logMicros(),
       targets: this.config.webhookTargets,
       events: this.events,
     });
-    this.webhooks = desk;
-    desk.start();
-    this.lifecycle.started('webhooks', () => desk.stop());
+    this.webhooks = dispatcher;
+    dispatcher.start();
+    this.lifecycle.started('webhooks', () => dispatcher.stop());
   }
 
   private untilStopped(): Promise<never> {

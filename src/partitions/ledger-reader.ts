@@ -270,9 +270,10 @@ export class PartitionedReader implements LedgerReader {
       const isHere = this.partitionOf(name) === partition;
       return isHere || local === 0 ? globalHandle(partition, local) : (this.account(name)?.handle ?? 0);
     };
-    const { crossTransfer: crossing, id, reversedBy } = view;
+    const { crossTransfer, id, reversedBy } = view;
     // Reversals start in the payee's partition, so that is where they are recorded.
-    const arrived = crossing && this.at(crossing.partition).incomingTransfer(partition, crossing.start, id);
+    const arrived =
+      crossTransfer && this.at(crossTransfer.partition).incomingTransfer(partition, crossTransfer.start, id);
     return {
       ...view,
       debitHandle: handleOf(view.debitHandle, view.debitAccount),

@@ -11,7 +11,7 @@ import { Authentication } from '../../src/security/authentication';
 import { Policy } from '../../src/security/permissions/policy';
 import { Permissions } from '../../src/security/permissions/permissions';
 import { encodePackedRows } from '../support/record-bytes';
-import { call, failureOf, GrpcDoor, HttpDoorUnderTest } from '../support/api-servers';
+import { call, failureOf, GrpcTestServer, HttpTestServer } from '../support/api-servers';
 import { SingleNodePort } from '../support/single-node-port';
 import { follow, openStream } from './grpc/streams';
 
@@ -30,8 +30,8 @@ const LEDGER = clientDefinition('ledger.v1.Ledger');
 
 let port: SingleNodePort;
 let granted: Permissions;
-let grpc: GrpcDoor;
-let http: HttpDoorUnderTest;
+let grpc: GrpcTestServer;
+let http: HttpTestServer;
 const clients: Partial<Record<'shop' | 'root', Client>> = {};
 /** Account handles, in the order in which the accounts were opened. */
 const [SHOP_1, SHOP_2, BANK, ALICE] = [1, 2, 3, 4];
@@ -52,8 +52,8 @@ beforeEach(async () => {
     clock: systemClock,
     log: { warn: () => undefined },
   });
-  grpc = await new GrpcDoor(port, { admission }).listen();
-  http = await new HttpDoorUnderTest(port, { admission }).listen();
+  grpc = await new GrpcTestServer(port, { admission }).listen();
+  http = await new HttpTestServer(port, { admission }).listen();
   for (const who of ['shop', 'root'] as const) clients[who] = as(who);
   const accounts = ['shop:1', 'shop:2', 'bank', 'alice'].map((name) => ({ name, ledger: 'USD' }));
   await root(LEDGER.OpenAccounts, { accounts });

@@ -14,7 +14,7 @@ import { Policy } from '../../src/security/permissions/policy';
 import { Permissions } from '../../src/security/permissions/permissions';
 import { systemClock } from '../../src/platform/environment';
 import { clientDefinition, publishedPackage } from '../../src/proto/load';
-import { call, GrpcDoor, HttpDoorUnderTest } from '../support/api-servers';
+import { call, GrpcTestServer, HttpTestServer } from '../support/api-servers';
 import { SingleNodePort } from '../support/single-node-port';
 import { AUDIENCE, ISSUER, TokenIssuer } from '../security/support/token-issuer';
 
@@ -31,8 +31,8 @@ const FOR_ALL: CallPermission = { needs: 'nothing' };
 
 let issuer: TokenIssuer;
 let admission: Admission;
-let grpc: GrpcDoor;
-let http: HttpDoorUnderTest;
+let grpc: GrpcTestServer;
+let http: HttpTestServer;
 let client: Client;
 const warnings: object[] = [];
 const tokens = new Map<string, string>();
@@ -55,8 +55,8 @@ beforeAll(async () => {
     clock: systemClock,
     log: { warn: (fields) => warnings.push(fields) },
   });
-  grpc = await new GrpcDoor(port, { admission }).listen();
-  http = await new HttpDoorUnderTest(port, { admission }).listen();
+  grpc = await new GrpcTestServer(port, { admission }).listen();
+  http = await new HttpTestServer(port, { admission }).listen();
   client = grpc.client('log.v1.Log');
   tokens.set('root', await issuer.token('root'));
   tokens.set('nobody', await issuer.token('nobody'));
@@ -68,7 +68,7 @@ beforeAll(async () => {
 /** Creates and then revokes the access key of a caller that had all permissions. */
 async function makeAndRevokeKey(port: SingleNodePort): Promise<void> {
   const { CreateAccessKey, RevokeAccessKey } = clientDefinition('cluster.v1.Cluster');
-  const open = await new GrpcDoor(port).listen();
+  const open = await new GrpcTestServer(port).listen();
   const cluster = open.client('cluster.v1.Cluster');
   tokens.set('revoked', (await call(cluster, CreateAccessKey, { name: 'leaver' })).response.key);
   expect(await httpStatus('GET /api/v1/accounts', 'revoked')).toBe(200);

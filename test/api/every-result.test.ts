@@ -3,7 +3,7 @@ import { uuidV7 } from '../../src/client';
 import { ResultCode, resultInfo } from '../../src/ledger/commands/result-codes';
 import { TransferKind, type TransferOut } from '../../src/proto/ledger-v1';
 import { clientDefinition } from '../../src/proto/load';
-import { call, GrpcDoor, HttpDoorUnderTest } from '../support/api-servers';
+import { call, GrpcTestServer, HttpTestServer } from '../support/api-servers';
 import { SingleNodePort } from '../support/single-node-port';
 
 const { CreateLedgers, OpenAccounts, UpdateAccounts, CreateTransfers } = clientDefinition('ledger.v1.Ledger');
@@ -13,15 +13,15 @@ const ALL_DIGITS = `${'9'.repeat(36)}.99`;
 const FUTURE = 2 ** 53 - 1;
 
 let port: SingleNodePort;
-let grpc: GrpcDoor;
-let http: HttpDoorUnderTest;
+let grpc: GrpcTestServer;
+let http: HttpTestServer;
 let ledger: Client;
 
 async function start(dedupAgeMs?: number): Promise<void> {
   port = new SingleNodePort();
   port.createUsd(dedupAgeMs === undefined ? {} : { dedupAgeMs });
-  grpc = await new GrpcDoor(port).listen();
-  http = await new HttpDoorUnderTest(port).listen();
+  grpc = await new GrpcTestServer(port).listen();
+  http = await new HttpTestServer(port).listen();
   ledger = grpc.client('ledger.v1.Ledger');
   await call(ledger, CreateLedgers, { ledgers: [{ code: 'EUR', scale: 2 }] });
   const accounts = [

@@ -3,7 +3,7 @@ import { uuidV7 } from '../../src/client';
 import { parseUuid } from '../../src/ledger/commands/identifiers';
 import { type TransferOut } from '../../src/proto/ledger-v1';
 import { clientDefinition } from '../../src/proto/load';
-import { call, GrpcDoor, HttpDoorUnderTest } from '../support/api-servers';
+import { call, GrpcTestServer, HttpTestServer } from '../support/api-servers';
 import { SingleNodePort } from '../support/single-node-port';
 import { openStream } from './grpc/streams';
 import { encodePackedRows } from '../support/record-bytes';
@@ -15,13 +15,13 @@ const HOUR = 3_600_000;
 const UUID_V4 = 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11';
 
 let port: SingleNodePort;
-let grpc: GrpcDoor;
+let grpc: GrpcTestServer;
 let ledger: Client;
 
 beforeEach(async () => {
   port = new SingleNodePort();
   port.createUsd({ noMinimum: true, dedupAgeMs: HOUR });
-  grpc = await new GrpcDoor(port).listen();
+  grpc = await new GrpcTestServer(port).listen();
   ledger = grpc.client('ledger.v1.Ledger');
   const accounts = [
     { name: 'Alice', ledger: 'USD' },
@@ -101,7 +101,7 @@ test('the same applies to packed rows', async () => {
 });
 
 test('a payment over HTTP reports it in its status', async () => {
-  const http = await new HttpDoorUnderTest(port).listen();
+  const http = await new HttpTestServer(port).listen();
   const pay = async (id: string): Promise<[number, unknown]> => {
     const body = JSON.stringify({ from: 'Alice', to: 'Bob', amount: '1', request_id: id });
     const answer = await fetch(`${http.url}/api/v1/transfers`, { method: 'POST', body });

@@ -18,7 +18,7 @@ import { ACTIONS } from '../../src/security/permissions/objects';
 import { Policy } from '../../src/security/permissions/policy';
 import { Permissions } from '../../src/security/permissions/permissions';
 import { TlsAcceptor } from '../../src/security/tls-acceptor';
-import { HttpDoorUnderTest } from '../support/api-servers';
+import { HttpTestServer } from '../support/api-servers';
 import { SingleNodePort } from '../support/single-node-port';
 
 const METHODS = Object.values(publishedPackage())
@@ -36,7 +36,7 @@ const folder = mkdtempSync(join(tmpdir(), 'certificates-'));
 const clients = new Map<string, Client>();
 /** The certificates that the same callers present over HTTPS. */
 const shown = new Map<string, { readonly ca: string } & Partial<KeyPair>>();
-let http: HttpDoorUnderTest;
+let http: HttpTestServer;
 let grpc: GrpcServer;
 let listener: Server;
 
@@ -66,7 +66,7 @@ beforeAll(async () => {
   const acceptor = new TlsAcceptor({ certificates, protocols: ['h2'], onConnection });
   listener = createServer((socket) => acceptor.accept(socket));
   await new Promise<void>((resolve) => listener.listen(0, '127.0.0.1', resolve));
-  http = await new HttpDoorUnderTest(port, { admission, tls: certificates }).listen();
+  http = await new HttpTestServer(port, { admission, tls: certificates }).listen();
   const connect = (who: string, pair?: KeyPair): void => {
     shown.set(who, { ca: authority.pair.cert, ...pair });
     const [key, cert] = pair ? [Buffer.from(pair.key), Buffer.from(pair.cert)] : [null, null];

@@ -3,7 +3,7 @@ import { ApiError } from '../../src/service/errors';
 import { quotaOwner, RefusalQuota } from '../../src/service/ledger/refusal-quota';
 import { ANONYMOUS } from '../../src/security/caller';
 import { clientDefinition } from '../../src/proto/load';
-import { call, failureOf, GrpcDoor, HttpDoorUnderTest } from '../support/api-servers';
+import { call, failureOf, GrpcTestServer, HttpTestServer } from '../support/api-servers';
 import { SingleNodePort } from '../support/single-node-port';
 import { openStream } from './grpc/streams';
 import { encodePackedRows } from '../support/record-bytes';
@@ -80,16 +80,16 @@ describe('the quota of refusals', () => {
 
 describe('in the APIs', () => {
   let port: SingleNodePort;
-  let grpc: GrpcDoor;
-  let http: HttpDoorUnderTest;
+  let grpc: GrpcTestServer;
+  let http: HttpTestServer;
   let ledger: Client;
 
   beforeEach(async () => {
     port = new SingleNodePort();
     port.createUsd();
     const refusalQuota = new RefusalQuota(3);
-    grpc = await new GrpcDoor(port, { refusalQuota }).listen();
-    http = await new HttpDoorUnderTest(port, { refusalQuota }).listen();
+    grpc = await new GrpcTestServer(port, { refusalQuota }).listen();
+    http = await new HttpTestServer(port, { refusalQuota }).listen();
     ledger = grpc.client('ledger.v1.Ledger');
     const accounts = [
       { name: 'Alice', ledger: 'USD' },

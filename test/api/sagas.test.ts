@@ -3,10 +3,10 @@ import { encodeValues } from '../../src/log/chunk';
 import { ledger } from '../cli/ledger/run-command';
 import { InMemoryCluster } from '../client/in-memory-cluster';
 import { openAccount, transfer, uuid } from '../ledger/ledger-under-test';
-import { HttpDoorUnderTest } from '../support/api-servers';
+import { HttpTestServer } from '../support/api-servers';
 
 let cluster: InMemoryCluster;
-let http: HttpDoorUnderTest;
+let http: HttpTestServer;
 
 /**
  * Sets up partition 0 with three cross-partition payments: one posted here but not yet in the payee's partition, one
@@ -14,7 +14,7 @@ let http: HttpDoorUnderTest;
  */
 beforeEach(async () => {
   cluster = await InMemoryCluster.start(1);
-  http = await new HttpDoorUnderTest(cluster.shared).listen();
+  http = await new HttpTestServer(cluster.shared).listen();
   if (!cluster.shared.ledger.ledger('USD')) cluster.shared.createUsd();
   const start = (id: string, to: string): Command => {
     const command = transfer({ id, from: 'alice', to, amount: '1.5' }) as TransferCommand;

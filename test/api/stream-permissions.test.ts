@@ -8,7 +8,7 @@ import { Admission } from '../../src/security/admission';
 import { Authentication } from '../../src/security/authentication';
 import { Policy } from '../../src/security/permissions/policy';
 import { Permissions } from '../../src/security/permissions/permissions';
-import { call, failureOf, GrpcDoor, HttpDoorUnderTest } from '../support/api-servers';
+import { call, failureOf, GrpcTestServer, HttpTestServer } from '../support/api-servers';
 import { SingleNodePort } from '../support/single-node-port';
 import { follow, openStream } from './grpc/streams';
 
@@ -26,8 +26,8 @@ const LOG = clientDefinition('log.v1.Log');
 const record = { value: Buffer.from('paid') };
 
 let granted: Permissions;
-let grpc: GrpcDoor;
-let http: HttpDoorUnderTest;
+let grpc: GrpcTestServer;
+let http: HttpTestServer;
 const clients = new Map<Subject, Client>();
 
 beforeEach(async () => {
@@ -41,8 +41,8 @@ beforeEach(async () => {
     clock: systemClock,
     log: { warn: () => undefined },
   });
-  grpc = await new GrpcDoor(port, { admission }).listen();
-  http = await new HttpDoorUnderTest(port, { admission }).listen();
+  grpc = await new GrpcTestServer(port, { admission }).listen();
+  http = await new HttpTestServer(port, { admission }).listen();
   for (const who of SUBJECTS) clients.set(who, as(who));
   for (const name of ['orders', 'orders.old', 'salaries']) await call(of('root'), LOG.CreateStream, { name });
   for (const stream of ['', 'orders', 'salaries']) await call(of('root'), LOG.Produce, { record, stream });

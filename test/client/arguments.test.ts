@@ -98,12 +98,12 @@ const REFUSED = [
 ];
 
 test.each(REFUSED)('%s is refused by name, and nothing is sent', async (call, field, words) => {
-  const [door] = cluster.doors;
-  const before = [door.writes, door.reads];
+  const [api] = cluster.doors;
+  const before = [api.writes, api.reads];
   const refusal = await call().catch((error) => error);
   expect(refusal).toMatchObject({ code: 'INVALID_ARGUMENT', outcomeUnknown: false, details: { field } });
   expect(refusal.message).toContain(words);
-  expect([door.writes, door.reads]).toEqual(before);
+  expect([api.writes, api.reads]).toEqual(before);
 });
 
 test('streams refuse invalid arguments at the call', () => {

@@ -37,8 +37,8 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
     } finally {
       history.doors.close();
     }
-    const doors = ['call', 'batch', 'rows', 'payment', 'transaction', 'command', 'account'];
+    const connections = ['call', 'batch', 'rows', 'payment', 'transaction', 'command', 'account'];
     const results = ['ok', 'replayed', 'insufficient_funds', 'linked_transfer_failed'];
-    expect([...doors, ...results].filter((what) => !history.tally.has(what))).toEqual([]);
+    expect([...connections, ...results].filter((what) => !history.tally.has(what))).toEqual([]);
   });
 });

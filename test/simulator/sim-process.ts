@@ -116,7 +116,7 @@ export class SimProcess {
     machine.id = data.nodeId;
     machine.clusterId = data.clusterId;
     world.named(machine);
-    const desk = new JoinService({
+    const joinService = new JoinService({
       identity: () => ({
         clusterId: data.clusterId,
         nodeId: data.nodeId,
@@ -126,26 +126,26 @@ export class SimProcess {
       }),
       save: (adoption) => data.joinCluster(adoption),
     });
-    transport.handle(PEER_CALLS.identify, (call) => desk.identify(call));
-    transport.handle(PEER_CALLS.adopt, (call) => desk.adopt(call));
-    transport.handle(PEER_CALLS.refuse, (call) => desk.refuse(call));
+    transport.handle(PEER_CALLS.identify, (call) => joinService.identify(call));
+    transport.handle(PEER_CALLS.adopt, (call) => joinService.adopt(call));
+    transport.handle(PEER_CALLS.refuse, (call) => joinService.refuse(call));
     if (data.clusterId !== '') return;
     life.events.info({}, 'waits to be taken in');
-    machine.clusterId = (await desk.waitForAdoption()).clusterId;
+    machine.clusterId = (await joinService.waitForAdoption()).clusterId;
   }
 
   private groupOptions(group: number, data: DataDirectory, addresses: PeerAddresses): GroupOptions {
     const { world, machine, life, cluster } = this;
     const { storage, limits, timing } = world.settings;
-    const millisOf = (ticks: number): number => ticks * timing.tickMs;
+    const ticksToMs = (ticks: number): number => ticks * timing.tickMs;
     return {
       group,
       config: {
         ...storage,
         dataDir: DATA_DIR,
         catchUpBytes: limits.catchUpBytes,
-        heartbeatInterval: millisOf(timing.heartbeatTicks),
-        electionTimeout: [millisOf(timing.electionTicks[0]), millisOf(timing.electionTicks[1])],
+        heartbeatInterval: ticksToMs(timing.heartbeatTicks),
+        electionTimeout: [ticksToMs(timing.electionTicks[0]), ticksToMs(timing.electionTicks[1])],
       },
       data,
       transport: this.transport,
@@ -274,7 +274,7 @@ export class SimProcess {
       transport,
       stopAsked: new AbortController().signal,
     });
-    return { ...peers, pause: (millis) => life.sleep(millis * MILLISECOND) };
+    return { ...peers, pause: (ms) => life.sleep(ms * MILLISECOND) };
   }
 }
 

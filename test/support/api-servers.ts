@@ -29,7 +29,7 @@ export class UnexpectedErrors {
   };
 }
 
-export class GrpcDoor {
+export class GrpcTestServer {
   readonly unforeseen = new UnexpectedErrors();
   readonly grpc: GrpcServer;
   private readonly listener: NetServer;
@@ -151,7 +151,7 @@ export function describeFailure(
   };
 }
 
-export class HttpDoorUnderTest {
+export class HttpTestServer {
   readonly unforeseen = new UnexpectedErrors();
   readonly http: HttpServer;
   port = 0;

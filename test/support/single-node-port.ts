@@ -102,7 +102,7 @@ export class SingleNodePort implements GroupPort, Streams, Cluster {
     catalog: () => this.ledger.catalog,
     call: () => Promise.reject(new Error('There is no other node.')),
     now: () => performance.now() + this.ahead,
-    after: (millis, task) => void setTimeout(task, millis).unref(),
+    after: (ms, task) => void setTimeout(task, ms).unref(),
     signal: () => new ChangeSignal(),
     newName: () => randomUUID(),
     others: () => [],

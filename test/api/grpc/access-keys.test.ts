@@ -3,18 +3,18 @@ import { clientDefinition } from '../../../src/proto/load';
 import { accessPolicy, createAccessKey, setAccessPolicy } from '../../../src/service/cluster/access-changes';
 import { ANONYMOUS } from '../../../src/security/caller';
 import { IssuedKeys } from '../../../src/security/issued-keys';
-import { call, failureOf, GrpcDoor, withoutAccessControl } from '../../support/api-servers';
+import { call, failureOf, GrpcTestServer, withoutAccessControl } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 
 const { CreateAccessKey, ListAccessKeys, RevokeAccessKey } = clientDefinition('cluster.v1.Cluster');
 
 let port: SingleNodePort;
-let api: GrpcDoor;
+let api: GrpcTestServer;
 let cluster: Client;
 
 beforeEach(async () => {
   port = new SingleNodePort();
-  api = await new GrpcDoor(port).listen();
+  api = await new GrpcTestServer(port).listen();
   cluster = api.client('cluster.v1.Cluster');
 });
 

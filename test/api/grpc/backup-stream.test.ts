@@ -2,19 +2,19 @@ import { type Client, type ClientReadableStream, status } from '@grpc/grpc-js';
 import { NodeError } from '../../../src/errors/node-error';
 import { type BackupChunk } from '../../../src/proto/cluster-v1';
 import { clientDefinition } from '../../../src/proto/load';
-import { GrpcDoor } from '../../support/api-servers';
+import { GrpcTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 
 const { Backup } = clientDefinition('cluster.v1.Cluster');
 const PIECE_BYTES = 3 * 1024 * 1024;
 
 let port: SingleNodePort;
-let api: GrpcDoor;
+let api: GrpcTestServer;
 let cluster: Client;
 
 beforeEach(async () => {
   port = new SingleNodePort();
-  api = await new GrpcDoor(port).listen();
+  api = await new GrpcTestServer(port).listen();
   cluster = api.client('cluster.v1.Cluster');
 });
 

@@ -1,18 +1,18 @@
 import { status, type Client } from '@grpc/grpc-js';
 import { clientDefinition } from '../../../src/proto/load';
-import { call, failureOf, GrpcDoor } from '../../support/api-servers';
+import { call, failureOf, GrpcTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 
 const { Status, Members, TransferLeadership, AddMember, RemoveMember, TakeSnapshot } =
   clientDefinition('cluster.v1.Cluster');
 
 let port: SingleNodePort;
-let api: GrpcDoor;
+let api: GrpcTestServer;
 let cluster: Client;
 
 beforeEach(async () => {
   port = new SingleNodePort();
-  api = await new GrpcDoor(port).listen();
+  api = await new GrpcTestServer(port).listen();
   cluster = api.client('cluster.v1.Cluster');
 });
 

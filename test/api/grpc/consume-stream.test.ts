@@ -3,19 +3,19 @@ import { NodeError } from '../../../src/errors/node-error';
 import { encodeValues, RecordType } from '../../../src/log/chunk';
 import { clientDefinition } from '../../../src/proto/load';
 import { type ConsumeResponse } from '../../../src/proto/log-v1';
-import { GrpcDoor } from '../../support/api-servers';
+import { GrpcTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 import { eventually, follow } from './streams';
 
 const { ConsumeStream } = clientDefinition('log.v1.Log');
 
 let port: SingleNodePort;
-let api: GrpcDoor;
+let api: GrpcTestServer;
 let log: Client;
 
 beforeEach(async () => {
   port = new SingleNodePort();
-  api = await new GrpcDoor(port).listen();
+  api = await new GrpcTestServer(port).listen();
   log = api.client('log.v1.Log');
 });
 

@@ -2,7 +2,7 @@ import { status, type Client } from '@grpc/grpc-js';
 import { budgetOf, stepBudget, withTimeout } from '../../../src/service/deadline';
 import { type SubmitRequest } from '../../../src/group/node-port';
 import { clientDefinition } from '../../../src/proto/load';
-import { call, failureOf, GrpcDoor } from '../../support/api-servers';
+import { call, failureOf, GrpcTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 
 const { Produce, Consume } = clientDefinition('log.v1.Log');
@@ -38,13 +38,13 @@ describe('the time budget of a call', () => {
 
 describe('a node that does not answer', () => {
   let port: SingleNodePort;
-  let api: GrpcDoor;
+  let api: GrpcTestServer;
   let log: Client;
 
   beforeEach(async () => {
     port = new SingleNodePort();
     // Use the server's default deadline, so that only the server's clock matters, however slow the machine is.
-    api = await new GrpcDoor(port, { limits: { deadlineMs: 40 } }).listen();
+    api = await new GrpcTestServer(port, { limits: { deadlineMs: 40 } }).listen();
     log = api.client('log.v1.Log');
   });
 

@@ -10,7 +10,7 @@ import {
   type TransferOut,
 } from '../../../src/proto/ledger-v1';
 import { clientDefinition } from '../../../src/proto/load';
-import { call, GrpcDoor } from '../../support/api-servers';
+import { call, GrpcTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 import { eventually, openStream, type StreamUnderTest } from './streams';
 
@@ -20,13 +20,13 @@ const LIMITS = { batchItems: 10, batchBytes: 8192, pageItems: 2 };
 type Stream = StreamUnderTest<DryRunRequestOut, DryRunResponse>;
 
 let port: SingleNodePort;
-let api: GrpcDoor;
+let api: GrpcTestServer;
 let ledger: Client;
 
 beforeEach(async () => {
   port = new SingleNodePort();
   port.createUsd();
-  api = await new GrpcDoor(port, { limits: LIMITS }).listen();
+  api = await new GrpcTestServer(port, { limits: LIMITS }).listen();
   ledger = api.client('ledger.v1.Ledger');
   const accounts = [
     { name: 'funds', ledger: 'USD', no_min_balance: true },
@@ -215,7 +215,7 @@ describe('the copy of the state', () => {
 
   test('ends when its caller is idle', async () => {
     await api.close();
-    api = await new GrpcDoor(port, { limits: { ...LIMITS, dryRunIdleMs: 500 } }).listen();
+    api = await new GrpcTestServer(port, { limits: { ...LIMITS, dryRunIdleMs: 500 } }).listen();
     ledger = api.client('ledger.v1.Ledger');
     const stream = open();
     stream.call.write(one('a'));
@@ -225,7 +225,7 @@ describe('the copy of the state', () => {
 
   test('ends at its time limit even if its caller is active', async () => {
     await api.close();
-    api = await new GrpcDoor(port, { limits: { ...LIMITS, dryRunLifeMs: 700 } }).listen();
+    api = await new GrpcTestServer(port, { limits: { ...LIMITS, dryRunLifeMs: 700 } }).listen();
     ledger = api.client('ledger.v1.Ledger');
     const stream = open();
     const talk = setInterval(() => stream.call.write(one('a')), 20);

@@ -6,20 +6,20 @@ import {
   type TransferOut,
 } from '../../../src/proto/ledger-v1';
 import { clientDefinition } from '../../../src/proto/load';
-import { call, GrpcDoor } from '../../support/api-servers';
+import { call, GrpcTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 
 const { OpenAccounts, CreateTransfers, DryRun, GetBalances } = clientDefinition('ledger.v1.Ledger');
 const { PENDING, POST } = TransferKind;
 
 let port: SingleNodePort;
-let api: GrpcDoor;
+let api: GrpcTestServer;
 let ledger: Client;
 
 beforeEach(async () => {
   port = new SingleNodePort();
   port.createUsd();
-  api = await new GrpcDoor(port).listen();
+  api = await new GrpcTestServer(port).listen();
   ledger = api.client('ledger.v1.Ledger');
   const accounts = [
     { name: 'funds', ledger: 'USD', no_min_balance: true },

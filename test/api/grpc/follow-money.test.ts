@@ -9,7 +9,7 @@ import { encodeCommand } from '../../../src/ledger/commands/command-codec';
 import { encodeRows, encodeValues, RecordType } from '../../../src/log/chunk';
 import { type SubmitRequest } from '../../../src/group/node-port';
 import { openAccount, packed } from '../../ledger/ledger-under-test';
-import { call, failureOf, GrpcDoor } from '../../support/api-servers';
+import { call, failureOf, GrpcTestServer } from '../../support/api-servers';
 import { encodePackedRows } from '../../support/record-bytes';
 import { SingleNodePort } from '../../support/single-node-port';
 import { eventually, follow, type StreamUnderTest } from './streams';
@@ -18,14 +18,14 @@ const LEDGER = clientDefinition('ledger.v1.Ledger');
 const LOG = clientDefinition('log.v1.Log');
 
 let port: SingleNodePort;
-let api: GrpcDoor;
+let api: GrpcTestServer;
 let ledger: Client;
 let log: Client;
 
 beforeEach(async () => {
   port = new SingleNodePort();
   port.createUsd({ autoOpen: true, noMinimum: true });
-  api = await new GrpcDoor(port, { limiter: new Limiter({ quotas: { node: { streams: 3 } } }) }).listen();
+  api = await new GrpcTestServer(port, { limiter: new Limiter({ quotas: { node: { streams: 3 } } }) }).listen();
   ledger = api.client('ledger.v1.Ledger');
   log = api.client('log.v1.Log');
 });

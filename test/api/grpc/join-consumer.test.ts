@@ -1,18 +1,18 @@
 import { status, type Client } from '@grpc/grpc-js';
 import { clientDefinition } from '../../../src/proto/load';
-import { call, GrpcDoor } from '../../support/api-servers';
+import { call, GrpcTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 import { eventually, openStream } from './streams';
 
 const LOG = clientDefinition('log.v1.Log');
 
 let port: SingleNodePort;
-let api: GrpcDoor;
+let api: GrpcTestServer;
 let log: Client;
 
 beforeEach(async () => {
   port = new SingleNodePort();
-  api = await new GrpcDoor(port).listen();
+  api = await new GrpcTestServer(port).listen();
   log = api.client('log.v1.Log');
   await call(log, LOG.CreateStream, { name: 'orders' });
   for (const value of ['a', 'b']) {

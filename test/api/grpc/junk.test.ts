@@ -8,21 +8,21 @@ import { connect, type Socket } from 'node:net';
 import { gzipSync } from 'node:zlib';
 import { type Client, type ServiceError, status } from '@grpc/grpc-js';
 import { clientDefinition } from '../../../src/proto/load';
-import { call, GrpcDoor } from '../../support/api-servers';
+import { call, GrpcTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 import { junkOf } from '../junk-bytes';
 
 const { Produce } = clientDefinition('log.v1.Log');
 
 let port: SingleNodePort;
-let api: GrpcDoor;
+let api: GrpcTestServer;
 let log: Client;
 let session: ClientHttp2Session;
 
 beforeEach(async () => {
   port = new SingleNodePort();
   port.createUsd({ autoOpen: true, noMinimum: true });
-  api = await new GrpcDoor(port).listen();
+  api = await new GrpcTestServer(port).listen();
   log = api.client('log.v1.Log');
   session = connectHttp2(`http://${api.address}`);
 });
@@ -193,10 +193,10 @@ describe('a client error', () => {
 
 describe('connections that do not speak HTTP/2', () => {
   /** A server that quickly closes connections that do not answer its pings. */
-  let strict: GrpcDoor;
+  let strict: GrpcTestServer;
 
   beforeEach(async () => {
-    strict = await new GrpcDoor(port, { keepaliveMs: 300 }).listen();
+    strict = await new GrpcTestServer(port, { keepaliveMs: 300 }).listen();
   });
 
   afterEach(async () => {
@@ -206,7 +206,7 @@ describe('connections that do not speak HTTP/2', () => {
   });
 
   /** Returns false if a slow machine missed a ping, in which case the caller must retry. */
-  async function serves(one: GrpcDoor): Promise<boolean> {
+  async function serves(one: GrpcTestServer): Promise<boolean> {
     try {
       await call(one.client('log.v1.Log'), Produce, { record: { value: Buffer.from('x') } });
       return true;

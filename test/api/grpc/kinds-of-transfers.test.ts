@@ -7,21 +7,21 @@ import {
   type TransferView,
 } from '../../../src/proto/ledger-v1';
 import { clientDefinition } from '../../../src/proto/load';
-import { call, GrpcDoor } from '../../support/api-servers';
+import { call, GrpcTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 
 const { OpenAccounts, CreateTransfers, GetTransfer } = clientDefinition('ledger.v1.Ledger');
 const { PENDING, POST, VOID } = TransferKind;
 
 let port: SingleNodePort;
-let door: GrpcDoor;
+let api: GrpcTestServer;
 let ledger: Client;
 
 beforeEach(async () => {
   port = new SingleNodePort();
   port.createUsd();
-  door = await new GrpcDoor(port).listen();
-  ledger = door.client('ledger.v1.Ledger');
+  api = await new GrpcTestServer(port).listen();
+  ledger = api.client('ledger.v1.Ledger');
   const accounts = [
     { name: 'funds', ledger: 'USD', no_min_balance: true },
     { name: 'Alice', ledger: 'USD' },
@@ -32,8 +32,8 @@ beforeEach(async () => {
 });
 
 afterEach(async () => {
-  await door.close();
-  expect(door.unforeseen.errors).toEqual([]);
+  await api.close();
+  expect(api.unforeseen.errors).toEqual([]);
 });
 
 const pay = { debit_account: 'Alice', credit_account: 'Bob' };

@@ -3,20 +3,20 @@ import { NodeError } from '../../../src/errors/node-error';
 import { type Consistency } from '../../../src/group/node-port';
 import { clientDefinition } from '../../../src/proto/load';
 import { ConsistencyLevel } from '../../../src/proto/ledger-v1';
-import { call, failureOf, GrpcDoor } from '../../support/api-servers';
+import { call, failureOf, GrpcTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 
 const { OpenAccounts, CreateTransfers, CreateLedgers, GetAccount, GetBalance, GetBalances, GetTransfer, ListAccounts } =
   clientDefinition('ledger.v1.Ledger');
 
 let port: SingleNodePort;
-let api: GrpcDoor;
+let api: GrpcTestServer;
 let ledger: Client;
 
 beforeAll(async () => {
   port = new SingleNodePort();
   port.createUsd();
-  api = await new GrpcDoor(port).listen();
+  api = await new GrpcTestServer(port).listen();
   ledger = api.client('ledger.v1.Ledger');
   await call(ledger, CreateLedgers, { ledgers: [{ code: 'JPY', scale: 0 }] });
   const accounts = [

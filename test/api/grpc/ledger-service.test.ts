@@ -1,20 +1,20 @@
 import { status, type Client } from '@grpc/grpc-js';
 import { clientDefinition } from '../../../src/proto/load';
 import { type CreateTransfersResponse, type TransferOut } from '../../../src/proto/ledger-v1';
-import { call, failureOf, GrpcDoor } from '../../support/api-servers';
+import { call, failureOf, GrpcTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 
 const { CreateLedgers, OpenAccounts, CreateTransfers } = clientDefinition('ledger.v1.Ledger');
 const UUID = 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11';
 
 let port: SingleNodePort;
-let api: GrpcDoor;
+let api: GrpcTestServer;
 let ledger: Client;
 
 beforeEach(async () => {
   port = new SingleNodePort();
   port.createUsd();
-  api = await new GrpcDoor(port).listen();
+  api = await new GrpcTestServer(port).listen();
   ledger = api.client('ledger.v1.Ledger');
 });
 

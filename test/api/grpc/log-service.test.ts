@@ -2,7 +2,7 @@ import { status, type Client } from '@grpc/grpc-js';
 import { decodeLogRecord } from '../../../src/ledger/commands/record-value';
 import { clientDefinition } from '../../../src/proto/load';
 import { NodeError } from '../../../src/errors/node-error';
-import { call, failureOf, GrpcDoor } from '../../support/api-servers';
+import { call, failureOf, GrpcTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 
 const { Produce, Consume, GetServers } = clientDefinition('log.v1.Log');
@@ -10,12 +10,12 @@ const { CreateTransfers } = clientDefinition('ledger.v1.Ledger');
 const MIB = 1024 * 1024;
 
 let port: SingleNodePort;
-let api: GrpcDoor;
+let api: GrpcTestServer;
 let log: Client;
 
 beforeEach(async () => {
   port = new SingleNodePort();
-  api = await new GrpcDoor(port).listen();
+  api = await new GrpcTestServer(port).listen();
   log = api.client('log.v1.Log');
 });
 
@@ -174,7 +174,7 @@ test('Consume asks the leader before it says that there is no such record', asyn
   behind.readRecords = async (from, maxBytes, deadlineMs) =>
     asked ? port.readRecords(from, maxBytes, deadlineMs) : { records: [], firstOffset: 0, nextOffset: 0 };
   await produce('new');
-  const follower = await new GrpcDoor(behind).listen();
+  const follower = await new GrpcTestServer(behind).listen();
   try {
     const { response } = await call(follower.client('log.v1.Log'), Consume, { offset: 0 });
     expect(response.record!.value.toString()).toBe('new');

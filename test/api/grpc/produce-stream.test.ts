@@ -1,7 +1,7 @@
 import { status, type Client } from '@grpc/grpc-js';
 import { NodeError } from '../../../src/errors/node-error';
 import { clientDefinition } from '../../../src/proto/load';
-import { GrpcDoor } from '../../support/api-servers';
+import { GrpcTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 import { eventually, openStream, type StreamUnderTest } from './streams';
 import { type ProduceRequestOut, type ProduceResponse } from '../../../src/proto/log-v1';
@@ -10,13 +10,13 @@ const { ProduceStream } = clientDefinition('log.v1.Log');
 const value = (text: string): ProduceRequestOut => ({ record: { value: Buffer.from(text) } });
 
 let port: SingleNodePort;
-let api: GrpcDoor;
+let api: GrpcTestServer;
 let log: Client;
 let stream: StreamUnderTest<ProduceRequestOut, ProduceResponse>;
 
 beforeEach(async () => {
   port = new SingleNodePort();
-  api = await new GrpcDoor(port).listen();
+  api = await new GrpcTestServer(port).listen();
   log = api.client('log.v1.Log');
   stream = openStream(log, ProduceStream);
 });

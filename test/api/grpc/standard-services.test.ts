@@ -11,7 +11,7 @@ import {
 import { loadSync } from '@grpc/proto-loader';
 import { healthDefinition } from '../../../src/api/grpc/standard-protos';
 import { clientDefinition } from '../../../src/proto/load';
-import { call, failureOf, GrpcDoor } from '../../support/api-servers';
+import { call, failureOf, GrpcTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 import { openStream, StreamUnderTest } from './streams';
 
@@ -30,11 +30,11 @@ const SERVING = 1;
 const NOT_SERVING = 2;
 const SERVICE_UNKNOWN = 3;
 
-let api: GrpcDoor;
+let api: GrpcTestServer;
 let client: Client;
 
 beforeEach(async () => {
-  api = await new GrpcDoor(new SingleNodePort()).listen();
+  api = await new GrpcTestServer(new SingleNodePort()).listen();
   client = api.client('log.v1.Log');
 });
 
@@ -151,7 +151,7 @@ describe('a server that stops', () => {
   test('aborts calls that outlast the grace period', async () => {
     const port = new SingleNodePort();
     port.beforeCommit = () => new Promise<void>(() => undefined);
-    const stuck = await new GrpcDoor(port).listen();
+    const stuck = await new GrpcTestServer(port).listen();
     const pending = failureOf(call(stuck.client('log.v1.Log'), Produce, { record: { value: Buffer.from('x') } }));
     while (port.submitted.length === 0) await new Promise((resolve) => setTimeout(resolve, 5));
     await stuck.grpc.close(20);

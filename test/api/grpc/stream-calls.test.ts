@@ -4,19 +4,19 @@ import { partitionOfKey } from '../../../src/partitions/key-partition';
 import { clientDefinition } from '../../../src/proto/load';
 import { type ProduceRequestOut } from '../../../src/proto/log-v1';
 import { Access } from '../../../src/security/access';
-import { call, failureOf, GrpcDoor } from '../../support/api-servers';
+import { call, failureOf, GrpcTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 import { eventually, follow, openStream } from './streams';
 
 const LOG = clientDefinition('log.v1.Log');
 
 let port: SingleNodePort;
-let api: GrpcDoor;
+let api: GrpcTestServer;
 let log: Client;
 
 beforeEach(async () => {
   port = new SingleNodePort();
-  api = await new GrpcDoor(port).listen();
+  api = await new GrpcTestServer(port).listen();
   log = api.client('log.v1.Log');
 });
 

@@ -5,7 +5,7 @@ import { type PackedTransfer } from '../../../src/ledger/commands/packed-rows';
 import { iterateChunks } from '../../../src/log/chunk';
 import { clientDefinition } from '../../../src/proto/load';
 import { type SubmitBatchRequestOut, type SubmitBatchResponse } from '../../../src/proto/ledger-v1';
-import { call, GrpcDoor } from '../../support/api-servers';
+import { call, GrpcTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 import { eventually, openStream, type StreamUnderTest } from './streams';
 import { encodePackedRows } from '../../support/record-bytes';
@@ -13,14 +13,14 @@ import { encodePackedRows } from '../../support/record-bytes';
 const { OpenAccounts, SubmitBatches } = clientDefinition('ledger.v1.Ledger');
 
 let port: SingleNodePort;
-let api: GrpcDoor;
+let api: GrpcTestServer;
 let ledger: Client;
 let stream: StreamUnderTest<SubmitBatchRequestOut, SubmitBatchResponse>;
 
 beforeEach(async () => {
   port = new SingleNodePort();
   port.createUsd();
-  api = await new GrpcDoor(port).listen();
+  api = await new GrpcTestServer(port).listen();
   ledger = api.client('ledger.v1.Ledger');
   const accounts = [
     { name: 'funds', ledger: 'USD', no_min_balance: true },

@@ -1,20 +1,20 @@
 import { type Client } from '@grpc/grpc-js';
 import { type AccountUpdateOut, LimitChange } from '../../../src/proto/ledger-v1';
 import { clientDefinition } from '../../../src/proto/load';
-import { call, failureOf, GrpcDoor } from '../../support/api-servers';
+import { call, failureOf, GrpcTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 
 const { OpenAccounts, UpdateAccounts, CreateTransfers, GetAccount } = clientDefinition('ledger.v1.Ledger');
 const { NONE, SET, LEDGER_DEFAULT } = LimitChange;
 
 let port: SingleNodePort;
-let api: GrpcDoor;
+let api: GrpcTestServer;
 let ledger: Client;
 
 beforeEach(async () => {
   port = new SingleNodePort();
   port.createUsd();
-  api = await new GrpcDoor(port).listen();
+  api = await new GrpcTestServer(port).listen();
   ledger = api.client('ledger.v1.Ledger');
   const accounts = [
     { name: 'funds', ledger: 'USD', no_min_balance: true, imported_time: '1400000000000000' },

@@ -1,38 +1,38 @@
 import { NodeError } from '../../../src/errors/node-error';
 import { type Consistency } from '../../../src/group/node-port';
-import { HttpDoorUnderTest } from '../../support/api-servers';
+import { HttpTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 
 let port: SingleNodePort;
-let door: HttpDoorUnderTest;
+let server: HttpTestServer;
 
 beforeEach(async () => {
   port = new SingleNodePort();
   port.createUsd();
-  door = await new HttpDoorUnderTest(port).listen();
+  server = await new HttpTestServer(port).listen();
 });
 
 afterEach(async () => {
-  await door.close();
-  expect(door.unforeseen.errors).toEqual([]);
+  await server.close();
+  expect(server.unforeseen.errors).toEqual([]);
 });
 
 type Json = Record<string, unknown>;
 
 async function get(path: string): Promise<[number, Json]> {
-  const answer = await fetch(door.url + path);
+  const answer = await fetch(server.url + path);
   expect(answer.headers.get('content-type')).toBe('application/json');
   return [answer.status, (await answer.json()) as Json];
 }
 
 async function open(account: object): Promise<[number, Json, string | null]> {
-  const answer = await fetch(`${door.url}/api/v1/accounts`, { method: 'POST', body: JSON.stringify(account) });
+  const answer = await fetch(`${server.url}/api/v1/accounts`, { method: 'POST', body: JSON.stringify(account) });
   return [answer.status, (await answer.json()) as Json, answer.headers.get('idempotency-replayed')];
 }
 
 async function pay(from: string, to: string, amount: string, request_id: string): Promise<void> {
   const body = JSON.stringify({ from, to, amount, request_id });
-  const answer = await fetch(`${door.url}/api/v1/transfers`, { method: 'POST', body });
+  const answer = await fetch(`${server.url}/api/v1/transfers`, { method: 'POST', body });
   expect(answer.status).toBe(201);
 }
 
@@ -96,7 +96,7 @@ describe('POST /api/v1/accounts', () => {
   test("null means no limit, and an omitted limit is the ledger's default", async () => {
     const limits = { default_min_balance: '-5', default_max_balance: '100' };
     const ledger = { code: 'EUR', scale: 2, ...limits };
-    await fetch(`${door.url}/api/v1/ledgers`, { method: 'POST', body: JSON.stringify(ledger) });
+    await fetch(`${server.url}/api/v1/ledgers`, { method: 'POST', body: JSON.stringify(ledger) });
     const first = await open({ name: 'first', ledger: 'EUR', min_balance: null, max_balance: null });
     expect(first).toMatchObject([201, { min_balance: null, max_balance: null, balance: { available: null } }, null]);
     expect(await open({ name: 'second', ledger: 'EUR' })).toMatchObject([
@@ -236,7 +236,7 @@ describe('GET an account', () => {
     port.beforeRead = () => {
       throw new NodeError('STALE_READ', 'The leader was heard of 9 s ago.', { retryAfterMs: 2001 });
     };
-    const answer = await fetch(`${door.url}/api/v1/accounts/funds/balance`);
+    const answer = await fetch(`${server.url}/api/v1/accounts/funds/balance`);
     expect([answer.status, answer.headers.get('retry-after')]).toEqual([503, '3']);
     expect(await answer.json()).toEqual({ message: 'The leader was heard of 9 s ago.', code: 'stale_read' });
   });

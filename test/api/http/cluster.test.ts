@@ -1,14 +1,14 @@
-import { HttpDoorUnderTest } from '../../support/api-servers';
+import { HttpTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 
 describe('the cluster over HTTP', () => {
   let port: SingleNodePort;
-  let server: HttpDoorUnderTest;
+  let server: HttpTestServer;
 
   beforeAll(async () => {
     port = new SingleNodePort();
     port.createUsd({ autoOpen: true, noMinimum: true });
-    server = await new HttpDoorUnderTest(port).listen();
+    server = await new HttpTestServer(port).listen();
   });
   afterAll(() => server.close());
 

@@ -1,13 +1,13 @@
-import { HttpDoorUnderTest } from '../../support/api-servers';
+import { HttpTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 
 let port: SingleNodePort;
-let server: HttpDoorUnderTest;
+let server: HttpTestServer;
 
 beforeEach(async () => {
   port = new SingleNodePort();
   port.createUsd({ autoOpen: true });
-  server = await new HttpDoorUnderTest(port).listen();
+  server = await new HttpTestServer(port).listen();
   await post('/accounts', { name: 'funds', no_min_balance: true });
   await post('/transfers', { from: 'funds', to: 'Alice', amount: '10', request_id: 'c'.repeat(32) });
 });

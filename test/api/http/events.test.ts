@@ -1,13 +1,13 @@
 import { get, type IncomingMessage } from 'node:http';
 import { encodeValues, RecordType } from '../../../src/log/chunk';
 import { Limiter } from '../../../src/service/limits/limiter';
-import { HttpDoorUnderTest } from '../../support/api-servers';
+import { HttpTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 import { eventually } from '../grpc/streams';
 import { rawRequest } from './raw-http';
 
 let port: SingleNodePort;
-let server: HttpDoorUnderTest;
+let server: HttpTestServer;
 const readers: EventReader[] = [];
 
 const withStreams = (streams: number): Limiter => new Limiter({ quotas: { node: { streams } } });
@@ -15,7 +15,7 @@ const withStreams = (streams: number): Limiter => new Limiter({ quotas: { node: 
 beforeEach(async () => {
   port = new SingleNodePort();
   port.createUsd({ autoOpen: true, noMinimum: true });
-  server = await new HttpDoorUnderTest(port, { limiter: withStreams(2), events: { heartbeatMs: 20 } }).listen();
+  server = await new HttpTestServer(port, { limiter: withStreams(2), events: { heartbeatMs: 20 } }).listen();
 });
 
 afterEach(async () => {
@@ -170,7 +170,7 @@ describe('GET /api/v1/accounts/{name}/events', () => {
 
   test('disconnects a reader that stalls for too long', async () => {
     await server.close();
-    server = await new HttpDoorUnderTest(port, { limiter: withStreams(1), events: { stallMs: 50 } }).listen();
+    server = await new HttpTestServer(port, { limiter: withStreams(1), events: { stallMs: 50 } }).listen();
     for (let i = 0; i < 64; i++) await produce(Buffer.alloc(512 * 1024, 'a'));
     const reader = await EventReader.open('/api/v1/records/events?from=0');
     reader.answer.pause();

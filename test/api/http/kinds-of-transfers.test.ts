@@ -1,4 +1,4 @@
-import { HttpDoorUnderTest } from '../../support/api-servers';
+import { HttpTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 
 const A = 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11';
@@ -6,19 +6,19 @@ const B = 'b0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11';
 const PAYMENT = { from: 'Alice', to: 'Bob', amount: '5', request_id: A };
 
 let port: SingleNodePort;
-let door: HttpDoorUnderTest;
+let server: HttpTestServer;
 
 beforeEach(async () => {
   port = new SingleNodePort();
   port.createUsd({ autoOpen: true });
-  door = await new HttpDoorUnderTest(port).listen();
+  server = await new HttpTestServer(port).listen();
   await send('POST', '/accounts', { name: 'funds', no_min_balance: true });
   await send('POST', '/transfers', { from: 'funds', to: 'Alice', amount: '10', request_id: 'c'.repeat(32) });
 });
 
 afterEach(async () => {
-  await door.close();
-  expect(door.unforeseen.errors).toEqual([]);
+  await server.close();
+  expect(server.unforeseen.errors).toEqual([]);
 });
 
 type Json = Readonly<Record<string, unknown>>;
@@ -28,7 +28,7 @@ async function send(
   path: string,
   body: object,
 ): Promise<{ status: number; body: Json; again: boolean }> {
-  const answer = await fetch(`${door.url}/api/v1${path}`, { method, body: JSON.stringify(body) });
+  const answer = await fetch(`${server.url}/api/v1${path}`, { method, body: JSON.stringify(body) });
   const again = answer.headers.get('idempotency-replayed') === 'true';
   return { status: answer.status, body: (await answer.json()) as Json, again };
 }
@@ -36,7 +36,7 @@ async function send(
 const post = (path: string, body: object): ReturnType<typeof send> => send('POST', path, body);
 
 async function look(id: string): Promise<Json> {
-  return (await (await fetch(`${door.url}/api/v1/transfers/${id}`)).json()) as Json;
+  return (await (await fetch(`${server.url}/api/v1/transfers/${id}`)).json()) as Json;
 }
 
 describe('a pending payment', () => {
@@ -118,8 +118,8 @@ test.each<[string, object]>([
   ['time_invalid', { effective_time: 1_717_113_600_000 }],
   ['timeout_invalid', { timeout_ms: 5 }],
   ['pending_id_invalid', { kind: 'post' }],
-])('a payment is refused: %s %j', async (code, fault) => {
-  expect(await post('/transfers', { ...PAYMENT, ...fault })).toMatchObject({ status: 400, body: { code } });
+])('a payment is refused: %s %j', async (code, problem) => {
+  expect(await post('/transfers', { ...PAYMENT, ...problem })).toMatchObject({ status: 400, body: { code } });
 });
 
 test('a transfer can be reversed in parts, and the transfers refer to each other', async () => {
@@ -244,7 +244,7 @@ describe('PATCH /api/v1/accounts/{name}', () => {
       status: 422,
       body: { code: 'account_not_found' },
     });
-    const answer = await fetch(`${door.url}/api/v1/accounts/Alice`, { method: 'POST', body: '{}' });
+    const answer = await fetch(`${server.url}/api/v1/accounts/Alice`, { method: 'POST', body: '{}' });
     expect([answer.status, answer.headers.get('allow')]).toEqual([405, 'GET, HEAD, PATCH']);
   });
 });

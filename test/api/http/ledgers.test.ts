@@ -1,13 +1,13 @@
-import { HttpDoorUnderTest } from '../../support/api-servers';
+import { HttpTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 
 let port: SingleNodePort;
-let server: HttpDoorUnderTest;
+let server: HttpTestServer;
 
 beforeEach(async () => {
   port = new SingleNodePort();
   port.createUsd();
-  server = await new HttpDoorUnderTest(port).listen();
+  server = await new HttpTestServer(port).listen();
 });
 
 afterEach(async () => {

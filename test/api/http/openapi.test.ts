@@ -1,4 +1,4 @@
-import { HttpDoorUnderTest } from '../../support/api-servers';
+import { HttpTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 
 interface Schema {
@@ -32,29 +32,29 @@ interface Document {
 }
 
 let port: SingleNodePort;
-let door: HttpDoorUnderTest;
+let api: HttpTestServer;
 let document: Document;
 
 beforeAll(async () => {
   port = new SingleNodePort();
   port.createUsd({ autoOpen: true, noMinimum: true });
-  door = await new HttpDoorUnderTest(port).listen();
-  document = (await (await fetch(`${door.url}/openapi.json`)).json()) as Document;
+  api = await new HttpTestServer(port).listen();
+  document = (await (await fetch(`${api.url}/openapi.json`)).json()) as Document;
 });
 
-afterAll(() => door.close());
+afterAll(() => api.close());
 
 /**
  * Returns the ways in which a value violates a schema. A field that the schema does not describe is a violation too.
  */
-function faults(value: unknown, schema: Schema, where: string): string[] {
+function problems(value: unknown, schema: Schema, where: string): string[] {
   const name = schema.$ref?.replace('#/components/schemas/', '');
   if (name !== undefined) {
     const named = document.components.schemas[name];
-    return named === undefined ? [`${where}: there is no schema ${name}`] : faults(value, named, where);
+    return named === undefined ? [`${where}: there is no schema ${name}`] : problems(value, named, where);
   }
   if (schema.anyOf !== undefined) {
-    const tried = schema.anyOf.map((one) => faults(value, one, where));
+    const tried = schema.anyOf.map((one) => problems(value, one, where));
     return tried.find((found) => found.length === 0) ?? tried.flat();
   }
   const kind =
@@ -62,7 +62,7 @@ function faults(value: unknown, schema: Schema, where: string): string[] {
   if (schema.type !== undefined && ![schema.type].flat().includes(kind))
     return [`${where}: ${kind} is not ${String(schema.type)}`];
   if (kind === 'array')
-    return (value as unknown[]).flatMap((item, i) => faults(item, schema.items ?? {}, `${where}[${i}]`));
+    return (value as unknown[]).flatMap((item, i) => problems(item, schema.items ?? {}, `${where}[${i}]`));
   if (kind !== 'object') return [];
   const object = value as Record<string, unknown>;
   const missing = (schema.required ?? [])
@@ -72,7 +72,7 @@ function faults(value: unknown, schema: Schema, where: string): string[] {
     const known = schema.properties?.[field] ?? (schema.additionalProperties || undefined);
     return known === undefined
       ? [...found, `${where}: ${field} is not described`]
-      : [...found, ...faults(part, known, `${where}.${field}`)];
+      : [...found, ...problems(part, known, `${where}.${field}`)];
   }, missing);
 }
 
@@ -82,7 +82,7 @@ test('every example fits its schema', () => {
     for (const [method, { requestBody, responses }] of Object.entries(operations)) {
       const bodies = [requestBody, ...Object.values(responses)].flatMap((body) => Object.values(body?.content ?? {}));
       for (const { schema, example } of bodies) {
-        if (example !== undefined) found.push(...faults(example, schema, `${method} ${path}`));
+        if (example !== undefined) found.push(...problems(example, schema, `${method} ${path}`));
       }
     }
   }
@@ -158,11 +158,11 @@ test("the server's responses match the documented schemas", async () => {
   }
   for (const [method, path, url, body] of asked) {
     const init = body === undefined ? {} : { method: method.toUpperCase(), body };
-    const answer = await fetch(door.url + url, init);
+    const answer = await fetch(api.url + url, init);
     const named = document.paths[path]?.[method]?.responses[answer.status];
     const response = named?.$ref === undefined ? named : document.components.responses[named.$ref.split('/').at(-1)!];
     const described = response?.content?.['application/json'];
     expect(described).toBeDefined();
-    expect(faults(await answer.json(), described!.schema, `${method} ${path} ${answer.status}`)).toEqual([]);
+    expect(problems(await answer.json(), described!.schema, `${method} ${path} ${answer.status}`)).toEqual([]);
   }
 });

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { type LedgerClient } from '../../../src/client';
 import { guardedCluster, type GuardedCluster } from '../../client/guarded-cluster';
-import { HttpDoorUnderTest } from '../../support/api-servers';
+import { HttpTestServer } from '../../support/api-servers';
 import { SingleNodePort, backendOf } from '../../support/single-node-port';
 
 /** A shop that may pay from its own accounts to those of its customers. */
@@ -9,7 +9,7 @@ const POLICY = ['p, nobody, debit/BTC/shop:*, transfer', 'p, nobody, credit/BTC/
 
 let guarded: GuardedCluster;
 let client: LedgerClient;
-let server: HttpDoorUnderTest;
+let server: HttpTestServer;
 /** Until its next read barrier, the node shows a state without the ledger BTC. */
 let isLagging = false;
 
@@ -30,7 +30,7 @@ beforeAll(async () => {
       return typeof value === 'function' ? value.bind(target) : value;
     },
   });
-  server = await new HttpDoorUnderTest(follower, { admission }).listen();
+  server = await new HttpTestServer(follower, { admission }).listen();
 });
 
 afterAll(async () => {
@@ -71,7 +71,7 @@ test('a named ledger is kept, and accounts of two ledgers are refused', async ()
 test('a refusal is repeated although its accounts have been opened since', async () => {
   const port = new SingleNodePort();
   port.createUsd();
-  const strict = await new HttpDoorUnderTest(port).listen();
+  const strict = await new HttpTestServer(port).listen();
   const post = async (path: string, body: object): Promise<string> =>
     (await fetch(`${strict.url}/api/v1/${path}`, { method: 'POST', body: JSON.stringify(body) })).text();
   const payment = { request_id: randomUUID(), from: 'a', to: 'b', amount: '1' };

@@ -1,4 +1,4 @@
-import { HttpDoorUnderTest } from '../../support/api-servers';
+import { HttpTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 
 const A = 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11';
@@ -6,12 +6,12 @@ const B = 'b0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11';
 const PAYMENT = { from: 'Alice', to: 'Bob', amount: '5', request_id: A };
 
 let port: SingleNodePort;
-let server: HttpDoorUnderTest;
+let server: HttpTestServer;
 
 beforeEach(async () => {
   port = new SingleNodePort();
   port.createUsd({ autoOpen: true });
-  server = await new HttpDoorUnderTest(port).listen();
+  server = await new HttpTestServer(port).listen();
   await post('/accounts', { name: 'funds', no_min_balance: true });
   await post('/transfers', { from: 'funds', to: 'Alice', amount: '10', request_id: 'c'.repeat(32) });
 });

@@ -1,6 +1,6 @@
 import { connect } from 'node:net';
 import { until } from '../../projection/until';
-import { HttpDoorUnderTest } from '../../support/api-servers';
+import { HttpTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 import { junkOf } from '../junk-bytes';
 import { exchange, parseAnswer, rawRequest } from './raw-http';
@@ -9,12 +9,12 @@ const MIB = 1024 * 1024;
 const PAYMENT = JSON.stringify({ from: 'A', to: 'B', amount: '1', request_id: 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11' });
 
 let port: SingleNodePort;
-let server: HttpDoorUnderTest;
+let server: HttpTestServer;
 
-async function start(options: ConstructorParameters<typeof HttpDoorUnderTest>[1] = {}): Promise<void> {
+async function start(options: ConstructorParameters<typeof HttpTestServer>[1] = {}): Promise<void> {
   port = new SingleNodePort();
   port.createUsd({ autoOpen: true, noMinimum: true });
-  server = await new HttpDoorUnderTest(port, options).listen();
+  server = await new HttpTestServer(port, options).listen();
 }
 
 afterEach(async () => {
@@ -327,7 +327,7 @@ describe('a server that stops', () => {
 
   test('reports an address that is already in use', async () => {
     await start();
-    const second = new HttpDoorUnderTest(port, { port: server.port });
+    const second = new HttpTestServer(port, { port: server.port });
     await expect(second.listen()).rejects.toMatchObject({ code: 'EADDRINUSE' });
   });
 });

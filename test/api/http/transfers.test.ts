@@ -1,22 +1,22 @@
 import { NodeError } from '../../../src/errors/node-error';
-import { HttpDoorUnderTest } from '../../support/api-servers';
+import { HttpTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 
 const UUID = 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11';
 const REQUEST = { from: 'Alice', to: 'Bob', amount: '0.5', request_id: UUID };
 
 let port: SingleNodePort;
-let door: HttpDoorUnderTest;
+let server: HttpTestServer;
 
 async function start(usd: Parameters<SingleNodePort['createUsd']>[0]): Promise<void> {
   port = new SingleNodePort();
   port.createUsd(usd);
-  door = await new HttpDoorUnderTest(port).listen();
+  server = await new HttpTestServer(port).listen();
 }
 
 afterEach(async () => {
-  await door.close();
-  expect(door.unforeseen.errors).toEqual([]);
+  await server.close();
+  expect(server.unforeseen.errors).toEqual([]);
 });
 
 interface Answer {
@@ -27,7 +27,7 @@ interface Answer {
 
 async function post(body: string | Buffer | object): Promise<Answer> {
   const payload = typeof body === 'string' || Buffer.isBuffer(body) ? body : JSON.stringify(body);
-  const answer = await fetch(`${door.url}/api/v1/transfers`, { method: 'POST', body: payload });
+  const answer = await fetch(`${server.url}/api/v1/transfers`, { method: 'POST', body: payload });
   return { status: answer.status, headers: answer.headers, text: await answer.text() };
 }
 
@@ -171,8 +171,8 @@ describe('an invalid payment gets 400 with its first error', () => {
     ['credit_account_invalid', { to: 'a\0b' }],
     ['accounts_must_be_different', { to: ' Alice ' }],
     ['ledger_code_invalid', { ledger: 'U S D' }],
-  ])('%s: %j', async (code, fault) => {
-    expect(asJson(await post({ ...REQUEST, ...fault }))).toMatchObject([400, { code }]);
+  ])('%s: %j', async (code, problem) => {
+    expect(asJson(await post({ ...REQUEST, ...problem }))).toMatchObject([400, { code }]);
     expect(port.submitted).toEqual([]);
   });
 });
@@ -201,7 +201,7 @@ describe('a payment is refused', () => {
       { name: 'Bob', max_balance: '1' },
       { name: 'funds', no_min_balance: true },
     ]) {
-      await fetch(`${door.url}/api/v1/accounts`, { method: 'POST', body: JSON.stringify(account) });
+      await fetch(`${server.url}/api/v1/accounts`, { method: 'POST', body: JSON.stringify(account) });
     }
   });
 
@@ -211,8 +211,8 @@ describe('a payment is refused', () => {
     [422, 'credit_account_not_found', { from: 'funds', to: 'nobody' }],
     [422, 'exceeds_max_balance', { from: 'funds', amount: '1.01' }],
     [422, 'ledger_not_found', { ledger: 'GBP' }],
-  ])('%i %s', async (status, code, fault) => {
-    const [answered, body] = asJson(await post({ ...REQUEST, ...fault }));
+  ])('%i %s', async (status, code, problem) => {
+    const [answered, body] = asJson(await post({ ...REQUEST, ...problem }));
     expect([answered, body]).toMatchObject([status, { code, message: expect.stringMatching(/\.$/) as string }]);
   });
 
@@ -254,7 +254,7 @@ describe('a payment that was made', () => {
 
   test('can be looked up by its id in any spelling', async () => {
     await post(REQUEST);
-    const answer = await fetch(`${door.url}/api/v1/transfers/${UUID.toUpperCase()}`);
+    const answer = await fetch(`${server.url}/api/v1/transfers/${UUID.toUpperCase()}`);
     expect([answer.status, await answer.json()]).toEqual([
       200,
       {
@@ -293,7 +293,7 @@ describe('a payment that was made', () => {
     ['not decodable', '%ff', 400, 'path_invalid'],
     ['empty', '', 404, 'not_found'],
   ])('%s: %s', async (_name, id, status, code) => {
-    const answer = await fetch(`${door.url}/api/v1/transfers/${id}`);
+    const answer = await fetch(`${server.url}/api/v1/transfers/${id}`);
     expect([answer.status, await answer.json()]).toMatchObject([status, { code }]);
   });
 });

@@ -1,4 +1,4 @@
-import { HttpDoorUnderTest } from '../../support/api-servers';
+import { HttpTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 
 const UUID = 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11';
@@ -24,17 +24,17 @@ interface Document {
 }
 
 let port: SingleNodePort;
-let door: HttpDoorUnderTest;
+let server: HttpTestServer;
 
 beforeEach(async () => {
   port = new SingleNodePort();
   port.createUsd({ autoOpen: true, noMinimum: true });
-  door = await new HttpDoorUnderTest(port).listen();
+  server = await new HttpTestServer(port).listen();
 });
 
 afterEach(async () => {
-  await door.close();
-  expect(door.unforeseen.errors).toEqual([]);
+  await server.close();
+  expect(server.unforeseen.errors).toEqual([]);
 });
 
 interface Refusal {
@@ -47,12 +47,13 @@ async function ask(method: string, path: string, body?: object): Promise<Refusal
   // An event stream that is wrongly accepted would never end.
   const signal = AbortSignal.timeout(60_000);
   const init = body === undefined ? { method, signal } : { method, signal, body: JSON.stringify(body) };
-  const answer = await fetch(door.url + path, init);
+  const answer = await fetch(server.url + path, init);
   const { code = '', message = '' } = (await answer.json()) as Partial<Refusal>;
   return { status: answer.status, code, message };
 }
 
-const description = async (): Promise<Document> => (await (await fetch(`${door.url}/openapi.json`)).json()) as Document;
+const description = async (): Promise<Document> =>
+  (await (await fetch(`${server.url}/openapi.json`)).json()) as Document;
 
 /** Replaces each parameter in a path pattern with a sample value. */
 const concrete = (pattern: string): string => pattern.replaceAll(/\{[a-z_]+\}/g, UUID);
@@ -154,16 +155,16 @@ test.each<[string, string, string, object | undefined]>([
 });
 
 test('an unknown field is reported after invalid JSON, but before any other error', async () => {
-  const faults = { ...PAYMENT, request_id: 'x', note: 1 };
-  expect(await ask('POST', '/api/v1/transfers', { ...faults, amount: 5 })).toMatchObject({ code: 'json_invalid' });
-  expect(await ask('POST', '/api/v1/transfers', faults)).toMatchObject({ code: 'field_unknown' });
+  const problems = { ...PAYMENT, request_id: 'x', note: 1 };
+  expect(await ask('POST', '/api/v1/transfers', { ...problems, amount: 5 })).toMatchObject({ code: 'json_invalid' });
+  expect(await ask('POST', '/api/v1/transfers', problems)).toMatchObject({ code: 'field_unknown' });
 });
 
 test('a name of any length and any characters is answered', async () => {
   const names = ['x'.repeat(10_000), '\ud800', '\0', '__proto__'];
   for (const name of names) {
     const body = `{"name":"Carol",${JSON.stringify(name)}:1}`;
-    const answer = await fetch(`${door.url}/api/v1/accounts`, { method: 'POST', body });
+    const answer = await fetch(`${server.url}/api/v1/accounts`, { method: 'POST', body });
     expect([answer.status, await answer.json()]).toMatchObject([400, { code: 'field_unknown' }]);
   }
 });

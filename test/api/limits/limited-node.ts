@@ -13,7 +13,7 @@ import { ACTIONS } from '../../../src/security/permissions/objects';
 import { Policy } from '../../../src/security/permissions/policy';
 import { NO_POLICY } from '../../../src/security/permissions/policy-source';
 import { Permissions } from '../../../src/security/permissions/permissions';
-import { GrpcDoor, HttpDoorUnderTest, withoutAccessControl } from '../../support/api-servers';
+import { GrpcTestServer, HttpTestServer, withoutAccessControl } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 import { framed, RawCall, type RawStatus } from '../grpc/raw-call';
 import { eventually } from '../grpc/streams';
@@ -28,8 +28,8 @@ export class LimitedNode {
   readonly limiter: Limiter;
   /** Callers whose access token is valid. */
   readonly callers = new Set(['a', 'b', 'c', 'root']);
-  private grpc!: GrpcDoor;
-  private http!: HttpDoorUnderTest;
+  private grpc!: GrpcTestServer;
+  private http!: HttpTestServer;
   private readonly sessions = new Map<string, ClientHttp2Session>();
   private readonly sockets: Socket[] = [];
 
@@ -41,8 +41,8 @@ export class LimitedNode {
   async listen(credentials: 'required' | 'none' = 'required'): Promise<this> {
     const admission = credentials === 'none' ? withoutAccessControl() : this.admission();
     const { port, limiter } = this;
-    this.grpc = await new GrpcDoor(port, { admission, limiter, limits: { deadlineMs: 60_000 } }).listen();
-    this.http = await new HttpDoorUnderTest(port, { admission, limiter }).listen();
+    this.grpc = await new GrpcTestServer(port, { admission, limiter, limits: { deadlineMs: 60_000 } }).listen();
+    this.http = await new HttpTestServer(port, { admission, limiter }).listen();
     return this;
   }
 

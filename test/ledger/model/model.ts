@@ -125,9 +125,9 @@ export class Model {
     if (old !== undefined && old.ledger !== ledger) return this.answer('exists_with_different_ledger');
     const known = ledger as ModelLedger;
     const [min, max] = [this.limit(command.min, 'min', known), this.limit(command.max, 'max', known)];
-    const fault = [min, max].find((limit) => typeof limit === 'string');
+    const problem = [min, max].find((limit) => typeof limit === 'string');
     if (old === undefined) {
-      if (fault !== undefined) return this.answer(fault);
+      if (problem !== undefined) return this.answer(problem);
       this.open({
         name: command.name,
         ledger: known,
@@ -139,7 +139,7 @@ export class Model {
       });
       return this.answer('ok');
     }
-    if (fault !== undefined || old.min !== min || old.max !== max) return this.answer('exists_with_different_limits');
+    if (problem !== undefined || old.min !== min || old.max !== max) return this.answer('exists_with_different_limits');
     if (old.userData !== command.userData) return this.answer('exists_with_different_user_data');
     if (old.metadata !== metadata) return this.answer('exists_with_different_metadata');
     if (old.imported !== imported) return this.answer('exists_with_different_imported_time');
