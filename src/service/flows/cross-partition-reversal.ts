@@ -15,6 +15,7 @@ import { type CallContext } from '../call-context';
 import { ApiError } from '../errors';
 import { type FlowResult, type FlowServices, refusedFlow, runTransaction } from './run-flow';
 import { reversedOf } from './transaction-state';
+import { infoOf } from '../ledger/item-error';
 
 /** @param payments the transfer of each target */
 export function reverseAcrossPartitions(
@@ -46,6 +47,19 @@ export function reverseAcrossPartitions(
     return legTransfer(request, leg, position, conditions.length === 0 ? undefined : conditions);
   });
   return runTransaction(services, request, commands, isDryRun, context);
+}
+
+/**
+ * Whether a reversal was refused only because another one, or another attempt of the same one, came between the read and
+ * the write. These refusals do not use up the ids, so it can be divided again.
+ */
+export function wasOvertaken({ legs, outcome }: FlowResult): boolean {
+  const overtaken = [
+    'reversed_transfer_amount_exceeded',
+    'exists_with_different_transfers',
+    'exists_with_different_amount',
+  ];
+  return legs.length > 0 && overtaken.includes(infoOf(outcome).name);
 }
 
 /** Returns the legs of an earlier attempt, or undefined if there was none. */

@@ -10,10 +10,11 @@ import { type CallContext } from '../call-context';
 import { invalid } from '../errors';
 import { mayReadTransfer } from '../ledger/readable';
 import { knownState } from '../ledger/submit-items';
-import { reverseAcrossPartitions } from './cross-partition-reversal';
+import { reverseAcrossPartitions, wasOvertaken } from './cross-partition-reversal';
 import { type FlowResult, type FlowServices, refusedFlow, runSplit } from './run-flow';
 import { fieldError, positiveDecimalOf, sharedFieldsOf } from './split-request';
 import { paymentsOf, transactionNotFound } from './transaction-state';
+import { setTimeout as pause } from 'node:timers/promises';
 
 type Action = FollowUp['action'];
 
@@ -23,7 +24,26 @@ interface Found {
   readonly transfer: TransferView;
 }
 
+/** The pauses before a reversal is divided again. They are random, so that concurrent reversals do not meet again. */
+const MAX_PAUSES_MS = [10, 20, 50, 100, 200, 400, 800];
+
 export async function followUp(
+  services: FlowServices,
+  action: Action,
+  request: FollowUpRequest,
+  context: CallContext,
+): Promise<FlowResult> {
+  let result = await attempt(services, action, request, context);
+  for (const pauseMs of MAX_PAUSES_MS) {
+    if (action !== 'reverse' || !wasOvertaken(result)) break;
+    if (performance.now() + pauseMs > context.receivedAt + context.budget.workMs) break;
+    await pause(Math.random() * pauseMs);
+    result = await attempt(services, action, request, context);
+  }
+  return result;
+}
+
+async function attempt(
   services: FlowServices,
   action: Action,
   request: FollowUpRequest,

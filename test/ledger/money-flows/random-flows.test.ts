@@ -103,8 +103,8 @@ class History {
   private repeat([first, ...rest]: Command[]): void {
     const labels = { other: 'yes' };
     const changed =
-      first!.kind === 'split' ? { ...first!, request: { ...first!.request!, labels } } : { ...first!, labels };
-    this.do([this.random.chance(0.3) ? (changed as Command) : first!, ...rest]);
+      first!.kind === 'split' ? { ...first, request: { ...first.request!, labels } } : { ...first!, labels };
+    this.do([this.random.chance(0.3) ? changed : first!, ...rest]);
   }
 
   private label(id: TransferId): void {
