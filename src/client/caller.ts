@@ -1,6 +1,6 @@
 /** Makes unary calls: chooses a server and retries until the call times out. */
 import { type MethodDefinition } from '@grpc/grpc-js';
-import { CallBatcher, type Method } from './batching/call-batcher';
+import { CallBatcher, MAX_BATCH_CALLS, type Method } from './batching/call-batcher';
 import { CallWindow } from './batching/call-window';
 import { type Directory } from './directory';
 import { sleep, type ServerConnection, type Timers, unlessAborted } from './environment';
@@ -77,6 +77,8 @@ const MIN_ATTEMPT_MS = 2;
 export class Caller {
   private closed = false;
   private readonly batchers = new WeakMap<ServerConnection, CallBatcher>();
+  /** The server for the reads of this event loop iteration, and how many it has been given. */
+  private reading: { readonly server: ServerConnection; count: number } | undefined;
   private readonly reads: CallWindow;
   private readonly writes: CallWindow;
 
@@ -160,7 +162,7 @@ export class Caller {
       // An attempt that cannot complete in time would only make the outcome unknown. Timers may also fire slightly
       // early.
       if (remainingMs < MIN_ATTEMPT_MS) throw timeoutError(timeoutMs, outcome.isUnknown, errorToReport);
-      const connection = plan.target === 'leader' ? directory.forWrite() : this.forRead(excluded);
+      const connection = plan.target === 'leader' ? directory.forWrite() : this.forRead(tries, excluded);
       let lastError: LedgerError;
       try {
         const answer = await unlessAborted(this.tryOnce(plan, connection, remainingMs, attempt), signal);
@@ -207,8 +209,22 @@ export class Caller {
       .then(() => attempt(server, Math.max(1, remainingMs - (now() - startedAt))));
   }
 
-  /** Chooses a server for a read, preferring followers and avoiding the servers in `excluded`. */
-  private forRead(excluded: ReadonlySet<string>): ServerConnection {
+  /**
+   * Chooses a server for a read. The reads of one event loop iteration go to the same server until they fill a batch,
+   * because each batch costs a message to the server and a confirmation by the leader.
+   */
+  private forRead(tries: number, excluded: ReadonlySet<string>): ServerConnection {
+    if (tries > 0) return this.forRetriedRead(excluded);
+    if (this.reading === undefined) this.options.timers.soon(() => (this.reading = undefined));
+    if (this.reading === undefined || this.reading.count === MAX_BATCH_CALLS) {
+      this.reading = { server: this.options.directory.forRead(), count: 0 };
+    }
+    this.reading.count += 1;
+    return this.reading.server;
+  }
+
+  /** Prefers followers, and avoids the servers in `excluded`. */
+  private forRetriedRead(excluded: ReadonlySet<string>): ServerConnection {
     const { directory } = this.options;
     const first = directory.forRead();
     if (!excluded.has(first.address)) return first;

@@ -15,7 +15,7 @@ import { ClientReason, fromRpcStatus, fromServiceError, LedgerError, mayHaveBeen
 const BATCH_CALLS = clientDefinition('ledger.v1.Ledger').BatchCalls;
 
 /** A batch is small, so that the server can work on one while the client prepares or evaluates the next. */
-const MAX_BATCH_CALLS = 128;
+export const MAX_BATCH_CALLS = 128;
 const MAX_BATCH_BYTES = 256 * 1024;
 /** A larger request is sent as a unary call, because it would hold up the calls behind it and gain little. */
 const MAX_REQUEST_BYTES = 64 * 1024;
