@@ -9,9 +9,10 @@ import { linkOutcomes, writeFinalOutcome } from './cross/cross-transfer-driver';
 import { finalOutcomeOf, endsHold, reservationOf, settlementOf, settlesAtOnce } from './cross/cross-transfer-steps';
 import { type Outcome } from './ledger';
 import { type PartitionedReader } from './ledger-reader';
-import { isRoute, LedgerRoutes, type Route, withGlobalHandles } from './ledger-routes';
+import { isRoute, LedgerRoutes, type Route } from './ledger-routes';
 import { dryRunMultiPayerTransaction } from './cross/multi-payer-dry-run';
 import { nextRound, unitsOf } from './call-rounds';
+import { withGlobalHandles } from './global-outcomes';
 
 /** Applies a chunk to a partition's dry-run state, and returns the outcomes. */
 export type Apply = (chunk: Buffer) => Buffer;

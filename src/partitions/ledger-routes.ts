@@ -17,8 +17,7 @@ import { transactionDigest } from '../ledger/commands/transaction-digest';
 import { localHandle, isReservedName, globalHandle, partitionOfHandle } from './account-placement';
 import { type CrossTransferLocation, type TransferView, type AccountView } from '../ledger/reader';
 import { type PartitionedReader } from './ledger-reader';
-import { type OutcomeRow } from '../ledger/commands/outcome-row';
-import { legCommand, type SplitCommand, type SplitRequest } from '../ledger/splits/split';
+import { type SplitCommand, type SplitRequest } from '../ledger/splits/split';
 import { conditionRefusal, routeSplit } from './split-routes';
 
 export interface Route {
@@ -426,28 +425,6 @@ export class LedgerRoutes {
   private nameOf(ref: AccountRef): string | undefined {
     return 'name' in ref ? ref.name : this.accountOf(ref)?.name;
   }
-}
-
-/** Converts the partition-local handles of an outcome to global handles. */
-export function withGlobalHandles(
-  { partition, command: routed, split }: Route,
-  row: OutcomeRow,
-  reader: PartitionedReader,
-): OutcomeRow {
-  const command =
-    split && row.leg ? legCommand(split, row.leg, { id: split.id, index: 0, size: row.leg.size }) : routed;
-  if (command.kind !== 'start_crossing') {
-    if (partition === 0) return row;
-    const [debitHandle, creditHandle] = [
-      globalHandle(partition, row.debitHandle),
-      globalHandle(partition, row.creditHandle),
-    ];
-    return { ...row, debitHandle, creditHandle };
-  }
-  const { credit } = command.transfer;
-  const payee = row.creditHandle !== 0 && 'name' in credit ? reader.account(credit.name) : undefined;
-  // In a multi-payer transaction, the payer may be in a different partition than the one that responded.
-  return { ...row, debitHandle: globalHandle(command.from, row.debitHandle), creditHandle: payee?.handle ?? 0 };
 }
 
 /** Routes a multi-payer transaction to the first payer's partition, which decides it. */

@@ -13,10 +13,11 @@ import { findReplayedTransactions, refusalsOf } from './cross/transaction-replay
 import { type IdClaims, type WantedId } from './id-claims';
 import { homeOfId } from './id-placement';
 import { type CommandResults, type Outcome, type PackedResult, type WriteOptions } from './ledger';
-import { isRoute, LedgerRoutes, type Route, withGlobalHandles } from './ledger-routes';
+import { isRoute, LedgerRoutes, type Route } from './ledger-routes';
 import { copyLedgers, isCopiedToPartitions } from './ledger-setup';
 import { placeOutcomes, rowId, rowsOf, splitRows, transferAt, writeOutcome } from './packed-rows';
 import { type PartitionSet } from './partition-set';
+import { withGlobalHandles } from './global-outcomes';
 
 /** The commands of one round that go to the same partition. */
 interface Part {

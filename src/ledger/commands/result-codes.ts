@@ -67,7 +67,7 @@ const VALIDATION_MESSAGES = {
   batch_empty: 'A batch needs at least one item.',
   batch_too_large: 'A batch has at most 8,190 items.',
   partitions_must_be_same:
-    'A transaction that spans several ledger partitions can contain at most 1,000 transfers. Its holds need payers in one partition, and its posts and voids cannot be mixed with other transfers. To post, void or reverse a cross-partition transfer, send a separate call after the one that creates it.',
+    'A transaction that spans several ledger partitions can contain at most 1,000 transfers. Its holds need payers in one partition, and its posts and voids cannot be mixed with other transfers. It can refer only to cross-partition transfers that already exist.',
   labels_invalid: 'Labels are pairs of text without NUL characters. Each key has 1 to 64 bytes and appears only once.',
   condition_invalid:
     'A condition names an account and at least one of version, available_gte, posted_gte and posted_lte.',
@@ -229,7 +229,7 @@ const RESULT_DETAILS: Record<ResultCode, ResultDetails> = {
     'The cross-partition transfer is in progress and may still succeed. Retry with the same id to get its result.',
   ),
   [ResultCode.PARTITION_UNAVAILABLE]: unavailable(
-    'Another partition of the ledger did not answer in time, so nothing was done. Try again.',
+    'The transfer had to wait for another partition of the ledger, which did not answer in time. Nothing was done; try again.',
   ),
   [ResultCode.EXISTS_WITH_DIFFERENT_LABELS]: exists('other labels'),
   [ResultCode.LABELS_TOO_LARGE]: malformed(

@@ -53,7 +53,7 @@ export async function sagasOf(
  * payer's partition has dropped it, which happens only with the next transfer.
  */
 function hasEnded(ledger: Ledger, { from, start, status }: Saga<number>): boolean {
-  if (status === 'held') return false;
+  if (status === 'held' || from >= ledger.partitionCount) return false;
   const payers = ledger.partition(from).reader;
   return start < payers.nextOffset && payers.crossTransfer(start) === undefined;
 }

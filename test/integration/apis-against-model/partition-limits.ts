@@ -5,18 +5,31 @@ import { keyOf } from '../../ledger/model/facts';
 import { Model } from '../../ledger/model/model';
 import { commandsOf, type TransferRequest, type Unit } from './transfer-request';
 
-/** Returns the units, without those that a ledger with several partitions may decide differently than the model. */
+/** Returns the units, without the transfers that a ledger with several partitions may decide differently than the model. */
 export function comparableUnits(units: readonly Unit[], model: Model, partitions: number): Unit[] {
   const touched = new Set<string>();
-  return units.filter((unit) => {
-    const parties = unit.transfers.map((transfer) => partiesOf(transfer, model));
-    if (unit.group !== '' && !isComparableTransaction(unit, parties, model, partitions)) return false;
-    // Transfers of one call that share an account are in no particular order if several partitions decide them.
-    const names = parties.flat();
-    if (names.some((name) => touched.has(name))) return false;
-    for (const name of names) touched.add(name);
-    return true;
-  });
+  return units
+    .flatMap((unit) => longestComparablePart(unit, model, partitions) ?? [])
+    .filter((unit) => {
+      const parties = unit.transfers.map((transfer) => partiesOf(transfer, model));
+      // Transfers of one call that share an account are in no particular order if several partitions decide them.
+      const names = parties.flat();
+      if (names.some((name) => touched.has(name))) return false;
+      for (const name of names) touched.add(name);
+      return true;
+    });
+}
+
+function longestComparablePart(unit: Unit, model: Model, partitions: number): Unit | undefined {
+  for (let size = unit.transfers.length; size > 0; size--) {
+    const part = { group: unit.group, transfers: unit.transfers.slice(0, size) };
+    // A post, void or reversal with the wrong accounts is refused before its imported time is checked.
+    if (part.transfers.some(({ refersTo, from, importedTime }) => refersTo !== '' && from !== '' && importedTime > 0))
+      continue;
+    const parties = part.transfers.map((transfer) => partiesOf(transfer, model));
+    if (part.group === '' || isComparableTransaction(part, parties, model, partitions)) return part;
+  }
+  return undefined;
 }
 
 /** Returns the payer and the payee, or nothing for a transfer that refers to an unknown one and names no accounts. */

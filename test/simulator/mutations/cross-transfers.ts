@@ -298,8 +298,8 @@ const BUGS: readonly Mutation[] = [
     edits: [
       {
         file: PAYEE,
-        original: `else crossTransfers.putIncoming({ ...incoming, status: 'held' });`,
-        replacement: `else crossTransfers.putIncoming({ ...incoming, status: 'held' });
+        original: `else crossTransfers.putIncoming(incoming);`,
+        replacement: `else crossTransfers.putIncoming(incoming);
     if (!settles) this.tables.accounts.setLimits(credit, this.tables.limits.add(undefined, 0n));`,
       },
     ],

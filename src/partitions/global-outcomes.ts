@@ -1,0 +1,55 @@
+/** Converts the outcome that one partition has written to the outcome that a ledger with one partition would give. */
+import { type AccountRef, type StartCrossTransferCommand } from '../ledger/commands/commands';
+import { type OutcomeRow } from '../ledger/commands/outcome-row';
+import { ResultCode } from '../ledger/commands/result-codes';
+import { type AccountView, type LedgerReader } from '../ledger/reader';
+import { legCommand } from '../ledger/splits/split';
+import { globalHandle } from './account-placement';
+import { type Route } from './ledger-routes';
+
+/** The results that concern a whole transaction, so that their outcomes name no accounts and no ledger. */
+const ABOUT_TRANSACTION: ReadonlySet<ResultCode> = new Set([
+  ResultCode.LINKED_TRANSFER_FAILED,
+  ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS,
+]);
+
+/** @param reader the combined view of all partitions */
+export function withGlobalHandles(
+  { partition, command: routed, split }: Route,
+  row: OutcomeRow,
+  reader: LedgerReader,
+): OutcomeRow {
+  const command =
+    split && row.leg ? legCommand(split, row.leg, { id: split.id, index: 0, size: row.leg.size }) : routed;
+  if (command.kind === 'start_crossing') return ofCrossTransfer(command, row, reader);
+  if (partition === 0) return row;
+  return {
+    ...row,
+    debitHandle: globalHandle(partition, row.debitHandle),
+    creditHandle: globalHandle(partition, row.creditHandle),
+  };
+}
+
+function ofCrossTransfer(
+  { from, transfer }: StartCrossTransferCommand,
+  row: OutcomeRow,
+  reader: LedgerReader,
+): OutcomeRow {
+  if (ABOUT_TRANSACTION.has(row.result)) return { ...row, debitHandle: 0, creditHandle: 0, ledgerNumber: 0, scale: 0 };
+  const accountOf = (ref: AccountRef): AccountView | undefined =>
+    'name' in ref ? reader.account(ref.name) : undefined;
+  const payee = accountOf(transfer.credit);
+  const creditHandle = payee?.handle ?? 0;
+  // In a multi-payer transaction, the payer may be in a different partition than the one that responded.
+  if (row.ledgerNumber !== 0) return { ...row, debitHandle: globalHandle(from, row.debitHandle), creditHandle };
+  // The partition that refused the transfer has neither account, or has answered from the id of the transaction.
+  const payer = accountOf(transfer.debit);
+  const ledger = transfer.ledger === '' ? (payer ?? payee)?.ledger : reader.ledger(transfer.ledger);
+  return {
+    ...row,
+    debitHandle: payer?.handle ?? 0,
+    creditHandle,
+    ledgerNumber: ledger?.number ?? 0,
+    scale: ledger?.scale ?? 0,
+  };
+}
