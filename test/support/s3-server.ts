@@ -57,9 +57,16 @@ export class S3Server {
     const { folder, ports } = this;
     const flags = [
       ...SERVICES.flatMap((name, i) => [`-${name}.port=${ports[2 * i]}`, `-${name}.port.grpc=${ports[2 * i + 1]}`]),
-      ...['-ip=127.0.0.1', '-ip.bind=127.0.0.1', '-master.telemetry=false', '-s3.port.iceberg=0'],
-      ...['-master.volumeSizeLimitMB=256', '-volume.max=64', '-volume.minFreeSpace=0', `-dir=${folder}`],
-      ...['-s3', `-s3.config=${join(folder, 's3.json')}`],
+      '-ip=127.0.0.1',
+      '-ip.bind=127.0.0.1',
+      '-master.telemetry=false',
+      '-s3.port.iceberg=0',
+      '-master.volumeSizeLimitMB=256',
+      '-volume.max=64',
+      '-volume.minFreeSpace=0',
+      `-dir=${folder}`,
+      '-s3',
+      `-s3.config=${join(folder, 's3.json')}`,
       ...['s3', 'filer'].map((name) => `-${name}.localSocket=${join(folder, `${name}.sock`)}`),
     ];
     const output = openSync(join(folder, 'output'), 'a');

@@ -58,7 +58,7 @@ const BUGS: readonly Mutation[] = [
   {
     name: 'settlement-only-acknowledged',
     source: STEPS,
-    breaks: "The payee's partition acknowledges the settlement of a linked group, and keeps the amounts on hold.",
+    breaks: "The payee's partition acknowledges the settlement of a transaction, and keeps the amounts on hold.",
     edits: [{ file: RULES, original: `return this.payee.settle(command, context);`, replacement: ACKNOWLEDGE }],
   },
   {
@@ -119,7 +119,7 @@ const BUGS: readonly Mutation[] = [
   {
     name: 'acknowledged-before-the-payee-has-it',
     source: STEPS,
-    breaks: 'A linked group or a post is acknowledged as soon as it is decided.',
+    breaks: 'A transaction or a post is acknowledged as soon as it is decided.',
     edits: [
       {
         file: DRIVER,
@@ -143,8 +143,8 @@ const BUGS: readonly Mutation[] = [
   },
   {
     name: 'group-decided-one-by-one',
-    source: 'atomicity of linked groups',
-    breaks: 'Each transfer of a linked group is decided by the answer of its own payee.',
+    source: 'atomicity of transactions',
+    breaks: 'Each transfer of a transaction is decided by the answer of its own payee.',
     edits: [
       {
         file: DRIVER,
@@ -157,7 +157,7 @@ const BUGS: readonly Mutation[] = [
   {
     name: 'payers-post-a-cancelled-group',
     source: 'two-phase commit',
-    breaks: 'A group with payers in several partitions is paid where they can, and cancelled elsewhere.',
+    breaks: 'A transaction with payers in several partitions is applied where they can pay, and cancelled elsewhere.',
     edits: [
       {
         file: SPREAD,
@@ -169,14 +169,14 @@ const BUGS: readonly Mutation[] = [
   {
     name: 'group-committed-without-all-votes',
     source: 'two-phase commit',
-    breaks: 'A payer is told to pay for a group although another one cannot.',
+    breaks: 'A payer is told to pay for a transaction although another one cannot.',
     edits: [{ file: SPREAD, original: `result: results[i] ?? OK }`, replacement: `result: OK }` }],
   },
   {
     name: 'payer-forgets-its-vote',
     runs: LATE_RUNS,
     source: 'two-phase commit',
-    breaks: "A payer's partition forgets what it has answered about a group.",
+    breaks: "A payer's partition forgets what it has answered about a transaction.",
     edits: [
       {
         file: PAYER,
@@ -189,7 +189,7 @@ const BUGS: readonly Mutation[] = [
   {
     name: 'every-group-cancelled',
     source: 'liveness',
-    breaks: 'Every linked group is cancelled as if another partition were silent.',
+    breaks: 'Every transaction is cancelled as if another partition were silent.',
     edits: [
       {
         file: DRIVER,
@@ -307,7 +307,7 @@ const BUGS: readonly Mutation[] = [
   {
     name: 'money-appears-in-a-partition',
     source: 'double entry',
-    breaks: 'The settlement of a linked group credits a cent that no account has paid.',
+    breaks: 'The settlement of a transaction credits a cent that no account has paid.',
     edits: [
       {
         file: PAYEE,
