@@ -254,7 +254,9 @@ export function timeoutError(timeoutMs: number, isOutcomeUnknown: boolean, last:
   if (last === undefined) {
     return new LedgerError('DEADLINE_EXCEEDED', ClientReason.DEADLINE, `No answer within ${timeoutMs} ms.`);
   }
-  const message = `Gave up after ${timeoutMs} ms; nothing was done.${lastAttemptText}`;
+  // A period is already closed while its seal is being computed.
+  const effect = last.reason === 'SEAL_IN_PROGRESS' ? '' : '; nothing was done';
+  const message = `Gave up after ${timeoutMs} ms${effect}.${lastAttemptText}`;
   return new LedgerError(last.code, last.reason, message, options);
 }
 

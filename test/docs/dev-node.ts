@@ -7,7 +7,7 @@ import { ROOT } from './documents';
 
 const START_DEADLINE = 100_000;
 
-/** Runs `ledger-node --dev` on free ports, without its database, which no example needs. Requires `npm run build`. */
+/** Runs `ledger-node --dev` on free ports, by default without its database. Requires `npm run build`. */
 export class DevNode {
   private constructor(
     private readonly child: ChildProcess,
@@ -15,13 +15,13 @@ export class DevNode {
     readonly http: string,
   ) {}
 
-  static async start(): Promise<DevNode> {
+  static async start({ hasDatabase = false } = {}): Promise<DevNode> {
     const [rpc, gossip, http] = (await freePorts(3)).map((port) => `127.0.0.1:${port}`) as [string, string, string];
     const addresses = ['--rpc-addr', rpc, '--bind-addr', gossip, '--http-addr', http];
     const program = join(ROOT, 'dist', 'cli', 'ledger-node.js');
     const child = spawn(
       process.execPath,
-      [program, '--dev', '--database-url', 'off', '--log-level', 'warn', ...addresses],
+      [program, '--dev', ...(hasDatabase ? [] : ['--database-url', 'off']), '--log-level', 'warn', ...addresses],
       {
         stdio: ['ignore', 'ignore', 'inherit'],
       },

@@ -39,7 +39,7 @@ function pattern(output: string): RegExp {
 function preparation(rpc: string): string {
   return [
     'set -euo pipefail',
-    `npx() { [ "$1" = ledger ] || return 2; shift; node dist/cli/ledger.js --addr ${rpc} "$@"; }`,
+    `npx() { [ "$1" = ledger ] || return 2; shift; node dist/cli/ledger.js --addr ${rpc} --timeout 2m "$@"; }`,
     'command -v curl > /dev/null || curl() { node test/docs/curl.mjs "$@"; }',
   ].join('\n');
 }
@@ -64,7 +64,7 @@ let node: DevNode;
 
 // All pages share one node, as they do for a reader, so ids and accounts that collide show up here.
 beforeAll(async () => {
-  node = await DevNode.start();
+  node = await DevNode.start({ hasDatabase: true });
 }, START_DEADLINE);
 
 afterAll(async () => {
@@ -78,6 +78,7 @@ const PAGES: readonly (readonly [string, Example[]])[] = [
   ...['README.md', 'docs/getting-started.md', 'examples/README.md', 'examples/distributed-payment/README.md'].map(
     (path) => [path, examples(path)] as const,
   ),
+  ['docs/modelling.md', examples('docs/modelling.md')],
   ['examples/README.md again, in reverse order', examples('examples/README.md').reverse()],
   ['docs/getting-started.md again', examples('docs/getting-started.md').filter(({ output }) => output !== undefined)],
 ];

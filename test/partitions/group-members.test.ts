@@ -66,6 +66,15 @@ describe('moving a group to its desired members', () => {
     expect(nextMemberChange(view(learning, ids(1, 3), { mayVote }))).toEqual({ type: 'remove', id: id(2) });
   });
 
+  test('demotes a member that may no longer vote, but only after all other voters are promoted', () => {
+    const all = ids(1, 2, 3, 4, 5);
+    const mayVote = (node: string): boolean => node !== id(3);
+    const demotion = { type: 'setVoters', voters: ids(1, 2, 4, 5) };
+    expect(nextMemberChange(view(members(1, 2, 3, 4, 5), all, { mayVote }))).toEqual(demotion);
+    expect(nextMemberChange(view(members(1, 2, 3, 4), ids(1, 2, 3, 4), { mayVote }))).toBeUndefined();
+    expect(nextMemberChange(view(members(1, 2, 3, 4, 5), all, { mayVote, self: id(3) }))).toBeUndefined();
+  });
+
   test('does nothing if the members are as desired, or if no desired members are set', () => {
     expect(nextMemberChange(view(members(1, 2, 3), ids(1, 2, 3)))).toBeUndefined();
     expect(nextMemberChange(view(members(1, 2, 3), []))).toBeUndefined();

@@ -90,7 +90,7 @@ await main('run', async () => {
     options: { partitions: { type: 'string', default: '1' }, 'kill-leaders': { type: 'boolean', default: false } },
   });
   const postgres = await startPostgres();
-  const flags = ['--partitions', values.partitions];
+  const flags = ['--partitions', values.partitions, '--placement-keys'];
   const cluster = await clusterProcess.ClusterProcess.start({ nodes: 3, flags, database: postgres.url });
   onInterrupt(() => cluster.close());
   const ledger = async (...args) => {

@@ -1,11 +1,9 @@
 /** Reads and writes the YAML form of a chart of accounts. */
-import { readFileSync } from 'node:fs';
 import { parse, stringify, YAMLError } from 'yaml';
 import { z } from 'zod';
 import { type ChartInput, type ChartView } from '../../client';
 import { ACCOUNT_TYPES } from '../../ledger/accounting/chart';
 import { reasonOf } from '../../platform/error-text';
-import { decodeJson } from '../../service/text/json-text';
 import { UsageError } from './terminal';
 
 const NO_LIMIT = 'none';
@@ -27,8 +25,12 @@ const CHART = z.strictObject({
   ),
 });
 
-export function readChartFile(file: string): { readonly ledger: string | undefined; readonly chart: ChartInput } {
-  const parsed = CHART.safeParse(parseYaml(file));
+/** @param file the name of the text in error messages */
+export function parseChart(
+  file: string,
+  text: string,
+): { readonly ledger: string | undefined; readonly chart: ChartInput } {
+  const parsed = CHART.safeParse(parseYaml(file, text));
   if (!parsed.success) {
     const problems = parsed.error.issues.map(
       ({ path, message }) => `${z.core.toDotPath(path) || 'the chart'}: ${message}`,
@@ -47,9 +49,9 @@ export function readChartFile(file: string): { readonly ledger: string | undefin
 }
 
 /** The failsafe schema reads every value as text, so that a limit never passes through a floating-point number. */
-function parseYaml(file: string): unknown {
+function parseYaml(file: string, text: string): unknown {
   try {
-    return parse(decodeJson(readFileSync(file)), { schema: 'failsafe' });
+    return parse(text, { schema: 'failsafe' });
   } catch (error) {
     const isAlias = error instanceof ReferenceError;
     const reason = error instanceof YAMLError || isAlias ? error.message.split('\n')[0] : reasonOf(error);

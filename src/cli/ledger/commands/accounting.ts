@@ -6,6 +6,7 @@ import { addReadingOptions } from '../import/import-options';
 import { type JournalOptions } from '../journal/export-journal';
 import { chosenLedger, LEDGER_OPTION } from '../ledger-choice';
 import { timeText } from '../output';
+import { readDocument } from '../read-document';
 import { type ReconcileFlags } from '../reconcile/run-reconcile';
 import { oneOf, type Session } from '../session';
 import { UsageError } from '../terminal';
@@ -23,7 +24,7 @@ export function addAccountingCommands(program: Command, session: () => Session):
   chart
     .command('set')
     .description('replace the chart; existing accounts and balances do not change')
-    .argument('<file>', 'YAML file with the chart')
+    .argument('<file>', 'YAML file with the chart, or "-" for stdin')
     .option('--ledger <code>', 'ledger (default: the one that the file names, or the only one)')
     .action((file: string, { ledger }: LedgerFlag) => setChart(session(), file, ledger));
   chart
@@ -111,8 +112,8 @@ async function listLedgers(session: Session): Promise<void> {
 }
 
 async function setChart(session: Session, file: string, flag: string | undefined): Promise<void> {
-  const { readChartFile } = await import('../chart-file.js');
-  const { ledger: named, chart } = readChartFile(file);
+  const { parseChart } = await import('../chart-file.js');
+  const { ledger: named, chart } = parseChart(file, await readDocument(session.terminal, 'chart set', file));
   if (flag !== undefined && named !== undefined && flag !== named) {
     throw new UsageError(`chart set: the file is for the ledger ${named}, but --ledger says ${flag}`);
   }
