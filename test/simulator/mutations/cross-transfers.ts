@@ -106,13 +106,9 @@ const BUGS: readonly Mutation[] = [
     edits: [
       {
         file: ROUTES,
-        original: `transfer: { ...transfer, debit: { name: debit }, credit: { name: credit } },`,
-        replacement: `transfer: {
-        ...transfer,
-        id: { kind: 'text', text: formatId(transfer.id) + ' ' + (globalThis.attempts = (globalThis.attempts ?? 0) + 1) },
-        debit: { name: debit },
-        credit: { name: credit },
-      },`,
+        original: `const command = { kind: 'start_crossing', transfer: named, from, to } as const;`,
+        replacement: `const text = formatId(transfer.id) + ' ' + (globalThis.attempts = (globalThis.attempts ?? 0) + 1);
+    const command = { kind: 'start_crossing', transfer: { ...named, id: { kind: 'text', text } }, from, to };`,
       },
     ],
   },
