@@ -46,8 +46,7 @@ const STATES: Readonly<Record<string, (state: LedgerState) => void>> = {
       members: [{ transfer: { moved: 34n } }, { transfer: { moved: 66n } }],
     });
     expect(reader.transactionById(id('refund'))).toMatchObject({
-      labels: { order: 'zoë' },
-      members: [{ transfer: { moved: 4n } }, { transfer: { moved: 6n } }],
+      members: [{ transfer: { moved: 4n, labels: { order: 'zoë' } } }, { transfer: { moved: 6n } }],
     });
     expect(reader.transferById(id('hold'))).toMatchObject({
       labels: { seen: 'yes' },

@@ -83,7 +83,7 @@ export interface TransactionTotals {
 export interface TransactionView extends TransactionTotals {
   readonly id: string;
   readonly result: string;
-  /** The labels that all of its transfers have. */
+  /** The labels that all of its transfers were sent with. */
   readonly labels: Labels;
   readonly offset: number;
   readonly timestamp: number;

@@ -12,8 +12,19 @@ export const REMAINING = 'remaining';
 const PERCENTAGE = /^(\d{1,3})(?:\.(\d{1,9}))?%$/;
 const RATIO = /^(\d{1,12})\/(\d{1,12})$/;
 
+/** A program uses the same few shares again and again, and reading one takes several bigint divisions. */
+const knownShares = new Map<string, Fraction>();
+const MAX_KNOWN_SHARES = 1_000;
+
 /** Reads `85%`, `2.9%` or `1/3` in lowest terms. Returns undefined for other text, and for a share above 1. */
 export function parseShare(text: string): Fraction | undefined {
+  const fraction = knownShares.get(text) ?? readShare(text);
+  if (knownShares.size >= MAX_KNOWN_SHARES) knownShares.clear();
+  if (fraction !== undefined) knownShares.set(text, fraction);
+  return fraction;
+}
+
+function readShare(text: string): Fraction | undefined {
   const [, whole, decimals = ''] = PERCENTAGE.exec(text) ?? [];
   const [, above = '0', below = '0'] = RATIO.exec(text) ?? [];
   const numerator = BigInt(whole === undefined ? above : whole + decimals);

@@ -139,14 +139,15 @@ export class SplitRules {
   private applyLegs(split: Split, legs: readonly Leg[], context: ApplyContext, applyRecords: ApplyRecords): void {
     const { request, records } = split;
     const size = legs.length;
-    const parts = legs.flatMap((leg, index) => {
+    const parts: Buffer[] = [];
+    legs.forEach((leg, index) => {
       const position = { id: (records[index] as SplitCommand).id, index, size };
-      const record = encodeCommand(
-        legCommand(request, leg, position, conditionsOfMember(request.conditions, index, size)),
-      );
+      const conditions =
+        request.conditions.length === 0 ? undefined : conditionsOfMember(request.conditions, index, size);
+      const record = encodeCommand(legCommand(request, leg, position, conditions));
       const length = Buffer.allocUnsafe(LENGTH_BYTES);
       length.writeUInt32LE(record.length);
-      return [length, record];
+      parts.push(length, record);
     });
     applyRecords(Buffer.concat(parts), size);
     legs.forEach(({ choice, amount }, index) => context.markLeg(size - index, choice, size, amount));

@@ -63,17 +63,18 @@ export async function runSplit(
       request: index === 0 ? request : undefined,
     });
   }
-  const { outcomes, ...rest } = await apply(services, records, isDryRun, context);
+  const { outcomes, balances, position } = await apply(services, records, isDryRun, context);
   const explained = outcomes.map((outcome) =>
     outcome instanceof ItemError ? outcome : withFailedCondition(outcome, request.conditions),
   );
-  const legs = records.flatMap(({ id, index }): FlowLeg[] => {
+  const legs: FlowLeg[] = [];
+  for (const { id, index } of records) {
     const outcome = explained[index];
-    if (outcome === undefined || outcome instanceof ItemError || outcome.leg === undefined) return [];
-    return [{ command: legTransfer(request, outcome.leg, { id, index, size: outcome.leg.size }), outcome }];
-  });
+    if (outcome === undefined || outcome instanceof ItemError || outcome.leg === undefined) break;
+    legs.push({ command: legTransfer(request, outcome.leg, { id, index, size: outcome.leg.size }), outcome });
+  }
   const outcome = decidingOutcome(legs.length === 0 ? explained.slice(0, 1) : legs.map((leg) => leg.outcome));
-  return { id: formatId(request.id), outcome, legs, ...rest };
+  return { id: formatId(request.id), outcome, legs, balances, position };
 }
 
 /** Like `runSplit`, for a transaction whose transfers are already known. */
@@ -84,9 +85,9 @@ export async function runTransaction(
   isDryRun: boolean,
   context: CallContext,
 ): Promise<FlowResult> {
-  const { outcomes, ...rest } = await apply(services, commands, isDryRun, context);
+  const { outcomes, balances, position } = await apply(services, commands, isDryRun, context);
   const legs = commands.map((command, i) => ({ command, outcome: outcomes[i] as Outcome }));
-  return { id: formatId(id), outcome: decidingOutcome(outcomes), legs, ...rest };
+  return { id: formatId(id), outcome: decidingOutcome(outcomes), legs, balances, position };
 }
 
 /**

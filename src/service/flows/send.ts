@@ -26,7 +26,7 @@ export async function send(services: FlowServices, request: SendRequest, context
   if (known === undefined) await knownState(services.ledger, context.budget).catchUp();
   const ledger = known ?? ledgerOf(request, services.ledger.reader, context.access);
   const { order, amount } = ledger === known ? checked : orderOf(request, ledger);
-  const split = { ...shared, order, amount, ledger: ledger?.code ?? request.ledger };
+  const split = Object.assign(shared, { order, amount, ledger: ledger?.code ?? request.ledger });
   return runSplit(services, split, request.dry_run, context);
 }
 

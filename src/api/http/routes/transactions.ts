@@ -94,7 +94,7 @@ const StoredTransaction = named(
   z.object({
     id: Text,
     result: Text,
-    labels: LabelsJson.describe('The labels that all of its transfers have.'),
+    labels: LabelsJson.describe('The labels that all of its transfers were sent with.'),
     offset: Integer,
     timestamp: Microseconds,
     ...TOTALS.shape,
