@@ -16,7 +16,7 @@ import { type Admission } from '../../security/admission';
 import { type CallContext } from '../../service/call-context';
 import { type CallTrace, type CallTracer, traced } from '../../service/call-trace';
 import { type Budget, budgetOf, stepBudget } from '../../service/deadline';
-import { ApiError, toApiError, type OnUnexpectedError, shuttingDown } from '../../service/errors';
+import { type ApiError, toApiError, type OnUnexpectedError, shuttingDown } from '../../service/errors';
 import { type FeedClock, systemFeedClock } from '../../service/follow/wait-for-record';
 import { type Lease } from '../../service/limits/lease';
 import { type Limits } from '../../group/limits';

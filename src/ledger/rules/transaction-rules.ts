@@ -329,5 +329,8 @@ function idBytes(fields: TransferFields, id: IdFields): Uint8Array {
     id.kind === IdKind.TEXT
       ? fields.source.subarray(id.textStart, id.textStart + id.textLength)
       : new Uint8Array(id.words.buffer, 0, 16);
-  return Buffer.concat([Buffer.of(id.kind), bytes]);
+  const copy = Buffer.allocUnsafe(1 + bytes.length);
+  copy[0] = id.kind;
+  copy.set(bytes, 1);
+  return copy;
 }
