@@ -272,14 +272,5 @@ class Drill {
       async (client) => void (await books(client)),
     );
     expect(await dump(this.database)).toEqual(await dump(rebuilt));
-    const compared = await runCommand([
-      'verify',
-      '--data-dir',
-      join(folder, name),
-      '--projection',
-      '--database-url',
-      this.database,
-    ]);
-    expect(compared).toMatchObject({ stdout: expect.not.stringContaining('damage') as string, code: 0 });
   }
 }

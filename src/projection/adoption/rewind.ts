@@ -52,8 +52,9 @@ function keepTransfersSql(offset: number, oldClusterId: string): string {
  */
 const CHANGES_BALANCES = `(CASE
   WHEN t.result = 'ok'
-    THEN NOT (replace(t.kind, 'arrival_', '') IN ('pending', 'adjust') AND t.amount_released IS NULL
-              AND coalesce(t.unknown_debit, t.unknown_credit) IS NOT NULL)
+    THEN NOT (replace(t.kind, 'arrival_', '') IN ('pending', 'adjust') AND t.amount_held IS NOT NULL
+              AND EXISTS (SELECT FROM ledger.crossings c
+                           WHERE c.id = t.id AND c.ended_offset = t.log_offset AND c.began_at < t.time))
   WHEN t.kind = 'crossing' THEN coalesce(t.amount_held, t.amount_released, t.amount_moved) > 0
   ELSE EXISTS (SELECT FROM ledger.crossings c
                  JOIN ledger.transfers s ON s.partition = c.partition AND s.log_offset = c.start_offset
