@@ -21,7 +21,7 @@ export async function readBalances(
     const names = random.chance(0.5) ? all : [all[random.below(all.length)]!];
     const node = nodes[random.below(nodes.length)]!;
     const check = history.reads.begin();
-    const attempt = await requests.attempt(node, DEADLINE_MS + 50, ({ service }) =>
+    const attempt = await requests.attempt(node, DEADLINE_MS + 50, async ({ service }) =>
       service.ledger
         .ofAccounts(names)
         .read(
