@@ -54,7 +54,7 @@ export class AccountsPort implements WatchPort {
         if (remainingMs() <= pauseMs) throw stillInFlight();
         await pause(set.time, pauseMs);
       } else if (set.time.now() >= until) throw stillLagging();
-      else await this.catchUp(lagging, consistency, remainingMs());
+      else await this.catchUp(lagging, awaited, consistency, remainingMs());
     }
   }
 
@@ -128,17 +128,30 @@ export class AccountsPort implements WatchPort {
     });
   }
 
-  private async catchUp(lagging: readonly number[], { level }: Consistency, deadlineMs: number): Promise<void> {
+  /**
+   * Waits until the lagging replicas have the needed records, or else everything that their partitions have committed.
+   * Under load the first usually happens much sooner, and the read can go on before other replicas advance again.
+   */
+  private async catchUp(
+    lagging: readonly number[],
+    needed: ReadonlyMap<number, number>,
+    { level }: Consistency,
+    deadlineMs: number,
+  ): Promise<void> {
+    const { set } = this;
     const isStale = level === 'STALE';
+    const controller = new AbortController();
     try {
-      await this.set.barrier(
-        lagging,
-        { level: 'LINEARIZABLE' },
-        isStale ? Math.min(STALE_WAIT_MS, deadlineMs / 2) : deadlineMs,
+      const applied = lagging.map(async (partition) =>
+        set.port(partition).waitForOffset((needed.get(partition) ?? 0) - 1, controller.signal),
       );
+      const timeoutMs = isStale ? Math.min(STALE_WAIT_MS, deadlineMs / 2) : deadlineMs;
+      await Promise.race([Promise.all(applied), set.barrier(lagging, { level: 'LINEARIZABLE' }, timeoutMs)]);
     } catch (error) {
       // A stale read is answered even if this node cannot reach a leader.
       if (!isStale || !(error instanceof NodeError)) throw error;
+    } finally {
+      controller.abort();
     }
   }
 }
