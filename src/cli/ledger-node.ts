@@ -115,7 +115,9 @@ async function main(): Promise<void> {
     optimiseEarly();
     // From here on, the running node reports uncaught errors in its own log.
     stopReporting();
-    process.exitCode = await runNode(config);
+    const fillDemo = async (address: string): Promise<void> =>
+      (await import('./demo/fill-demo.js')).fillDemo(address, config.database.kind !== 'off');
+    process.exitCode = await runNode(config, config.demo ? fillDemo : undefined);
   });
   try {
     await program.parseAsync(process.argv);

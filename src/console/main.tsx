@@ -1,119 +1,95 @@
 import { render } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
-import { Accounts, AccountView } from './accounts';
-import { ClusterView } from './cluster';
-import { Log } from './log';
-import { Notices } from './notices';
-import { Overview } from './overview';
-import { ProofView } from './proof';
-import { useSamples, type MonitorState } from './samples';
-import { Search } from './search';
-import { StreamList, StreamView } from './streams';
-import './style.css';
-import { Transfers, TransferView } from './transfers';
-import { WebhookList } from './webhooks';
+import { useEffect, useRef } from 'preact/hooks';
+import { AccountPage } from './accounts/account-page';
+import { AccountsPage } from './accounts/accounts-page';
+import { monitorCluster } from './api/cluster-monitor';
+import { BooksPage } from './books/books-page';
+import { HomePage } from './home/home-page';
+import { ClusterPage } from './operations/cluster-page';
+import { LogPage } from './operations/log-page';
+import { StreamPage, StreamsPage } from './operations/streams-page';
+import { WebhooksPage } from './operations/webhooks-page';
+import { Notices } from './shell/notices';
+import { link, useRoute } from './shell/router';
+import { Search } from './shell/search';
+import { Sidebar } from './shell/sidebar';
+import './styles/base.css';
+import './styles/shell.css';
+import './styles/components.css';
+import { DetailPage } from './transactions/detail-page';
+import { ProofPage } from './transactions/proof-page';
+import { TransactionsPage } from './transactions/transactions-page';
+import { Page } from './ui/layout';
+import { Empty } from './ui/states';
 
-const PAGES = {
-  '': 'Overview',
-  accounts: 'Accounts',
-  transfers: 'Transfers',
-  log: 'Log',
-  streams: 'Streams',
-  cluster: 'Cluster',
-  webhooks: 'Webhooks',
-};
-
-/**
- * Returns the current route. It is kept in the URL fragment, so that every view has a link that works on every node.
- */
-function useRoute(): readonly string[] {
-  const read = (): readonly string[] => location.hash.replace(/^#\/?/, '').split('/').map(decodeURIComponent);
-  const [route, setRoute] = useState(read);
-  useEffect(() => {
-    const changed = (): void => {
-      setRoute(read());
-      // Move the focus and scroll to the top, as a browser does when it loads a new page.
-      focusMain();
-      scrollTo(0, 0);
-    };
-    addEventListener('hashchange', changed);
-    return () => removeEventListener('hashchange', changed);
-  }, []);
-  return route;
+function CurrentPage({ segments: [page = '', name, part] }: { segments: readonly string[] }) {
+  switch (page) {
+    case '':
+      return <HomePage />;
+    case 'transfers':
+    case 'transactions':
+      if (name === undefined) return <TransactionsPage />;
+      return part === 'proof' ? (
+        <ProofPage id={name} />
+      ) : (
+        <DetailPage id={name} isTransaction={page === 'transactions'} />
+      );
+    case 'accounts':
+      return name === undefined ? <AccountsPage /> : <AccountPage name={name} />;
+    case 'books':
+      return <BooksPage tab={name} />;
+    case 'cluster':
+      return <ClusterPage />;
+    case 'streams':
+      return name === undefined ? <StreamsPage /> : <StreamPage name={name} />;
+    case 'webhooks':
+      return <WebhooksPage />;
+    case 'log':
+      return <LogPage />;
+    default:
+      return (
+        <Page title="Not found">
+          <Empty title="There is no such page">
+            <a href="#/">Go to Home</a>
+          </Empty>
+        </Page>
+      );
+  }
 }
 
 function App() {
-  const [page = '', name, part] = useRoute();
-  const monitor = useSamples();
+  const { segments } = useRoute();
+  const main = useRef<HTMLElement>(null);
+  const path = link(segments);
+  const shownPath = useRef(path);
   useEffect(() => {
-    document.title = [name ?? PAGES[page as keyof typeof PAGES], 'ledger-node'].join(' · ');
-  }, [page, name]);
+    if (shownPath.current === path) return;
+    shownPath.current = path;
+    // Move the focus and scroll to the top, as a browser does when it loads a new page.
+    main.current?.focus();
+    scrollTo(0, 0);
+  }, [path]);
+  // The URL fragment is used for routing, so the browser cannot jump to `#main` itself.
+  const skip = (event: Event): void => {
+    event.preventDefault();
+    main.current?.focus();
+  };
   return (
     <>
       <a class="skip" href="#main" onClick={skip}>
         Skip to the content
       </a>
-      <nav aria-label="Pages">
-        {Object.entries(PAGES).map(([path, title]) => (
-          <a key={path} href={`#/${path}`} aria-current={path === page ? 'page' : undefined}>
-            {title}
-          </a>
-        ))}
+      <Sidebar page={segments[0] ?? ''} />
+      <header class="topbar">
         <Search />
-      </nav>
-      <main id="main" tabIndex={-1}>
-        <Notices {...monitor} />
-        <Page page={page} name={name} part={part} monitor={monitor} />
+      </header>
+      <main id="main" ref={main} tabIndex={-1}>
+        <Notices />
+        <CurrentPage key={path} segments={segments} />
       </main>
-      <footer>
-        <a href="/openapi.json">openapi.json</a> <a href="/metrics">metrics</a>
-      </footer>
     </>
   );
 }
 
-/** Handles the skip link. The URL fragment is used for routing, so the browser cannot jump to `#main` itself. */
-function skip(event: Event): void {
-  event.preventDefault();
-  focusMain();
-}
-
-function focusMain(): void {
-  document.getElementById('main')?.focus();
-}
-
-interface PageProps {
-  readonly page: string;
-  readonly name: string | undefined;
-  readonly part: string | undefined;
-  readonly monitor: MonitorState;
-}
-
-function Page({ page, name, part, monitor }: PageProps) {
-  const cluster = monitor.samples.findLast((sample) => sample.cluster)?.cluster;
-  if (page === 'accounts') return name === undefined ? <Accounts /> : <AccountView key={name} name={name} />;
-  if (page === 'find') return <Accounts key={name} start={name} />;
-  if (page === 'transfers' && name !== undefined && part === 'proof') return <ProofView key={name} id={name} />;
-  if (page === 'transfers') return name === undefined ? <Transfers /> : <TransferView key={name} id={name} />;
-  if (page === 'webhooks') return <WebhookList />;
-  if (page === '') return <Overview {...monitor} />;
-  if (!cluster) return <p>Loading…</p>;
-  if (page === 'cluster') return <ClusterView cluster={cluster} samples={monitor.samples} />;
-  if (page === 'log') return <Log nextOffset={cluster.groups[0]?.next_offset ?? 0} />;
-  if (page === 'streams')
-    return name === undefined ? <StreamList cluster={cluster} /> : <StreamView key={name} name={name} />;
-  return <p>There is no such page.</p>;
-}
-
-/** Pressing `/` focuses the search field. */
-addEventListener('keydown', (event) => {
-  const isTyping = event.target instanceof HTMLElement && event.target.matches('input, select, textarea');
-  const search = ['main', 'nav']
-    .map((part) => document.querySelector<HTMLElement>(`${part} [data-search]`))
-    .find((found) => found !== null);
-  if (event.key !== '/' || isTyping || !search) return;
-  event.preventDefault();
-  search.focus();
-});
-
+void monitorCluster();
 render(<App />, document.getElementById('app')!);

@@ -121,8 +121,41 @@ export interface SumsResult {
   readonly sums: readonly SumRow[];
 }
 
+export interface ActivityQuery {
+  readonly kind: 'activity';
+  readonly ledger: string;
+  /** The earliest effective time, in microseconds since the Unix epoch. */
+  readonly from: number;
+}
+
+export interface ActivityResult {
+  /** The transfers of each day in UTC, by result. */
+  readonly days: readonly {
+    readonly day: string;
+    readonly result: string;
+    readonly count: number;
+    readonly amount: string;
+  }[];
+  readonly holds: { readonly count: number; readonly amount: string };
+  /** False if the range has more records than the query reads. */
+  readonly isComplete: boolean;
+}
+
+export interface SearchQuery {
+  readonly kind: 'search';
+  readonly text: string;
+  /** Applies to accounts and to transfers separately. */
+  readonly limit: number;
+}
+
+/** The names and ids of the matches. */
+export interface SearchResult {
+  readonly accounts: readonly string[];
+  readonly transfers: readonly string[];
+}
+
 export type AccountHistoryQuery = PastBalanceQuery | PastTransfersQuery;
-export type HistoryQuery = AccountHistoryQuery | SumsQuery;
+export type HistoryQuery = AccountHistoryQuery | SumsQuery | ActivityQuery | SearchQuery;
 
 export interface PastBalance {
   readonly debitsPosted: string;
@@ -204,6 +237,8 @@ export interface PastTransfersResult {
 }
 
 export interface HistoryResults {
+  readonly activity: ActivityResult;
+  readonly search: SearchResult;
   readonly balance: PastBalanceResult;
   readonly transfers: PastTransfersResult;
   readonly sums: SumsResult;

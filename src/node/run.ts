@@ -9,11 +9,14 @@ import { LedgerNode } from './ledger-node';
 /** Time limit for a shutdown. The next start recovers anything that was not closed by then. */
 const STOP_TIMEOUT_MS = 9_500;
 
+/** Writes the data of `--demo` to the node at a gRPC address. */
+type FillDemo = (address: string) => Promise<void>;
+
 /**
  * Runs a node until a signal stops it. The node stays a member of its cluster.
  * @returns the exit status
  */
-export async function runNode(given: NodeConfig): Promise<number> {
+export async function runNode(given: NodeConfig, fillDemo?: FillDemo): Promise<number> {
   letHeapGrow();
   const config = given.dev ? { ...given, dataDir: await mkdtemp(join(tmpdir(), 'ledger-node-dev-')) } : given;
   const log = nodeLogger(config);
@@ -28,16 +31,25 @@ export async function runNode(given: NodeConfig): Promise<number> {
   process.on('uncaughtException', fatal);
   process.on('unhandledRejection', fatal);
   try {
-    return await runUntilStopped(new LedgerNode(config, log, fatal, { environment: process.env }), log);
+    return await runUntilStopped(new LedgerNode(config, log, fatal, { environment: process.env }), log, fillDemo);
   } finally {
     if (config.dev) await rm(config.dataDir, { recursive: true, force: true });
   }
 }
 
-async function runUntilStopped(node: LedgerNode, log: ReturnType<typeof nodeLogger>): Promise<number> {
+async function runUntilStopped(
+  node: LedgerNode,
+  log: ReturnType<typeof nodeLogger>,
+  fillDemo?: FillDemo,
+): Promise<number> {
   const stopped = Promise.race([stopOnSignals(node, log), stopWhenRemoved(node, log)]);
   try {
     await node.start();
+    if (fillDemo) {
+      await Promise.race([fillDemo(node.addresses.rpc), stopped]);
+      if (!node.isStopping)
+        log.info({ http: node.addresses.http }, 'the demo data is ready; open the console at the HTTP address');
+    }
   } catch (error) {
     if (node.isStopping) return stopped;
     await node.stop();

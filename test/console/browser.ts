@@ -1,5 +1,6 @@
 import { spawnSync } from 'node:child_process';
-import { type Browser, chromium } from 'playwright-core';
+import { readFileSync } from 'node:fs';
+import { type Browser, chromium, type Page } from 'playwright-core';
 
 /** Without the last four flags, Chromium contacts its vendor's servers at every start. */
 const FLAGS = [
@@ -22,4 +23,29 @@ export const CHROMIUM = ['chromium', 'google-chrome', 'chromium-browser'].find(
 export function openBrowser(): Promise<Browser> {
   const found = spawnSync('which', [CHROMIUM ?? 'chromium'], { encoding: 'utf8' }).stdout.trim();
   return chromium.launch({ executablePath: found, args: FLAGS, timeout: START_MS });
+}
+
+/** Waits until the page has replaced its placeholders, and no longer waits for a node that is catching up. */
+export async function untilLoaded(page: Page): Promise<void> {
+  // A page can request more once its first data has been drawn, so the condition has to hold in several frames.
+  const isLoaded = `new Promise((resolve) => {
+    let frames = 0;
+    const check = () => {
+      const isWaiting = !document.querySelector('h1') || document.querySelector('.skeleton') ||
+        [...document.querySelectorAll('.failure')].some((one) => one.textContent.includes('Try again'));
+      frames = isWaiting ? 0 : frames + 1;
+      if (frames === 4) resolve();
+      else requestAnimationFrame(check);
+    };
+    check();
+  })`;
+  await page.evaluate(isLoaded);
+}
+
+/** Runs axe-core. It is evaluated, because the page's Content Security Policy forbids adding a script. */
+export async function accessibilityViolations(page: Page): Promise<string[]> {
+  if (await page.evaluate('!window.axe'))
+    await page.evaluate(readFileSync(require.resolve('axe-core/axe.min.js'), 'utf8'));
+  return page.evaluate(`axe.run({ iframes: false, resultTypes: ['violations'] }).then(({ violations }) =>
+    violations.map(({ id, nodes }) => id + ': ' + nodes[0].html + ' ' + nodes[0].failureSummary))`);
 }

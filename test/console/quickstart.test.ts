@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { sayNotRun } from '../support/small-disk';
+import { reportSkipped } from '../support/optional-tests';
 import { CHROMIUM, openBrowser } from './browser';
 
 const PATIENCE = 120_000;
@@ -40,14 +40,16 @@ async function strangerFindsPayment() {
     const page = await browser.newPage();
     page.setDefaultTimeout(PATIENCE);
     await page.goto(url);
-    await page.getByText(/node-\d leads/).waitFor();
-    await page.getByRole('searchbox').fill('Bob');
+    await page.getByText(/led by node-\d/).waitFor();
+    // The search needs the projection, which has caught up once the list shows the payment.
+    await page.getByRole('link', { name: 'Bob' }).first().waitFor();
+    await page.getByRole('combobox', { name: 'Search' }).fill('Bob');
     await page.keyboard.press('Enter');
     await page.getByRole('heading', { name: 'Bob' }).waitFor();
     const payment = page.getByRole('row').filter({ hasText: 'Alice' });
-    expect(await payment.getByRole('cell').last().textContent()).toBe('0.50');
+    expect(await payment.getByRole('cell').last().textContent()).toBe('0.50 USD');
     await payment.getByRole('link').first().click();
-    await page.getByRole('link', { name: 'Proof' }).click();
+    await page.getByRole('link', { name: 'View proof' }).click();
     await page.getByText('in the log that a node has signed').waitFor();
   } finally {
     await browser.close();
@@ -55,5 +57,5 @@ async function strangerFindsPayment() {
 }
 
 const TITLE = 'a stranger finds who leads, the payment of Bob and its proof, by links and the search box only';
-if (CHROMIUM === undefined) sayNotRun(TITLE, 'there is no Chromium on PATH');
+if (CHROMIUM === undefined) reportSkipped(TITLE, 'there is no Chromium on PATH');
 else test(TITLE, strangerFindsPayment);

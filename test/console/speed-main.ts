@@ -9,13 +9,16 @@ import { Workload } from '../../src/bench/load/workload';
 import { start as startPostgres } from '../support/postgres';
 import { openBrowser } from './browser';
 
-const ACCOUNTS = 10_000;
 const ROWS_PER_BATCH = 8_190;
 const STEP_SECONDS = 5;
 const PATIENCE = 1_800_000;
 
 const { values } = parseArgs({
-  options: { transfers: { type: 'string', default: '10000000' }, rounds: { type: 'string', default: '15' } },
+  options: {
+    accounts: { type: 'string', default: '1000000' },
+    transfers: { type: 'string', default: '10000000' },
+    rounds: { type: 'string', default: '15' },
+  },
 });
 const TRANSFERS = Number(values.transfers);
 const ROUNDS = Number(values.rounds);
@@ -24,7 +27,7 @@ const say = (text) => process.stderr.write(`${text}\n`);
 async function fill(node, signal) {
   const workload = await Workload.prepare({
     addresses: [node.addresses.rpc],
-    accounts: ACCOUNTS,
+    accounts: Number(values.accounts),
     signal,
     timeoutMs: PATIENCE,
   });
@@ -62,14 +65,16 @@ async function pagesOf(node) {
   const { accounts } = await ask(node, '/api/v1/accounts?page_size=1');
   const { transfers } = await ask(node, '/api/v1/transfers?newest_first=true&page_size=1');
   return [
-    ['overview', '', 'figure canvas'],
-    ['accounts', 'accounts', 'tbody tr:nth-child(100)'],
-    ['account', `accounts/${encodeURIComponent(accounts[0].name)}`, 'tbody tr:nth-child(10)'],
-    ['transfers', 'transfers', 'tbody tr:nth-child(100)'],
+    ['home', '', 'tbody tr:nth-child(5)'],
+    ['home, with totals and volume', '', '.stats ~ .columns canvas'],
+    ['account tree', 'accounts', 'tbody tr'],
+    ['account list', 'accounts?view=list', 'tbody tr:nth-child(100)'],
+    ['account', `accounts/${encodeURIComponent(accounts[0].name)}`, 'tbody tr'],
+    ['transactions', 'transactions', 'tbody tr:nth-child(100)'],
     ['transfer', `transfers/${transfers[0].request_id}`, 'dl'],
     ['proof', `transfers/${transfers[0].request_id}/proof`, 'dl'],
+    ['trial balance', 'books/trial-balance', 'tbody tr'],
     ['log', 'log', 'tbody tr:nth-child(10)'],
-    ['streams', 'streams', 'table'],
     ['cluster', 'cluster', 'table'],
   ];
 }
@@ -156,7 +161,7 @@ export async function main() {
     browser = await openBrowser();
     const page = await browser.newPage();
     await page.goto(`http://${node.addresses.http}/`);
-    await page.getByText(/ leads; /).waitFor();
+    await page.getByText(/ led by /).waitFor();
     print(await measure(node, page));
     return 0;
   } finally {

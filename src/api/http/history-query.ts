@@ -34,7 +34,7 @@ export const TRANSFER_FILTERS = {
   max_amount: optionalText('Maximum amount, inclusive.'),
   id: optionalList('Only transfers with one of these ids; at most 1,000.'),
   kind: optionalList('Only these kinds: plain, pending, post, void, adjust, reversal, expiry.'),
-  result: optionalList('Names of results, or `any`; `ok` if omitted.'),
+  result: optionalList('Names of results, `refused` or `any`; `ok` if omitted.'),
   code: optionalList('Only transfers with one of these codes.'),
 };
 

@@ -8,6 +8,7 @@ import { type Access } from '../../security/access';
 import { type CallPermission } from '../../security/permissions/call-permissions';
 import { type Backend } from '../../service/backend';
 import { type CallContext } from '../../service/call-context';
+import { type MetricsHistory } from '../../service/cluster/metrics-history';
 import { type TransferWrites } from '../../service/ledger/transfer-writes';
 import { type Lease } from '../../service/limits/lease';
 import { type CallClass, classOfCall } from '../../service/limits/limiter';
@@ -27,6 +28,7 @@ export interface Services {
   readonly partitions: Partitions;
   readonly transfers: TransferWrites;
   readonly cors: ConsoleCors;
+  readonly metrics: MetricsHistory;
   readonly isStopping: () => boolean;
 }
 

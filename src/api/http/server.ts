@@ -30,6 +30,7 @@ import { type Match, MethodNotAllowed, Router } from './router';
 import { type Route, type Services } from './route';
 import { ROUTES } from './routes';
 import { addTls } from './tls';
+import { MetricsHistory } from '../../service/cluster/metrics-history';
 import { type Backend } from '../../service/backend';
 
 /** How long a caller may take to send its headers, and to send its whole request. */
@@ -136,9 +137,11 @@ class HttpApi {
     this.cors = new ConsoleCors(node.cluster);
     this.guard = new RequestGuard(this.cors, options.host, options.allowedHosts ?? []);
     const partitions = new Partitions(node);
+    const metrics = new MetricsHistory(node);
+    metrics.start();
     const quota = options.refusalQuota ?? new RefusalQuota();
     const transfers = new TransferWrites(node.ledger, limits, quota, new TransferCoalescer(node.ledger));
-    this.services = { node, limits, partitions, transfers, cors: this.cors, isStopping: () => this.stopping };
+    this.services = { node, limits, partitions, transfers, cors: this.cors, metrics, isStopping: () => this.stopping };
   }
 
   get stopping(): boolean {
@@ -148,6 +151,7 @@ class HttpApi {
   /** Refuses new writes and ends event streams. */
   close(): void {
     this.stop.abort();
+    this.services.metrics.stop();
   }
 
   /** @param awaitsContinue whether the caller sends its body only after `100 Continue` */

@@ -82,6 +82,7 @@ export interface NodeConfig {
   readonly logFormat: 'json' | 'pretty';
   readonly insecure: boolean;
   readonly dev: boolean;
+  readonly demo: boolean;
 }
 
 const LOG_LEVELS = ['fatal', 'error', 'warn', 'info', 'debug', 'trace'] as const;
@@ -241,6 +242,7 @@ const SCHEMA = z.strictObject({
   insecure: flag,
   dev: flag,
   'placement-keys': flag,
+  demo: flag,
 });
 
 export type RawOptions = Readonly<Record<string, string | boolean>>;
@@ -296,6 +298,7 @@ export function nodeConfig(raw: RawOptions, isTerminal: boolean): NodeConfig {
     logFormat: options['log-format'] ?? (isTerminal ? 'pretty' : 'json'),
     insecure: options.insecure,
     dev: options.dev,
+    demo: options.demo,
   };
   checkCombination(config, raw);
   return config;
@@ -329,6 +332,10 @@ function checkCombination(config: NodeConfig, raw: RawOptions): void {
       `--heartbeat-interval ${config.heartbeatInterval} ms is too long for --election-timeout ${config.electionTimeout[0]} ms: ` +
         'the shortest election timeout must be at least two heartbeats',
     );
+  }
+  if (config.demo && !config.dev) throw new OptionError('--demo writes made-up data, so it needs --dev');
+  if (config.demo && (config.serverTls || config.policyFiles || config.issuer)) {
+    throw new OptionError('--demo writes its data without credentials, so it takes no TLS, policy or token issuer');
   }
   if (config.dev && (config.startJoinAddrs.length > 0 || raw['data-dir'] !== undefined || config.nonVoter)) {
     throw new OptionError('--dev is one throw-away node: it takes no --start-join-addrs, --data-dir or --non-voter');

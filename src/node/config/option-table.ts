@@ -88,6 +88,7 @@ export const OPTIONS: readonly OptionSpec[] = [
   value('log-format', 'json|pretty', 'format of the log lines (default: pretty on a terminal, else json)'),
   toggle('insecure', 'listen beyond loopback without TLS'),
   toggle('dev', 'one throw-away node with a temporary data directory and an open USD ledger'),
+  toggle('demo', 'with --dev: start with three months of data of a marketplace'),
 ];
 
 export function environmentName(option: string): string {

@@ -2,6 +2,8 @@
  * Answers history queries in the projection process. It limits their concurrency, and makes each query wait until the
  * projection is recent enough.
  */
+import { queryActivity } from './activity-query';
+import { querySearch } from './search-query';
 import { querySums } from './sums-query';
 import { type HistoryResultOf, type AsOf, type HistoryQuery } from '../../ledger/history';
 import { type ProjectorIdentity } from '../checkpoint';
@@ -93,6 +95,8 @@ export class HistoryService {
   private queryResult(query: HistoryQuery, isLate: () => boolean): Promise<HistoryResultOf<HistoryQuery> | undefined> {
     const { database } = this;
     const { group } = this.owner;
+    if (query.kind === 'activity') return queryActivity(database, group, query);
+    if (query.kind === 'search') return querySearch(database, group, query);
     if (query.kind === 'sums') return querySums(database, group, query);
     return query.kind === 'balance'
       ? queryBalance(database, group, query.account, query.at)

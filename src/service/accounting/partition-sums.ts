@@ -3,6 +3,7 @@ import { type SumsQuery } from '../../ledger/history';
 import { IN_TRANSIT_PREFIX } from '../../partitions/account-placement';
 import { type Ledger } from '../../partitions/ledger';
 import { parseMinorUnits } from '../../projection/history/number-parsing';
+import { queryEveryPartition } from '../history/every-partition';
 
 /** Amounts are in minor units. `opening` is credits minus debits. */
 export interface Sums {
@@ -38,8 +39,7 @@ export function isInTransit({ partitionCount }: Pick<Ledger, 'partitionCount'>, 
   return partitionCount > 1 && name.startsWith(IN_TRANSIT_PREFIX);
 }
 
-/** Each partition answers once its projection has everything that this node has applied. */
-export function partitionSums(
+export async function partitionSums(
   ledger: Ledger,
   query: Omit<SumsQuery, 'kind' | 'inTransitPrefix'>,
   scale: number,
@@ -47,16 +47,13 @@ export function partitionSums(
 ): Promise<NamedSums[][]> {
   const { partitionCount } = ledger;
   const full: SumsQuery = { ...query, kind: 'sums', ...(partitionCount > 1 && { inTransitPrefix: IN_TRANSIT_PREFIX }) };
-  return Promise.all(
-    Array.from({ length: partitionCount }, async (_, partition) => {
-      const needs = { index: ledger.partition(partition).position().appliedIndex, offset: -1 };
-      const { sums } = await ledger.history(partition, full, needs, deadlineMs);
-      return sums.map(({ opening, debits, credits, ...rest }) => ({
-        ...rest,
-        opening: parseMinorUnits(opening, scale),
-        debits: parseMinorUnits(debits, scale),
-        credits: parseMinorUnits(credits, scale),
-      }));
-    }),
+  const parts = await queryEveryPartition(ledger, full, deadlineMs);
+  return parts.map(({ sums }) =>
+    sums.map(({ opening, debits, credits, ...rest }) => ({
+      ...rest,
+      opening: parseMinorUnits(opening, scale),
+      debits: parseMinorUnits(debits, scale),
+      credits: parseMinorUnits(credits, scale),
+    })),
   );
 }

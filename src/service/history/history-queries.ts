@@ -3,7 +3,7 @@ import { type HistoryPoint, type TimeBasis, type PastTransfersQuery } from '../.
 import { normaliseAmount } from '../../ledger/commands/amounts';
 import { formatId, isLedgerCode, normaliseId } from '../../ledger/commands/identifiers';
 import { type LedgerReader } from '../../ledger/reader';
-import { resultCodeByName } from '../../ledger/commands/result-codes';
+import { ResultCode, resultCodeByName, resultName } from '../../ledger/commands/result-codes';
 import { type Access } from '../../security/access';
 import { type ApiError, errorForResult, invalid, refusalInfo } from '../errors';
 import { DEFAULT_PAGE_ITEMS, type Limits } from '../../group/limits';
@@ -16,6 +16,11 @@ import { labelFilterOf } from '../ledger/label-items';
 export const PAST_KINDS = ['plain', 'pending', 'post', 'void', 'reversal', 'adjust', 'expiry'] as const;
 /** Filter value that matches every result. */
 const ANY_RESULT = 'any';
+/** Filter value that matches every result except `ok`. */
+const ANY_REFUSAL = 'refused';
+const REFUSALS = Object.values(ResultCode).flatMap((code) =>
+  typeof code === 'string' || code === ResultCode.OK ? [] : resultName(code),
+);
 const SIDES: readonly string[] = ['debit', 'credit'];
 
 /** The criteria of a transfer list. Absent criteria are empty or undefined. */
@@ -123,10 +128,11 @@ function parseId(text: string): string {
 function parseResults(results: readonly string[]): string[] | undefined {
   if (results.length === 0) return ['ok'];
   if (results.includes(ANY_RESULT)) return undefined;
-  const invalidValue = results.find((name) => resultCodeByName(name) === undefined);
+  const names = [...new Set(results)].flatMap((name) => (name === ANY_REFUSAL ? REFUSALS : name));
+  const invalidValue = names.find((name) => resultCodeByName(name) === undefined);
   if (invalidValue !== undefined)
     throw filterError('results', `"${invalidValue}" is not a result; "${ANY_RESULT}" matches all.`);
-  return [...results];
+  return names;
 }
 
 function parseAmount(text: string, field: string): string | undefined {

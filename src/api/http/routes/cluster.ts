@@ -55,6 +55,7 @@ export const Cluster = named(
     leader: Text.nullable(),
     members: z.array(z.object(MEMBER.shape)),
     groups: z.array(z.object(GROUP.shape)),
+    ledger_partitions: Integer.describe('The partitions of the ledger are the first groups.'),
     projection: z.object({ state: Text, lag_records: Integer }),
     archive: z.object({ state: Text, lag_ms: Integer }),
     write_seconds: WriteSeconds.optional(),
@@ -67,6 +68,7 @@ export const Access = named(
   z.object({
     subject: Text.describe('Identity of the caller; empty without credentials.'),
     everywhere: z.array(z.enum(ACTIONS)).describe('The actions that the caller may perform on all objects.'),
+    somewhere: z.array(z.enum(ACTIONS)).describe('The actions that the caller may perform on at least some objects.'),
     transfer: z.boolean().optional().describe('Whether the caller may make the payment that the parameters describe.'),
   }),
 );
@@ -90,6 +92,7 @@ export const CLUSTER_ROUTES = [
         leader: cluster.leaderName() ?? null,
         members: cluster.members().map(MEMBER.json),
         groups: groups.map(GROUP.json),
+        ledger_partitions: ledger.partitionCount,
         projection: { state: projection, lag_records: projectionLagRecords },
         archive: { state: archive?.state ?? 'off', lag_ms: archive?.lagMs ?? 0 },
         write_seconds: times && { bounds: times.bounds, counts: [...times.counts], sum: times.sum },
@@ -128,11 +131,12 @@ export const CLUSTER_ROUTES = [
     handle({ access: { caller, grants }, query }) {
       const [ledger, from, to] = [query.get('ledger'), query.get('from'), query.get('to')];
       const everywhere = ACTIONS.filter((action) => grants.allowsAll(action));
-      if (!ledger || !from || !to) return ok({ subject: caller.subject, everywhere });
+      const somewhere = ACTIONS.filter((action) => grants.allowsAny(action));
+      if (!ledger || !from || !to) return ok({ subject: caller.subject, everywhere, somewhere });
       const transfer =
         grants.allows('transfer', accountObject('debit', ledger, from)) &&
         grants.allows('transfer', accountObject('credit', ledger, to));
-      return ok({ subject: caller.subject, everywhere, transfer });
+      return ok({ subject: caller.subject, everywhere, somewhere, transfer });
     },
   }),
 ];

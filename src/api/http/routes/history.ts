@@ -70,6 +70,7 @@ const STATEMENT_LINE = view<PastTransfer>()({
   timestamp: [Microseconds, (past) => past.timestamp],
   effective_time: [Microseconds, (past) => past.effectiveTime ?? past.timestamp],
   request_id: [Text.nullable().describe('Null for the expiry of a hold.'), ({ id }) => (id === '' ? null : id)],
+  transaction: [Text.nullable().describe('The transaction that it belongs to.'), (past) => past.group ?? null],
   kind: [Text, (past) => past.kind],
   code: [Integer, (past) => past.code],
   user_data: [UserData, (past) => past.userData],

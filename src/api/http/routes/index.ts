@@ -14,6 +14,7 @@ import { EVENT_ROUTES } from './events';
 import { HISTORY_ROUTES } from './history';
 import { LEDGER_ROUTES } from './ledgers';
 import { OPERATION_ROUTES } from './operations';
+import { OVERVIEW_ROUTES } from './overview';
 import { PRODUCE_ROUTES } from './produce';
 import { PROOF_ROUTES } from './proofs';
 import { SAGA_ROUTES } from './sagas';
@@ -37,6 +38,7 @@ export const ROUTES: readonly Route[] = [
   ...ACCOUNT_ROUTES,
   ...BALANCE_ROUTES,
   ...HISTORY_ROUTES,
+  ...OVERVIEW_ROUTES,
   ...PROOF_ROUTES,
   ...SAGA_ROUTES,
   ...EVENT_ROUTES,

@@ -26,6 +26,8 @@ const Saga = z.object({
   subject: Text,
 });
 
+export const Sagas = named('Sagas', z.object({ sagas: z.array(Saga), ...POSITION }));
+
 export const SAGA_ROUTES = [
   route('GET /api/v1/sagas', {
     id: 'listSagas',
@@ -37,10 +39,7 @@ export const SAGA_ROUTES = [
       ...CONSISTENCY,
     },
     responses: {
-      200: [
-        'Oldest first, at most 1,000 of each side.',
-        named('Sagas', z.object({ sagas: z.array(Saga), ...POSITION })),
-      ],
+      200: ['Oldest first, at most 1,000 of each side.', Sagas],
       404: 'There is no such partition.',
     },
     async handle({ query, budget }, { node }) {

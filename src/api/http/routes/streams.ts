@@ -63,10 +63,11 @@ const CONSUMER_POSITION = view<ConsumerPosition>()({
 
 export const Streams = named('Streams', z.object({ streams: z.array(z.object(STREAM.shape)) }));
 const Positions = z.array(z.object(CONSUMER_POSITION.shape));
-const StreamDescription = named(
+export const StreamDescription = named(
   'StreamDescription',
   z.object({ ...STREAM.shape, partitions: z.array(z.object(PARTITION.shape)), positions: Positions }),
 );
+export const Consumers = named('Consumers', z.object({ positions: Positions }));
 const ResetPositions = named('ResetPositions', z.object({ positions: Positions }));
 const DeletedConsumer = named('DeletedConsumer', z.object({ deleted: Text }));
 
@@ -111,6 +112,16 @@ export const STREAM_ROUTES = [
     async handle(request, { node }) {
       await deleteStream(node, request.params.name, request);
       return ok({ deleted: request.params.name });
+    },
+  }),
+  route('GET /api/v1/consumers', {
+    id: 'listConsumers',
+    summary: "Get the positions of the named consumers of the ledger's log",
+    permission: LIST_STREAMS,
+    responses: { 200: ['The positions.', Consumers] },
+    async handle(request, { node, partitions }) {
+      const { positions } = await describeStream(node, partitions, '', request);
+      return ok({ positions: positions.map(CONSUMER_POSITION.json) });
     },
   }),
   ...consumerRoutes('/api/v1/consumers/{consumer}', 'Consumer'),

@@ -1,0 +1,180 @@
+/** Three months of a marketplace, for `ledger-node --dev --demo`. The model is that of examples/marketplace. */
+import { type LedgerClient } from '../../client';
+import { formatMinor } from '../../ledger/commands/amounts';
+
+const LEDGER = 'EUR';
+const BANK = 'bank:eur';
+const DAYS = 91;
+const DAY_MS = 86_400_000;
+const FIRST_ORDER = 1_001;
+const BONUS_CENTS = 1_000;
+const CUSTOMERS =
+  'ada ben chloe david elif felix greta hugo ines jonas kira luca mara noah olga paul rosa sami tessa yusuf'.split(' ');
+const SELLERS = ['bikes', 'books', 'ceramics', 'coffee', 'plants', 'prints', 'records', 'toys'];
+
+const CHART = [
+  { pattern: BANK, type: 'asset', minBalance: null },
+  { pattern: 'customers:*:cash', type: 'liability' },
+  { pattern: 'customers:*:bonus', type: 'liability' },
+  { pattern: 'sellers:*:payable', type: 'liability' },
+  { pattern: 'tax:payable', type: 'liability' },
+  { pattern: 'income:fees', type: 'income' },
+  { pattern: 'expenses:bonuses', type: 'expense', minBalance: null },
+] as const;
+
+const micros = (ms: number): number => ms * 1_000;
+const euros = (cents: number): string => formatMinor(BigInt(cents), 2);
+const cashOf = (customer: string): string => `customers:${customer}:cash`;
+const bonusOf = (customer: string): string => `customers:${customer}:bonus`;
+const payableOf = (seller: string): string => `sellers:${seller}:payable`;
+
+function check(outcome: { readonly result: string; readonly message: string }): void {
+  if (outcome.result !== 'ok') throw new Error(`The demo data was refused with ${outcome.result}: ${outcome.message}`);
+}
+
+class Marketplace {
+  private seed = 20_240_229;
+  private nextOrder = FIRST_ORDER;
+  private nextPayment = 1;
+  /** What each customer can spend, in cents. */
+  private readonly funds = new Map<string, number>();
+
+  constructor(private readonly client: LedgerClient) {}
+
+  async open(startMs: number): Promise<void> {
+    (await this.client.createLedgers([{ code: LEDGER, scale: 2 }])).forEach(check);
+    await this.client.accounting.setChart(LEDGER, { strict: true, accounts: [...CHART] });
+    const own = [BANK, 'tax:payable', 'income:fees', 'expenses:bonuses'];
+    const names = [...own, ...SELLERS.map(payableOf), ...CUSTOMERS.flatMap((name) => [cashOf(name), bonusOf(name)])];
+    (
+      await this.client.openAccounts(names.map((name) => ({ name, ledger: LEDGER, importedTime: micros(startMs) })))
+    ).forEach(check);
+    await Promise.all(
+      CUSTOMERS.map((name) => this.pay('bonus', 'expenses:bonuses', bonusOf(name), euros(BONUS_CENTS), startMs)),
+    );
+  }
+
+  /** Orders are more frequent at the end of each week, and grow over time. Sellers are paid once a week. */
+  async trade(day: number, startMs: number): Promise<void> {
+    const count = 5 + Math.floor(day / 10) + (day % 7 >= 5 ? 5 : 0) + this.random(4);
+    const orders = Array.from({ length: count }, (_, i) => ({
+      customer: this.pick(CUSTOMERS),
+      cents: 490 + 100 * this.random(4 + this.random(180)),
+      ms: startMs + Math.floor((DAY_MS * (i + 1)) / (count + 2)) + this.random(1_800_000),
+    }));
+    if (day % 7 === 6) await Promise.all(SELLERS.map((seller) => this.payOut(seller, startMs)));
+    await Promise.all(orders.map(({ customer, cents, ms }) => this.topUp(customer, cents, ms - 120_000)));
+    const first = this.nextOrder;
+    (await Promise.all(orders.map(({ customer, cents, ms }) => this.order(customer, cents, ms)))).forEach(check);
+    if (day % 4 === 3) {
+      const refund = {
+        id: `refund-${first}`,
+        effectiveTime: micros(startMs + DAY_MS - 600_000),
+        ...(day % 8 === 3 && { amount: '3.00' }),
+      };
+      check(await this.client.reverseTransaction(`order-${first}`, refund));
+    }
+    const redeemer = CUSTOMERS[day / 6];
+    if (redeemer) await this.pay('redemption', bonusOf(redeemer), cashOf(redeemer), euros(BONUS_CENTS), startMs);
+    if (day % 5 === 0) await this.overdraw(startMs + DAY_MS / 2);
+  }
+
+  /** Leaves holds in each state, and refusals, among the newest transactions. */
+  async finish(): Promise<void> {
+    const { client } = this;
+    await this.overdraw(Date.now());
+    (await client.updateAccounts([{ account: bonusOf('yusuf'), closed: true }])).forEach(check);
+    await client.transfer({
+      id: 'bonus-yusuf',
+      debitAccount: 'expenses:bonuses',
+      creditAccount: bonusOf('yusuf'),
+      amount: '5.00',
+    });
+    const first = this.nextOrder;
+    for (const [customer, cents] of [
+      ['ada', 4_990],
+      ['ben', 8_450],
+      ['chloe', 21_500],
+      ['david', 12_990],
+    ] as const) {
+      await this.topUp(customer, cents, Date.now());
+      check(await this.order(customer, cents, undefined));
+    }
+    check(await client.voidTransaction(`order-${first}`, { id: `void-${first}` }));
+    check(await client.postTransaction(`order-${first + 1}`, { id: `capture-${first + 1}` }));
+  }
+
+  /** Without a time, the order has not been shipped yet, so its money is only put on hold. */
+  private order(customer: string, cents: number, ms: number | undefined): ReturnType<LedgerClient['send']> {
+    const order = String(this.nextOrder++);
+    const seller = this.pick(SELLERS);
+    return this.client.send({
+      id: `order-${order}`,
+      amount: euros(cents),
+      from: [{ account: cashOf(customer) }],
+      to: [
+        { account: payableOf(seller), share: '85%' },
+        { account: 'income:fees', share: '12%' },
+        { account: 'tax:payable', share: '3%' },
+      ],
+      labels: { order, seller },
+      ...(ms === undefined ? { pending: true, timeoutMs: 7 * DAY_MS } : { effectiveTime: micros(ms) }),
+    });
+  }
+
+  /** Reserves the price of an order from the customer's cash, after a deposit if that is necessary. */
+  private async topUp(customer: string, cents: number, ms: number): Promise<void> {
+    const left = (this.funds.get(customer) ?? 0) - cents;
+    const deposit = left < 0 ? 25_000 + 5_000 * this.random(4) : 0;
+    this.funds.set(customer, left + deposit);
+    if (deposit > 0) await this.pay('deposit', BANK, cashOf(customer), euros(deposit), ms);
+  }
+
+  private async payOut(seller: string, ms: number): Promise<void> {
+    const { posted } = await this.client.balance(payableOf(seller));
+    // A reserve for refunds stays in the account.
+    const cents = Math.floor(Number(posted.replace('.', '')) / 10_000) * 7_500;
+    if (cents > 0) await this.pay('payout', payableOf(seller), BANK, euros(cents), ms);
+  }
+
+  /** A customer tries to withdraw more than any of them has, which the ledger refuses. */
+  private async overdraw(ms: number): Promise<void> {
+    const id = `withdrawal-${this.nextPayment++}`;
+    await this.client.transfer({
+      id,
+      debitAccount: cashOf(this.pick(CUSTOMERS)),
+      creditAccount: BANK,
+      amount: '950.00',
+      effectiveTime: micros(ms),
+    });
+  }
+
+  private async pay(
+    purpose: string,
+    debitAccount: string,
+    creditAccount: string,
+    amount: string,
+    ms: number,
+  ): Promise<void> {
+    const id = `${purpose}-${this.nextPayment++}`;
+    check(await this.client.transfer({ id, debitAccount, creditAccount, amount, effectiveTime: micros(ms) }));
+  }
+
+  private pick(names: readonly string[]): string {
+    return names[this.random(names.length)] ?? '';
+  }
+
+  /** A Lehmer generator with a fixed seed, so that every demo has the same orders. */
+  private random(below: number): number {
+    this.seed = (this.seed * 48_271) % 2_147_483_647;
+    return this.seed % below;
+  }
+}
+
+export async function writeMarketplaceData(client: LedgerClient, days = DAYS): Promise<void> {
+  const startMs = Date.now() - days * DAY_MS;
+  const marketplace = new Marketplace(client);
+  await marketplace.open(startMs);
+  for (let day = 0; day < days; day++) await marketplace.trade(day, startMs + day * DAY_MS);
+  await marketplace.finish();
+}

@@ -1,0 +1,194 @@
+import { AccountActions } from '../actions/account-actions';
+import { NewPayment } from '../actions/new-payment';
+import { apiPath, downloadPages } from '../api/http';
+import { type Account, type Entry, type Statement, type TransferPage } from '../api/types';
+import { useLoaded } from '../api/use-loaded';
+import { usePages } from '../api/use-pages';
+import { isZero } from '../format/money';
+import { decodeBase64, sentenceCase } from '../format/text';
+import { dayAfter } from '../format/time';
+import { link, useRoute } from '../shell/router';
+import { TransactionTable } from '../transactions/transaction-table';
+import { KIND_NAMES } from '../transactions/transfer-groups';
+import { transfersPath } from '../transactions/transactions-page';
+import { Filter } from '../ui/fields';
+import { Card, type Fact, Facts, Page } from '../ui/layout';
+import { Empty, Loading, LoadMore, TaskButton } from '../ui/states';
+import { type Column, Table } from '../ui/table';
+import { AccountLink, Amount, Badge, CopyButton, Id, Labels, Time } from '../ui/values';
+import { BalanceChart } from './balance-chart';
+
+const PAGE_SIZE = 100;
+const REFRESH_MS = 5_000;
+
+function entryLink({ request_id: id, transaction }: Entry) {
+  if (transaction !== null) return <Id id={transaction} href={link(['transactions', transaction])} />;
+  return id !== null && <Id id={id} href={link(['transfers', id])} />;
+}
+
+function statementColumns(ledger: string): Column<Entry>[] {
+  const kindOf = ({ kind }: Entry): string => KIND_NAMES[kind as keyof typeof KIND_NAMES] ?? sentenceCase(kind);
+  const change = (entry: Entry) =>
+    isZero(entry.change) ? (
+      <span class="muted">
+        <Amount value={entry.pending_change} ledger={ledger} /> on hold
+      </span>
+    ) : (
+      <Amount value={entry.change} ledger={ledger} isChange />
+    );
+  const balance = (entry: Entry) => entry.balance !== null && <Amount value={entry.balance} ledger={ledger} />;
+  return [
+    {
+      title: 'Transaction',
+      cell: (entry) => (
+        <>
+          {entryLink(entry)}
+          <small>{kindOf(entry)}</small>
+        </>
+      ),
+    },
+    { title: 'Other account', isOptional: true, cell: (entry) => <AccountLink name={entry.other_account} /> },
+    {
+      title: 'Date',
+      isOptional: true,
+      cell: (entry) => (
+        <span class="muted">
+          <Time micros={entry.effective_time} />
+        </span>
+      ),
+    },
+    {
+      title: 'Change',
+      isNumber: true,
+      cell: (entry) => (
+        <>
+          {change(entry)}
+          <small class="phone-only">{balance(entry)}</small>
+        </>
+      ),
+    },
+    { title: 'Balance', isNumber: true, isOptional: true, cell: balance },
+  ];
+}
+
+function factsOf({ ledger, balance, labels, min_balance: min, max_balance: max, ...account }: Account): Fact[] {
+  const limit = (value: string | null) => (value === null ? 'No limit' : <Amount value={value} ledger={ledger} />);
+  return [
+    ['Minimum', limit(min)],
+    ['Maximum', limit(max)],
+    ['Total credits', <Amount value={balance.credits_posted} ledger={ledger} />],
+    ['Total debits', <Amount value={balance.debits_posted} ledger={ledger} />],
+    ['Opened', <Time micros={account.imported_time ?? account.opened_at} />],
+    ['Labels', Object.keys(labels).length > 0 && <Labels labels={labels} page="accounts" />],
+    ['User data', account.user_data !== '0' && account.user_data],
+    ['Metadata', decodeBase64(account.metadata)],
+  ];
+}
+
+function OpenHolds({ name }: { name: string }) {
+  const path = transfersPath({ account: name, kind: 'pending', result: 'ok' }, PAGE_SIZE);
+  const pages = usePages(path, (page: TransferPage) => page.transfers.filter(({ hold }) => hold?.status === 'pending'));
+  return (
+    <Card title="Open holds">
+      <Loading of={pages}>
+        {({ items }) => (
+          <TransactionTable label="Open holds" transfers={items} empty={<Empty title="No open holds" />} />
+        )}
+      </Loading>
+      <LoadMore loadMore={pages.loadMore} />
+    </Card>
+  );
+}
+
+function AccountDetails({ account }: { account: Account }) {
+  const { name, ledger, balance } = account;
+  const { from = '', to = '' } = useRoute().query;
+  const path = (query: object): string =>
+    apiPath(['accounts', name, 'statement'], { by: 'effective', from, to: dayAfter(to), ...query });
+  const pages = usePages(path({ newest_first: true, page_size: PAGE_SIZE }), (page: Statement) => page.entries);
+  const { opening, closing } = pages.value?.last ?? {};
+  const amount = (value: string) => <Amount value={value} ledger={ledger} />;
+  const stats: Fact[] = [
+    ['Balance', amount(balance.posted)],
+    ['Available', balance.available === null ? 'No limit' : amount(balance.available)],
+    ['Outgoing holds', amount(balance.debits_pending)],
+    ['Incoming holds', amount(balance.credits_pending)],
+  ];
+  return (
+    <>
+      <Facts look="stats" facts={stats} />
+      <div class="columns even-height">
+        <Card title="Balance over time">
+          <Loading of={pages}>{({ items, last }) => <BalanceChart page={last} entries={items} from={from} />}</Loading>
+        </Card>
+        <Card title="Details">
+          <Facts facts={factsOf(account)} />
+        </Card>
+      </div>
+      {!(isZero(balance.debits_pending) && isZero(balance.credits_pending)) && <OpenHolds name={name} />}
+      <Card
+        title="Statement"
+        aside={
+          <TaskButton run={() => downloadPages(path({ format: 'csv', page_size: 1_000 }), `${name}.csv`)}>
+            Export CSV
+          </TaskButton>
+        }
+      >
+        <div class="filters compact inset">
+          <Filter label="From date (UTC)" name="from" type="date" />
+          <Filter label="To date (UTC)" name="to" type="date" />
+          {opening && closing && (
+            <p class="muted range">
+              Opening {amount(opening.posted)} · Closing {amount(closing.posted)}
+            </p>
+          )}
+        </div>
+        <Loading of={pages}>
+          {({ items }) => (
+            <Table
+              label="Statement"
+              columns={statementColumns(ledger)}
+              rows={items}
+              empty={<Empty title="No entries in this period" />}
+            />
+          )}
+        </Loading>
+        <LoadMore loadMore={pages.loadMore} />
+      </Card>
+    </>
+  );
+}
+
+export function AccountPage({ name }: { name: string }) {
+  const loaded = useLoaded<Account>(apiPath(['accounts', name]), REFRESH_MS);
+  const account = loaded.value;
+  return (
+    <Page
+      title={name}
+      heading={
+        <>
+          {name} {account?.closed && <Badge tone="neutral">Closed</Badge>}
+        </>
+      }
+      above={
+        <>
+          <a href={link(['accounts'], { ledger: account?.ledger })}>Accounts</a> /{' '}
+          <span class="id">
+            {name}
+            <CopyButton text={name} />
+          </span>
+        </>
+      }
+      actions={
+        account && (
+          <>
+            <AccountActions account={account} />
+            {!account.closed && <NewPayment from={name} />}
+          </>
+        )
+      }
+    >
+      <Loading of={loaded}>{(found) => <AccountDetails account={found} />}</Loading>
+    </Page>
+  );
+}

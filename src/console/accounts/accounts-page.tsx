@@ -1,0 +1,126 @@
+import { OpenAccount } from '../actions/account-actions';
+import { apiPath } from '../api/http';
+import { type Account, type Accounts } from '../api/types';
+import { useAsync } from '../api/use-loaded';
+import { usePages } from '../api/use-pages';
+import { loadLevel, type Tree, TreeRows, TreeTable } from '../books/name-tree';
+import { sentenceCase } from '../format/text';
+import { LedgerPage } from '../shell/ledger-choice';
+import { setQuery, useRoute } from '../shell/router';
+import { Filter, labelParameters } from '../ui/fields';
+import { Card } from '../ui/layout';
+import { Empty, Loading, LoadMore, Notice } from '../ui/states';
+import { type Column, Table } from '../ui/table';
+import { AccountLink, Amount, Badge, Labels } from '../ui/values';
+
+const PAGE_SIZE = 100;
+
+const LIST_COLUMNS: readonly Column<Account>[] = [
+  {
+    title: 'Account',
+    cell: ({ name, closed }) => (
+      <>
+        <AccountLink name={name} /> {closed && <Badge tone="neutral">Closed</Badge>}
+      </>
+    ),
+  },
+  { title: 'Labels', isOptional: true, cell: ({ labels }) => <Labels labels={labels} page="accounts" /> },
+  {
+    title: 'Available',
+    isNumber: true,
+    isOptional: true,
+    cell: ({ balance: { available }, ledger }) =>
+      available === null ? <span class="muted">No limit</span> : <Amount value={available} ledger={ledger} />,
+  },
+  {
+    title: 'Balance',
+    isNumber: true,
+    cell: ({ balance, ledger }) => <Amount value={balance.posted} ledger={ledger} />,
+  },
+];
+
+function AccountList({ ledger }: { ledger: string }) {
+  const { prefix, label } = useRoute().query;
+  const pages = usePages(
+    apiPath(['accounts'], { ledger, prefix, page_size: PAGE_SIZE, ...labelParameters(label) }),
+    (page: Accounts) => page.accounts,
+  );
+  return (
+    <Card>
+      <Loading of={pages}>
+        {({ items }) => (
+          <Table label="Accounts" columns={LIST_COLUMNS} rows={items} empty={<Empty title="No accounts found" />} />
+        )}
+      </Loading>
+      <LoadMore loadMore={pages.loadMore} />
+    </Card>
+  );
+}
+
+function AccountTree({ ledger }: { ledger: string }) {
+  const columns: Tree['columns'] = [
+    { title: 'Type', isOptional: true, cell: ({ type }) => <span class="muted">{sentenceCase(type ?? '')}</span> },
+    { title: 'Balance', isNumber: true, cell: ({ closing }) => <Amount value={closing} ledger={ledger} /> },
+  ];
+  const tree: Tree = {
+    ledger,
+    report: 'trial-balance',
+    parameters: { by: 'posting' },
+    columns,
+    accountQuery: {},
+    withUnused: true,
+  };
+  const top = useAsync(ledger, () => loadLevel(tree, ''));
+  // The list needs neither a projection nor the permission to read the whole ledger.
+  if (top.error)
+    return (
+      <>
+        <Notice tone="info">The tree with totals is not available. {top.error.message}</Notice>
+        <AccountList ledger={ledger} />
+      </>
+    );
+  return (
+    <>
+      <Card>
+        <Loading of={top}>
+          {(level) =>
+            level.rows.length === 0 ? (
+              <Empty title={`No accounts in ${ledger} yet`} />
+            ) : (
+              <TreeTable tree={tree} label="Accounts">
+                <TreeRows tree={tree} level={level} />
+              </TreeTable>
+            )
+          }
+        </Loading>
+      </Card>
+      <p class="muted">Balances are credits minus debits, so assets and expenses are negative.</p>
+    </>
+  );
+}
+
+export function AccountsPage() {
+  const { view, prefix, label } = useRoute().query;
+  const isList = view === 'list' || prefix !== undefined || label !== undefined;
+  return (
+    <LedgerPage title="Accounts" actions={(ledger) => <OpenAccount ledger={ledger} />}>
+      {(ledger) => (
+        <>
+          <div class="filters compact">
+            <div class="segments" role="group" aria-label="View">
+              <button aria-pressed={!isList} onClick={() => setQuery({ view: '', prefix: '', label: '' })}>
+                Tree
+              </button>
+              <button aria-pressed={isList} onClick={() => setQuery({ view: 'list' })}>
+                List
+              </button>
+            </div>
+            <Filter label="Name begins with" name="prefix" />
+            <Filter label="Label" name="label" placeholder="key=value" />
+          </div>
+          {isList ? <AccountList ledger={ledger} /> : <AccountTree ledger={ledger} />}
+        </>
+      )}
+    </LedgerPage>
+  );
+}

@@ -1,0 +1,54 @@
+import { apiPath, get } from '../api/http';
+import { type Entry, type Statement } from '../api/types';
+import { useAsync } from '../api/use-loaded';
+import { formatAmount } from '../format/money';
+import { Chart } from '../ui/chart';
+import { Empty, Loading } from '../ui/states';
+
+/** The number of balances in the chart if the range has more than one page of entries. */
+const SAMPLE_COUNT = 30;
+
+type Point = readonly [ms: number, balance: string | null];
+
+function pointOf({ effective_time: micros, balance }: Entry): Point {
+  return [micros / 1_000, balance];
+}
+
+/** Fetches the samples one at a time, so that the page's other requests are not queued behind them. */
+async function samplePoints({ account, entries }: Statement, from: string): Promise<Point[]> {
+  const oldest = await get<Statement>(
+    apiPath(['accounts', account, 'statement'], { by: 'effective', from, page_size: 1 }),
+  );
+  const last = pointOf(entries[0]!);
+  const start = (oldest.entries[0]?.effective_time ?? 0) / 1_000;
+  const points: Point[] = [];
+  for (let i = 0; i < SAMPLE_COUNT; i++) {
+    const ms = Math.ceil(start + ((last[0] - start) * i) / SAMPLE_COUNT);
+    const query = { by: 'effective', at: new Date(ms).toISOString(), consistency: 'stale' };
+    const { posted } = await get<{ posted: string }>(apiPath(['accounts', account, 'balance'], query));
+    points.push([ms, posted]);
+  }
+  return [...points, last];
+}
+
+/** Charts the balance: exactly if `entries` are all entries of the range, and otherwise from samples. */
+export function BalanceChart({ page, entries, from }: { page: Statement; entries: readonly Entry[]; from: string }) {
+  const isComplete = page.next_page_token === '';
+  const points = useAsync(`${from} ${entries[0]?.offset} ${isComplete}`, async () =>
+    isComplete ? entries.map(pointOf).reverse() : samplePoints({ ...page, entries }, from),
+  );
+  if (entries.length < 2) return <Empty title="Too few entries for a chart" />;
+  return (
+    <Loading of={points}>
+      {(found) => (
+        <Chart
+          label="Balance over time"
+          shape={isComplete ? 'steps' : 'area'}
+          times={found.map(([ms]) => ms)}
+          series={[{ name: 'Balance', values: found.map(([, balance]) => balance) }]}
+          format={(value) => `${formatAmount(value)} ${page.ledger}`}
+        />
+      )}
+    </Loading>
+  );
+}

@@ -1,0 +1,104 @@
+/** Opens, closes and reopens accounts, and changes their limits. */
+import { apiPath, write } from '../api/http';
+import { type Account } from '../api/types';
+import { useMay } from '../api/use-access';
+import { reloadAll } from '../api/use-loaded';
+import { link } from '../shell/router';
+import { FormDialog, type FormValues, WithDialog } from '../ui/dialog';
+import { Field, parseLabels } from '../ui/fields';
+
+export function OpenAccount({ ledger }: { ledger: string }) {
+  const submit = async ({ name = '', min, max, unlimited, labels = '' }: FormValues): Promise<void> => {
+    const limits = {
+      ...(min && { min_balance: min }),
+      ...(max && { max_balance: max }),
+      no_min_balance: unlimited !== undefined,
+    };
+    const account = await write<Account>(apiPath(['accounts']), {
+      name,
+      ledger,
+      labels: parseLabels(labels),
+      ...limits,
+    });
+    location.hash = link(['accounts', account.name]);
+  };
+  if (!useMay('open')) return null;
+  return (
+    <WithDialog label="Open account" isPrimary>
+      {(close) => (
+        <FormDialog title={`Open an account in ${ledger}`} action="Open" close={close} submit={submit}>
+          <Field label="Name" name="name" hint="Colons place it in the tree, as in sellers:anna:payable." required />
+          <div class="field-row">
+            <Field label="Minimum balance" name="min" placeholder="Default" isAmount />
+            <Field label="Maximum balance" name="max" placeholder="Default" isAmount />
+          </div>
+          <label class="check">
+            <input type="checkbox" name="unlimited" /> No minimum, as for a bank account that funds others
+          </label>
+          <Field label="Labels" name="labels" placeholder="country=DE" />
+        </FormDialog>
+      )}
+    </WithDialog>
+  );
+}
+
+export function AccountActions({
+  account: { name, closed, min_balance: min, max_balance: max },
+}: {
+  account: Account;
+}) {
+  const update = async (change: object, close: () => void): Promise<void> => {
+    await write(apiPath(['accounts', name]), change, 'PATCH');
+    close();
+    reloadAll();
+  };
+  const verb = closed ? 'Reopen' : 'Close';
+  if (!useMay('open')) return null;
+  return (
+    <>
+      <WithDialog label="Change limits">
+        {(close) => (
+          <FormDialog
+            title="Change limits"
+            action="Save"
+            close={close}
+            submit={(values) =>
+              update({ min_balance: values['min'] || null, max_balance: values['max'] || null }, close)
+            }
+          >
+            <Field
+              label="Minimum balance"
+              name="min"
+              initial={min ?? ''}
+              hint="Zero or less. Leave it empty for no limit."
+              isAmount
+            />
+            <Field
+              label="Maximum balance"
+              name="max"
+              initial={max ?? ''}
+              hint="Zero or more. Leave it empty for no limit."
+              isAmount
+            />
+          </FormDialog>
+        )}
+      </WithDialog>
+      <WithDialog label={`${verb} account`}>
+        {(close) => (
+          <FormDialog
+            title={`${verb} ${name}?`}
+            action={verb}
+            close={close}
+            submit={() => update({ closed: !closed }, close)}
+          >
+            <p>
+              {closed
+                ? 'The account will accept transfers again.'
+                : 'The account will refuse new transfers. Its balance and history stay, and you can reopen it.'}
+            </p>
+          </FormDialog>
+        )}
+      </WithDialog>
+    </>
+  );
+}

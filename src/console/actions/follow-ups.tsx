@@ -1,0 +1,115 @@
+/** Captures, voids and refunds of a transfer or of a whole transaction. */
+import { apiPath, get } from '../api/http';
+import { type Access, type Transfer } from '../api/types';
+import { useAsync } from '../api/use-loaded';
+import { formatAmount, half, isPositive } from '../format/money';
+import { type Payment, paymentTotals } from '../transactions/payment';
+import { type FormValues, WithDialog } from '../ui/dialog';
+import { Field } from '../ui/fields';
+import { MoneyDialog, type MoneyRequest } from './money-dialog';
+
+type Action = 'post' | 'void' | 'reverse';
+
+function requestOf(
+  { id: target, isTransaction, transfers }: Payment,
+  action: Action,
+  values: FormValues,
+  id: string,
+): MoneyRequest {
+  const { amount = '', keep } = values;
+  const body = { request_id: id, ...(amount !== '' && { amount }), ...(keep !== undefined && { keep_rest: true }) };
+  const commit = [apiPath([isTransaction ? 'transactions' : 'transfers', target, action]), body] as const;
+  if (isTransaction) return { dryRun: commit, commit };
+  // Only transactions have dry runs, so a single transfer is tried as a transaction with one member.
+  const { from, to } = transfers[0]!;
+  const member = { ...body, ...(action === 'reverse' ? { reverses: target } : { kind: action, pending_id: target }) };
+  const parties = action === 'reverse' ? { from: to, to: from } : { from, to };
+  return { dryRun: [apiPath(['transactions']), { id, transfers: [member] }], commit, parties };
+}
+
+/** Whether the caller may make all of these transfers, or their reversals. */
+function useMayMake(transfers: readonly Transfer[], isReversed: boolean): boolean {
+  const paths = transfers.map(({ ledger, from, to }) =>
+    apiPath(['access'], { ledger: ledger ?? '', ...(isReversed ? { from: to, to: from } : { from, to }) }),
+  );
+  const { value } = useAsync(paths.join(), async () => {
+    for (const path of new Set(paths)) {
+      const { everywhere, transfer } = await get<Access>(path);
+      if (everywhere.includes('transfer')) return true;
+      if (transfer !== true) return false;
+    }
+    return paths.length > 0;
+  });
+  return value === true;
+}
+
+/** Without a total, the transfers are in several ledgers, and the action can only apply to all of the money. */
+function AmountField({ total, ledger }: { total: string | undefined; ledger: string | null | undefined }) {
+  if (total === undefined) return <p>This applies to the full amount of every transfer.</p>;
+  return (
+    <Field
+      label={`Amount in ${ledger}`}
+      name="amount"
+      initial={total}
+      hint={`At most ${formatAmount(total)}. Half is ${formatAmount(half(total))}.`}
+      isAmount
+      required
+    />
+  );
+}
+
+export function FollowUps({ payment }: { payment: Payment }) {
+  const { transfers, isTransaction, holdEvents } = payment;
+  const totals = paymentTotals(payment);
+  // The capture of a single hold is refunded on its own page.
+  const paid = [...transfers, ...(isTransaction ? holdEvents : [])].filter(
+    ({ kind, amount_moved: moved }) => kind !== 'reversal' && isPositive(moved ?? ''),
+  );
+  const mayResolve = useMayMake(
+    transfers.filter(({ hold }) => hold?.status === 'pending'),
+    false,
+  );
+  const mayRefund = useMayMake(paid, true) && (!totals || isPositive(totals.refundable));
+  const dialog = (action: Action, title: string, close: () => void) => ({
+    title,
+    close,
+    requestOf: (values: FormValues, id: string) => requestOf(payment, action, values, id),
+  });
+  return (
+    <>
+      {mayResolve && (
+        <>
+          <WithDialog label="Void">
+            {(close) => (
+              <MoneyDialog {...dialog('void', 'Void the hold', close)}>
+                <p>The money on hold becomes available to the payer again.</p>
+              </MoneyDialog>
+            )}
+          </WithDialog>
+          <WithDialog label="Capture" isPrimary>
+            {(close) => (
+              <MoneyDialog {...dialog('post', 'Capture the hold', close)}>
+                <AmountField total={totals?.held} ledger={totals?.ledger} />
+                {totals && (
+                  <label class="check">
+                    <input type="checkbox" name="keep" /> Keep the rest on hold
+                  </label>
+                )}
+              </MoneyDialog>
+            )}
+          </WithDialog>
+        </>
+      )}
+      {mayRefund && (
+        <WithDialog label="Refund" isPrimary={!mayResolve}>
+          {(close) => (
+            <MoneyDialog {...dialog('reverse', 'Refund', close)}>
+              <AmountField total={totals?.refundable} ledger={totals?.ledger} />
+              {paid.length > 1 && <p class="muted">Each payee gives back its share of the amount.</p>}
+            </MoneyDialog>
+          )}
+        </WithDialog>
+      )}
+    </>
+  );
+}

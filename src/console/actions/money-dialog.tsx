@@ -1,0 +1,158 @@
+/** The dialog of every action that moves money: a form, then a dry run, then the request itself. */
+import { type ComponentChildren } from 'preact';
+import { useState } from 'preact/hooks';
+import { CallError, write } from '../api/http';
+import { reloadAll } from '../api/use-loaded';
+import { isPositive } from '../format/money';
+import { sentenceCase } from '../format/text';
+import { FormDialog, type FormValues } from '../ui/dialog';
+import { Notice } from '../ui/states';
+import { type Column, Table } from '../ui/table';
+import { Amount, Name } from '../ui/values';
+import { forgetId, idFor, rememberId } from './request-ids';
+
+type Call = readonly [path: string, body: object];
+
+export interface MoneyRequest {
+  readonly dryRun: Call;
+  readonly commit: Call;
+  /** The page to open afterwards. */
+  readonly href?: string;
+  /** The accounts of a single transfer, which its dry run does not name. */
+  readonly parties?: { readonly from: string; readonly to: string };
+}
+
+interface Leg {
+  readonly from?: string | null;
+  readonly to?: string | null;
+  readonly amount_moved: string | null;
+  readonly amount_held: string | null;
+}
+
+interface DryRun {
+  readonly result: string;
+  readonly message: string;
+  readonly replayed: boolean;
+  readonly transfers: readonly Leg[];
+  readonly balances: readonly {
+    readonly account: string;
+    readonly ledger: string;
+    readonly posted: string;
+    readonly available: string | null;
+  }[];
+}
+
+interface Review {
+  readonly id: string;
+  readonly content: string;
+  readonly request: MoneyRequest;
+  readonly dryRun: DryRun;
+}
+
+const BALANCE_COLUMNS: readonly Column<DryRun['balances'][number]>[] = [
+  { title: 'Account', cell: ({ account }) => <Name name={account} /> },
+  {
+    title: 'Available',
+    isNumber: true,
+    isOptional: true,
+    cell: ({ available, ledger }) => (available === null ? 'No limit' : <Amount value={available} ledger={ledger} />),
+  },
+  { title: 'New balance', isNumber: true, cell: ({ posted, ledger }) => <Amount value={posted} ledger={ledger} /> },
+];
+
+function Preview({ review: { dryRun, request } }: { review: Review }) {
+  const { result, message, replayed, transfers, balances } = dryRun;
+  if (result !== 'ok')
+    return (
+      <Notice tone="bad">
+        <strong>{sentenceCase(result)}.</strong> {message} Nothing was sent.
+      </Notice>
+    );
+  const legs = transfers.map((leg) => ({
+    ...request.parties,
+    ...leg,
+    amount: [leg.amount_moved, leg.amount_held].find((value) => isPositive(value ?? '')),
+  }));
+  const ledgerOf = (leg: Leg): string | null =>
+    balances.find(({ account }) => account === leg.from || account === leg.to)?.ledger ?? null;
+  const columns: Column<(typeof legs)[number]>[] = [
+    { title: 'From', cell: ({ from }) => <Name name={from ?? ''} /> },
+    { title: 'To', cell: ({ to }) => <Name name={to ?? ''} /> },
+    {
+      title: 'Amount',
+      isNumber: true,
+      cell: (leg) => (leg.amount ? <Amount value={leg.amount} ledger={ledgerOf(leg)} /> : 'Released'),
+    },
+  ];
+  return (
+    <>
+      <Notice tone="info">
+        {replayed
+          ? 'Your earlier attempt succeeded. Confirming changes nothing.'
+          : 'This is a dry run. Nothing changes until you confirm.'}
+      </Notice>
+      <Table label="Transfers" columns={columns} rows={legs} />
+      <Table label="Balances afterwards" columns={BALANCE_COLUMNS} rows={balances} />
+    </>
+  );
+}
+
+async function commit({ id, content, request }: Review): Promise<void> {
+  rememberId(content, id);
+  try {
+    await write(...request.commit);
+  } catch (error) {
+    if (error instanceof CallError && error.isOutcomeUnknown) {
+      throw new Error(
+        `${error.message} The request may have been applied. Confirm again to find out; it is never applied twice.`,
+        { cause: error },
+      );
+    }
+    // Other errors, such as a rate limit, say nothing about an earlier attempt.
+    if (error instanceof CallError && error.status === 422) forgetId(content);
+    throw error;
+  }
+  forgetId(content);
+}
+
+interface MoneyDialogProps {
+  readonly title: string;
+  readonly close: () => void;
+  readonly requestOf: (values: FormValues, id: string) => MoneyRequest;
+  readonly children: ComponentChildren;
+}
+
+export function MoneyDialog({ title, close, requestOf, children }: MoneyDialogProps) {
+  const [review, setReview] = useState<Review>();
+  const submit = async (values: FormValues): Promise<void> => {
+    if (review) {
+      await commit(review);
+      close();
+      if (review.request.href === undefined) reloadAll();
+      else location.hash = review.request.href;
+      return;
+    }
+    const content = JSON.stringify(requestOf(values, '').commit);
+    const id = idFor(content);
+    const request = requestOf(values, id);
+    const [path, body] = request.dryRun;
+    const dryRun = await write<DryRun>(path, { ...body, dry_run: true });
+    if (dryRun.result !== 'ok' && dryRun.replayed) forgetId(content);
+    setReview({ id, content, request, dryRun });
+  };
+  return (
+    <FormDialog
+      title={title}
+      action={review ? 'Confirm' : 'Review'}
+      isBlocked={review !== undefined && review.dryRun.result !== 'ok'}
+      close={close}
+      back={review && (() => setReview(undefined))}
+      submit={submit}
+    >
+      <div class="stack" hidden={review !== undefined}>
+        {children}
+      </div>
+      {review && <Preview review={review} />}
+    </FormDialog>
+  );
+}

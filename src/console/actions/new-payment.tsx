@@ -1,0 +1,71 @@
+import { useState } from 'preact/hooks';
+import { apiPath } from '../api/http';
+import { useMay } from '../api/use-access';
+import { link } from '../shell/router';
+import { type FormValues, WithDialog } from '../ui/dialog';
+import { Field, parseLabels } from '../ui/fields';
+import { MoneyDialog, type MoneyRequest } from './money-dialog';
+
+/** A share such as `85%` or `1/3`, a fixed amount, or nothing for the rest. */
+function destinationOf(account: string, part: string): object {
+  if (part === '') return { account, share: 'remaining' };
+  return /[%/]|^remaining$/.test(part) ? { account, share: part } : { account, amount: part };
+}
+
+/** A payment to one account is a split with one destination, so both have the same dry run. */
+function requestOf(values: FormValues, id: string, payees: number): MoneyRequest {
+  const text = (name: string): string => values[name]?.trim() ?? '';
+  const to = Array.from({ length: payees }, (_, i) => destinationOf(text(`to-${i}`), text(`part-${i}`)));
+  const body = {
+    id,
+    labels: parseLabels(text('labels')),
+    send: { amount: text('amount'), from: [{ account: text('from') }], to },
+    ...(values['hold'] !== undefined && { kind: 'pending' }),
+  };
+  const call = [apiPath(['transactions']), body] as const;
+  return { dryRun: call, commit: call, href: link(['transactions', id]) };
+}
+
+function PaymentDialog({ from, close }: { from: string; close: () => void }) {
+  const [payees, setPayees] = useState(1);
+  return (
+    <MoneyDialog title="New payment" close={close} requestOf={(values, id) => requestOf(values, id, payees)}>
+      <div class="field-row">
+        <Field label="From account" name="from" initial={from} required />
+        <Field label="Amount" name="amount" placeholder="0.00" isAmount required />
+      </div>
+      {Array.from({ length: payees }, (_, i) => (
+        <div key={i} class="field-row">
+          <Field label={i === 0 ? 'To account' : `To account ${i + 1}`} name={`to-${i}`} required />
+          {payees > 1 && <Field label={`Share ${i + 1}`} name={`part-${i}`} placeholder="The rest" />}
+        </div>
+      ))}
+      {payees > 1 && (
+        <small>A share is a percentage such as 85% or a fixed amount. Leave one empty for the rest.</small>
+      )}
+      <div class="actions">
+        <button type="button" class="plain" onClick={() => setPayees(payees + 1)}>
+          Split with another account
+        </button>
+        {payees > 1 && (
+          <button type="button" class="plain" onClick={() => setPayees(payees - 1)}>
+            Remove the last one
+          </button>
+        )}
+      </div>
+      <Field label="Labels" name="labels" placeholder="order=1234, reason=goodwill" />
+      <label class="check">
+        <input type="checkbox" name="hold" /> Put the amount on hold, to capture it later
+      </label>
+    </MoneyDialog>
+  );
+}
+
+export function NewPayment({ from = '' }: { from?: string }) {
+  if (!useMay('transfer')) return null;
+  return (
+    <WithDialog label="New payment" isPrimary>
+      {(close) => <PaymentDialog from={from} close={close} />}
+    </WithDialog>
+  );
+}

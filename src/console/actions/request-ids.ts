@@ -1,0 +1,27 @@
+/**
+ * Gives each money request an id. The id is remembered until the node has answered, so the same request gets the same id
+ * even after its dialog was closed or the page was reloaded, and cannot pay twice.
+ */
+import { toHex } from '../format/text';
+
+const KEY_PREFIX = 'unanswered ';
+
+/** Returns a version 7 UUID, because a ledger with `--dedup-age` accepts only ids that contain a timestamp. */
+function newId(): string {
+  const random = toHex(crypto.getRandomValues(new Uint8Array(9)));
+  const time = Date.now().toString(16).padStart(12, '0');
+  return `${time.slice(0, 8)}-${time.slice(8)}-7${random.slice(0, 3)}-8${random.slice(3, 6)}-${random.slice(6)}`;
+}
+
+/** @param content the request without its id */
+export function idFor(content: string): string {
+  return sessionStorage.getItem(KEY_PREFIX + content) ?? newId();
+}
+
+export function rememberId(content: string, id: string): void {
+  sessionStorage.setItem(KEY_PREFIX + content, id);
+}
+
+export function forgetId(content: string): void {
+  sessionStorage.removeItem(KEY_PREFIX + content);
+}

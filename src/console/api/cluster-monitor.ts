@@ -1,0 +1,102 @@
+/** Polls the status of all nodes once a second, and chooses the node that the console calls. */
+import { type CallError, getFrom } from './http';
+import { currentNode, HOME, nodeUrl } from './node';
+import { isReachable, updateReachableNodes } from './reach';
+import { Store } from './store';
+import { type Cluster } from './types';
+
+const POLL_INTERVAL_MS = 1_000;
+/** With this timeout, a node that is down is noticed within two seconds. */
+const TIMEOUT_MS = 900;
+/** If no other node could take over, a busy node or a slow network gets more time. */
+const ONLY_NODE_TIMEOUT_MS = 10_000;
+/** A node that this browser has never reached is no longer polled after this many attempts. */
+const MAX_ATTEMPTS = 3;
+
+export interface NodeStatus {
+  readonly url: string;
+  readonly cluster: Cluster;
+  /** False if the node did not answer the last poll. Its status is then the last known one. */
+  readonly isAnswering: boolean;
+}
+
+export interface ClusterState {
+  /** The status that the current node reported last. */
+  readonly cluster?: Cluster;
+  /** By the name of the node. */
+  readonly nodes: ReadonlyMap<string, NodeStatus>;
+  /** The name of the node that served the page. */
+  readonly homeName?: string | undefined;
+  /** The newest known leader, and when it took over from which node, in milliseconds since the Unix epoch. */
+  readonly leader?: { readonly name: string; readonly since: number; readonly before: string | undefined } | undefined;
+  /** Set if no node answered. */
+  readonly error?: CallError;
+}
+
+export const clusterState = new Store<ClusterState>({ nodes: new Map() });
+
+/** Connection attempts by URL. The count is -Infinity once a node has answered, so that it is always polled. */
+const attempts = new Map<string, number>();
+
+export async function monitorCluster(): Promise<void> {
+  for (;;) {
+    const pause = new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
+    clusterState.set(await poll(clusterState.value));
+    await pause;
+  }
+}
+
+async function poll(before: ClusterState): Promise<ClusterState> {
+  const others = otherUrls(before);
+  const timeoutMs = others.length === 0 ? ONLY_NODE_TIMEOUT_MS : TIMEOUT_MS;
+  const answers = await Promise.allSettled([HOME, ...others].map((url) => fetchStatus(url, timeoutMs)));
+  const found = answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []));
+  const nodes = new Map([...before.nodes].map(([name, node]) => [name, { ...node, isAnswering: false }]));
+  for (const node of found) nodes.set(node.cluster.node.name, node);
+  const chosen = choose(found);
+  if (!chosen) return { ...before, nodes, error: errorOf(answers) };
+  const { url, cluster } = chosen;
+  if (url === HOME) updateReachableNodes(urlsOf(cluster));
+  if (url !== currentNode()) nodeUrl.set(url);
+  const name = cluster.leader;
+  const isNew = name !== null && name !== before.leader?.name;
+  const leader = isNew ? { name, since: Date.now(), before: before.leader?.name } : before.leader;
+  return { cluster, nodes, leader, homeName: url === HOME ? cluster.node.name : before.homeName };
+}
+
+function otherUrls({ cluster, homeName }: ClusterState): string[] {
+  const others = (cluster?.members ?? []).filter(({ name, liveness }) => name !== homeName && liveness === 'alive');
+  const urls = others.flatMap(({ page_url: url }) => url ?? []);
+  return urls.filter((url) => isReachable(url) && (attempts.get(url) ?? 0) < MAX_ATTEMPTS);
+}
+
+async function fetchStatus(url: string, timeoutMs: number): Promise<NodeStatus> {
+  const count = attempts.get(url) ?? 0;
+  attempts.set(url, count + 1);
+  // The first request to a node also has to connect.
+  const cluster = await getFrom<Cluster>(
+    url,
+    '/api/v1/cluster',
+    count < 0 ? timeoutMs : Math.max(timeoutMs, 3 * TIMEOUT_MS),
+  );
+  attempts.set(url, -Infinity);
+  return { url, cluster, isAnswering: true };
+}
+
+/** Returns the console URLs of the Raft members. No other node may be called. */
+function urlsOf({ members }: Cluster): string[] {
+  return members.flatMap(({ suffrage, page_url: url }) => (suffrage === 'none' || url === null ? [] : [url]));
+}
+
+/** Prefers a node that knows a leader, then the node that served the page, then the current node. */
+function choose(found: readonly NodeStatus[]): NodeStatus | undefined {
+  const rank = ({ url, cluster }: NodeStatus): number =>
+    (cluster.leader === null ? 0 : 4) + (url === HOME ? 2 : url === currentNode() ? 1 : 0);
+  return found.toSorted((one, other) => rank(other) - rank(one))[0];
+}
+
+/** Prefers an error response, such as one that asks for an access token, to a connection failure. */
+function errorOf(answers: readonly PromiseSettledResult<NodeStatus>[]): CallError {
+  const errors = answers.map((answer) => (answer as PromiseRejectedResult).reason as CallError);
+  return errors.find(({ status }) => status !== 0) ?? errors[0]!;
+}

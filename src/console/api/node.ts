@@ -1,0 +1,11 @@
+/** Tracks which node the console calls: the node that served the page, or another one while that node is down. */
+import { Store } from './store';
+
+/** Base URL of the node that served the page. It is empty, so that requests use relative URLs. */
+export const HOME = '';
+
+export const nodeUrl = new Store(HOME);
+
+export function currentNode(): string {
+  return nodeUrl.value;
+}

@@ -1,0 +1,29 @@
+import { useEffect, useState } from 'preact/hooks';
+
+/** A value that is shared by several components. */
+export class Store<T> {
+  private readonly watchers = new Set<(value: T) => void>();
+
+  constructor(public value: T) {}
+
+  set(value: T): void {
+    this.value = value;
+    for (const changed of this.watchers) changed(value);
+  }
+
+  /** Returns a function that ends the subscription. */
+  subscribe(changed: (value: T) => void): () => void {
+    this.watchers.add(changed);
+    return () => void this.watchers.delete(changed);
+  }
+}
+
+/** Returns the value, and renders the component again whenever it changes. */
+export function useStore<T>(store: Store<T>): T {
+  const [value, setValue] = useState(store.value);
+  useEffect(() => {
+    setValue(store.value);
+    return store.subscribe(setValue);
+  }, [store]);
+  return value;
+}

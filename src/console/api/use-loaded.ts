@@ -1,0 +1,59 @@
+import { useEffect, useState } from 'preact/hooks';
+import { CallError, get } from './http';
+import { nodeUrl } from './node';
+import { Store, useStore } from './store';
+
+export interface Loaded<T> {
+  readonly value: T | undefined;
+  readonly error: Error | undefined;
+}
+
+/** A node that is starting or catching up is asked again after this long. */
+const RETRY_MS = 2_000;
+
+const reloads = new Store(0);
+
+/** Loads everything on the page again, such as after a write. */
+export function reloadAll(): void {
+  reloads.set(reloads.value + 1);
+}
+
+/** Returns a text that changes whenever loaded data may be out of date. */
+export function useDataVersion(): string {
+  return `${useStore(reloads)} ${useStore(nodeUrl)}`;
+}
+
+/**
+ * Calls `load` when `key` changes, and again every `intervalMs` while the tab is visible. The last value for the same key is
+ * kept if a later call fails.
+ */
+export function useAsync<T>(key: string, load: () => Promise<T>, intervalMs = 0): Loaded<T> {
+  const [state, setState] = useState<Loaded<T> & { readonly key: string }>();
+  const version = useDataVersion();
+  useEffect(() => {
+    let isMounted = true;
+    let timer: number | undefined;
+    const schedule = (delayMs: number): void => {
+      if (delayMs > 0) timer = window.setTimeout(() => (document.hidden ? schedule(RETRY_MS) : void run()), delayMs);
+    };
+    const run = async (): Promise<void> => {
+      const { value, error } = await load().then(
+        (loaded) => ({ value: loaded, error: undefined }),
+        (reason: Error) => ({ value: undefined, error: reason }),
+      );
+      if (!isMounted) return;
+      setState((before) => ({ key, error, value: error && before?.key === key ? before.value : value }));
+      schedule(error instanceof CallError && error.status === 503 ? RETRY_MS : intervalMs);
+    };
+    void run();
+    return () => {
+      isMounted = false;
+      clearTimeout(timer);
+    };
+  }, [key, intervalMs, version]);
+  return state?.key === key ? state : { value: undefined, error: undefined };
+}
+
+export function useLoaded<T>(path: string, intervalMs = 0): Loaded<T> {
+  return useAsync(path, () => get<T>(path), intervalMs);
+}

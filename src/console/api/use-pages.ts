@@ -1,0 +1,46 @@
+import { useState } from 'preact/hooks';
+import { get } from './http';
+import { type Loaded, useAsync } from './use-loaded';
+
+interface Page {
+  readonly next_page_token: string;
+}
+
+interface Items<P, Item> {
+  readonly items: readonly Item[];
+  /** The page that was loaded last. */
+  readonly last: P;
+}
+
+export interface Pages<P, Item> extends Loaded<Items<P, Item>> {
+  /** Undefined after the last page. */
+  readonly loadMore: (() => Promise<void>) | undefined;
+}
+
+/** The server scans a limited number of rows for a page, so a page can be empty although later pages have matches. */
+const MAX_EMPTY_PAGES = 50;
+
+/** @param path must have a query string */
+export function getPage<P>(path: string, token: string): Promise<P> {
+  return get<P>(token === '' ? path : `${path}&page_token=${encodeURIComponent(token)}`);
+}
+
+/** Loads the first page of a list, and further pages on demand. */
+export function usePages<P extends Page, Item>(path: string, itemsOf: (page: P) => readonly Item[]): Pages<P, Item> {
+  const next = async (token: string): Promise<Items<P, Item>> => {
+    let last = await getPage<P>(path, token);
+    for (let i = 0; i < MAX_EMPTY_PAGES && itemsOf(last).length === 0 && last.next_page_token !== ''; i++) {
+      last = await getPage<P>(path, last.next_page_token);
+    }
+    return { items: itemsOf(last), last };
+  };
+  const first = useAsync(path, () => next(''));
+  const [extended, setExtended] = useState<{ first: unknown; value: Items<P, Item> }>();
+  const value = extended && extended.first === first.value ? extended.value : first.value;
+  if (!value || value.last.next_page_token === '') return { value, error: first.error, loadMore: undefined };
+  const loadMore = async (): Promise<void> => {
+    const { items, last } = await next(value.last.next_page_token);
+    setExtended({ first: first.value, value: { items: [...value.items, ...items], last } });
+  };
+  return { value, error: first.error, loadMore };
+}

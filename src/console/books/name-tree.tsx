@@ -1,0 +1,179 @@
+/** The rows of a table that shows account names as a tree. Each level is loaded when it is opened. */
+import { type ComponentChildren } from 'preact';
+import { useState } from 'preact/hooks';
+import { apiPath, CallError, get, type Parameters } from '../api/http';
+import { type Accounts, type Report, type ReportRow } from '../api/types';
+import { useAsync } from '../api/use-loaded';
+import { counted } from '../format/text';
+import { link } from '../shell/router';
+import { Icon } from '../ui/icon';
+import { Loading } from '../ui/states';
+import { classOf, type Column } from '../ui/table';
+
+const SEPARATOR = ':';
+const ROWS_AT_ONCE = 100;
+const KNOWN_ACCOUNTS = 1_000;
+
+export interface Tree {
+  readonly ledger: string;
+  readonly report: string;
+  readonly parameters: Parameters;
+  /** The columns after the name. */
+  readonly columns: readonly Column<ReportRow>[];
+  /** The query of the links to accounts. */
+  readonly accountQuery: Parameters;
+  /** Whether to add accounts without postings, which reports leave out. */
+  readonly withUnused?: boolean;
+}
+
+export interface Level {
+  readonly report: Report;
+  readonly rows: readonly ReportRow[];
+  /** The first accounts below this level. They tell most leaves from branches without another request. */
+  readonly names: readonly string[];
+}
+
+export async function loadLevel(
+  { ledger, report: kind, parameters, withUnused }: Tree,
+  prefix: string,
+): Promise<Level> {
+  const depth = prefix.split(SEPARATOR).length;
+  const [report, { accounts }] = await Promise.all([
+    get<Report>(apiPath(['reports', kind], { ...parameters, ledger, prefix, depth })),
+    get<Accounts>(apiPath(['accounts'], { ledger, prefix, page_size: KNOWN_ACCOUNTS })),
+  ]);
+  const rows = [...report.rows];
+  const listed = new Set(rows.map(({ name }) => name));
+  const zero = report.total.opening.replace(/^-?\d+/, '0').replaceAll(/\d/g, '0');
+  for (const account of withUnused ? accounts : []) {
+    const name = account.name.split(SEPARATOR).slice(0, depth).join(SEPARATOR);
+    if (!listed.has(name))
+      rows.push({
+        name,
+        type: null,
+        accounts: 0,
+        opening: zero,
+        debits: zero,
+        credits: zero,
+        closing: zero,
+        amount: zero,
+      });
+    listed.add(name);
+  }
+  rows.sort((one, other) => one.name.localeCompare(other.name, 'en', { numeric: true }));
+  return { report, rows, names: accounts.map(({ name }) => name) };
+}
+
+export function TreeTable({ tree, label, children }: { tree: Tree; label: string; children: ComponentChildren }) {
+  return (
+    <table class="tree" aria-label={label}>
+      <thead>
+        <tr>
+          <th scope="col">Account</th>
+          {tree.columns.map((column) => (
+            <th key={column.title} scope="col" class={classOf(column)}>
+              {column.title}
+            </th>
+          ))}
+        </tr>
+      </thead>
+      <tbody>{children}</tbody>
+    </table>
+  );
+}
+
+export function Cells({ tree, row }: { tree: Tree; row: ReportRow }) {
+  return (
+    <>
+      {tree.columns.map((column) => (
+        <td key={column.title} class={classOf(column)}>
+          {column.cell(row)}
+        </td>
+      ))}
+    </>
+  );
+}
+
+interface RowsProps {
+  readonly tree: Tree;
+  readonly level: Level;
+  /** Shows only the rows of this type. */
+  readonly type?: ReportRow['type'] | undefined;
+}
+
+export function TreeRows({ tree, level, type }: RowsProps) {
+  const [count, setCount] = useState(ROWS_AT_ONCE);
+  const rows = level.rows.filter((row) => type === undefined || row.type === type);
+  return (
+    <>
+      {rows.slice(0, count).map((row) => (
+        <TreeRow key={row.name} tree={tree} level={level} type={type} row={row} />
+      ))}
+      {rows.length > count && (
+        <tr>
+          <td colSpan={tree.columns.length + 1}>
+            <button class="plain" onClick={() => setCount(count + ROWS_AT_ONCE)}>
+              Show more of the {counted(rows.length - count, 'other row')}
+            </button>
+          </td>
+        </tr>
+      )}
+    </>
+  );
+}
+
+function TreeRow({ tree, level: { names }, type, row }: RowsProps & { row: ReportRow }) {
+  const [isOpen, setOpen] = useState(false);
+  const segments = row.name.split(SEPARATOR);
+  const isAccount = names.includes(row.name);
+  const isLeaf = isAccount && row.accounts <= 1 && !names.some((name) => name.startsWith(row.name + SEPARATOR));
+  const href = link(['accounts', row.name], tree.accountQuery);
+  return (
+    <>
+      <tr>
+        <th scope="row" style={{ '--depth': segments.length - 1 }}>
+          {isLeaf ? (
+            <a class="leaf" href={href} aria-label={row.name}>
+              {segments.at(-1)}
+            </a>
+          ) : (
+            <button class="branch" aria-expanded={isOpen} aria-label={row.name} onClick={() => setOpen(!isOpen)}>
+              <Icon name="chevron" />
+              {segments.at(-1)}
+            </button>
+          )}
+          {row.accounts > 1 && <span class="muted optional count">{counted(row.accounts, 'account')}</span>}
+          {isAccount && !isLeaf && (
+            <a class="count" href={href}>
+              Own statement
+            </a>
+          )}
+        </th>
+        <Cells tree={tree} row={row} />
+      </tr>
+      {isOpen && <Branch tree={tree} name={row.name} type={type} />}
+    </>
+  );
+}
+
+function Branch({ tree, name, type }: Omit<RowsProps, 'level'> & { name: string }) {
+  const prefix = name + SEPARATOR;
+  const level = useAsync(JSON.stringify([tree.report, tree.ledger, tree.parameters]), () => loadLevel(tree, prefix));
+  if (level.value && level.value.rows.length > 0) return <TreeRows tree={tree} level={level.value} type={type} />;
+  const isTooLarge = level.error instanceof CallError && level.error.code === 'report_too_large';
+  return (
+    <tr>
+      <td colSpan={tree.columns.length + 1}>
+        {isTooLarge ? (
+          <a href={link(['accounts'], { ledger: tree.ledger, prefix })}>
+            There are too many for a tree. List them page by page
+          </a>
+        ) : (
+          <Loading of={level}>
+            {() => <a href={link(['accounts', name], tree.accountQuery)}>Open the statement of {name}</a>}
+          </Loading>
+        )}
+      </td>
+    </tr>
+  );
+}

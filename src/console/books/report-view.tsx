@@ -1,0 +1,150 @@
+import { Fragment } from 'preact';
+import { apiPath, get, save } from '../api/http';
+import { type Report, type ReportRow } from '../api/types';
+import { useAsync } from '../api/use-loaded';
+import { csvLine } from '../format/csv';
+import { dayAfter, monthRange } from '../format/time';
+import { setQuery, useRoute } from '../shell/router';
+import { Filter } from '../ui/fields';
+import { Card } from '../ui/layout';
+import { Empty, Loading, TaskButton } from '../ui/states';
+import { type Column } from '../ui/table';
+import { Amount, Badge } from '../ui/values';
+import { TYPE_TITLES } from './account-types';
+import { Cells, type Level, loadLevel, type Tree, TreeRows, TreeTable } from './name-tree';
+
+export const REPORT_TITLES = {
+  'balance-sheet': 'Balance sheet',
+  income: 'Income statement',
+  'trial-balance': 'Trial balance',
+};
+export type ReportKind = keyof typeof REPORT_TITLES;
+
+const TRIAL_FIELDS = ['opening', 'debits', 'credits', 'closing'] as const;
+const TRIAL_TITLES = { opening: 'Opening', debits: 'Debits', credits: 'Credits', closing: 'Closing' };
+
+function columnsOf(kind: ReportKind, ledger: string): Column<ReportRow>[] {
+  if (kind !== 'trial-balance')
+    return [{ title: 'Amount', isNumber: true, cell: ({ amount }) => <Amount value={amount} ledger={ledger} /> }];
+  return TRIAL_FIELDS.map((field) => ({
+    title: TRIAL_TITLES[field],
+    isNumber: true,
+    isOptional: field !== 'closing',
+    cell: (row) => <Amount value={row[field]} ledger={ledger} />,
+  }));
+}
+
+function Period({ kind }: { kind: ReportKind }) {
+  const { from = '', to = '' } = useRoute().query;
+  const isMoment = kind === 'balance-sheet';
+  const presets = isMoment
+    ? { Now: { from: '', to: '' }, 'End of last month': monthRange(-1) }
+    : { 'All time': { from: '', to: '' }, 'This month': monthRange(0), 'Last month': monthRange(-1) };
+  return (
+    <div class="filters compact">
+      <div class="segments" role="group" aria-label="Period">
+        {Object.entries(presets).map(([title, range]) => (
+          <button
+            key={title}
+            aria-pressed={range.to === to && (isMoment || range.from === from)}
+            onClick={() => setQuery(range)}
+          >
+            {title}
+          </button>
+        ))}
+      </div>
+      {!isMoment && <Filter label="From date (UTC)" name="from" type="date" />}
+      <Filter label={isMoment ? 'At the end of (UTC)' : 'To date (UTC)'} name="to" type="date" />
+    </div>
+  );
+}
+
+function Sections({ tree, level }: { tree: Tree; level: Level }) {
+  const { types, total, net_income: netIncome } = level.report;
+  if (tree.report === 'trial-balance') {
+    return (
+      <>
+        <TreeRows tree={tree} level={level} />
+        <tr class="total">
+          <th scope="row">Total</th>
+          <Cells tree={tree} row={total} />
+        </tr>
+      </>
+    );
+  }
+  return (
+    <>
+      {types.map((row) => (
+        <Fragment key={row.name}>
+          <tr class="group">
+            <th scope="row">{TYPE_TITLES[row.type ?? 'none']}</th>
+            <Cells tree={tree} row={row} />
+          </tr>
+          <TreeRows tree={tree} level={level} type={row.type} />
+        </Fragment>
+      ))}
+      <tr class="total">
+        <th scope="row">{tree.report === 'income' ? 'Net income' : 'Net income to date'}</th>
+        <Cells tree={tree} row={{ ...total, amount: netIncome }} />
+      </tr>
+    </>
+  );
+}
+
+/** Saves a line for each account. */
+async function exportReport({ report: kind, ledger, parameters }: Tree): Promise<void> {
+  const { rows } = await get<Report>(apiPath(['reports', kind], { ...parameters, ledger }));
+  const fields = ['name', 'type', ...(kind === 'trial-balance' ? TRIAL_FIELDS : (['amount'] as const))] as const;
+  const lines = [
+    csvLine([...fields, 'ledger']),
+    ...rows.map((row) => csvLine([...fields.map((field) => row[field]), ledger])),
+  ];
+  save(new Blob(lines, { type: 'text/csv' }), `${kind}.csv`);
+}
+
+export function ReportView({ kind, ledger }: { kind: ReportKind; ledger: string }) {
+  const { query } = useRoute();
+  const [from, to] = [kind === 'balance-sheet' ? '' : query['from'], query['to'] ?? ''];
+  const tree: Tree = {
+    ledger,
+    report: kind,
+    parameters: { from, to: dayAfter(to) },
+    columns: columnsOf(kind, ledger),
+    accountQuery: { from, to },
+  };
+  const top = useAsync(JSON.stringify([ledger, from, to]), () => loadLevel(tree, ''));
+  const aside = (
+    <>
+      {top.value?.report.closed && <Badge tone="info">Closed period</Badge>}
+      <TaskButton run={() => exportReport(tree)}>Export CSV</TaskButton>
+    </>
+  );
+  const empty = (
+    <Empty title="Nothing to report">
+      {kind === 'income'
+        ? 'No account of the type income or expense has postings. The chart of accounts sets the types.'
+        : 'No account has postings up to this date.'}
+    </Empty>
+  );
+  return (
+    <>
+      <Period kind={kind} />
+      <Card title={REPORT_TITLES[kind]} aside={aside}>
+        <Loading of={top}>
+          {(level) =>
+            level.rows.length === 0 ? (
+              empty
+            ) : (
+              <TreeTable tree={tree} label={REPORT_TITLES[kind]}>
+                <Sections tree={tree} level={level} />
+              </TreeTable>
+            )
+          }
+        </Loading>
+      </Card>
+      {kind === 'trial-balance' && (
+        <p class="muted">Balances are credits minus debits, so assets and expenses are negative.</p>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,29 @@
+/** The console shows all times in UTC, because the ledger's days and periods begin at midnight UTC. */
+export const DAY_MS = 86_400_000;
+
+/** Returns a date such as `5 Jan 2026`. */
+export function formatDate(ms: number): string {
+  return new Date(ms).toUTCString().slice(5, 16).replace(/^0/, '');
+}
+
+export function formatTime(ms: number, withSeconds = false): string {
+  return `${formatDate(ms)}, ${new Date(ms).toISOString().slice(11, withSeconds ? 19 : 16)} UTC`;
+}
+
+/** Returns a date such as `2026-01-31`. */
+export function dayOf(ms: number): string {
+  return new Date(ms).toISOString().slice(0, 10);
+}
+
+/** Converts an inclusive last day to the exclusive end that the API takes. Other text is left for the server to judge. */
+export function dayAfter(day: string): string {
+  const start = /^\d{4}-\d\d-\d\d$/.test(day) ? Date.parse(day) : Number.NaN;
+  return Number.isNaN(start) ? day : dayOf(start + DAY_MS);
+}
+
+/** Returns the first and the last day of a month. 0 is this month, and -1 the previous one. */
+export function monthRange(monthsFromNow: number): { from: string; to: string } {
+  const now = new Date();
+  const [year, month] = [now.getUTCFullYear(), now.getUTCMonth() + monthsFromNow];
+  return { from: dayOf(Date.UTC(year, month, 1)), to: dayOf(Date.UTC(year, month + 1, 0)) };
+}

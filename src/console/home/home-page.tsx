@@ -1,0 +1,157 @@
+import { NewPayment } from '../actions/new-payment';
+import { clusterState } from '../api/cluster-monitor';
+import { apiPath } from '../api/http';
+import { useStore } from '../api/store';
+import { type Activity, type Report, type TransferPage } from '../api/types';
+import { type Loaded, useLoaded } from '../api/use-loaded';
+import { TYPE_TITLES } from '../books/account-types';
+import { formatAmount, sum } from '../format/money';
+import { counted, formatCount, sentenceCase } from '../format/text';
+import { DAY_MS, dayOf } from '../format/time';
+import { healthOf } from '../operations/health';
+import { LedgerPage } from '../shell/ledger-choice';
+import { link } from '../shell/router';
+import { TransactionTable } from '../transactions/transaction-table';
+import { transfersPath } from '../transactions/transactions-page';
+import { Chart } from '../ui/chart';
+import { Card, type Fact, Facts } from '../ui/layout';
+import { Empty, Loading } from '../ui/states';
+import { Amount } from '../ui/values';
+
+const DAYS = 30;
+const LATEST_TRANSACTIONS = 8;
+/** Sums cost the database far more than a list, so they are refreshed less often. */
+const SUMS_REFRESH_MS = 60_000;
+const LIST_REFRESH_MS = 5_000;
+
+function Health() {
+  const state = useStore(clusterState);
+  const { tone, text } = healthOf(state);
+  return (
+    <p class="health">
+      <span class={`dot ${tone}`} />
+      <a href="#/cluster">{text}</a>
+    </p>
+  );
+}
+
+function TypeTotals({ ledger }: { ledger: string }) {
+  const report = useLoaded<Report>(apiPath(['reports', 'trial-balance'], { ledger, depth: 1 }), SUMS_REFRESH_MS);
+  const factsOf = ({ types, total }: Report): Fact[] => {
+    if (types.some(({ type }) => type !== null)) {
+      return types.map(({ type, amount }) => [TYPE_TITLES[type ?? 'none'], <Amount value={amount} ledger={ledger} />]);
+    }
+    return [
+      ['Moved in total', <Amount value={total.credits} ledger={ledger} />],
+      ['Accounts in use', formatCount(total.accounts)],
+      [
+        'Totals by account type',
+        <small>
+          Set a chart of accounts with <code>ledger chart set</code>.
+        </small>,
+      ],
+    ];
+  };
+  return <Loading of={report}>{(found) => <Facts look="stats" facts={factsOf(found)} />}</Loading>;
+}
+
+function Volume({ activity: { days, complete }, ledger }: { activity: Activity; ledger: string }) {
+  if (days.length === 0) return <Empty title={`No money moved in the last ${DAYS} days`} />;
+  const today = Date.parse(dayOf(Date.now()));
+  const times = Array.from({ length: DAYS }, (_, i) => today - (DAYS - 1 - i) * DAY_MS);
+  const values = times.map((time) => days.find(({ day }) => day === dayOf(time))?.amount ?? '0');
+  const count = days.reduce((total, { transfers }) => total + transfers, 0);
+  return (
+    <>
+      <p class="figure">
+        <Amount value={sum(days.map(({ amount }) => amount))} ledger={ledger} />
+        <small>
+          in {counted(count, 'transfer')}
+          {!complete && '. The ledger is busy, so only its newest records are counted'}
+        </small>
+      </p>
+      <Chart
+        label="Volume by day"
+        shape="bars"
+        height={170}
+        times={times}
+        series={[{ name: 'Volume', values }]}
+        format={(value) => `${formatAmount(value)} ${ledger}`}
+      />
+    </>
+  );
+}
+
+function Refusals({ activity: { refusals }, from }: { activity: Activity; from: string }) {
+  if (refusals.length === 0) return <p class="muted inset">Nothing was refused.</p>;
+  return (
+    <ul class="ranking">
+      {refusals.map(({ result, transfers }) => (
+        <li key={result}>
+          <a href={link(['transactions'], { result, from })}>{sentenceCase(result)}</a>
+          <span class="amount">{formatCount(transfers)}</span>
+        </li>
+      ))}
+    </ul>
+  );
+}
+
+function ActivityCards({ activity, ledger, from }: { activity: Loaded<Activity>; ledger: string; from: string }) {
+  const found = activity.value;
+  return (
+    <div class="columns even-height">
+      <Card title={`Volume, last ${DAYS} days`}>
+        <Loading of={activity}>{(value) => <Volume activity={value} ledger={ledger} />}</Loading>
+      </Card>
+      {found && (
+        <div class="stack">
+          <Card title="Open holds" aside={<a href={link(['transactions'], { kind: 'pending', ledger })}>View holds</a>}>
+            <p class="figure">
+              <Amount value={found.holds.amount} ledger={ledger} />
+              <small>in {counted(found.holds.count, 'hold')}</small>
+            </p>
+          </Card>
+          <Card title={`Refusals, last ${DAYS} days`}>
+            <Refusals activity={found} from={from} />
+          </Card>
+        </div>
+      )}
+    </div>
+  );
+}
+
+function LedgerHome({ ledger }: { ledger: string }) {
+  const from = dayOf(Date.now() - (DAYS - 1) * DAY_MS);
+  // The list is requested first, because the embedded database answers one query at a time.
+  const latest = useLoaded<TransferPage>(transfersPath({ ledger }, 60), LIST_REFRESH_MS);
+  const activity = useLoaded<Activity>(apiPath(['ledgers', ledger, 'activity'], { from }), SUMS_REFRESH_MS);
+  const empty = <Empty title="No transactions yet">Payments, holds and refunds will appear here.</Empty>;
+  return (
+    <>
+      <Health />
+      <TypeTotals ledger={ledger} />
+      <ActivityCards activity={activity} ledger={ledger} from={from} />
+      <Card title="Latest transactions" aside={<a href="#/transactions">View all</a>}>
+        <Loading of={latest}>
+          {({ transfers, next_page_token: next }) => (
+            <TransactionTable
+              label="Latest transactions"
+              transfers={transfers}
+              hasMore={next !== ''}
+              limit={LATEST_TRANSACTIONS}
+              empty={empty}
+            />
+          )}
+        </Loading>
+      </Card>
+    </>
+  );
+}
+
+export function HomePage() {
+  return (
+    <LedgerPage title="Home" actions={() => <NewPayment />}>
+      {(ledger) => <LedgerHome ledger={ledger} />}
+    </LedgerPage>
+  );
+}

@@ -1,0 +1,49 @@
+/** Derives the condition of the cluster and of its nodes from their reports. */
+import { type ClusterState } from '../api/cluster-monitor';
+import { type Member } from '../api/types';
+import { counted } from '../format/text';
+import { type Status } from '../transactions/transfer-groups';
+
+/** Nodes are polled at slightly different moments, so under load a small difference means nothing. */
+const TOLERATED_ENTRIES = 100;
+
+/** Returns how many log entries a node has yet to apply, in all its groups. Undefined if it has never answered. */
+export function entriesBehind({ nodes }: ClusterState, name: string): number | undefined {
+  const all = [...nodes.values()].flatMap(({ cluster }) => cluster.groups);
+  const committed = (group: number): number =>
+    Math.max(...all.filter((one) => one.group === group).map((one) => one.commit_index));
+  return nodes
+    .get(name)
+    ?.cluster.groups.reduce((total, own) => total + Math.max(0, committed(own.group) - own.applied_index), 0);
+}
+
+export function nodeStatus(state: ClusterState, { name, liveness }: Member): Status {
+  const node = state.nodes.get(name);
+  if (liveness === 'left') return { tone: 'neutral', text: 'Left' };
+  if (liveness === 'failed') return { tone: 'bad', text: 'Down' };
+  if (liveness !== 'alive' || node?.isAnswering === false) return { tone: 'warning', text: 'Not responding' };
+  if (!node) return { tone: 'neutral', text: 'Alive' };
+  if (node.cluster.disk?.full) return { tone: 'bad', text: 'Out of disk space' };
+  return (entriesBehind(state, name) ?? 0) > TOLERATED_ENTRIES
+    ? { tone: 'warning', text: 'Behind' }
+    : { tone: 'good', text: 'Up to date' };
+}
+
+/** One line about the cluster. Writes need a majority of the voters. */
+export function healthOf(state: ClusterState): Status {
+  const { cluster, error } = state;
+  if (error) return { tone: 'bad', text: 'The state of the cluster is unknown' };
+  if (!cluster) return { tone: 'neutral', text: 'Checking the cluster…' };
+  if (cluster.leader === null) return { tone: 'bad', text: 'The cluster has no leader' };
+  const members = cluster.members.filter(({ suffrage }) => suffrage !== 'none');
+  const problems = members.flatMap((member) => {
+    const { tone, text } = nodeStatus(state, member);
+    return tone === 'good' || text === 'Alive' ? [] : [`${member.name}: ${text.toLowerCase()}.`];
+  });
+  const voters = members.filter(({ suffrage }) => suffrage === 'voter');
+  const alive = voters.filter(({ liveness }) => liveness === 'alive').length;
+  if (voters.length > 1 && alive === Math.floor(voters.length / 2) + 1)
+    problems.push('If one more node is lost, writes stop.');
+  if (problems.length > 0) return { tone: 'warning', text: problems.join(' ') };
+  return { tone: 'good', text: `The cluster is healthy: ${counted(members.length, 'node')}, led by ${cluster.leader}` };
+}

@@ -1,0 +1,132 @@
+import { useEffect, useRef, useState } from 'preact/hooks';
+import { clusterState } from '../api/cluster-monitor';
+import { apiPath, events } from '../api/http';
+import { useStore } from '../api/store';
+import { useDataVersion } from '../api/use-loaded';
+import { formatCount, sentenceCase } from '../format/text';
+import { useRoute } from '../shell/router';
+import { SelectFilter } from '../ui/fields';
+import { Card, Page } from '../ui/layout';
+import { Empty, ErrorState, Loading } from '../ui/states';
+import { type Column, Table } from '../ui/table';
+import { Badge, Time } from '../ui/values';
+import { describeRecord, type LogRecord, recordTitle } from './record-text';
+
+const MAX_RECORDS = 200;
+const INITIAL_RECORDS = 50;
+const RECONNECT_MS = 1_000;
+
+function Result({ outcome }: LogRecord) {
+  if (!outcome) return null;
+  return outcome.result === 'ok' ? (
+    <Badge tone="good">OK</Badge>
+  ) : (
+    <Badge tone={outcome.result === 'record_unused' ? 'neutral' : 'bad'}>{sentenceCase(outcome.result)}</Badge>
+  );
+}
+
+function Content({ record }: { record: LogRecord }) {
+  return (
+    <small class="pairs">
+      {describeRecord(record).map(([name, value]) => (
+        <span key={name}>
+          {name} <b>{value}</b>
+        </span>
+      ))}
+    </small>
+  );
+}
+
+const COLUMNS: readonly Column<LogRecord>[] = [
+  { title: 'Offset', isOptional: true, cell: ({ offset }) => <span class="amount">{formatCount(offset)}</span> },
+  {
+    title: 'Record',
+    cell: (record) => (
+      <>
+        <strong>{recordTitle(record)}</strong>
+        <Content record={record} />
+      </>
+    ),
+  },
+  {
+    title: 'Time',
+    isOptional: true,
+    cell: ({ timestamp }) => (
+      <span class="muted">
+        <Time micros={timestamp} withSeconds />
+      </span>
+    ),
+  },
+  { title: 'Result', cell: (record) => <Result {...record} /> },
+];
+
+/** Shows the newest records of a partition as they arrive. */
+function Records({ partition, nextOffset }: { partition: number; nextOffset: number }) {
+  const [records, setRecords] = useState<readonly LogRecord[]>([]);
+  const [error, setError] = useState<Error>();
+  const next = useRef(Math.max(0, nextOffset - INITIAL_RECORDS));
+  useEffect(() => {
+    const unmounted = new AbortController();
+    const { signal } = unmounted;
+    const follow = async (): Promise<void> => {
+      for await (const { event, data } of events(
+        apiPath(['records', 'events'], { partition, from: next.current }),
+        signal,
+      )) {
+        if (event !== 'record') continue;
+        const record = JSON.parse(data) as LogRecord;
+        next.current = record.offset + 1;
+        setError(undefined);
+        setRecords((before) => [record, ...before].slice(0, MAX_RECORDS));
+      }
+    };
+    const run = async (): Promise<void> => {
+      while (!signal.aborted) {
+        await follow().catch((reason: Error) => signal.aborted || setError(reason));
+        await new Promise((resolve) => setTimeout(resolve, RECONNECT_MS));
+      }
+    };
+    void run();
+    return () => unmounted.abort();
+  }, [useDataVersion()]);
+  return (
+    <>
+      {error && <ErrorState error={error} />}
+      <Table
+        label="Records, newest first"
+        columns={COLUMNS}
+        rows={records}
+        empty={!error && <Empty title="Waiting for records" />}
+      />
+    </>
+  );
+}
+
+export function LogPage() {
+  const { cluster, error } = useStore(clusterState);
+  const partition = Number(useRoute().query['partition'] ?? 0);
+  const options = Array.from(
+    { length: cluster?.ledger_partitions ?? 1 },
+    (_, i) => [i === 0 ? '' : String(i), String(i)] as const,
+  );
+  return (
+    <Page title="Log">
+      {options.length > 1 && (
+        <div class="filters compact">
+          <SelectFilter label="Partition" name="partition" options={options} />
+        </div>
+      )}
+      <Card>
+        <Loading of={{ value: cluster, error: cluster ? undefined : error }}>
+          {({ groups }) => (
+            <Records
+              key={partition}
+              partition={partition}
+              nextOffset={groups.find(({ group }) => group === partition)?.next_offset ?? 0}
+            />
+          )}
+        </Loading>
+      </Card>
+    </Page>
+  );
+}

@@ -1,0 +1,84 @@
+import { clusterState } from '../api/cluster-monitor';
+import { apiPath, getFrom } from '../api/http';
+import { type MetricsHistory } from '../api/types';
+import { useAsync } from '../api/use-loaded';
+import { formatCount } from '../format/text';
+import { Chart } from '../ui/chart';
+import { Card } from '../ui/layout';
+import { Empty, Loading } from '../ui/states';
+
+const REFRESH_MS = 5_000;
+
+type Sample = MetricsHistory['samples'][number];
+
+const CHARTS: readonly (readonly [title: string, field: keyof Sample, format: (value: number) => string])[] = [
+  ['Records per second', 'records_per_second', formatCount],
+  ['Write latency in ms, median', 'write_p50_ms', (value) => `${value.toFixed(1)} ms`],
+  ['Write latency in ms, 99th percentile', 'write_p99_ms', (value) => `${value.toFixed(1)} ms`],
+  ['Entries still to apply', 'unapplied_entries', formatCount],
+  ['Records not yet in Postgres', 'projection_lag_records', formatCount],
+  ['Free disk space in GiB', 'free_bytes', (value) => `${value.toFixed(1)} GiB`],
+];
+
+function valueOf(sample: Sample | undefined, field: keyof Sample): number | null {
+  const value = sample?.[field] ?? null;
+  return value !== null && field === 'free_bytes' ? value / 2 ** 30 : value;
+}
+
+/** A node that does not answer has no line. The table of nodes reports it. */
+async function loadHistories(): Promise<MetricsHistory[]> {
+  const urls = [...clusterState.value.nodes.values()].filter(({ isAnswering }) => isAnswering).map(({ url }) => url);
+  const answers = await Promise.allSettled(
+    urls.map((url) => getFrom<MetricsHistory>(url, apiPath(['cluster', 'history']), REFRESH_MS)),
+  );
+  const found = answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []));
+  if (found.length === 0 && answers[0]?.status === 'rejected') throw answers[0].reason;
+  return found.sort((one, other) => one.node.localeCompare(other.node));
+}
+
+function Charts({ histories }: { histories: readonly MetricsHistory[] }) {
+  // Nodes give their samples the same round times, so that they line up.
+  const times = [...new Set(histories.flatMap(({ samples }) => samples.map(({ time }) => time)))].sort((a, b) => a - b);
+  if (times.length < 2)
+    return (
+      <Card>
+        <Empty title="Collecting metrics">The first values appear a few seconds after a node has started.</Empty>
+      </Card>
+    );
+  const byTime = histories.map(({ node, samples }) => ({
+    node,
+    samples: new Map(samples.map((sample) => [sample.time, sample])),
+  }));
+  return (
+    <div class="charts">
+      {CHARTS.map(([title, field, format]) => {
+        const series = byTime.map(({ node, samples }) => ({
+          name: node,
+          values: times.map((time) => valueOf(samples.get(time), field)),
+        }));
+        const isEmpty = series.every(({ values }) => values.every((value) => value === null));
+        return (
+          <Card key={field} title={title}>
+            {isEmpty ? (
+              <Empty title="Nothing measured in the last hour" />
+            ) : (
+              <Chart
+                label={title}
+                height={140}
+                times={times.map((time) => time / 1_000)}
+                series={series}
+                format={(value) => format(Number(value))}
+              />
+            )}
+          </Card>
+        );
+      })}
+    </div>
+  );
+}
+
+/** Charts the last hour, which each node keeps in memory. */
+export function MetricCharts() {
+  const histories = useAsync('metrics', loadHistories, REFRESH_MS);
+  return <Loading of={histories}>{(found) => <Charts histories={found} />}</Loading>;
+}

@@ -1,0 +1,74 @@
+/** Puts the fields of a log record into words. */
+import { formatAmount, isZero } from '../format/money';
+import { decodeBase64, sentenceCase } from '../format/text';
+import { formatTime } from '../format/time';
+import { shortId } from '../ui/values';
+
+type Fields = Readonly<Record<string, unknown>>;
+
+export interface LogRecord {
+  readonly offset: number;
+  readonly timestamp: number;
+  readonly subject?: string;
+  readonly command?: string;
+  readonly fields?: Fields;
+  readonly outcome?: Fields & { readonly result: string };
+  readonly value?: string;
+  readonly value_base64?: string;
+}
+
+/** The flags of a transfer by bit, as in record.proto. */
+const FLAGS = ['Hold', 'Capture', 'Void', 'Balancing', 'Hold change', 'Keeping the rest'];
+/** The console's words for fields of record.proto. */
+const NAMES: Readonly<Record<string, string>> = {
+  text_id: 'id',
+  debit_account: 'from',
+  credit_account: 'to',
+  group_id: 'transaction',
+  group_text_id: 'transaction',
+  pending_id: 'hold',
+  pending_text_id: 'hold',
+  reverses: 'refund of',
+  reverses_text_id: 'refund of',
+  amount_minor: 'minor units',
+  amount_moved: 'moved',
+  amount_held: 'held',
+  value_base64: 'value',
+};
+const BYTES = /^(metadata|bytes)$|_base64$|hash$|root$|salt$|signature$|digest$/;
+const TIMES = /_time$|^before$|_at$/;
+
+export function recordTitle({ command = 'value', fields = {} }: LogRecord): string {
+  const flags = FLAGS.filter((_, bit) => (Number(fields['flags'] ?? 0) >> bit) & 1);
+  if (fields['reverses'] || fields['reverses_text_id']) flags.push('Refund');
+  return [sentenceCase(command), ...flags].join(' · ');
+}
+
+function valueText(name: string, value: unknown): string {
+  if (typeof value === 'object' && value !== null)
+    return Object.entries(value)
+      .map(([key, label]) => `${key}=${String(label)}`)
+      .join(', ');
+  const text = String(value);
+  if (TIMES.test(name) && /^\d+$/.test(text)) return formatTime(Number(text) / 1_000);
+  if (name.startsWith('amount')) return formatAmount(text);
+  if (BYTES.test(name) && /^([\w+/]{4})*([\w+/]{2}[\w+/=]=)?$/.test(text)) return decodeBase64(text);
+  return /^[\da-f-]{36}$/.test(text) ? shortId(text) : text;
+}
+
+/** Omits fields that are empty, zero or false, and those that the title or the outcome already tell. */
+export function describeRecord({
+  fields,
+  outcome,
+  subject,
+  value,
+  value_base64: bytes,
+}: LogRecord): [name: string, value: string][] {
+  const amounts = { amount_moved: outcome?.['amount_moved'], amount_held: outcome?.['amount_held'] };
+  const isAmountKnown = Object.values(amounts).some((amount) => typeof amount === 'string' && !isZero(amount));
+  const hidden = { flags: 0, group_index: 0, group_size: 0, ...(isAmountKnown && { amount_minor: 0 }) };
+  return Object.entries<unknown>({ ...fields, ...amounts, ...hidden, value, value_base64: bytes, caller: subject })
+    .filter(([, field]) => field && !(typeof field === 'string' && /^0(\.0+)?$/.test(field)))
+    .map(([name, field]) => [NAMES[name] ?? name.replaceAll('_', ' '), valueText(name, field)] as [string, string])
+    .filter(([, text]) => text !== '');
+}

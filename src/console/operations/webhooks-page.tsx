@@ -1,0 +1,51 @@
+import { apiPath } from '../api/http';
+import { type Webhooks } from '../api/types';
+import { useLoaded } from '../api/use-loaded';
+import { formatCount, sentenceCase } from '../format/text';
+import { Card, Page } from '../ui/layout';
+import { Empty, Loading } from '../ui/states';
+import { type Column, Table } from '../ui/table';
+import { Badge, Time } from '../ui/values';
+
+const REFRESH_MS = 2_000;
+
+const COLUMNS: readonly Column<Webhooks['webhooks'][number]>[] = [
+  {
+    title: 'Webhook',
+    cell: ({ name, url }) => (
+      <>
+        {name}
+        <small>{url}</small>
+      </>
+    ),
+  },
+  {
+    title: 'Status',
+    cell: ({ state, reason }) => (
+      <>
+        <Badge tone={reason ? 'bad' : state === 'paused' ? 'neutral' : 'good'}>{sentenceCase(state)}</Badge>
+        <small>{reason}</small>
+      </>
+    ),
+  },
+  { title: 'Since', isOptional: true, cell: ({ since }) => <Time micros={since} /> },
+  { title: 'Records behind', isNumber: true, cell: ({ lag }) => formatCount(lag) },
+];
+
+export function WebhooksPage() {
+  const found = useLoaded<Webhooks>(apiPath(['webhooks']), REFRESH_MS);
+  const empty = (
+    <Empty title="No webhooks">
+      Create one with <code>ledger webhook create</code> to post records to your service.
+    </Empty>
+  );
+  return (
+    <Page title="Webhooks">
+      <Card>
+        <Loading of={found}>
+          {({ webhooks }) => <Table label="Webhooks" columns={COLUMNS} rows={webhooks} empty={empty} />}
+        </Loading>
+      </Card>
+    </Page>
+  );
+}

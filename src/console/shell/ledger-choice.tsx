@@ -1,0 +1,61 @@
+import { type ComponentChildren } from 'preact';
+import { apiPath, get } from '../api/http';
+import { type Accounts } from '../api/types';
+import { useAsync } from '../api/use-loaded';
+import { Page } from '../ui/layout';
+import { Empty, Loading } from '../ui/states';
+import { setQuery, useRoute } from './router';
+
+const LAST_LEDGER_KEY = 'ledger';
+
+/** Returns the codes of the ledgers. The first is that of the oldest account, so that it is not an unused one. */
+async function loadLedgers(): Promise<string[]> {
+  const [{ ledgers }, { accounts }] = await Promise.all([
+    get<{ ledgers: { code: string }[] }>(apiPath(['ledgers'])),
+    get<Accounts>(apiPath(['accounts'], { page_size: 1 })),
+  ]);
+  return [...new Set([...accounts.map(({ ledger }) => ledger), ...ledgers.map(({ code }) => code)])];
+}
+
+interface LedgerPageProps {
+  readonly title: string;
+  readonly actions?: (ledger: string) => ComponentChildren;
+  readonly children: (ledger: string) => ComponentChildren;
+}
+
+/** A page about one ledger: the one in the URL, or else the one that was chosen last. */
+export function LedgerPage({ title, actions, children }: LedgerPageProps) {
+  const ledgers = useAsync('ledgers', loadLedgers);
+  const codes = ledgers.value ?? [];
+  const ledger =
+    useRoute().query['ledger'] ?? codes.find((code) => code === sessionStorage.getItem(LAST_LEDGER_KEY)) ?? codes[0];
+  const choose = (code: string): void => {
+    sessionStorage.setItem(LAST_LEDGER_KEY, code);
+    setQuery({ ledger: code });
+  };
+  const controls = ledger !== undefined && (
+    <>
+      <select aria-label="Ledger" value={ledger} onChange={(event) => choose(event.currentTarget.value)}>
+        {codes.map((code) => (
+          <option key={code}>{code}</option>
+        ))}
+      </select>
+      {actions?.(ledger)}
+    </>
+  );
+  return (
+    <Page title={title} actions={controls}>
+      <Loading of={ledgers}>
+        {() =>
+          ledger === undefined ? (
+            <Empty title="No ledgers yet">
+              Create one with <code>ledger ledger create</code>.
+            </Empty>
+          ) : (
+            children(ledger)
+          )
+        }
+      </Loading>
+    </Page>
+  );
+}

@@ -1,0 +1,164 @@
+/** The search box on every page. It follows the combobox pattern of WAI-ARIA. */
+import { type ComponentChildren } from 'preact';
+import { useEffect, useRef, useState } from 'preact/hooks';
+import { apiPath, CallError, get, getIfExists } from '../api/http';
+import { type Account, type SearchResults, type Transfer } from '../api/types';
+import { useAsync } from '../api/use-loaded';
+import { groupTransfers, kindName, statusOf } from '../transactions/transfer-groups';
+import { Icon, type IconName } from '../ui/icon';
+import { Amount, Badge } from '../ui/values';
+import { link } from './router';
+
+const TYPING_PAUSE_MS = 150;
+
+interface Match {
+  readonly href: string;
+  readonly icon: IconName;
+  readonly title: string;
+  readonly detail: ComponentChildren;
+}
+
+/** Without a projection, a node can only look up whole names and ids. */
+async function lookUp(text: string): Promise<Pick<SearchResults, 'accounts' | 'transfers'>> {
+  const [account, transfer] = await Promise.all([
+    getIfExists<Account>(apiPath(['accounts', text])),
+    getIfExists<Transfer>(apiPath(['transfers', text])),
+  ]);
+  return { accounts: account ? [account] : [], transfers: transfer ? [transfer] : [] };
+}
+
+async function find(text: string): Promise<Match[]> {
+  if (text === '') return [];
+  const { accounts, transfers } = await get<SearchResults>(apiPath(['search'], { q: text })).catch((error: unknown) => {
+    if (error instanceof CallError && error.code === 'no_projection') return lookUp(text);
+    throw error;
+  });
+  const matches: Match[] = [
+    ...accounts.map(({ name, ledger, balance }) => ({
+      href: link(['accounts', name]),
+      icon: 'accounts' as const,
+      title: name,
+      detail: <Amount value={balance.posted} ledger={ledger} />,
+    })),
+    ...groupTransfers(transfers).map(({ id, href, transfers: legs }) => ({
+      href,
+      icon: 'transactions' as const,
+      title: id,
+      detail: (
+        <>
+          {kindName(legs[0]!)} {statusOf(legs).tone === 'bad' && <Badge tone="bad">Refused</Badge>}
+        </>
+      ),
+    })),
+  ];
+  if (/^[^=]+=/.test(text))
+    matches.push({
+      href: link(['transactions'], { label: text }),
+      icon: 'search',
+      title: text,
+      detail: 'All with this label',
+    });
+  // The shortest title that contains the text is the closest match.
+  const distance = ({ title }: Match): number =>
+    title.toLowerCase().includes(text.toLowerCase()) ? title.length : Number.MAX_SAFE_INTEGER;
+  return matches.sort((one, other) => distance(one) - distance(other));
+}
+
+function useShortcut(focus: () => void): void {
+  useEffect(() => {
+    const pressed = (event: KeyboardEvent): void => {
+      const isTyping = event.target instanceof HTMLElement && event.target.matches('input, select, textarea');
+      if (!(event.key === '/' && !isTyping) && !(event.key === 'k' && (event.metaKey || event.ctrlKey))) return;
+      event.preventDefault();
+      focus();
+    };
+    addEventListener('keydown', pressed);
+    return () => removeEventListener('keydown', pressed);
+  }, []);
+}
+
+function useMatches(typed: string) {
+  const [text, setText] = useState('');
+  useEffect(() => {
+    const timer = setTimeout(() => setText(typed), TYPING_PAUSE_MS);
+    return () => clearTimeout(timer);
+  }, [typed]);
+  const found = useAsync(text, () => find(text));
+  return text === typed ? found : { value: undefined, error: undefined };
+}
+
+export function Search() {
+  const input = useRef<HTMLInputElement>(null);
+  const [typed, setTyped] = useState('');
+  const [active, setActive] = useState(0);
+  /** Enter may be pressed before the matches have arrived. */
+  const [isSubmitted, setSubmitted] = useState(false);
+  const { value: matches, error } = useMatches(typed.trim());
+  const count = matches?.length ?? 0;
+  const type = (text: string): void => {
+    setTyped(text);
+    setActive(0);
+    setSubmitted(false);
+  };
+  const open = ({ href }: Match): void => {
+    type('');
+    location.hash = href;
+  };
+  useShortcut(() => input.current?.focus());
+  useEffect(() => {
+    if (isSubmitted && matches?.[active]) open(matches[active]);
+  }, [isSubmitted, matches]);
+  const pressed = (event: KeyboardEvent): void => {
+    if (event.key === 'Enter') setSubmitted(true);
+    else if (event.key === 'Escape') type('');
+    else if (count > 0 && event.key === 'ArrowDown') setActive((active + 1) % count);
+    else if (count > 0 && event.key === 'ArrowUp') setActive((active + count - 1) % count);
+    else return;
+    event.preventDefault();
+  };
+  return (
+    <div class="search" role="search">
+      <Icon name="search" />
+      <input
+        ref={input}
+        role="combobox"
+        aria-label="Search"
+        aria-expanded={count > 0}
+        aria-controls="matches"
+        aria-activedescendant={count > 0 ? `match-${active}` : undefined}
+        placeholder="Search accounts, ids and labels"
+        autocomplete="off"
+        value={typed}
+        onInput={(event) => type(event.currentTarget.value)}
+        onKeyDown={pressed}
+      />
+      <kbd aria-hidden="true">/</kbd>
+      <div class="matches" hidden={typed.trim() === ''} onMouseDown={(event) => event.preventDefault()}>
+        <Matches matches={matches ?? []} active={active} open={open} />
+        {count === 0 && <p role="status">{error?.message ?? (matches ? 'Nothing matches.' : 'Searching…')}</p>}
+      </div>
+    </div>
+  );
+}
+
+function Matches({
+  matches,
+  active,
+  open,
+}: {
+  matches: readonly Match[];
+  active: number;
+  open: (match: Match) => void;
+}) {
+  return (
+    <ul id="matches" role="listbox" aria-label="Matches" hidden={matches.length === 0}>
+      {matches.map((match, i) => (
+        <li key={i} id={`match-${i}`} role="option" aria-selected={i === active} onClick={() => open(match)}>
+          <Icon name={match.icon} />
+          <span class="title">{match.title}</span>
+          <span class="muted">{match.detail}</span>
+        </li>
+      ))}
+    </ul>
+  );
+}

@@ -1,0 +1,146 @@
+import { FollowUps } from '../actions/follow-ups';
+import { type Transfer } from '../api/types';
+import { useAsync } from '../api/use-loaded';
+import { isZero } from '../format/money';
+import { decodeBase64, formatCount } from '../format/text';
+import { link } from '../shell/router';
+import { Card, type Fact, Facts, Page } from '../ui/layout';
+import { Loading } from '../ui/states';
+import { type Column, Table } from '../ui/table';
+import { AccountLink, Amount, Badge, Id, Labels, Time } from '../ui/values';
+import { FlowDiagram } from './flow-diagram';
+import { loadPayment, type Payment, paymentStatus, paymentTotals } from './payment';
+import { Refusal } from './refusal';
+import { Timeline } from './timeline';
+import { Totals } from './transaction-table';
+import { amountOf, distinct, kindName } from './transfer-groups';
+
+const REFRESH_MS = 5_000;
+/** A diagram of more transfers would be unreadable. The table lists all of them. */
+const MAX_DIAGRAM_TRANSFERS = 24;
+
+const transferLink = (id: string | null) => id !== null && <Id id={id} href={link(['transfers', id])} />;
+
+const LEG_COLUMNS: readonly Column<Transfer>[] = [
+  {
+    title: 'Transfer',
+    cell: (leg) => (
+      <>
+        {transferLink(leg.request_id)}
+        <small class="phone-only">
+          {leg.from} → {leg.to}
+        </small>
+      </>
+    ),
+  },
+  { title: 'From', isOptional: true, cell: ({ from }) => <AccountLink name={from} /> },
+  { title: 'To', isOptional: true, cell: ({ to }) => <AccountLink name={to} /> },
+  { title: 'Amount', isNumber: true, cell: (leg) => <Amount value={amountOf(leg)} ledger={leg.ledger} /> },
+];
+
+function transferFacts(transfer: Transfer): Fact[] {
+  const { request_id: id, transaction, ledger, imported_time: imported, timeout_ms: timeout, metadata } = transfer;
+  return [
+    ['Transaction', transaction !== null && <Id id={transaction} href={link(['transactions', transaction])} />],
+    ['Hold', transferLink(transfer.pending_id)],
+    ['Refund of', transferLink(transfer.reverses)],
+    ['Balancing, up to', transfer.balancing && <Amount value={transfer.amount} ledger={ledger} />],
+    ['Timeout', timeout !== null && `${formatCount(timeout / 1_000)} s`],
+    ['Imported time', imported !== null && <Time micros={imported} withSeconds />],
+    ['Code', transfer.code],
+    ['User data', transfer.user_data],
+    ['Metadata', decodeBase64(metadata)],
+    ['Log offset', formatCount(transfer.offset)],
+    ['Proof', <a href={link(['transfers', id, 'proof'])}>View proof</a>],
+  ];
+}
+
+function factsOf({ id, isTransaction, result, timestamp, labels, transfers }: Payment): Fact[] {
+  const [first] = transfers;
+  return [
+    ['Id', <Id id={id} />],
+    ['Kind', distinct(transfers.map(kindName)).join(', ')],
+    ['Result', <code>{result}</code>],
+    ['Ledger', distinct(transfers.map(({ ledger }) => ledger)).join(', ')],
+    ['Effective', first?.effective_time && <Time micros={first.effective_time} withSeconds />],
+    ['Recorded', <Time micros={timestamp} withSeconds />],
+    ['Requested by', first && (first.subject ?? 'An anonymous caller')],
+    ['Labels', Object.keys(labels).length > 0 && <Labels labels={labels} page="transactions" />],
+    ...(first && !isTransaction ? transferFacts(first) : []),
+  ];
+}
+
+/** Shown once the payment has a history, because the heading then no longer tells where the money is. */
+function Balance({ payment }: { payment: Payment }) {
+  const totals = paymentTotals(payment);
+  if (!totals || payment.holdEvents.length + payment.refunds.length === 0) return null;
+  const amount = (value: string) => <Amount value={value} ledger={totals.ledger} />;
+  const facts: Fact[] = [
+    ['Still on hold', !isZero(totals.held) && amount(totals.held)],
+    ['Paid', amount(totals.paid)],
+    ['Refunded', amount(totals.refunded)],
+    ['Net', amount(totals.refundable)],
+  ];
+  return <Facts look="stats" facts={facts} />;
+}
+
+function Details({ payment }: { payment: Payment }) {
+  const { transfers, isTransaction, result } = payment;
+  const hasMoved = transfers.some(({ kind }) => ['plain', 'post', 'reversal'].includes(kind)) && result === 'ok';
+  return (
+    <>
+      {result !== 'ok' && <Refusal payment={payment} />}
+      <Balance payment={payment} />
+      <div class="columns">
+        {transfers.length > 0 && (
+          <div class="stack">
+            {transfers.length <= MAX_DIAGRAM_TRANSFERS && (
+              <Card title={hasMoved ? 'Where the money went' : 'Payers and payees'}>
+                {distinct(transfers.map(({ ledger }) => ledger)).map((ledger) => (
+                  <FlowDiagram key={ledger} transfers={transfers.filter((leg) => leg.ledger === ledger)} />
+                ))}
+              </Card>
+            )}
+            <Card title="Timeline">
+              <Timeline payment={payment} />
+            </Card>
+          </div>
+        )}
+        <Card title="Details">
+          <Facts facts={factsOf(payment)} />
+        </Card>
+      </div>
+      {isTransaction && transfers.length > 0 && (
+        <Card title="Transfers">
+          <Table label="Transfers" columns={LEG_COLUMNS} rows={transfers} />
+        </Card>
+      )}
+    </>
+  );
+}
+
+export function DetailPage({ id, isTransaction }: { id: string; isTransaction: boolean }) {
+  const loaded = useAsync(id, () => loadPayment(id, isTransaction), REFRESH_MS);
+  const payment = loaded.value;
+  const status = payment && paymentStatus(payment);
+  const heading = payment && status && (
+    <>
+      {payment.transfers.length > 0 ? <Totals transfers={payment.transfers} /> : id}{' '}
+      <Badge tone={status.tone}>{status.text}</Badge>
+    </>
+  );
+  return (
+    <Page
+      title={id}
+      heading={heading}
+      above={
+        <>
+          <a href="#/transactions">Transactions</a> / <Id id={id} />
+        </>
+      }
+      actions={payment && <FollowUps payment={payment} />}
+    >
+      <Loading of={loaded}>{(found) => <Details payment={found} />}</Loading>
+    </Page>
+  );
+}

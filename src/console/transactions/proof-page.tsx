@@ -1,0 +1,55 @@
+import { apiPath, save } from '../api/http';
+import { type TransferProof } from '../api/types';
+import { useLoaded } from '../api/use-loaded';
+import { formatCount } from '../format/text';
+import { link } from '../shell/router';
+import { Card, type Fact, Facts, Page } from '../ui/layout';
+import { Loading } from '../ui/states';
+import { Id, Time } from '../ui/values';
+
+const FILE = 'proof.json';
+
+function factsOf({ format, head }: TransferProof): Fact[] {
+  return [
+    [
+      'Discloses',
+      format === 'ledger-node/excerpt-proof/1'
+        ? 'This transfer only'
+        : 'This transfer and all other records of its batch',
+    ],
+    ['Signed by node', head.node],
+    ['Signed at', <Time micros={head.time} withSeconds />],
+    ['Log entries', formatCount(head.size)],
+    ['Root hash', <Id id={head.root} />],
+    ['Check it with', <code>npx ledger verify-proof {FILE} --keys keys.json</code>],
+  ];
+}
+
+/** Verification is left to the CLI, because a page that a node serves cannot vouch for that node. */
+export function ProofPage({ id }: { id: string }) {
+  const proof = useLoaded<TransferProof>(apiPath(['transfers', id, 'proof']));
+  const download = proof.value && (
+    <button class="primary" onClick={() => save(new Blob([JSON.stringify(proof.value)]), FILE)}>
+      Download the proof
+    </button>
+  );
+  return (
+    <Page
+      title="Proof"
+      above={
+        <>
+          <a href="#/transactions">Transactions</a> / <Id id={id} href={link(['transfers', id])} />
+        </>
+      }
+      actions={download}
+    >
+      <Loading of={proof}>
+        {(found) => (
+          <Card title="This transfer is in the log that a node has signed">
+            <Facts facts={factsOf(found)} />
+          </Card>
+        )}
+      </Loading>
+    </Page>
+  );
+}

@@ -1,0 +1,44 @@
+import { apiPath } from '../api/http';
+import { type Transfer } from '../api/types';
+import { useLoaded } from '../api/use-loaded';
+import { sentenceCase } from '../format/text';
+import { Notice } from '../ui/states';
+import { AccountLink, Amount } from '../ui/values';
+import { type Payment } from './payment';
+import { refusedOf } from './transfer-groups';
+
+/** The names of other results explain themselves. */
+const EXPLANATIONS: Readonly<Record<string, string>> = {
+  insufficient_funds: 'The payer had less available than the amount.',
+  exceeds_max_balance: 'The payee would have exceeded its maximum balance.',
+  debit_account_closed: "The payer's account was closed.",
+  credit_account_closed: "The payee's account was closed.",
+  debit_account_not_found: "The payer's account did not exist.",
+  credit_account_not_found: "The payee's account did not exist.",
+  account_not_in_chart: 'The name of a new account matched no pattern in the chart of accounts.',
+  period_closed: 'It was dated in a period that is closed.',
+  condition_failed: 'A condition of the request was not met.',
+  linked_transfer_failed: 'Another transfer of its transaction was refused.',
+};
+
+function AvailableThen({ transfer: { from, offset, ledger } }: { transfer: Transfer }) {
+  // This is an addition to the explanation. It is left out if the caller may not read the account's history.
+  const { value } = useLoaded<{ available: string | null }>(apiPath(['accounts', from, 'balance'], { at: offset }));
+  if (typeof value?.available !== 'string') return null;
+  return (
+    <>
+      {' '}
+      <AccountLink name={from} /> had <Amount value={value.available} ledger={ledger} /> available at that moment.
+    </>
+  );
+}
+
+export function Refusal({ payment: { result, transfers } }: { payment: Payment }) {
+  const transfer = refusedOf(transfers);
+  return (
+    <Notice tone="bad">
+      <strong>{sentenceCase(result)}.</strong> {EXPLANATIONS[result]}
+      {transfer?.result === 'insufficient_funds' && <AvailableThen transfer={transfer} />} No money moved.
+    </Notice>
+  );
+}

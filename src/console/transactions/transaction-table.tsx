@@ -1,0 +1,114 @@
+import { type ComponentChildren } from 'preact';
+import { type Transfer } from '../api/types';
+import { sentenceCase } from '../format/text';
+import { Icon } from '../ui/icon';
+import { type Column, Table } from '../ui/table';
+import { AccountLink, Amount, Badge, Id, Time } from '../ui/values';
+import {
+  distinct,
+  groupTransfers,
+  kindName,
+  refusedOf,
+  statusOf,
+  timeOf,
+  totalsOf,
+  type TransferGroup,
+} from './transfer-groups';
+
+export function StatusBadge({ transfers }: { transfers: readonly Transfer[] }) {
+  const { tone, text } = statusOf(transfers);
+  return <Badge tone={tone}>{text}</Badge>;
+}
+
+export function Totals({ transfers }: { transfers: readonly Transfer[] }) {
+  return (
+    <>
+      {totalsOf(transfers).map(({ ledger, amount }) => (
+        <Amount key={ledger} value={amount} ledger={ledger} />
+      ))}
+    </>
+  );
+}
+
+function Parties({ names }: { names: readonly string[] }) {
+  const [first = '', ...others] = distinct(names);
+  return (
+    <span>
+      <AccountLink name={first} />
+      {others.length > 0 && (
+        <span class="more" title={others.join(', ')}>
+          +{others.length}
+        </span>
+      )}
+    </span>
+  );
+}
+
+function describe(transfers: readonly Transfer[]): string {
+  const refused = refusedOf(transfers);
+  if (refused) return sentenceCase(refused.result);
+  const kinds = distinct(transfers.map(kindName)).join(', ');
+  return transfers.length > 1 ? `${kinds} · ${transfers.length} transfers` : kinds;
+}
+
+const COLUMNS: readonly Column<TransferGroup>[] = [
+  {
+    title: 'Transaction',
+    cell: ({ id, href, transfers }) => (
+      <>
+        <Id id={id} href={href} />
+        <small>{describe(transfers)}</small>
+      </>
+    ),
+  },
+  {
+    title: 'From and to',
+    isOptional: true,
+    cell: ({ transfers }) => (
+      <span class="parties">
+        <Parties names={transfers.map(({ from }) => from)} />
+        <Icon name="arrow" />
+        <Parties names={transfers.map(({ to }) => to)} />
+      </span>
+    ),
+  },
+  {
+    title: 'Date',
+    isOptional: true,
+    cell: ({ transfers }) => (
+      <span class="muted">
+        <Time micros={timeOf(transfers[0]!)} />
+      </span>
+    ),
+  },
+  { title: 'Status', isOptional: true, cell: ({ transfers }) => <StatusBadge transfers={transfers} /> },
+  {
+    title: 'Amount',
+    isNumber: true,
+    cell: ({ transfers }) => (
+      <>
+        <strong class={refusedOf(transfers) ? 'totals refused' : 'totals'}>
+          <Totals transfers={transfers} />
+        </strong>
+        <span class="phone-only">
+          <StatusBadge transfers={transfers} />
+        </span>
+      </>
+    ),
+  },
+];
+
+interface TransactionTableProps {
+  readonly label: string;
+  readonly transfers: readonly Transfer[];
+  /** Whether the list continues. Its last transaction may then lack transfers, so it waits for the next page. */
+  readonly hasMore?: boolean;
+  readonly limit?: number;
+  readonly empty: ComponentChildren;
+}
+
+export function TransactionTable({ label, transfers, hasMore = false, limit, empty }: TransactionTableProps) {
+  const groups = groupTransfers(transfers);
+  if (hasMore && groups.length > 1 && groups.at(-1)?.transfers[0]?.transaction !== null) groups.pop();
+  return <Table label={label} columns={COLUMNS} rows={groups.slice(0, limit)} empty={empty} />;
+}

@@ -1,0 +1,107 @@
+import { useState } from 'preact/hooks';
+import { NewPayment } from '../actions/new-payment';
+import { apiPath } from '../api/http';
+import { type TransferPage } from '../api/types';
+import { usePages } from '../api/use-pages';
+import { sentenceCase } from '../format/text';
+import { dayAfter } from '../format/time';
+import { type Route, useRoute } from '../shell/router';
+import { Filter, labelParameters, SelectFilter } from '../ui/fields';
+import { Card, Page } from '../ui/layout';
+import { Empty, Loading, LoadMore, TaskButton } from '../ui/states';
+import { TransactionTable } from './transaction-table';
+import { exportTransfers } from './transfer-export';
+import { distinct, KIND_NAMES } from './transfer-groups';
+
+const PAGE_SIZE = 100;
+const EXPORT_PAGE_SIZE = 1_000;
+
+/** Converts the filters in the page's URL to a request for transfers. */
+export function transfersPath(filters: Route['query'], pageSize: number): string {
+  const { from, to = '', account, label, kind, result = 'any', min, max, ledger } = filters;
+  const range = { by: 'effective', newest_first: true, from, to: dayAfter(to), page_size: pageSize };
+  return apiPath(['transfers'], {
+    ...range,
+    account,
+    ledger,
+    kind,
+    result,
+    min_amount: min,
+    max_amount: max,
+    ...labelParameters(label),
+  });
+}
+
+function Filters() {
+  const { result = '', ledger, ...others } = useRoute().query;
+  // On a phone, the filters would push the list off the screen.
+  const [isCollapsed, setCollapsed] = useState(Object.keys(others).every((name) => name === 'kind'));
+  const reasons = distinct(['insufficient_funds', result]).filter((name) => !['', 'ok', 'refused'].includes(name));
+  const results = [
+    ['', 'All'],
+    ['ok', 'Accepted'],
+    ['refused', 'Refused'],
+    ...reasons.map((name) => [name, sentenceCase(name)] as const),
+  ] as const;
+  return (
+    <>
+      <div class={isCollapsed ? 'filters collapsed' : 'filters'} role="group" aria-label="Filters">
+        <SelectFilter label="Result" name="result" options={results} />
+        <SelectFilter label="Kind" name="kind" options={[['', 'All'], ...Object.entries(KIND_NAMES)]} />
+        <Filter label="From date" name="from" type="date" />
+        <Filter label="To date" name="to" type="date" />
+        <Filter label="Account" name="account" placeholder="Full name" />
+        <Filter label="Label" name="label" placeholder="key=value" />
+        <Filter label="Min. amount" name="min" />
+        <Filter label="Max. amount" name="max" />
+        {ledger !== undefined && <Filter label="Ledger" name="ledger" />}
+      </div>
+      {isCollapsed && (
+        <button class="plain phone-only" onClick={() => setCollapsed(false)}>
+          More filters
+        </button>
+      )}
+    </>
+  );
+}
+
+export function TransactionsPage() {
+  const { query } = useRoute();
+  const pages = usePages(transfersPath(query, PAGE_SIZE), (page: TransferPage) => page.transfers);
+  const isFiltered = Object.keys(query).length > 0;
+  const empty = isFiltered ? (
+    <Empty title="No transactions match these filters" />
+  ) : (
+    <Empty title="No transactions yet">Payments, holds and refunds will appear here.</Empty>
+  );
+  const actions = (
+    <>
+      {isFiltered && <a href="#/transactions">Clear filters</a>}
+      <TaskButton run={() => exportTransfers(transfersPath(query, EXPORT_PAGE_SIZE))}>Export CSV</TaskButton>
+      <NewPayment />
+    </>
+  );
+  return (
+    <Page title="Transactions" actions={actions}>
+      <Filters />
+      {['account', 'min', 'max'].some((name) => name in query) && (
+        <p class="muted">
+          Filters apply to single transfers, so each row sums only the matching transfers of its transaction.
+        </p>
+      )}
+      <Card>
+        <Loading of={pages}>
+          {({ items }) => (
+            <TransactionTable
+              label="Transactions"
+              transfers={items}
+              hasMore={pages.loadMore !== undefined}
+              empty={empty}
+            />
+          )}
+        </Loading>
+        <LoadMore loadMore={pages.loadMore} />
+      </Card>
+    </Page>
+  );
+}

@@ -1,0 +1,101 @@
+/** Groups transfers by transaction, and derives what lists and detail pages say about them. */
+import { type Transfer } from '../api/types';
+import { isPositive, negate, sum } from '../format/money';
+import { link } from '../shell/router';
+import { type Tone } from '../ui/values';
+
+export interface TransferGroup {
+  readonly id: string;
+  readonly href: string;
+  readonly transfers: readonly Transfer[];
+}
+
+export const KIND_NAMES: Readonly<Record<Transfer['kind'], string>> = {
+  plain: 'Payment',
+  pending: 'Hold',
+  post: 'Capture',
+  void: 'Void',
+  reversal: 'Refund',
+  adjust: 'Hold change',
+  expiry: 'Hold expiry',
+};
+
+export function kindName({ kind }: Transfer): string {
+  return KIND_NAMES[kind];
+}
+
+export function timeOf(transfer: Transfer): number {
+  return transfer.effective_time ?? transfer.timestamp;
+}
+
+/** An expiry has no id of its own, so it is shown under the id of its hold. */
+export function idOf(transfer: Transfer): string {
+  return transfer.request_id || (transfer.pending_id ?? '');
+}
+
+/** Keeps the order of the list. A refused attempt is a group of its own, even if a later one with its id succeeded. */
+export function groupTransfers(transfers: readonly Transfer[]): TransferGroup[] {
+  const groups = new Map<string, Transfer[]>();
+  for (const [i, transfer] of transfers.entries()) {
+    const { transaction, result, timestamp } = transfer;
+    const key = transaction === null ? String(i) : `${result === 'ok' ? '' : timestamp} ${transaction}`;
+    if (!groups.get(key)?.push(transfer)) groups.set(key, [transfer]);
+  }
+  return [...groups.values()].map((own) => {
+    const first = own.sort((one, other) => one.offset - other.offset)[0]!;
+    // A refused transaction links to the transfer that caused the refusal, because the ledger may not have kept its own id.
+    const single = first.transaction === null ? first : refusedOf(own);
+    const id = first.transaction ?? idOf(first);
+    return { id, href: link(single ? ['transfers', idOf(single)] : ['transactions', id]), transfers: own };
+  });
+}
+
+/** Returns what a transfer moved or held, or what it asked for if it did neither. */
+export function amountOf({ amount, amount_moved: moved, hold, balancing }: Transfer): string {
+  if (moved !== null && isPositive(moved)) return moved;
+  return balancing && hold ? hold.amount : amount;
+}
+
+/** Sums what the payers gave in each ledger. Money that only passes through an account counts once. */
+export function totalsOf(transfers: readonly Transfer[]): { ledger: string | null; amount: string }[] {
+  return distinct(transfers.map(({ ledger }) => ledger)).map((ledger) => {
+    const own = transfers.filter((transfer) => transfer.ledger === ledger);
+    const given = new Map<string, string>();
+    for (const transfer of own) {
+      given.set(transfer.from, sum([given.get(transfer.from) ?? '0', amountOf(transfer)]));
+      given.set(transfer.to, sum([given.get(transfer.to) ?? '0', negate(amountOf(transfer))]));
+    }
+    const net = [...given.values()].filter(isPositive);
+    return { ledger, amount: sum(net.length > 0 ? net : own.map(amountOf)) };
+  });
+}
+
+export function distinct<T>(values: readonly T[]): T[] {
+  return [...new Set(values)];
+}
+
+/** Returns the transfer that was refused for its own reason, rather than because another one was. */
+export function refusedOf(transfers: readonly Transfer[]): Transfer | undefined {
+  const refused = transfers.filter(({ result }) => result !== 'ok');
+  return refused.find(({ result }) => result !== 'linked_transfer_failed') ?? refused[0];
+}
+
+export interface Status {
+  readonly tone: Tone;
+  readonly text: string;
+}
+
+export function statusOf(transfers: readonly Transfer[]): Status {
+  const holds = transfers.map(({ hold }) => hold?.status);
+  const kinds = transfers.map(({ kind }) => kind);
+  if (refusedOf(transfers)) return { tone: 'bad', text: 'Refused' };
+  if (holds.includes('pending')) return { tone: 'warning', text: 'On hold' };
+  if (holds.includes('posted')) return { tone: 'info', text: 'Captured' };
+  // A list does not tell whether the earlier changes of a hold were captures.
+  if (transfers.some(({ hold }) => hold?.changed_by.length)) return { tone: 'neutral', text: 'Hold ended' };
+  if (holds.includes('voided') || kinds.every((kind) => kind === 'void')) return { tone: 'neutral', text: 'Voided' };
+  if (holds.includes('expired') || kinds.includes('expiry')) return { tone: 'neutral', text: 'Expired' };
+  if (transfers.some(({ reversed_by: reversals }) => reversals.length > 0))
+    return { tone: 'info', text: 'Has refunds' };
+  return { tone: 'good', text: 'Succeeded' };
+}

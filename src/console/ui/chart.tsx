@@ -1,0 +1,144 @@
+import { useEffect, useRef, useState } from 'preact/hooks';
+import uPlot from 'uplot';
+import 'uplot/dist/uPlot.min.css';
+import { DAY_MS, formatDate, formatTime } from '../format/time';
+
+export interface Series {
+  readonly name: string;
+  /** One value for each time. Null leaves a gap. Money stays text, and becomes a number only to be drawn. */
+  readonly values: readonly (number | string | null)[];
+}
+
+interface ChartProps {
+  readonly label: string;
+  /** Milliseconds since the Unix epoch, in ascending order. */
+  readonly times: readonly number[];
+  readonly series: readonly Series[];
+  /** Formats the value under the pointer, or the last one. */
+  readonly format: (value: string) => string;
+  /** Bars stand for whole days. */
+  readonly shape?: 'line' | 'area' | 'steps' | 'bars';
+  readonly height?: number;
+}
+
+/** The number of colours in base.css, which are named `--series-1` and so on. */
+const COLOURS = 5;
+const COMPACT = new Intl.NumberFormat('en', { notation: 'compact', maximumSignificantDigits: 4 });
+
+function colourOf(index: number): string {
+  return `--series-${(index % COLOURS) + 1}`;
+}
+
+function timeTicks(_: uPlot, ticks: number[], _axis: number, _space: number, stepMs: number): string[] {
+  return ticks.map((ms) =>
+    stepMs >= DAY_MS ? formatDate(ms).slice(0, -5) : new Date(ms).toISOString().slice(11, stepMs < 60_000 ? 19 : 16),
+  );
+}
+
+/** A value between two gaps has no line, so it is drawn as a point. */
+function isolatedPoints({ data }: uPlot, series: number): number[] {
+  const values = Array.from(data[series] ?? []);
+  const isGap = (i: number): boolean => (values[i] ?? null) === null;
+  return values.flatMap((_, i) => (!isGap(i) && isGap(i - 1) && isGap(i + 1) ? i : []));
+}
+
+function optionsOf(element: HTMLElement, { series, shape = 'line', height = 200 }: ChartProps): uPlot.Options {
+  const style = getComputedStyle(element);
+  const colour = (name: string) => (): string => style.getPropertyValue(name);
+  const axis = { stroke: colour('--muted'), font: `11px ${style.fontFamily}`, ticks: { show: false } };
+  const looks = {
+    line: { width: 1.5 },
+    area: { width: 2, fill: colour('--area') },
+    steps: { width: 2, paths: uPlot.paths.stepped!({ align: 1 }), fill: colour('--area') },
+    bars: { width: 0, paths: uPlot.paths.bars!({ size: [0.7, 40], radius: 0.15 }), fill: colour('--series-1') },
+  };
+  const margin = shape === 'bars' ? DAY_MS / 2 : 0;
+  return {
+    width: element.clientWidth,
+    height,
+    ms: 1,
+    tzDate: (ms) => uPlot.tzDate(new Date(ms), 'Etc/UTC'),
+    padding: [10, 22, 0, 0],
+    legend: { show: false },
+    cursor: { y: false, drag: { x: false, y: false }, points: { show: false } },
+    scales: {
+      x: { range: (_, min, max) => [min - margin, max + margin] },
+      y: {
+        range: (_, min, max) => (min || max ? uPlot.rangeNum(Math.min(0, min), Math.max(0, max), 0.1, true) : [0, 1]),
+      },
+    },
+    axes: [
+      { ...axis, grid: { show: false }, space: 80, size: 24, values: timeTicks },
+      {
+        ...axis,
+        grid: { stroke: colour('--line'), width: 1 },
+        space: 36,
+        size: 52,
+        values: (_, ticks) => ticks.map((tick) => COMPACT.format(tick)),
+      },
+    ],
+    series: [
+      {},
+      ...series.map((_, i) => ({
+        stroke: colour(colourOf(i)),
+        points: { show: false, size: 4, filter: isolatedPoints },
+        ...looks[shape],
+      })),
+    ],
+  };
+}
+
+export function Chart(props: ChartProps) {
+  const { label, times, series, format, shape } = props;
+  const container = useRef<HTMLDivElement>(null);
+  const plot = useRef<uPlot>(null);
+  const [pointed, setPointed] = useState<number>();
+  useEffect(() => {
+    const element = container.current!;
+    const hooks = { setCursor: [({ cursor }: uPlot) => setPointed(cursor.idx ?? undefined)] };
+    const instance = new uPlot({ ...optionsOf(element, props), hooks }, [[], ...series.map(() => [])], element);
+    plot.current = instance;
+    const resizeObserver = new ResizeObserver(() =>
+      instance.setSize({ width: element.clientWidth, height: instance.height }),
+    );
+    resizeObserver.observe(element);
+    const theme = matchMedia('(prefers-color-scheme: dark)');
+    theme.onchange = () => instance.redraw();
+    return () => {
+      theme.onchange = null;
+      resizeObserver.disconnect();
+      instance.destroy();
+    };
+  }, [series.length, shape]);
+  useEffect(() => {
+    plot.current?.setData([
+      [...times],
+      ...series.map(({ values }) => values.map((value) => (value === null ? null : Number(value)))),
+    ]);
+  }, [times, series]);
+  const at =
+    pointed ??
+    series.reduce(
+      (last, { values }) =>
+        Math.max(
+          last,
+          values.findLastIndex((value) => value !== null),
+        ),
+      0,
+    );
+  const time = times[at] ?? Date.now();
+  return (
+    <figure>
+      <figcaption>
+        {series.map(({ name, values }, i) => (
+          <span key={name}>
+            <span class="swatch" style={{ background: `var(${colourOf(i)})` }} />
+            {name} <strong>{(values[at] ?? null) === null ? '–' : format(String(values[at]))}</strong>
+          </span>
+        ))}
+        <span class="when">{shape === 'bars' ? `${formatDate(time)} (UTC)` : formatTime(time)}</span>
+      </figcaption>
+      <div ref={container} role="img" aria-label={label} style={{ height: `${props.height ?? 200}px` }} />
+    </figure>
+  );
+}

@@ -1,0 +1,135 @@
+/** How amounts, times, ids, labels and states look, on every page. */
+import { type ComponentChildren } from 'preact';
+import { useState } from 'preact/hooks';
+import { formatAmount, isPositive } from '../format/money';
+import { formatTime } from '../format/time';
+import { link } from '../shell/router';
+import { Icon } from './icon';
+
+export type Tone = 'good' | 'warning' | 'bad' | 'info' | 'neutral';
+
+/** Longer ids are shortened in the middle, because both their beginning and their end can be alike. */
+const MAX_ID_LENGTH = 24;
+
+export function Badge({ tone, children }: { tone: Tone; children: ComponentChildren }) {
+  return <span class={`badge ${tone}`}>{children}</span>;
+}
+
+export function Amount({
+  value,
+  ledger,
+  isChange = false,
+}: {
+  value: string;
+  ledger: string | null;
+  isChange?: boolean;
+}) {
+  const isGain = isChange && isPositive(value);
+  return (
+    <span class={isGain ? 'amount gain' : 'amount'}>
+      {isGain && '+'}
+      {formatAmount(value)} <span class="currency">{ledger}</span>
+    </span>
+  );
+}
+
+export function Time({ micros, withSeconds = false }: { micros: number; withSeconds?: boolean }) {
+  const ms = Math.floor(micros / 1_000);
+  const exact = new Date(ms).toISOString();
+  return (
+    <time dateTime={exact} title={exact}>
+      {formatTime(ms, withSeconds)}
+    </time>
+  );
+}
+
+export function shortId(id: string): string {
+  const characters = [...id];
+  return characters.length > MAX_ID_LENGTH ? `${characters.slice(0, 8).join('')}…${characters.slice(-6).join('')}` : id;
+}
+
+export function Id({ id, href }: { id: string; href?: string | undefined }) {
+  return (
+    <span class="id">
+      {href === undefined ? (
+        <span title={id}>{shortId(id)}</span>
+      ) : (
+        <a href={href} title={id}>
+          {shortId(id)}
+        </a>
+      )}
+      <CopyButton text={id} />
+    </span>
+  );
+}
+
+export function CopyButton({ text }: { text: string }) {
+  const [isCopied, setCopied] = useState(false);
+  const copy = async (): Promise<void> => {
+    if (isSecureContext) await navigator.clipboard.writeText(text);
+    else copyWithoutClipboardApi(text);
+    setCopied(true);
+  };
+  return (
+    <button
+      type="button"
+      class="icon-button copy"
+      aria-label={isCopied ? 'Copied' : `Copy ${text}`}
+      onClick={() => void copy()}
+      onBlur={() => setCopied(false)}
+    >
+      <Icon name={isCopied ? 'check' : 'copy'} />
+    </button>
+  );
+}
+
+/** Browsers offer the Clipboard API only over HTTPS and on localhost. */
+function copyWithoutClipboardApi(text: string): void {
+  const fill = (event: ClipboardEvent): void => {
+    event.clipboardData?.setData('text/plain', text);
+    event.preventDefault();
+  };
+  document.addEventListener('copy', fill, { once: true });
+  document.execCommand('copy');
+}
+
+/** Lets a long account name wrap after a colon. */
+export function Name({ name }: { name: string }) {
+  return (
+    <>
+      {name.split(/(?<=:)/).map((part, i) => (
+        <>
+          {i > 0 && <wbr />}
+          {part}
+        </>
+      ))}
+    </>
+  );
+}
+
+export function AccountLink({ name }: { name: string }) {
+  return (
+    <a class="account" href={link(['accounts', name])}>
+      <Name name={name} />
+    </a>
+  );
+}
+
+/** Each label links to the list of everything that has it. */
+export function Labels({
+  labels,
+  page,
+}: {
+  labels: Readonly<Record<string, string>>;
+  page: 'transactions' | 'accounts';
+}) {
+  return (
+    <span class="labels">
+      {Object.entries(labels).map(([key, value]) => (
+        <a key={key} href={link([page], { label: `${key}=${value}` })}>
+          <span class="muted">{key}</span> {value}
+        </a>
+      ))}
+    </span>
+  );
+}

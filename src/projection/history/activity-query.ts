@@ -1,0 +1,53 @@
+/** Sums up the recent transfers and the open holds of one ledger. */
+import { type ActivityQuery, type ActivityResult } from '../../ledger/history';
+import { type HistoryDatabase } from './history-database';
+import { parseSafeInteger } from './number-parsing';
+import { timestampSql } from './sql-fragments';
+
+/** The query reads at most this many of the newest records, so that its cost does not grow with the load. */
+const MAX_ACTIVITY_RECORDS = 250_000;
+
+const GROUP = '$1::text::integer';
+const FROM = timestampSql('$3');
+const FIRST_OFFSET = `(SELECT log_offset - ${MAX_ACTIVITY_RECORDS} FROM ledger.checkpoint WHERE partition = ${GROUP})`;
+
+/** A cross-partition transfer counts in the partition of its payer. A refusal counts even if its ledger was not known. */
+const SQL = `
+SELECT 'day' AS part, to_char(day, 'YYYY-MM-DD') AS day, result, count(*)::text AS count, sum(amount_moved)::text AS amount
+  FROM (SELECT (coalesce(t.effective_time, t.time) AT TIME ZONE 'UTC')::date AS day, t.result, t.amount_moved
+          FROM ledger.transfers t
+         WHERE t.partition = ${GROUP} AND t.log_offset > ${FIRST_OFFSET} AND coalesce(t.effective_time, t.time) >= ${FROM}
+           AND coalesce(t.ledger, (SELECT a.ledger FROM ledger.accounts a
+                                    WHERE a.handle = coalesce(t.debit_account, t.credit_account))) = $2::text
+           AND t.kind <> 'crossing' AND NOT starts_with(t.kind, 'arrival_')
+           AND t.result <> 'linked_transfer_failed' AND (t.result <> 'ok' OR t.amount_moved > 0)) recent
+ GROUP BY recent.day, result
+UNION ALL
+SELECT 'holds', NULL, NULL, count(*)::text, coalesce(sum(h.amount), 0)::text
+  FROM ledger.holds h JOIN ledger.transfers t ON t.partition = h.partition AND t.log_offset = h.log_offset
+ WHERE h.partition = ${GROUP} AND h.status = 'pending' AND t.kind = 'pending' AND t.ledger = $2::text
+UNION ALL
+SELECT 'older', NULL, NULL, count(*)::text, '0'
+  FROM (SELECT time FROM ledger.transfers WHERE partition = ${GROUP} AND log_offset <= ${FIRST_OFFSET}
+         ORDER BY log_offset DESC LIMIT 1) skipped
+ WHERE time >= ${FROM}`;
+
+export async function queryActivity(
+  database: HistoryDatabase,
+  group: number,
+  { ledger, from }: ActivityQuery,
+): Promise<ActivityResult> {
+  const rows = await database.scan(SQL, [String(group), ledger, String(from)]);
+  const sums = rows.map((row) => ({
+    part: row['part'],
+    day: row['day'] ?? '',
+    result: row['result'] ?? '',
+    count: parseSafeInteger(row['count']),
+    amount: row['amount'] ?? '0',
+  }));
+  return {
+    days: sums.filter(({ part }) => part === 'day'),
+    holds: sums.find(({ part }) => part === 'holds') ?? { count: 0, amount: '0' },
+    isComplete: !sums.some(({ part, count }) => part === 'older' && count > 0),
+  };
+}

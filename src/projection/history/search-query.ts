@@ -1,0 +1,39 @@
+/** Finds the accounts and transfers whose names, ids or labels contain a text. */
+import { type SearchQuery, type SearchResult } from '../../ledger/history';
+import { type HistoryDatabase } from './history-database';
+
+/** No index finds the middle of a text, so only this many of the newest records are searched that way. */
+const MAX_SEARCHED_RECORDS = 50_000;
+
+const GROUP = '$1::text::integer';
+const LIMIT = 'LIMIT $3::text::bigint';
+
+const contains = (column: string): string => `strpos(lower(${column} COLLATE "C"), lower($2::text COLLATE "C")) > 0`;
+const beginsWith = (column: string): string => `${column} >= $2::text AND ${column} < ($2::text || chr(1114111))`;
+const HAS_LABEL = `labels IS NOT NULL AND EXISTS (
+  SELECT FROM jsonb_each_text(labels) l WHERE ${contains('l.value')} OR l.key || '=' || l.value = $2::text)`;
+
+const SQL = `
+(SELECT 'account' AS kind, name AS found FROM ledger.accounts WHERE ${contains('name')} OR ${HAS_LABEL} ${LIMIT})
+UNION ALL
+(SELECT 'transfer', id FROM (
+   (SELECT id, group_id, log_offset FROM ledger.transfers WHERE ${beginsWith('id')} ORDER BY id ${LIMIT})
+   UNION
+   (SELECT id, group_id, log_offset FROM ledger.transfers WHERE ${beginsWith('group_id')} ORDER BY group_id ${LIMIT})
+   UNION
+   (SELECT id, group_id, log_offset FROM ledger.transfers
+     WHERE partition = ${GROUP} AND id IS NOT NULL
+       AND log_offset > (SELECT log_offset - ${MAX_SEARCHED_RECORDS} FROM ledger.checkpoint WHERE partition = ${GROUP})
+       AND (${contains('coalesce(group_id, id)')} OR ${HAS_LABEL})
+     ORDER BY log_offset DESC ${LIMIT})) matches
+  ORDER BY length(coalesce(group_id, id)), log_offset DESC ${LIMIT})`;
+
+export async function querySearch(
+  database: HistoryDatabase,
+  group: number,
+  { text, limit }: SearchQuery,
+): Promise<SearchResult> {
+  const rows = await database.scan(SQL, [String(group), text, String(limit)]);
+  const found = (kind: string): string[] => rows.flatMap((row) => (row['kind'] === kind ? (row['found'] ?? []) : []));
+  return { accounts: found('account'), transfers: found('transfer') };
+}

@@ -1,0 +1,63 @@
+/** The volume by day, the refusals by reason and the open holds of a ledger. */
+import { formatMinor } from '../../ledger/commands/amounts';
+import { type Ledger } from '../../partitions/ledger';
+import { parseMinorUnits } from '../../projection/history/number-parsing';
+import { type CallContext } from '../call-context';
+import { withTimeout } from '../deadline';
+import { queryEveryPartition } from '../history/every-partition';
+import { readAt } from '../ledger/reads';
+import { existingLedger } from './ledger-lookup';
+import { authorizeNames } from './readable-names';
+
+export interface Activity {
+  readonly days: readonly { readonly day: string; readonly transfers: number; readonly amount: string }[];
+  readonly refusals: readonly { readonly result: string; readonly transfers: number }[];
+  readonly holds: { readonly count: number; readonly amount: string };
+  readonly complete: boolean;
+}
+
+/** @param from microseconds since the Unix epoch */
+export async function readActivity(
+  ledger: Ledger,
+  code: string,
+  from: number,
+  { access, budget }: CallContext,
+): Promise<Activity> {
+  authorizeNames(access, code, '');
+  const {
+    value: { scale },
+  } = await readAt(ledger, { level: 'LINEARIZABLE' }, budget, (reader) => existingLedger(reader, code));
+  const query = { kind: 'activity', ledger: code, from } as const;
+  const parts = await withTimeout(queryEveryPartition(ledger, query, budget.workMs), budget.timeoutMs, 'read');
+  const countOf = (rows: readonly { count: number }[]): number => rows.reduce((total, { count }) => total + count, 0);
+  const amountOf = (rows: readonly { amount: string }[]): string =>
+    formatMinor(
+      rows.reduce((total, { amount }) => total + parseMinorUnits(amount, scale), 0n),
+      scale,
+    );
+  const rows = parts.flatMap(({ days }) => days);
+  const holds = parts.map((part) => part.holds);
+  const days = groupBy(
+    rows.filter(({ result }) => result === 'ok'),
+    ({ day }) => day,
+  );
+  const refusals = groupBy(
+    rows.filter(({ result }) => result !== 'ok'),
+    ({ result }) => result,
+  );
+  return {
+    days: days.map(([day, own]) => ({ day, transfers: countOf(own), amount: amountOf(own) })),
+    refusals: refusals
+      .map(([result, own]) => ({ result, transfers: countOf(own) }))
+      .sort((a, b) => b.transfers - a.transfers),
+    holds: { count: countOf(holds), amount: amountOf(holds) },
+    complete: parts.every(({ isComplete }) => isComplete),
+  };
+}
+
+/** The groups are ordered by key. */
+function groupBy<Row>(rows: readonly Row[], keyOf: (row: Row) => string): [string, Row[]][] {
+  const groups = new Map<string, Row[]>();
+  for (const row of rows) groups.set(keyOf(row), [...(groups.get(keyOf(row)) ?? []), row]);
+  return [...groups].sort(([a], [b]) => (a < b ? -1 : 1));
+}

@@ -1,0 +1,81 @@
+/** Keeps an hour of a node's main metrics in memory, so that the console's charts are filled when it opens. */
+import { type Backend } from '../backend';
+
+export const SAMPLE_INTERVAL_MS = 5_000;
+const KEPT_MS = 3_600_000;
+
+export interface MetricsSample {
+  /** Microseconds since the Unix epoch, rounded to the interval so that the samples of all nodes line up. */
+  readonly time: number;
+  readonly records_per_second: number;
+  readonly write_p50_ms: number | null;
+  readonly write_p99_ms: number | null;
+  readonly unapplied_entries: number;
+  readonly projection_lag_records: number | null;
+  readonly free_bytes: number | null;
+}
+
+interface Counters {
+  readonly monotonicMs: number;
+  readonly offsets: ReadonlyMap<number, number>;
+  readonly writes: readonly number[];
+}
+
+export class MetricsHistory {
+  samples: readonly MetricsSample[] = [];
+  private last: Counters | undefined;
+  private timer: NodeJS.Timeout | undefined;
+
+  constructor(private readonly node: Pick<Backend, 'cluster' | 'ledger'>) {}
+
+  start(): void {
+    this.timer = setInterval(() => this.sample(Date.now(), performance.now()), SAMPLE_INTERVAL_MS).unref();
+    this.sample(Date.now(), performance.now());
+  }
+
+  stop(): void {
+    clearInterval(this.timer);
+  }
+
+  sample(nowMs: number, monotonicMs: number): void {
+    const { groups, projection, projectionLagRecords, disk } = this.node.cluster.status({ allGroups: true });
+    const { bounds, counts } = this.node.ledger.writeTimes;
+    const { last } = this;
+    this.last = {
+      monotonicMs,
+      offsets: new Map(groups.map(({ group, nextOffset }) => [group, nextOffset])),
+      writes: [...counts],
+    };
+    if (!last) return;
+    // The records that a group had when it was opened on this node are not new.
+    const records = groups.reduce(
+      (total, { group, nextOffset }) => total + nextOffset - (last.offsets.get(group) ?? nextOffset),
+      0,
+    );
+    const writes = this.last.writes.map((count, i) => count - (last.writes[i] ?? 0));
+    const time = Math.round(nowMs / SAMPLE_INTERVAL_MS) * SAMPLE_INTERVAL_MS * 1_000;
+    const sample = {
+      time,
+      records_per_second: Math.round((10_000 * records) / (monotonicMs - last.monotonicMs)) / 10,
+      write_p50_ms: quantileMs(writes, bounds, 0.5),
+      write_p99_ms: quantileMs(writes, bounds, 0.99),
+      unapplied_entries: groups.reduce(
+        (total, { commitIndex, appliedIndex }) => total + Math.max(0, commitIndex - appliedIndex),
+        0,
+      ),
+      projection_lag_records: projection === 'off' ? null : projectionLagRecords,
+      free_bytes: disk?.freeBytes ?? null,
+    };
+    this.samples = [...this.samples.filter((old) => old.time < time && old.time > time - KEPT_MS * 1_000), sample];
+  }
+}
+
+/** Estimates a quantile, assuming as Prometheus does that the values within a bucket are evenly distributed. */
+function quantileMs(counts: readonly number[], boundsInSeconds: readonly number[], fraction: number): number | null {
+  let remaining = fraction * counts.reduce((total, count) => total + count, 0);
+  if (remaining === 0) return null;
+  const at = counts.findIndex((count) => (remaining -= count) <= 0);
+  const low = boundsInSeconds[at - 1] ?? 0;
+  const high = boundsInSeconds[at] ?? low;
+  return Math.round(100_000 * (high + (remaining / (counts[at] ?? 1)) * (high - low))) / 100;
+}

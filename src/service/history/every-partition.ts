@@ -1,0 +1,16 @@
+import { type HistoryQuery, type HistoryResultOf } from '../../ledger/history';
+import { type Ledger } from '../../partitions/ledger';
+
+/** Each partition answers once its projection has everything that this node has applied. */
+export function queryEveryPartition<Q extends HistoryQuery>(
+  ledger: Ledger,
+  query: Q,
+  deadlineMs: number,
+): Promise<HistoryResultOf<Q>[]> {
+  return Promise.all(
+    Array.from({ length: ledger.partitionCount }, async (_, partition) => {
+      const needs = { index: ledger.partition(partition).position().appliedIndex, offset: -1 };
+      return ledger.history(partition, query, needs, deadlineMs);
+    }),
+  );
+}

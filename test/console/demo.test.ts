@@ -1,0 +1,35 @@
+import { spawnSync } from 'node:child_process';
+import { setTimeout as pause } from 'node:timers/promises';
+import { startDemo } from './demo-node';
+
+test('--dev --demo starts with three months of orders, and serves their summary and its own metrics', async () => {
+  const { stop, url } = await startDemo();
+  const get = async (path: string) => (await fetch(`${url}api/v1/${path}`)).json() as Promise<any>;
+  try {
+    const { days, ...activity } = await get('ledgers/EUR/activity');
+    expect(days.length).toBeGreaterThan(90);
+    expect(activity).toEqual({
+      holds: { count: 6, amount: '344.90' },
+      refusals: [
+        { result: 'insufficient_funds', transfers: 20 },
+        { result: 'credit_account_closed', transfers: 1 },
+      ],
+      complete: true,
+    });
+    const cents = (amount: string): bigint => BigInt(amount.replace('.', ''));
+    const { total } = await get('reports/trial-balance?ledger=EUR&depth=1');
+    expect(days.reduce((sum, { amount }) => sum + cents(amount), 0n)).toBe(cents(total.credits));
+    expect((await get('search?q=order%3D1234')).transfers[0].transaction).toBe('order-1234');
+    expect(await get('search?q=%25')).toEqual({ accounts: [], transfers: [] });
+    expect((await get('search?q=%00')).code).toBe('filter_invalid');
+    const hasWrites = (sample): boolean => sample.records_per_second > 0 && sample.write_p99_ms > 0;
+    while (!(await get('cluster/history')).samples.some(hasWrites)) await pause(200);
+  } finally {
+    await stop();
+  }
+});
+
+test('--demo is refused without --dev', () => {
+  const { status, stderr } = spawnSync(process.execPath, ['dist/cli/ledger-node.js', '--demo'], { encoding: 'utf8' });
+  expect([status, stderr]).toEqual([2, expect.stringContaining('needs --dev')]);
+});

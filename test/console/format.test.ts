@@ -1,0 +1,18 @@
+import { csvLine } from '../../src/console/format/csv';
+import { formatAmount, half, negate, sum } from '../../src/console/format/money';
+import { decodeBase64 } from '../../src/console/format/text';
+
+test('amounts beyond the precision of a float are added, halved and grouped exactly', () => {
+  expect(sum(['90071992547409930.01', '0.02', '-1'])).toBe('90071992547409929.03');
+  expect(sum(['0.10', negate('0.15')])).toBe('-0.05');
+  expect([half('0.05'), half('7')]).toEqual(['0.02', '3']);
+  expect(formatAmount('-90071992547409930.012345')).toBe('−90,071,992,547,409,930.012345');
+});
+
+test('a CSV line keeps text from becoming a formula, and leaves negative amounts alone', () => {
+  expect(csvLine(['=1+1', '-2.50', '-2+3', 'a,"b"', null])).toBe(`'=1+1,-2.50,'-2+3,"a,""b""",\n`);
+});
+
+test('bytes are shown as text only if they are text', () => {
+  expect([decodeBase64('R3LDvMOfZQ=='), decodeBase64('AP8=')]).toEqual(['Grüße', '0x00ff']);
+});
