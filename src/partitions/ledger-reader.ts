@@ -290,7 +290,7 @@ function toGlobalAccount(partition: number, account: AccountView): AccountView {
 function ambiguousId(id: TransferId, partitions: readonly number[]): NodeError {
   const message =
     `Payers in the partitions ${partitions.join(' and ')} have each made a transfer with the id ${formatId(id)}. ` +
-    "An id is unique only among the payers of one partition. Look at the accounts' balances instead.";
+    "Releases before 0.2.0 allowed that. Look at the accounts' balances instead.";
   return new NodeError('ID_AMBIGUOUS', message);
 }
 

@@ -7,10 +7,9 @@
  * `GroupPort.submit` returns the final outcome row at the record's position. The debit handle is the payer's; the
  * credit handle is that of an in-transit account in the payer's partition.
  *
- * A transaction has at most `MAX_LINKED_CROSS_TRANSFERS` plain transfers. Each of its records is a `start_crossing`,
- * even if the payee is in the payer's partition. If all payers are in one partition, only the ids of the transfers are
- * remembered, not the id of the transaction. Otherwise all records go to the first payer's partition, with the digest
- * of the transaction (`spread`).
+ * A transaction has at most `MAX_CROSS_TRANSFERS_PER_TRANSACTION` transfers. Each of its records is a `start_crossing`,
+ * even if the payee is in the payer's partition, and all records go to the first payer's partition with the digest of
+ * the transaction. The caller must have claimed the ids first; see id-claims.ts.
  *
  * If the transfer outlasts the caller's deadline, the result is `TRANSFER_UNDER_WAY`: it may still complete, and a
  * retry with the same id waits for the same transfer. Single-transfer calls report this as `OUTCOME_UNKNOWN`.

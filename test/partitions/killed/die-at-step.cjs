@@ -56,7 +56,7 @@ if (isMainThread && process.env.DEATH_ORDER) {
     await send();
     reach('heard', records);
   });
-  wrap('group/write-forwarding.js', 'WriteForwarding', 'write', async function (write, { chunk }) {
+  wrap('raft/replica/replica.js', 'Replica', 'submit', async function (write, _kind, chunk) {
     reach('taken', () => recordsIn(chunk));
     const committed = await write();
     reach('done', () => recordsIn(chunk));
