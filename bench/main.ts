@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { Command, CommanderError } from 'commander';
 import { STEP_NAMES } from '../src/bench/load/suite';
 import { EXIT_USAGE, parseInteger, parseNames, parseSeconds, usage, usageError } from './arguments';
+import { measureAccounting } from './accounting';
 import { measureArchive } from './archive';
 import { measureDisk } from './ceilings/disk';
 import { measureGrpc } from './ceilings/grpc';
@@ -76,6 +77,7 @@ function parse(argv: readonly string[]): (signal: AbortSignal) => Promise<string
     .action(actionFor(suite));
   addCommands(program, actionFor);
   addArchiveCommand(program, actionFor);
+  addAccountingCommand(program, actionFor);
   addComparisonOptions(program);
   program.parse(argv, { from: 'user' });
   if (!chosen) throw usage('nothing to measure; see --help');
@@ -160,6 +162,30 @@ function addArchiveCommand(program: Command, actionFor: ActionFactory): void {
     .option('--url <url>', 'the archive (default: a temporary folder)')
     .option('--rounds <n>', 'rounds with and without an archive; 0 skips them', '15')
     .option('--transfers <n>', 'restore this many transfers, and ten times as many; 0 skips that', '5000000')
+    .action(actionFor(run));
+}
+
+function addAccountingCommand(program: Command, actionFor: ActionFactory): void {
+  type Flags = Record<'rounds' | 'transfers' | 'wallets' | 'statement', string> & { readonly postgres?: string };
+  const run = (flags: Flags, signal: AbortSignal): Promise<string> =>
+    measureAccounting({
+      postgres: flags.postgres,
+      rounds: parseInteger('--rounds', flags.rounds, 0, 100),
+      seconds: LARGE_STATE_ROUNDS.seconds,
+      transfers: parseInteger('--transfers', flags.transfers, 0, 100_000_000),
+      accounts: parseInteger('--wallets', flags.wallets, 2, 10_000_000),
+      lines: parseInteger('--statement', flags.statement, 1, 100_000),
+      signal,
+      onStep,
+    });
+  program
+    .command('accounting')
+    .description('rate of sends, and time of a label search, of reports and of reconciliation')
+    .option('--postgres <url>', 'an empty database (default: the embedded Postgres)')
+    .option('--rounds <n>', 'rounds of sends and transactions; 0 skips them', '5')
+    .option('--transfers <n>', 'number of transfers', '1000000')
+    .option('--wallets <n>', 'number of accounts', '100000')
+    .option('--statement <lines>', 'reconcile this many lines, and ten times as many', '10000')
     .action(actionFor(run));
 }
 

@@ -38,6 +38,20 @@ export function transactionCall({ client, names }: Workload): Call {
   };
 }
 
+/** The same sale as `transactionCall`, with the amounts computed by the ledger. */
+export function sendCall({ client, names }: Workload): Call {
+  const [fees, taxes, ...customers] = names;
+  return async (n) => {
+    const [buyer, seller] = accountPair(customers, n);
+    const to = [
+      { account: seller, share: '90%' },
+      { account: fees!, share: '3%' },
+      { account: taxes!, share: 'remaining' },
+    ];
+    return expectOk('send', (await client.send({ amount: '10.00', from: [{ account: buyer }], to })).result);
+  };
+}
+
 /** Reads are linearizable by default. */
 export function balanceCall({ client, names }: Workload): Call {
   return async (n) => {

@@ -1193,9 +1193,12 @@ function withFixedFields(method: string, transfer: TransferInput, fixed: Partial
   for (const name of Object.keys(fixed) as (keyof TransferInput)[]) {
     if (given[name] === undefined || given[name] === '' || given[name] === fixed[name]) continue;
     const field = `transfer.${name}`;
-    throw invalidArgument(`${field} is "${String(given[name])}", and ${method}() makes it "${String(fixed[name])}".`, {
-      field,
-    });
+    throw invalidArgument(
+      `${field} is ${JSON.stringify(given[name])}, and ${method}() makes it ${JSON.stringify(fixed[name])}.`,
+      {
+        field,
+      },
+    );
   }
   return { ...given, ...fixed };
 }

@@ -1,3 +1,4 @@
+import { meetsRequirements } from './command-requirements';
 import { periodMovements, type PeriodMovements } from './accounting/period-movements';
 import { type Chunk, ChunkFormatError, iterateChunks, RecordType } from '../log/chunk';
 import { decodeProducedRecord } from '../log/produced-record';
@@ -34,14 +35,9 @@ import { recordDigest } from './metadata/idempotency-key-table';
 import { noteKey, NoteKind } from './tables/note-table';
 import { type ArchivedRow, type RowArchive } from './tables/row-archive';
 import {
-  CONSUMER_ADMIN_VERSION,
-  CROSS_TRANSFERS_VERSION,
   MONEY_FLOWS_VERSION,
   ACCESS_CONTROL_VERSION,
-  ACCOUNTING_VERSION,
   STREAMS_VERSION,
-  WEBHOOKS_VERSION,
-  SECRET_ROTATION_VERSION,
   Tables,
   PARTITION_GUARANTEES_VERSION,
 } from './tables/tables';
@@ -379,6 +375,7 @@ export class LedgerState {
     );
     if (command === undefined || command.kind === 'split') return this.refuseMalformed();
     if (this.tables.rulesVersion < MONEY_FLOWS_VERSION && usesMoneyFlows(command)) return this.refuseMalformed();
+    if (!meetsRequirements(command.kind, this.tables.rulesVersion, context.offset)) return this.refuseMalformed();
     switch (command.kind) {
       case 'label_transfer':
         if (!labelTransfer(this.tables, command, context)) return this.refuseMalformed();
@@ -396,72 +393,49 @@ export class LedgerState {
         this.rules.crossTransfers.onHoldExpired(this.rules.transfers.holds.expire(context), context);
         break;
       case 'claim_id':
-        if (this.tables.rulesVersion < PARTITION_GUARANTEES_VERSION || context.offset >= 0)
-          return this.refuseMalformed();
         this.rules.claims.apply(command, context);
         break;
       case 'use_placement_keys':
-        if (!this.usePlacementKeys()) return this.refuseMalformed();
-        break;
       case 'set_dedup_age':
-        // Only a system record, which has no offset, may set this.
-        if (context.offset >= 0) return this.refuseMalformed();
-        // Once there is a ledger, ids may have been used, and how long they are remembered must not change any more.
-        if (this.tables.ledgers.count === 0) this.tables.dedupAge = command.ageMs * MICROS_PER_MS;
-        context.write(ResultCode.OK, 0, 0, 0, undefined);
+        this.applySetting(command);
         break;
       case 'create_access_key':
       case 'revoke_access_key':
       case 'set_access_policy':
-        // These must be system records, so that log consumers cannot see access keys or the policy.
-        if (this.tables.rulesVersion < ACCESS_CONTROL_VERSION || context.offset >= 0) return this.refuseMalformed();
         this.applyAccess(command);
         break;
       case 'create_stream':
       case 'delete_stream':
       case 'place_group':
       case 'commit_positions':
-        if (this.tables.rulesVersion < STREAMS_VERSION || context.offset >= 0) return this.refuseMalformed();
-        this.applyCatalog(command);
-        break;
       case 'delete_consumer':
-        if (this.tables.rulesVersion < CONSUMER_ADMIN_VERSION || context.offset >= 0) return this.refuseMalformed();
         this.applyCatalog(command);
-        break;
-      case 'rotate_webhook_secret':
-        if (this.tables.rulesVersion < SECRET_ROTATION_VERSION || context.offset >= 0) return this.refuseMalformed();
-        this.webhookRules.apply(command, context);
         break;
       case 'set_chart':
       case 'close_period':
       case 'seal_period':
-        // These must be regular records, because the projection needs their outcomes.
-        if (this.tables.rulesVersion < ACCOUNTING_VERSION || context.offset < 0) return this.refuseMalformed();
         this.rules.accounting.apply(command, context);
         break;
       case 'create_webhook':
       case 'delete_webhook':
       case 'report_webhook':
-        if (this.tables.rulesVersion < WEBHOOKS_VERSION || context.offset >= 0) return this.refuseMalformed();
+      case 'rotate_webhook_secret':
         this.webhookRules.apply(command, context);
         break;
       default:
-        // These must be regular records: `start_crossing` is identified by its offset, and log consumers need the other
-        // steps to compute balances.
-        if (this.tables.rulesVersion < CROSS_TRANSFERS_VERSION || context.offset < 0) return this.refuseMalformed();
         if (!this.rules.crossTransfers.apply(command, context)) return this.refuseMalformed();
     }
     context.nextRecord();
   }
 
-  /** Returns false unless this is a system record under rules that know it. */
-  private usePlacementKeys(): boolean {
+  /** Once there is a ledger, ids and accounts may exist that depend on these settings, so they no longer change. */
+  private applySetting(command: Extract<Command, { kind: 'use_placement_keys' | 'set_dedup_age' }>): void {
     const { context, tables } = this;
-    if (context.offset >= 0 || tables.rulesVersion < PARTITION_GUARANTEES_VERSION) return false;
-    // Once there is a ledger, there may be accounts, and they must stay where they are.
-    if (tables.ledgers.count === 0) tables.notes.add(NoteKind.PLACEMENT_KEYS, noteKey(0), new Uint8Array(0));
+    if (tables.ledgers.count === 0) {
+      if (command.kind === 'set_dedup_age') tables.dedupAge = command.ageMs * MICROS_PER_MS;
+      else tables.notes.add(NoteKind.PLACEMENT_KEYS, noteKey(0), new Uint8Array(0));
+    }
     context.write(ResultCode.OK, 0, 0, 0, undefined);
-    return true;
   }
 
   private applyAccess(command: AccessCommand): void {

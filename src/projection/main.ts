@@ -20,7 +20,7 @@ import { ReadRefusedError } from './read-rows';
 import { EmbeddedReadService, type ReadService, ServerReadService } from './read-service';
 import { projectedPartitions, type ProjectionConfig } from './protocol';
 import { NamedSchema } from './schema/named-schema';
-import { SharedDatabase } from './schema/shared-database';
+import { DatabaseMultiplexer } from './schema/database-multiplexer';
 import { schemaOf, dropOutdatedUnionViews, createUnionViews } from './schema/union-schema';
 import { type MigrationSteps } from './session';
 import { sourceOf } from './source';
@@ -71,7 +71,7 @@ async function main(): Promise<void> {
       connect = () => PostgresDatabase.connect(target.url);
       service = new ServerReadService(target.url);
     } else {
-      const shared = new SharedDatabase(() => EmbeddedDatabase.open(target.dir, link));
+      const shared = new DatabaseMultiplexer(() => EmbeddedDatabase.open(target.dir, link));
       connect = () => shared.connect();
       service = new EmbeddedReadService(() => shared.current);
     }

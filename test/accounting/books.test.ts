@@ -13,9 +13,7 @@ import { ACCOUNTS, CHART, day, decimal, RandomBooks } from './random-books';
 
 const seed = testSeed('BOOKS_SEED');
 process.stderr.write(`to repeat: BOOKS_SEED=${seed} ./scripts/test test/accounting/books.test.ts\n`);
-const [JANUARY, FEBRUARY, MARCH, APRIL] = ['01', '02', '03', '04'].map((month) =>
-  day(`2024-${month}-01`),
-) as number[] as [number, number, number, number];
+const [JANUARY, FEBRUARY, MARCH, APRIL] = [day('2024-01-01'), day('2024-02-01'), day('2024-03-01'), day('2024-04-01')];
 const PROGRAM = join(__dirname, '..', '..', 'dist', 'cli', 'ledger-node.js');
 
 describe.each([

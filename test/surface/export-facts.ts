@@ -51,7 +51,9 @@ function typeFacts(checker: ts.TypeChecker, path: string, type: ts.Type, depth: 
 
 function isOwnPublicMember(member: ts.Symbol): boolean {
   const declaration = member.declarations?.[0];
-  if (!declaration || member.name.startsWith('__@')) return false;
+  if (member.name.startsWith('__@')) return false;
+  // The members of a mapped type have no declaration.
+  if (!declaration) return true;
   if (declaration.getSourceFile().fileName.includes('/node_modules/')) return false;
   return !(ts.getCombinedModifierFlags(declaration) & ts.ModifierFlags.NonPublicAccessibilityModifier);
 }

@@ -109,8 +109,7 @@ export class SnapshotReader {
     if (expected !== found) throw archiveMismatchError(expected, found);
   }
 
-  private restoreFrame(kind: number, body: Buffer): void {
-    const { tables } = this;
+  private checkOrder(kind: number): void {
     if (
       frameOrder(kind) < frameOrder(this.lastKind) ||
       (this.lastKind === 0) !== (kind === FrameKind.HEAD) ||
@@ -119,6 +118,11 @@ export class SnapshotReader {
       throw new SnapshotFormatError(`A frame of kind ${kind} must not follow one of kind ${this.lastKind}.`);
     }
     this.lastKind = kind;
+  }
+
+  private restoreFrame(kind: number, body: Buffer): void {
+    const { tables } = this;
+    this.checkOrder(kind);
     switch (kind) {
       case FrameKind.HEAD:
         this.counts = decodeHead(body, tables);

@@ -55,26 +55,7 @@ export class Replica {
     const { log, clock, limits, timing, listener } = options;
     this.id = options.id;
     this.logTime = new LogTime(clock);
-    const sealer = new Sealer(log, options.group, clock, this.logTime);
-    this.core = new RaftCore({
-      id: options.id,
-      log: logView(log),
-      hardState: options.hardState,
-      snapshotMeta: options.snapshotMeta,
-      configurations: options.configurations,
-      electionTicks: timing.electionTicks,
-      heartbeatTicks: timing.heartbeatTicks,
-      random: options.random,
-      maxInflightMessages: limits.inflightMessages,
-      maxInflightBytes: limits.inflightBytes,
-      maxUncommittedBytes: limits.uncommittedBytes,
-      maxMessageBytes: limits.messageBytes,
-      waitsToAnnounce: true,
-      seal: (kind, index, term, commit, payload, count) =>
-        entryOf(sealer.seal(kind, index, term, commit, payload, count)),
-      ...(options.mayHaveLost && { mayHaveLost: options.mayHaveLost }),
-      ...quiescenceOptions(options),
-    });
+    this.core = createCore(options, this.logTime);
     this.clockGuard = new ClockGuard(clock, limits.clockLeadMicros, CLOCK_SAMPLE_LIFETIME_MS);
     this.applier = new Applier(
       log,
@@ -380,6 +361,30 @@ export class Replica {
     this.voters = configuration.voters;
     this.options.listener.configurationChanged(configuration);
   }
+}
+
+function createCore(options: ReplicaOptions, logTime: LogTime): RaftCore {
+  const { log, clock, limits, timing } = options;
+  const sealer = new Sealer(log, options.group, clock, logTime);
+  return new RaftCore({
+    id: options.id,
+    log: logView(log),
+    hardState: options.hardState,
+    snapshotMeta: options.snapshotMeta,
+    configurations: options.configurations,
+    electionTicks: timing.electionTicks,
+    heartbeatTicks: timing.heartbeatTicks,
+    random: options.random,
+    maxInflightMessages: limits.inflightMessages,
+    maxInflightBytes: limits.inflightBytes,
+    maxUncommittedBytes: limits.uncommittedBytes,
+    maxMessageBytes: limits.messageBytes,
+    waitsToAnnounce: true,
+    seal: (kind, index, term, commit, payload, count) =>
+      entryOf(sealer.seal(kind, index, term, commit, payload, count)),
+    ...(options.mayHaveLost && { mayHaveLost: options.mayHaveLost }),
+    ...quiescenceOptions(options),
+  });
 }
 
 function quiescenceOptions({ timing, isLinked }: ReplicaOptions): Pick<CoreOptions, 'quiescence'> {

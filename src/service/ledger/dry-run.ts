@@ -15,7 +15,7 @@ import {
   stateBefore,
 } from './dry-run-batch';
 import { concealDryRunOutcomes } from './foreign-results';
-import { ItemError } from './item-error';
+import { type ItemError } from './item-error';
 import { type Limits } from '../../group/limits';
 import { type Consistency } from '../../group/node-port';
 import { readAt } from './reads';

@@ -1,6 +1,6 @@
 /** Compares a statement with the transfers of an account, and explains the difference between their closing balances. */
 import { createHash } from 'node:crypto';
-import { type LedgerClient, LedgerError, type ListedTransfer } from '../../../client';
+import { type ChartView, type LedgerClient, LedgerError, type ListedTransfer } from '../../../client';
 import { PatternList } from '../../../ledger/accounting/name-pattern';
 import { parseMinorUnits } from '../../../projection/history/number-parsing';
 import { allTransfers } from '../all-transfers';
@@ -97,7 +97,8 @@ function rangeOf(lines: readonly BankLine[]): { start: number; end: number } {
 async function likelySides(client: LedgerClient, { ledger, name }: ReconciledAccount): Promise<MoneyIn[]> {
   const { accounts } = await client.accounting.chart(ledger).catch((error: unknown) => {
     // Only callers who may read the whole ledger can see its chart.
-    if (error instanceof LedgerError && error.code === 'PERMISSION_DENIED') return { accounts: [] };
+    if (error instanceof LedgerError && error.code === 'PERMISSION_DENIED')
+      return { strict: false, accounts: [] } satisfies ChartView;
     throw error;
   });
   const type = accounts[new PatternList(accounts.map(({ pattern }) => pattern)).indexOf(name)]?.type;

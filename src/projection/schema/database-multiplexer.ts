@@ -4,7 +4,7 @@ import { type Database } from '../database';
  * Lets the projectors of all partitions use one database, because the embedded Postgres can be opened only once. It
  * runs their statements and transactions one at a time. The first user opens the database, and the last one closes it.
  */
-export class SharedDatabase {
+export class DatabaseMultiplexer {
   private users = 0;
   private opened: Database | undefined;
   /** Opening and closing must not overlap, so each waits for the previous one. */

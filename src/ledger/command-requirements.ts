@@ -1,0 +1,56 @@
+/** The rules version and the kind of record that each command needs. A command without them is malformed. */
+import { type Command } from './commands/command-codec';
+import {
+  ACCESS_CONTROL_VERSION,
+  ACCOUNTING_VERSION,
+  CONSUMER_ADMIN_VERSION,
+  CROSS_TRANSFERS_VERSION,
+  PARTITION_GUARANTEES_VERSION,
+  SECRET_ROTATION_VERSION,
+  STREAMS_VERSION,
+  WEBHOOKS_VERSION,
+} from './tables/tables';
+
+interface Requirement {
+  readonly since: number;
+  /** A system record has no offset, so log consumers cannot see it. */
+  readonly isSystemRecord: boolean;
+}
+
+const system = (since: number): Requirement => ({ since, isSystemRecord: true });
+const regular = (since: number): Requirement => ({ since, isSystemRecord: false });
+
+const REQUIREMENTS: { readonly [Kind in Command['kind']]?: Requirement } = {
+  set_dedup_age: system(1),
+  create_access_key: system(ACCESS_CONTROL_VERSION),
+  revoke_access_key: system(ACCESS_CONTROL_VERSION),
+  set_access_policy: system(ACCESS_CONTROL_VERSION),
+  create_stream: system(STREAMS_VERSION),
+  delete_stream: system(STREAMS_VERSION),
+  place_group: system(STREAMS_VERSION),
+  commit_positions: system(STREAMS_VERSION),
+  delete_consumer: system(CONSUMER_ADMIN_VERSION),
+  create_webhook: system(WEBHOOKS_VERSION),
+  delete_webhook: system(WEBHOOKS_VERSION),
+  report_webhook: system(WEBHOOKS_VERSION),
+  rotate_webhook_secret: system(SECRET_ROTATION_VERSION),
+  claim_id: system(PARTITION_GUARANTEES_VERSION),
+  use_placement_keys: system(PARTITION_GUARANTEES_VERSION),
+  // A cross-partition transfer is identified by the offset of its start, and consumers need its steps to compute balances.
+  start_crossing: regular(CROSS_TRANSFERS_VERSION),
+  reserve_crossing: regular(CROSS_TRANSFERS_VERSION),
+  decide_crossing: regular(CROSS_TRANSFERS_VERSION),
+  settle_crossing: regular(CROSS_TRANSFERS_VERSION),
+  resolve_crossing: regular(CROSS_TRANSFERS_VERSION),
+  finish_crossings: regular(CROSS_TRANSFERS_VERSION),
+  // The projection needs the outcomes of these.
+  set_chart: regular(ACCOUNTING_VERSION),
+  close_period: regular(ACCOUNTING_VERSION),
+  seal_period: regular(ACCOUNTING_VERSION),
+};
+
+/** @param offset the record's offset, which is negative for a system record */
+export function meetsRequirements(kind: Command['kind'], rulesVersion: number, offset: number): boolean {
+  const required = REQUIREMENTS[kind];
+  return required === undefined || (rulesVersion >= required.since && required.isSystemRecord === offset < 0);
+}
