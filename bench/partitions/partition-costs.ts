@@ -1,6 +1,6 @@
 /** Compares partitioned ledgers with one partition on three nodes, in alternating rounds. */
 import { median, medianRatio, type Rounds, runAlternating } from '../load/alternating-runs';
-import { onStep } from '../progress';
+import { onStep, sayResult } from '../progress';
 import { type Mix, type MixResult, PartitionedCluster } from './partitioned-cluster';
 
 export interface PartitionCostOptions extends Rounds {
@@ -54,6 +54,7 @@ export function measurePartitionCosts(options: PartitionCostOptions): Promise<st
     ];
     if (wideNodes > 0 && !options.signal.aborted) {
       const wideName = `${wideNodes} partitions on ${wideNodes} nodes, 10 % cross-partition`;
+      sayResult([...MEASURED_HEADER, ...measured].join('\n'));
       onStep(wideName);
       const [wide = []] = await PartitionedCluster.use(
         { nodes: wideNodes, partitions: wideNodes, accounts: ACCOUNTS },

@@ -8,6 +8,7 @@ import { ClientCredentials } from '../client/credentials';
 import { type MembersResponse } from '../proto/cluster-v1';
 import { clientDefinition } from '../proto/load';
 import { CertificateFolder } from '../security/certificate-folder';
+import { MAX_VOTERS } from '../node/membership/membership-policy';
 import { freePorts } from './free-ports';
 import { NodeProcess, type ExitStatus } from './node-process';
 
@@ -29,7 +30,7 @@ export interface ClusterOptions {
   readonly databases?: readonly string[];
   /** Uses TLS everywhere, and creates a certificate for the client `root`. */
   readonly tls?: boolean;
-  /** Milliseconds until all nodes must be voters; 120 s by default. */
+  /** Milliseconds until the cluster must be complete; 120 s by default. */
   readonly startTimeoutMs?: number;
 }
 
@@ -46,7 +47,7 @@ export class ClusterProcess {
     readonly credentials: CredentialOptions,
   ) {}
 
-  /** Starts all nodes. Resolves when each is ready and a voter. */
+  /** Starts all nodes. Resolves when each is ready, and as many as possible are voters. */
   static async start(options: ClusterOptions): Promise<ClusterProcess> {
     if (!Number.isInteger(options.nodes) || options.nodes < 1 || options.nodes > MAX_NODES) {
       throw new RangeError(`A cluster must have 1 to ${MAX_NODES} nodes, not ${options.nodes}.`);
@@ -63,7 +64,7 @@ export class ClusterProcess {
       await nodes[0]!.untilReady(cluster.startTimeoutMs);
       for (const node of nodes.slice(1)) node.start();
       await Promise.all(nodes.map((node) => node.untilReady(cluster.startTimeoutMs)));
-      await cluster.untilVoters(nodes.length);
+      await cluster.untilVoters(Math.min(nodes.length, MAX_VOTERS));
       return cluster;
     } catch (error) {
       await cluster.close();
