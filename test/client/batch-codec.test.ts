@@ -53,6 +53,11 @@ const transfer = fc.record({
   reverses: text,
   effectiveTime: moment,
   importedTime: moment,
+  labels: fc.dictionary(text, text, { maxKeys: 3 }),
+  if: fc.array(fc.record({ account: text, version: fc.nat({ max: 2 }), postedLte: fc.constant('-1.5') }), {
+    maxLength: 2,
+  }),
+  keepRest: fc.boolean(),
 });
 
 describe('the request of a batch of transfers', () => {
@@ -80,8 +85,14 @@ describe('the request of a batch of transfers', () => {
             reverses: one.reverses,
             effective_time: String(one.effectiveTime),
             imported_time: String(one.importedTime),
+            labels: Object.entries(one.labels).map(([key, value]) => ({ key, value })),
+            conditions: one.if.map(({ account, version, postedLte }): unknown =>
+              expect.objectContaining({ account, version: String(version), posted_lte: postedLte }),
+            ),
+            keep_rest: one.keepRest,
             // Transactions are sent in a separate call, so transfers in a batch never belong to one.
             group: '',
+            group_conditions: [],
           })),
         );
       }),

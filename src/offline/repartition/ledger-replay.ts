@@ -115,6 +115,8 @@ export class LedgerReplay {
       if (this.openTransaction.length < (command.group?.size ?? 1)) return;
       this.transfers.place(this.openTransaction);
       this.openTransaction = [];
+    } else if (command.kind === 'split') {
+      this.transfers.placeWithoutLegs(command, outcome, subject);
     } else if (outcome.result === ResultCode.OK && !outcome.replayed) {
       // All other partitions have only copies of the commands that concern the whole ledger.
       if (!this.replayPartitionCommand(partition, command, subject, outcome) && partition === 0)

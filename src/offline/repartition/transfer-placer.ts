@@ -1,7 +1,7 @@
 /** Writes records to the new partitions that reproduce the effect of the transfers in the old ledger. */
 import { encodeCommand } from '../../ledger/commands/command-codec';
 import { type AccountRef, type ReferringCommand, type TransferCommand } from '../../ledger/commands/commands';
-import { formatId } from '../../ledger/commands/identifiers';
+import { formatId, type TransferId } from '../../ledger/commands/identifiers';
 import { type OutcomeRow } from '../../ledger/commands/outcome-row';
 import { burnsId, ResultCode, resultName } from '../../ledger/commands/result-codes';
 import { TransferFlag } from '../../ledger/commands/transfer-fields';
@@ -11,6 +11,7 @@ import { isReservedName } from '../../partitions/account-placement';
 import { StartupError } from '../../platform/startup-error';
 import { type NewLedger } from './new-ledger';
 import { type NewPartition } from './new-partition';
+import { type SplitCommand } from '../../ledger/commands/split-command';
 
 export type AnyTransfer = TransferCommand | ReferringCommand;
 
@@ -55,6 +56,25 @@ export class TransferPlacer {
       if (transfer.outcome.result === ResultCode.OK) this.placeSuccessful(transfer);
       else if (burnsId(transfer.outcome.result)) this.placeRefused(transfer, first.command.group !== undefined);
     }
+    // The retry of a refused send may have other legs than the one that failed, but it always has a first one.
+    if (first.outcome.leg && first.outcome.result === ResultCode.LINKED_TRANSFER_FAILED) {
+      this.spend(first.command.id, this.nameOf(first.command.debit, 0) ?? '', first.subject);
+    }
+  }
+
+  /** Places a send that had nothing to move or was refused as a whole, so that its retry does not turn into a payment. */
+  placeWithoutLegs({ id, request }: SplitCommand, { result, replayed }: OutcomeRow, subject: string): void {
+    if (request?.order.action !== 'send' || replayed || (result !== ResultCode.OK && !burnsId(result))) return;
+    this.changedRefusals++;
+    this.spend(id, request.order.sources[0]?.account ?? '', subject);
+  }
+
+  /** Uses up an id with a transfer that is refused. */
+  private spend(id: TransferId, payer: string, subject: string): void {
+    const parties = { debit: { name: payer }, credit: { handle: UNUSED_HANDLE } };
+    const rest = { ledger: '', code: 0, userData: 0n, metadata: Buffer.alloc(0), flags: 0 };
+    const record = encodeCommand({ kind: 'transfer', id, amount: { minor: 1n }, ...parties, ...rest });
+    this.ledger.partitionOf(payer).add(RecordType.Ledger, record, subject);
   }
 
   /**

@@ -5,9 +5,9 @@
  */
 import { formatMinor, minorFromText } from '../../ledger/commands/amounts';
 import { type AccountRef, type AmountSpec } from '../../ledger/commands/command-codec';
-import { formatId, formatUuid } from '../../ledger/commands/identifiers';
+import { formatId, formatUuid, normaliseId } from '../../ledger/commands/identifiers';
 import { type OutcomeRow } from '../../ledger/commands/outcome-row';
-import { type LedgerReader, type LedgerView } from '../../ledger/reader';
+import { type HoldView, type LedgerReader, type LedgerView } from '../../ledger/reader';
 import { burnsId, ResultCode, resultName } from '../../ledger/commands/result-codes';
 import { TransferFlag } from '../../ledger/commands/transfer-fields';
 import { type StepRow } from './cross-transfers';
@@ -212,8 +212,14 @@ function holdAmountColumns(outcome: OutcomeRow, scale: number, reader: LedgerRea
     return [step.role === 'crossing' ? amountOrNull(amount, scale) : undefined, null, numberOrNull(hold), undefined];
   // Only the payer's partition expires a hold, and the state has only the latest expiry of a hold that was changed.
   const view = reader.hold(hold);
-  const expiresAt = step?.role === 'arrival' || view?.changedBy ? undefined : timeOrNull(view?.expiresAt);
+  const expiresAt =
+    step?.role === 'arrival' || (view && wasChanged(view, reader)) ? undefined : timeOrNull(view?.expiresAt);
   return [amountOrNull(amount, scale), null, numberOrNull(hold), expiresAt];
+}
+
+function wasChanged({ transferId }: HoldView, reader: LedgerReader): boolean {
+  const id = normaliseId(transferId);
+  return id !== undefined && reader.transferById(id)?.hold?.changedBy !== undefined;
 }
 
 const NO_OPTIONAL_COLUMNS: readonly Expected[] = [null, null, null, null, null, null, null];

@@ -65,6 +65,14 @@ async function ledger(...args: string[]): Promise<string> {
   return (await run(process.execPath, [`${DIST}/ledger.js`, '--addr', running.cluster.addresses[0]!, ...args])).stdout;
 }
 
+/** Resolves to `ok`, or to the output of a command that failed. */
+function nodeCommand(...args: string[]): Promise<string> {
+  return run(process.execPath, [`${DIST}/ledger-node.js`, ...args]).then(
+    () => 'ok',
+    (error: { stdout: string; stderr: string }) => error.stdout + error.stderr,
+  );
+}
+
 export function moneyFlowsContract(partitions: number): void {
   beforeAll(async () => {
     running.cluster = await ClusterProcess.start({
@@ -90,17 +98,20 @@ export function moneyFlowsContract(partitions: number): void {
   describe('conditions', conditions);
   describe('the command line', commandLine);
 
+  test('the ledger can be divided into another number of partitions', async () => {
+    const folder = running.cluster.node(0).dataDir;
+    const backup = `${folder}.backup`;
+    expect(await nodeCommand('backup', '--addr', running.cluster.addresses[0]!, '--to', backup)).toBe('ok');
+    expect(await nodeCommand('repartition', '--from', backup, '--partitions', '3', '--data-dir', `${folder}-new`)).toBe(
+      'ok',
+    );
+  });
+
   test('the projection agrees with the log', async () => {
     const { cluster, client } = running;
     await client.sql('SELECT 1');
     await cluster.stop(0);
-    const args = [`${DIST}/ledger-node.js`, 'verify', '--projection', '--data-dir', cluster.node(0).dataDir];
-    expect(
-      await run(process.execPath, args).then(
-        () => 'ok',
-        (error: { stdout: string; stderr: string }) => error.stdout + error.stderr,
-      ),
-    ).toBe('ok');
+    expect(await nodeCommand('verify', '--projection', '--data-dir', cluster.node(0).dataDir)).toBe('ok');
   });
 }
 
