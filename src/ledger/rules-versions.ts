@@ -30,7 +30,7 @@ export const RULES_VERSIONS: readonly RulesVersion[] = [
   {
     version: 4,
     description:
-      'rotation of webhook secrets, deletion of consumers, digests of records with idempotency keys, labels, conditions, sends, changes of holds and of whole transactions',
+      'rotation of webhook secrets, deletion of consumers, digests of records with idempotency keys, labels, conditions, sends, changes of holds and of whole transactions, charts of accounts, closed and sealed periods',
     apply: (state, batch, payload) => state.apply(batch, payload),
   },
 ];

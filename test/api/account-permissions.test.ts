@@ -377,6 +377,58 @@ describe('a foreign account looks like a missing one', () => {
   });
 });
 
+describe('a strict chart and a closed period', () => {
+  const BEFORE = 1_600_000_000_000_000;
+  const late = { effective_time: String(BEFORE - 1) };
+  const results = async (...transfers: object[]) => resultsOf(await shop(LEDGER.CreateTransfers, { transfers }));
+
+  beforeEach(async () => {
+    granted.change(await Policy.read(POLICY.replace('credit/USD/*', 'credit/USD/shop:*')));
+    await root(LEDGER.OpenAccounts, { accounts: [{ name: 'other:1', ledger: 'USD' }] });
+    await root(LEDGER.CreateTransfers, { transfers: [pay('held', 'alice', 'other:1', { kind: 1 })] });
+    const entry = { type: 'asset', autoOpen: true, defaultMinBalance: 0n, defaultMaxBalance: undefined } as const;
+    await port.backend.ledger.submit(
+      [
+        { kind: 'set_chart', ledger: 'USD', strict: true, entries: [{ pattern: 'other:*', ...entry }], revision: 0 },
+        { kind: 'close_period', ledger: 'USD', before: BEFORE, salt: Buffer.alloc(32) },
+      ],
+      { subject: 'root', deadlineMs: 60_000 },
+    );
+  });
+
+  test("refuse the caller's own transfers with their results", async () => {
+    const transfers = [pay('a', 'shop:1', 'shop:typo', { ledger: 'USD' }), pay('b', 'shop:1', 'shop:2', late)];
+    expect(await results(...transfers)).toEqual(['account_not_in_chart', 'period_closed']);
+  });
+
+  test('do not reveal whether a foreign account exists or is in the chart', async () => {
+    const more = { ledger: 'USD', ...late };
+    const refusalsFor = async (name: string) => {
+      const send = { id: 's', amount: '1', from: [{ account: name }], to: [{ account: 'shop:1' }], ...more };
+      const messages = [
+        await refusal(LEDGER.CreateTransfers, { transfers: [pay('x', name, 'shop:1', more)] }),
+        await refusal(LEDGER.CreateTransfers, { transfers: [pay('x', 'shop:1', name, more)] }),
+        await refusal(LEDGER.DryRun, { transfers: [pay('x', 'shop:1', name, more)] }),
+        await refusal(LEDGER.OpenAccounts, { accounts: [{ name, ledger: 'USD' }] }),
+        await refusal(LEDGER.Send, send),
+      ];
+      return messages.map((message) => message.replaceAll(name, 'NAME'));
+    };
+    const existing = await refusalsFor('other:1');
+    for (const missing of ['other:2', 'uncharted']) expect(await refusalsFor(missing)).toEqual(existing);
+  });
+
+  test('do not reveal the kind or the state of a foreign transfer', async () => {
+    const own = { debit_account: 'shop:1', credit_account: 'shop:2', ...late };
+    for (const id of ['held', 't2']) {
+      expect(await results({ id: 'p', kind: 2, pending_id: id, ...own }, { id: 'r', reverses: id, ...own })).toEqual([
+        'pending_transfer_has_different_accounts',
+        'reversed_transfer_has_different_accounts',
+      ]);
+    }
+  });
+});
+
 test('changing an account shows its balance only with the permission to read it', async () => {
   const close = () => get('/accounts/alice', 'shop', { method: 'PATCH', body: '{"closed": false}' });
   granted.change(await Policy.read('p, shop, *, open'));

@@ -1,4 +1,5 @@
 import fc from 'fast-check';
+import { ACCOUNT_TYPES } from '../../src/ledger/accounting/chart';
 import {
   type Command,
   decodeCommand,
@@ -26,6 +27,32 @@ import { histories } from './random-histories';
 import { check } from './random-runs';
 
 const MAX_U64 = 2n ** 64n - 1n;
+
+const ACCOUNTING_COMMANDS: Command[] = [
+  { kind: 'set_chart', ledger: 'USD', strict: false, entries: [], revision: 0 },
+  {
+    kind: 'set_chart',
+    ledger: 'USD',
+    strict: true,
+    entries: ACCOUNT_TYPES.map((type, i) => ({
+      pattern: `naïve:*:${type}`,
+      type,
+      autoOpen: i % 2 === 0,
+      defaultMinBalance: [undefined, 0n, 1n - 10n ** 38n][i % 3],
+      defaultMaxBalance: [0n, 10n ** 38n - 1n, undefined][i % 3],
+    })),
+    revision: 2 ** 52,
+  },
+  { kind: 'close_period', ledger: 'USD', before: 2 ** 52, salt: Buffer.alloc(32, 3) },
+  {
+    kind: 'seal_period',
+    ledger: 'USD',
+    before: 2 ** 52,
+    root: Buffer.alloc(32, 4),
+    accounts: 2 ** 33,
+    totals: [0n, -(10n ** 40n), 10n ** 40n, 0n, 1n, -1n],
+  },
+];
 
 describe('commands in the log', () => {
   const samples: Command[] = [
@@ -100,6 +127,7 @@ describe('commands in the log', () => {
         { partition: 7, epoch: 3, nextOffset: 2 ** 40 },
       ],
     },
+    ...ACCOUNTING_COMMANDS,
     ...crossTransferCommands(transfer({ id: uuid(1), from: 'a', to: 'b', amount: '0.5', flags: 8 }) as TransferCommand),
   ];
 

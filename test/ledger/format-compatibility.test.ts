@@ -88,12 +88,24 @@ const STATES: Readonly<Record<string, (state: LedgerState) => void>> = {
       ['webhook.mail', 0],
     ]);
   },
-  'rules-4': ({ reader: { catalog, producers } }) => {
+  'rules-4': ({ reader }) => {
+    const { catalog, producers } = reader;
     const oldSecrets = [{ secret: Buffer.alloc(32, 1), expiresAt: 61_003_000 }];
     expect(catalog.webhook('shop')).toMatchObject({ secret: Buffer.alloc(32, 2), oldSecrets });
     expect(catalog.consumers('').map(({ consumer }) => consumer)).toEqual(['webhook.shop']);
     const record = { value: Buffer.from('paid'), key: NO_KEY, idempotencyKey: 'order-7' };
     expect(producers.keys.digestOf('order-7')).toBe(recordDigest(encodeProducedRecord(record)));
+    const bank = { pattern: 'bank:*', type: 'asset', autoOpen: true, defaultMinBalance: undefined };
+    const first = { strict: true, entries: [bank, { pattern: 'zoë:*', type: 'liability', defaultMaxBalance: 900n }] };
+    const seal = { root: Buffer.alloc(32, 4), accounts: 2, totals: [0n, -500n, 500n, 0n, 0n, 0n] };
+    expect(reader.books('EUR')).toMatchObject({
+      chart: { strict: false, entries: [bank] },
+      periods: [
+        { before: 600_000, salt: Buffer.alloc(32, 3), chart: first, seal },
+        { before: 700_000, chart: { strict: false }, seal: undefined },
+      ],
+    });
+    expect(reader.account('zoë:cash')).toMatchObject({ minBalance: 0n, maxBalance: 900n });
   },
   'crossings-payers': ({ reader }) => {
     expect(reader.crossTransfers().map(({ decision }) => decision?.result)).toEqual([0, 2, undefined]);

@@ -1,3 +1,4 @@
+import { type AccountingCommand } from '../../src/ledger/accounting/accounting-commands';
 import { u128ToBytes, i128ToBytes } from '../../src/ledger/commands/amounts';
 import {
   type AccountRef,
@@ -13,15 +14,14 @@ import { type TransferId } from '../../src/ledger/commands/identifiers';
 export function published(command: Command): object {
   if (command.kind === 'create_ledger') {
     const { code, scale, rounding, autoOpen: auto_open, defaultMinBalance: min, defaultMaxBalance: max } = command;
-    const bytes = (limit: bigint | undefined): Buffer => (limit === undefined ? Buffer.alloc(0) : i128ToBytes(limit));
     return {
       create_ledger: {
         code,
         scale,
         rounding,
         auto_open,
-        default_min_balance: bytes(min),
-        default_max_balance: bytes(max),
+        default_min_balance: limitBytes(min),
+        default_max_balance: limitBytes(max),
       },
     };
   }
@@ -82,8 +82,33 @@ export function published(command: Command): object {
   return publishedByName(command as Parameters<typeof publishedByName>[0]);
 }
 
+function limitBytes(limit: bigint | undefined): Buffer {
+  return limit === undefined ? Buffer.alloc(0) : i128ToBytes(limit);
+}
+
+function publishedAccounting(command: AccountingCommand): object {
+  if (command.kind === 'set_chart') {
+    const { ledger, strict, revision } = command;
+    const entries = command.entries.map(({ pattern, type, autoOpen, defaultMinBalance, defaultMaxBalance }) => ({
+      pattern,
+      type: type.toUpperCase(),
+      auto_open: autoOpen,
+      default_min_balance: limitBytes(defaultMinBalance),
+      default_max_balance: limitBytes(defaultMaxBalance),
+    }));
+    return { set_chart: { ledger, strict, entries, revision } };
+  }
+  const { kind, ...fields } = command;
+  return { [kind]: 'totals' in fields ? { ...fields, totals: fields.totals.map(String) } : fields };
+}
+
 /** Converts the commands whose field names nearly match those in the .proto file. */
-function publishedByName(command: CrossTransferCommand | WebhookCommand | DeleteConsumerCommand): object {
+function publishedByName(
+  command: CrossTransferCommand | WebhookCommand | DeleteConsumerCommand | AccountingCommand,
+): object {
+  if (command.kind === 'set_chart' || command.kind === 'close_period' || command.kind === 'seal_period') {
+    return publishedAccounting(command);
+  }
   if (command.kind === 'create_webhook') {
     const { kind, createdBy: created_by, from, ...fields } = command;
     return { [kind]: { ...fields, created_by, from: from === undefined ? 0 : from + 1 } };

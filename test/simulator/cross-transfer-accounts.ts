@@ -1,5 +1,6 @@
 import type { Command } from '../../src/ledger/commands/command-codec';
 import { partitionOfKey } from '../../src/partitions/key-partition';
+import { BOOKS_LEDGER } from '../accounting/period-drawer';
 import { createLedger, openAccount } from '../ledger/ledger-under-test';
 
 const ACCOUNTS_PER_PARTITION = 3;
@@ -17,7 +18,7 @@ export interface PartitionAccounts {
   readonly missing: string;
 }
 
-export const CROSS_TRANSFER_LEDGERS = ['USD', 'EUR'] as const;
+export const CROSS_TRANSFER_LEDGERS = ['USD', 'EUR', BOOKS_LEDGER] as const;
 export const CREATE_LEDGERS: readonly Command[] = [
   createLedger('USD'),
   createLedger('EUR', { autoOpen: true, min: -1_000_000n }),

@@ -2,6 +2,7 @@ import { encodeCommand } from '../../src/ledger/commands/command-codec';
 import type { LedgerClient } from '../../src/client';
 import { STREAMS_VERSION } from '../../src/ledger/tables/tables';
 import { encodeValues } from '../../src/log/chunk';
+import { BooksClient } from './books-client';
 import type { RunReport } from './client-history';
 import { BANK, RICH_ACCOUNTS } from './draw-transfer';
 import { type FaultKind } from './fault-plan';
@@ -36,13 +37,14 @@ const KINDS_CHANCE = 0.4;
 export class OnePartitionScenario extends Scenario {
   /** Some runs also have a client that makes holds, transactions and reversals. */
   private kinds: KindsClient | undefined;
+  private readonly books = BooksClient.of(this.sim);
 
   protected override work(stopped: () => boolean): readonly Promise<void>[] {
     const clients = Array.from({ length: CLIENTS }, (_, at) => this.client(`c${at + 1}`).run(stopped));
     const library = Array.from({ length: LIBRARY_CLIENTS }, (_, at) => this.useLibrary(`l${at + 1}`, stopped));
     const consumer = this.consumeRecords('consumer', stopped);
-    const kinds = this.kinds ? [this.kinds.run(stopped)] : [];
-    return [...clients, ...library, consumer, ...kinds, ...this.useStreams(stopped)];
+    const optional = [this.kinds, this.books].flatMap((client) => (client ? [client.run(stopped)] : []));
+    return [...clients, ...library, consumer, ...optional, ...this.useStreams(stopped)];
   }
 
   protected override async recover(): Promise<void> {
@@ -60,6 +62,7 @@ export class OnePartitionScenario extends Scenario {
     const { sim } = this;
     const { reader } = this.judge.running!.storage.machine;
     sim.committed.expectModel(reader);
+    this.books?.check(reader);
     const kinds = this.kinds?.history.check(reader, KINDS_ACCOUNTS) ?? 0;
     return Promise.resolve({ ...sim.history.check(reader), kinds, crossings: 0 });
   }
@@ -124,6 +127,7 @@ export class OnePartitionScenario extends Scenario {
       await this.finish('account', SETUP_SECONDS, kinds.prepare());
       this.kinds = kinds;
     }
+    if (this.books) await this.finish('account', SETUP_SECONDS, this.books.prepare());
   }
 
   private async createLedger(): Promise<boolean> {

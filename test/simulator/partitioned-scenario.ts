@@ -3,6 +3,7 @@ import { ResultCode } from '../../src/ledger/commands/result-codes';
 import type { LedgerReader } from '../../src/ledger/reader';
 import { PartitionedReader } from '../../src/partitions/ledger-reader';
 import { openAccount, transfer } from '../ledger/ledger-under-test';
+import { BooksClient } from './books-client';
 import type { RunReport } from './client-history';
 import { CREATE_LEDGERS, crossTransferAccounts, namesOf, openingsOf } from './cross-transfer-accounts';
 import { areSettled, expectPartitionsAgree } from './cross-transfer-checks';
@@ -29,6 +30,7 @@ const RESTORES = 3;
 /** A run of a ledger with several partitions, each of which is a Raft group on all machines. */
 export class PartitionedScenario extends Scenario {
   private readonly crossing: CrossTransferClientWorld;
+  private readonly books = BooksClient.of(this.sim);
 
   constructor(sim: Simulation) {
     super(sim);
@@ -65,18 +67,21 @@ export class PartitionedScenario extends Scenario {
       }),
     );
     await this.finish('first transfer', SETUP_SECONDS, allOf(funding));
+    if (this.books) await this.finish('account', SETUP_SECONDS, this.books.prepare());
   }
 
   protected override work(stopped: () => boolean): readonly Promise<void>[] {
     const clients = Array.from({ length: CLIENTS }, (_, at) => this.crossingClient(`x${at + 1}`).run(stopped));
     const readers = ['r1', 'r2'].map((name) => readBalances(this.crossing, this.sim.random(`reader ${name}`), stopped));
-    return [...clients, ...readers, this.useLibrary('l1', stopped)];
+    const books = this.books ? [this.books.run(stopped)] : [];
+    return [...clients, ...readers, ...books, this.useLibrary('l1', stopped)];
   }
 
   /** Checks that every request eventually gets a result, and that every transfer completes in all of its partitions. */
   protected override async recover(): Promise<void> {
     const { sim } = this;
     await this.pass(LATE_MESSAGE_SECONDS);
+    await sim.until('copies of charts and closes', RECOVERY_SECONDS, () => this.books?.areCopied() ?? true);
     await this.settle();
     const client = this.crossingClient('last');
     const random = sim.random('repeats');
@@ -96,6 +101,7 @@ export class PartitionedScenario extends Scenario {
     expectPartitionsAgree(readers, 'partition');
     const ledger = judge.running!.service.ledger.reader;
     history.expectBalances(ledger);
+    this.books?.check(ledger);
     const report = sim.history.check(ledger);
     const logs = sim.groups.map(({ committed }) => committed.all());
     for (const [partition, entries] of logs.entries()) expectProjectedBalances(partition, entries, readers[partition]!);

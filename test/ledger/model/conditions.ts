@@ -4,7 +4,12 @@ import { type Facts, type ModelAccount } from './facts';
 import { find } from './transfers';
 
 /** Undefined for an account without a minimum. */
-export function availableOf({ credits, debits, debitsHeld, min }: ModelAccount): bigint | undefined {
+export function availableOf({
+  credits,
+  debits,
+  debitsHeld,
+  min,
+}: Pick<ModelAccount, 'credits' | 'debits' | 'debitsHeld' | 'min'>): bigint | undefined {
   return min === undefined ? undefined : credits - debits - debitsHeld - min;
 }
 

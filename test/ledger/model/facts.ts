@@ -5,6 +5,7 @@ import {
   type ReferringCommand,
   type TransferCommand,
 } from '../../../src/ledger/commands/command-codec';
+import { type ChartDefinition } from '../../../src/ledger/accounting/chart';
 import { formatId, type TransferId } from '../../../src/ledger/commands/identifiers';
 import { TransferFlag } from '../../../src/ledger/commands/transfer-fields';
 import { type Condition } from '../../../src/ledger/commands/conditions';
@@ -33,6 +34,18 @@ export interface ModelLedger {
   max: bigint | undefined;
   offset: number;
   time: number;
+  chart: ChartDefinition | undefined;
+  /** Oldest first. */
+  closes: ModelClose[];
+}
+
+export interface ModelClose {
+  before: number;
+  /** The chart and the closing balances at the time of the close. */
+  chart: ChartDefinition | undefined;
+  balances: [string, bigint][];
+  /** The root of the seal, once there is one. */
+  root: string | undefined;
 }
 
 export interface ModelAccount {

@@ -4,6 +4,7 @@ import { type Command, decodeCommand } from '../../../src/ledger/commands/comman
 import { PACKED_ROW_BYTES, readPackedRow } from '../../../src/ledger/commands/packed-rows';
 import { type LedgerReader } from '../../../src/ledger/reader';
 import { expectEqual, expectFacts, outcomeAt } from '../long-history/agreement';
+import { expectBooks } from './books-agreement';
 import { type ModelOutcome } from './facts';
 import { Model } from './model';
 
@@ -47,9 +48,10 @@ export class ModelOfLog {
     return commands;
   }
 
-  /** Throws an Error if a balance or a hold differs from the model. */
+  /** Throws an Error if a balance, a hold, a chart or a closed period differs from the model. */
   expectState(reader: LedgerReader): void {
     expectFacts(reader, this.model.facts);
+    expectBooks(reader, this.model.facts);
   }
 }
 

@@ -22,6 +22,7 @@ import {
 import { checkpointFacts } from './undo';
 import { decide, difference, find, validationError, type Decision } from './transfers';
 import { type SplitCommand } from '../../../src/ledger/commands/split-command';
+import { applyToBooks, type Opening, openingOf } from './books';
 import { areMet } from './conditions';
 import { transfersOf } from './splits';
 
@@ -81,6 +82,12 @@ export class Model {
         throw new Error('The model remembers for ever.');
       case 'label_transfer':
         return this.label(command);
+      case 'set_chart':
+      case 'close_period':
+      case 'seal_period': {
+        const result = applyToBooks(this.facts, command, this.time);
+        return result === 'replayed' ? { ...this.answer('ok'), replayed: true } : this.answer(result);
+      }
       case 'transfer':
       case 'refer':
         return this.transfer(contentOf(command));
@@ -98,7 +105,19 @@ export class Model {
     const halfUp = command.rounding === 1;
     const old = this.facts.ledgers.get(code);
     if (old === undefined) {
-      this.facts.ledgers.set(code, { code, scale, autoOpen, halfUp, min, max, offset: this.offset, time: this.time });
+      const { offset, time } = this;
+      this.facts.ledgers.set(code, {
+        code,
+        scale,
+        autoOpen,
+        halfUp,
+        min,
+        max,
+        offset,
+        time,
+        chart: undefined,
+        closes: [],
+      });
       return this.answer('ok');
     }
     if (old.scale !== scale) return this.answer('exists_with_different_scale');
@@ -107,9 +126,14 @@ export class Model {
     return { ...this.answer('ok'), replayed: true, offset: old.offset, time: old.time };
   }
 
-  private limit(spec: LimitSpec, side: 'min' | 'max', ledger: ModelLedger): bigint | undefined | string {
+  private limit(
+    spec: LimitSpec,
+    side: 'min' | 'max',
+    ledger: ModelLedger,
+    defaults: Opening = ledger,
+  ): bigint | undefined | string {
     if (spec.kind === 'none') return undefined;
-    if (spec.kind === 'default') return ledger[side];
+    if (spec.kind === 'default') return defaults[side];
     const sign = spec.text.startsWith('-') ? -1n : 1n;
     const minor = toMinor(readDecimal(spec.text.replace('-', '')), ledger.scale, false);
     return typeof minor === 'string' ? minor : sign * minor;
@@ -124,9 +148,13 @@ export class Model {
     if (old === undefined && imported > this.time) return this.answer('imported_time_in_future');
     if (old !== undefined && old.ledger !== ledger) return this.answer('exists_with_different_ledger');
     const known = ledger as ModelLedger;
-    const [min, max] = [this.limit(command.min, 'min', known), this.limit(command.max, 'max', known)];
-    const problem = [min, max].find((limit) => typeof limit === 'string');
+    const opening = openingOf(known, command.name);
+    const limitsWith = (defaults?: Opening) =>
+      (['min', 'max'] as const).map((side) => this.limit(command[side], side, known, defaults));
     if (old === undefined) {
+      if (opening === undefined) return this.answer('account_not_in_chart');
+      const [min, max] = limitsWith(opening);
+      const problem = [min, max].find((limit) => typeof limit === 'string');
       if (problem !== undefined) return this.answer(problem);
       this.open({
         name: command.name,
@@ -139,7 +167,8 @@ export class Model {
       });
       return this.answer('ok');
     }
-    if (problem !== undefined || old.min !== min || old.max !== max) return this.answer('exists_with_different_limits');
+    if (![limitsWith(opening), limitsWith(known)].some(([min, max]) => old.min === min && old.max === max))
+      return this.answer('exists_with_different_limits');
     if (old.userData !== command.userData) return this.answer('exists_with_different_user_data');
     if (old.metadata !== metadata) return this.answer('exists_with_different_metadata');
     if (old.imported !== imported) return this.answer('exists_with_different_imported_time');
@@ -285,16 +314,11 @@ export class Model {
 
   private perform(content: Content, decision: Decision): ModelOutcome {
     const ledger = decision.ledger as ModelLedger;
-    const opened = (ref: Content['debit']): ModelAccount =>
-      this.open({
-        name: (ref as { name: string }).name,
-        ledger,
-        min: ledger.min,
-        max: ledger.max,
-        userData: 0n,
-        metadata: '',
-        imported: 0,
-      });
+    const opened = (ref: Content['debit']): ModelAccount => {
+      const { name } = ref as { name: string };
+      const { min, max } = openingOf(ledger, name)!;
+      return this.open({ name, ledger, min, max, userData: 0n, metadata: '', imported: 0 });
+    };
     const debit = (decision.debit ??= opened(content.debit));
     const credit = (decision.credit ??= opened(content.credit));
     const { amount, hold, reversed } = decision;
@@ -375,7 +399,7 @@ export class Model {
 
 function needsVersion4(command: Command): boolean {
   if (command.kind !== 'transfer' && command.kind !== 'refer')
-    return command.kind === 'split' || command.kind === 'label_transfer';
+    return ['split', 'label_transfer', 'set_chart', 'close_period', 'seal_period'].includes(command.kind);
   const { kind, keepRest, labels, conditions } = contentOf(command);
   return kind === 'adjust' || keepRest || labels.length + conditions.length > 0;
 }

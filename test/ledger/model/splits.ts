@@ -11,7 +11,7 @@ import { TransferFlag } from '../../../src/ledger/commands/transfer-fields';
 import { availableOf } from './conditions';
 import { readDecimal, toMinor } from './decimals';
 import { type Facts, keyOf, type ModelLedger } from './facts';
-import { find } from './transfers';
+import { emptyAccount, find, missingAccountError } from './transfers';
 
 type AnyTransfer = TransferCommand | ReferringCommand;
 type Leg =
@@ -61,10 +61,15 @@ function divided(amount: bigint, weights: readonly bigint[]): bigint[] {
   return parts;
 }
 
-function legsOfSend(facts: Facts, { amount }: SplitRequest, send: Send): Leg[] | string {
-  const sources = send.sources.map(({ account }) => find(facts, { name: account }));
-  if (!sources.every((source) => source !== undefined)) return 'debit_account_not_found';
-  const { ledger } = sources[0]!;
+function legsOfSend(facts: Facts, { amount, ledger: code }: SplitRequest, send: Send): Leg[] | string {
+  const named = facts.ledgers.get(code);
+  const refs = send.sources.map(({ account }) => ({ name: account }));
+  const [missing] = refs.flatMap((ref) =>
+    find(facts, ref) ? [] : (missingAccountError(named, ref, 'debit_account_not_found') ?? []),
+  );
+  if (missing !== undefined) return missing;
+  const sources = refs.map((ref) => find(facts, ref) ?? emptyAccount(named!, ref));
+  const ledger = named ?? sources[0]!.ledger;
   if (sources.some((source) => source.ledger !== ledger)) return 'accounts_must_have_the_same_ledger';
   const asked = amount === undefined ? undefined : minorIn(ledger, amount);
   const offers = send.sources.map(({ max }, i) => {

@@ -1,4 +1,5 @@
 import { type AccountRef } from '../../../src/ledger/commands/command-codec';
+import { isInClosedPeriod, openingOf } from './books';
 import { MAX_AMOUNT, minorOf, readDecimal, strip } from './decimals';
 import {
   type Content,
@@ -66,10 +67,14 @@ export function decide(facts: Facts, content: Content, time: number): Decision {
 function firstError(facts: Facts, content: Content, time: number, decision: Decision): string {
   const { debit, credit } = decision;
   const refers = content.to !== '';
-  const opens = (ref: AccountRef | undefined): boolean =>
-    refers ? ref === undefined : facts.ledgers.get(content.ledger)?.autoOpen === true && 'name' in (ref as AccountRef);
-  if (debit === undefined && !opens(content.debit)) return 'debit_account_not_found';
-  if (credit === undefined && !opens(content.credit)) return 'credit_account_not_found';
+  const missing = (ref: AccountRef | undefined, notFound: string): string | undefined => {
+    if (refers) return ref === undefined ? undefined : notFound;
+    return missingAccountError(facts.ledgers.get(content.ledger), ref as AccountRef, notFound);
+  };
+  const accountError =
+    (debit ? undefined : missing(content.debit, 'debit_account_not_found')) ??
+    (credit ? undefined : missing(content.credit, 'credit_account_not_found'));
+  if (accountError !== undefined) return accountError;
   const nothingNamed = debit === undefined && credit === undefined && content.ledger === '';
   const others = [debit, credit].some((one) => one !== undefined && one.ledger !== decision.ledger);
   if (!(refers && nothingNamed) && (decision.ledger === undefined || others)) {
@@ -78,7 +83,28 @@ function firstError(facts: Facts, content: Content, time: number, decision: Deci
   if (content.imported > time) return 'imported_time_in_future';
   if (['post', 'void', 'adjust'].includes(content.kind)) return holdError(facts, content, time, decision);
   const why = content.kind === 'reverse' ? reversalError(facts, content, decision) : amountError(content, decision);
-  return why === 'ok' ? newAmountError(content, decision) : why;
+  if (why !== 'ok') return why;
+  return isInClosedPeriod(decision.ledger!, content.effective, time)
+    ? 'period_closed'
+    : newAmountError(content, decision);
+}
+
+/** Returns undefined if a transfer that names this ledger opens the account. */
+export function missingAccountError(
+  named: ModelLedger | undefined,
+  ref: AccountRef,
+  notFound: string,
+): string | undefined {
+  if (named === undefined || !('name' in ref)) return notFound;
+  const opening = openingOf(named, ref.name);
+  if (opening === undefined) return 'account_not_in_chart';
+  return opening.autoOpen ? undefined : notFound;
+}
+
+/** The limits and totals of an account that a transfer is about to open. */
+export function emptyAccount(ledger: ModelLedger, ref: AccountRef | undefined) {
+  const { min, max } = openingOf(ledger, (ref as { name: string }).name)!;
+  return { ledger, min, max, debits: 0n, credits: 0n, debitsHeld: 0n, creditsHeld: 0n };
 }
 
 function newAmountError(content: Content, decision: Decision): string {
@@ -118,6 +144,7 @@ function holdError(facts: Facts, content: Content, time: number, decision: Decis
   if (decision.amount > hold.amount && content.kind !== 'adjust') return 'pending_transfer_amount_exceeded';
   if (hold.status === 'posted' || hold.status === 'voided') return `pending_transfer_already_${hold.status}`;
   if (hold.status === 'expired' || hold.expiresAt <= time) return 'pending_transfer_expired';
+  if (isInClosedPeriod(hold.debit.ledger, content.effective, time)) return 'period_closed';
   decision.hold = hold;
   if (decision.amount <= hold.amount) return 'ok';
   // An increase is checked like a new hold.
@@ -141,9 +168,8 @@ function reversalError(facts: Facts, content: Content, decision: Decision): stri
 
 function limitError(content: Content, decision: Decision): string {
   const ledger = decision.ledger as ModelLedger;
-  const empty = { min: ledger.min, max: ledger.max, debits: 0n, credits: 0n, debitsHeld: 0n, creditsHeld: 0n };
-  const payer = decision.debit ?? empty;
-  const payee = decision.credit ?? empty;
+  const payer = decision.debit ?? emptyAccount(ledger, content.debit);
+  const payee = decision.credit ?? emptyAccount(ledger, content.credit);
   if (payer.min !== undefined) {
     const available = payer.credits - payer.debits - payer.debitsHeld - payer.min;
     if (content.balancing && available < decision.amount) decision.amount = available;

@@ -1,3 +1,4 @@
+import { ACCOUNTING_MUTATIONS } from './accounting';
 import { CLIENT_MUTATIONS } from './clients';
 import { COMMIT_MUTATIONS } from './commitment';
 import { CROSS_TRANSFER_MUTATIONS } from './cross-transfers';
@@ -28,6 +29,7 @@ export const ALL_MUTATIONS: readonly Mutation[] = [
   ...STREAM_MUTATIONS,
   ...CROSS_TRANSFER_MUTATIONS,
   ...MONEY_FLOW_MUTATIONS,
+  ...ACCOUNTING_MUTATIONS,
 ];
 
 /** @throws RangeError if no mutation has this name */
