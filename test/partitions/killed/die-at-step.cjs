@@ -6,6 +6,9 @@
  * claims the order and kills itself. See moments.ts.
  */
 const { openSync, readFileSync, writeSync } = require('node:fs');
+const { createRequire, Module } = require('node:module');
+const { join } = require('node:path');
+const { compileFunction } = require('node:vm');
 const { isMainThread } = require('node:worker_threads');
 
 /** @param {string} file in dist/ */
@@ -48,7 +51,23 @@ function wrap(file, name, method, wrapper) {
   };
 }
 
+/**
+ * A node runs dist/node/run.js, a bundle whose classes cannot be wrapped from outside. This replaces the bundle with
+ * its entry module, which loads the separate files of dist/.
+ */
+function avoidBundle() {
+  const { ModuleKind, ScriptTarget, transpileModule } = require('typescript');
+  const source = readFileSync(join(__dirname, '../../../src/node/run.ts'), 'utf8');
+  const compilerOptions = { module: ModuleKind.CommonJS, target: ScriptTarget.ES2022 };
+  const path = require.resolve('../../../dist/node/run.js');
+  const entry = { exports: {} };
+  const { outputText } = transpileModule(source, { compilerOptions });
+  compileFunction(outputText, ['exports', 'require'], { filename: path })(entry.exports, createRequire(path));
+  require.cache[path] = Object.assign(new Module(path), entry, { loaded: true });
+}
+
 if (isMainThread && process.env.DEATH_ORDER) {
+  avoidBundle();
   process.on('SIGUSR2', () => (order = JSON.parse(readFileSync(process.env.DEATH_ORDER, 'utf8'))));
   wrap('partitions/cross/cross-transfer-batcher.js', 'CrossTransferBatcher', 'send', async function (send, chunk) {
     const records = () => chunk.flatMap((one) => one.records);
