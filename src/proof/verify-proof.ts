@@ -6,6 +6,7 @@ import { BatchFormatError, payloadOf, verifyBatch, type BatchHeader } from '../l
 import { ChunkFormatError, iterateChunks, RecordType, type Chunk } from '../log/chunk';
 import { formatMinor } from '../ledger/commands/amounts';
 import { type Command } from '../ledger/commands/command-codec';
+import { type MultiPayerTransaction } from '../ledger/commands/commands';
 import { formatId } from '../ledger/commands/identifiers';
 import { decodeOutcomeRow, isOutcomeRowSet, OUTCOME_ROW_BYTES, type OutcomeRow } from '../ledger/commands/outcome-row';
 import { commandValue, decodeLogRecord } from '../ledger/commands/record-value';
@@ -48,7 +49,10 @@ export interface ProvenTransfer {
   readonly debitHandle: number;
   readonly creditHandle: number;
   /** The requested transfer. */
-  readonly command: Command;
+  readonly command: Command & {
+    /** @deprecated It is never set, and exists so that programs written for version 0.1.0 still compile. */
+    readonly spread?: MultiPayerTransaction | undefined;
+  };
   /** The log entry with the transfer, and the number of entries that the head covers. */
   readonly entry: number;
   readonly size: number;
