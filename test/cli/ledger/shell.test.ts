@@ -74,7 +74,7 @@ test.each([
   [['acc'], ['account']],
   [
     ['account', ''],
-    ['close', 'get', 'limits', 'list', 'open', 'reopen'],
+    ['close', 'get', 'label', 'limits', 'list', 'open', 'reopen'],
   ],
   [
     ['--addr', 'account', 'mem'],
