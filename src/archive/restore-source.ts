@@ -2,6 +2,7 @@
 import { FIRST_STREAM_GROUP } from '../ledger/metadata/catalog-table';
 import { INITIAL_BOUNDARY } from '../log/continuity';
 import { type PartitionEnd } from '../partitions/consistent-cut';
+import { StartupError } from '../platform/startup-error';
 import { type BackedUpEntries, type BackupHeader, type BackupSource } from '../raft/backup';
 import { EMPTY_CONFIGURATION } from '../raft/core';
 import { type Archive } from './archive';
@@ -20,12 +21,12 @@ export interface GroupPlan extends ArchivedGroup {
 
 export type RestorePlan = readonly [GroupPlan, ...GroupPlan[]];
 
-/** Returns the only cluster in the archive, or the one that is wanted. Rejects with ArchiveError. */
+/** Returns the only cluster in the archive, or the one that is wanted. Rejects with ArchiveError or StartupError. */
 export async function chooseCluster(archive: Archive, wanted: string | undefined): Promise<string> {
   const clusters = await archive.clusters();
   const [only, ...others] = wanted === undefined ? clusters : clusters.filter((id) => id === wanted);
   if (only !== undefined && others.length === 0) return only;
-  if (clusters.length === 0) throw new ArchiveError(`There is no archive in ${archive.url}.`);
+  if (clusters.length === 0) throw new StartupError(`There is no archive in ${archive.url}`, 2);
   const described: string[] = [];
   for (const id of clusters) described.push(`${id} (${await describeCluster(new ArchivedLog(archive, id, 0))})`);
   const problem = wanted === undefined ? 'holds several clusters' : `does not hold cluster ${wanted}`;

@@ -85,7 +85,7 @@ async function books(client: LedgerClient): Promise<unknown[]> {
 async function provenPayment(client: LedgerClient): Promise<unknown> {
   const nodes = (await client.status()).flatMap(({ status }) => status ?? []);
   const keys = new Map(nodes.map(({ nodeId, publicKey }) => [nodeId, Buffer.from(publicKey, 'base64')]));
-  const proven = verifyProof(await client.proof('payment 0'), { clusterId: client.clusterId!, keys });
+  const proven = verifyProof(await client.proof('payment 0'), { clusterId: client.clusterId, keys });
   const { id, offset, timestamp, result, amount, entry } = proven;
   return { id, offset, timestamp, result, amount, entry };
 }
@@ -200,7 +200,7 @@ class Drill {
         },
         TIMEOUT_MS,
       );
-      return { clusterId: client.clusterId!, sent: load.sent, ...before, ...times };
+      return { clusterId: client.clusterId, sent: load.sent, ...before, ...times };
     } finally {
       await Promise.all([client.close(), reader.close()]);
       await cluster.close();

@@ -60,7 +60,7 @@ describe('ledger-node with invalid usage', () => {
       'missing/b cannot be written: there is no folder missing; make it first',
     ],
     ['restore --from missing --data-dir new', '--from missing cannot be read: there is no such file or folder'],
-    ['restore --from a-folder --data-dir new', '--from a-folder cannot be read: it is a folder, not a file'],
+    ['restore --from a-folder --data-dir new', 'There is no archive in'],
     ['verify --data-dir keys', 'keys is not the data directory of a node'],
     ['--bootstrap --data-dir keys --rpc-addr 127.0.0.1:0 --bind-addr 127.0.0.1:0 --http-addr off', 'keys is a file'],
     ['--bootstrap --config-file a-folder', '--config-file a-folder: cannot be read: it is a folder, not a file'],
