@@ -1,6 +1,6 @@
 import { parseRunOptions, commandFor, USAGE, type RunOptions } from './run-options';
 import { runSeed, type SeedFailure, type SeedResult } from './seed-run';
-import { inWorkers } from './seed-workers';
+import { inWorkers, SEEDS_PER_PROCESS } from './seed-workers';
 import { shrink } from './shrink';
 import { Summary } from './summary';
 
@@ -24,7 +24,8 @@ export async function main(argv: readonly string[], print: Print, script = ''): 
   const sum = new Summary();
   const endsAt = performance.now() + choice.minutes * 60_000;
   let status = 0;
-  for await (const result of choice.jobs > 1 ? inWorkers(choice, script) : inThisProcess(choice, print)) {
+  const usesWorkers = choice.jobs > 1 || (choice.seeds > SEEDS_PER_PROCESS && !choice.trace && script !== '');
+  for await (const result of usesWorkers ? inWorkers(choice, script) : inThisProcess(choice, print)) {
     if (result.kind === 'clean') {
       sum.add(result.report);
       const { seed, nodes, partitions, hash } = result.report;

@@ -2,6 +2,9 @@ import { fork, type ChildProcess } from 'node:child_process';
 import type { RunOptions } from './run-options';
 import { runSeed, type SeedChoice, type SeedResult } from './seed-run';
 
+/** A process grows by about 60 MB with each seed, so long runs replace their workers. */
+export const SEEDS_PER_PROCESS = 20;
+
 /** A request to a worker process. */
 export interface SeedRequest {
   readonly seed: number;
@@ -18,9 +21,12 @@ export async function* inWorkers(choice: RunOptions, script: string): AsyncGener
   let next = first;
   let broken: Error | undefined;
   let wake = (): void => undefined;
-  const workers = Array.from({ length: Math.min(jobs, seeds) }, () => {
+  const workers = new Set<ChildProcess>();
+  const startWorker = (): void => {
     const args = ['--worker', ...(mutate === undefined ? [] : ['--mutate', mutate])];
     const worker = fork(script, args, { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] });
+    workers.add(worker);
+    let served = 0;
     const ask = (): void => {
       if (next < first + seeds)
         worker.send({ seed: next++, choice: { nodes, partitions, seconds, without } } satisfies SeedRequest);
@@ -28,7 +34,12 @@ export async function* inWorkers(choice: RunOptions, script: string): AsyncGener
     worker.on('message', (message) => {
       const result = message as SeedResult;
       results.set(result.kind === 'clean' ? result.report.seed : result.seed, result);
-      ask();
+      if (++served < SEEDS_PER_PROCESS) ask();
+      else {
+        workers.delete(worker);
+        end(worker);
+        startWorker();
+      }
       wake();
     });
     worker.on('exit', (status, signal) => {
@@ -36,8 +47,8 @@ export async function* inWorkers(choice: RunOptions, script: string): AsyncGener
       wake();
     });
     ask();
-    return worker;
-  });
+  };
+  while (workers.size < Math.min(jobs, seeds)) startWorker();
   try {
     for (let seed = first; seed < first + seeds; seed += 1) {
       for (let result = results.get(seed); ; result = results.get(seed)) {
