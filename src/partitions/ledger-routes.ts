@@ -51,7 +51,7 @@ export class LedgerRoutes {
   /** Each account is needed several times. This cache is why a router must not be kept while the state changes. */
   private readonly accounts = new Map<string | number, AccountView>();
   /** The accounts that the commands routed so far may open, so that it says nothing if this node lacks them. */
-  private readonly mayBeOpened = new Set<string>();
+  private readonly mayBeOpened = new Map<string, Command['kind']>();
 
   /** @param knownOwner returns the partition that has used an id, if the caller knows more than this node's replicas */
   constructor(
@@ -117,7 +117,9 @@ export class LedgerRoutes {
   /** Returns the refusal that a payee in another partition causes, as far as this node knows that account. */
   private payeeRefusal({ debit, credit, ledger }: TransferCommand): ResultCode | undefined {
     const payee = this.accountOf(credit);
-    if (!payee && 'name' in credit && this.mayBeOpened.has(credit.name)) return undefined;
+    const opener = !payee && 'name' in credit ? this.mayBeOpened.get(credit.name) : undefined;
+    // If the transfer names its ledger, the rules know by themselves whether a transfer can open the payee.
+    if (opener === 'open_account' || (opener !== undefined && ledger === '')) return undefined;
     if (!payee) return this.reader.ledger(ledger)?.autoOpen === true ? undefined : ResultCode.CREDIT_ACCOUNT_NOT_FOUND;
     const expected = ledger === '' ? (this.accountOf(debit) ?? payee).ledger.code : ledger;
     if (payee.ledger.code !== expected) return ResultCode.ACCOUNTS_MUST_HAVE_THE_SAME_LEDGER;
@@ -182,7 +184,7 @@ export class LedgerRoutes {
       case 'seal_period':
         return { partition: 0, command };
       case 'open_account':
-        this.mayBeOpened.add(command.name);
+        this.mayBeOpened.set(command.name, command.kind);
         return isReservedName(command.name)
           ? VALIDATION_ERRORS.account_name_invalid
           : { partition: this.reader.partitionOf(command.name), command };
@@ -190,7 +192,7 @@ export class LedgerRoutes {
         return this.update(command);
       case 'transfer': {
         const route = this.transfer(command);
-        this.noteOpenings(command, route);
+        this.noteOpenings(command);
         return route;
       }
       case 'refer':
@@ -203,11 +205,10 @@ export class LedgerRoutes {
   }
 
   /** A transfer that names its ledger may open its accounts. */
-  private noteOpenings({ debit, credit, ledger }: TransferCommand, route: Routed): void {
-    const isRefused =
-      !isRoute(route) || (route.command.kind === 'start_crossing' && route.command.payeeRefusal !== undefined);
-    if (ledger === '' || isRefused) return;
-    for (const ref of [debit, credit]) if ('name' in ref) this.mayBeOpened.add(ref.name);
+  private noteOpenings({ debit, credit, ledger, kind }: TransferCommand): void {
+    if (ledger === '') return;
+    for (const ref of [debit, credit])
+      if ('name' in ref && !this.mayBeOpened.has(ref.name)) this.mayBeOpened.set(ref.name, kind);
   }
 
   private update(command: UpdateAccountCommand): Routed {

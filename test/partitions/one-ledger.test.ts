@@ -1,5 +1,5 @@
 /** Several partitions keep the guarantees of one. Each test delays a step so that the critical order is certain. */
-import { uuidForPartition } from '../../src/client';
+import { partitionOfKey, uuidForPartition } from '../../src/client';
 import { encodeCommand } from '../../src/ledger/commands/command-codec';
 import { type Command } from '../../src/ledger/commands/commands';
 import { normaliseId } from '../../src/ledger/commands/identifiers';
@@ -222,6 +222,12 @@ describe('a refusal', () => {
       'accounts_must_have_the_same_ledger',
     ]);
     expect(partitions.ledger.reader.account('new')).toBeUndefined();
+  });
+
+  test('names the missing payee of a transfer that stays in its partition while its transaction does not', async () => {
+    const missing = ['m', 'n', 'o', 'p'].find((name) => partitionOfKey(name, 4) === 0)!;
+    const commands = linked('order', pay('one', 'a', missing, '1', 'USD'), pay('two', 'e', 'c', '999'));
+    expect(await partitions.results(...commands)).toEqual(['credit_account_not_found', 'linked_transfer_failed']);
   });
 
   test('is not reported for a payee that a dry run has just opened', () => {

@@ -51,6 +51,12 @@ function isComparableTransaction(
   const partitionsOf = (names: readonly string[]): number =>
     new Set(names.map((name) => partitionOfKey(name, partitions))).size;
   const names = parties.flat();
+  // A transfer whose id another payer has used is sent to that payer's partition, which adds a payer to the transaction.
+  const hasOtherPayer = ({ id, from }: TransferRequest): boolean => {
+    const stored = model.facts.transfers.get(keyOf(normaliseId(id)!));
+    return stored !== undefined && stored.debit?.name !== from;
+  };
+  if (unit.transfers.length > 1 && unit.transfers.some(hasOtherPayer)) return false;
   if (parties.some(({ length }) => length === 0)) return unit.transfers.length === 1;
   if (partitionsOf(names) === 1 && unit.transfers.every(({ refersTo }) => refersTo === '')) return true;
   const [payers, payees] = [parties.map(([payer]) => payer!), parties.map(([, payee]) => payee!)];
