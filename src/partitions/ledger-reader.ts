@@ -267,7 +267,8 @@ export class PartitionedReader implements LedgerReader {
    */
   private toGlobalTransfer(partition: number, view: TransferView): TransferView {
     const handleOf = (local: number, name: string): number => {
-      const isHere = this.partitionOf(name) === partition;
+      // In a transaction that spans partitions, even a payee in the payer's partition is paid through that account.
+      const isHere = view.crossTransfer === undefined && this.partitionOf(name) === partition;
       return isHere || local === 0 ? globalHandle(partition, local) : (this.account(name)?.handle ?? 0);
     };
     const { crossTransfer, id, reversedBy } = view;

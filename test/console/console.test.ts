@@ -50,7 +50,7 @@ async function startAll(): Promise<void> {
   const flags = [...STEADY, '--partitions', '4'];
   cluster = await ClusterProcess.start({ nodes: 3, databases: [postgres.url, 'off', 'off'], flags });
   client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS });
-  await writeMarketplaceData(client, 45);
+  await writeMarketplaceData(client, 36);
   await client.createStream('orders', 2);
   browser = await openBrowser();
   page = await browser.newPage();
@@ -282,6 +282,15 @@ function lists(): void {
       .getByRole('row')
       .nth(shown + 5)
       .waitFor();
+  });
+
+  test('a send that was refused as a whole is found by its id', async () => {
+    const parties = { from: [{ account: 'sellers:b:payable' }], to: [{ account: 'bank:eur' }] };
+    await client.send({ id: 'too-much', amount: '999', ...parties });
+    await page.getByRole('combobox', { name: 'Search' }).fill('too-much');
+    await page.keyboard.press('Enter');
+    await heading('too-much Refused');
+    await page.getByText('Insufficient funds.').waitFor();
   });
 
   test('an account is found by a part of its name, and exports its statement', async () => {

@@ -1,11 +1,14 @@
 /** Three months of a marketplace, for `ledger-node --dev --demo`. The model is that of examples/marketplace. */
-import { type LedgerClient } from '../../client';
+import { setTimeout as pause } from 'node:timers/promises';
+import { type LedgerClient, LedgerError } from '../../client';
 import { formatMinor } from '../../ledger/commands/amounts';
 
 const LEDGER = 'EUR';
 const BANK = 'bank:eur';
 const DAYS = 91;
 const DAY_MS = 86_400_000;
+const MAX_WRITE_MS = 120_000;
+const RETRY_MS = 100;
 const FIRST_ORDER = 1_001;
 const BONUS_CENTS = 1_000;
 const CUSTOMERS =
@@ -28,7 +31,23 @@ const cashOf = (customer: string): string => `customers:${customer}:cash`;
 const bonusOf = (customer: string): string => `customers:${customer}:bonus`;
 const payableOf = (seller: string): string => `sellers:${seller}:payable`;
 
-function check(outcome: { readonly result: string; readonly message: string }): void {
+interface Outcome {
+  readonly result: string;
+  readonly message: string;
+}
+
+/** Repeats a write while it is in progress between partitions. Its id makes that safe. */
+async function complete(write: () => Promise<Outcome>): Promise<void> {
+  const deadline = performance.now() + MAX_WRITE_MS;
+  let outcome = await write();
+  while (['transfer_under_way', 'partition_unavailable'].includes(outcome.result) && performance.now() < deadline) {
+    await pause(RETRY_MS);
+    outcome = await write();
+  }
+  check(outcome);
+}
+
+function check(outcome: Outcome): void {
   if (outcome.result !== 'ok') throw new Error(`The demo data was refused with ${outcome.result}: ${outcome.message}`);
 }
 
@@ -43,7 +62,7 @@ class Marketplace {
 
   async open(startMs: number): Promise<void> {
     (await this.client.createLedgers([{ code: LEDGER, scale: 2 }])).forEach(check);
-    await this.client.accounting.setChart(LEDGER, { strict: true, accounts: [...CHART] });
+    await this.setChart();
     const own = [BANK, 'tax:payable', 'income:fees', 'expenses:bonuses'];
     const names = [...own, ...SELLERS.map(payableOf), ...CUSTOMERS.flatMap((name) => [cashOf(name), bonusOf(name)])];
     (
@@ -65,14 +84,14 @@ class Marketplace {
     if (day % 7 === 6) await Promise.all(SELLERS.map((seller) => this.payOut(seller, startMs)));
     await Promise.all(orders.map(({ customer, cents, ms }) => this.topUp(customer, cents, ms - 120_000)));
     const first = this.nextOrder;
-    (await Promise.all(orders.map(({ customer, cents, ms }) => this.order(customer, cents, ms)))).forEach(check);
+    await Promise.all(orders.map(({ customer, cents, ms }) => this.order(customer, cents, ms)));
     if (day % 4 === 3) {
       const refund = {
         id: `refund-${first}`,
         effectiveTime: micros(startMs + DAY_MS - 600_000),
         ...(day % 8 === 3 && { amount: '3.00' }),
       };
-      check(await this.client.reverseTransaction(`order-${first}`, refund));
+      await complete(() => this.client.reverseTransaction(`order-${first}`, refund));
     }
     const redeemer = CUSTOMERS[day / 6];
     if (redeemer) await this.pay('redemption', bonusOf(redeemer), cashOf(redeemer), euros(BONUS_CENTS), startMs);
@@ -98,28 +117,42 @@ class Marketplace {
       ['david', 12_990],
     ] as const) {
       await this.topUp(customer, cents, Date.now());
-      check(await this.order(customer, cents, undefined));
+      await this.order(customer, cents, undefined);
     }
-    check(await client.voidTransaction(`order-${first}`, { id: `void-${first}` }));
-    check(await client.postTransaction(`order-${first + 1}`, { id: `capture-${first + 1}` }));
+    await complete(() => client.voidTransaction(`order-${first}`, { id: `void-${first}` }));
+    await complete(() => client.postTransaction(`order-${first + 1}`, { id: `capture-${first + 1}` }));
+  }
+
+  /** The partitions of a new cluster take a moment to switch to the rules version that has charts. */
+  private async setChart(deadline = performance.now() + MAX_WRITE_MS): Promise<void> {
+    try {
+      await this.client.accounting.setChart(LEDGER, { strict: true, accounts: [...CHART] });
+    } catch (error) {
+      if (!(error instanceof LedgerError) || error.reason !== 'RULES_TOO_OLD' || performance.now() > deadline)
+        throw error;
+      await pause(RETRY_MS);
+      await this.setChart(deadline);
+    }
   }
 
   /** Without a time, the order has not been shipped yet, so its money is only put on hold. */
-  private order(customer: string, cents: number, ms: number | undefined): ReturnType<LedgerClient['send']> {
+  private order(customer: string, cents: number, ms: number | undefined): Promise<void> {
     const order = String(this.nextOrder++);
     const seller = this.pick(SELLERS);
-    return this.client.send({
-      id: `order-${order}`,
-      amount: euros(cents),
-      from: [{ account: cashOf(customer) }],
-      to: [
-        { account: payableOf(seller), share: '85%' },
-        { account: 'income:fees', share: '12%' },
-        { account: 'tax:payable', share: '3%' },
-      ],
-      labels: { order, seller },
-      ...(ms === undefined ? { pending: true, timeoutMs: 7 * DAY_MS } : { effectiveTime: micros(ms) }),
-    });
+    return complete(() =>
+      this.client.send({
+        id: `order-${order}`,
+        amount: euros(cents),
+        from: [{ account: cashOf(customer) }],
+        to: [
+          { account: payableOf(seller), share: '85%' },
+          { account: 'income:fees', share: '12%' },
+          { account: 'tax:payable', share: '3%' },
+        ],
+        labels: { order, seller },
+        ...(ms === undefined ? { pending: true, timeoutMs: 7 * DAY_MS } : { effectiveTime: micros(ms) }),
+      }),
+    );
   }
 
   /** Reserves the price of an order from the customer's cash, after a deposit if that is necessary. */
@@ -157,7 +190,7 @@ class Marketplace {
     ms: number,
   ): Promise<void> {
     const id = `${purpose}-${this.nextPayment++}`;
-    check(await this.client.transfer({ id, debitAccount, creditAccount, amount, effectiveTime: micros(ms) }));
+    await complete(() => this.client.transfer({ id, debitAccount, creditAccount, amount, effectiveTime: micros(ms) }));
   }
 
   private pick(names: readonly string[]): string {

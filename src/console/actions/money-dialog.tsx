@@ -137,7 +137,7 @@ export function MoneyDialog({ title, close, requestOf, children }: MoneyDialogPr
     const request = requestOf(values, id);
     const [path, body] = request.dryRun;
     const dryRun = await write<DryRun>(path, { ...body, dry_run: true });
-    if (dryRun.result !== 'ok' && dryRun.replayed) forgetId(content);
+    if (dryRun.replayed && !['ok', 'transfer_under_way'].includes(dryRun.result)) forgetId(content);
     setReview({ id, content, request, dryRun });
   };
   return (

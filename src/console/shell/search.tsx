@@ -10,6 +10,7 @@ import { Amount, Badge } from '../ui/values';
 import { link } from './router';
 
 const TYPING_PAUSE_MS = 150;
+const MAX_ID_BYTES = 64;
 
 interface Match {
   readonly href: string;
@@ -25,6 +26,22 @@ async function lookUp(text: string): Promise<Pick<SearchResults, 'accounts' | 't
     getIfExists<Transfer>(apiPath(['transfers', text])),
   ]);
   return { accounts: account ? [account] : [], transfers: transfer ? [transfer] : [] };
+}
+
+/** A send that was refused as a whole has no transfers, so only its exact id finds it. */
+async function findWithoutTransfers(id: string): Promise<Match[]> {
+  // A browser would resolve an id of dots alone as a relative path.
+  if (/^[.]+$/.test(id) || new TextEncoder().encode(id).length > MAX_ID_BYTES) return [];
+  const found = await getIfExists<{ result: string }>(apiPath(['transactions', id]));
+  if (!found) return [];
+  return [
+    {
+      href: link(['transactions', id]),
+      icon: 'transactions',
+      title: id,
+      detail: found.result !== 'ok' && <Badge tone="bad">Refused</Badge>,
+    },
+  ];
 }
 
 async function find(text: string): Promise<Match[]> {
@@ -51,6 +68,7 @@ async function find(text: string): Promise<Match[]> {
       ),
     })),
   ];
+  if (!matches.some(({ title }) => title === text)) matches.push(...(await findWithoutTransfers(text)));
   if (/^[^=]+=/.test(text))
     matches.push({
       href: link(['transactions'], { label: text }),

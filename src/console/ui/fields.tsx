@@ -1,10 +1,13 @@
 import { useId, useLayoutEffect, useRef } from 'preact/hooks';
 import { setQuery, useRoute } from '../shell/router';
 
+/** Preact types the attributes of an input as a union by `type`, so each type needs an object of its own. */
+const TYPES = { text: { type: 'text' }, date: { type: 'date' }, password: { type: 'password' } } as const;
+
 interface FieldProps {
   readonly label: string;
   readonly name: string;
-  readonly type?: 'text' | 'date' | 'password';
+  readonly type?: keyof typeof TYPES;
   readonly initial?: string;
   readonly placeholder?: string;
   readonly hint?: string;
@@ -22,7 +25,7 @@ export function Field({ label, name, type = 'text', initial = '', placeholder, h
       <input
         id={id}
         name={name}
-        type={type as 'text'}
+        {...TYPES[type]}
         defaultValue={initial}
         placeholder={placeholder}
         required={required}
@@ -66,7 +69,7 @@ export function Filter({
       {label}
       <input
         ref={input}
-        type={type as 'text'}
+        {...TYPES[type]}
         placeholder={placeholder}
         onChange={(event) => setQuery({ [name]: event.currentTarget.value.trim() })}
       />
