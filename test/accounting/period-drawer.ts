@@ -3,6 +3,7 @@ import { ACCOUNT_TYPES } from '../../src/ledger/accounting/chart';
 import { type Command, type ReferringCommand, type TransferCommand } from '../../src/ledger/commands/commands';
 import { normaliseId, type TransferId } from '../../src/ledger/commands/identifiers';
 import { type Send, type SplitRequest } from '../../src/ledger/commands/split-command';
+import { TransferFlag } from '../../src/ledger/commands/transfer-fields';
 import { createLedger, linked, openAccount } from '../ledger/ledger-under-test';
 import { FlowDrawer } from '../ledger/money-flows/flow-drawer';
 import { type SeededRandom } from '../support/seeded-random';
@@ -83,6 +84,30 @@ export class PeriodDrawer {
   /** Posts, voids, adjusts or reverses a transfer. */
   change(to: TransferId): ReferringCommand {
     return this.imported(this.dated(this.flows.change(to)));
+  }
+
+  /**
+   * Draws a payment or a hold that is likely to succeed, and changes that fit it. Most random changes are refused before
+   * their time is checked. The changes are drawn lazily, so that they can be dated around a close that comes between.
+   */
+  withChanges(): { readonly original: TransferCommand; readonly change: () => ReferringCommand } {
+    const { flows, random } = this;
+    const isHold = random.chance(0.6);
+    const original = {
+      ...this.dated(flows.transfer()),
+      debit: { name: FIRST_ACCOUNTS[0]! },
+      credit: { name: flows.pick(FIRST_ACCOUNTS.slice(1)) },
+      amount: { text: '20' },
+      flags: isHold ? TransferFlag.PENDING : 0,
+      effectiveTime: undefined,
+    };
+    const change = (): ReferringCommand => {
+      const action = isHold ? flows.pick(['post', 'post', 'void', 'adjust'] as const) : 'reverse';
+      const keepRest = action === 'post' || action === 'void';
+      const amount = { text: action === 'adjust' ? '15' : '1' };
+      return { ...this.change(original.id), action, amount, keepRest, timeoutMs: undefined };
+    };
+    return { original, change };
   }
 
   transaction(): Command[] {

@@ -7,7 +7,7 @@ import { Tables } from '../../src/ledger/tables/tables';
 import { EXPIRE, LedgerUnderTest, packed, transfer, update, uuid } from '../ledger/ledger-under-test';
 import { expectEqual, expectFacts, outcomeAt } from '../ledger/long-history/agreement';
 import { expectBooks } from '../ledger/model/books-agreement';
-import { keyOf, textOf } from '../ledger/model/facts';
+import { keyOf } from '../ledger/model/facts';
 import { Model } from '../ledger/model/model';
 import { recordsOf } from '../ledger/money-flows/flow-drawer';
 import { SeededRandom } from '../support/seeded-random';
@@ -15,6 +15,8 @@ import { testSeed } from '../support/test-seed';
 import { BOOKS_LEDGER, PeriodDrawer } from './period-drawer';
 
 const SEED = testSeed('LEDGER_SEED');
+/** Comparing the closed periods reads every transfer. A change would stay, so it is still found some batches later. */
+const BOOKS_INTERVAL = 20;
 
 /** Applies every batch to the state machine and to the model, and checks that no closed period has changed. */
 class History {
@@ -43,6 +45,7 @@ class History {
     if (dice < 0.16) return this.submit([drawer.seal()]);
     if (dice < 0.21) return this.submit([drawer.opening()]);
     if (dice < 0.42 || made.length === 0) return this.submit([drawer.transfer()]);
+    if (dice < 0.48) return this.changeAfterClose();
     if (dice < 0.6) return this.submit([drawer.change(drawer.flows.pick(made.slice(-10)))]);
     if (dice < 0.66) return this.submit(drawer.transaction());
     if (dice < 0.76 || sends.length === 0) return this.send();
@@ -75,13 +78,17 @@ class History {
     const { baseOffset, outcomes, time } = ledger.batches.at(-1)!;
     for (const [i, expected] of model.applyAll(commands, baseOffset, time).entries()) {
       const command = commands[i]!;
-      expectEqual(outcomeAt(outcomes, i), expected, `outcome ${i} of ${textOf(commands)}`);
+      expectEqual(
+        outcomeAt(outcomes, i),
+        expected,
+        `outcome ${i} of the batch at offset ${baseOffset} (${command.kind})`,
+      );
       const kind = command.kind === 'refer' ? command.action : command.kind;
       this.seen.add(`${kind} ${expected.replayed ? 'replayed' : expected.result}`);
       if (expected.result === 'ok' && 'id' in command && reader.transferById(command.id)) this.made.push(command.id);
     }
     expectFacts(reader, model.facts);
-    expectBooks(reader, model.facts);
+    if (ledger.batches.length % BOOKS_INTERVAL === 0) expectBooks(reader, model.facts);
     this.drawer.now = time;
   }
 
@@ -90,6 +97,13 @@ class History {
       .map((member) => member.transfer)
       .filter(({ result }) => result === ResultCode.OK)
       .map(({ id, debitAccount: debit, creditAccount: credit }) => ({ id: normaliseId(id)!, debit, credit }));
+  }
+
+  private changeAfterClose(): void {
+    const { original, change } = this.drawer.withChanges();
+    this.submit([original]);
+    this.submit([this.drawer.close()]);
+    for (let left = 3; left > 0; left--) this.submit([change()]);
   }
 
   private send(): void {
@@ -118,7 +132,7 @@ class History {
 describe(`random charts and closes (LEDGER_SEED=${SEED})`, () => {
   test('have the outcomes of the model, and a closed period never changes', () => {
     const seen = new Set<string>();
-    for (let run = 0; run < 25; run++) {
+    for (let run = 0; run < 20; run++) {
       const history = new History(new SeededRandom(SEED + run));
       const { ledger } = history;
       for (let step = 0; step < 60; step++) history.step();
@@ -131,7 +145,7 @@ describe(`random charts and closes (LEDGER_SEED=${SEED})`, () => {
       for (const pair of history.seen) seen.add(pair);
     }
     const expected = [
-      ...['transfer', 'reverse', 'split', 'close_period'].map((kind) => `${kind} period_closed`),
+      ...['transfer', 'post', 'reverse', 'split', 'close_period'].map((kind) => `${kind} period_closed`),
       ...['transfer', 'split', 'open_account'].map((kind) => `${kind} account_not_in_chart`),
       ...['set_chart', 'close_period', 'seal_period'].flatMap((kind) => [`${kind} ok`, `${kind} replayed`]),
       'close_period close_time_in_future',

@@ -372,3 +372,12 @@ describe('transactions', () => {
     expect(payers.results(...group({}))).toEqual(['transfer_under_way']);
   });
 });
+
+test('a transfer to a payee that is known to be missing opens no in-transit account', () => {
+  const { payers } = new TwoPartitions();
+  const command = asTransfer({ id: 'x', from: 'alice', to: 'nobody', amount: '4' });
+  const payeeRefusal = ResultCode.CREDIT_ACCOUNT_NOT_FOUND;
+  const [outcome] = payers.do({ kind: 'start_crossing', transfer: command, from: PAYERS, to: PAYEES, payeeRefusal });
+  expect(outcome).toMatchObject({ result: payeeRefusal, creditHandle: 0 });
+  expect(payers.state.reader.account(`in-transit:${PAYERS}:${PAYEES}:USD`)).toBeUndefined();
+});

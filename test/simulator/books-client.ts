@@ -57,7 +57,8 @@ export class BooksClient {
       await this.sim.time.sleep(random.below(80 * MILLISECOND));
       const dice = random.next();
       if (dice < 0.06) await this.submit([drawer.chart()]);
-      else if (dice < 0.2) await this.close();
+      else if (dice < 0.1) await this.close();
+      else if (dice < 0.2) await this.changeAfterClose();
       else if (dice < 0.23) await this.submit([drawer.seal()]);
       else if (dice < 0.28) await this.submit([drawer.opening()]);
       else if (dice < 0.55 || made.length === 0) await this.pay([drawer.transfer()]);
@@ -96,6 +97,13 @@ export class BooksClient {
         `partition ${partition} lacks the acknowledged close ${command.before}`,
       );
     }
+  }
+
+  private async changeAfterClose(): Promise<void> {
+    const { original, change } = this.drawer.withChanges();
+    await this.pay([original]);
+    await this.close();
+    for (let left = 3; left > 0; left -= 1) await this.pay([change()]);
   }
 
   private async pay(commands: readonly Command[]): Promise<void> {

@@ -128,17 +128,16 @@ export class TransferRules {
       return waiting.postpone(fields, debit, credit);
     this.reversedStart = payee?.reversed;
     this.payeeRefusal = payee?.refusal;
-    if (payee !== undefined && plan.ledger !== undefined) {
+    if (this.payeeRefusal === ResultCode.CREDIT_ACCOUNT_NOT_FOUND && this.checkAccounts(fields) === this.payeeRefusal) {
+      // The refusal is stored like one for a missing local payee, so that retries are compared in the same way. Its
+      // outcome has no in-transit account, so none may be opened, or the projection would not learn of it.
+      plan.credit = 0;
+    } else if (payee !== undefined && plan.ledger !== undefined) {
       plan.remote = payee;
       plan.credit = payee.inTransitAccount(plan.ledger);
       if (plan.credit === 0) return ResultCode.EXISTS_WITH_DIFFERENT_LIMITS;
     }
     const result = this.checkNew(fields, time);
-    if (result === ResultCode.CREDIT_ACCOUNT_NOT_FOUND && this.payeeRefusal === result) {
-      // The refusal is stored like one for a missing local payee, so that retries are compared in the same way.
-      plan.credit = 0;
-      plan.remote = undefined;
-    }
     if (waiting.dependsOnTransfersInFlight(result, fields, plan)) return waiting.postpone(fields, debit, credit);
     if (result === ResultCode.OK && plan.referenced >= 0 && !this.inheritLabels(fields))
       return ResultCode.LABELS_TOO_LARGE;
