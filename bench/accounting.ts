@@ -131,7 +131,7 @@ async function writeStatement(client: LedgerClient, lines: number, file: string)
 }
 
 async function measureQueries(client: LedgerClient): Promise<Row[]> {
-  const [{ labels } = {}] = (await client.listTransfers({ newestFirst: true, pageSize: 1 })).transfers;
+  const [{ labels = {} } = {}] = (await client.listTransfers({ newestFirst: true, pageSize: 1 })).transfers;
   const queries: Record<string, () => Promise<unknown>> = {
     'search for a label': () => client.listTransfers({ labels }),
     'totals of a pattern that matches all sellers': () => client.accounting.totals(LEDGER, 'sellers:*:payable'),

@@ -141,10 +141,6 @@ export class PartitionedReader implements LedgerReader {
     return undefined;
   }
 
-  /**
-   * Combines what the payers' partitions know of a transaction. While only some of them have posted their transfers, the
-   * transaction is not found.
-   */
   rulesVersion(): number {
     let lowest = Infinity;
     for (let partition = 0; partition < this.count; partition++)
@@ -152,6 +148,10 @@ export class PartitionedReader implements LedgerReader {
     return lowest;
   }
 
+  /**
+   * Combines what the payers' partitions know of a transaction. While only some of them have posted their transfers, the
+   * transaction is not found.
+   */
   transactionById(id: TransferId): TransactionView | undefined {
     const parts = this.partitions().flatMap((partition): TransactionView[] => {
       const part = this.at(partition).transactionById(id);

@@ -1,6 +1,6 @@
 /** Three months of a marketplace, for `ledger-node --dev --demo`. The model is that of examples/marketplace. */
 import { setTimeout as pause } from 'node:timers/promises';
-import { type LedgerClient, LedgerError } from '../../client';
+import { type LedgerClient } from '../../client';
 import { formatMinor } from '../../ledger/commands/amounts';
 
 const LEDGER = 'EUR';
@@ -62,7 +62,7 @@ class Marketplace {
 
   async open(startMs: number): Promise<void> {
     (await this.client.createLedgers([{ code: LEDGER, scale: 2 }])).forEach(check);
-    await this.setChart();
+    await this.client.accounting.setChart(LEDGER, { strict: true, accounts: [...CHART] });
     const own = [BANK, 'tax:payable', 'income:fees', 'expenses:bonuses'];
     const names = [...own, ...SELLERS.map(payableOf), ...CUSTOMERS.flatMap((name) => [cashOf(name), bonusOf(name)])];
     (
@@ -121,18 +121,6 @@ class Marketplace {
     }
     await complete(() => client.voidTransaction(`order-${first}`, { id: `void-${first}` }));
     await complete(() => client.postTransaction(`order-${first + 1}`, { id: `capture-${first + 1}` }));
-  }
-
-  /** The partitions of a new cluster take a moment to switch to the rules version that has charts. */
-  private async setChart(deadline = performance.now() + MAX_WRITE_MS): Promise<void> {
-    try {
-      await this.client.accounting.setChart(LEDGER, { strict: true, accounts: [...CHART] });
-    } catch (error) {
-      if (!(error instanceof LedgerError) || error.reason !== 'RULES_TOO_OLD' || performance.now() > deadline)
-        throw error;
-      await pause(RETRY_MS);
-      await this.setChart(deadline);
-    }
   }
 
   /** Without a time, the order has not been shipped yet, so its money is only put on hold. */

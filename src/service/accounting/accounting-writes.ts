@@ -2,12 +2,11 @@
 import { type AccountingCommand } from '../../ledger/accounting/accounting-commands';
 import { type OutcomeRow } from '../../ledger/commands/outcome-row';
 import { ResultCode, resultInfo } from '../../ledger/commands/result-codes';
-import { ACCOUNTING_VERSION } from '../../ledger/tables/tables';
 import { type Backend } from '../backend';
 import { type CallContext } from '../call-context';
-import { requireRulesVersion } from '../cluster/system-changes';
 import { withTimeout } from '../deadline';
 import { errorForResult } from '../errors';
+import { requireAccounting } from '../ledger/require-rules';
 
 /** Resolves when every partition has the change, and this node has applied it. Rejects if it is refused. */
 export async function writeAccounting(
@@ -15,7 +14,7 @@ export async function writeAccounting(
   command: AccountingCommand,
   { budget, caller }: Pick<CallContext, 'budget' | 'caller'>,
 ): Promise<OutcomeRow> {
-  requireRulesVersion(node, ACCOUNTING_VERSION, 'charts of accounts and closed periods');
+  requireAccounting(node.ledger);
   const submitted = node.ledger.submit([command], { subject: caller.subject, deadlineMs: budget.workMs });
   const { outcomes, token } = await withTimeout(submitted, budget.timeoutMs, 'write');
   const [outcome] = outcomes;

@@ -12,7 +12,8 @@ import { withFailedCondition } from '../ledger/condition-items';
 import { handlesIn } from '../ledger/dry-run-batch';
 import { ItemError } from '../ledger/item-error';
 import { type AccountState, readAt, type ReadPosition, stateOf } from '../ledger/reads';
-import { mergeOutcomes, requireMoneyFlows } from '../ledger/submit-items';
+import { requireMoneyFlows } from '../ledger/require-rules';
+import { mergeOutcomes } from '../ledger/submit-items';
 import { decidingMember } from '../ledger/transfer-batch';
 import { type TransferItem } from '../ledger/transfer-item';
 import { type TransferWrites } from '../ledger/transfer-writes';
@@ -131,7 +132,7 @@ async function apply(
     return { outcomes, position, balances: [] };
   }
   const { value, position } = await readAt(ledger, { level: 'LINEARIZABLE' }, context.budget, (reader) => {
-    requireMoneyFlows(reader);
+    requireMoneyFlows(ledger);
     const authorized = authorizeDryRun(context.access, { commands, lookedUp: [] }, reader);
     const { outcomes, states } = ledger.dryRun(authorized, (results) => {
       const decided = mergeOutcomes(commands, results, 'id');

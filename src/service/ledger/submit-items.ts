@@ -3,14 +3,14 @@ import { type Command } from '../../ledger/commands/command-codec';
 import { type OutcomeRow } from '../../ledger/commands/outcome-row';
 import { type CallContext } from '../call-context';
 import { type Budget, withTimeout } from '../deadline';
-import { ApiError, errorForResult, invalid } from '../errors';
+import { errorForResult, invalid } from '../errors';
 import { ItemError } from './item-error';
+import { requireMoneyFlows } from './require-rules';
 import { type Limits } from '../../group/limits';
 import { type Committed } from '../../group/node-port';
 import { authorizeWrites, type LedgerState, type Writes } from '../../security/permissions/write-authorization';
 import { type Outcome, type WriteOptions, type Ledger } from '../../partitions/ledger';
 import { usesMoneyFlows } from '../../ledger/commands/money-flows';
-import { type LedgerReader } from '../../ledger/reader';
 import { MONEY_FLOWS_VERSION } from '../../ledger/tables/tables';
 import { withFailedCondition } from './condition-items';
 
@@ -51,7 +51,7 @@ export async function submitItems(
   }
   if (ledger.reader.rulesVersion() < MONEY_FLOWS_VERSION && commands.some(usesMoneyFlows)) {
     await knownState(ledger, context.budget).catchUp();
-    requireMoneyFlows(ledger.reader);
+    requireMoneyFlows(ledger);
   }
   const checkSize = (bytes: number): void => checkBytes(bytes, limits, field);
   const submitted = writer.submit(commands, writeOptions(context, checkSize));
@@ -127,10 +127,4 @@ export function checkBytes(bytes: number, limits: Limits, field: string): void {
     const message = `The batch takes ${bytes} bytes in the log; at most ${limits.batchBytes} are allowed. Send it in parts.`;
     throw invalid(field, 'BATCH_TOO_LARGE', message);
   }
-}
-
-/** Refuses a feature that older nodes would treat as malformed, until its rules version is active. */
-export function requireMoneyFlows(reader: LedgerReader): void {
-  if (reader.rulesVersion() >= MONEY_FLOWS_VERSION) return;
-  throw new ApiError('RULES_TOO_OLD', 'Labels, conditions, sends and changes of holds need all nodes to be upgraded.');
 }

@@ -1,0 +1,25 @@
+/** Refuses a feature that older nodes would treat as malformed, until its rules version is active in every partition. */
+import { NodeError } from '../../errors/node-error';
+import { ACCOUNTING_VERSION, MONEY_FLOWS_VERSION } from '../../ledger/tables/tables';
+import { type Ledger } from '../../partitions/ledger';
+import { ApiError } from '../errors';
+
+const RETRY_AFTER_MS = 200;
+
+export function requireMoneyFlows(ledger: Ledger): void {
+  requireRules(ledger, MONEY_FLOWS_VERSION, 'Labels, conditions, sends and changes of holds');
+}
+
+export function requireAccounting(ledger: Ledger): void {
+  requireRules(ledger, ACCOUNTING_VERSION, 'Charts of accounts and closed periods');
+}
+
+function requireRules(ledger: Ledger, version: number, features: string): void {
+  if (ledger.reader.rulesVersion() >= version) return;
+  if (ledger.partition(0).reader.rulesVersion() < version) {
+    throw new ApiError('RULES_TOO_OLD', `${features} need all nodes to be upgraded.`);
+  }
+  // The other partitions follow partition 0 within a moment, also in a new cluster, so clients should retry.
+  const message = 'The partitions of the ledger are switching to newer rules. Nothing was done; try again.';
+  throw new NodeError('NOT_READY', message, { retryAfterMs: RETRY_AFTER_MS });
+}
