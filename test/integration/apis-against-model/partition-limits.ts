@@ -26,10 +26,21 @@ function longestComparablePart(unit: Unit, model: Model, partitions: number): Un
     // A post, void or reversal with the wrong accounts is refused before its imported time is checked.
     if (part.transfers.some(({ refersTo, from, importedTime }) => refersTo !== '' && from !== '' && importedTime > 0))
       continue;
+    if (part.transfers.some((transfer) => repeatsTransferWithoutLedger(transfer, model))) continue;
     const parties = part.transfers.map((transfer) => partiesOf(transfer, model));
     if (part.group === '' || isComparableTransaction(part, parties, model, partitions)) return part;
   }
   return undefined;
+}
+
+/** The partition of a missing payer cannot take the ledger from the payee, so it has none to compare a retry with. */
+function repeatsTransferWithoutLedger({ id, ledger }: TransferRequest, { facts }: Model): boolean {
+  const known = normaliseId(id);
+  return (
+    ledger === '' &&
+    known !== undefined &&
+    facts.transfers.get(keyOf(known))?.outcome.result === 'debit_account_not_found'
+  );
 }
 
 /** Returns the payer and the payee, or nothing for a transfer that refers to an unknown one and names no accounts. */
