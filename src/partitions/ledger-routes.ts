@@ -120,10 +120,17 @@ export class LedgerRoutes {
     const opener = !payee && 'name' in credit ? this.mayBeOpened.get(credit.name) : undefined;
     // If the transfer names its ledger, the rules know by themselves whether a transfer can open the payee.
     if (opener === 'open_account' || (opener !== undefined && ledger === '')) return undefined;
-    if (!payee) return this.reader.ledger(ledger)?.autoOpen === true ? undefined : ResultCode.CREDIT_ACCOUNT_NOT_FOUND;
+    if (!payee) return this.opensByTransfer(ledger, credit) ? undefined : ResultCode.CREDIT_ACCOUNT_NOT_FOUND;
     const expected = ledger === '' ? (this.accountOf(debit) ?? payee).ledger.code : ledger;
     if (payee.ledger.code !== expected) return ResultCode.ACCOUNTS_MUST_HAVE_THE_SAME_LEDGER;
     return payee.closed ? ResultCode.CREDIT_ACCOUNT_CLOSED : undefined;
+  }
+
+  /** Whether a transfer opens this missing account. If not, the payer's partition picks the result by its own chart. */
+  private opensByTransfer(code: string, account: AccountRef): boolean {
+    const { chart } = this.reader.books(code);
+    const entry = 'name' in account ? chart?.entryOf(account.name) : undefined;
+    return entry ? entry.autoOpen : chart?.strict !== true && this.reader.ledger(code)?.autoOpen === true;
   }
 
   /** Whether the partition understands the fields that rules version 4 has added to `start_crossing`. */

@@ -6,7 +6,16 @@ import { partitionOfKey } from '../../src/partitions/key-partition';
 import { globalHandle } from '../../src/partitions/account-placement';
 import { PartitionedReader } from '../../src/partitions/ledger-reader';
 import { isRoute, LedgerRoutes } from '../../src/partitions/ledger-routes';
-import { createLedger, linked, openAccount, pending, post, reversal, transfer } from '../ledger/ledger-under-test';
+import {
+  createLedger,
+  LedgerUnderTest,
+  linked,
+  openAccount,
+  pending,
+  post,
+  reversal,
+  transfer,
+} from '../ledger/ledger-under-test';
 
 const COUNT = 2;
 /** Two names in each partition. */
@@ -131,4 +140,30 @@ test('accounts in transit belong to the ledger', () => {
     'debit_account_invalid',
     'credit_account_invalid',
   ]);
+});
+
+test('a chart refuses a missing payee in another partition before the funds are checked, as in one partition', () => {
+  const entry = {
+    pattern: c,
+    type: 'asset',
+    autoOpen: false,
+    defaultMinBalance: 0n,
+    defaultMaxBalance: undefined,
+  } as const;
+  const chart: Command = { kind: 'set_chart', ledger: 'USD', strict: true, entries: [entry], revision: 0 };
+  const partitions = [new LedgerUnderTest(), new LedgerUnderTest()] as const;
+  for (const partition of partitions) partition.do(createLedger('USD', { autoOpen: true }));
+  partitions[0].do(openAccount(a));
+  for (const partition of partitions) partition.do(chart);
+  const charted = new PartitionedReader({
+    partitionCount: COUNT,
+    reader: (number) => partitions[number]!.state.reader,
+  });
+  const results = [c, d].flatMap((to) => {
+    const routes = new LedgerRoutes(COUNT, charted).routesOf([
+      transfer({ id: to, from: a, to, amount: '1', ledger: 'USD' }),
+    ]);
+    return partitions[0].results(...routes.filter(isRoute).map(({ command }) => command));
+  });
+  expect(results).toEqual(['credit_account_not_found', 'account_not_in_chart']);
 });
