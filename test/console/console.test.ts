@@ -78,7 +78,7 @@ test('the console is smaller than 200 kB when gzipped', () => {
 /** Each job starts on Home and takes at most five clicks or entries. */
 function jobs(): void {
   test('find order 1234 and refund half of it, by keyboard alone', async () => {
-    const amount = half((await client.getTransaction('order-1234')).posted!);
+    const amount = half((await client.getTransaction('order-1234')).posted);
     await visit('');
     await page.keyboard.press('/');
     await page.keyboard.type('order-1234\n');
