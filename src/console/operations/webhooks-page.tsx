@@ -23,7 +23,9 @@ const COLUMNS: readonly Column<Webhooks['webhooks'][number]>[] = [
     title: 'Status',
     cell: ({ state, reason }) => (
       <>
-        <Badge tone={reason ? 'bad' : state === 'paused' ? 'neutral' : 'good'}>{sentenceCase(state)}</Badge>
+        <Badge tone={state === 'failing' ? 'bad' : state === 'paused' ? 'neutral' : 'good'}>
+          {sentenceCase(state)}
+        </Badge>
         <small>{reason}</small>
       </>
     ),

@@ -49,7 +49,7 @@ export function LedgerPage({ title, actions, children }: LedgerPageProps) {
         {() =>
           ledger === undefined ? (
             <Empty title="No ledgers yet">
-              Create one with <code>ledger ledger create</code>.
+              Create one with <code>ledger create-ledger</code>.
             </Empty>
           ) : (
             children(ledger)
