@@ -67,6 +67,10 @@ test('the contract: which refusals burn the id, and their status in each API', (
     ['source_unlimited', 'INVALID_ARGUMENT', 400, false],
     ['send_amounts_mismatch', 'INVALID_ARGUMENT', 400, false],
     ['record_unused', 'FAILED_PRECONDITION', 422, false],
+    ['account_not_in_chart', 'FAILED_PRECONDITION', 422, false],
+    ['period_closed', 'FAILED_PRECONDITION', 422, false],
+    ['close_time_in_future', 'FAILED_PRECONDITION', 422, false],
+    ['too_many_closed_periods', 'FAILED_PRECONDITION', 422, false],
   ]);
 });
 

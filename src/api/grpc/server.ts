@@ -92,7 +92,7 @@ export function createGrpcServer(node: Backend, options: GrpcServerOptions): Grp
     close: async (graceMs) => {
       health.setServing(false);
       await waitAtMost(
-        api.calls.drain().then(() => gracefulShutdown(server)),
+        api.calls.drain().then(() => gracefulShutdown(server, sockets)),
         graceMs,
       );
       server.forceShutdown();
@@ -112,8 +112,10 @@ function serverOptions(keepaliveMs: number): ServerOptions {
 }
 
 /** Resolves when the last responses are sent. Never resolves while a stream stays open. */
-function gracefulShutdown(server: Server): Promise<void> {
-  return new Promise((resolve) => server.tryShutdown(() => resolve()));
+async function gracefulShutdown(server: Server, sockets: ReadonlySet<Socket>): Promise<void> {
+  await new Promise((resolve) => server.tryShutdown(resolve));
+  // Since Node.js 24, closing a server marks its sessions as closed, so grpc-js no longer waits for them.
+  await Promise.all(Array.from(sockets, (socket) => new Promise((resolve) => socket.once('close', resolve))));
 }
 
 function waitAtMost(work: Promise<void>, ms: number): Promise<void> {

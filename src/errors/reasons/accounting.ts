@@ -31,6 +31,11 @@ export const ACCOUNTING = {
     'The account had no posting before the close, so the seal does not contain it.',
     'Its closing balance was zero. Ask for a later close.',
   ],
+  JOURNAL_DIFFERS: [
+    undefined,
+    "The transfers of an exported journal do not add up to the ledger's trial balance.",
+    'Do not use the journal. Operators: run `ledger-node verify --projection`, and rebuild the projection if it differs.',
+  ],
   SEAL_IN_PROGRESS: [
     'UNAVAILABLE',
     'The node is still computing the closing balances of a period.',

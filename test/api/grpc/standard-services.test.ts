@@ -127,6 +127,7 @@ describe.each(['v1', 'v1alpha'] as const)('reflection %s', (version) => {
     expect(services!.listServicesResponse!.service.map(({ name }) => name).sort()).toEqual([
       'cluster.v1.Cluster',
       'grpc.health.v1.Health',
+      'ledger.v1.Accounting',
       'ledger.v1.Ledger',
       'log.v1.Log',
     ]);

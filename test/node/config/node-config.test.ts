@@ -23,6 +23,7 @@ describe('the configuration of a node', () => {
       bootstrap: false,
       bootstrapExpect: undefined,
       clusterName: '',
+      demo: false,
       nodeName: 'n1',
       dataDir: resolve('data/n1'),
       bindAddr: { host: '127.0.0.1', port: 8301 },
