@@ -77,7 +77,7 @@ const MIN_ATTEMPT_MS = 2;
 export class Caller {
   private closed = false;
   private readonly batchers = new WeakMap<ServerConnection, CallBatcher>();
-  /** The server for the reads of this event loop iteration, and how many it has been given. */
+  /** The server that receives the reads of this event loop iteration, and the number of reads assigned to it. */
   private reading: { readonly server: ServerConnection; count: number } | undefined;
   private readonly reads: CallWindow;
   private readonly writes: CallWindow;

@@ -99,7 +99,7 @@ export interface TransferInput {
   readonly effectiveTime?: number;
   /** For imported history: when the transfer happened in the previous system, in microseconds since the Unix epoch. */
   readonly importedTime?: number;
-  /** Up to 32 pairs of text, with keys of up to 64 bytes and 2 KiB in all. */
+  /** Up to 32 key-value pairs of strings. A key has at most 64 bytes, and all pairs together have at most 2 KiB. */
   readonly labels?: Labels;
   /** Up to 32 conditions that must all be met. */
   readonly if?: readonly Condition[];
@@ -323,7 +323,7 @@ export interface AccountInput {
   readonly maxBalance?: string;
   readonly userData?: UInt64;
   readonly metadata?: Uint8Array;
-  /** Up to 32 pairs of text, with keys of up to 64 bytes and 2 KiB in all. */
+  /** Up to 32 key-value pairs of strings. A key has at most 64 bytes, and all pairs together have at most 2 KiB. */
   readonly labels?: Labels;
   /** For imported history: when the account was opened in the previous system, in microseconds since the Unix epoch. */
   readonly importedTime?: number;

@@ -218,7 +218,7 @@ export interface LedgerReader {
   ledgers(): readonly LedgerView[];
   /** The chart of accounts and the closed periods of a ledger. */
   books(code: string): Books;
-  /** @param name normalised, see `normaliseName` */
+  /** @param name an account name that has been normalised with `normaliseName` */
   account(name: string): AccountView | undefined;
   accountByHandle(handle: number): AccountView | undefined;
   /**

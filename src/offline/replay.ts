@@ -200,8 +200,9 @@ export class Replay {
 }
 
 /**
- * Counts the consecutive rows from byte `at` that are all zeros although the replay has an outcome for them. They are
- * reported together, because one lost row on disk can represent thousands of records.
+ * Counts the consecutive missing rows, starting at byte `at`. A row is missing if it is all zeros in `stored` but has
+ * an outcome in `derived`. Missing rows are reported together, because one lost row on disk can represent thousands of
+ * records.
  */
 function countMissingRows(stored: Buffer, derived: Buffer, at: number): number {
   let end = at;

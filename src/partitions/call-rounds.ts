@@ -20,7 +20,10 @@ export interface RoutedUnit extends Unit {
   readonly ids: readonly WantedId[];
 }
 
-/** Marks an id that no later unit of the round may use or refer to. */
+/**
+ * Stored in place of the deciding partition if no single write to one partition decides a unit. A later unit that uses
+ * or refers to one of its ids must wait for the next round.
+ */
 const NOT_FINAL = -1;
 
 export function unitsOf(commands: readonly Command[]): Unit[] {

@@ -31,7 +31,10 @@ export interface PartitionLog extends PartitionEnd {
   readonly dependents: readonly DependentEntry[];
 }
 
-/** Returns, for each partition, the latest end at which every kept record also has all of its dependencies. */
+/**
+ * Returns where to cut each partition's log. It keeps as many entries as possible without keeping a record whose
+ * dependencies are cut off.
+ */
 export function consistentCut(logs: readonly PartitionLog[]): readonly PartitionEnd[] {
   const ends: PartitionEnd[] = logs.map(({ lastIndex, nextOffset }) => ({ lastIndex, nextOffset }));
   const isIncluded = ({ partition, nextOffset }: SeenOffset): boolean =>

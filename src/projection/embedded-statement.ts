@@ -133,7 +133,10 @@ export class EmbeddedStatement {
       this.restart('The statement was cancelled.');
   }
 
-  /** The statement is read-only, so shutting down in the middle of it loses no data. */
+  /**
+   * Shuts Postgres down and asks the supervisor for a restart. The interrupted statement is read-only, so no data is
+   * lost.
+   */
   private restart(message: string): void {
     const { backend, folder, memory, supervisor } = this.context;
     if (!supervisor) return;

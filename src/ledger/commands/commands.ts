@@ -355,7 +355,7 @@ export interface SettleCrossTransferCommand extends CrossTransferOrigin {
   readonly kind: 'settle_crossing';
   /** True posts the amount on hold, and false releases it. */
   readonly posts: boolean;
-  /** For the increase of a hold: the offset in the payer's partition at which the pending transfer started. */
+  /** Set if this transfer increases a hold. It is the start offset of the pending transfer in the payer's partition. */
   readonly hold?: number | undefined;
 }
 

@@ -1,4 +1,7 @@
-/** The command of a split; splits/split.ts explains what that is. */
+/**
+ * The command types for splits, which are transactions whose transfers are computed from balances (see
+ * splits/split.ts).
+ */
 import { type Labels } from '../labels/labels';
 import { type Condition } from './conditions';
 import { type TransferId } from './identifiers';
@@ -64,7 +67,7 @@ export interface SplitRequest {
 /** One of the records that a split reserves. */
 export interface SplitCommand {
   readonly kind: 'split';
-  /** Id of the leg that this record may become. */
+  /** The transfer id that the leg gets if this record is used for a leg. */
   readonly id: TransferId;
   readonly index: number;
   /** Number of reserved records. */

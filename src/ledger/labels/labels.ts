@@ -1,4 +1,4 @@
-/** Labels are pairs of text on transfers and accounts. Their wire format is `ledger.v1.Labels`. */
+/** Labels are key-value pairs of strings on transfers and accounts. Their wire format is `ledger.v1.Labels`. */
 import { isUtf8 } from 'node:buffer';
 import { WireReader, WireType, WireWriter } from '../commands/wire';
 

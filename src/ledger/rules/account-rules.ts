@@ -207,7 +207,7 @@ export class AccountRules {
     if (requestedLedger !== ledger) result = ResultCode.EXISTS_WITH_DIFFERENT_LEDGER;
     else {
       const row = accounts.limitsOf(handle);
-      // The account may have been opened before the chart gave its name other defaults.
+      // Accept the ledger's default limits as well as the chart's, because the account may be older than the chart.
       const defaults = [ledger.defaultLimits, this.tables.accounting.openingPolicy(ledger, command.name).limits];
       const sameLimits = defaults.some((defaultLimits) => {
         const requested = this.readLimits(command, { ...ledger, defaultLimits });

@@ -149,8 +149,9 @@ export class MultiPayerRules {
     const { group, source } = fields;
     if (!group.isGiven || !fields.isIdValid(group)) return false;
     const known = transactions.find(source, group);
-    // Single-partition transactions are stored in the same table, so check that this one is cross-partition. Under
-    // rules version 4, the id of any stored transaction is taken, and its first row may be in the archive.
+    // Single-partition transactions are stored in the same table, so check that this one is cross-partition. From rules
+    // version 4 on, skip that check: any stored transaction makes the id unavailable, and its first row may be in the
+    // archive.
     const isMultiPayer =
       known >= 0 &&
       (this.tables.rulesVersion >= MONEY_FLOWS_VERSION ||

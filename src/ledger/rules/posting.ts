@@ -251,7 +251,7 @@ function readSmall(page: Uint32Array, at: number): number {
   return high * WORD + word(page, at);
 }
 
-/** The lower 64 bits as a double. Exact for the sum of two small numbers, which need not be small itself. */
+/** Returns the lower 64 bits as a double. The result is exact below 2^53, which covers any sum of two small numbers. */
 function lowerHalf(page: Uint32Array, at: number): number {
   return word(page, at + 1) * WORD + word(page, at);
 }

@@ -20,7 +20,10 @@ interface NodeBackendOptions extends ServingStateOptions, NodeClusterOptions {
   readonly time?: CrossTransferClock;
 }
 
-/** Composes the three interfaces that the APIs call. Until the node is serving, they refuse calls with the reason. */
+/**
+ * Composes the three interfaces that the APIs call. Until the node is serving, they refuse calls with an error that
+ * says why.
+ */
 export class NodeBackend implements Backend {
   readonly state: ServingState;
   readonly ledger: Ledger;

@@ -26,7 +26,10 @@ const SIZE_UNITS: Readonly<Record<string, number>> = {
   gib: 1_073_741_824,
 };
 
-/** `75`, `75ms`, `1.5s`, `10m`, `24h`, `7d` → whole milliseconds; a bare number is milliseconds. */
+/**
+ * Parses a duration such as `75ms`, `1.5s`, `10m`, `24h` or `7d` into whole milliseconds. A number without a unit is in
+ * milliseconds.
+ */
 export function parseDuration(text: string): number {
   const match = /^(\d+(?:\.\d+)?)\s*(ms|s|m|h|d)?$/.exec(text.trim());
   const factor = DURATION_UNITS[match?.[2] ?? 'ms'];
@@ -38,7 +41,10 @@ export function parseDuration(text: string): number {
   return value;
 }
 
-/** `300ms-600ms`, `300-600ms` or one duration (then the upper end is twice the lower) → `[low, high]` in milliseconds. */
+/**
+ * Parses a range such as `300ms-600ms` or `300-600ms` into `[low, high]` in milliseconds. A single duration gives the
+ * range from that duration to twice that duration.
+ */
 export function parseDurationRange(text: string): readonly [number, number] {
   const parts = text.split(/\s*[-–]\s*/);
   if (parts.length === 1) {
@@ -56,7 +62,7 @@ export function parseDurationRange(text: string): readonly [number, number] {
   return [low, high];
 }
 
-/** `1048576`, `1MiB`, `64 MiB`, `2GB` → whole bytes. */
+/** Parses a size such as `1048576`, `1MiB`, `64 MiB` or `2GB` into whole bytes. */
 export function parseSize(text: string): number {
   const match = /^(\d+(?:\.\d+)?)\s*([kmg]?i?b?)$/i.exec(text.trim());
   const unit = match?.[2]?.toLowerCase();

@@ -68,7 +68,9 @@ const FINISH_DELAY_MS = 200;
 const MAX_FINISHED_PER_RECORD = 1_000;
 /** How long a result is cached for a transfer that is completed, but still in the state. */
 const RESULT_CACHE_MS = 5_000;
-/** Maximum number of standalone transfers that take their steps together. Their records must fit into one entry. */
+/**
+ * Maximum number of standalone transfers that are processed together in one run. Their records must fit into one entry.
+ */
 const MAX_STANDALONE_PER_RUN = 64;
 /** Maximum number of cross-partition transfers in flight. Each takes about a kilobyte in both partitions. */
 export const MAX_CROSS_TRANSFERS = 50_000;

@@ -29,7 +29,7 @@ export interface Codec {
   readonly decode: (bytes: Buffer) => object;
 }
 
-/** Finds a message or enum type by the name that a field refers to it with. */
+/** Finds a message or enum type, given the type name in a field definition. */
 export type FindType = (name: string) => TypeDescriptor | undefined;
 
 /** Source text for one field type. In `write`, `v` is the value and `w` the writer. In `read`, `r` is the reader. */

@@ -92,8 +92,9 @@ export class Snapshotter {
   }
 
   /**
-   * Called at startup: restores the state machine from the newest readable snapshot and makes the log continue it.
-   * Returns index 0 if there is no snapshot and the whole log is replayed. Throws NoUsableSnapshotError.
+   * Restores the state machine from the newest readable snapshot at startup, and resets the log if it lacks the
+   * snapshot's last entry. Returns index 0 if there is no snapshot and the whole log is replayed. Throws
+   * NoUsableSnapshotError.
    */
   async restoreNewest(): Promise<SnapshotMeta> {
     const { store, stable, group, log, events } = this.options;

@@ -176,7 +176,10 @@ class WriteAuthorizer {
     }
   }
 
-  /** Whoever may make a transfer may change its labels. The refusal names no account, because the request did not. */
+  /**
+   * A caller that may make a transfer may also change its labels. The refusal names no account, because the request
+   * named none.
+   */
   private labelTransfer({ id }: LabelTransferCommand): void {
     if (this.grants.allowsAll('transfer')) return;
     const view = this.reader.transferById(id);

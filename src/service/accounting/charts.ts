@@ -104,7 +104,7 @@ function chartEntry(spec: ChartEntrySpec, ledger: LedgerView, field: string): Ch
   };
 }
 
-/** An entry that an earlier one hides would never apply, which cannot be what its author meant. */
+/** An entry never applies if an earlier one matches all of its names, so such an entry must be a mistake. */
 function refuseUnreachableEntries(entries: readonly ChartEntry[]): void {
   const patterns = entries.map(({ pattern }) => pattern);
   const list = new PatternList(patterns);

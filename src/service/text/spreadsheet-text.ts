@@ -14,7 +14,7 @@ export function escapeFormula(text: string): string {
   return FORMULA.test(text) ? `'${text}` : text;
 }
 
-/** As `escapeFormula`, for a cell that may also be a number. */
+/** Like `escapeFormula`, but leaves numbers unchanged. */
 export function escapeUnlessNumber(cell: string): string {
   return NUMBER.test(cell) ? cell : escapeFormula(cell);
 }
