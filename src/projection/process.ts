@@ -256,7 +256,8 @@ export class ProjectionProcess {
     if (!this.shouldRun) return;
     const wait = this.isPlannedRestart ? 0 : this.backoff.next();
     const stderrTail = this.stderrTail.trim();
-    if (!this.isPlannedRestart) {
+    if (this.isPlannedRestart) this.setStateOfAll('starting', 'its process is being started');
+    else {
       if (stderrTail) this.options.onCrash?.(stderrTail);
       const detail = stderrTail ? `: ${extractCrashMessage(stderrTail)}` : '';
       const why = `its process ended (${exitReason}) and is started again in ${wait} ms${detail}`;

@@ -1,3 +1,4 @@
+import { MAX_CLOSED_PERIODS } from '../../src/ledger/accounting/accounting-rules';
 import { type ChartEntry } from '../../src/ledger/accounting/chart';
 import { PatternList } from '../../src/ledger/accounting/name-pattern';
 import { type Command, decodeCommand, encodeCommand } from '../../src/ledger/commands/command-codec';
@@ -153,6 +154,15 @@ describe('a closed period', () => {
         ['bank', -500n],
         ['a', 500n],
       ]),
+    ]);
+  });
+
+  test('is refused once the ledger has the maximum number of closes', () => {
+    const ledger = LedgerUnderTest.withAccounts();
+    for (let before = 1; before <= MAX_CLOSED_PERIODS; before++) expect(ledger.results(close(before))).toEqual(['ok']);
+    expect(ledger.results(close(MAX_CLOSED_PERIODS + 1), close(MAX_CLOSED_PERIODS))).toEqual([
+      'too_many_closed_periods',
+      'ok',
     ]);
   });
 

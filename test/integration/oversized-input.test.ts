@@ -7,6 +7,8 @@ import { Agent, request as httpRequest } from 'node:http';
 import { type ClientHttp2Session, connect } from 'node:http2';
 import { gzipSync } from 'node:zlib';
 import { status } from '@grpc/grpc-js';
+import { type BatchCallsResponse } from '../../src/proto/ledger-v1';
+import { decodeRpcStatus } from '../../src/proto/rpc-status';
 import { ACTIONS } from '../../src/security/permissions/objects';
 import { framed, prefix, RawCall, type RawStatus } from '../api/grpc/raw-call';
 import { eventually } from '../api/grpc/streams';
@@ -57,8 +59,10 @@ afterAll(async () => {
   await cluster.close();
 });
 
+const methodNamed = (name: string): Method => METHODS.find(({ path }) => path.endsWith(`/${name}`))!;
+
 async function ask(caller: Caller, name: string, request: object): Promise<object> {
-  const method = METHODS.find(({ path }) => path.endsWith(`/${name}`))!;
+  const method = methodNamed(name);
   const call = new RawCall(sessions[caller], method.path, { ...credentials[caller], 'grpc-timeout': '60S' });
   expect(await call.finish(framed(method.requestSerialize(request)))).toMatchObject({ code: status.OK });
   return method.responseDeserialize(call.messages[0]!);
@@ -177,6 +181,19 @@ describe('gRPC', () => {
     const tooLarge = new RawCall(sessions.root, path, credentials.root).read();
     tooLarge.stream.write(prefix(5_000_000));
     expect(await tooLarge.status).toMatchObject({ code: status.RESOURCE_EXHAUSTED });
+  });
+
+  test.each(['Produce', 'CreateTransfers', 'GetBalances'])('%s inside BatchCalls', async (name) => {
+    const [method, batch] = [methodNamed(name), methodNamed('BatchCalls')];
+    const mistakes = await mistakesOf(grpcRowsOf(method), async (row) => {
+      const call = new RawCall(sessions.root, batch.path, { ...credentials.root, 'grpc-timeout': '100S' });
+      await call.finish(framed(batch.requestSerialize({ calls: [{ method: method.path, request: row.request() }] })));
+      const [result] = (batch.responseDeserialize(call.messages[0]!) as BatchCallsResponse).results;
+      if (result!.status.length === 0) return mistakeIn(method, row, [result!.response]);
+      const { code, message, errorInfo } = decodeRpcStatus(result!.status)!;
+      return mistakeIn(method, row, [], { code, message, reason: errorInfo?.reason } as RawStatus);
+    });
+    expect(mistakes).toEqual([]);
   });
 
   test.each(PUBLIC_CALLS)('%s accepts only small requests, compressed or not', async (path) => {

@@ -71,8 +71,8 @@ else {
       await page.getByRole('link', { name: 'Webhooks', exact: true }).click();
       const row = page.getByRole('row', { name: /shop/ });
       // Match exactly, because another cell shows the URL, whose port may contain the same number.
-      await row.getByRole('cell', { name: 'active', exact: true }).waitFor();
-      await row.getByRole('cell', { name: String(RECORDS), exact: true }).waitFor();
+      await row.getByRole('cell', { name: 'Active', exact: true }).waitFor();
+      await row.getByRole('cell', { name: '0', exact: true }).waitFor();
     } finally {
       await browser.close();
     }

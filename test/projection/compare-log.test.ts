@@ -39,7 +39,13 @@ const NO_TIMES = 'DROP INDEX ledger.batches_time;';
 const NO_LEDGER_KEY = 'ALTER TABLE ledger.accounts DROP CONSTRAINT accounts_ledger_fkey;';
 const NO_ACCOUNT_KEY = 'ALTER TABLE ledger.balances DROP CONSTRAINT balances_account_fkey;';
 const TABLES: readonly Table[] = [
-  { name: 'transfers', ...OFFSET, at: (key) => `The transfer at offset ${key} ` },
+  // The labels of a transfer can change later, so the record that made the row does not determine them.
+  {
+    name: 'transfers',
+    ...OFFSET,
+    leftOut: [...OFFSET.leftOut, 'labels'],
+    at: (key) => `The transfer at offset ${key} `,
+  },
   { name: 'account_changes', ...OFFSET, at: (key) => `The change of an account at offset ${key} ` },
   { name: 'malformed_records', ...OFFSET, at: (key) => `The malformed record at offset ${key} ` },
   {
@@ -84,6 +90,7 @@ const OTHER: Record<string, string> = {
   bigint: 'coalesce(%, 0) + 1000',
   integer: 'coalesce(%, 0) + 1000',
   boolean: 'NOT coalesce(%, false)',
+  jsonb: `coalesce(%, '{}') || '{"x": "y"}'`,
   numeric: 'coalesce(%, 0) + 1',
   text: `coalesce(%, '') || 'x'`,
   bytea: `coalesce(%, '') || '\\x07'::bytea`,

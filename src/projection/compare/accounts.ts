@@ -75,12 +75,19 @@ function compare(
     return;
   }
   for (const [i, [column, value]] of columns.entries()) {
-    const actual = found[i] ?? null;
+    const text = found[i] ?? null;
+    const actual = column === 'labels' && text !== null ? labelsText(JSON.parse(text) as object | null) : text;
     if (value === undefined || actual === value) continue;
     differences.add(
       `${what} has ${column} ${actual ?? 'null'} in the rows; the state has ${column} ${value ?? 'null'}.`,
     );
   }
+}
+
+/** Postgres has its own order of keys, so both sides are sorted. */
+function labelsText(labels: object | null | undefined): string | null {
+  const pairs = Object.entries(labels ?? {}).map((pair) => JSON.stringify(pair));
+  return pairs.length === 0 ? null : pairs.sort().join();
 }
 
 /** Returns the expected columns of a ledger. The code must come first, because the caller uses it as the key. */
@@ -130,6 +137,7 @@ function accountColumns(reader: LedgerReader, handle: number, lastChangeOf: Last
     ['opened_at', timeText(account.openedAt)],
     ['opened_offset', String(account.offset)],
     ['imported_time', timeOrNull(account.importedTime)],
+    ['labels', labelsText(account.labels)],
     ['debits_posted', formatMinor(balance.debitsPosted, scale)],
     ['credits_posted', formatMinor(balance.creditsPosted, scale)],
     ['debits_pending', formatMinor(balance.debitsPending, scale)],

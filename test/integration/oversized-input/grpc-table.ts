@@ -50,6 +50,8 @@ function rowsOf(definition: Definition, scope: string, path: string, wrap: (fiel
   const request = (fields: Buffer): Buffer =>
     wrap(valid ? Buffer.concat([definition.serialize(valid), fields]) : fields);
   return type.field.flatMap((field) => {
+    // This field contains the request of another method, so it is tested with the rows of that method.
+    if (type.name === 'BatchedCall' && field.name === 'request') return [];
     const rows: GrpcRow[] = [];
     const add = (what: string, refused: GrpcRow['refused'], fields: () => Buffer): void => {
       rows.push({ title: `${path}${field.name}: ${what}`, refused, request: () => request(fields()) });
