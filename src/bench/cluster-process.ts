@@ -8,7 +8,7 @@ import { ClientCredentials } from '../client/credentials';
 import { type MembersResponse } from '../proto/cluster-v1';
 import { clientDefinition } from '../proto/load';
 import { CertificateFolder } from '../security/certificate-folder';
-import { MAX_VOTERS } from '../node/membership/membership-policy';
+import { MAX_VOTERS } from '../group/limits';
 import { freePorts } from './free-ports';
 import { NodeProcess, type ExitStatus } from './node-process';
 

@@ -110,6 +110,12 @@ export class LedgerWrite {
   /** Writes rounds until every command has a final outcome, or until the deadline. */
   private async writeInRounds(commands: readonly Command[], isRetry: boolean): Promise<readonly Outcome[]> {
     const { partitions } = this;
+    if (partitions.lacksFirstLedger()) {
+      // Otherwise a partition would refuse the commands because it does not know their ledger, and burn their ids.
+      await partitions.catchUp(this.remainingMs());
+      await this.copyLedgers();
+      await partitions.reach(this.positions, this.remainingMs());
+    }
     const hasIds = commands.some((command) => 'id' in command);
     const usesClaims = hasIds && (await this.claims.prepare(() => this.remainingMs()));
     const outcomes: Outcome[] = commands.map(() => NOT_DONE);

@@ -17,6 +17,7 @@ export interface PartitionSource extends PartitionStates {
 export class PartitionSet {
   /** A view of all partitions in which account handles are global. */
   readonly combinedReader: PartitionedReader;
+  private allHaveLedgers = false;
 
   constructor(
     readonly source: PartitionSource,
@@ -44,6 +45,14 @@ export class PartitionSet {
 
   reader(partition: number): LedgerReader {
     return this.source.reader(partition);
+  }
+
+  /** Whether partition 0 has a ledger while another partition has none, as in the first moments of a cluster. */
+  lacksFirstLedger(): boolean {
+    if (this.allHaveLedgers) return false;
+    const hasLedgers = (partition: number): boolean => this.reader(partition).ledgers().length > 0;
+    this.allHaveLedgers = this.all.every(hasLedgers);
+    return !this.allHaveLedgers && hasLedgers(0);
   }
 
   appliedPositions(partitions = this.all): readonly GroupPosition[] {

@@ -52,7 +52,8 @@ beforeAll(async () => {
     }
   };
   try {
-    await client.openAccounts([PAYER, PAYEE].map((name) => ({ name, ledger: 'USD', minBalance: null })));
+    const accounts = [PAYER, PAYEE].map((name) => ({ name, ledger: 'USD', minBalance: null }));
+    expect(await client.openAccounts(accounts)).toMatchObject([{ result: 'ok' }, { result: 'ok' }]);
     for (const name of ['kept', 'deleted']) {
       await client.createStream(name);
       await client.stream(name).produce(name);

@@ -1,6 +1,9 @@
 import { spawnSync } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 import { startDemo } from './demo-node';
+
+const MAX_TRIES = 600;
 
 test('--dev --demo starts with three months of orders, and serves their summary and its own metrics', async () => {
   const { stop, url } = await startDemo();
@@ -23,7 +26,14 @@ test('--dev --demo starts with three months of orders, and serves their summary 
     expect(await get('search?q=%25')).toEqual({ accounts: [], transfers: [] });
     expect((await get('search?q=%00')).code).toBe('filter_invalid');
     const hasWrites = (sample): boolean => sample.records_per_second > 0 && sample.write_p99_ms > 0;
-    while (!(await get('cluster/history')).samples.some(hasWrites)) await pause(200);
+    // On a fast machine, the demo data is complete before the first sample.
+    const body = JSON.stringify({ from: 'Alice', to: 'Bob', amount: '1', ledger: 'USD' });
+    for (let tries = 0; !(await get('cluster/history')).samples.some(hasWrites); tries++) {
+      expect(tries).toBeLessThan(MAX_TRIES);
+      const headers = { 'Idempotency-Key': randomUUID() };
+      expect((await fetch(`${url}api/v1/transfers`, { method: 'POST', headers, body })).status).toBe(201);
+      await pause(200);
+    }
   } finally {
     await stop();
   }

@@ -12,7 +12,7 @@ const NAME = '{shop-7}:cash';
 
 function stateAfter(
   commands: readonly Command[],
-  { rules = 4, kind = 'system' as 'system' | 'records' } = {},
+  { rules = 4, kind = 'system' }: { rules?: number; kind?: 'system' | 'records' } = {},
 ): LedgerState {
   const state = new LedgerState();
   state.switchRules(rules);

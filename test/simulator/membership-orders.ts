@@ -1,4 +1,4 @@
-import { MAX_VOTERS } from '../../src/node/membership/membership-policy';
+import { MAX_VOTERS } from '../../src/group/limits';
 import type { Rules } from '../../src/ledger/rules-versions';
 import { FaultInjector } from './fault-injector';
 import type { SimNode } from './sim-node';

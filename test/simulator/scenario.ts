@@ -1,5 +1,5 @@
 import { LedgerError, type LedgerClient } from '../../src/client';
-import { MAX_VOTERS } from '../../src/node/membership/membership-policy';
+import { MAX_VOTERS } from '../../src/group/limits';
 import type { Configuration } from '../../src/raft/core';
 import type { Replica } from '../../src/raft/replica/replica';
 import type { RunReport } from './client-history';

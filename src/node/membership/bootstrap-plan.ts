@@ -7,7 +7,7 @@ import {
   type NodeId,
   type Server,
 } from '../../raft/core';
-import { MAX_VOTERS } from './membership-policy';
+import { MAX_VOTERS } from '../../group/limits';
 
 /** The initial state of a cluster, from which all bootstrap members start. */
 export interface BootstrapPlan {

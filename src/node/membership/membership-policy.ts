@@ -1,7 +1,5 @@
+import { MAX_VOTERS } from '../../group/limits';
 import type { Configuration, NodeId, Server } from '../../raft/core/types';
-
-/** More voters would make writes slower without tolerating many more failures. */
-export const MAX_VOTERS = 5;
 
 /** A node as reported by gossip. */
 export interface Candidate {

@@ -1,5 +1,5 @@
+import { MAX_VOTERS } from '../../../src/group/limits';
 import {
-  MAX_VOTERS,
   nextMembershipAction,
   type Candidate,
   type MembershipView,

@@ -95,10 +95,9 @@ function rangeOf(lines: readonly BankLine[]): { start: number; end: number } {
  * says which is tried first, and wins a tie. Returns no side if the account has no type.
  */
 async function likelySides(client: LedgerClient, { ledger, name }: ReconciledAccount): Promise<MoneyIn[]> {
-  const { accounts } = await client.accounting.chart(ledger).catch((error: unknown) => {
+  const { accounts } = await client.accounting.chart(ledger).catch((error: unknown): ChartView => {
     // Only callers who may read the whole ledger can see its chart.
-    if (error instanceof LedgerError && error.code === 'PERMISSION_DENIED')
-      return { strict: false, accounts: [] } satisfies ChartView;
+    if (error instanceof LedgerError && error.code === 'PERMISSION_DENIED') return { strict: false, accounts: [] };
     throw error;
   });
   const type = accounts[new PatternList(accounts.map(({ pattern }) => pattern)).indexOf(name)]?.type;
