@@ -367,6 +367,12 @@ describe('a foreign account looks like a missing one', () => {
     expect(await get('/accounts/shop:9')).toEqual(missing);
   });
 
+  test('except to a caller that may read a whole ledger', async () => {
+    await root(LEDGER.CreateLedgers, { ledgers: [{ code: 'EUR', scale: 2 }] });
+    granted = new Permissions(await Policy.read('p, shop, account/EUR/*, read'));
+    expect([(await get('/accounts/alice')).status, (await get('/accounts/nobody')).status]).toEqual([403, 404]);
+  });
+
   test('when a dry run gives its handle', async () => {
     for (const handle of [ALICE, 999]) {
       const transfers = [{ id: 'x', amount: '1', debit_handle: SHOP_1, credit_handle: handle }];

@@ -17,7 +17,8 @@ export function readableAccount(reader: LedgerReader, access: Access, name: stri
 
 /**
  * An account that the caller may not read gets the same response as one that does not exist: undefined if the caller
- * could read such a name in some ledger, and otherwise PERMISSION_DENIED.
+ * could read such a name in some ledger, and otherwise PERMISSION_DENIED. The exception is a caller that may read a whole
+ * ledger. It keeps the responses of version 0.1.0, and so learns that another ledger has taken the name.
  *
  * @param name a normalised account name
  */
@@ -27,7 +28,9 @@ export function findReadableAccount(reader: LedgerReader, access: Access, name: 
   const { grants } = access;
   const ledgers = reader.ledgers();
   const isReadable = ({ code }: LedgerView): boolean => grants.allows('read', accountObject('read', code, name));
-  if (grants.allowsAll('read') || ledgers.some(isReadable)) return undefined;
+  const isWhollyReadable = ({ code }: LedgerView): boolean => grants.allows('read', accountObject('read', code, '*'));
+  const isRefused = account !== undefined && ledgers.some(isWhollyReadable);
+  if (grants.allowsAll('read') || (!isRefused && ledgers.some(isReadable))) return undefined;
   throw access.refusal('read', objectInAnyLedger('read', ledgers, name));
 }
 
