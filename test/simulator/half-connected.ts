@@ -33,7 +33,7 @@ export class HalfConnected {
     this.leaderInCore = leader !== undefined && !odd.has(leader);
     this.settledTerm = this.newestTerm();
     for (const node of odd) {
-      counts.add('half connected for good');
+      counts.add('one-way links kept');
       trace.add(node.name, this.cutLinks(node, leader, random));
     }
   }

@@ -41,7 +41,7 @@ export class LateReadConfirmation extends Scene {
     if (!cluster || cluster.voters.length < MIN_VOTERS) return undefined;
     const { leader: first, voters } = cluster;
     const reader = this.any(voters.filter((node) => node !== first))!;
-    this.report(first.name, 'late word of a leader');
+    this.report(first.name, 'read confirmation delayed');
     return () => this.play({ first, reader, others: voters.filter((node) => node !== first && node !== reader) });
   }
 

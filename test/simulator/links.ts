@@ -86,7 +86,7 @@ export class Links {
       this.resting.delete(replica);
       return;
     }
-    if (!this.resting.has(replica)) this.counts.add('member rests');
+    if (!this.resting.has(replica)) this.counts.add('member became quiescent');
     this.resting.add(replica);
     if (!replica.isLeader && !this.isLinked(node, replica.leaderId))
       violated('rest', `${name} rests without a connection to its leader`);

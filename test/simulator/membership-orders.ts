@@ -59,7 +59,7 @@ export class MembershipOrders extends FaultInjector {
     const voters = known.map(({ id }) => id).filter(() => this.random.chance(0.7));
     if (voters.length === 0 || voters.length > MAX_VOTERS) return;
     const refusal = leader.running.replica.changeConfiguration({ type: 'setVoters', voters });
-    if (refusal === undefined) this.report(leader.name, 'voters set at a stroke');
+    if (refusal === undefined) this.report(leader.name, 'several voters changed at once');
   }
 
   /**
@@ -73,7 +73,7 @@ export class MembershipOrders extends FaultInjector {
       this.setVoters();
       this.targets.time.after(this.random.below(RUSH_MICROS), next);
     };
-    this.report('world', 'orders in a rush');
+    this.report('world', 'overlapping membership changes');
     next();
   }
 
@@ -130,7 +130,7 @@ export class MembershipOrders extends FaultInjector {
     const other = this.any(this.targets.nodes)!;
     if (node === other) return;
     node.doubts.add(other.name);
-    this.report(node.name, 'gossip errs');
+    this.report(node.name, 'false failure report');
     this.targets.time.after(this.random.below(MAX_DOUBT), () => node.doubts.delete(other.name));
   }
 

@@ -66,7 +66,7 @@ export class NetworkFaults extends FaultInjector {
 
   mendLinks(): void {
     this.targets.network.mend();
-    this.targets.trace.add('world', 'links mended');
+    this.targets.trace.add('world', 'links repaired');
   }
 
   slowLink(): void {
@@ -79,6 +79,6 @@ export class NetworkFaults extends FaultInjector {
   changeWeather(): void {
     this.targets.network.weather = drawNetworkConditions(this.random);
     this.targets.requests.loss = [0, 0.02, 0.1][this.random.below(3)]!;
-    this.targets.trace.add('world', 'the weather changes');
+    this.targets.trace.add('world', 'network conditions change');
   }
 }

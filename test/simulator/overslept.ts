@@ -21,7 +21,7 @@ export class Overslept {
     const { nodes, network, counts, trace } = targets;
     for (const node of nodes) if (node !== sleeper) network.slowLink(node.name, sleeper.name, SLOW_MICROS);
     trace.add(sleeper.name, 'leads a group that rests, and is paused');
-    counts.add('resting leader paused');
+    counts.add('quiescent leader paused');
     sleeper.life!.pause();
   }
 

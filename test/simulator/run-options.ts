@@ -1,4 +1,5 @@
 import { parseArgs } from 'node:util';
+import { FAULT_HELP } from './fault-help';
 import { FAULT_KINDS, type FaultKind } from './fault-plan';
 
 const MAX_PARTITIONS = 4;
@@ -18,15 +19,18 @@ Runs whole clusters of the real program on simulated machines, one cluster per s
   --seconds S    simulated seconds with faults (default 20)
   --jobs N       the number of processes (default 1), which does not affect the output
   --keep-going   continue after a seed that fails
-  --without K,.. leave out kinds of faults: ${wrapped(FAULT_KINDS)}
+  --without K,.. leave out these kinds of faults
   --only K,..    leave out all other kinds
-  --shrink       look for a shorter run with fewer kinds of faults that still finds the same
+  --shrink       search for a shorter run, with fewer kinds of faults, that fails in the same way
   --trace        print every event
-  --mutate NAME  with a known bug put into the sources while they are loaded
+  --mutate NAME  insert this known bug into the sources while they are loaded
   --all-planted-bugs
-                 with one known bug after the other: is each of them found? Add --help for more
+                 check that each known bug is found; add --help for more options
   --list-mutations
                  list the known bugs
+
+Kinds of faults:
+${FAULT_HELP}
 `;
 
 const MAX_JOBS = 64;
@@ -94,12 +98,12 @@ export function parseRunOptions(argv: readonly string[]): RunOptions {
   };
   const { seed, seeds, nodes, partitions = 1, minutes, seconds, jobs, trace } = choice;
   const whole = [seed, seeds, seconds, jobs].every((value) => Number.isSafeInteger(value) && value >= 0);
-  if (!whole) throw new RangeError('Seeds, counts, jobs and seconds are whole numbers.');
+  if (!whole) throw new RangeError('--seed, --seeds, --jobs and --seconds must be whole numbers.');
   if (![undefined, 3, 5].includes(nodes)) throw new RangeError('A simulated cluster has 3 or 5 nodes.');
   if (!Number.isInteger(partitions) || partitions < 1 || partitions > MAX_PARTITIONS)
     throw new RangeError(`A simulated ledger has 1 to ${MAX_PARTITIONS} partitions.`);
-  if (!(minutes > 0)) throw new RangeError('The minutes are a number above 0.');
-  if (jobs < 1 || jobs > MAX_JOBS) throw new RangeError(`There are 1 to ${MAX_JOBS} jobs.`);
+  if (!(minutes > 0)) throw new RangeError('--minutes must be a number above 0.');
+  if (jobs < 1 || jobs > MAX_JOBS) throw new RangeError(`--jobs must be between 1 and ${MAX_JOBS}.`);
   if (jobs > 1 && trace) throw new RangeError('The events of several jobs cannot be told apart: use --trace with one.');
   if (choice.shrink && seeds !== 1) throw new RangeError('One seed can be shrunk at a time.');
   return choice;
@@ -142,13 +146,4 @@ function kindsIn(list: string | undefined): FaultKind[] {
 function kindsBesides(list: string | undefined): FaultKind[] {
   const wanted = kindsIn(list);
   return list === undefined ? [] : FAULT_KINDS.filter((kind) => !wanted.includes(kind));
-}
-
-function wrapped(kinds: readonly string[]): string {
-  const lines = [''];
-  for (const kind of kinds) {
-    if (lines.at(-1)!.length + kind.length > 80) lines.push('');
-    lines[lines.length - 1] += `${lines.at(-1) === '' ? '' : ' '}${kind}`;
-  }
-  return lines.join('\n                 ');
 }

@@ -27,7 +27,7 @@ export class Seesaw extends Scene {
     const { leader: first, voters } = cluster;
     const torn = this.any(voters.filter((node) => node !== first))!;
     const others = voters.filter((node) => node !== first && node !== torn);
-    this.report(first.name, 'seesaw of two leaders');
+    this.report(first.name, 'two leaders alternated');
     this.torn = torn;
     torn.diskMicros = STALLED_MICROS;
     return () => this.play({ first, torn, others });

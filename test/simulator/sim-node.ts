@@ -318,7 +318,7 @@ export class SimNode {
     if (this.running) this.kill();
     else {
       this.loseDisk();
-      this.world.counts.add('disk given up');
+      this.world.counts.add('disk replaced after damage');
       this.world.trace.add(this.name, 'gets an empty disk');
     }
   }

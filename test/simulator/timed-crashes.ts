@@ -48,8 +48,8 @@ export class TimedCrashes extends FaultInjector {
   private arm(node: SimNode, moment: CrashCondition, strike: () => void): void {
     const ambush = (operation: FileOperation, path: string): boolean => {
       if (!moment(operation, path, node)) return false;
-      this.report(node.name, 'struck at a bad moment');
-      this.targets.trace.add(node.name, `is struck before the ${operation} of ${path}`);
+      this.report(node.name, 'crash before a file operation');
+      this.targets.trace.add(node.name, `crashes before the ${operation} of ${path}`);
       strike();
       return true;
     };
@@ -65,7 +65,7 @@ export class TimedCrashes extends FaultInjector {
     if (nodes.some(({ awayUntil }) => awayUntil > time.now)) return;
     const node = this.any(this.up);
     if (!node) return;
-    this.report(node.name, 'away for long');
+    this.report(node.name, 'node down until it needs a snapshot');
     node.losePower('nothing');
     node.awayUntil = time.now + (1_500 + this.random.below(4_000)) * MILLISECOND;
   }

@@ -1,0 +1,50 @@
+import type { FaultKind } from './fault-plan';
+
+const DESCRIPTIONS: Record<FaultKind, string> = {
+  partition: 'The network splits the nodes into two sides.',
+  'isolated-leader': 'The leader loses all its links.',
+  'stranded-leader': 'The leader can reach only a minority.',
+  bounce: 'A node crashes and restarts immediately.',
+  'one-way': 'A link fails in one direction.',
+  'slow-link': 'A link delays its messages.',
+  kill: 'A process is killed.',
+  power: 'A machine loses power.',
+  'power-everywhere': 'All machines lose power.',
+  pause: 'A process is paused.',
+  clock: "A machine's clock jumps.",
+  'slow-disk': 'A disk becomes slow.',
+  'slow-look-ups': 'Reading old ids from disk becomes slow.',
+  'failed-sync': 'An fsync fails.',
+  'hand-over': 'An operator transfers leadership.',
+  snapshot: 'An operator takes a snapshot.',
+  weather: 'The rates of message loss, duplication and delay change.',
+  join: 'A node joins.',
+  remove: 'A node is removed.',
+  'set-voters': 'Several voters change at once, through a joint configuration.',
+  rush: 'Membership changes are requested before the previous one has finished.',
+  'lost-disk': 'A node restarts with an empty disk.',
+  move: 'A node restarts at another address.',
+  doubt: 'Gossip wrongly reports a node as failed.',
+  upgrade: 'A node is upgraded or downgraded.',
+  rot: 'Bits flip in any file.',
+  'rot-at-the-end': 'Bits flip in the last write to the log.',
+  'misdirected-write': 'A write goes to the wrong position or file.',
+  ambush: 'A process crashes just before a chosen file operation.',
+  away: 'A node stays down until it needs a snapshot.',
+  seesaw: "Two alternating leaders replace each other's entries while a follower is still writing them.",
+  'joint-split': 'The network separates the two halves of a joint configuration.',
+  overtaken: 'A former leader receives a snapshot that covers the writes for which its clients are waiting.',
+  'late-word': "A former leader's read confirmations arrive after the follower has restarted (needs --nodes 5).",
+  'slow-look-up': 'Entries are replaced while a follower is reading old ids (needs --nodes 5).',
+  'lagging-reader': 'A consumer reads from a lagging node, which fetches the records from a peer.',
+  'full-disk': 'A disk fills up.',
+  'late-steps': 'Steps of cross-partition transfers arrive late, twice or out of order.',
+  'half-connected': 'A minority of the nodes permanently has links that work in only one direction.',
+  overslept: 'A quiescent leader is paused until the others have elected a new one.',
+  leaderless: "There is no leader for longer than the client's timeout.",
+};
+
+/** The part of `./scripts/simulate --help` that explains the values of `--only` and `--without`. */
+export const FAULT_HELP = Object.entries(DESCRIPTIONS)
+  .map(([kind, description]) => `  ${kind.padEnd(18)} ${description}`)
+  .join('\n');
