@@ -1,4 +1,4 @@
-import { escapeFormula, escapeUnlessNumber, unescapeFormula } from '../../src/service/text/spreadsheet-text';
+import { escapeFormula, escapeUnlessNumber, unescapeFormula } from '../../src/text/spreadsheet-text';
 import { csvEntry } from '../../src/service/history/statement-csv';
 
 test.each(['=1+1', '+49 30', '-x', '@SUM(A1)', "'=x", "''-x", '\t=x', 'Alice', "O'Neil", "'quoted'", ''])(

@@ -1,4 +1,4 @@
-import { readPoint, readTime, guessTimeFromDigits, timeInsteadOfOffset } from '../../src/service/text/time-text';
+import { readPoint, readTime, guessTimeFromDigits, timeInsteadOfOffset } from '../../src/text/time-text';
 import { EARLIEST_TIME, isPlausibleMicros } from '../../src/ledger/commands/time-numbers';
 
 const NOON = Date.UTC(2024, 4, 31, 12) * 1000;

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { type HistoryPoint, type TimeBasis } from '../../ledger/history';
 import { invalid } from '../../service/errors';
 import { momentOf, type TransferListRequest } from '../../service/history/history-queries';
-import { type Point, readPoint, readTime, timeInsteadOfOffset } from '../../service/text/time-text';
+import { type Point, readPoint, readTime, timeInsteadOfOffset } from '../../text/time-text';
 import { CONSISTENCY, LABEL_FILTER, optionalList, optionalText, PAGE, wholeNumber } from './query';
 import { labelsInQuery } from './label-json';
 

@@ -1,5 +1,5 @@
 /** Parsers for command-line values. On invalid input, each throws a UsageError that names the option. */
-import { type Point, readPoint, readTime, timeInsteadOfOffset } from '../../service/text/time-text';
+import { type Point, readPoint, readTime, timeInsteadOfOffset } from '../../text/time-text';
 import { UsageError } from './terminal';
 
 const UNITS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 };

@@ -1,8 +1,8 @@
 import { once } from 'node:events';
 import Table from 'cli-table3';
 import { createColors } from 'picocolors';
-import { csvCell } from '../../service/text/csv-cell';
-import { escapeUnlessNumber } from '../../service/text/spreadsheet-text';
+import { csvCell } from '../../text/csv-cell';
+import { escapeUnlessNumber } from '../../text/spreadsheet-text';
 import { printable } from './printable';
 import { type Terminal } from './terminal';
 

@@ -1,4 +1,7 @@
 import { type Readable, type Writable } from 'node:stream';
+import { Refused } from '../../errors/command-errors';
+
+export { Refused, UsageError } from '../../errors/command-errors';
 
 /** The input and output of a command: the process's own streams, or those of a test. */
 export interface Terminal {
@@ -21,24 +24,6 @@ export interface Terminal {
    * merges its own token into it.
    */
   readonly seen?: { readonly token: string; observe(token: string): void };
-}
-
-/** A usage error, which results in exit status 2. */
-export class UsageError extends Error {
-  override readonly name = 'UsageError';
-}
-
-/** A refusal by the ledger, which results in exit status 1. Thrown after the result has been printed. */
-export class Refused extends Error {
-  override readonly name = 'Refused';
-
-  /** @param reason name of the result, in lower snake case */
-  constructor(
-    readonly reason: string,
-    message: string,
-  ) {
-    super(message);
-  }
 }
 
 /** Stops a long listing after Ctrl-C, with an exit status that shows that the output is incomplete. */

@@ -4,7 +4,7 @@ import { FIRST_STREAM_GROUP } from '../../ledger/metadata/catalog-table';
 import { OptionError } from '../../node/config/units';
 import { restore, type Restored } from '../../offline/restore';
 import { NodeFiles } from '../../platform/node-files';
-import { readPoint } from '../../service/text/time-text';
+import { readPoint } from '../../text/time-text';
 import { type ArchiveOptions, withArchive } from './archive-options';
 import type { Printer } from './printer';
 

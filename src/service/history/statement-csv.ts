@@ -1,7 +1,7 @@
 /** A statement as CSV (RFC 4180): opening balance, entries, closing balance. */
 
-import { csvCell } from '../text/csv-cell';
-import { escapeFormula } from '../text/spreadsheet-text';
+import { csvCell } from '../../text/csv-cell';
+import { escapeFormula } from '../../text/spreadsheet-text';
 
 export interface StatementLine {
   readonly offset: number;

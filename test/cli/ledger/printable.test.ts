@@ -1,8 +1,8 @@
 import { PassThrough } from 'node:stream';
 import { text } from 'node:stream/consumers';
-import { csvFields } from '../../../src/cli/ledger/import/formats/csv-fields';
+import { csvFields } from '../../../src/readers/formats/csv-fields';
 import { Output, type OutputFormat } from '../../../src/cli/ledger/output';
-import { unescapeFormula } from '../../../src/service/text/spreadsheet-text';
+import { unescapeFormula } from '../../../src/text/spreadsheet-text';
 
 /** Contains a tab, line breaks, an ANSI colour sequence, the C1 next-line character and a right-to-left override. */
 const NAME = 'a\tb\nc\r\nd\u001b[31me\u0085f\u202eg';

@@ -11,12 +11,13 @@ import {
 } from '../../../client';
 import { limitOrNone, timeMicros, uint64, wholeNumber } from '../arguments';
 import { addConsistencyOptions, type ConsistencyOptions, consistencyOf } from '../consistency';
-import { ACCOUNT_EXPORT_COLUMNS, ACCOUNT_LIST_COLUMNS, accountExportRow, accountListRow } from '../export/export-rows';
+import { accountExportRow, accountListRow } from '../export-rows';
 import { type Cell, timeText } from '../output';
 import { oneOf, type Session } from '../session';
 import { Refused, throwIfInterrupted, UsageError } from '../terminal';
 import { addAccountChanges } from './account-changes';
 import { addLabel, labelRows } from '../label-options';
+import { ACCOUNT_EXPORT_COLUMNS, ACCOUNT_LIST_COLUMNS } from '../../../readers/sources/export-columns';
 
 const MAX_PAGE_SIZE = 1_000;
 

@@ -8,21 +8,16 @@ import {
   type TransferPage,
 } from '../../../client';
 import { csvBalance, csvEntry, csvHeader } from '../../../service/history/statement-csv';
-import { type Point } from '../../../service/text/time-text';
+import { type Point } from '../../../text/time-text';
 import { rangeEnd, rejectTimesParsedAsOffsets, wholeNumber } from '../arguments';
 import { addConsistencyOptions, type ConsistencyOptions, consistencyOf } from '../consistency';
-import {
-  kindOf,
-  TRANSFER_EXPORT_COLUMNS,
-  TRANSFER_LIST_COLUMNS,
-  transferExportRow,
-  transferListRow,
-} from '../export/export-rows';
+import { kindOf, transferExportRow, transferListRow } from '../export-rows';
 import { type Cell, timeText } from '../output';
 import { oneOf, type Session } from '../session';
 import { throwIfInterrupted } from '../terminal';
 import { TIME_BASES, basisOf } from './transfers';
 import { addLabel } from '../label-options';
+import { TRANSFER_EXPORT_COLUMNS, TRANSFER_LIST_COLUMNS } from '../../../readers/sources/export-columns';
 
 const MAX_PAGE_SIZE = 1_000;
 const SIDES = ['debit', 'credit'] as const;

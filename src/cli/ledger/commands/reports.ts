@@ -1,7 +1,7 @@
 /** The `totals` and `report` commands. */
 import { type Command } from 'commander';
 import { type Accounting, type Report, type ReportOptions, type TimeBasis } from '../../../client';
-import { type Point } from '../../../service/text/time-text';
+import { type Point } from '../../../text/time-text';
 import { point, timeMicros, wholeNumber } from '../arguments';
 import { addConsistencyOptions, consistencyOf, type ConsistencyOptions } from '../consistency';
 import { chosenLedger, LEDGER_OPTION } from '../ledger-choice';

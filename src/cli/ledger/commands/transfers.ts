@@ -9,7 +9,7 @@ import {
   type TransferOutcome,
   uuidV7,
 } from '../../../client';
-import { type Point } from '../../../service/text/time-text';
+import { type Point } from '../../../text/time-text';
 import { point, timeMicros, uint64, wholeNumber } from '../arguments';
 import { addConsistencyOptions, type ConsistencyOptions, consistencyOf } from '../consistency';
 import { runDryRun } from '../dry-run';

@@ -2,24 +2,24 @@
 import { type LedgerClient } from '../../../client';
 import { type Session } from '../session';
 import { Refused, UsageError } from '../terminal';
-import { BUILT_IN_PROFILES } from './profiles/built-in-profiles';
+import { BUILT_IN_PROFILES } from '../../../readers/profiles/built-in-profiles';
 import { type CheckedFile } from './checked-file';
-import { FilePasses } from './file-passes';
-import { checkFile } from './first-pass';
-import { profileFromOptions } from './profiles/given-profile';
+import { FilePasses } from '../../../readers/file-passes';
+import { checkFile } from './check-file';
+import { profileFromOptions } from './given-profile';
 import { dryRunImport, printTally } from './import-dry-run';
-import { detectFileFormat, type GivenProfile } from './import-input';
+import { detectFileFormat, type GivenProfile } from '../../../readers/import-input';
 import { type ImportOptions } from './import-options';
-import { type ImportProfile, withFlags } from './profiles/import-profile';
+import { type ImportProfile, withFlags } from '../../../readers/profiles/import-profile';
 import { ImportProgressLine } from './import-progress';
 import { ImportRun, type ImportTally } from './import-run';
 import { type ImportProgress, ImportState } from './import-state';
-import { saveProfile } from './profiles/profile-files';
+import { saveProfile } from './profile-files';
 import { RefusedRows } from './refused-rows';
-import { type ReaderOptions } from './row-reader';
+import { type ReaderOptions } from '../../../readers/row-reader';
 import { RowSender } from './row-sender';
-import { withInput } from './sources/opened-input';
-import { type WrittenSheet } from './sources/workbook/sheet-as-csv';
+import { withInput } from '../../../readers/sources/opened-input';
+import { type WrittenSheet } from '../../../readers/sources/workbook/sheet-as-csv';
 import { type ImportReport, printReport } from './statement/statement-report';
 
 const BULK_OPTIONS = { isBulk: true };
@@ -47,7 +47,8 @@ async function importFile(session: Session, file: string, options: ImportOptions
     const form = { isSheet: sheet !== undefined, format: options.format, folder, signal: terminal.signal };
     const input = await detectFileFormat(path, given, form);
     const defaults = { kind: profile.kind, ledger: profile.ledger, namespace: options.deriveIds };
-    const checked = await checkFile(new FilePasses(session, input, defaults), { session, options, profile, folder });
+    const passes = new FilePasses({ signal: terminal.signal, progress: session.progress }, input, defaults);
+    const checked = await checkFile(passes, { session, options, profile, folder });
     const refused =
       refusedPath === undefined
         ? undefined

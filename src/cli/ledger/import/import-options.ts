@@ -1,12 +1,12 @@
 /** The options of `ledger import`. */
 import { type Command } from 'commander';
 import { oneOf } from '../session';
-import { BUILT_IN_PROFILES } from './profiles/built-in-profiles';
-import { DATE_ORDERS } from './formats/date-format';
-import { collectLastPairs, collectWordMeanings, collectPairs } from './ids/repeated-pairs';
-import { SIGNS } from './statement/column-sign';
-import { ROW_ORDERS } from './statement/row-order';
-import { DIRECTIONS, STATUS_CHOICES } from './statement/words';
+import { BUILT_IN_PROFILES } from '../../../readers/profiles/built-in-profiles';
+import { DATE_ORDERS } from '../../../readers/formats/date-format';
+import { collectLastPairs, collectWordMeanings, collectPairs } from './repeated-pairs';
+import { SIGNS } from '../../../readers/statement/column-sign';
+import { ROW_ORDERS } from '../../../readers/statement/row-order';
+import { DIRECTIONS, STATUS_CHOICES } from '../../../readers/statement/words';
 
 export interface ImportOptions {
   readonly format?: string;

@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto';
 import { type Readable } from 'node:stream';
 import { UsageError } from '../terminal';
-import { type InputRecord } from './input-records';
-import { type ImportRow } from './import-row';
-import { RowReader, type ReaderOptions } from './row-reader';
-import { recordsOf } from './sources/record-source';
+import { type InputRecord } from '../../../readers/input-records';
+import { type ImportRow } from '../../../readers/import-row';
+import { RowReader, type ReaderOptions } from '../../../readers/row-reader';
+import { recordsOf } from '../../../readers/sources/record-source';
 
 /** Limits of one chunk. The server accepts 8,190 items per batch, and this much input text fits in one message. */
 const MAX_ROWS = 8190;

@@ -1,7 +1,7 @@
 /** Looks up how many decimal places the ledgers of some rows have. */
 import { type LedgerClient, uuidV7 } from '../../../client';
-import { type AmountOwner } from './formats/amount-format';
-import { lookUp } from './ids/known-ids';
+import { type AmountOwner } from '../../../readers/formats/amount-format';
+import { lookUp } from './known-ids';
 
 /**
  * Returns whether all these rows belong to ledgers with at least three decimal places, where `1.500` means one and a

@@ -5,8 +5,8 @@
  */
 import { type Decimal } from 'decimal.js';
 import { type LedgerClient, LedgerError } from '../../../client';
-import { type ImportRow } from './import-row';
-import { parseExact, ZERO } from './statement/exact';
+import { type ImportRow } from '../../../readers/import-row';
+import { parseExact, ZERO } from '../../../readers/statement/exact';
 
 const NAMES_PER_CALL = 1000;
 

@@ -1,13 +1,13 @@
 import { closeSync, existsSync, ftruncateSync, fstatSync, openSync, writeSync } from 'node:fs';
-import { csvCell } from '../../../service/text/csv-cell';
-import { escapeUnlessNumber, unescapeFormula } from '../../../service/text/spreadsheet-text';
+import { csvCell } from '../../../text/csv-cell';
+import { escapeUnlessNumber, unescapeFormula } from '../../../text/spreadsheet-text';
 import { UsageError } from '../terminal';
-import { REFUSED_ROW_COLUMNS, withOccurrence } from './profiles/column-mapping';
-import { csvFields } from './formats/csv-fields';
+import { REFUSED_ROW_COLUMNS, withOccurrence } from '../../../readers/profiles/column-mapping';
+import { csvFields } from '../../../readers/formats/csv-fields';
 import { type RowResult } from './row-sender';
-import { type ImportFormat } from './row-reader';
-import { formatLine } from './formats/table-layout';
-import { type TableOptions } from './formats/table-options';
+import { type ImportFormat } from '../../../readers/row-reader';
+import { formatLine } from '../../../readers/formats/table-layout';
+import { type TableOptions } from '../../../readers/formats/table-options';
 
 /**
  * The file of refused rows. Each entry has the row's line number in the input, the reason for the refusal, and the row

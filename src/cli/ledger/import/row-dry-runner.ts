@@ -10,16 +10,8 @@ import {
 } from '../../../client';
 import { formatId, normaliseId } from '../../../ledger/commands/identifiers';
 import { type Unit } from './input-chunks';
-import { type ImportRow } from './import-row';
-import {
-  linkedFailed,
-  malformed,
-  resultsByRow,
-  rowBytes,
-  type RowResult,
-  type RowSink,
-  transfersOf,
-} from './row-sender';
+import { transfersOf, type ImportRow } from '../../../readers/import-row';
+import { linkedFailed, malformed, resultsByRow, rowBytes, type RowResult, type RowSink } from './row-sender';
 
 /** Limits of one request, with the size estimated from the text. The server accepts 8,190 items and 1 MiB. */
 const MAX_ITEMS = 8190;

@@ -10,8 +10,8 @@ import { resultInfo } from '../../../ledger/commands/result-codes';
 import { type Unit } from './input-chunks';
 import { PackableRows } from './packable-rows';
 import { PartitionOrder } from './partition-order';
-import { type ImportRow, type NamedTransfer } from './import-row';
-import { transferBytes } from './ids/known-ids';
+import { type ImportRow, type NamedTransfer, transfersOf } from '../../../readers/import-row';
+import { transferBytes } from './known-ids';
 
 /** The outcome of one row. */
 export interface RowResult {
@@ -115,12 +115,6 @@ export class RowSender implements RowSink {
       return rows.map((row) => ({ row, result: 'malformed_row', message, replayed: false }));
     }
   }
-}
-
-/** Returns the transfer of a row, followed by its fee transfer if it has one. */
-export function transfersOf({ transfer, fee }: ImportRow): NamedTransfer[] {
-  if (!transfer) return [];
-  return fee ? [transfer, fee] : [transfer];
 }
 
 /**

@@ -2,15 +2,14 @@
 import { type LedgerClient } from '../../../client';
 import { minorFromText } from '../../../ledger/commands/amounts';
 import { normaliseName } from '../../../ledger/commands/identifiers';
-import { FilePasses } from '../import/file-passes';
-import { checkFile } from '../import/first-pass';
-import { detectFileFormat } from '../import/import-input';
+import { FilePasses } from '../../../readers/file-passes';
+import { checkFile } from '../import/check-file';
+import { detectFileFormat } from '../../../readers/import-input';
 import { type ImportOptions } from '../import/import-options';
-import { type ImportRow, type NamedTransfer } from '../import/import-row';
-import { profileFromOptions } from '../import/profiles/given-profile';
-import { withFlags } from '../import/profiles/import-profile';
-import { transfersOf } from '../import/row-sender';
-import { withInput } from '../import/sources/opened-input';
+import { type ImportRow, type NamedTransfer, transfersOf } from '../../../readers/import-row';
+import { profileFromOptions } from '../import/given-profile';
+import { withFlags } from '../../../readers/profiles/import-profile';
+import { withInput } from '../../../readers/sources/opened-input';
 import { type Session } from '../session';
 import { Refused, UsageError } from '../terminal';
 import { type StatementLine } from './matching';
@@ -58,7 +57,7 @@ export function readStatement(file: string, source: Source): Promise<Statement> 
         ledger: account.ledger,
         namespace: options.deriveIds ?? `reconcile:${account.name}`,
       } as const;
-      const passes = new FilePasses(session, await detectFileFormat(path, given, form), defaults);
+      const passes = new FilePasses(session.terminal, await detectFileFormat(path, given, form), defaults);
       const checked = await checkFile(passes, { session, options, profile, folder });
       checked.throwIfInvalid();
       const { statements = [] } = await checked.report(source.client, false);

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
-import { csvFields } from '../../../../src/cli/ledger/import/formats/csv-fields';
-import { RecordSplitter } from '../../../../src/cli/ledger/import/input-records';
+import { csvFields } from '../../../../src/readers/formats/csv-fields';
+import { RecordSplitter } from '../../../../src/readers/input-records';
 import { testSeed } from '../../../support/test-seed';
 
 const SPECIAL = fc.constantFrom('"', ',', '\n', '\r\n', 'a', ' ', 'é', '☃', '""', '');

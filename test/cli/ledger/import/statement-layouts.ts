@@ -1,6 +1,6 @@
 /** Statement layouts of banks and payment providers, with random choices for the details that vary among them. */
 import { writeFileSync } from 'node:fs';
-import { csvCell } from '../../../../src/service/text/csv-cell';
+import { csvCell } from '../../../../src/text/csv-cell';
 import { type SeededRandom } from '../../../support/seeded-random';
 import { camt, mt940, ofx, xmlText } from './bank-files';
 import { decimal, type Payment, pick, type Statement } from './random-statement';

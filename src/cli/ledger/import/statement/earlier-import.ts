@@ -3,12 +3,13 @@
  */
 import { type LedgerClient, type TransferView } from '../../../../client';
 import { normaliseName } from '../../../../ledger/commands/identifiers';
-import { lineId } from '../ids/derived-ids';
-import { type ImportRow, type NamedTransfer } from '../import-row';
-import { knownIds, lookUp } from '../ids/known-ids';
-import { SeenTexts } from '../ids/seen-texts';
-import { Exact } from './exact';
-import { comparableText } from './statement-ids';
+import { lineId } from '../../../../readers/ids/derived-ids';
+import { type ImportRow, type NamedTransfer } from '../../../../readers/import-row';
+import { knownIds, lookUp } from '../known-ids';
+import { SeenTexts } from '../../../../readers/ids/seen-texts';
+import { Exact } from '../../../../readers/statement/exact';
+import { comparableText } from '../../../../readers/statement/statement-ids';
+import { type EarlierMatcher } from '../../../../readers/statement/statement-reader';
 
 const LINES_PER_STEP = 1000;
 /**
@@ -22,15 +23,6 @@ const UNCLAIMED = 1;
 const CLAIMED = 2;
 /** The row now on that line resembles the transfer, but is parsed differently. */
 const CONFLICT = 3;
-
-export interface EarlierMatcher {
-  /**
-   * Returns the id under which the row was imported, or undefined if it was not.
-   * @param requiresSameLine match only the same line number, because a file of refused rows lacks the other identical
-   * rows
-   */
-  idOf(transfer: Partial<NamedTransfer>, line: number, requiresSameLine: boolean): string | undefined;
-}
 
 export class EarlierImport {
   /** Line number of each transfer, keyed by its content and occurrence number. */

@@ -1,13 +1,13 @@
 /** Detects statement rows that the ledger already has, and ids that were used by the statement of another account. */
 import { type LedgerClient, LedgerError, type TransferView } from '../../../../client';
 import { normaliseName } from '../../../../ledger/commands/identifiers';
-import { type ImportRow, type NamedTransfer } from '../import-row';
+import { transfersOf, type ImportRow, type NamedTransfer } from '../../../../readers/import-row';
 import { type Unit } from '../input-chunks';
-import { knownIds, lookUp } from '../ids/known-ids';
-import { type RowResult, type RowSink, transfersOf } from '../row-sender';
-import { Exact } from './exact';
-import { scopedId } from './statement-ids';
-import { feeOf } from './statement-reader';
+import { knownIds, lookUp } from '../known-ids';
+import { type RowResult, type RowSink } from '../row-sender';
+import { Exact } from '../../../../readers/statement/exact';
+import { scopedId } from '../../../../readers/statement/statement-ids';
+import { feeOf } from '../../../../readers/statement/statement-reader';
 
 type RowState = 'new' | 'paid' | 'foreign';
 

@@ -1,12 +1,12 @@
 /** Transfers the opening balance of a statement to an account that has no earlier transfers. */
 import { type BalanceView, type LedgerClient } from '../../../../client';
 import { UsageError } from '../../terminal';
-import { type ImportRow, type NamedTransfer } from '../import-row';
+import { type ImportRow, type NamedTransfer } from '../../../../readers/import-row';
 import { type Unit } from '../input-chunks';
 import { type RowResult, type RowSink } from '../row-sender';
-import { formatDecimal } from './exact';
-import { type AccountFigures } from './statement-audit';
-import { openingId } from './statement-ids';
+import { formatDecimal } from '../../../../readers/statement/exact';
+import { type AccountFigures } from '../../../../readers/statement/statement-audit';
+import { openingId } from '../../../../readers/statement/statement-ids';
 import { balancesOf } from './statement-report';
 
 /**

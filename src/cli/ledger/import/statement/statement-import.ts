@@ -1,109 +1,51 @@
 /** The steps of a statement import between the first pass over the file and sending its rows. */
-import { join } from 'node:path';
 import { type LedgerClient, LedgerError } from '../../../../client';
 import { type Session } from '../../session';
-import { UsageError } from '../../terminal';
-import { FileCheck } from '../file-check';
-import { type FilePasses, interruptedError } from '../file-passes';
+import { type FilePasses, interruptedError } from '../../../../readers/file-passes';
 import { type ImportOptions } from '../import-options';
-import { type ImportProfile } from '../profiles/import-profile';
 import { chunksOf } from '../input-chunks';
-import { ValidationErrors } from '../validation-errors';
-import { RowReader } from '../row-reader';
+import { ValidationErrors } from '../../../../readers/validation-errors';
 import { type RowSink } from '../row-sender';
 import { RowDryRunner } from '../row-dry-runner';
-import { withReversedRows } from '../sources/reversed-rows';
-import { type TableOptions } from '../formats/table-options';
-import { type Ambiguity } from './column-survey';
 import { EarlierImport } from './earlier-import';
 import { ImportedRows } from './imported-rows';
 import { openingRows, WithOpeningRows } from './opening-balance';
-import { RowOrder } from './row-order';
-import { type AccountFigures, StatementAudit } from './statement-audit';
+import { type AccountFigures } from '../../../../readers/statement/statement-audit';
 import { type ImportReport, requireClosingBalances, statementReport } from './statement-report';
 import { type CheckedFile } from '../checked-file';
-import { type ImportRow } from '../import-row';
+import { type ImportRow } from '../../../../readers/import-row';
+import { type ScannedFile } from '../../../../readers/scanned-file';
+import { checkAccounts } from '../account-check';
 
-export interface StatementContext {
-  readonly session: Session;
-  readonly options: ImportOptions;
-  readonly profile: ImportProfile;
-  /** Directory for temporary files. */
-  readonly folder: string;
-  readonly isRefusedRowsFile: boolean;
-}
-
-/** Throws a UsageError if the meaning of a column is ambiguous. */
-export async function checkStatement(first: FilePasses, context: StatementContext): Promise<CheckedFile> {
-  const { profile, folder, isRefusedRowsFile } = context;
-  const { table } = first.reader;
-  if (!table?.statement) throw new Error('The file is not a statement.');
-  table.statement.amounts.decide();
-  const { inferredColumns, ambiguities } = table.statement.survey.finish();
-  if (profile.direction && !inferredColumns.has('direction') && !table.mapping.map.has('direction')) {
-    throw new UsageError(
-      'import: it is not clear which column has the words of --direction; add --map direction=COLUMN',
-    );
-  }
-  const columns = [...inferredColumns].map(([field, number]) => [field, [`#${number}`]] as const);
-  const decided = { ...table, mapping: { ...table.mapping, map: new Map([...table.mapping.map, ...columns]) } };
-  let passes = first.with({ ...first.file, table: decided });
-  const isReversed = !isRefusedRowsFile && (await isNewestFirst(passes, decided, profile));
-  if (isReversed) passes = passes.with(await withReversedRows(passes.file, passes.records(), join(folder, 'reversed')));
-  const statement = new CheckedStatement(passes, context);
-  await statement.audit(ambiguities, isReversed);
-  return statement;
-}
-
-async function isNewestFirst(passes: FilePasses, table: TableOptions, { order }: ImportProfile): Promise<boolean> {
-  if (order !== undefined) return order === 'newest-first';
-  const observer = new RowOrder(table.dates);
-  const reader = new RowReader(passes.reader, { statement: observer });
-  for await (const records of passes.records()) for (const record of records) reader.read(record);
-  // Never reverse a file with transactions: a retried transaction must have its rows in the same order.
-  return observer.isNewestFirst && !reader.has('transaction');
-}
-
-class CheckedStatement implements CheckedFile {
-  private readonly errors = new ValidationErrors();
-  private readonly check: FileCheck;
-  private readonly notes: string[] = [];
-  private figures: readonly AccountFigures[] = [];
+export class CheckedStatement implements CheckedFile {
+  passes: FilePasses;
+  readonly skipped: number;
+  private readonly notes: string[];
   private openings: readonly ImportRow[] = [];
 
   constructor(
-    public passes: FilePasses,
-    private readonly context: StatementContext,
+    private readonly scanned: ScannedFile,
+    private readonly figures: readonly AccountFigures[],
+    private readonly context: { readonly session: Session; readonly options: ImportOptions },
   ) {
-    this.check = new FileCheck(passes.reader, this.errors);
-  }
-
-  get skipped(): number {
-    return this.check.skipped;
-  }
-
-  async audit(ambiguities: readonly Ambiguity[], isReversed: boolean): Promise<void> {
-    const { profile, isRefusedRowsFile } = this.context;
-    const audit = new StatementAudit(this.errors, profile['ignore-balances'] !== true && !isRefusedRowsFile);
-    await this.check.read(this.passes.records(), false, audit);
-    audit.finish(ambiguities);
-    this.figures = audit.figures;
-    if (isReversed) this.notes.push('the newest row comes first, so the rows are imported from the last to the first');
-    this.notes.push(...audit.notes);
+    this.passes = scanned.passes;
+    this.skipped = scanned.skipped;
+    this.notes = [...scanned.notes];
   }
 
   throwIfInvalid(): void {
-    this.errors.throwIfAny();
+    this.scanned.errors.throwIfAny();
   }
 
   async prepare(client: LedgerClient, isResumed: boolean): Promise<void> {
     const { options } = this.context;
+    const { check, errors } = this.scanned;
     const validatesWholeFile = !isResumed && !options.rowByRow;
-    if (validatesWholeFile) await this.check.finish(client);
-    const mismatch = this.errors.firstMismatch;
+    if (validatesWholeFile) await checkAccounts(client, check, errors);
+    const mismatch = errors.firstMismatch;
     if (mismatch !== undefined) this.notes.push(`the file does not add up: ${mismatch}`);
     await this.findEarlierImport(client);
-    const firstRow = (account: string): ImportRow['transfer'] => this.check.firstTransferOf(account);
+    const firstRow = (account: string): ImportRow['transfer'] => check.firstTransferOf(account);
     this.openings = await openingRows(client, this.figures, firstRow, options.openingBalance);
     if (options.checkBalance || (validatesWholeFile && !options.dryRun)) await this.dryRunAllRows(client);
   }
@@ -118,7 +60,7 @@ class CheckedStatement implements CheckedFile {
 
   private async findEarlierImport(client: LedgerClient): Promise<void> {
     const { namespace, table } = this.passes.reader;
-    const { contentIdSample, lastLine } = this.check;
+    const { contentIdSample, lastLine } = this.scanned.check;
     if (namespace === undefined || !contentIdSample || table?.statement?.isBankFile === true) return;
     const earlier = await EarlierImport.find(client, namespace, lastLine, contentIdSample);
     if (!earlier) return;

@@ -5,8 +5,8 @@
 import { type BalanceView, type LedgerClient, LedgerError } from '../../../../client';
 import { type Output } from '../../output';
 import { Refused } from '../../terminal';
-import { formatDecimal } from './exact';
-import { type AccountFigures } from './statement-audit';
+import { formatDecimal } from '../../../../readers/statement/exact';
+import { type AccountFigures } from '../../../../readers/statement/statement-audit';
 
 /** Maximum number of accounts in the report. A journal can have many more than a user would read. */
 const MAX_REPORTED = 100;

@@ -1,0 +1,78 @@
+import { type LedgerClient, uuidV7 } from '../../../client';
+import { type FileCheck, type NamedRow } from '../../../readers/file-check';
+import { type ValidationErrors } from '../../../readers/validation-errors';
+
+const NAMES_PER_CALL = 1000;
+const MAX_LEDGERS = 1000;
+const LEDGER_CODE = /^[\w.-]{1,32}$/;
+/** Transfers per dry run, well within its limits of 8,190 items and 1 MiB. */
+const MAX_DRY_RUN_TRANSFERS = 1000;
+const NOT_FOUND_RESULTS: ReadonlySet<string> = new Set([
+  'debit_account_not_found',
+  'credit_account_not_found',
+  'ledger_not_found',
+]);
+
+/** Checks the accounts in the file against the ledger. Throws Refused if any check of the file has failed. */
+export async function checkAccounts(
+  client: LedgerClient,
+  { accounts }: FileCheck,
+  errors: ValidationErrors,
+): Promise<void> {
+  const names = [...accounts.keys()];
+  const found = new Set<string>();
+  for (let i = 0; i < names.length; i += NAMES_PER_CALL) {
+    for (const { name } of await client.accountHandles(names.slice(i, i + NAMES_PER_CALL))) found.add(name);
+  }
+  const unknown = [...new Set([...accounts].filter(([name]) => !found.has(name)).map(([, row]) => row))];
+  const absent = await absentLedgers(client, unknown, errors);
+  const rows = unknown.filter(({ transfer: { ledger } }) => ledger === undefined || !absent.has(ledger));
+  for (let i = 0; i < rows.length; i += MAX_DRY_RUN_TRANSFERS) {
+    const part = rows.slice(i, i + MAX_DRY_RUN_TRANSFERS);
+    // The dry run accepts unknown accounts if their ledger opens accounts automatically. The amount is irrelevant
+    // here, and has not been parsed yet.
+    const transfers = part.map(({ transfer: { debitAccount, creditAccount, ledger } }) => ({
+      id: uuidV7(),
+      amount: '1',
+      ...(ledger === undefined ? {} : { ledger }),
+      debitAccount: debitAccount ?? '',
+      creditAccount: creditAccount ?? '',
+    }));
+    const outcome = await client.dryRun({ transfers });
+    for (const [n, { result, message }] of outcome.transfers.entries()) {
+      const { line = 0, transfer } = part[n] ?? {};
+      if (!NOT_FOUND_RESULTS.has(result)) continue;
+      const name = result === 'credit_account_not_found' ? transfer?.creditAccount : transfer?.debitAccount;
+      const ledger = transfer?.ledger;
+      const advice = ledger === undefined ? `: open it, or add --ledger CODE if the ledger opens accounts` : '';
+      errors.add(line, `${result}: ${message} (${name}${ledger === undefined ? '' : `, ${ledger}`})${advice}`);
+    }
+  }
+  errors.throwIfAny();
+}
+
+/** Returns the ledgers that don't exist, and records an error for each at the first line that mentions it. */
+async function absentLedgers(
+  client: LedgerClient,
+  rows: readonly NamedRow[],
+  errors: ValidationErrors,
+): Promise<ReadonlySet<string>> {
+  const first = new Map<string, number>();
+  for (const { line, transfer } of rows) {
+    const { ledger } = transfer;
+    if (ledger !== undefined && !first.has(ledger) && first.size < MAX_LEDGERS) first.set(ledger, line);
+  }
+  const codes = [...first.keys()].filter((code) => LEDGER_CODE.test(code));
+  if (codes.length === 0) return new Set();
+  const candidates = [...new Set([...codes, ...codes.map((code) => code.toUpperCase())])];
+  // Probe each ledger with a dry run that opens an account in it, which fails if the ledger does not exist.
+  const accounts = candidates.map((ledger) => ({ name: uuidV7(), ledger }));
+  const outcome = await client.dryRun({ accounts });
+  const absent = new Set(candidates.filter((_, i) => outcome.accounts[i]?.result === 'ledger_not_found'));
+  for (const code of codes.filter((each) => absent.has(each))) {
+    const upper = code.toUpperCase();
+    const advice = absent.has(upper) ? '' : `; did you mean ${upper}? Add --set ledger=${upper}`;
+    errors.add(first.get(code) ?? 0, `ledger_not_found: There is no ledger ${code}${advice}`);
+  }
+  return absent;
+}

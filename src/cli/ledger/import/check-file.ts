@@ -1,0 +1,42 @@
+import { type FilePasses } from '../../../readers/file-passes';
+import { scanFile } from '../../../readers/first-pass';
+import { type ImportProfile } from '../../../readers/profiles/import-profile';
+import { type Session } from '../session';
+import { checkAccounts } from './account-check';
+import { type CheckedFile } from './checked-file';
+import { type ImportOptions } from './import-options';
+import { haveThreeDecimals } from './ledger-scales';
+import { CheckedStatement } from './statement/statement-import';
+import { VerbatimRows } from './verbatim-rows';
+
+interface CheckContext {
+  readonly session: Session;
+  readonly options: ImportOptions;
+  readonly profile: ImportProfile;
+  /** Directory for temporary files. */
+  readonly folder: string;
+}
+
+/** Scans the file, and adds the checks that need the cluster. Throws a UsageError if its format is ambiguous. */
+export async function checkFile(first: FilePasses, context: CheckContext): Promise<CheckedFile> {
+  const { session, options, profile, folder } = context;
+  const scanned = await scanFile(first, {
+    profile,
+    folder,
+    isResumed: options.resume,
+    statementFlags: { 'opening-balance': options.openingBalance, 'check-balance': options.checkBalance || undefined },
+    haveThreeDecimals: (owners) => session.connected((client) => haveThreeDecimals(client, owners)),
+  });
+  const { passes, skipped, check, errors, notes, figures } = scanned;
+  if (figures) return new CheckedStatement(scanned, figures, context);
+  return {
+    passes,
+    skipped,
+    throwIfInvalid: () => errors.throwIfAny(),
+    prepare: async (client, isResumed) => {
+      if (!isResumed && !options.rowByRow) await checkAccounts(client, check, errors);
+    },
+    wrapSink: (client, sink) => new VerbatimRows(client, sink),
+    report: () => Promise.resolve({ notes }),
+  };
+}

@@ -1,0 +1,20 @@
+import { type GivenProfile } from '../../../readers/import-input';
+import { type ImportOptions } from './import-options';
+import { type ImportProfile, PROFILE_SCHEMA } from '../../../readers/profiles/import-profile';
+import { loadProfile } from './profile-files';
+
+/**
+ * Returns the settings given as flags, and the profile named by `--profile`. Every profile key has a flag of the same
+ * name.
+ */
+export function profileFromOptions(options: ImportOptions): GivenProfile {
+  const given = options as unknown as Readonly<Record<string, unknown>>;
+  const flags = Object.keys(PROFILE_SCHEMA.shape).map((flag) => [
+    flag,
+    given[flag.replace(/-(.)/g, (_, letter: string) => letter.toUpperCase())],
+  ]);
+  return {
+    named: options.profile === undefined ? {} : loadProfile(options.profile),
+    flags: Object.fromEntries(flags.filter(([, value]) => value !== undefined)) as ImportProfile,
+  };
+}

@@ -1,0 +1,73 @@
+/** Finds out which ids the ledger already knows, without using any of them up. */
+import { type LedgerClient, LedgerError, type TransferView, whyUnsendable } from '../../../client';
+import { normaliseId } from '../../../ledger/commands/identifiers';
+import { type NamedTransfer } from '../../../readers/import-row';
+
+/** A dry run blocks the node while it runs, so requests stay well below its limits of 8,190 items and 1 MiB. */
+const MAX_ITEMS = 1000;
+const MAX_BYTES = 640 * 1024;
+const CONCURRENT_LOOKUPS = 100;
+
+/** `different` means that the id belongs to a transfer with different content. */
+export type IdState = 'done' | 'refused' | 'different';
+
+/** Estimates the size of a transfer in a request. */
+export function transferBytes({ id, debitAccount = '', creditAccount = '', metadata }: NamedTransfer): number {
+  return id.length + debitAccount.length + creditAccount.length + (metadata?.length ?? 0) + 60;
+}
+
+/** Returns the state of each id that the ledger already knows. Uses dry runs, each of which checks many ids. */
+export async function knownIds(
+  client: LedgerClient,
+  all: readonly NamedTransfer[],
+): Promise<ReadonlyMap<string, IdState>> {
+  const known = new Map<string, IdState>();
+  const sendable = all.filter((transfer) => whyUnsendable(transfer) === undefined);
+  const counts = new Map<string, number>();
+  for (const { id } of sendable) counts.set(id, (counts.get(id) ?? 0) + 1);
+  // Remove duplicates, because the second use of an id within one dry run would look like a replay.
+  const distinct = [...new Map(sendable.map((transfer) => [transfer.id, transfer])).values()];
+  for (const transfers of requestsOf(distinct)) {
+    const outcome = await client.dryRun({ transfers });
+    for (const [i, { result, replayed }] of outcome.transfers.entries()) {
+      const { id } = transfers[i] as NamedTransfer;
+      if (result.startsWith('exists') || (replayed && counts.get(id) !== 1)) known.set(id, 'different');
+      else if (replayed) known.set(id, result === 'ok' ? 'done' : 'refused');
+    }
+  }
+  return known;
+}
+
+function* requestsOf(transfers: readonly NamedTransfer[]): Generator<NamedTransfer[]> {
+  let request: NamedTransfer[] = [];
+  let bytes = 0;
+  for (const transfer of transfers) {
+    request.push(transfer);
+    bytes += transferBytes(transfer);
+    if (request.length < MAX_ITEMS && bytes < MAX_BYTES) continue;
+    yield request;
+    request = [];
+    bytes = 0;
+  }
+  if (request.length > 0) yield request;
+}
+
+/**
+ * Looks up transfers and returns them in the order of the ids. An element is undefined if the transfer doesn't exist or
+ * the caller may not read its accounts.
+ */
+export async function lookUp(client: LedgerClient, ids: readonly string[]): Promise<(TransferView | undefined)[]> {
+  const lookUpOne = async (id: string): Promise<TransferView | undefined> => {
+    try {
+      return normaliseId(id) === undefined ? undefined : await client.getTransfer(id);
+    } catch (error) {
+      if (error instanceof LedgerError && ['NOT_FOUND', 'PERMISSION_DENIED'].includes(error.code)) return undefined;
+      throw error;
+    }
+  };
+  const views: (TransferView | undefined)[] = [];
+  for (let i = 0; i < ids.length; i += CONCURRENT_LOOKUPS) {
+    views.push(...(await Promise.all(ids.slice(i, i + CONCURRENT_LOOKUPS).map(lookUpOne))));
+  }
+  return views;
+}

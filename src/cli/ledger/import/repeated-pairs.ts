@@ -1,0 +1,49 @@
+/** Parsers for repeatable flags of the form `NAME=TEXT`. */
+import { UsageError } from '../terminal';
+
+type Texts<T> = Readonly<Record<string, T>>;
+
+function split(option: string, example: string, pair: string): readonly [name: string, text: string] {
+  const at = pair.indexOf('=');
+  if (at < 1) throw new UsageError(`${option}: "${pair}" is not ${example}`);
+  return [pair.slice(0, at), pair.slice(at + 1)];
+}
+
+/** Returns a parser that collects all values of a repeated name. */
+export function collectPairs(
+  option: string,
+  example: string,
+): (pair: string, before?: Texts<string | string[]>) => Texts<string | string[]> {
+  return (pair, before = {}) => {
+    const [name, text] = split(option, example, pair);
+    const earlier = Object.hasOwn(before, name) ? before[name] : undefined;
+    return { ...before, [name]: earlier === undefined ? text : [earlier, text].flat() };
+  };
+}
+
+/**
+ * Returns a parser that keeps only the last value of a repeated name, so that a later flag can override a script's
+ * default.
+ */
+export function collectLastPairs(
+  option: string,
+  example: string,
+): (pair: string, before?: Texts<string>) => Texts<string> {
+  return (pair, before = {}) => {
+    const [name, text] = split(option, example, pair);
+    return { ...before, [name]: text };
+  };
+}
+
+/** Returns a parser for `WORD=MEANING`, where the meaning is one of `choices` and the word may be empty. */
+export function collectWordMeanings(
+  option: string,
+  choices: readonly string[],
+): (pair: string, before?: Texts<string>) => Texts<string> {
+  return (pair, before = {}) => {
+    const at = pair.lastIndexOf('=');
+    const meaning = pair.slice(at + 1);
+    if (at >= 0 && choices.includes(meaning)) return { ...before, [pair.slice(0, at)]: meaning };
+    throw new UsageError(`${option}: "${pair}" is not ${choices.map((choice) => `WORD=${choice}`).join(' or ')}`);
+  };
+}

@@ -1,0 +1,52 @@
+/**
+ * The import trims whitespace and a spreadsheet's leading quote from ids, but earlier releases sent them exactly as
+ * written. If the ledger already knows the untrimmed spelling, this sink keeps it, so that the row is not paid again.
+ */
+import { type LedgerClient } from '../../../client';
+import { type ImportRow, type NamedTransfer } from '../../../readers/import-row';
+import { type Unit } from './input-chunks';
+import { knownIds, lookUp } from './known-ids';
+import { type RowResult, type RowSink } from './row-sender';
+
+export class VerbatimRows implements RowSink {
+  constructor(
+    private readonly client: LedgerClient,
+    private readonly next: RowSink,
+  ) {}
+
+  async submit(units: readonly Unit[], isWholeInput: boolean): Promise<RowResult[]> {
+    const rows = units.flatMap((unit) => unit.rows.filter(({ verbatim, transfer }) => verbatim && transfer));
+    if (rows.length === 0) return this.next.submit(units, isWholeInput);
+    const probes = rows.flatMap(({ transfer, verbatim }) =>
+      transfer && verbatim?.id !== undefined ? [{ ...transfer, id: verbatim.id }] : [],
+    );
+    const known = new Set((await knownIds(this.client, probes)).keys());
+    const references = [...new Set(rows.flatMap(({ verbatim }) => verbatim?.pendingId ?? verbatim?.reverses ?? []))];
+    for (const [i, view] of (await lookUp(this.client, references)).entries()) if (view) known.add(references[i] ?? '');
+    const respelled = units.map((unit) => ({ ...unit, rows: unit.rows.map((row) => withKnownIds(row, known)) }));
+    return this.next.submit(await this.withKnownTransactions(respelled), isWholeInput);
+  }
+
+  /** Looks up the first transfer of each transaction to find out which spelling of the transaction id was used. */
+  private async withKnownTransactions(units: readonly Unit[]): Promise<Unit[]> {
+    const candidates = units.filter(
+      ({ rows: [first] }) => first?.transfer && first.verbatim?.transaction !== undefined,
+    );
+    const views = await lookUp(
+      this.client,
+      candidates.map(({ rows }) => rows[0]?.transfer?.id ?? ''),
+    );
+    const verbatim = new Set(
+      candidates.filter(({ rows }, i) => views[i]?.transaction === rows[0]?.verbatim?.transaction),
+    );
+    return units.map((unit) =>
+      verbatim.has(unit) ? { ...unit, transaction: unit.rows[0]?.verbatim?.transaction ?? '' } : unit,
+    );
+  }
+}
+
+function withKnownIds(row: ImportRow, known: ReadonlySet<string>): ImportRow {
+  if (!row.transfer || !row.verbatim) return row;
+  const kept = Object.entries(row.verbatim).filter(([field, id]) => field !== 'transaction' && known.has(id));
+  return { ...row, transfer: { ...row.transfer, ...(Object.fromEntries(kept) as Partial<NamedTransfer>) } };
+}

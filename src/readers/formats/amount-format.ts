@@ -1,0 +1,203 @@
+/** Parses the amounts of a CSV file, which may have a decimal comma, thousands separators or a currency. */
+import { UsageError } from '../../errors/command-errors';
+
+export type DecimalMark = 'point' | 'comma';
+
+interface Example {
+  readonly line: number;
+  readonly text: string;
+}
+
+const THOUSANDS_SEPARATOR = `[ \\u00a0\\u202f'’]`;
+/** Matches plain numbers such as `1234`, `1234.5`, `.5` and `5.`. */
+const PLAIN = /^(?:\d+|\d*\.\d+|\d+\.)$/;
+/** Matches numbers such as 1.500 or 1,500, whose separator could be a decimal mark or a thousands separator. */
+const AMBIGUOUS = /^[1-9]\d{0,2}([.,])\d{3}$/;
+const WITH_DECIMAL_POINT = new RegExp(
+  `^(?:\\d{1,3}(?:(?:,\\d{2})*,\\d{3}|(?:${THOUSANDS_SEPARATOR}\\d{3})+)|\\d*)(?:\\.\\d*)?$`,
+);
+/**
+ * Matches numbers with a decimal comma. A thousands group never starts with zero, so 0.500 does not match: it has a
+ * decimal point.
+ */
+const WITH_DECIMAL_COMMA = new RegExp(
+  `^(?:[1-9]\\d{0,2}(?:(?:\\.\\d{3})+|(?:${THOUSANDS_SEPARATOR}\\d{3})+)|\\d*)(?:,\\d*)?$`,
+);
+const CURRENCY = /^(?:([A-Z]{3}|[$€£¥])\s*)?([\d.,\s'’]*\d[\d.,\s'’]*?)(?:\s*([A-Z]{3}|[$€£¥]))?$/;
+const SYMBOLS: Readonly<Record<string, string>> = { $: 'USD', '€': 'EUR', '£': 'GBP', '¥': 'JPY' };
+
+/** Matches a leading or trailing minus sign, including the Unicode variants that spreadsheets and documents use. */
+const MINUS = /^[-\u2212\u2012\u2013]|[-\u2212\u2012\u2013]$/;
+const SIGN_AFTER_CURRENCY = /^([A-Z]{3}|[$€£¥]) *([-\u2212])/;
+
+interface Signed {
+  readonly isNegative: boolean;
+  /** The amount without its sign. */
+  readonly text: string;
+}
+
+const EXPONENT = /(\d)([.,])(\d+)E\+?(\d{1,2})$/i;
+
+/**
+ * Expands scientific notation: `1.23450E+03` becomes 1234.50. `1.23457E+09` is left unchanged, because a spreadsheet
+ * has dropped digits from it.
+ */
+function withoutExponent(input: string): string {
+  return input.replace(EXPONENT, (whole, first: string, point: string, digits: string, exponent: string) => {
+    const shift = Number(exponent);
+    return digits.length < shift ? whole : `${first}${digits.slice(0, shift)}${point}${digits.slice(shift)}`;
+  });
+}
+
+/** Separates the sign from an amount. Supports `-5`, `5-`, `(5)`, `$-5` and `+5`. */
+export function splitSign(input: string): Signed {
+  const text = withoutExponent(input.trim()).replace(SIGN_AFTER_CURRENCY, '$2$1');
+  const inner = /^\((.+)\)$/.exec(text)?.[1];
+  if (inner !== undefined) return { isNegative: true, text: inner.trim() };
+  if (MINUS.test(text)) return { isNegative: true, text: text.replace(MINUS, '').trim() };
+  return { isNegative: false, text: text.startsWith('+') ? text.slice(1).trim() : text };
+}
+
+/** The fields of a row from which its ledger can be determined. */
+export interface AmountOwner {
+  readonly account?: string | undefined;
+  readonly ledger?: string | undefined;
+  /** The id of the transfer that the row posts or reverses. */
+  readonly transfer?: string | undefined;
+}
+
+/** Maximum number of owners to record, so that they can all be looked up in one call. */
+const MAX_OWNERS = 1000;
+
+export interface Amount {
+  /** A plain decimal if the input could be parsed. Otherwise the original text, which the ledger will refuse. */
+  readonly text: string;
+  /** The currency code or symbol next to the number. */
+  readonly currency?: string;
+}
+
+/**
+ * Detects the decimal mark from all amounts in a file, then parses them. On its own, `1.500` could be 1.5 or 1500, but
+ * a single `12.50` elsewhere in the file resolves the ambiguity.
+ */
+export class AmountFormat {
+  private point: Example | undefined;
+  private comma: Example | undefined;
+  private ambiguous: Example | undefined;
+  private lastAmbiguousLine = 0;
+  private hasAmbiguousComma = false;
+  private readonly owners = new Map<string, AmountOwner>();
+
+  /** @param mark the value of `--decimal` */
+  constructor(private mark: DecimalMark | undefined) {}
+
+  learn(input: string, line: number): void {
+    const text = PLAIN.test(input) ? input : (CURRENCY.exec(splitSign(input).text)?.[2] ?? '').trim();
+    if (!/[.,]/.test(text)) return;
+    if (AMBIGUOUS.test(text)) {
+      this.ambiguous ??= { line, text };
+      this.lastAmbiguousLine = line;
+      this.hasAmbiguousComma ||= text.includes(',');
+    } else if (WITH_DECIMAL_COMMA.test(text)) this.comma ??= { line, text };
+    else if (WITH_DECIMAL_POINT.test(text)) this.point ??= { line, text };
+  }
+
+  /** Records the owner of a row that has an ambiguous amount. Call this after `learn` has seen the row's amounts. */
+  noteOwner(line: number, owner: AmountOwner): void {
+    if (line !== this.lastAmbiguousLine || this.owners.size >= MAX_OWNERS) return;
+    this.owners.set(JSON.stringify(owner), owner);
+  }
+
+  /**
+   * The owners of rows with ambiguous amounts such as `1.500`. Empty if something else in the file determines the
+   * decimal mark.
+   */
+  get ambiguousOwners(): readonly AmountOwner[] {
+    return this.mark || this.point || this.comma || this.hasAmbiguousComma ? [] : [...this.owners.values()];
+  }
+
+  /**
+   * Chooses the decimal mark. Throws a UsageError if the file is ambiguous.
+   * @param implied the mark implied by the ledgers of `ambiguousOwners`
+   */
+  decide(implied?: DecimalMark): void {
+    this.mark ??= implied;
+    const { point, comma, ambiguous } = this;
+    if (this.mark !== undefined) return;
+    const advice = 'add --decimal point or --decimal comma';
+    if (point && comma) {
+      const both = `line ${point.line} has ${point.text}, line ${comma.line} has ${comma.text}`;
+      throw new UsageError(`import: amounts are written in two ways: ${both}; ${advice}`);
+    }
+    if (ambiguous && !point && !comma) {
+      const digits = ambiguous.text.replace(/[.,]/, '');
+      const plain = ambiguous.text.replace(',', '.');
+      throw new UsageError(
+        `import: line ${ambiguous.line}: ${ambiguous.text} could be ${digits} or ${plain}; ${advice}`,
+      );
+    }
+    this.mark = comma ? 'comma' : 'point';
+  }
+
+  /** The `--decimal` option that was inferred from other rows. Undefined if the file has no ambiguous amounts. */
+  get inferredOption(): string | undefined {
+    return this.ambiguous && `--decimal ${this.mark ?? 'point'}`;
+  }
+
+  read(input: string): Amount {
+    if (PLAIN.test(input) && this.mark !== 'comma') return { text: normalizeDecimal(input) };
+    const { isNegative, text: unsigned } = splitSign(input);
+    const [, before, number, after] = isNegative ? [] : (CURRENCY.exec(unsigned) ?? []);
+    const form = this.mark === 'comma' ? WITH_DECIMAL_COMMA : WITH_DECIMAL_POINT;
+    if (number === undefined || !form.test(number) || (before !== undefined && after !== undefined)) {
+      return { text: input.trim() };
+    }
+    const [whole = '', fraction = ''] = number.split(this.mark === 'comma' ? ',' : '.');
+    const text = normalizeDecimal(`${whole.replace(/\D/g, '')}.${fraction}`);
+    const currency = before ?? after;
+    return currency === undefined ? { text } : { text, currency };
+  }
+
+  /** Like `read`, but accepts negative amounts and returns them with a leading minus sign. */
+  readSigned(input: string): Amount {
+    const { isNegative, text } = splitSign(input);
+    const amount = this.read(text);
+    return isNegative ? { ...amount, text: `-${amount.text}` } : amount;
+  }
+}
+
+/** Converts a currency such as `usd`, `EUR` or `$` to a ledger code. */
+export function currencyCode(text: string): string {
+  const input = text.trim();
+  return SYMBOLS[input] ?? (/^[a-z]{3}$/i.test(input) ? input.toUpperCase() : input);
+}
+
+/**
+ * Normalizes `.5` and `5.`, which databases and spreadsheets produce, to `0.5` and `5`. Other numbers are unchanged.
+ */
+function normalizeDecimal(text: string): string {
+  const full = text.startsWith('.') ? `0${text}` : text;
+  return full.endsWith('.') ? full.slice(0, -1) : full;
+}
+
+const symbols = new Map<string, string>();
+
+/**
+ * Returns whether the currency next to an amount matches the ledger. For example, both `$` and `CAD` match the ledger
+ * CAD.
+ */
+export function isCurrencyOf(ledger: string, currency: string): boolean {
+  if (currencyCode(currency) === ledger) return true;
+  if (!/^[A-Z]{3}$/.test(ledger)) return false;
+  let symbol = symbols.get(ledger);
+  if (symbol === undefined) {
+    const parts = new Intl.NumberFormat('en', {
+      style: 'currency',
+      currency: ledger,
+      currencyDisplay: 'narrowSymbol',
+    }).formatToParts(1);
+    symbol = parts.find(({ type }) => type === 'currency')?.value ?? '';
+    symbols.set(ledger, symbol);
+  }
+  return symbol === currency;
+}

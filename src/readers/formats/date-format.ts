@@ -1,0 +1,146 @@
+/** Parses the dates of a CSV file, which may put either the day or the month first. */
+import { calendarMicros, readTime } from '../../text/time-text';
+import { UsageError } from '../../errors/command-errors';
+import { monthNamed } from './month-names';
+import { splitZone, type TimeZone } from './time-zone';
+
+export const DATE_ORDERS = ['ymd', 'dmy', 'mdy'] as const;
+export type DateOrder = (typeof DATE_ORDERS)[number];
+
+const NUMERIC_DATE = /^(\d{1,2})([/.-])(\d{1,2})\2(\d{4}|\d\d)(?:[ ,T]+(.+))?$/;
+/** Matches dates with a month name, such as `23-Jan-25`, `23. März 2025`, `23JAN2025` and `January 23rd, 2025`. */
+const DATE_WITH_MONTH_NAME =
+  /^(?:(\d{1,2})\.?(?:st|nd|rd|th)?[ /-]?(?:de )?(\p{L}{3,})\.?,?[ /-]?(?:de )?|(\p{L}{3,})\.?[ /-](\d{1,2})(?:st|nd|rd|th)?,?[ /-])(\d{4}|\d\d)(?:[ ,]+(.+))?$/iu;
+const YEAR_FIRST = /^((?:19|20)\d\d)(?:(\d\d)(\d\d)|\.(\d\d?)\.(\d\d?)\.?)(?: +(.+))?$/;
+const WEEKDAY = /^(?:mon|tue|wed|thu|fri|sat|sun)[a-z]*\.?,? +/i;
+const CLOCK = /^(\d{1,2})(:\d\d(?::\d\d(?:[.,]\d+)?)?) *([AP])\.?M\.?( *[+-]\d\d:\d\d)?$/i;
+
+/** Returns whether a cell looks like a date, in any field order, rather than free text. */
+export function looksLikeDate(text: string): boolean {
+  const bare = text.replace(WEEKDAY, '');
+  return /^\d+(?:[-/.]\d|T\d|[-/.]?$| \d)/.test(bare) || DATE_WITH_MONTH_NAME.test(bare);
+}
+
+interface Example {
+  readonly line: number;
+  readonly text: string;
+}
+
+/** Detects from all dates in a file whether the day or the month comes first, then parses them. */
+export class DateFormat {
+  private dayFirst: Example | undefined;
+  private monthFirst: Example | undefined;
+  private ambiguous: Example | undefined;
+  /** Whether any row has a date. */
+  hasAny = false;
+  /** Caches the last result, because consecutive rows often have the same date. */
+  private lastRead: { readonly given: string; readonly time: number | string } | undefined;
+  private lastLocal: { readonly given: string; readonly time: number } | undefined;
+
+  /**
+   * @param order the value of `--dates`
+   * @param zone time zone for times that don't specify one (default: UTC)
+   * @param acceptsCompactDates whether `20240531` is a date. In the ledger's own format, a plain number is in
+   * microseconds.
+   */
+  constructor(
+    private order: DateOrder | undefined,
+    private readonly zone: TimeZone | undefined,
+    private readonly acceptsCompactDates: boolean,
+  ) {}
+
+  learn(given: string, line: number): void {
+    const text = given.trim().replace(WEEKDAY, '');
+    this.hasAny ||= text !== '';
+    const [, first = '', separator, second = '', year = ''] = NUMERIC_DATE.exec(text) ?? [];
+    if (separator === undefined) return;
+    const mayBeginWithYear = year.length === 2 && Number(year) <= 31 && separator !== '.' && Number(second) <= 12;
+    if (mayBeginWithYear) {
+      this.ambiguous ??= { line, text };
+      return;
+    }
+    // No country uses dots as separators with the month first.
+    if (separator === '.' || Number(first) > 12) this.dayFirst ??= { line, text };
+    else if (Number(second) > 12) this.monthFirst ??= { line, text };
+    else if (first !== second) this.ambiguous ??= { line, text };
+  }
+
+  /** Chooses the date order. Throws a UsageError if the file is ambiguous. */
+  decide(): void {
+    const { dayFirst, monthFirst, ambiguous } = this;
+    if (this.order !== undefined) return;
+    const advice = 'add --dates dmy (day first) or --dates mdy (month first)';
+    if (dayFirst && monthFirst) {
+      const both = `line ${dayFirst.line} has ${dayFirst.text}, line ${monthFirst.line} has ${monthFirst.text}`;
+      throw new UsageError(`import: dates are written in two ways: ${both}; ${advice}`);
+    }
+    if (ambiguous && !dayFirst && !monthFirst) {
+      throw new UsageError(`import: line ${ambiguous.line}: ${ambiguous.text} is an ambiguous date; ${advice}`);
+    }
+    this.order = monthFirst ? 'mdy' : 'dmy';
+  }
+
+  /** The `--dates` option that was inferred from other rows. Undefined if the file has no ambiguous dates. */
+  get inferredOption(): string | undefined {
+    return this.ambiguous && `--dates ${this.order ?? 'dmy'}`;
+  }
+
+  /** Returns microseconds since the Unix epoch, or the error message. */
+  read(given: string): number | string {
+    if (this.lastRead?.given !== given) this.lastRead = { given, time: this.parse(given) };
+    return this.lastRead.time;
+  }
+
+  private parse(given: string): number | string {
+    const { text, name, zone = this.zone } = splitZone(given.trim().replace(WEEKDAY, ''));
+    if (name !== undefined && !zone) {
+      return `${JSON.stringify(given)} has the zone ${name}, which is unknown or ambiguous: add --time-zone, such as Europe/London`;
+    }
+    const iso = this.iso(text) ?? text;
+    return readTime(zone?.withOffset(iso) ?? iso);
+  }
+
+  /** Returns the wall-clock time in the text, ignoring `--time-zone`, or 0 if the text is not a valid time. */
+  localTime(given: string): number {
+    if (this.lastLocal?.given === given) return this.lastLocal.time;
+    const { text } = splitZone(given.trim().replace(WEEKDAY, ''));
+    const micros = readTime(this.iso(text) ?? text);
+    this.lastLocal = { given, time: typeof micros === 'number' ? micros : 0 };
+    return this.lastLocal.time;
+  }
+
+  private iso(text: string): string | undefined {
+    const digits = YEAR_FIRST.exec(text);
+    if (digits && (this.order === 'ymd' || this.acceptsCompactDates || text.includes('.'))) {
+      return toIsoText(digits[1], digits[2] ?? digits[4], digits[3] ?? digits[5], digits[6]);
+    }
+    const numbers = NUMERIC_DATE.exec(text);
+    if (numbers) {
+      const [, first = '', , second, last = '', clock] = numbers;
+      if (this.order === 'ymd') return last.length === 2 ? toIsoText(fullYear(first), second, last, clock) : undefined;
+      const year = fullYear(last);
+      return this.order === 'mdy' ? toIsoText(year, first, second, clock) : toIsoText(year, second, first, clock);
+    }
+    const [, day, month, otherMonth, otherDay, year = '', clock] = DATE_WITH_MONTH_NAME.exec(text) ?? [];
+    const number = year === '' ? undefined : monthNamed(month ?? otherMonth ?? '');
+    if (number === undefined) return undefined;
+    if (this.order === 'ymd' && day !== undefined && year.length === 2)
+      return toIsoText(fullYear(day), String(number), year, clock);
+    return toIsoText(fullYear(year), String(number), day ?? otherDay, clock);
+  }
+}
+
+/** Expands a two-digit year: `24` is 2024 and `85` is 1985, because the ledger stores no times before 1970. */
+function fullYear(digits: string): string {
+  if (digits.length > 2) return digits;
+  return Number(digits) < 70 ? `20${digits.padStart(2, '0')}` : `19${digits}`;
+}
+
+function toIsoText(year = '', month = '', day = '', clock?: string): string | undefined {
+  const date = `${year}-${month}-${day}`;
+  if (calendarMicros(date) === undefined) return undefined;
+  if (clock === undefined) return date;
+  const [, hour, rest = '', meridiem, zone = ''] = CLOCK.exec(clock) ?? [];
+  if (hour === undefined) return `${date} ${clock}`;
+  return `${date} ${(Number(hour) % 12) + (meridiem?.toLowerCase() === 'p' ? 12 : 0)}${rest}${zone}`;
+}

@@ -1,0 +1,156 @@
+/** Detects the layout of a table: its separator and its header line, which may follow some title rows. */
+import { UsageError } from '../../errors/command-errors';
+import { AmountFormat, type DecimalMark } from './amount-format';
+import { csvFields } from './csv-fields';
+import { columnName, splitCurrency } from '../profiles/column-mapping';
+import { DateFormat, type DateOrder } from './date-format';
+import { type ImportProfile, mappingOf, namedColumns } from '../profiles/import-profile';
+import { ACCOUNT_COLUMNS, TRANSFER_COLUMNS } from '../row-columns';
+import { ColumnSurvey } from '../statement/column-survey';
+import { StatementAmounts } from '../statement/row-amounts';
+import { directionWords, statusWords } from '../statement/words';
+import { type StatementRules, type TableLayout, type TableOptions } from './table-options';
+import { TimeZone } from './time-zone';
+
+const SEPARATORS = [',', ';', '\t', '|'];
+/** Number of lines searched for the header. */
+const MAX_TITLE_ROWS = 50;
+const KNOWN_COLUMNS = new Set([...TRANSFER_COLUMNS.keys(), ...ACCOUNT_COLUMNS.keys()]);
+
+/**
+ * Matches the first line of a file of refused rows, which records the formats if those rows alone would be ambiguous.
+ */
+const FORMAT_LINE = /^"?read with(?: --decimal (point|comma))?(?: --dates (ymd|dmy|mdy))?/;
+
+/** Returns the line that `FORMAT_LINE` matches, or an empty string if none is needed. */
+export function formatLine({ amounts, dates }: TableOptions): string {
+  const options = [amounts.inferredOption, dates.inferredOption].filter((option) => option !== undefined);
+  return options.length === 0 ? '' : `read with ${options.join(' ')}\n`;
+}
+
+/** @param head the start of the file */
+export function tableOptions(head: string, profile: ImportProfile, isBankFile: boolean): TableOptions {
+  const given = mappingOf(profile);
+  const [, decimal, dates] = FORMAT_LINE.exec(head.replace(/^\ufeff/, '')) ?? [];
+  const zone = profile['time-zone'];
+  const layout = layoutOf(head, namedColumns(given), profile.columns);
+  // Columns that have only a number and no name cannot be recognized, so unmapped ones are ignored.
+  const isNumbered = layout.names !== undefined && profile.columns === undefined;
+  const mapping =
+    isNumbered || /^\ufeff?(?:.*\n)?line.result.message.1.2\b/.test(head) ? { ...given, ignoresColumns: true } : given;
+  const isStatement = mapping.map.has('own_account') || mapping.set.has('own_account');
+  const amounts = new AmountFormat(profile.decimal ?? (decimal as DecimalMark | undefined));
+  return {
+    layout,
+    amounts,
+    dates: new DateFormat(
+      profile.dates ?? (dates as DateOrder | undefined),
+      zone === undefined ? undefined : new TimeZone(zone),
+      isStatement,
+    ),
+    hasQuotes: profile.quotes !== 'none',
+    mapping,
+    ...(isStatement ? { statement: statementRules(amounts, profile, isBankFile) } : {}),
+    isLearning: false,
+  };
+}
+
+function statementRules(format: AmountFormat, profile: ImportProfile, isBankFile: boolean): StatementRules {
+  const directions = directionWords(profile.direction);
+  const statuses = statusWords(profile.status);
+  const amounts = new StatementAmounts(format, directions, profile);
+  return { amounts, directions, statuses, survey: new ColumnSurvey(directions, statuses), isBankFile };
+}
+
+/**
+ * @param head the start of the file
+ * @param named the columns that the mapping refers to
+ * @param columns the value of `--columns`
+ */
+function layoutOf(head: string, named: ReadonlySet<string>, columns: string | undefined): TableLayout {
+  const lines = head.replace(/^\ufeff/, '').split(/\r?\n/, MAX_TITLE_ROWS);
+  const first = lines.findIndex((line) => line.trim() !== '');
+  if (first < 0) throw new UsageError('import: the file is empty');
+  const refused = lines.slice(0, 2).findIndex((line) => /^line([,;\t|])result\1message\1/.test(line));
+  if (refused >= 0) return { separator: lines[refused]?.[4] ?? ',', headerLine: refused + 1 };
+  const hint = /^"?sep=(.)"?$/i.exec(lines[0] ?? '')?.[1];
+  const separators = hint === undefined ? SEPARATORS : [hint];
+  const header = headerIn(lines, separators, named);
+  const hasNumbers = [...named].some((name) => /^\d+$/.test(name));
+  if (columns !== undefined || (hasNumbers && (!header || header.looksLikeData))) {
+    return headerlessLayout(lines, hint === undefined ? first : 1, separators, columns?.split(','));
+  }
+  if (header && !(header.looksLikeData && header.known === 1)) return header;
+  const firstLinePreview = JSON.stringify((lines[first] ?? '').slice(0, 100));
+  const advice = 'If the file has none, name its columns, as with --columns Date,Description,Amount';
+  const other = `Columns of transfers: ${[...TRANSFER_COLUMNS.keys()].join(', ')}. --map from=Sender renames one`;
+  throw new UsageError(`import: no header found; line ${first + 1} is ${firstLinePreview}. ${advice}. ${other}`);
+}
+
+interface Header extends TableLayout {
+  /** Number of column names in the line that the import recognizes. */
+  readonly known: number;
+  /**
+   * Whether the line contains a date or an amount. If so, a word such as "Credit" in it may be a value and not a column
+   * name.
+   */
+  readonly looksLikeData: boolean;
+}
+
+function headerIn(
+  lines: readonly string[],
+  separators: readonly string[],
+  named: ReadonlySet<string>,
+): Header | undefined {
+  const isKnown = (name: string): boolean =>
+    KNOWN_COLUMNS.has(name) || named.has(name) || named.has(splitCurrency(name)?.name ?? '');
+  let best: Header | undefined;
+  for (const [i, line] of lines.entries()) {
+    for (const separator of separators) {
+      const fields = csvFields(line, separator);
+      if (typeof fields === 'string') continue;
+      const known = fields.map(columnName).filter(isKnown).length;
+      if (known > (best?.known ?? 0))
+        best = { separator, headerLine: i + 1, known, looksLikeData: fields.some(isFigure) };
+    }
+  }
+  return best;
+}
+
+function isFigure(cell: string): boolean {
+  return /^[\s\d.,/:+()$€£-]*\d[\s\d.,/:+()$€£-]*$/.test(cell);
+}
+
+/**
+ * Detects the layout of a file without a recognized header. Picks the separator that splits the most lines into the
+ * same number of columns.
+ */
+function headerlessLayout(
+  lines: readonly string[],
+  first: number,
+  separators: readonly string[],
+  names: string[] | undefined,
+): TableLayout {
+  // A comma may also be a decimal mark, so the other separators win a tie.
+  const candidates = [...separators].reverse().flatMap((separator) => {
+    const rows = lines
+      .map((line) => csvFields(line, separator))
+      .map((cells) => (typeof cells === 'string' ? [] : cells));
+    const widths = [...new Set(rows.map(({ length }) => length))].filter((width) => width >= (names?.length ?? 2));
+    return widths.map((width) => ({
+      separator,
+      rows,
+      width,
+      count: rows.filter(({ length }) => length === width).length,
+    }));
+  });
+  const [best] = candidates.sort((a, b) => b.count - a.count);
+  if (!best) throw new UsageError(`import: no line of the file has ${names?.length ?? 'several'} columns`);
+  const { separator, rows, width } = best;
+  const start = rows.findIndex((cells, i) => i >= first && (cells.length === width || cells.some(isFigure)));
+  // Column numbers can also be used with a file whose header has no recognized names.
+  const hasHeader = !/\d/.test(lines[start] ?? '') && /\d/.test(lines[start + 1] ?? '');
+  if (hasHeader && names === undefined) return { separator, headerLine: start + 1 };
+  const numbers = Array.from({ length: width }, (_, i) => names?.[i] ?? String(i + 1));
+  return { separator, headerLine: start + 1, names: numbers };
+}

@@ -1,0 +1,130 @@
+/** Resolves time zone offsets for times that are written without one. */
+import { calendarMicros } from '../../text/time-text';
+import { UsageError } from '../../errors/command-errors';
+
+const FIXED = /^(?:UTC|GMT)?([+-])(\d{1,2})(?::?(\d\d))?$/i;
+const MS_PER_HOUR = 3_600_000;
+
+/** Zone abbreviations. RFC 5322 defines the American ones, and the others are unambiguous worldwide. */
+const ABBREVIATIONS: Readonly<Record<string, string>> = {
+  EST: '-05:00',
+  EDT: '-04:00',
+  CST: '-06:00',
+  CDT: '-05:00',
+  MST: '-07:00',
+  MDT: '-06:00',
+  PST: '-08:00',
+  PDT: '-07:00',
+  WET: '+00:00',
+  WEST: '+01:00',
+  CET: '+01:00',
+  CEST: '+02:00',
+  EET: '+02:00',
+  EEST: '+03:00',
+  MEZ: '+01:00',
+  MESZ: '+02:00',
+  MSK: '+03:00',
+  SAST: '+02:00',
+  HKT: '+08:00',
+  SGT: '+08:00',
+  JST: '+09:00',
+  KST: '+09:00',
+  AWST: '+08:00',
+  ACST: '+09:30',
+  ACDT: '+10:30',
+  AEST: '+10:00',
+  AEDT: '+11:00',
+  NZST: '+12:00',
+  NZDT: '+13:00',
+  BRT: '-03:00',
+  AKST: '-09:00',
+  AKDT: '-08:00',
+  HST: '-10:00',
+};
+
+const TRAILING_ZONE = /(?<=[\dM]) +\(?((?:UTC|GMT)[+-][\d:]+|[A-Z]{3,4}|[A-Z]+(?:\/[\w+-]+){1,2})\)?$/i;
+/** Size limit of the zone cache. There are about 600 zone names. */
+const MAX_ZONES = 1000;
+const zones = new Map<string, TimeZone | undefined>();
+
+export interface ZonedText {
+  /** The text without the zone name. */
+  readonly text: string;
+  readonly name?: string;
+  /** Undefined if there is no name, or if it is unknown or, like BST and IST, stands for several zones. */
+  readonly zone?: TimeZone | undefined;
+}
+
+/** Separates a trailing zone name from a time, as in `07:45 PST`, `07:45 GMT+1` and `07:45 America/Los_Angeles`. */
+export function splitZone(text: string): ZonedText {
+  const found = TRAILING_ZONE.exec(text);
+  const name = found?.[1];
+  if (!found || name === undefined) return { text };
+  if (!zones.has(name) && zones.size < MAX_ZONES) zones.set(name, zoneNamed(name));
+  return { text: text.slice(0, found.index), name, zone: zones.get(name) };
+}
+
+function zoneNamed(name: string): TimeZone | undefined {
+  const offset = /^(?:UTC|GMT)$/i.test(name) ? '+00:00' : ABBREVIATIONS[name.toUpperCase()];
+  // Reject other abbreviations, because Intl would guess: it reads BST as Bangladesh.
+  if (offset === undefined && /^[A-Z]+$/i.test(name)) return undefined;
+  try {
+    return new TimeZone(offset ?? name);
+  } catch (error) {
+    if (error instanceof UsageError) return undefined;
+    throw error;
+  }
+}
+
+/** A time zone as given to `--time-zone`, such as `Europe/Paris`, `UTC` or `+02:00`. */
+export class TimeZone {
+  private readonly fixed: string | undefined;
+  private readonly names: Intl.DateTimeFormat | undefined;
+  /** Caches the offset of the most recently used hour, because consecutive rows have similar times. */
+  private last = { hour: Number.NaN, offset: '' };
+
+  constructor(name: string) {
+    const [, sign, hours = '', minutes = '00'] = FIXED.exec(name.trim()) ?? [];
+    if (sign !== undefined && Number(hours) <= 14 && Number(minutes) < 60) {
+      this.fixed = `${sign}${hours.padStart(2, '0')}:${minutes}`;
+      return;
+    }
+    try {
+      this.names = new Intl.DateTimeFormat('en-US', { timeZone: name.trim(), timeZoneName: 'longOffset' });
+    } catch {
+      throw new UsageError(`--time-zone: "${name}" is unknown: write a name such as Europe/Paris, or +02:00`);
+    }
+  }
+
+  /** Appends the zone's offset to a time in the format of `readTime`, unless it already has an offset. */
+  withOffset(text: string): string {
+    let local: number | undefined;
+    calendarMicros(text, (clock) => (local = clock) * 0);
+    if (local === undefined) return text;
+    return `${/\d[T ] *\d/i.test(text) ? text : `${text} 00:00`}${this.offsetAt(local)}`;
+  }
+
+  /** @param local the local wall-clock time, in milliseconds as if it were UTC */
+  private offsetAt(local: number): string {
+    if (this.fixed !== undefined) return this.fixed;
+    const hour = Math.floor(local / MS_PER_HOUR);
+    if (hour !== this.last.hour) {
+      // Look up the offset twice: near a daylight saving change, the first guess may be from the wrong side of the
+      // change.
+      const guess = this.offsetOf(local);
+      this.last = { hour, offset: this.offsetOf(local - offsetToMs(guess)) };
+    }
+    return this.last.offset;
+  }
+
+  private offsetOf(instant: number): string {
+    const parts = this.names?.formatToParts(instant) ?? [];
+    const name = parts.find(({ type }) => type === 'timeZoneName')?.value ?? '';
+    return name.replace('GMT', '') || '+00:00';
+  }
+}
+
+function offsetToMs(offset: string): number {
+  const [hours = 0, minutes = 0, seconds = 0] = offset.slice(1).split(':').map(Number);
+  return (offset.startsWith('-') ? -1000 : 1000) * ((hours * 60 + minutes) * 60 + seconds);
+}

@@ -1,0 +1,22 @@
+/** Finds the ids in a row whose parsed form differs from the text in the file. */
+import { unescapeFormula } from '../../text/spreadsheet-text';
+import { type VerbatimIds } from '../import-row';
+
+/** The columns that hold ids, with their fields. */
+export const ID_COLUMNS: ReadonlyMap<string, keyof VerbatimIds> = new Map([
+  ['id', 'id'],
+  ['request_id', 'id'],
+  ['pending_id', 'pendingId'],
+  ['reverses', 'reverses'],
+  ['transaction', 'transaction'],
+]);
+
+export function verbatimIdsIn(entries: Iterable<readonly [string, unknown]>): VerbatimIds | undefined {
+  let found: VerbatimIds | undefined;
+  for (const [name, text] of entries) {
+    const field = ID_COLUMNS.get(name);
+    if (field === undefined || typeof text !== 'string' || unescapeFormula(text).trim() === text) continue;
+    found = { ...found, [field]: text };
+  }
+  return found;
+}

@@ -1,0 +1,70 @@
+import { type InputRecord } from './input-records';
+
+/** The fields that the columns of a file can set. They have the names and meanings of the client's `TransferInput`. */
+export interface NamedTransfer {
+  readonly id: string;
+  readonly debitAccount?: string;
+  readonly creditAccount?: string;
+  readonly amount?: string;
+  readonly ledger?: string;
+  readonly code?: number;
+  readonly userData?: bigint;
+  readonly metadata?: Uint8Array;
+  readonly kind?: 'plain' | 'pending' | 'post' | 'void';
+  readonly pendingId?: string;
+  readonly timeoutMs?: number;
+  readonly balancing?: boolean;
+  readonly reverses?: string;
+  readonly effectiveTime?: number;
+  readonly importedTime?: number;
+}
+
+/** Likewise for the client's `AccountInput`. */
+export interface NamedAccount {
+  readonly name: string;
+  readonly ledger: string;
+  readonly minBalance?: string | null;
+  readonly maxBalance?: string;
+  readonly userData?: bigint;
+  readonly metadata?: Uint8Array;
+  readonly importedTime?: number;
+}
+
+/** Ids exactly as they appear in the file, if that differs from their parsed (trimmed) form. */
+export type VerbatimIds = Readonly<Partial<Record<'id' | 'pendingId' | 'reverses' | 'transaction', string>>>;
+
+/** Describes where the id of a statement row comes from. */
+export interface RowOrigin {
+  /** The account that the statement belongs to. */
+  readonly own: string;
+  /** Whether the id comes from the file. */
+  readonly hasBankId: boolean;
+  readonly hasContentId: boolean;
+  /** Position among the rows with identical content, starting at 1. */
+  readonly occurrence: number | undefined;
+}
+
+/** A parsed row: a transfer, an account, or an error. */
+export interface ImportRow {
+  readonly record: InputRecord;
+  readonly transfer?: NamedTransfer;
+  /** Fee transfer, applied atomically with `transfer`. */
+  readonly fee?: NamedTransfer;
+  readonly account?: NamedAccount;
+  readonly parseError?: string;
+  /** The original line number for a row from a file of refused rows, otherwise the line of the record. */
+  readonly line: number;
+  /**
+   * Id of the row's transaction. Empty if it has none, and undefined if that is unknown because the row cannot be
+   * parsed.
+   */
+  readonly transaction: string | undefined;
+  readonly verbatim?: VerbatimIds;
+  readonly origin?: RowOrigin;
+}
+
+/** Returns the transfer of a row, followed by its fee transfer if it has one. */
+export function transfersOf({ transfer, fee }: ImportRow): NamedTransfer[] {
+  if (!transfer) return [];
+  return fee ? [transfer, fee] : [transfer];
+}

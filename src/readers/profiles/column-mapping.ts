@@ -1,0 +1,341 @@
+/** Maps the columns of a file to fields, and decides which rows are imported. */
+import { unescapeFormula } from '../../text/spreadsheet-text';
+import { UsageError } from '../../errors/command-errors';
+import { type Columns, RowError } from '../row-values';
+
+/** Normalizes a column name. For example, `From Account` and `from-account` both become `from_account`. */
+export function columnName(text: string): string {
+  return text
+    .normalize('NFKC')
+    .trim()
+    .toLowerCase()
+    .replace(/[\s-]+/g, '_');
+}
+
+/**
+ * The rules given by `--map`, `--set`, `--only` and `--skip`. Field and column names are normalized by `columnName`.
+ */
+export interface MappingRules {
+  /** Candidate columns for each field. The first one that exists in the file is used. */
+  readonly map: ReadonlyMap<string, readonly string[]>;
+  /** Fields of `map` that may be missing from the file. In a profile, their column list ends with an empty name. */
+  readonly optional: ReadonlySet<string>;
+  /** Value of each field when no column provides one. `{Column}` is replaced by the value of that column. */
+  readonly set: ReadonlyMap<string, string>;
+  /**
+   * Required values by column or field name. A row is imported only if it has one of the values in each of these
+   * columns.
+   */
+  readonly only: ReadonlyMap<string, readonly string[]>;
+  /** Excluded values by column or field name. A row that has one of them is skipped. */
+  readonly skip: ReadonlyMap<string, readonly string[]>;
+  readonly ignoresColumns: boolean;
+}
+
+/** Fields whose column is never guessed among several candidates, because a wrong choice would move wrong amounts. */
+const NEVER_GUESSED = new Set(['amount', 'debit', 'credit', 'fee', 'net', 'currency']);
+/** Fields that hold money. Their header may include a currency, as in `Amount (EUR)` or `Betrag in €`. */
+const MONEY_FIELDS = new Set(['amount', 'debit', 'credit', 'balance', 'owed']);
+const WITH_CURRENCY = /^(.+?)(?:_(?:in_|en_)?|_?[([])([a-z]{3}|[$€£¥]|euros?)[)\]]?$/;
+const CURRENCIES: ReadonlySet<string> = new Set(Intl.supportedValuesOf('currency'));
+const OCCURRENCE = / \(occurrence (\d+)\)$/;
+/** Columns prepended to a row in the file of refused rows, once for each time the row was refused. */
+export const REFUSED_ROW_COLUMNS = ['line', 'result', 'message'];
+
+/**
+ * Appends the occurrence number to a message. The id of a statement row depends on how many identical rows precede it,
+ * so the file of refused rows must preserve that number.
+ */
+export function withOccurrence(message: string, occurrence = 1): string {
+  return occurrence === 1 ? message : `${message} (occurrence ${occurrence})`;
+}
+
+interface Condition {
+  readonly column: number;
+  readonly texts: readonly RegExp[];
+  /** True if matching rows are included, false if they are excluded. */
+  readonly isIncluded: boolean;
+}
+
+/** A sequence of literal strings and indexes of the columns whose values are inserted between them. */
+type Template = readonly (string | number)[];
+
+/**
+ * The mapping rules applied to the header of one file. The constructor throws a UsageError if they don't match the
+ * header.
+ */
+export class HeaderMapping {
+  private readonly names: readonly string[];
+  /** Index of the file's first original column, after any columns prepended to refused rows. */
+  private readonly firstColumn: number;
+  private readonly sources: { readonly field: string; readonly column: number }[] = [];
+  private readonly templates: { readonly field: string; readonly column: number; readonly parts: Template }[] = [];
+  private readonly conditions: readonly Condition[];
+  private readonly unnamed: readonly number[];
+  /** The currency named in the header of the amount column, if any. */
+  currency: string | undefined;
+
+  /** @param implicit fields that are mapped automatically to a column of the same name */
+  constructor(
+    private readonly given: readonly string[],
+    private readonly implicit: Columns,
+    private readonly rules: MappingRules,
+  ) {
+    this.names = given.map(columnName);
+    let firstColumn = 0;
+    while (REFUSED_ROW_COLUMNS.every((name, i) => this.names[firstColumn + i] === name))
+      firstColumn += REFUSED_ROW_COLUMNS.length;
+    this.firstColumn = firstColumn;
+    for (const [field, columns] of rules.map) this.addSource(field, columns);
+    for (const [field, text] of rules.set) this.addTemplate(field, text);
+    this.conditions = [
+      ...this.conditionsOf('--only', rules.only, true),
+      ...this.conditionsOf('--skip', rules.skip, false),
+    ];
+    this.addImplicitSources();
+    this.unnamed = rules.ignoresColumns ? [] : [...this.names.keys()].filter((i) => this.names[i] === '');
+  }
+
+  get width(): number {
+    return this.given.length;
+  }
+
+  get isRefusedRowsFile(): boolean {
+    return this.firstColumn > 0;
+  }
+
+  /** Returns whether a column or a `--set` value provides this field. */
+  has(field: string): boolean {
+    return this.columnOf(field) !== undefined || (this.rules.set.get(field) ?? '') !== '';
+  }
+
+  /** Returns whether the field is provided, or was deliberately disabled with an empty `--set` value. */
+  isDecided(field: string): boolean {
+    return this.has(field) || this.rules.set.has(field);
+  }
+
+  cellOf(field: string, cells: readonly string[]): string | undefined {
+    return cells[this.columnOf(field) ?? -1];
+  }
+
+  /** Returns whether `--only` or `--skip` filters on the column of this field. */
+  isFiltered(field: string): boolean {
+    return this.conditions.some(({ column }) => column === this.columnOf(field));
+  }
+
+  /** Returns whether a filter on the column of this field excludes the row. */
+  isExcludedBy(field: string, cells: readonly string[]): boolean {
+    return this.conditions.some((condition) => condition.column === this.columnOf(field) && !passes(condition, cells));
+  }
+
+  /** Returns the columns that are neither mapped to a field nor used by `--skip`. */
+  unusedColumns(): { readonly index: number; readonly title: string }[] {
+    // The column that names the counter account, such as a type column, counts as unused because it may also indicate
+    // the direction.
+    const used = this.sources.filter(({ field }) => field !== 'counter_account');
+    const usedColumns = new Set(
+      [...used, ...this.conditions.filter(({ isIncluded }) => !isIncluded)].map(({ column }) => column),
+    );
+    return [...this.names.keys()]
+      .filter((index) => index >= this.firstColumn && !usedColumns.has(index))
+      .map((index) => ({ index, title: this.given[index]?.trim() || String(this.numberOf(index)) }));
+  }
+
+  /** Returns the 1-based number by which users refer to a column. */
+  numberOf(index: number): number {
+    return index - this.firstColumn + 1;
+  }
+
+  /** For a refused row, returns its occurrence number among the identical rows of the original statement. */
+  occurrenceIn(cells: readonly string[]): number | undefined {
+    return this.firstColumn === 0 ? undefined : Number(OCCURRENCE.exec(cells[this.firstColumn - 1] ?? '')?.[1] ?? 1);
+  }
+
+  /** For a refused row, returns its line number in the original file. */
+  lineIn(cells: readonly string[]): number | undefined {
+    const text = this.firstColumn === 0 ? '' : (cells[this.firstColumn - REFUSED_ROW_COLUMNS.length] ?? '');
+    return /^\d{1,15}$/.test(text) ? Number(text) : undefined;
+  }
+
+  /**
+   * Returns whether the row passes `--only` and `--skip`. A row that is too short to have the column passes, so that
+   * its error is reported.
+   */
+  accepts(cells: readonly string[]): boolean {
+    return this.conditions.every((condition) => passes(condition, cells));
+  }
+
+  /** Returns the cells of the given fields exactly as they appear in the file. */
+  rawEntriesOf(cells: readonly string[], fields: ReadonlyMap<string, unknown>): [string, string][] {
+    const entries: [string, string][] = [];
+    for (const { field, column } of this.sources) if (fields.has(field)) entries.push([field, cells[column] ?? '']);
+    return entries;
+  }
+
+  /** Returns the fields of a row as pairs of name and value. */
+  entriesOf(cells: readonly string[]): [string, string][] {
+    const entries: [string, string][] = [];
+    for (const { field, column } of this.sources) entries.push([field, textOf(cells, column)]);
+    for (const { field, column, parts } of this.templates) {
+      if ((cells[column] ?? '').trim() === '') entries.push([field, fill(parts, cells)]);
+    }
+    return entries;
+  }
+
+  /** Throws a row error if the columns of the row don't match the header. */
+  checkShape(cells: readonly string[]): void {
+    if (cells.length < this.width || !isBlank(cells.slice(this.width))) {
+      throw new RowError(`the row has ${cells.length} fields, the header ${this.width}`);
+    }
+    const unnamedColumn = this.unnamed.find((column) => (cells[column] ?? '').trim() !== '');
+    if (unnamedColumn !== undefined) throw new RowError(`column ${unnamedColumn + 1} has no name`);
+  }
+
+  private columnOf(field: string): number | undefined {
+    return this.sources.find((source) => source.field === field)?.column;
+  }
+
+  private addSource(field: string, columns: readonly string[]): void {
+    let found = [...new Set(columns)].filter((name) => this.indexOf(name) >= 0);
+    if (found.length === 0 && MONEY_FIELDS.has(field)) {
+      found = this.names.filter((name) => columns.includes(splitCurrency(name)?.name ?? ''));
+    }
+    const [first] = found;
+    if (first === undefined) {
+      if (this.rules.optional.has(field)) return;
+      throw new UsageError(
+        `import: the file has no column ${columns.join(' or ')} for ${field}; ${this.describeColumns()}`,
+      );
+    }
+    if (found.length > 1 && NEVER_GUESSED.has(field)) {
+      const names = found.map((name) => this.given[this.indexOf(name)]?.trim()).join(' or ');
+      throw new UsageError(`import: ${field} could be in column ${names}: say which with --map ${field}=COLUMN`);
+    }
+    if (['amount', 'debit', 'credit'].includes(field)) this.currency ??= splitCurrency(first)?.currency;
+    // Some banks have two currency columns with the same name, one after the balance and one after the amount. Use the
+    // latter.
+    const afterAmount = (this.columnOf('amount') ?? -2) + 1;
+    const isAfterAmount = field === 'currency' && this.names[afterAmount] === first;
+    this.sources.push({ field, column: isAfterAmount ? afterAmount : this.uniqueIndexOf(first) });
+  }
+
+  private addTemplate(field: string, text: string): void {
+    if (text === '') return;
+    const column = this.columnOf(field) ?? -1;
+    const parts = text.split(/\{([^{}]*)\}/).map((part, i) => (i % 2 === 0 ? part : this.placeholder(field, part)));
+    this.templates.push({ field, column, parts });
+  }
+
+  /** Resolves a placeholder such as `{Type|Description}` to the first of these columns that exists in the file. */
+  private placeholder(field: string, text: string): number {
+    const name = text
+      .split('|')
+      .map(columnName)
+      .find((each) => this.indexOf(each) >= 0);
+    if (name !== undefined) return this.uniqueIndexOf(name);
+    throw new UsageError(`import: the file has no column ${text} for ${field}; ${this.describeColumns()}`);
+  }
+
+  private conditionsOf(option: string, rules: MappingRules['only'], isIncluded: boolean): Condition[] {
+    return [...rules].map(([name, texts]) => {
+      const fieldColumn = this.columnOf(name);
+      if (this.indexOf(name) < 0 && fieldColumn === undefined) {
+        throw new UsageError(`import: the file has no column ${name} for ${option}; ${this.describeColumns()}`);
+      }
+      const column = this.indexOf(name) < 0 ? (fieldColumn ?? 0) : this.uniqueIndexOf(name);
+      return { column, texts: texts.map(patternOf), isIncluded };
+    });
+  }
+
+  private addImplicitSources(): void {
+    const { map, set, ignoresColumns } = this.rules;
+    const used = new Set([...this.sources, ...this.conditions].map(({ column }) => column));
+    for (const { parts } of this.templates) for (const part of parts) if (typeof part === 'number') used.add(part);
+    for (const [column, name] of this.names.entries()) {
+      if (column < this.firstColumn || name === '') continue;
+      // Columns mapped to debit or credit take precedence over a column that just happens to be called Amount.
+      if (name === 'amount' && (this.has('debit') || this.has('credit'))) continue;
+      if (this.implicit.has(name) && !map.has(name) && !set.has(name)) {
+        if (this.names.indexOf(name, this.firstColumn) !== column) {
+          throw new UsageError('import: a column name appears in the header twice');
+        }
+        this.sources.push({ field: name, column });
+      } else if (!used.has(column) && !ignoresColumns) {
+        const known = [...this.implicit.keys()].join(', ');
+        const problem = `import: ${JSON.stringify(this.given[column])} in the header is not a known column`;
+        throw new UsageError(
+          `${problem}; the known columns are ${known}. Use --map from=COLUMN to map a column to a field, or --ignore-columns to skip unknown columns`,
+        );
+      }
+    }
+  }
+
+  /**
+   * Returns the index of a column given by name or by 1-based position, or -1. A number prefixed with `#` is always a
+   * position.
+   */
+  private indexOf(name: string): number {
+    const named = this.names.indexOf(name, this.firstColumn);
+    if (named >= 0 || !/^#?[1-9]\d*$/.test(name)) return named;
+    const index = this.firstColumn + Number(name.replace('#', '')) - 1;
+    return index < this.width ? index : -1;
+  }
+
+  private uniqueIndexOf(name: string): number {
+    const at = this.indexOf(name);
+    if (this.names.lastIndexOf(name) <= at) return at;
+    throw new UsageError(`import: the header has the column ${this.given[at]?.trim()} twice; name it by its number`);
+  }
+
+  private describeColumns(): string {
+    const names = this.given.slice(this.firstColumn).map((name) => name.trim());
+    return `it has ${names.filter((name) => name !== '').join(', ')}`;
+  }
+}
+
+export function isBlank(cells: readonly string[]): boolean {
+  return cells.every((cell) => cell.trim() === '');
+}
+
+/**
+ * Splits a column name such as `amount_(eur)` into the bare name and the currency.
+ * @param name a name normalized by `columnName`
+ */
+export function splitCurrency(name: string): { readonly name: string; readonly currency: string } | undefined {
+  const [, bare, given = ''] = WITH_CURRENCY.exec(name) ?? [];
+  const currency = given.startsWith('euro') ? 'EUR' : given.toUpperCase();
+  return bare !== undefined && (currency.length === 1 || CURRENCIES.has(currency))
+    ? { name: bare, currency }
+    : undefined;
+}
+
+function passes({ column, texts, isIncluded }: Condition, cells: readonly string[]): boolean {
+  if (column >= cells.length) return true;
+  const text = textOf(cells, column).trim();
+  return texts.some((pattern) => pattern.test(text)) === isIncluded;
+}
+
+function textOf(cells: readonly string[], column: number): string {
+  const text = cells[column] ?? '';
+  return text.startsWith("'") ? unescapeFormula(text) : text;
+}
+
+/** Fills in a template. Returns an empty string if all the columns it refers to are empty. */
+function fill(parts: Template, cells: readonly string[]): string {
+  const isEmpty =
+    parts.length > 1 && parts.every((part) => typeof part === 'string' || textOf(cells, part).trim() === '');
+  if (isEmpty) return '';
+  return parts
+    .map((part) => (typeof part === 'string' ? part : textOf(cells, part).trim()))
+    .join('')
+    .trim();
+}
+
+/** Returns a case-insensitive pattern that matches the whole text, with `*` as a wildcard. */
+export function patternOf(text: string): RegExp {
+  const escaped = text
+    .trim()
+    .split('*')
+    .map((part) => part.replace(/[\\^$.|?+()[\]{}]/g, '\\$&'));
+  return new RegExp(`^${escaped.join('.*')}$`, 'isu');
+}

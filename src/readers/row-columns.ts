@@ -1,0 +1,164 @@
+/** Defines the columns of an import and how their values are parsed. Column names match the fields of the HTTP API. */
+import { readTime } from '../text/time-text';
+import { type Columns, RowError, text, type ValueReader, trimmedText } from './row-values';
+import { type TableOptions } from './formats/table-options';
+import { TRANSFER_ATTRIBUTES } from '../ledger/commands/transfer-attributes';
+
+export type ImportKind = 'accounts' | 'transfers';
+
+const KINDS: readonly unknown[] = ['plain', 'pending', 'post', 'void'];
+const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;
+const MAX_U64 = 2n ** 64n - 1n;
+
+function money(value: unknown): string {
+  if (typeof value === 'number') throw new RowError('must be a string, such as "0.50"');
+  return text(value);
+}
+
+/** Accepts `17.0`, because data frame libraries write integers that way if any cell in the column is empty. */
+const WHOLE_NUMBER = /^ *(\d{1,20})(?:\.0+)? *$/;
+
+function integer(value: unknown): number {
+  const digits = typeof value === 'string' ? WHOLE_NUMBER.exec(value)?.[1] : undefined;
+  const number = digits === undefined ? value : Number(digits);
+  if (typeof number === 'number' && Number.isSafeInteger(number) && number >= 0) return number;
+  throw new RowError('must be a whole number');
+}
+
+function code(value: unknown): number {
+  const number = integer(value);
+  if (number < 2 ** 32) return number;
+  throw new RowError('must be below 2^32');
+}
+
+function uint64(value: unknown): bigint {
+  const digits = typeof value === 'string' ? WHOLE_NUMBER.exec(value)?.[1] : undefined;
+  const number = BigInt(digits ?? integer(value));
+  if (number <= MAX_U64) return number;
+  throw new RowError('must be below 2^64');
+}
+
+function base64(value: unknown): Buffer {
+  if (typeof value === 'string' && BASE64.test(value)) return Buffer.from(value, 'base64');
+  throw new RowError('must be base64');
+}
+
+function flag(value: unknown): boolean {
+  const text = typeof value === 'string' ? value.trim().toLowerCase() : value;
+  if (text === true || text === 'true') return true;
+  if (text === false || text === 'false') return false;
+  throw new RowError('must be true or false');
+}
+
+function time(value: unknown): number {
+  const micros = readTime(typeof value === 'number' ? String(integer(value)) : text(value));
+  if (typeof micros === 'number') return micros;
+  throw new RowError(`says ${micros}`);
+}
+
+function kind(value: unknown): string {
+  if (KINDS.includes(value)) return value as string;
+  throw new RowError(`must be ${KINDS.join(', ')}`);
+}
+
+function limit(value: unknown): string | null {
+  const given = text(value).trim();
+  return given.toLowerCase() === 'none' ? null : given;
+}
+
+const SHARED_COLUMNS = [
+  ['user_data', ['userData', uint64]],
+  ['metadata', ['metadata', base64]],
+  ['metadata_text', ['metadata', (value: unknown) => Buffer.from(text(value), 'utf8')]],
+] as const;
+
+export const TRANSFER_COLUMNS: Columns = new Map<string, readonly [string, ValueReader]>([
+  ['id', ['id', trimmedText]],
+  ['request_id', ['id', trimmedText]],
+  ['from', ['debitAccount', text]],
+  ['to', ['creditAccount', text]],
+  // JSON numbers are floating-point, so amounts must be strings.
+  ['amount', ['amount', money]],
+  ['ledger', ['ledger', trimmedText]],
+  ['kind', ['kind', kind]],
+  ['pending_id', ['pendingId', trimmedText]],
+  ['timeout_ms', ['timeoutMs', integer]],
+  ['balancing', ['balancing', flag]],
+  ['reverses', ['reverses', trimmedText]],
+  ['transaction', ['transaction', trimmedText]],
+  ['code', ['code', code]],
+  ...SHARED_COLUMNS,
+  ...TRANSFER_ATTRIBUTES.map(({ name, key }) => [name, [key, time]] as const),
+]);
+
+export const ACCOUNT_COLUMNS: Columns = new Map<string, readonly [string, ValueReader]>([
+  ['name', ['name', text]],
+  ['ledger', ['ledger', trimmedText]],
+  ['min_balance', ['minBalance', limit]],
+  // An empty value already means that there is no upper limit, so `none` needs no special handling.
+  ['max_balance', ['maxBalance', text]],
+  ...SHARED_COLUMNS,
+  ['imported_time', ['importedTime', time]],
+]);
+
+/**
+ * Parses named values and omits empty ones. Throws RowError.
+ * @param table the amount and date formats, if the input is CSV
+ */
+export function readValues(
+  columns: Columns,
+  entries: Iterable<readonly [string, unknown]>,
+  line: number,
+  table: TableOptions | undefined,
+): Record<string, unknown> {
+  const input: Record<string, unknown> = {};
+  for (const [name, value] of entries) {
+    if (value === '' || value === null || value === undefined) continue;
+    if (table && typeof value === 'string' && value.trim() === '') continue;
+    const column = columns.get(name);
+    if (!column) throw new RowError(`${JSON.stringify(name)} is not a known column`);
+    if (table && typeof value === 'string' && CELL_ERROR.test(value)) {
+      throw new RowError(`${name} is ${value}, a spreadsheet error`);
+    }
+    const [field, read] = column;
+    if (field in input) throw new RowError(`${name}: another column already sets this field`);
+    try {
+      if (table && typeof value === 'string' && (read === time || MONEY_COLUMNS.has(name))) {
+        readFormatted(input, field, value, line, table);
+      } else input[field] = read(value);
+    } catch (error) {
+      throw error instanceof RowError ? new RowError(`${name} ${error.message}`) : error;
+    }
+  }
+  return input;
+}
+
+/** Matches the error values that a spreadsheet displays and saves when a formula fails. */
+const CELL_ERROR = /^#(?:N\/A|REF!|VALUE!|DIV\/0!|NAME\?|NUM!|NULL!|SPILL!|CALC!)$/;
+const MONEY_COLUMNS = new Set(['amount', 'min_balance', 'max_balance']);
+
+function readFormatted(
+  input: Record<string, unknown>,
+  field: string,
+  value: string,
+  line: number,
+  table: TableOptions,
+): void {
+  const { amounts, dates, isLearning } = table;
+  if (field.endsWith('Time')) {
+    if (isLearning) return dates.learn(value, line);
+    const micros = dates.read(value);
+    if (typeof micros === 'string') throw new RowError(`says ${micros}`);
+    input[field] = micros;
+    return;
+  }
+  const isLimit = field.endsWith('Balance');
+  if (field === 'minBalance' && limit(value) === null) {
+    input[field] = null;
+    return;
+  }
+  if (isLearning) return amounts.learn(value, line);
+  const { text: amount, currency } = isLimit ? amounts.readSigned(value) : amounts.read(value);
+  input[field] = amount;
+  if (currency !== undefined && !isLimit) input['amountCurrency'] = currency;
+}

@@ -1,0 +1,17 @@
+import { type FileCheck } from './file-check';
+import { type FilePasses } from './file-passes';
+import { type AccountFigures } from './statement/statement-audit';
+import { type ValidationErrors } from './validation-errors';
+
+/** A file whose formats are decided, with the results of the checks that need no cluster. */
+export interface ScannedFile {
+  /** Reads the rows of the file. */
+  readonly passes: FilePasses;
+  /** Number of rows that produce no transfer. */
+  readonly skipped: number;
+  readonly check: FileCheck;
+  readonly errors: ValidationErrors;
+  readonly notes: readonly string[];
+  /** Present if the file is a statement. */
+  readonly figures?: readonly AccountFigures[];
+}

@@ -1,0 +1,31 @@
+/**
+ * The CSV columns of `ledger transfers` and `ledger account list`. `ledger import` recognizes these files by their
+ * headers, and scripts rely on the column positions, so add new columns at the end.
+ */
+
+/** The columns that also appear in table output. */
+export const TRANSFER_LIST_COLUMNS = ['offset', 'time', 'id', 'kind', 'from', 'to', 'amount', 'ledger', 'result'];
+export const ACCOUNT_LIST_COLUMNS = ['account', 'handle', 'ledger', 'posted', 'available'];
+
+export const TRANSFER_EXPORT_COLUMNS = [
+  ...TRANSFER_LIST_COLUMNS,
+  'pending_id',
+  'reverses',
+  'timeout_ms',
+  'transaction',
+  'code',
+  'user_data',
+  'metadata',
+  'effective_time',
+  'imported_time',
+  'balancing_limit',
+];
+export const ACCOUNT_EXPORT_COLUMNS = [
+  ...ACCOUNT_LIST_COLUMNS,
+  'min_balance',
+  'max_balance',
+  'closed',
+  'user_data',
+  'metadata',
+  'imported_time',
+];

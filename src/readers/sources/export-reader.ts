@@ -1,0 +1,134 @@
+/**
+ * Converts the CSV output of `ledger transfers` or `ledger account list` to NDJSON for the import. The format of these
+ * files is known, so the heuristics that the import uses for other systems' tables (decimal marks, totals, quotes) must
+ * not be applied.
+ */
+import { createHash } from 'node:crypto';
+import { createWriteStream } from 'node:fs';
+import { type Readable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import { unescapeFormula } from '../../text/spreadsheet-text';
+import { csvFields } from '../formats/csv-fields';
+import { type InputRecord, RecordSplitter } from '../input-records';
+import { UsageError } from '../../errors/command-errors';
+import { ACCOUNT_EXPORT_COLUMNS, TRANSFER_EXPORT_COLUMNS } from './export-columns';
+
+type Row = Readonly<Record<string, string>>;
+
+const ACCOUNT_FIELDS = ['ledger', 'min_balance', 'max_balance', 'user_data', 'metadata', 'imported_time'];
+/** Columns to import. The excluded ones describe the transfer's outcome in the source ledger. */
+const TRANSFER_FIELDS = TRANSFER_EXPORT_COLUMNS.filter(
+  (name) => !['offset', 'time', 'result', 'balancing_limit'].includes(name),
+);
+const IN_TRANSIT = /^in-transit:\d+:\d+:[\w.-]+$/;
+/**
+ * Limit on remembered transaction ids. It is enough, because the rows of a multi-partition transaction are at most
+ * seconds apart.
+ */
+const MAX_REMEMBERED_TRANSACTIONS = 100_000;
+
+/** @returns the export's columns if the text starts with the header of an export, otherwise undefined */
+export function exportColumnsOf(head: string): readonly string[] | undefined {
+  const header = /^\ufeff?([^\r\n]*)/.exec(head)?.[1];
+  return [TRANSFER_EXPORT_COLUMNS, ACCOUNT_EXPORT_COLUMNS].find((columns) => columns.join(',') === header);
+}
+
+/**
+ * Writes the export to `path` as NDJSON. Every row keeps its line number, so that import errors refer to the right line
+ * of the export.
+ */
+export async function writeExportAsJson(
+  columns: readonly string[],
+  input: Readable,
+  path: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const splitter = new RecordSplitter(true);
+  const converter = new ExportConverter(columns);
+  async function* convert(parts: AsyncIterable<Buffer>): AsyncGenerator<string> {
+    for await (const part of parts) yield converter.convert(splitter.push(part));
+    yield converter.convert(splitter.end());
+  }
+  await pipeline(input, convert, createWriteStream(path), { signal });
+}
+
+class ExportConverter {
+  private line = 1;
+  private time = '';
+  private transaction = '';
+  private readonly endedTransactions = new Set<string>();
+
+  constructor(private readonly columns: readonly string[]) {}
+
+  convert(records: readonly InputRecord[]): string {
+    let text = '';
+    for (const record of records) {
+      if (record.line === 1 || record.bytes.length === 0) continue;
+      const row = this.rowOf(record);
+      const item = this.columns === ACCOUNT_EXPORT_COLUMNS ? accountOf(row) : this.transferOf(row, record.line);
+      if (!item) continue;
+      text += `${'\n'.repeat(record.line - this.line)}${JSON.stringify(item)}\n`;
+      this.line = record.line + 1;
+    }
+    return text;
+  }
+
+  private rowOf({ bytes, line }: InputRecord): Row {
+    const cells = csvFields(bytes.toString('utf8'));
+    if (typeof cells === 'string' || cells.length !== this.columns.length) {
+      const problem = typeof cells === 'string' ? cells : `${cells.length} fields, the header ${this.columns.length}`;
+      throw new UsageError(`import: line ${line} of the export has ${problem}; nothing was done`);
+    }
+    return Object.fromEntries(this.columns.map((name, i) => [name, unescapeFormula(cells[i] ?? '')]));
+  }
+
+  /** Converts a row to a transfer. Returns undefined if the transfer was refused in the source ledger. */
+  private transferOf(row: Row, line: number): Row | undefined {
+    const { kind, pending_id: hold = '', result = '', time = '' } = row;
+    if (result === '') throw new UsageError(`import: line ${line} of the export has no result; write ok there`);
+    if (result !== 'ok') return undefined;
+    if (time !== '' && time < this.time) {
+      const advice = 'export it again without --newest-first and --by effective';
+      throw new UsageError(`import: line ${line} of the export is older than the line before it; ${advice}`);
+    }
+    this.time = time || this.time;
+    const transaction = this.transactionOf(row['transaction'] ?? '');
+    if (kind === 'expiry') return { id: expiryId(hold), kind: 'void', pending_id: hold };
+    return pickNonEmpty({ ...row, transaction, kind: kind === 'reversal' ? 'plain' : (kind ?? '') }, TRANSFER_FIELDS);
+  }
+
+  /**
+   * Returns the transaction id to import a row with. Other transfers can be interleaved with the rows of a
+   * multi-partition transaction; the rows after such a gap are imported as standalone transfers.
+   */
+  private transactionOf(id: string): string {
+    const { endedTransactions: ended, transaction: previous } = this;
+    if (id !== previous && previous !== '') {
+      if (ended.size >= MAX_REMEMBERED_TRANSACTIONS) ended.clear();
+      ended.add(previous);
+    }
+    this.transaction = id;
+    return ended.has(id) ? '' : id;
+  }
+}
+
+/**
+ * Converts a row to an account. Returns undefined for in-transit accounts between partitions, which each cluster opens
+ * itself.
+ */
+function accountOf(row: Row): Row | undefined {
+  const { account: name = '' } = row;
+  return IN_TRANSIT.test(name) ? undefined : { name, ...pickNonEmpty(row, ACCOUNT_FIELDS) };
+}
+
+function pickNonEmpty(row: Row, names: readonly string[]): Row {
+  return Object.fromEntries(Object.entries(row).filter(([name, text]) => text !== '' && names.includes(name)));
+}
+
+/**
+ * An expiry has no id and is imported as a void. This derives the void's id from the hold, so that it is the same in
+ * every import.
+ */
+function expiryId(hold: string): string {
+  return `expiry-${createHash('sha256').update(hold).digest('hex').slice(0, 32)}`;
+}

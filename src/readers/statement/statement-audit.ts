@@ -1,0 +1,190 @@
+/** Checks that a statement is internally consistent, and sums up the money it moves. */
+import { type Decimal } from 'decimal.js';
+import { UsageError } from '../../errors/command-errors';
+import { type ValidationErrors } from '../validation-errors';
+import { BalanceCheck } from './balance-check';
+import { type Ambiguity } from './column-survey';
+import { formatDecimal, ZERO } from './exact';
+import { type StatementEntry, type StatementObserver } from './statement-reader';
+import { labelOf } from './summary-labels';
+import { type SummaryRow } from './summary-rows';
+import { Sums, TotalCheck } from './total-check';
+
+const MAX_ACCOUNTS = 200_000;
+const MAX_NAMED_LINES = 5;
+const MAX_UNASSIGNED = 100;
+
+/** The totals and balances that a statement gives for one account. */
+export interface AccountFigures {
+  readonly account: string;
+  readonly moneyIn: Decimal;
+  readonly moneyOut: Decimal;
+  readonly opening: Decimal | undefined;
+  /** Undefined if the file has no closing balance, or if options exclude rows that this balance includes. */
+  readonly closing: Decimal | undefined;
+  readonly checks: readonly string[];
+  /** Line of an opening balance that is formatted like a payment. */
+  readonly openingRow: number | undefined;
+}
+
+class AccountAudit {
+  readonly sums = new Sums();
+  moneyIn = ZERO;
+  moneyOut = ZERO;
+  /** The first row that is imported. */
+  first: StatementEntry | undefined;
+  isPartial = false;
+  openingRow: number | undefined;
+
+  constructor(readonly balances: BalanceCheck) {}
+}
+
+/** Counts rows and remembers the first few line numbers. */
+class LineList {
+  private count = 0;
+  private readonly first: number[] = [];
+
+  add(line: number): void {
+    if (this.count++ < MAX_NAMED_LINES) this.first.push(line);
+  }
+
+  note(description: string): string[] {
+    const more = this.count > this.first.length ? ` and ${this.count - this.first.length} more` : '';
+    const lines = this.first.sort((a, b) => a - b).join(', ');
+    return this.count === 0 ? [] : [`${description}: line${this.count > 1 ? 's' : ''} ${lines}${more}`];
+  }
+}
+
+export class StatementAudit implements StatementObserver {
+  private readonly accountAudits = new Map<string, AccountAudit>();
+  private readonly firstRows = new Map<string, StatementEntry>();
+  private readonly totals: TotalCheck;
+  private current: AccountAudit | undefined;
+  /** Balances above the first row that name no account. */
+  private readonly unassigned: SummaryRow[] = [];
+  private readonly summaries = new LineList();
+  private readonly unbooked = new LineList();
+  private readonly filtered = new LineList();
+  private hasNet = false;
+  private isConsistent = true;
+
+  /** @param checksSums whether to report mismatches. False with `--ignore-balances` and for a file of refused rows. */
+  constructor(
+    private readonly errors: ValidationErrors,
+    private readonly checksSums: boolean,
+  ) {
+    this.totals = new TotalCheck((line, message) => this.mismatch(line, message));
+  }
+
+  entry(entry: StatementEntry): void {
+    const { line, net, omission, isCounted, texts } = entry;
+    const audit = this.auditFor(entry.account);
+    for (const summary of this.unassigned.splice(0)) this.addStatedBalance(audit, summary);
+    this.hasNet ||= texts.has('net');
+    if (omission === undefined) this.addImportedRow(audit, entry);
+    else if (!isCounted) this.unbooked.add(line);
+    else if (!net.isZero()) {
+      audit.isPartial = true;
+      this.filtered.add(line);
+      const reason = `its status is ${texts.get('status')}, but the balance counts it`;
+      if (omission === 'by-status') this.mismatch(line, `the options leave the row out because ${reason}`);
+    }
+    audit.balances.entry(entry);
+    if (isCounted) audit.sums.add(entry);
+    this.totals.entry(entry);
+  }
+
+  summary(summary: SummaryRow): void {
+    const { kind, line, account } = summary;
+    // Don't report the balance rows of a bank file, because the user does not think of them as rows.
+    if (!account?.includes('\n')) this.summaries.add(line);
+    if (kind.startsWith('total')) return this.totals.total(summary);
+    if (summary.balance === undefined) return;
+    const audit = account === undefined ? this.current : this.auditFor(account);
+    if (audit) this.addStatedBalance(audit, summary);
+    else if (this.unassigned.length < MAX_UNASSIGNED) this.unassigned.push(summary);
+  }
+
+  /** Runs the checks that need all rows. Throws a UsageError for an ambiguity that the balances don't resolve. */
+  finish(ambiguities: readonly Ambiguity[]): void {
+    const accountAudits = [...this.accountAudits.values()];
+    for (const { balances } of accountAudits) balances.finish();
+    this.totals.finish(accountAudits.map(({ sums }) => sums));
+    const isCovered = (line: number): boolean =>
+      accountAudits.every(({ balances, first }) => first === undefined || balances.covers(line));
+    const unresolved = ambiguities.find(({ lines }) => !this.isConsistent || !lines.some(isCovered));
+    if (unresolved) throw new UsageError(`import: line ${unresolved.lines[0]}: ${unresolved.message}`);
+  }
+
+  get figures(): AccountFigures[] {
+    const isChecked = this.checksSums && this.isConsistent;
+    const shared = [...(this.totals.isUsed ? ['totals'] : [])];
+    return [...this.accountAudits.values()].flatMap(({ first, moneyIn, moneyOut, balances, isPartial, openingRow }) => {
+      if (!first) return [];
+      const checks = [...(isChecked ? [...balances.checks, ...shared] : []), ...(this.hasNet ? ['net amounts'] : [])];
+      const opening = isChecked ? balances.opening : undefined;
+      const closing = isChecked && !isPartial ? balances.closing : undefined;
+      return { account: first.own, moneyIn, moneyOut, opening, closing, checks, openingRow };
+    });
+  }
+
+  get notes(): string[] {
+    return [
+      ...this.summaries.note('balances, totals and remarks are not imported'),
+      ...this.unbooked.note('rows that the statement does not count, such as pending ones, are left out'),
+      ...this.filtered.note('the options leave out rows that the statement counts'),
+    ];
+  }
+
+  private mismatch(line: number, message: string): void {
+    this.isConsistent = false;
+    if (this.checksSums) this.errors.addMismatch(line, message);
+  }
+
+  private addStatedBalance(audit: AccountAudit, { line, kind, balance, looksLikePayment }: SummaryRow): void {
+    if (kind === 'opening' && looksLikePayment) audit.openingRow ??= line;
+    if (balance) audit.balances.stated({ line, kind, value: balance });
+  }
+
+  private addImportedRow(audit: AccountAudit, entry: StatementEntry): void {
+    const { line, gross, fee, own, texts } = entry;
+    for (const amount of fee.isZero() ? [gross] : [gross, fee.negated()]) {
+      if (amount.isNegative()) audit.moneyOut = audit.moneyOut.minus(amount);
+      else audit.moneyIn = audit.moneyIn.plus(amount);
+    }
+    audit.first ??= entry;
+    if (!this.firstRows.has(own)) this.firstRows.set(own, entry);
+    this.checkSameAccount(this.firstRows.get(own) ?? entry, entry);
+    const { sums } = this.totals;
+    const label = labelOf(texts.get('metadata_text') ?? '');
+    if (label?.isWholeCell && sums.rows > 0 && !gross.isZero() && gross.equals(sums.gross) && !entry.balance) {
+      const advice = `add --skip 'metadata_text=${texts.get('metadata_text')}' if it is not a payment`;
+      this.mismatch(line, `${formatDecimal(gross)} is the sum of the rows before it; ${advice}`);
+    }
+  }
+
+  private checkSameAccount(first: StatementEntry, entry: StatementEntry): void {
+    for (const [field, column] of [
+      ['bank_account', 'Account'],
+      ['currency', 'Currency'],
+    ] as const) {
+      const [before, now] = [first, entry].map(({ texts }) => texts.get(field)?.toUpperCase());
+      if (before === undefined || now === undefined || before === now) continue;
+      const advice = `add --own-account '${entry.own}:{${column}}' or --only '${column}=${now}'`;
+      this.errors.add(entry.line, `the row belongs to ${now}, but line ${first.line} belongs to ${before}; ${advice}`);
+      this.firstRows.set(entry.own, entry);
+    }
+  }
+
+  private auditFor(account: string): AccountAudit {
+    let audit = this.accountAudits.get(account);
+    if (!audit) {
+      if (this.accountAudits.size >= MAX_ACCOUNTS) {
+        throw new UsageError(`import: the statement covers more than ${MAX_ACCOUNTS} accounts; split the file`);
+      }
+      audit = new AccountAudit(new BalanceCheck((line, message) => this.mismatch(line, message)));
+      this.accountAudits.set(account, audit);
+    }
+    return (this.current = audit);
+  }
+}

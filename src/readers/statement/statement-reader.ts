@@ -1,0 +1,320 @@
+/** Converts the rows of a statement, whose amounts are relative to the statement's own account, into transfers. */
+import { type Decimal } from 'decimal.js';
+import { type HeaderMapping } from '../profiles/column-mapping';
+import { lineId } from '../ids/derived-ids';
+import { MAPPED_COLUMNS } from '../formats/file-header';
+import { type ImportRow, type NamedTransfer } from '../import-row';
+import { type InputRecord } from '../input-records';
+import { readValues } from '../row-columns';
+import { ledgerOf } from '../row-ledger';
+import { RowError } from '../row-values';
+import { type StatementRules, type TableOptions } from '../formats/table-options';
+import { type RowAmounts } from './row-amounts';
+import { isBooked, isInBalance } from './row-status';
+import { type FieldTexts, INTERPRETED_FIELDS, MONEY_FIELDS } from './statement-fields';
+import { ContentIds } from './statement-ids';
+import { labelOf, type SummaryKind } from './summary-labels';
+import { balanceIn, soleFigure, summaryKindOf, type SummaryRow, type TableRow, totalsIn } from './summary-rows';
+import { derivedId } from '../../ledger/commands/derived-id';
+import { formatId, normaliseId } from '../../ledger/commands/identifiers';
+
+const MAX_METADATA_BYTES = 1024;
+/** Limits memory use, because the reader keeps a running balance for each account. */
+const MAX_ACCOUNTS = 200_000;
+
+/** A row with an amount, whether it is imported or not. */
+export interface StatementEntry extends RowAmounts {
+  readonly line: number;
+  /** Account key. Rows with the same key share a running balance. */
+  readonly account: string;
+  readonly own: string;
+  readonly texts: FieldTexts;
+  readonly balance: Decimal | undefined;
+  /** Whether the balances and totals in the file include this row. */
+  readonly isCounted: boolean;
+  /**
+   * Why the row is not imported: the bank has not booked it, or the user excluded it by its status or by another
+   * column.
+   */
+  readonly omission: 'unbooked' | 'by-status' | 'by-filter' | undefined;
+}
+
+/** Receives the entries and summary rows of a statement, in order. */
+export interface StatementObserver {
+  entry(entry: StatementEntry): void;
+  summary(summary: SummaryRow): void;
+  /** If true, the pass exists only for this observer, so the reader skips building transfers. */
+  readonly isObserveOnly?: boolean;
+}
+
+export interface StatementReaderOptions {
+  readonly table: TableOptions;
+  readonly rules: StatementRules;
+  readonly ledger: string | undefined;
+  readonly namespace: string | undefined;
+  readonly observer: StatementObserver | undefined;
+  readonly earlier: EarlierMatcher | undefined;
+}
+
+export interface EarlierMatcher {
+  /**
+   * Returns the id under which the row was imported, or undefined if it was not.
+   * @param requiresSameLine match only the same line number, because a file of refused rows lacks the other identical
+   * rows
+   */
+  idOf(transfer: Partial<NamedTransfer>, line: number, requiresSameLine: boolean): string | undefined;
+}
+
+export class StatementReader {
+  private readonly ids = new ContentIds();
+  private readonly balances = new Map<string, Decimal>();
+  private readonly hasBalances: boolean;
+  private lastLocalTime = 0;
+
+  constructor(
+    private readonly header: HeaderMapping,
+    private readonly options: StatementReaderOptions,
+  ) {
+    this.hasBalances = header.has('balance') || header.has('owed');
+    if (options.table.isLearning) options.rules.survey.begin(header);
+  }
+
+  /** Reads a line above the header, where some banks put balances and totals. */
+  title(cells: readonly string[], line: number): void {
+    const { rules, table, observer } = this.options;
+    const kind = cells.map(labelOf).find((label) => label !== undefined)?.kind;
+    if (kind === undefined || !['opening', 'closing', 'total-in', 'total-out'].includes(kind)) return;
+    const figure = table.isLearning ? undefined : rules.amounts.number(soleFigure(cells));
+    if (figure === undefined) return;
+    const balance = this.header.has('owed') ? figure.negated() : figure;
+    observer?.summary({ line, kind, account: undefined, balance, totals: { amount: figure }, looksLikePayment: false });
+  }
+
+  /** Returns undefined if the row is not a payment, is excluded, or moves no money. Throws RowError. */
+  read(record: InputRecord, cells: readonly string[]): ImportRow | undefined {
+    const { header } = this;
+    const { table } = this.options;
+    const entries = header.entriesOf(cells).filter(([, text]) => text.trim() !== '');
+    const texts = new Map(entries.map(([field, text]) => [field, text.trim()]));
+    const row = { cells, texts, isFull: cells.length >= header.width };
+    const kind = summaryKindOf(row, header.has('effective_time') && (table.isLearning || table.dates.hasAny));
+    const isIncluded = header.accepts(cells);
+    if (kind !== undefined) {
+      if (isIncluded || texts.has('row_type')) this.summary(kind, row, record.line);
+      return undefined;
+    }
+    if (isIncluded) header.checkShape(cells);
+    if (table.isLearning) return isIncluded ? this.learn(row, record.line) : undefined;
+    const entry = isIncluded ? this.entryOf(row, record.line) : this.filteredEntry(row, record.line);
+    if (this.options.observer?.isObserveOnly) return undefined;
+    if (!entry || entry.omission || (entry.gross.isZero() && entry.fee.isZero())) return undefined;
+    const passedThrough = entries.filter(([field]) => !INTERPRETED_FIELDS.has(field));
+    return this.rowOf(record, cells, entry, readValues(MAPPED_COLUMNS, passedThrough, record.line, table));
+  }
+
+  private learn({ cells, texts }: TableRow, line: number): undefined {
+    const { table, rules, ledger } = this.options;
+    rules.amounts.learn(texts, line);
+    rules.survey.learn(cells, texts, line);
+    for (const field of ['effective_time', 'imported_time']) table.dates.learn(texts.get(field) ?? '', line);
+    table.amounts.noteOwner(line, { account: texts.get('own_account'), ledger: ledger ?? texts.get('currency') });
+  }
+
+  private summary(kind: SummaryKind, row: TableRow, line: number): void {
+    const { table, rules, observer } = this.options;
+    const { texts } = row;
+    if (table.isLearning) {
+      for (const field of [...MONEY_FIELDS, 'balance']) rules.amounts.learnFigure(texts.get(field), line);
+      return;
+    }
+    const isBalance = kind === 'opening' || kind === 'closing' || kind === 'balance';
+    const balance = isBalance ? balanceIn(row, rules.amounts, rules.directions) : undefined;
+    const totals = totalsIn(row, rules.amounts);
+    const account = texts.has('own_account') ? accountKey(texts) : undefined;
+    if (kind === 'opening' && balance && account !== undefined) this.setBalance(account, balance);
+    const hasAmount = Object.values(totals).some((figure) => !figure.isZero());
+    const looksLikePayment = hasAmount && /^\d/.test(texts.get('effective_time') ?? '');
+    observer?.summary({ line, kind, account, balance, totals, looksLikePayment });
+  }
+
+  /**
+   * Ignores parse errors in a row that `--only` or `--skip` excludes. If the row mattered, the balance check will fail.
+   */
+  private filteredEntry(row: TableRow, line: number): StatementEntry | undefined {
+    try {
+      return this.entryOf(row, line, this.header.isExcludedBy('status', row.cells) ? 'by-status' : 'by-filter');
+    } catch (error) {
+      if (error instanceof RowError) return undefined;
+      throw error;
+    }
+  }
+
+  private entryOf({ texts }: TableRow, line: number, filter?: 'by-status' | 'by-filter'): StatementEntry {
+    const { rules, observer } = this.options;
+    const own = texts.get('own_account');
+    if (own === undefined) throw new RowError('own_account is missing');
+    if (this.header.has('direction') && !texts.has('direction') && !texts.has('debit') && !texts.has('credit')) {
+      texts = rules.directions.isUserDefined('')
+        ? new Map([...texts, ['direction', '']])
+        : this.requireSignedAmount(texts);
+    }
+    const amounts = rules.amounts.read(texts);
+    const balance = rules.amounts.balance(texts);
+    const account = accountKey(texts);
+    const before = this.balances.get(account);
+    const evidence = { texts, net: amounts.net, balance, before, hasBalances: this.hasBalances };
+    const word = texts.get('status') ?? '';
+    const omission = filter ?? (rules.statuses.meaningOf(word) === 'skip' ? 'by-status' : undefined);
+    const isChosen = omission === undefined && this.header.isFiltered('status') && !texts.has('balance_impact');
+    const booked = isChosen || isBooked(evidence, rules.statuses);
+    const isCounted = omission
+      ? (isInBalance(evidence) ?? (omission === 'by-filter' && booked === true))
+      : booked !== false;
+    const after = balance ?? (isCounted ? before?.plus(amounts.net) : before);
+    if (after) this.setBalance(account, after);
+    const reason = omission ?? (isCounted ? undefined : 'unbooked');
+    // Spreading the amounts into the entry would make a large import several times slower.
+    const { gross, fee, net, currency } = amounts;
+    const entry: StatementEntry = {
+      gross,
+      fee,
+      net,
+      currency,
+      line,
+      account,
+      own,
+      texts,
+      balance,
+      isCounted,
+      omission: reason,
+    };
+    observer?.entry(entry);
+    if (booked !== undefined || omission) return entry;
+    const advice = `add --status '${word}=take' or --status '${word}=skip'`;
+    throw new RowError(`the status is ${word}, and no balance shows whether such a row counts; ${advice}`);
+  }
+
+  /**
+   * Handles an empty direction column: only a negative or zero amount is unambiguous. Throws RowError for a positive
+   * one.
+   */
+  private requireSignedAmount(texts: FieldTexts): FieldTexts {
+    if (this.options.rules.amounts.number(texts.get('amount'))?.gt(0) !== true) return texts;
+    throw new RowError('the direction is empty; add --direction =in or --direction =out');
+  }
+
+  private setBalance(account: string, balance: Decimal): void {
+    if (this.balances.size >= MAX_ACCOUNTS && !this.balances.has(account)) {
+      throw new RowError(`the file has balances of more than ${MAX_ACCOUNTS} accounts; split it`);
+    }
+    this.balances.set(account, balance);
+  }
+
+  private rowOf(
+    record: InputRecord,
+    cells: readonly string[],
+    entry: StatementEntry,
+    values: Record<string, unknown>,
+  ): ImportRow {
+    const { header } = this;
+    const { texts, own, gross } = entry;
+    const line = header.lineIn(cells) ?? record.line;
+    const ledger = this.ledgerFor(values, entry);
+    const payment = movement(gross, own, texts, 'counter_account');
+    const fee = movement(entry.fee.negated(), own, texts, 'fee_account');
+    if (values['metadata'] && texts.has('metadata_text'))
+      values['metadata'] = truncateMetadata(values['metadata'] as Buffer);
+    const transfer = Object.assign(
+      values,
+      payment ?? fee,
+      ledger === undefined ? {} : { ledger },
+    ) as unknown as NamedTransfer;
+    const hasBankId = values['id'] !== undefined;
+    const { id, occurrence, hasContentId = false } = this.idOf(transfer, entry, cells, line);
+    values['id'] = id;
+    const origin = { own, occurrence, hasContentId, hasBankId };
+    const transaction = texts.get('transaction') ?? '';
+    if (!payment || !fee) return { record, line, transfer, transaction, origin };
+    return { record, line, transfer, fee: feeOf(transfer, fee), transaction: transaction || id, origin };
+  }
+
+  private ledgerFor(values: Record<string, unknown>, { currency }: StatementEntry): string | undefined {
+    const { ledger, rules } = this.options;
+    if (currency !== undefined) values['amountCurrency'] = currency;
+    // A bank file or a column header names a currency even if the ledger code is not one, such as "household". Ignore
+    // the currency in that case.
+    const isCurrency = ledger === undefined || /^[A-Z]{3}$/.test(ledger);
+    if (rules.isBankFile && !isCurrency) delete values['currency'];
+    if (isCurrency && !this.header.isDecided('currency')) values['currency'] = this.header.currency;
+    return ledgerOf(values, ledger);
+  }
+
+  private idOf(
+    transfer: Partial<NamedTransfer>,
+    { texts, own, gross, balance }: StatementEntry,
+    cells: readonly string[],
+    line: number,
+  ): { readonly id: string; readonly occurrence?: number; readonly hasContentId?: boolean } {
+    const { table, rules, namespace, earlier } = this.options;
+    const date = texts.get('effective_time');
+    if (date === undefined && balance === undefined && this.header.has('effective_time') && table.dates.hasAny) {
+      throw new RowError("the row has no date: give it one, or add --skip 'effective_time=' if it is not a payment");
+    }
+    if (transfer.id !== undefined) return { id: transfer.id };
+    if (!rules.isBankFile) {
+      if (namespace === undefined) throw new RowError('id is missing; --derive-ids makes ids');
+      // Use line-based ids if there are no dates, because May's and June's rent would otherwise look identical. Also
+      // use them for files with transactions, whose rows belong together.
+      if (!table.dates.hasAny || !this.header.has('effective_time') || this.header.has('transaction')) {
+        return { id: lineId(namespace, line) };
+      }
+    }
+    if (date !== undefined) this.lastLocalTime = table.dates.localTime(date);
+    const text = texts.get('reference') ?? texts.get('metadata_text') ?? '';
+    const content = { account: own.normalize('NFC'), localTime: this.lastLocalTime, amount: gross.toFixed(), text };
+    const derived = this.ids.next(content, this.header.occurrenceIn(cells));
+    const id = earlier?.idOf(transfer, line, this.header.isRefusedRowsFile);
+    return { id: id ?? derived.id, occurrence: derived.occurrence, hasContentId: id === undefined };
+  }
+}
+
+function accountKey(texts: FieldTexts): string {
+  const number = texts.get('bank_account');
+  const own = texts.get('own_account') ?? '';
+  return number === undefined ? own : `${own}\n${number}\n${texts.get('currency') ?? ''}`;
+}
+
+type Movement = Required<Pick<NamedTransfer, 'debitAccount' | 'creditAccount' | 'amount'>>;
+
+/** @param amount the amount that the statement's own account receives */
+function movement(amount: Decimal, own: string, texts: FieldTexts, field: string): Movement | undefined {
+  if (amount.isZero()) return undefined;
+  const other = texts.get(field);
+  if (other === undefined) throw new RowError(`${field} is missing`);
+  const [debitAccount, creditAccount] = amount.isNegative() ? [own, other] : [other, own];
+  return { debitAccount, creditAccount, amount: amount.abs().toFixed() };
+}
+
+/**
+ * Builds the fee transfer. Its id is derived from the payment's id, so that importing the row again does not charge the
+ * fee twice.
+ */
+export function feeOf(payment: NamedTransfer, fee: Omit<NamedTransfer, 'id'>): NamedTransfer {
+  const { id, ledger, effectiveTime, importedTime } = payment;
+  // The fee is the second transfer of the row's transaction. An invalid id is refused when the row is sent.
+  const feeId = formatId(derivedId(normaliseId(id) ?? { kind: 'text', text: id }, 1));
+  return {
+    ...fee,
+    id: feeId,
+    ...(ledger === undefined ? {} : { ledger }),
+    ...(effectiveTime === undefined ? {} : { effectiveTime }),
+    ...(importedTime === undefined ? {} : { importedTime }),
+  };
+}
+
+/** Truncates UTF-8 text to the metadata limit, at a character boundary. */
+function truncateMetadata(text: Buffer): Buffer {
+  let end = MAX_METADATA_BYTES;
+  while (((text[end] ?? 0) & 0xc0) === 0x80) end--;
+  return text.subarray(0, end);
+}

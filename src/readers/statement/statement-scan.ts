@@ -1,0 +1,55 @@
+/** The passes over a statement that follow the first one: they decide its columns and its order, and audit its sums. */
+import { join } from 'node:path';
+import { UsageError } from '../../errors/command-errors';
+import { FileCheck } from '../file-check';
+import { type FilePasses } from '../file-passes';
+import { type TableOptions } from '../formats/table-options';
+import { type ImportProfile } from '../profiles/import-profile';
+import { RowReader } from '../row-reader';
+import { type ScannedFile } from '../scanned-file';
+import { withReversedRows } from '../sources/reversed-rows';
+import { ValidationErrors } from '../validation-errors';
+import { RowOrder } from './row-order';
+import { StatementAudit } from './statement-audit';
+
+interface StatementContext {
+  readonly profile: ImportProfile;
+  /** Directory for temporary files. */
+  readonly folder: string;
+  readonly isRefusedRowsFile: boolean;
+}
+
+/** Throws a UsageError if the meaning of a column is ambiguous. */
+export async function scanStatement(first: FilePasses, context: StatementContext): Promise<ScannedFile> {
+  const { profile, folder, isRefusedRowsFile } = context;
+  const { table } = first.reader;
+  if (!table?.statement) throw new Error('The file is not a statement.');
+  table.statement.amounts.decide();
+  const { inferredColumns, ambiguities } = table.statement.survey.finish();
+  if (profile.direction && !inferredColumns.has('direction') && !table.mapping.map.has('direction')) {
+    throw new UsageError(
+      'import: it is not clear which column has the words of --direction; add --map direction=COLUMN',
+    );
+  }
+  const columns = [...inferredColumns].map(([field, number]) => [field, [`#${number}`]] as const);
+  const decided = { ...table, mapping: { ...table.mapping, map: new Map([...table.mapping.map, ...columns]) } };
+  let passes = first.with({ ...first.file, table: decided });
+  const isReversed = !isRefusedRowsFile && (await isNewestFirst(passes, decided, profile));
+  if (isReversed) passes = passes.with(await withReversedRows(passes.file, passes.records(), join(folder, 'reversed')));
+  const errors = new ValidationErrors();
+  const check = new FileCheck(passes.reader, errors);
+  const audit = new StatementAudit(errors, profile['ignore-balances'] !== true && !isRefusedRowsFile);
+  await check.read(passes.records(), false, audit);
+  audit.finish(ambiguities);
+  const notes = isReversed ? ['the newest row comes first, so the rows are imported from the last to the first'] : [];
+  return { passes, skipped: check.skipped, check, errors, notes: [...notes, ...audit.notes], figures: audit.figures };
+}
+
+async function isNewestFirst(passes: FilePasses, table: TableOptions, { order }: ImportProfile): Promise<boolean> {
+  if (order !== undefined) return order === 'newest-first';
+  const observer = new RowOrder(table.dates);
+  const reader = new RowReader(passes.reader, { statement: observer });
+  for await (const records of passes.records()) for (const record of records) reader.read(record);
+  // Never reverse a file with transactions: a retried transaction must have its rows in the same order.
+  return observer.isNewestFirst && !reader.has('transaction');
+}

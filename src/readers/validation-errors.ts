@@ -1,0 +1,35 @@
+import { Refused } from '../errors/command-errors';
+
+const MAX_KEPT = 1000;
+const MAX_SHOWN = 20;
+
+/** Collects the errors found in a file before anything is sent. */
+export class ValidationErrors {
+  private readonly kept: { readonly line: number; readonly message: string }[] = [];
+  private count = 0;
+  /** Describes the first balance or total in the file that does not add up. */
+  firstMismatch: string | undefined;
+
+  add(line: number, message: string): void {
+    if (this.count++ < MAX_KEPT) this.kept.push({ line, message });
+  }
+
+  addMismatch(line: number, message: string): void {
+    this.firstMismatch ??= `line ${line}: ${message}`;
+    this.add(line, message);
+  }
+
+  throwIfAny(): void {
+    if (this.count === 0) return;
+    const shown = this.kept
+      .sort((a, b) => a.line - b.line)
+      .slice(0, MAX_SHOWN)
+      .map(({ line, message }) => `\n  line ${line}: ${message}`);
+    const more = this.count > MAX_SHOWN ? `\n  and ${this.count - MAX_SHOWN} more` : '';
+    const advice =
+      this.firstMismatch === undefined
+        ? '--row-by-row imports the other rows anyway'
+        : 'The file does not add up; --ignore-balances imports it anyway';
+    throw new Refused('file_has_mistakes', `${shown.join('')}${more}\nNothing was done and no id was used. ${advice}`);
+  }
+}

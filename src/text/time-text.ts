@@ -1,0 +1,179 @@
+/**
+ * Parses times written as text. The HTTP API, the command line and imports all use this file.
+ *
+ * It accepts a day (`2024-05-31`, midnight UTC) and every ISO 8601 form that databases print, such as
+ * `2024-05-31T12:00:00Z`, `2024-05-31 12:00:00.123456+00`, `2024-05-31 12:00` and `20240531T120000Z`. Without a zone, a
+ * time is in UTC. Digits alone are microseconds since the Unix epoch, unless they are clearly something else (see
+ * time-numbers.ts).
+ */
+import { EARLIEST_TIME, isPlausibleMicros } from '../ledger/commands/time-numbers';
+
+const EXTENDED = /^(\d{4})([-/])(\d{1,2})\2(\d{1,2})(?:(?:T| +)(\d{1,2}):(\d\d)(?::(\d\d)(?:[.,](\d+))?)?(.*))?$/i;
+const BASIC = /^(\d{4})()(\d\d)(\d\d)T(\d\d)(\d\d)(?:(\d\d)(?:[.,](\d+))?)?(.*)$/i;
+/** A time zone. Seconds are allowed, because Postgres prints them in historical UTC offsets. */
+const ZONE = /^ *(?:(Z|UTC|GMT)|([+-])(\d\d)(?::?(\d\d)(?::?(\d\d))?)?)$/i;
+const DIGITS = /^\d+$/;
+const MICROS_PER_MS = 1000;
+const MS_PER_DAY = 86_400_000;
+/** 2^53 - 1 microseconds: in the year 2255. */
+const LATEST_TIME = Number.MAX_SAFE_INTEGER;
+/** A log offset has at most 15 digits. Longer numbers are times in microseconds. */
+const OFFSET = /^\d{1,15}$/;
+
+/**
+ * Converts a day or time to microseconds since the Unix epoch (negative before 1970), truncating finer fractions.
+ * Returns undefined for anything else, including days that don't exist: `Date` would read 30 February as 1 March.
+ *
+ * @param defaultOffset given a local time, returns the UTC offset in milliseconds to assume if the text has no zone
+ */
+export function calendarMicros(text: string, defaultOffset: (clockMs: number) => number = () => 0): number | undefined {
+  const [, year, , month = '', day = '', hour = '0', minute = '0', second = '0', fraction = '', zone = ''] =
+    EXTENDED.exec(text) ?? BASIC.exec(text) ?? [];
+  if (year === undefined) return undefined;
+  const date = `${year}-${month.padStart(2, '0')}-${day.padStart(2, '0')}`;
+  const midnight = Date.parse(`${date}T00:00:00Z`);
+  if (Number.isNaN(midnight) || !new Date(midnight).toISOString().startsWith(date)) return undefined;
+  const sinceMidnight = clockMs(Number(hour), Number(minute), Number(second));
+  if (sinceMidnight === undefined) return undefined;
+  const clock = midnight + sinceMidnight;
+  const utcOffsetMs = zone.trim() === '' ? defaultOffset(clock) : zoneOffsetMs(zone);
+  if (utcOffsetMs === undefined) return undefined;
+  return (clock - utcOffsetMs) * MICROS_PER_MS + Number(fraction.slice(0, 6).padEnd(6, '0'));
+}
+
+function clockMs(hour: number, minute: number, second: number): number | undefined {
+  const ms = ((hour * 60 + minute) * 60 + second) * 1000;
+  // ISO 8601 allows 24:00 for the end of a day.
+  return minute < 60 && second < 60 && ms <= MS_PER_DAY ? ms : undefined;
+}
+
+function zoneOffsetMs(text: string): number | undefined {
+  const [whole, utc, sign, hours = '0', minutes = '0', seconds = '0'] = ZONE.exec(text) ?? [];
+  if (whole === undefined) return undefined;
+  if (utc !== undefined) return 0;
+  const ms = clockMs(Number(hours), Number(minutes), Number(seconds));
+  return ms !== undefined && sign === '-' ? -ms : ms;
+}
+
+/** Parses the time of a transfer or account. Returns microseconds since the Unix epoch, or the error message. */
+export function readTime(text: string): number | string {
+  const given = text.trim();
+  if (DIGITS.test(given)) return readMicros(given);
+  const micros = calendarMicros(given);
+  if (micros === undefined) {
+    return `${JSON.stringify(text)} is not a valid time: write 2024-05-31, 2024-05-31T12:00:00Z, or microseconds since 1970`;
+  }
+  if (micros >= EARLIEST_TIME && micros <= LATEST_TIME) return micros;
+  return `${JSON.stringify(text)} is out of range: the ledger keeps times from 1970-03-01 to 2255`;
+}
+
+function readMicros(digits: string): number | string {
+  const micros = Number(digits);
+  if (isPlausibleMicros(micros)) return micros;
+  const guess = guessTimeFromDigits(digits);
+  const advice =
+    guess === undefined ? 'write 2024-05-31 or 2024-05-31T12:00:00Z' : `did you mean ${guess}? Use that form`;
+  return `${digits} is not a valid time in microseconds since 1970: ${advice}`;
+}
+
+/**
+ * Guesses which time a number was meant to be, if not microseconds, and returns it as ISO 8601. It also recognises
+ * years and spreadsheet day numbers.
+ */
+export function guessTimeFromDigits(digits: string): string | undefined {
+  const day = Number(digits);
+  if (/^(?:19|20)\d\d$/.test(digits)) return `${digits}-01-01`;
+  if (day >= FIRST_SHEET_DAY && day <= LAST_SHEET_DAY) return isoOf((day - SHEET_DAY_OF_1970) * MS_PER_DAY);
+  return guessTimeFromLongDigits(digits);
+}
+
+/** Recognises 20240531, 20240531120000, and Unix time in any unit. */
+function guessTimeFromLongDigits(digits: string): string | undefined {
+  const [, year = '', month = '', day = '', clock = ''] =
+    /^((?:19|20)\d\d)(\d\d)(\d\d)(\d{4}|\d{6})?$/.exec(digits) ?? [];
+  const date = `${year}-${month}-${day}`;
+  if (calendarMicros(date) !== undefined) {
+    if (clock === '') return date;
+    const time = `${date}T${[clock.slice(0, 2), clock.slice(2, 4), clock.slice(4) || '00'].join(':')}Z`;
+    if (calendarMicros(time) !== undefined) return time;
+  }
+  const number = Number(digits);
+  for (const [ms, min, max] of UNITS) if (number >= min && number < max) return isoOf(number * ms);
+  return undefined;
+}
+
+/** Spreadsheet day number of 1970-01-01. */
+const SHEET_DAY_OF_1970 = 25_569;
+const FIRST_SHEET_DAY = 20_000;
+const LAST_SHEET_DAY = 80_000;
+
+/**
+ * Unix time in seconds, milli-, micro- and nanoseconds. Each row has the unit in milliseconds and the range of values
+ * that covers 1973 to 2128.
+ */
+const UNITS = [
+  [1000, 1e8, 5e9],
+  [1, 1e11, 5e12],
+  [1e-3, 1e14, 5e15],
+  [1e-6, 1e17, 5e18],
+] as const;
+
+function isoOf(ms: number): string {
+  return new Date(ms).toISOString().replace('.000Z', 'Z').replace('T00:00:00Z', '');
+}
+
+/** A position in the history: a log offset, or a time in microseconds since the Unix epoch. */
+export type Point = { readonly offset: number } | { readonly time: number };
+
+/**
+ * Parses an offset (up to 15 digits) or a time, or returns the error message. Times outside the ledger's range, including
+ * `infinity`, are moved to its ends.
+ *
+ * @param end which end of a range this is: it decides how a time early in 1970 is rounded
+ */
+export function readPoint(text: string, end: 'from' | 'to'): Point | string {
+  const given = text.trim();
+  if (OFFSET.test(given)) return { offset: Number(given) };
+  if (DIGITS.test(given)) {
+    const time = readMicros(given);
+    return typeof time === 'string' ? time : { time };
+  }
+  const micros = INFINITE_TIMES.get(given.toLowerCase()) ?? calendarMicros(given);
+  if (micros === undefined) {
+    const forms = 'an offset (digits), a day (2024-05-31) or a time (2024-05-31T12:00:00Z)';
+    return `${JSON.stringify(text)} is not a valid time or offset: write ${forms}`;
+  }
+  if (micros >= EARLIEST_TIME) return { time: Math.min(micros, LATEST_TIME) };
+  // gRPC refuses times between 0 and EARLIEST_TIME. Rounding outwards keeps the range at least as wide as requested.
+  return { time: micros <= 0 || end === 'from' ? 0 : EARLIEST_TIME };
+}
+
+/** The infinite timestamps that Postgres prints. */
+const INFINITE_TIMES: ReadonlyMap<string, number> = new Map([
+  ['infinity', LATEST_TIME],
+  ['-infinity', 0],
+]);
+
+/**
+ * Detects a date passed as an offset: returns the date if the offset is past the end of the log and its digits look like a past
+ * time. An offset past the end isn't an error in itself: readers poll with it, and use it as an open end.
+ *
+ * @param last offset of the last record
+ */
+export function timeInsteadOfOffset(
+  point: Point | undefined,
+  end: 'from' | 'to',
+  last: number,
+  nowMs = Date.now(),
+): string | undefined {
+  if (!point || !('offset' in point) || point.offset <= last + 1) return undefined;
+  const digits = String(point.offset);
+  if (LIKE_INFINITY.test(digits)) return undefined;
+  // `--to 2000` is a reasonable way to ask for the first 2000 records.
+  const guess = end === 'from' ? guessTimeFromDigits(digits) : guessTimeFromLongDigits(digits);
+  const isPast = guess !== undefined && (calendarMicros(guess) ?? 0) <= nowMs * MICROS_PER_MS;
+  return isPast ? guess : undefined;
+}
+
+/** Numbers that people commonly use to mean "no limit". */
+const LIKE_INFINITY = /^(?:9+|\d+0{6})$/;
