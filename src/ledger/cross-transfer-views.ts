@@ -18,7 +18,7 @@ import { type ResultCode } from './commands/result-codes';
  * A cross-partition transfer as seen by the payer's partition. It is either undecided or waiting for the payee's side
  * to settle.
  */
-export interface CrossTransferView {
+export interface CrossTransferState {
   /**
    * Offset of the record that started the transfer. Together with the payer's partition, it identifies the transfer.
    */
@@ -28,8 +28,8 @@ export interface CrossTransferView {
   /** The payee's partition. */
   readonly to: number;
   readonly kind: CrossTransferKind;
-  /** Undefined for an expiry. */
-  readonly transfer: CrossTransferRequest | undefined;
+  /** The encoded `ledger.v1.TransferCommand`; empty for an expiry. */
+  readonly encoded: Buffer;
   /** Code and scale of the transfer's ledger. */
   readonly ledger: string;
   readonly scale: number;
@@ -48,7 +48,12 @@ export interface CrossTransferView {
   /** Set if the transfer belongs to a multi-payer transaction. */
   readonly multiPayer: MultiPayerInfo | undefined;
   /** For a proposal: the refusal that the payee's account is known to cause. A proposal stores it in place of an amount. */
-  readonly payeeRefusal?: ResultCode;
+  readonly payeeRefusal: ResultCode | undefined;
+}
+
+export interface CrossTransferView extends CrossTransferState {
+  /** Undefined for an expiry. */
+  readonly transfer: CrossTransferRequest | undefined;
 }
 
 /** A cross-partition transfer as seen by the payee's partition. */
@@ -69,6 +74,14 @@ export interface IncomingTransferView {
 }
 
 export function crossTransferView(tables: Tables, crossTransfer: OpenCrossTransfer): CrossTransferView {
+  const { transfer } = crossTransfer;
+  return {
+    transfer: transfer.length === 0 ? undefined : commandOf(transfer),
+    ...crossTransferState(tables, crossTransfer),
+  };
+}
+
+export function crossTransferState(tables: Tables, crossTransfer: OpenCrossTransfer): CrossTransferState {
   const { start, time, to, kind, transfer, moved, subject, group, holdStart, decision, debit, multiPayer } =
     crossTransfer;
   // A proposal has no accounts in this partition.
@@ -78,7 +91,7 @@ export function crossTransferView(tables: Tables, crossTransfer: OpenCrossTransf
     time,
     to,
     kind,
-    transfer: transfer.length === 0 ? undefined : commandOf(transfer),
+    encoded: transfer,
     ledger: ledger?.code ?? '',
     scale: ledger?.scale ?? 0,
     amount: kind === 'adjust' ? crossTransfer.amount : moved,
@@ -88,7 +101,7 @@ export function crossTransferView(tables: Tables, crossTransfer: OpenCrossTransf
     earlierChanges: earlierChangesOf(tables, crossTransfer),
     decision,
     multiPayer,
-    ...(kind === 'proposal' && crossTransfer.amount !== 0n && { payeeRefusal: Number(crossTransfer.amount) }),
+    payeeRefusal: kind === 'proposal' && crossTransfer.amount !== 0n ? Number(crossTransfer.amount) : undefined,
   };
 }
 

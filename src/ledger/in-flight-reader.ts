@@ -3,6 +3,7 @@ import { ResultCode } from './commands/result-codes';
 import { type IncomingCrossTransfer, type MultiPayerInfo, type OpenCrossTransfer } from './tables/cross-transfer-table';
 import { PARTITION_GUARANTEES_VERSION, type Tables } from './tables/tables';
 import { type IdFields, idFieldsOf, type IdSource } from './commands/transfer-fields';
+import { type CrossTransferState, crossTransferState } from './cross-transfer-views';
 import { NoteKind } from './tables/note-table';
 
 /** The accounts and the remaining amount of a hold, with partition-local handles. */
@@ -72,6 +73,12 @@ export class InFlightReader {
 
   openAt(start: number): OpenCrossTransfer | undefined {
     return this.tables.crossTransfers.openAt(start);
+  }
+
+  /** Like `LedgerReader.crossTransfer`, without decoding the transfer. Only this partition's own driver needs it. */
+  stateAt(start: number): CrossTransferState | undefined {
+    const open = this.openAt(start);
+    return open && crossTransferState(this.tables, open);
   }
 
   incomingAt(from: number, start: number): IncomingCrossTransfer | undefined {

@@ -7,6 +7,7 @@ import {
   type CatalogCommand,
   type Command,
   CommandRange,
+  decodeEncodedStep,
   decodeNonTransfer,
   LogRecordField,
 } from './commands/command-codec';
@@ -64,11 +65,9 @@ export interface LedgerBatch {
   readonly count?: number;
 }
 
-/** The commands, besides transfers, that can be undone and are therefore allowed in a dry run. */
+/** The commands, besides transfers and their starts and reservations, that can be undone and are therefore allowed in a dry run. */
 const UNDOABLE_COMMANDS: ReadonlySet<Command['kind']> = new Set<Command['kind']>([
   'open_account',
-  'start_crossing',
-  'reserve_crossing',
   'decide_crossing',
   'settle_crossing',
   'finish_crossings',
@@ -325,7 +324,9 @@ export class LedgerState {
     range.find(bytes, start, start + bytes.readUInt32LE(at));
     if (range.hasSeenOffsets) this.addDependencies(bytes.subarray(start, start + bytes.readUInt32LE(at)));
     if (range.field === LogRecordField.SPLIT) return this.applySplit(bytes, at, remaining);
-    if (range.field !== LogRecordField.TRANSFER) this.applyNonTransfer(bytes);
+    if (range.field === LogRecordField.START_CROSSING || range.field === LogRecordField.RESERVE_CROSSING)
+      this.applyEncodedStep(bytes);
+    else if (range.field !== LogRecordField.TRANSFER) this.applyNonTransfer(bytes);
     else if (!decodeTransfer(this.wire, fields, bytes, range.start, range.end)) this.refuseMalformed();
     else if (fields.hasLabelsOrConditions && this.tables.rulesVersion < MONEY_FLOWS_VERSION) this.refuseMalformed();
     else if (fields.groupSize > 0) return this.applyTransaction(bytes, at, remaining);
@@ -365,6 +366,14 @@ export class LedgerState {
     return 1;
   }
 
+  private applyEncodedStep(bytes: Buffer): void {
+    const { range, context } = this;
+    const step = decodeEncodedStep(range.field, bytes, range.start, range.end);
+    const isSupported = step !== undefined && meetsRequirements(step.kind, this.tables.rulesVersion, context.offset);
+    if (isSupported && this.rules.crossTransfers.apply(step, context)) context.nextRecord();
+    else this.refuseMalformed();
+  }
+
   private applyNonTransfer(bytes: Buffer): void {
     const { range, context } = this;
     const command = range.field === 0 ? undefined : decodeNonTransfer(range.field, bytes, range.start, range.end);
@@ -373,7 +382,10 @@ export class LedgerState {
       canBeUndone || !this.tables.isDryRun,
       'A dry run supports only transfers and commands that open accounts.',
     );
-    if (command === undefined || command.kind === 'split') return this.refuseMalformed();
+    if (command === undefined) return this.refuseMalformed();
+    // `applyCommand` has dealt with these.
+    if (command.kind === 'split' || command.kind === 'start_crossing' || command.kind === 'reserve_crossing')
+      return this.refuseMalformed();
     if (this.tables.rulesVersion < MONEY_FLOWS_VERSION && usesMoneyFlows(command)) return this.refuseMalformed();
     if (!meetsRequirements(command.kind, this.tables.rulesVersion, context.offset)) return this.refuseMalformed();
     switch (command.kind) {

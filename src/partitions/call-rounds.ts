@@ -4,8 +4,9 @@
  */
 import { type Command } from '../ledger/commands/commands';
 import { mapKeyOf, type TransferId } from '../ledger/commands/identifiers';
+import { HOME_BYTE } from './id-placement';
 import { type WantedId } from './id-claims';
-import { isRoute, type LedgerRoutes, type Routed, unitSize } from './ledger-routes';
+import { isRoute, type LedgerRoutes, type Route, type Routed, unitSize } from './ledger-routes';
 
 /** A command, or all commands of a transaction. */
 export interface Unit {
@@ -55,6 +56,22 @@ export function nextRound(units: readonly Unit[], router: LedgerRoutes): readonl
     round.push({ first, commands, routes, ids });
   }
   return round;
+}
+
+/** Routes a call whose commands all have a direct route, so that one round without claims writes it. */
+export function directRoutes(commands: readonly Command[], router: LedgerRoutes): readonly Route[] | undefined {
+  const routes: Route[] = [];
+  /** Parts of the ids of cross-partition transfers. A transfer that may reuse such an id has to wait for that one. */
+  const crossing = new Set<number>();
+  for (const command of commands) {
+    const route = router.directRoute(command);
+    if (route === undefined || command.kind !== 'transfer' || command.id.kind !== 'uuid') return undefined;
+    const part = command.id.bytes.readInt32LE(HOME_BYTE - 4);
+    if (crossing.has(part)) return undefined;
+    if (route.command !== command) crossing.add(part);
+    routes.push(route);
+  }
+  return routes;
 }
 
 export function idKey(id: TransferId, isTransaction: boolean): string {

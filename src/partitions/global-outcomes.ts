@@ -13,21 +13,24 @@ const ABOUT_TRANSACTION: ReadonlySet<ResultCode> = new Set([
   ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS,
 ]);
 
-/** @param reader the combined view of all partitions */
+type WritableRow = { -readonly [Key in keyof OutcomeRow]: OutcomeRow[Key] };
+
+/**
+ * @param row may be changed in place, because a copy would cost more than its routing
+ * @param reader the combined view of all partitions
+ */
 export function withGlobalHandles(
-  { partition, command: routed, split }: Route,
-  row: OutcomeRow,
+  { partition, command: routed, split, payeeHandle }: Route,
+  row: WritableRow,
   reader: LedgerReader,
 ): OutcomeRow {
   const command =
     split && row.leg ? legCommand(split, row.leg, { id: split.id, index: 0, size: row.leg.size }) : routed;
-  if (command.kind === 'start_crossing') return ofCrossTransfer(command, row, reader);
-  if (partition === 0) return row;
-  return {
-    ...row,
-    debitHandle: globalHandle(partition, row.debitHandle),
-    creditHandle: globalHandle(partition, row.creditHandle),
-  };
+  if (command.kind === 'start_crossing' && (payeeHandle === undefined || row.result !== ResultCode.OK))
+    return ofCrossTransfer(command, row, reader);
+  row.debitHandle = globalHandle(partition, row.debitHandle);
+  row.creditHandle = payeeHandle ?? globalHandle(partition, row.creditHandle);
+  return row;
 }
 
 function ofCrossTransfer(

@@ -1,4 +1,9 @@
-import { type Command, type CrossTransferCommand, type StartCrossTransferCommand } from '../ledger/commands/commands';
+import {
+  type Command,
+  type CrossTransferCommand,
+  type EncodedStep,
+  type StartCrossTransferCommand,
+} from '../ledger/commands/commands';
 import { encodeCommand } from '../ledger/commands/command-codec';
 import { decodeOutcomeRow, OUTCOME_ROW_BYTES, OutcomeFlag, type OutcomeRow } from '../ledger/commands/outcome-row';
 import { ResultCode } from '../ledger/commands/result-codes';
@@ -138,7 +143,7 @@ export class LedgerDryRun {
     this.applyIn(from, [{ kind: 'finish_crossings', starts: [start] }]);
   }
 
-  private applyIn(partition: number, commands: readonly Command[]): Buffer {
+  private applyIn(partition: number, commands: readonly (Command | EncodedStep)[]): Buffer {
     return this.partition(partition).apply(encodeValues(RecordType.Ledger, commands.map(encodeCommand)));
   }
 }

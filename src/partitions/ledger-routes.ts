@@ -12,12 +12,13 @@ import {
 import { formatId, mapKeyOf, type TransferId } from '../ledger/commands/identifiers';
 import { ResultCode, type ResultInfo, resultInfo, VALIDATION_ERRORS } from '../ledger/commands/result-codes';
 import { TransferFlag } from '../ledger/commands/transfer-fields';
-import { MAX_CROSS_TRANSFERS_PER_TRANSACTION } from '../ledger/rules/cross-transfer-rules';
+import { MAX_CROSS_TRANSFERS_PER_TRANSACTION } from '../ledger/rules/cross-transfer-validity';
 import { transactionDigest } from '../ledger/commands/transaction-digest';
 import { localHandle, isReservedName, globalHandle, partitionOfHandle } from './account-placement';
 import { type CrossTransferLocation, type TransferView, type AccountView } from '../ledger/reader';
 import { type PartitionedReader } from './ledger-reader';
 import { type SplitCommand, type SplitRequest } from '../ledger/splits/split';
+import { homeOfId } from './id-placement';
 import { conditionRefusal, routeSplit } from './split-routes';
 
 export interface Route {
@@ -26,6 +27,8 @@ export interface Route {
   readonly command: Command;
   /** For every record of a split, the request that its first record carries. */
   readonly split?: SplitRequest;
+  /** The global handle of a cross-partition transfer's payee, if the router has looked it up. */
+  readonly payeeHandle?: number | undefined;
 }
 
 /** The route of a transfer, before it is checked against the rest of its transaction. */
@@ -148,6 +151,26 @@ export class LedgerRoutes {
       for (const route of this.routeUnit(unit)) routes.push(route);
     }
     return routes;
+  }
+
+  /**
+   * Routes the usual transfer in a fraction of the time: it stands alone, names its accounts, and has a UUID whose home is
+   * the payer's partition. Returns undefined for any other command, and if this node may have to catch up first.
+   */
+  directRoute(command: Command): Route | undefined {
+    if (command.kind !== 'transfer' || command.id.kind !== 'uuid' || command.group || command.conditions)
+      return undefined;
+    const { id, debit, credit } = command;
+    if (!('name' in debit && 'name' in credit) || isReservedName(debit.name) || isReservedName(credit.name))
+      return undefined;
+    const partition = this.reader.partitionOf(debit.name);
+    if (homeOfId(id, this.count) !== partition || this.otherOwner(id, false, partition) !== undefined) return undefined;
+    const payee = this.reader.partitionOf(credit.name);
+    if (payee === partition) return { partition, command, payeeHandle: undefined };
+    const start = this.toCrossTransfer(command, partition, payee);
+    return 'payeeRefusal' in start
+      ? undefined
+      : { partition, command: start, payeeHandle: this.accountOf(credit)?.handle };
   }
 
   /** @param unit a single command, or all commands of a transaction or a split */
@@ -414,8 +437,9 @@ export class LedgerRoutes {
 
   private accountOf(ref: AccountRef): AccountView | undefined {
     const key = 'name' in ref ? ref.name : ref.handle;
-    const account =
-      this.accounts.get(key) ?? (typeof key === 'string' ? this.reader.account(key) : this.reader.accountByHandle(key));
+    const known = this.accounts.get(key);
+    if (known) return known;
+    const account = typeof key === 'string' ? this.reader.account(key) : this.reader.accountByHandle(key);
     if (account) this.accounts.set(key, account);
     return account;
   }

@@ -7,13 +7,13 @@ import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../ledger/
 import { PACKED_ROW_BYTES } from '../ledger/commands/packed-rows';
 import { ResultCode, resultCodeByName, resultInfo } from '../ledger/commands/result-codes';
 import { encodeRows, encodeValues, RecordType } from '../log/chunk';
-import { idKey, nextRound, type RoutedUnit, type Unit, unitsOf } from './call-rounds';
+import { directRoutes, idKey, nextRound, type RoutedUnit, type Unit, unitsOf } from './call-rounds';
 import { pause } from './cross/cross-transfer-clock';
 import { findReplayedTransactions, refusalsOf } from './cross/transaction-replays';
 import { type IdClaims, type WantedId } from './id-claims';
 import { homeOfId } from './id-placement';
 import { type CommandResults, type Outcome, type PackedResult, type WriteOptions } from './ledger';
-import { isRoute, LedgerRoutes, type Route } from './ledger-routes';
+import { isRoute, LedgerRoutes, type Route, type Routed } from './ledger-routes';
 import { copyLedgers, isCopiedToPartitions } from './ledger-setup';
 import { placeOutcomes, rowId, rowsOf, splitRows, transferAt, writeOutcome } from './packed-rows';
 import { type PartitionSet } from './partition-set';
@@ -119,8 +119,13 @@ export class LedgerWrite {
     const hasIds = commands.some((command) => 'id' in command);
     const usesClaims = hasIds && (await this.claims.prepare(() => this.remainingMs()));
     const outcomes: Outcome[] = commands.map(() => NOT_DONE);
-    let pending: readonly Unit[] = unitsOf(commands);
-    for (let delayMs = 0; pending.length > 0;) {
+    const direct = usesClaims && !isRetry ? directRoutes(commands, this.router()) : undefined;
+    if (direct) {
+      await this.writeRoutes([{ first: 0, routes: direct }], outcomes);
+      if (!outcomes.some(isUnfinished) || !(await this.pauseBetweenRounds(MIN_RETRY_DELAY_MS))) return outcomes;
+    }
+    let pending: readonly Unit[] = unitsOf(commands).filter(({ first }) => isUnfinished(outcomes[first] as Outcome));
+    for (let delayMs = direct ? MIN_RETRY_DELAY_MS : 0; pending.length > 0;) {
       let router = this.router();
       if (pending.some((unit) => router.needsCatchUp(unit.commands))) {
         await partitions.catchUp(this.remainingMs());
@@ -128,22 +133,28 @@ export class LedgerWrite {
       }
       const round = nextRound(pending, router);
       const claimed = usesClaims ? await this.claimIds(round, outcomes, isRetry || delayMs > 0) : round;
-      await this.writeRound(claimed, outcomes);
-      const unfinished = round.filter((unit) =>
-        outcomesOf(unit, outcomes).some((outcome) => mustRepeat(resultOf(outcome))),
-      );
+      await this.writeRoutes(claimed, outcomes);
+      for (const unit of claimed) if (unit.ids[0]?.isTransaction) await this.verifyReplay(unit, outcomes);
+      const unfinished = round.filter((unit) => outcomesOf(unit, outcomes).some(isUnfinished));
       pending = [...unfinished, ...pending.slice(round.length)];
       if (pending.length === 0) break;
-      // The pause differs between callers, so that two transactions that wait for each other do not meet again.
       delayMs = unfinished.length === 0 ? 0 : Math.min(Math.max(MIN_RETRY_DELAY_MS, 2 * delayMs), MAX_RETRY_DELAY_MS);
-      const pauseMs = Math.ceil(delayMs * (1 + (this.until % 1)));
-      if (this.remainingMs() <= pauseMs + MIN_RETRY_DELAY_MS) break;
-      // Later rounds are routed by what the earlier ones have done.
-      await partitions.reach(this.positions, this.remainingMs());
-      if (pauseMs > 0) await pause(partitions.time, pauseMs);
+      if (!(await this.pauseBetweenRounds(delayMs))) break;
     }
     if (commands.some(({ kind }) => isCopiedToPartitions(kind))) await this.copyLedgers();
     return outcomes;
+  }
+
+  /** Resolves to false if there is no time for another round. */
+  private async pauseBetweenRounds(delayMs: number): Promise<boolean> {
+    const { partitions } = this;
+    // The pause differs between callers, so that two transactions that wait for each other do not meet again.
+    const pauseMs = Math.ceil(delayMs * (1 + (this.until % 1)));
+    if (this.remainingMs() <= pauseMs + MIN_RETRY_DELAY_MS) return false;
+    // Later rounds are routed by what the earlier ones have done.
+    await partitions.reach(this.positions, this.remainingMs());
+    if (pauseMs > 0) await pause(partitions.time, pauseMs);
+    return true;
   }
 
   /**
@@ -182,13 +193,16 @@ export class LedgerWrite {
     return claimed;
   }
 
-  private async writeRound(round: readonly RoutedUnit[], outcomes: Outcome[]): Promise<void> {
+  private async writeRoutes(
+    round: readonly { first: number; routes: readonly Routed[] }[],
+    outcomes: Outcome[],
+  ): Promise<void> {
     const parts = new Map<number, Part>();
     for (const { first, routes } of round) {
       routes.forEach((route, i) => {
         if (!isRoute(route)) return void (outcomes[first + i] = route);
-        const part = parts.get(route.partition) ?? { partition: route.partition, callIndexes: [], routes: [] };
-        parts.set(route.partition, part);
+        let part = parts.get(route.partition);
+        if (!part) parts.set(route.partition, (part = { partition: route.partition, callIndexes: [], routes: [] }));
         part.callIndexes.push(first + i);
         part.routes.push(route);
       });
@@ -196,7 +210,6 @@ export class LedgerWrite {
     // Encode all parts first, so that a call that is too large is refused before anything is written.
     const chunks = Array.from(parts.values(), ({ routes }) => this.encode(routes.map(({ command }) => command)));
     await allOf(Array.from(parts.values(), (part, i) => this.writePart(part, chunks[i] as Buffer, outcomes)));
-    for (const unit of round) if (unit.ids[0]?.isTransaction) await this.verifyReplay(unit, outcomes);
   }
 
   private async writePart({ partition, callIndexes, routes }: Part, chunk: Buffer, outcomes: Outcome[]): Promise<void> {
@@ -208,8 +221,9 @@ export class LedgerWrite {
         this.partitions.combinedReader,
       );
       outcomes[callIndex] = afterRetry(row, outcomes[callIndex] as Outcome);
-      if (callIndex >= this.last.callIndex) this.last = { callIndex, offset: committed.baseOffset + i };
     });
+    const callIndex = callIndexes.at(-1) ?? -1;
+    if (callIndex >= this.last.callIndex) this.last = { callIndex, offset: committed.baseOffset + routes.length - 1 };
   }
 
   /**
@@ -300,8 +314,8 @@ function outcomesOf({ first, commands }: Unit, outcomes: readonly Outcome[]): re
   return outcomes.slice(first, first + commands.length);
 }
 
-function resultOf(outcome: Outcome): ResultCode | undefined {
-  return 'result' in outcome ? outcome.result : resultCodeByName(outcome.name);
+function isUnfinished(outcome: Outcome): boolean {
+  return mustRepeat('result' in outcome ? outcome.result : resultCodeByName(outcome.name));
 }
 
 /** Whether the transfer had to wait, or was still in flight when its leader changed. */

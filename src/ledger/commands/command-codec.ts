@@ -14,6 +14,8 @@ import {
   type CreateLedgerCommand,
   type CrossTransferCommand,
   type CrossTransferRequest,
+  type Encoded,
+  type EncodedStep,
   type FinishCrossTransfersCommand,
   type LimitSpec,
   type OpenAccountCommand,
@@ -82,7 +84,7 @@ function withAddedField(types: string, type: 'b' | 'n'): string {
 }
 
 /** Encodes a LogRecord for a chunk of type 1 and width 0. */
-export function encodeCommand(command: Command): Buffer {
+export function encodeCommand(command: Command | EncodedStep): Buffer {
   const record = new WireWriter();
   switch (command.kind) {
     case 'create_ledger':
@@ -284,9 +286,14 @@ function writeMultiPayerTransaction(out: WireWriter, { digest, proposal }: Multi
   out.message(6, proposalMessage.finish());
 }
 
-function writeCrossTransferCommand(out: WireWriter, command: CrossTransferCommand): void {
+function writeNestedTransfer(out: WireWriter, field: number, transfer: CrossTransferRequest | Buffer): void {
+  if (transfer instanceof Uint8Array) out.message(field, transfer);
+  else out.nested(field, writeTransfer, transfer);
+}
+
+function writeCrossTransferCommand(out: WireWriter, command: CrossTransferCommand | EncodedStep): void {
   if (command.kind === 'start_crossing') {
-    out.nested(1, writeTransfer, command.transfer);
+    writeNestedTransfer(out, 1, command.transfer);
     out.uint(2, command.from);
     out.uint(3, command.to);
     out.uint(4, command.reversed ?? 0);
@@ -315,7 +322,7 @@ function writeCrossTransferCommand(out: WireWriter, command: CrossTransferComman
       out.string(7, command.subject);
     } else {
       out.uint(4, command.to);
-      out.nested(5, writeTransfer, command.transfer);
+      writeNestedTransfer(out, 5, command.transfer);
       out.string(6, command.ledger);
       out.uint(7, command.scale);
       out.bytes(8, u128ToBytes(command.amount));
@@ -534,9 +541,8 @@ export function decodeNonTransfer(
         ? { kind: 'set_access_policy', policy: message.text(1) }
         : undefined;
     case LogRecordField.START_CROSSING:
-      return message.read(bytes, start, end, 'bnnnbbbn') ? decodeStartCrossTransfer(message) : undefined;
     case LogRecordField.RESERVE_CROSSING:
-      return message.read(bytes, start, end, 'nnnnbbnbbn') ? decodeReserveCrossTransfer(message) : undefined;
+      return withDecodedTransfer(decodeEncodedStep(field, bytes, start, end));
     case LogRecordField.DECIDE_CROSSING:
       return message.read(bytes, start, end, 'nnn') && message.areSafeIntegers(1)
         ? decodeDecideCrossTransfer(message)
@@ -617,17 +623,48 @@ function decodeOrigin(message: MessageFields): Pick<SettleCrossTransferCommand, 
   return { from: message.number(1), start: message.number(2), oldest: message.number(3) };
 }
 
-function decodeStartCrossTransfer(message: MessageFields): StartCrossTransferCommand | undefined {
-  const transfer = message.decode(1, decodeCrossTransferRequest);
+/**
+ * Decodes a `start_crossing` or `reserve_crossing`, except for its transfer, which is not checked and shares the memory
+ * of `bytes`. Returns undefined if the rest is malformed.
+ */
+export function decodeEncodedStep(
+  field: number,
+  bytes: Uint8Array,
+  start: number,
+  end: number,
+): EncodedStep | undefined {
+  const message = new MessageFields();
+  if (field === LogRecordField.START_CROSSING)
+    return message.read(bytes, start, end, 'bnnnbbbn') ? decodeStartCrossTransfer(message) : undefined;
+  return message.read(bytes, start, end, 'nnnnbbnbbn') ? decodeReserveCrossTransfer(message) : undefined;
+}
+
+function withDecodedTransfer(
+  step: EncodedStep | undefined,
+): StartCrossTransferCommand | ReserveCrossTransferCommand | undefined {
+  const transfer = step && decodeCrossTransferRequest(step.transfer, 0, step.transfer.length);
+  if (!step || !transfer) return undefined;
+  const command: Writable<StartCrossTransferCommand | ReserveCrossTransferCommand> = { ...step, transfer };
+  // The offset 0 is not written.
+  if (command.kind === 'start_crossing' && transfer.kind === 'refer' && transfer.action === 'reverse')
+    command.reversed ??= 0;
+  return command;
+}
+
+function viewOf(bytes: Buffer, start: number, end: number): Buffer {
+  return bytes.subarray(start, end);
+}
+
+function decodeStartCrossTransfer(message: MessageFields): Encoded<StartCrossTransferCommand> | undefined {
+  const transfer = message.decode(1, viewOf);
   const [from, to, reversed] = [message.number(2), message.number(3), message.number(4)];
-  if (!transfer || !message.areSafeIntegers(2, 3, 4)) return undefined;
-  const reverses = transfer.kind === 'refer' && transfer.action === 'reverse';
+  if (!message.areSafeIntegers(2, 3, 4)) return undefined;
   const multiPayer = decodeMultiPayerTransaction(message.bytes(5), message.all(6).at(-1));
   const [transactionDigest, payeeRefusal] = [message.bytes(7), message.number(8)];
   const isDigestValid = transactionDigest.length === 0 || transactionDigest.length === DIGEST_BYTES;
   if (multiPayer === 'malformed' || !isDigestValid || !isResultCode(payeeRefusal)) return undefined;
-  const command: Writable<StartCrossTransferCommand> = { kind: 'start_crossing', transfer, from, to };
-  if (reverses) command.reversed = reversed;
+  const command: Writable<Encoded<StartCrossTransferCommand>> = { kind: 'start_crossing', transfer, from, to };
+  if (reversed !== 0) command.reversed = reversed;
   if (multiPayer) command.multiPayer = multiPayer;
   if (transactionDigest.length > 0) command.transactionDigest = transactionDigest;
   if (payeeRefusal !== ResultCode.OK) command.payeeRefusal = payeeRefusal;
@@ -651,14 +688,13 @@ function decodeMultiPayerTransaction(
   return { digest, proposal: { partition, start, oldest, subject: proposalMessage.text(4) } };
 }
 
-function decodeReserveCrossTransfer(message: MessageFields): ReserveCrossTransferCommand | undefined {
-  const transfer = message.decode(5, decodeCrossTransferRequest);
+function decodeReserveCrossTransfer(message: MessageFields): Encoded<ReserveCrossTransferCommand> | undefined {
+  const transfer = message.decode(5, viewOf);
   const amount = message.bytes(8);
   const settles = message.number(10) !== 0;
-  if (!transfer || !message.isText(6, 9) || !message.areSafeIntegers(1, 2, 3, 4, 7) || amount.length !== 16)
-    return undefined;
+  if (!message.isText(6, 9) || !message.areSafeIntegers(1, 2, 3, 4, 7) || amount.length !== 16) return undefined;
   const { from, start, oldest } = decodeOrigin(message);
-  const command: Writable<ReserveCrossTransferCommand> = {
+  const command: Writable<Encoded<ReserveCrossTransferCommand>> = {
     kind: 'reserve_crossing',
     from,
     start,

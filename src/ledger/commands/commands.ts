@@ -384,6 +384,20 @@ export type CrossTransferCommand =
   | ResolveCrossTransferCommand
   | FinishCrossTransfersCommand;
 
+/**
+ * The start or the reservation of a transfer, with the encoded `ledger.v1.TransferCommand`. Every node applies these steps
+ * for every cross-partition transfer, so they pass the bytes on instead of decoding and encoding them again.
+ */
+export type Encoded<Step extends StartCrossTransferCommand | ReserveCrossTransferCommand> = Omit<Step, 'transfer'> & {
+  readonly transfer: Buffer;
+};
+
+export type EncodedStep = Encoded<StartCrossTransferCommand> | Encoded<ReserveCrossTransferCommand>;
+
+/** A cross-partition command as the driver sends it and the rules apply it. */
+export type CrossTransferStep =
+  Exclude<CrossTransferCommand, StartCrossTransferCommand | ReserveCrossTransferCommand> | EncodedStep;
+
 export type Command =
   | AccountingCommand
   | CreateLedgerCommand

@@ -1,5 +1,5 @@
 import { type Chunk, RecordType } from '../../log/chunk';
-import { CommandRange, decodeNonTransfer, LogRecordField } from './command-codec';
+import { CommandRange, decodeEncodedStep, decodeNonTransfer, type EncodedStep, LogRecordField } from './command-codec';
 import { writeOriginKey } from './origin-key';
 import { PACKED_ROW_BYTES, PACKED_ROW_WORDS } from './packed-rows';
 import { decodeTransfer } from './transfer-codec';
@@ -66,9 +66,11 @@ export class IdCollector {
         this.addOtherCommand(body, count - i);
         continue;
       }
-      if (range.field === LogRecordField.START_CROSSING) this.addCrossTransfer(body);
-      else if (range.field !== LogRecordField.TRANSFER) continue;
+      const step = range.field === LogRecordField.START_CROSSING ? this.enterStart(body) : undefined;
+      if (step === undefined && range.field !== LogRecordField.TRANSFER) continue;
       if (!decodeTransfer(this.wire, fields, body, range.start, range.end)) continue;
+      if (step?.kind === 'start_crossing' && fields.reverses.isGiven)
+        writeOriginKey(step.to, step.reversed ?? 0, this.words.subarray(this.used, (this.used += ID_WORDS)));
       this.addId(fields.id);
       this.addId(fields.pending);
       this.addId(fields.reverses);
@@ -77,16 +79,12 @@ export class IdCollector {
     }
   }
 
-  /**
-   * For a reversal, adds the origin key of the reversed transfer. Then narrows `range` to the nested transfer command.
-   */
-  private addCrossTransfer(body: Buffer): void {
-    const { range, words } = this;
-    const command = decodeNonTransfer(range.field, body, range.start, range.end);
-    if (command?.kind === 'start_crossing' && command.reversed !== undefined) {
-      writeOriginKey(command.to, command.reversed, words.subarray(this.used, (this.used += ID_WORDS)));
-    }
+  /** Decodes a `start_crossing`, and narrows `range` to its transfer. */
+  private enterStart(body: Buffer): EncodedStep | undefined {
+    const { range } = this;
+    const step = decodeEncodedStep(range.field, body, range.start, range.end);
     range.findInner(body, 1);
+    return step;
   }
 
   /** @param remaining the number of records left in the chunk, for which capacity must remain */

@@ -14,8 +14,6 @@ export function usesMoneyFlows(command: Command): boolean {
       const changesHold = command.kind === 'refer' && (command.action === 'adjust' || command.keepRest === true);
       return changesHold || (command.labels ?? command.inheritedLabels ?? command.conditions) !== undefined;
     }
-    case 'start_crossing':
-    case 'reserve_crossing':
     case 'resolve_crossing':
       return command.transfer !== undefined && usesMoneyFlows(command.transfer);
     case 'settle_crossing':

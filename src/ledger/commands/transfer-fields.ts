@@ -1,7 +1,7 @@
 import { textOf } from './message-fields';
 import { isUtf8 } from 'node:buffer';
 import { hash } from 'node:crypto';
-import { parseUuid, TEXT_ID_MAX_BYTES, type TransferId } from './identifiers';
+import { formatUuid, parseUuid, TEXT_ID_MAX_BYTES, type TransferId } from './identifiers';
 import { joinWords, toBigInt64 } from './words';
 import { ATTRIBUTE_INDEX, AttributeValues } from './attribute-values';
 
@@ -171,6 +171,13 @@ export class TransferFields {
   /** Id of the transfer that this one posts, voids or reverses. */
   get reference(): IdFields {
     return this.reverses.isGiven ? this.reverses : this.pending;
+  }
+
+  /** The canonical id of the transfer's transaction, or an empty string if it has none. */
+  get transactionId(): string {
+    const { kind, textStart, textLength, words } = this.group;
+    if (kind === IdKind.TEXT) return this.text(textStart, textLength);
+    return kind === IdKind.UUID ? formatUuid(new Uint8Array(words.buffer, words.byteOffset, 16)) : '';
   }
 
   /** Whether the command has fields that rules before version 4 cannot decode. */

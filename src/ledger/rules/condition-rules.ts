@@ -73,9 +73,9 @@ export class ConditionRules {
    */
   private leaving(handle: number, from: number): bigint {
     let sum = 0n;
-    for (const { start, debit, decision, kind, moved } of this.tables.crossTransfers.open()) {
+    for (const { start, debit, kind, moved } of this.tables.crossTransfers.outgoingHolds.of(handle).keys()) {
       const posts = kind === 'plain' || kind === 'reversal' || kind === 'post';
-      if (posts && debit === handle && decision === undefined && start >= from) sum += moved;
+      if (posts && debit === handle && start >= from) sum += moved;
     }
     return sum;
   }

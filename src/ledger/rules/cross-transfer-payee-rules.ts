@@ -1,17 +1,17 @@
 import { MAX_MINOR } from '../commands/amounts';
 import { encodeTransfer } from '../commands/command-codec';
 import {
-  type CrossTransferRequest,
+  type Encoded,
   type ReserveCrossTransferCommand,
   type ResolveCrossTransferCommand,
   type SettleCrossTransferCommand,
 } from '../commands/commands';
 import { writeOriginKey } from '../commands/origin-key';
-import { formatId } from '../commands/identifiers';
+import { withTextId } from '../commands/text-id-transfer';
 import { OutcomeFlag } from '../commands/outcome-row';
 import { ResultCode } from '../commands/result-codes';
 import { decodeTransfer } from '../commands/transfer-codec';
-import { TransferFields, TransferFlag } from '../commands/transfer-fields';
+import { IdKind, TransferFields, TransferFlag } from '../commands/transfer-fields';
 import { WireReader } from '../commands/wire';
 import { fromBigInt128, toBigInt128 } from '../commands/words';
 import { type IncomingCrossTransfer } from '../tables/cross-transfer-table';
@@ -22,6 +22,10 @@ import { type ApplyContext } from './apply-context';
 import { InTransitAccounts } from './in-transit-accounts';
 import { type Posting } from './posting';
 import { type TransferRules } from './transfer-rules';
+import { isValidStep } from './cross-transfer-validity';
+
+type Reserve = Encoded<ReserveCrossTransferCommand>;
+type Parties = Omit<IncomingCrossTransfer, 'status' | 'result' | 'transfer'>;
 
 const NO_BYTES = Buffer.alloc(0);
 
@@ -54,10 +58,12 @@ export class CrossTransferPayeeRules {
    * Puts the amount on hold or settles it immediately, or stores the reason for refusing it. If the transfer is already
    * settled or cancelled, the command is a late duplicate and only gets an outcome that reports this.
    */
-  reserve(command: ReserveCrossTransferCommand, context: ApplyContext): boolean {
-    const { from, start, oldest, amount, transfer } = command;
+  reserve(command: Reserve, context: ApplyContext): boolean {
+    const { from, start, oldest, amount } = command;
     const { crossTransfers, subjects } = this.tables;
-    if (amount <= 0n || amount > MAX_MINOR || !this.hasValidPayeeName(transfer)) return false;
+    // The id is stored as text, because the row is indexed by the transfer's origin instead.
+    const transfer = withTextId(command.transfer);
+    if (amount <= 0n || amount > MAX_MINOR || !this.decodeReserved(command, transfer)) return false;
     crossTransfers.finishBefore(from, oldest);
     const known = crossTransfers.incomingAt(from, start);
     if (known !== undefined) this.replayOutcome(known, context);
@@ -65,7 +71,7 @@ export class CrossTransferPayeeRules {
     else {
       const subject = subjects.numberOf(command.subject);
       const parties = this.checkPayee(command, context);
-      if (typeof parties !== 'number') this.acceptTransfer(command, parties, subject, context);
+      if (typeof parties !== 'number') this.acceptTransfer(command, transfer, parties, subject, context);
       else
         crossTransfers.putIncoming({
           from,
@@ -82,9 +88,19 @@ export class CrossTransferPayeeRules {
     return true;
   }
 
-  private hasValidPayeeName({ credit }: CrossTransferRequest): boolean {
-    const name = 'name' in credit ? Buffer.from(credit.name, 'utf8') : NO_BYTES;
-    return isAccountName(name, 0, name.length);
+  /** Decodes the transfer into `fields`, and returns whether it is well-formed. */
+  private decodeReserved(command: Reserve, transfer: Buffer): boolean {
+    const { fields } = this;
+    return (
+      decodeTransfer(this.wire, fields, transfer, 0, transfer.length) &&
+      fields.id.kind === IdKind.TEXT &&
+      isValidStep(command, fields, this.tables.rulesVersion) &&
+      isAccountName(transfer, fields.credit.nameStart, fields.credit.nameLength)
+    );
+  }
+
+  private get payeeName(): string {
+    return this.fields.text(this.fields.credit.nameStart, this.fields.credit.nameLength);
   }
 
   private replayOutcome({ status, result, debit, credit, amount }: IncomingCrossTransfer, context: ApplyContext): void {
@@ -94,21 +110,21 @@ export class CrossTransferPayeeRules {
   }
 
   /** Checks the payee: account, closed status and limits (rules 3, 6 and 7 of docs/rules-of-money.md). */
-  private checkPayee(command: ReserveCrossTransferCommand, context: ApplyContext): AcceptedAccounts | ResultCode {
-    const { tables } = this;
-    const { from, to, transfer } = command;
+  private checkPayee(command: Reserve, context: ApplyContext): AcceptedAccounts | ResultCode {
+    const { fields, tables } = this;
+    const { from, to } = command;
     const ledger = tables.ledgers.find(command.ledger);
-    const name = Buffer.from(payeeName(transfer), 'utf8');
-    const payee = tables.accounts.findName(name, 0, name.length);
+    const { nameStart, nameLength } = fields.credit;
+    const payee = tables.accounts.findName(fields.source, nameStart, nameLength);
     const result = this.checkAccount(payee, ledger, command);
     if (result !== ResultCode.OK) return this.refuseAndReturn(result, context);
     const debit = this.inTransit.findOrOpen(to, from, ledger as LedgerEntry, context);
     if (debit === 0) return this.refuseAndReturn(ResultCode.EXISTS_WITH_DIFFERENT_LIMITS, context);
     fromBigInt128(this.amount, 0, command.amount);
-    const checked = this.checkLimits(debit, payee, ledger as LedgerEntry, payeeName(transfer));
-    const transaction = transfer.group ? formatId(transfer.group.id) : '';
+    const checked = this.checkLimits(debit, payee, ledger as LedgerEntry);
     const mustWait =
-      checked === ResultCode.EXCEEDS_MAX_BALANCE && this.rules.waiting.couldCredit(payee, command.amount, transaction);
+      checked === ResultCode.EXCEEDS_MAX_BALANCE &&
+      this.rules.waiting.couldCredit(payee, command.amount, fields.transactionId);
     const limitResult = mustWait ? ResultCode.PARTITION_UNAVAILABLE : checked;
     if (limitResult !== ResultCode.OK) {
       // The outcome includes the in-transit account, because this record may have opened it.
@@ -117,19 +133,19 @@ export class CrossTransferPayeeRules {
     }
     const opensAccount = payee === 0;
     const credit = opensAccount
-      ? this.accountRules.openByTransfer(name, 0, name.length, ledger as LedgerEntry, context)
+      ? this.accountRules.openByTransfer(fields.source, nameStart, nameLength, ledger as LedgerEntry, context)
       : payee;
     return { debit, credit, opened: opensAccount ? OutcomeFlag.OPENED_CREDIT : 0 };
   }
 
   private acceptTransfer(
-    { from, start, amount, settles = false, transfer: command }: ReserveCrossTransferCommand,
+    { from, start, amount, settles = false }: Reserve,
+    transfer: Buffer,
     { debit, credit, opened }: AcceptedAccounts,
     subject: number,
     context: ApplyContext,
   ): void {
     const { crossTransfers } = this.tables;
-    const transfer = encodeWithTextId(command);
     const incoming = {
       from,
       start,
@@ -141,7 +157,7 @@ export class CrossTransferPayeeRules {
       subject,
       transfer,
     } as const;
-    const fields = this.plan(incoming, incoming.transfer);
+    const fields = this.planDecoded(incoming);
     const isPending = (fields.flags & TransferFlag.PENDING) !== 0;
     if (settles && !isPending) this.posting.post(debit, credit, this.rules.plan.moved);
     else this.posting.hold(debit, credit, this.rules.plan.moved);
@@ -181,15 +197,11 @@ export class CrossTransferPayeeRules {
   }
 
   /** @param payee handle, or 0 for an account that does not exist */
-  private checkAccount(
-    payee: number,
-    ledger: LedgerEntry | undefined,
-    { transfer, scale }: ReserveCrossTransferCommand,
-  ): ResultCode {
+  private checkAccount(payee: number, ledger: LedgerEntry | undefined, { scale }: Reserve): ResultCode {
     const { accounts } = this.tables;
     // As within a single partition, an account is opened automatically only if the transfer specifies the ledger.
-    const mayOpen = payee === 0 && ledger !== undefined && transfer.ledger !== '';
-    const policy = mayOpen ? this.tables.accounting.openingPolicy(ledger, payeeName(transfer)) : undefined;
+    const mayOpen = payee === 0 && ledger !== undefined && this.fields.ledgerLength > 0;
+    const policy = mayOpen ? this.tables.accounting.openingPolicy(ledger, this.payeeName) : undefined;
     if (policy?.isAllowed === false) return ResultCode.ACCOUNT_NOT_IN_CHART;
     if (payee === 0 && policy?.autoOpen !== true) return ResultCode.CREDIT_ACCOUNT_NOT_FOUND;
     const isSameLedger =
@@ -198,11 +210,11 @@ export class CrossTransferPayeeRules {
     return payee !== 0 && accounts.isClosed(payee) ? ResultCode.CREDIT_ACCOUNT_CLOSED : ResultCode.OK;
   }
 
-  private checkLimits(debit: number, payee: number, ledger: LedgerEntry, name: string): ResultCode {
+  private checkLimits(debit: number, payee: number, ledger: LedgerEntry): ResultCode {
     const { amount, posting, tables } = this;
     const mayCredit =
       payee === 0
-        ? tables.limits.allowsFirstCredit(tables.accounting.openingPolicy(ledger, name).limits, amount, 0)
+        ? tables.limits.allowsFirstCredit(tables.accounting.openingPolicy(ledger, this.payeeName).limits, amount, 0)
         : posting.mayCredit(payee, amount);
     if (!mayCredit) return ResultCode.EXCEEDS_MAX_BALANCE;
     return posting.overflows(debit, payee, amount) ? ResultCode.OVERFLOW : ResultCode.OK;
@@ -293,7 +305,7 @@ export class CrossTransferPayeeRules {
     const amount = command.amount > 0n ? command.amount : holds.amount(hold);
     const subject = subjects.numberOf(command.subject);
     const parties = { from, start, debit: holds.debit(hold), credit: holds.credit(hold), amount, subject };
-    const fields = this.plan(parties, transfer ? encodeWithTextId(transfer) : NO_BYTES);
+    const fields = this.plan(parties, transfer ? withTextId(encodeTransfer(transfer)) : NO_BYTES);
     rules.plan.hold = hold;
     if ((fields.flags & TransferFlag.ADJUST) !== 0) rules.holds.planAdjustment(rules.plan);
     const effect = transfer ? rules.holds.apply(transfers.count, fields, rules.plan, context) : OutcomeFlag.RELEASES;
@@ -309,13 +321,14 @@ export class CrossTransferPayeeRules {
   /**
    * Fills in the plan as if the transfer were local. Its lookup key is derived from its origin; see `writeOriginKey`.
    */
-  private plan(
-    { from, start, debit, credit, amount }: Omit<IncomingCrossTransfer, 'status' | 'result' | 'transfer'>,
-    transfer: Buffer,
-  ): TransferFields {
+  private plan(parties: Parties, transfer: Buffer): TransferFields {
+    decodeTransfer(this.wire, this.fields, transfer, 0, transfer.length);
+    return this.planDecoded(parties);
+  }
+
+  private planDecoded({ from, start, debit, credit, amount }: Parties): TransferFields {
     const { fields, tables } = this;
     const { plan } = this.rules;
-    decodeTransfer(this.wire, fields, transfer, 0, transfer.length);
     writeOriginKey(from, start, fields.id.words);
     plan.begin(debit, credit, tables.ledgers.byNumber(tables.accounts.ledgerOf(credit)));
     fromBigInt128(plan.amount, 0, amount);
@@ -341,13 +354,4 @@ export class CrossTransferPayeeRules {
     fromBigInt128(this.amount, 0, amount);
     context.setAmount(this.amount, 0);
   }
-}
-
-/** Encodes the command with its id as text, because ids are unique only within the payer's partition. */
-function encodeWithTextId(transfer: CrossTransferRequest): Buffer {
-  return encodeTransfer({ ...transfer, id: { kind: 'text', text: formatId(transfer.id) } });
-}
-
-function payeeName({ credit }: CrossTransferRequest): string {
-  return 'name' in credit ? credit.name : '';
 }

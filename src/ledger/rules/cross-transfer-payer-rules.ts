@@ -1,12 +1,12 @@
-import { encodeTransfer } from '../commands/command-codec';
+import { decodeTransferCommand, encodeTransfer } from '../commands/command-codec';
 import {
   type DecideCrossTransferCommand,
+  type Encoded,
   type FinishCrossTransfersCommand,
   type ProposalRef,
   type MultiPayerTransaction,
   type StartCrossTransferCommand,
 } from '../commands/commands';
-import { formatId } from '../commands/identifiers';
 import { OutcomeFlag } from '../commands/outcome-row';
 import { burnsId, isResultCode, ResultCode } from '../commands/result-codes';
 import { decodeTransfer } from '../commands/transfer-codec';
@@ -15,12 +15,12 @@ import { WireReader } from '../commands/wire';
 import { fromBigInt128, toBigInt128 } from '../commands/words';
 import {
   type CrossTransferDecision,
+  type CrossTransferKind,
   type TransactionRange,
-  transactionRangeOf,
   usesExistingHold,
-  kindOf,
   type OpenCrossTransfer,
 } from '../tables/cross-transfer-table';
+import { invariant } from '../invariant';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { MONEY_FLOWS_VERSION, type Tables, PARTITION_GUARANTEES_VERSION } from '../tables/tables';
 import { TransferExtras } from '../tables/transfer-extras';
@@ -30,11 +30,14 @@ import { InTransitAccounts } from './in-transit-accounts';
 import { type Posting } from './posting';
 import { MultiPayerRules } from './multi-payer-rules';
 import { type TransferRules } from './transfer-rules';
-import { decodeLabels, ownPart } from '../labels/labels';
+import { decodeLabels, type Labels, ownPart } from '../labels/labels';
 import { NoteKind } from '../tables/note-table';
 import { encodeMember } from '../transaction-views';
 import { TransactionIdRules } from './transaction-id-rules';
 import { digestOfEncoded } from '../commands/transaction-digest';
+import { isValidStep } from './cross-transfer-validity';
+
+type Start = Encoded<StartCrossTransferCommand>;
 
 /** The payer's side of cross-partition transfers. It records the decision and stores each transfer under its id. */
 export class CrossTransferPayerRules {
@@ -59,24 +62,26 @@ export class CrossTransferPayerRules {
   /**
    * Puts the amount on hold. If the payer's checks fail, the transfer is refused immediately, like a local transfer.
    */
-  start(command: StartCrossTransferCommand, context: ApplyContext): boolean {
+  start(command: Start, context: ApplyContext): boolean {
     const { fields, multiPayer } = this;
     const { transfer } = command;
-    const bytes = encodeTransfer(transfer);
-    if (!decodeTransfer(this.wire, fields, bytes, 0, bytes.length)) return false;
+    if (!decodeTransfer(this.wire, fields, transfer, 0, transfer.length)) return false;
+    if (!isValidStep(command, fields, this.tables.rulesVersion)) return false;
     const hasNewFields = (command.transactionDigest ?? command.payeeRefusal) !== undefined;
     if (hasNewFields && this.tables.rulesVersion < PARTITION_GUARANTEES_VERSION) return false;
-    const group = transactionRangeOf(context.offset, transfer.group);
+    const group =
+      fields.groupSize > 0 ? { first: context.offset - fields.groupIndex, size: fields.groupSize } : undefined;
     const digest = command.multiPayer?.digest ?? command.transactionDigest;
     const isDecidedHere = command.multiPayer?.proposal === undefined;
     if (isDecidedHere && this.transactionIds.answerById(fields, digest, command.multiPayer !== undefined, context))
       return true;
     if (command.multiPayer === undefined) {
-      if (!multiPayer.refuseIfSubset(fields, context)) this.startUncoordinated(command, bytes, group, context);
+      if (!multiPayer.refuseIfSubset(fields, context)) this.startUncoordinated(command, group, context);
       return true;
     }
     const { proposal } = command.multiPayer;
-    if (proposal === undefined) return group !== undefined && multiPayer.propose(command, bytes, group, context);
+    if (proposal === undefined)
+      return group !== undefined && multiPayer.propose(command, fields.transactionId, group, context);
     if (
       multiPayer.replayResponse(proposal, context) ||
       multiPayer.refuseIfConflicting(fields, command.multiPayer, context)
@@ -84,31 +89,23 @@ export class CrossTransferPayerRules {
       return true;
     const { subject: recordSubject } = context;
     context.subject = this.tables.subjects.numberOf(proposal.subject) << SUBJECT_SHIFT;
-    this.startProposed(command, command.multiPayer, proposal, bytes, context);
+    this.startProposed(command, command.multiPayer, proposal, context);
     context.subject = recordSubject;
     return true;
   }
 
-  private decideStart(
-    { from, to, reversed, payeeRefusal }: StartCrossTransferCommand,
-    context: ApplyContext,
-  ): ResultCode {
+  private decideStart({ from, to, reversed, payeeRefusal }: Start, context: ApplyContext): ResultCode {
     return this.rules.decide(this.fields, context.time, {
       isDebit: false,
       partition: to,
       start: context.offset,
-      reversed,
+      reversed: reversed ?? 0,
       refusal: payeeRefusal,
       inTransitAccount: (ledger) => this.inTransit.findOrOpen(from, to, ledger, context),
     });
   }
 
-  private startUncoordinated(
-    command: StartCrossTransferCommand,
-    bytes: Buffer,
-    group: TransactionRange | undefined,
-    context: ApplyContext,
-  ): void {
+  private startUncoordinated(command: Start, group: TransactionRange | undefined, context: ApplyContext): void {
     const { fields, rules } = this;
     const result = this.decideStart(command, context);
     const unsettled = result === ResultCode.OK ? this.unsettled(rules.originalRow) : undefined;
@@ -120,7 +117,7 @@ export class CrossTransferPayerRules {
     else if (unsettled !== undefined) rules.writeInProgress(unsettled, context);
     else if (isNew && yieldsToFailure && this.followsRefusal(group, context.offset))
       rules.writeRefusal(ResultCode.LINKED_TRANSFER_FAILED, context);
-    else if (!rules.writeRetryOrRefusal(result, fields, context)) this.begin(command, bytes, group, context);
+    else if (!rules.writeRetryOrRefusal(result, fields, context)) this.begin(command, group, context);
     else if (isNew) this.transactionIds.rememberRefusal(fields, result, () => command.transactionDigest, context);
   }
 
@@ -129,10 +126,9 @@ export class CrossTransferPayerRules {
    * coordinator's message must get the same result.
    */
   private startProposed(
-    command: StartCrossTransferCommand,
+    command: Start,
     group: MultiPayerTransaction,
     proposal: ProposalRef,
-    bytes: Buffer,
     context: ApplyContext,
   ): void {
     const { fields, rules, multiPayer } = this;
@@ -150,7 +146,7 @@ export class CrossTransferPayerRules {
     }
     const isKnown = rules.originalRow >= 0;
     if (!rules.writeRetryOrRefusal(result, fields, context)) {
-      this.begin(command, bytes, undefined, context);
+      this.begin(command, undefined, context);
       multiPayer.storeResponse(proposal, ResultCode.OK, context);
     } else if (!isKnown) {
       multiPayer.storeResponse(proposal, result, context);
@@ -187,14 +183,13 @@ export class CrossTransferPayerRules {
    * decided.
    */
   private begin(
-    { transfer, from, to, multiPayer }: StartCrossTransferCommand,
-    bytes: Buffer,
+    { transfer, from, to, multiPayer }: Start,
     group: TransactionRange | undefined,
     context: ApplyContext,
   ): void {
     const { fields, rules, tables } = this;
     const { plan } = rules;
-    const kind = rules.increasesHold(fields) ? 'increase' : kindOf(transfer);
+    const kind = rules.increasesHold(fields) ? 'increase' : kindOfFields(fields);
     const inheritedLabels = plan.labels && decodeLabels(plan.labels)?.inherited;
     const opened = rules.openMissingAccounts(fields, context);
     if (!usesExistingHold(kind)) this.posting.hold(plan.debit, plan.credit, plan.moved);
@@ -209,15 +204,15 @@ export class CrossTransferPayerRules {
       subject: context.subject >>> SUBJECT_SHIFT,
       id: fields.id.words.slice(),
       kind,
-      transfer: inheritedLabels ? encodeTransfer({ ...transfer, inheritedLabels }) : bytes,
+      transfer: inheritedLabels ? withInheritedLabels(transfer, inheritedLabels) : Buffer.from(transfer),
       group,
       hold: plan.hold,
-      holdStart: tables.crossTransfers.findHold(plan.hold)?.start ?? 0,
+      holdStart: plan.hold === 0 ? 0 : (tables.crossTransfers.findHold(plan.hold)?.start ?? 0),
       reversed: plan.reversed,
       decision: undefined,
       multiPayer: multiPayer && {
         digest: multiPayer.digest,
-        id: transfer.group ? formatId(transfer.group.id) : '',
+        id: fields.transactionId,
         from,
       },
     });
@@ -234,7 +229,7 @@ export class CrossTransferPayerRules {
     if (crossTransfer === undefined) context.write(ResultCode.PENDING_TRANSFER_NOT_FOUND, 0, 0, 0, undefined);
     else if (crossTransfer.decision !== undefined)
       this.writeDecisionOutcome(crossTransfer, crossTransfer.decision, OutcomeFlag.REPLAYED, context);
-    else this.applyDecision(crossTransfer, result, context);
+    else this.applyDecision(crossTransfer, result, finishes, context);
     if (finishes) crossTransfers.finish(start);
     return true;
   }
@@ -257,7 +252,13 @@ export class CrossTransferPayerRules {
     return decided.result === ResultCode.OK ? ResultCode.OK : cancelled;
   }
 
-  private applyDecision(started: OpenCrossTransfer, requested: ResultCode, context: ApplyContext): void {
+  /** @param finishes whether the transfer is removed right afterwards, so that its decision need not be stored */
+  private applyDecision(
+    started: OpenCrossTransfer,
+    requested: ResultCode,
+    finishes: boolean,
+    context: ApplyContext,
+  ): void {
     const { fields, rules, multiPayer, tables } = this;
     const proposed = this.resultInTransaction(started, requested);
     if (started.group !== undefined && burnsId(proposed)) this.rememberRefusal(started, proposed, context);
@@ -274,10 +275,10 @@ export class CrossTransferPayerRules {
     if (posts || burnsId(result)) this.store(result, crossTransfer, context);
     if (crossTransfer.multiPayer) multiPayer.storeTransaction(fields, crossTransfer.multiPayer.digest, result, context);
     const decision = { result, offset: context.offset, time: context.time };
-    const decided = { ...crossTransfer, hold, decision };
-    tables.crossTransfers.putOpen(decided);
+    const decided = finishes && hold === crossTransfer.hold ? crossTransfer : { ...crossTransfer, hold, decision };
+    if (!finishes) tables.crossTransfers.putOpen(decided);
     tables.count(result);
-    const inherits = ownPart(fields.labels).length < fields.labels.length && posts;
+    const inherits = posts && fields.labels.length > 0 && ownPart(fields.labels).length < fields.labels.length;
     this.writeDecisionOutcome(decided, decision, flags | (inherits ? OutcomeFlag.INHERITS_LABELS : 0), context);
   }
 
@@ -485,4 +486,18 @@ export class CrossTransferPayerRules {
   private ledgerOf({ debit }: OpenCrossTransfer): LedgerEntry | undefined {
     return this.tables.ledgers.byNumber(this.tables.accounts.ledgerOf(debit));
   }
+}
+
+function kindOfFields({ flags, reverses }: TransferFields): CrossTransferKind {
+  if ((flags & TransferFlag.POST) !== 0) return 'post';
+  if ((flags & TransferFlag.VOID) !== 0) return 'void';
+  if ((flags & TransferFlag.ADJUST) !== 0) return 'adjust';
+  if (reverses.isGiven) return 'reversal';
+  return (flags & TransferFlag.PENDING) === 0 ? 'plain' : 'pending';
+}
+
+function withInheritedLabels(transfer: Buffer, inheritedLabels: Labels): Buffer {
+  const command = decodeTransferCommand(transfer, 0, transfer.length);
+  invariant(command !== undefined, 'A transfer that has started must decode to a command.');
+  return encodeTransfer({ ...command, inheritedLabels });
 }

@@ -1,5 +1,9 @@
-import { type ProposalRef, type MultiPayerTransaction, type StartCrossTransferCommand } from '../commands/commands';
-import { formatId } from '../commands/identifiers';
+import {
+  type Encoded,
+  type ProposalRef,
+  type MultiPayerTransaction,
+  type StartCrossTransferCommand,
+} from '../commands/commands';
 import { OutcomeFlag } from '../commands/outcome-row';
 import { burnsId, ResultCode } from '../commands/result-codes';
 import { type TransferFields } from '../commands/transfer-fields';
@@ -35,17 +39,16 @@ export class MultiPayerRules {
   /**
    * Stores a proposed transfer until its transaction is decided. A retry joins the transaction that is already in
    * progress. Returns false if the records do not form a transaction.
-   * @param bytes the encoded transfer
+   * @param id the id of the transaction
    * @param group the offset range of the transaction's records
    */
   propose(
-    { from, to, multiPayer, transfer, reversed, payeeRefusal }: StartCrossTransferCommand,
-    bytes: Buffer,
+    { from, to, multiPayer, transfer, reversed, payeeRefusal }: Encoded<StartCrossTransferCommand>,
+    id: string,
     group: TransactionRange,
     context: ApplyContext,
   ): boolean {
     const { crossTransfers } = this.tables;
-    const id = transfer.group === undefined ? '' : formatId(transfer.group.id);
     const first = crossTransfers.proposals.firstOf(id);
     const { digest } = multiPayer as MultiPayerTransaction;
     const start = context.offset;
@@ -67,7 +70,7 @@ export class MultiPayerRules {
       subject: context.subject >>> SUBJECT_SHIFT,
       id: new Uint32Array(4),
       kind: 'proposal',
-      transfer: bytes,
+      transfer: Buffer.from(transfer),
       ...NO_REFERENCES,
       holdStart: reversed ?? 0,
       group,

@@ -5,7 +5,6 @@ import { NoteKind } from '../tables/note-table';
 import { PARTITION_GUARANTEES_VERSION, type Tables } from '../tables/tables';
 import { type ApplyContext } from './apply-context';
 import { type TransferRules } from './transfer-rules';
-import { transactionIdOf } from './waiting-rules';
 
 /** The layout of a TRANSACTION_REFUSAL note, which begins with the transaction's digest. */
 const Refusal = { INDEX: 32, RESULT: 34, OFFSET: 35, TIME: 43, BYTES: 51 } as const;
@@ -62,8 +61,7 @@ export class TransactionIdRules {
         hasDigest && originalRow >= 0 && result === ResultCode.OK ? transfers.result(originalRow) : ResultCode.OK;
       if (earlier !== ResultCode.OK) return earlier;
       const isNew = originalRow < 0 && result !== ResultCode.TRANSFER_UNDER_WAY;
-      const isTaken =
-        isNew && fields.groupIndex === 0 && crossTransfers.hasUndecidedTransaction(transactionIdOf(fields));
+      const isTaken = isNew && fields.groupIndex === 0 && crossTransfers.hasUndecidedTransaction(fields.transactionId);
       return isTaken ? this.rules.waiting.postpone(fields, 0, 0) : undefined;
     }
     // A refused transaction has a note only for the transfer that failed, and `answerById` has dealt with it.
@@ -95,7 +93,7 @@ export class TransactionIdRules {
   /** A proposal joins a multi-payer transaction with the same id, but has to wait for any other transaction. */
   private isInFlightWithoutProposal(fields: TransferFields): boolean {
     const { crossTransfers } = this.tables;
-    const id = transactionIdOf(fields);
+    const id = fields.transactionId;
     return crossTransfers.proposals.firstOf(id) === undefined && crossTransfers.hasUndecidedTransaction(id);
   }
 

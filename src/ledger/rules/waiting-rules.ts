@@ -1,6 +1,5 @@
-import { formatUuid } from '../commands/identifiers';
 import { ResultCode } from '../commands/result-codes';
-import { IdKind, type TransferFields } from '../commands/transfer-fields';
+import { type TransferFields } from '../commands/transfer-fields';
 import { toBigInt128 } from '../commands/words';
 import { findClaim } from '../tables/claim-rows';
 import { PARTITION_GUARANTEES_VERSION, type Tables } from '../tables/tables';
@@ -53,10 +52,10 @@ export class WaitingRules {
   dependsOnTransfersInFlight(result: ResultCode, fields: TransferFields, plan: TransferPlan): boolean {
     if (result === ResultCode.OK) return plan.isBalancing && this.isCappedByTemporaryHold(fields, plan);
     if (result === ResultCode.INSUFFICIENT_FUNDS) {
-      return this.couldDebit(plan.debit, plan.isBalancing ? 1n : toBigInt128(plan.moved, 0), transactionIdOf(fields));
+      return this.couldDebit(plan.debit, plan.isBalancing ? 1n : toBigInt128(plan.moved, 0), fields.transactionId);
     }
     if (result === ResultCode.EXCEEDS_MAX_BALANCE) {
-      return this.couldCredit(plan.credit, toBigInt128(plan.moved, 0), transactionIdOf(fields));
+      return this.couldCredit(plan.credit, toBigInt128(plan.moved, 0), fields.transactionId);
     }
     return false;
   }
@@ -84,7 +83,7 @@ export class WaitingRules {
   private isCappedByTemporaryHold(fields: TransferFields, { debit, amount, moved }: TransferPlan): boolean {
     const outgoing = this.tables.crossTransfers.outgoingHolds.of(debit);
     if (outgoing.size === 0 || !this.isActive || toBigInt128(moved, 0) === toBigInt128(amount, 0)) return false;
-    const own = transactionIdOf(fields);
+    const own = fields.transactionId;
     for (const transaction of outgoing.values()) if (own === '' || transaction !== own) return true;
     return false;
   }
@@ -117,7 +116,5 @@ function reaches(amounts: Iterable<bigint>, needed: bigint): boolean {
 
 /** Returns the canonical id of the transfer's transaction, or an empty string if it has none. */
 export function transactionIdOf(fields: TransferFields): string {
-  const { group } = fields;
-  if (group.kind === IdKind.TEXT) return fields.text(group.textStart, group.textLength);
-  return group.kind === IdKind.UUID ? formatUuid(new Uint8Array(group.words.buffer, group.words.byteOffset, 16)) : '';
+  return fields.transactionId;
 }

@@ -129,6 +129,8 @@ export class CrossTransferTable {
    * all recently deleted entries, which is too slow to do for every record.
    */
   private readonly firstIncoming = new Map<number, number>();
+  /** The start offset of the oldest open transfer when it was last looked up, for the same reason. */
+  private firstOpen = -1;
 
   /** Pending holds by hold number, and the numbers of incoming holds by origin (partition and start offset). */
   private readonly holds = new Map<number, CrossTransferHold>();
@@ -160,8 +162,8 @@ export class CrossTransferTable {
 
   /** Start offset of the oldest open transfer. */
   get oldest(): number | undefined {
-    for (const start of this.openByStart.keys()) return start;
-    return undefined;
+    if (!this.openByStart.has(this.firstOpen)) this.firstOpen = this.openByStart.keys().next().value ?? -1;
+    return this.firstOpen < 0 ? undefined : this.firstOpen;
   }
 
   /** Returns the open transfers in the order in which they started. */
@@ -188,28 +190,31 @@ export class CrossTransferTable {
 
   /** Adds an open transfer, or replaces the one with the same start offset. */
   putOpen(crossTransfer: OpenCrossTransfer): void {
-    const { start, id } = crossTransfer;
-    const replaced = this.openByStart.get(start);
-    this.countReversal(replaced, -1n);
-    this.countReversal(crossTransfer, 1n);
-    this.outgoingHolds.remove(replaced);
-    this.indexOpen(crossTransfer);
+    const { start, id, kind } = crossTransfer;
+    this.unindex(this.openByStart.get(start));
     this.openByStart.set(start, crossTransfer);
-    const hash = this.hashOf(id);
-    const others = this.undecidedWith(hash).filter((other) => other.start !== start);
-    // A proposal does not reserve the transfer's id, because the id belongs to the payer's partition.
-    const isProposal = crossTransfer.kind === 'proposal';
-    const all = crossTransfer.decision === undefined && !isProposal ? [...others, crossTransfer] : others;
-    if (isProposal && crossTransfer.group?.first === start)
+    if (kind === 'proposal' && crossTransfer.group?.first === start)
       this.proposals.begin(crossTransfer.multiPayer?.id ?? '', start);
-    if (all.length > 0) this.undecided.set(hash, all);
-    else this.undecided.delete(hash);
+    if (!isUndecidedTransfer(crossTransfer)) return;
+    this.countReversal(crossTransfer, 1n);
+    this.outgoingHolds.add(crossTransfer);
+    const hash = this.hashOf(id);
+    const others = this.undecided.get(hash);
+    this.undecided.set(hash, others ? [...others, crossTransfer] : [crossTransfer]);
   }
 
-  private indexOpen(crossTransfer: OpenCrossTransfer): void {
-    const { decision, kind, group, multiPayer } = crossTransfer;
-    if (decision === undefined && kind !== 'proposal')
-      this.outgoingHolds.add(crossTransfer, (group ?? multiPayer) !== undefined);
+  private unindex(crossTransfer: OpenCrossTransfer | undefined): void {
+    if (crossTransfer === undefined || !isUndecidedTransfer(crossTransfer)) return;
+    this.countReversal(crossTransfer, -1n);
+    this.outgoingHolds.remove(crossTransfer);
+    const hash = this.hashOf(crossTransfer.id);
+    const all = this.undecidedWith(hash);
+    if (all.length === 1) this.undecided.delete(hash);
+    else
+      this.undecided.set(
+        hash,
+        all.filter((other) => other !== crossTransfer),
+      );
   }
 
   /** @param id the canonical id of a transaction */
@@ -221,8 +226,8 @@ export class CrossTransferTable {
     this.dependencies.set(partition, Math.max(nextOffset, this.dependencies.get(partition) ?? 0));
   }
 
-  private countReversal(crossTransfer: OpenCrossTransfer | undefined, sign: bigint): void {
-    if (crossTransfer === undefined || crossTransfer.reversed < 0 || crossTransfer.decision !== undefined) return;
+  private countReversal(crossTransfer: OpenCrossTransfer, sign: bigint): void {
+    if (crossTransfer.reversed < 0) return;
     const sum = this.undecidedReversalTotal(crossTransfer.reversed) + sign * crossTransfer.moved;
     if (sum === 0n) this.undecidedReversals.delete(crossTransfer.reversed);
     else this.undecidedReversals.set(crossTransfer.reversed, sum);
@@ -261,9 +266,9 @@ export class CrossTransferTable {
 
   /** Removes a transfer that has been decided. */
   finish(start: number): void {
-    const { group, kind, multiPayer } = this.openByStart.get(start) ?? {};
-    if (kind === 'proposal' && group?.first === start) this.proposals.end(multiPayer?.id ?? '');
-    this.outgoingHolds.remove(this.openByStart.get(start));
+    const open = this.openByStart.get(start);
+    if (open?.kind === 'proposal' && open.group?.first === start) this.proposals.end(open.multiPayer?.id ?? '');
+    this.unindex(open);
     this.openByStart.delete(start);
   }
 
@@ -283,7 +288,7 @@ export class CrossTransferTable {
   putIncoming(crossTransfer: IncomingCrossTransfer): void {
     const rows = this.incomingByPartition.get(crossTransfer.from) ?? new Map<number, IncomingCrossTransfer>();
     this.incomingReservations.remove(rows.get(crossTransfer.start));
-    if (crossTransfer.status === 'held') this.incomingReservations.add(crossTransfer, true);
+    if (crossTransfer.status === 'held') this.incomingReservations.add(crossTransfer);
     this.incomingByPartition.set(crossTransfer.from, rows.set(crossTransfer.start, crossTransfer));
   }
 
@@ -316,12 +321,13 @@ export class CrossTransferTable {
       refill(finishedBefore, finished);
       refill(incomingByPartition, incoming);
       this.firstIncoming.clear();
+      this.firstOpen = -1;
       restoreProposals();
       this.outgoingHolds.clear();
       this.incomingReservations.clear();
-      for (const crossTransfer of this.open()) this.indexOpen(crossTransfer);
-      for (const arrival of this.incoming())
-        if (arrival.status === 'held') this.incomingReservations.add(arrival, true);
+      for (const crossTransfer of this.open())
+        if (isUndecidedTransfer(crossTransfer)) this.outgoingHolds.add(crossTransfer);
+      for (const arrival of this.incoming()) if (arrival.status === 'held') this.incomingReservations.add(arrival);
     };
   }
 
@@ -330,8 +336,11 @@ export class CrossTransferTable {
    * messages can arrive late.
    */
   finishBefore(from: number, oldest: number): void {
-    this.finishedBefore.set(from, Math.max(oldest, this.finishedBefore.get(from) ?? 0));
-    this.proposals.finishBefore(from, oldest);
+    if (oldest > (this.finishedBefore.get(from) ?? -1)) {
+      this.finishedBefore.set(from, oldest);
+      // This visits every response, so it must not happen for every record.
+      this.proposals.finishBefore(from, oldest);
+    }
     const rows = this.incomingByPartition.get(from);
     if (rows === undefined) return;
     // The entries are almost sorted, so stop at the first one that must stay. Finished entries after it are removed by
@@ -346,6 +355,11 @@ export class CrossTransferTable {
       rows.delete(entry.start);
     }
   }
+}
+
+/** A proposal holds no amount and does not reserve the transfer's id, because both belong to the payer's partition. */
+function isUndecidedTransfer({ decision, kind }: OpenCrossTransfer): boolean {
+  return decision === undefined && kind !== 'proposal';
 }
 
 const NONE: readonly OpenCrossTransfer[] = [];

@@ -1,5 +1,6 @@
-import { decodeTransferCommand } from '../commands/command-codec';
-import { formatId } from '../commands/identifiers';
+import { decodeTransfer } from '../commands/transfer-codec';
+import { TransferFields } from '../commands/transfer-fields';
+import { WireReader } from '../commands/wire';
 
 /** The side of a cross-partition transfer that is in this partition. */
 interface Side {
@@ -11,6 +12,7 @@ interface Side {
 }
 
 const NONE: ReadonlyMap<never, string> = new Map<never, string>();
+const scratch = { reader: new WireReader(), fields: new TransferFields() };
 
 /**
  * Finds the undecided cross-partition transfers of an account or of a transaction. This is an index over
@@ -19,20 +21,35 @@ const NONE: ReadonlyMap<never, string> = new Map<never, string>();
 export class TemporaryHolds<T extends Side> {
   private readonly byAccount = new Map<number, Map<T, string>>();
   private readonly countByTransaction = new Map<string, number>();
+  /** The transfers that are not indexed yet. Most of them are removed again before any lookup. */
+  private readonly added = new Set<T>();
 
   /** Returns the transfers that involve the account, each with the id of its transaction or an empty string. */
   of(handle: number): ReadonlyMap<T, string> {
+    this.indexAdded();
     return this.byAccount.get(handle) ?? NONE;
   }
 
   hasTransaction(id: string): boolean {
+    this.indexAdded();
     return this.countByTransaction.has(id);
   }
 
-  /** @param isInTransaction false to avoid decoding a transfer that is known to stand alone */
-  add(side: T, isInTransaction: boolean): void {
-    const group = isInTransaction ? decodeTransferCommand(side.transfer, 0, side.transfer.length)?.group : undefined;
-    const transaction = group ? formatId(group.id) : '';
+  add(side: T): void {
+    this.added.add(side);
+  }
+
+  private indexAdded(): void {
+    if (this.added.size === 0) return;
+    for (const side of this.added) this.index(side);
+    this.added.clear();
+  }
+
+  private index(side: T): void {
+    const { reader, fields } = scratch;
+    const transaction = decodeTransfer(reader, fields, side.transfer, 0, side.transfer.length)
+      ? fields.transactionId
+      : '';
     for (const handle of [side.debit, side.credit]) {
       this.byAccount.set(handle, (this.byAccount.get(handle) ?? new Map<T, string>()).set(side, transaction));
     }
@@ -41,8 +58,9 @@ export class TemporaryHolds<T extends Side> {
 
   /** Does nothing if the transfer is not in the index. */
   remove(side: T | undefined): void {
-    const transaction = side && this.of(side.debit).get(side);
-    if (side === undefined || transaction === undefined) return;
+    if (side === undefined || this.added.delete(side)) return;
+    const transaction = this.byAccount.get(side.debit)?.get(side);
+    if (transaction === undefined) return;
     for (const handle of [side.debit, side.credit]) {
       const sides = this.byAccount.get(handle);
       sides?.delete(side);
@@ -52,6 +70,7 @@ export class TemporaryHolds<T extends Side> {
   }
 
   clear(): void {
+    this.added.clear();
     this.byAccount.clear();
     this.countByTransaction.clear();
   }

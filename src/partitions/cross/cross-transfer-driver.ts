@@ -1,11 +1,11 @@
 import { NodeError } from '../../errors/node-error';
 import { type Committed, type GroupPosition, type WriteTrace } from '../../group/node-port';
-import { type CrossTransferCommand } from '../../ledger/commands/commands';
+import { type CrossTransferStep } from '../../ledger/commands/commands';
 import { encodeCommand } from '../../ledger/commands/command-codec';
 import { decodeOutcomeRow, OUTCOME_ROW_BYTES, OutcomeFlag, replaceOutcome } from '../../ledger/commands/outcome-row';
 import { type SeenOffset } from '../../ledger/commands/seen-offsets';
 import { ResultCode } from '../../ledger/commands/result-codes';
-import { type CrossTransferView } from '../../ledger/cross-transfer-views';
+import { type CrossTransferState, type CrossTransferView } from '../../ledger/cross-transfer-views';
 import { type LedgerReader } from '../../ledger/reader';
 import { type EventLog } from '../../platform/environment';
 import { type CommittedCrossTransfers, type CrossTransferPartition, type TransactionRange } from './cross-transfer';
@@ -28,7 +28,7 @@ interface CrossTransferDriverOptions {
   /** Returns this node's applied state of that partition. */
   readonly ledger: () => Pick<
     LedgerReader,
-    'crossTransfer' | 'crossTransferStarts' | 'ledgers' | 'nextOffset' | 'oldestCrossTransfer'
+    'crossTransfer' | 'crossTransferStarts' | 'inFlight' | 'ledgers' | 'nextOffset' | 'oldestCrossTransfer'
   >;
   /**
    * Returns any partition of the ledger, including the payer's. Throws a NodeError if there is none with this number.
@@ -48,6 +48,8 @@ interface CrossTransferDriverOptions {
  */
 type FinalResults = ReadonlyMap<number, FinalResult> | undefined;
 
+type Reply = (results: FinalResults) => void;
+
 /** The outcome row of a transfer in flight, which the final outcome will overwrite. */
 interface WaitingRow {
   readonly row: Buffer;
@@ -57,6 +59,8 @@ interface WaitingRow {
 }
 
 const DEFAULT_RESPONSE_TIMEOUT_MS = 30_000;
+/** Byte offset of the record's offset in an outcome row. */
+const OFFSET_AT = 24;
 const MIN_BACKOFF_MS = 20;
 const MAX_BACKOFF_MS = 1_000;
 const POLL_INTERVAL_MS = 500;
@@ -161,8 +165,8 @@ export class CrossTransferDriver implements SeenPartitions {
     const waiting: WaitingRow[] = [];
     for (let at = 0; at < outcomes.length; at += OUTCOME_ROW_BYTES) {
       if (outcomes.readUInt8(at) !== (ResultCode.TRANSFER_UNDER_WAY as number)) continue;
-      const { offset: start, openedDebit, replayed } = decodeOutcomeRow(outcomes, at);
-      const flags = (openedDebit ? OutcomeFlag.OPENED_DEBIT : 0) | (replayed ? OutcomeFlag.REPLAYED : 0);
+      const start = outcomes.readIntLE(at + OFFSET_AT, 6);
+      const flags = outcomes.readUInt16LE(at + 2) & (OutcomeFlag.OPENED_DEBIT | OutcomeFlag.REPLAYED);
       waiting.push({ row: outcomes.subarray(at, at + OUTCOME_ROW_BYTES), start, flags });
       if (trace) this.traces.set(start, trace);
     }
@@ -190,88 +194,80 @@ export class CrossTransferDriver implements SeenPartitions {
    * share runs, because a run costs more than the records of one transfer.
    */
   private drive(starts: readonly number[]): void {
-    const standalone = new Map<number, CrossTransferView[]>();
+    const { inFlight } = this.options.ledger();
+    const standalone = new Map<number, CrossTransferState[]>();
     for (const start of new Set(starts)) {
-      const crossTransfers = this.inFlight.has(start) ? [] : this.openTransfersOf(start);
-      const [first] = crossTransfers;
-      if (first === undefined) continue;
-      if (!settlesAtOnce(first)) this.startRun(crossTransfers);
-      else if (standalone.get(first.to)?.push(first) === undefined) standalone.set(first.to, [first]);
+      const first = this.inFlight.has(start) ? undefined : inFlight.stateAt(start);
+      // A transfer of a multi-payer transaction is driven by the partition that proposed it.
+      if (first === undefined || (first.multiPayer !== undefined && first.kind !== 'proposal')) continue;
+      if (!settlesAtOnce(first)) {
+        const members = this.openTransfersOf(first);
+        this.startRun(members, (reply) => this.runTogether(members, reply));
+      } else if (standalone.get(first.to)?.push(first) === undefined) standalone.set(first.to, [first]);
     }
-    for (const all of standalone.values()) {
-      for (let at = 0; at < all.length; at += MAX_STANDALONE_PER_RUN)
-        this.startRun(all.slice(at, at + MAX_STANDALONE_PER_RUN));
+    for (const [to, all] of standalone) {
+      for (let at = 0; at < all.length; at += MAX_STANDALONE_PER_RUN) {
+        const some = all.slice(at, at + MAX_STANDALONE_PER_RUN);
+        this.startRun(some, (reply) => this.runStandalone(to, some, reply));
+      }
     }
   }
 
-  private startRun(crossTransfers: readonly CrossTransferView[]): void {
+  /** @param run resolves to false if it could not continue. The transfers then stay open until `resume` finds them. */
+  private startRun(crossTransfers: readonly CrossTransferState[], run: (reply: Reply) => Promise<boolean>): void {
     const starts = crossTransfers.map(({ start }) => start);
     const forget = (): void => {
       for (const start of starts) this.inFlight.delete(start);
-      for (const start of starts) this.traces.delete(start);
+      if (this.traces.size > 0) for (const start of starts) this.traces.delete(start);
+    };
+    const onError = (error: unknown): boolean => {
+      this.options.events.error({ err: error, starts }, 'a cross-partition transfer was interrupted; retrying');
+      return false;
     };
     const results = new Promise<FinalResults>((resolve) => {
-      void this.run(crossTransfers, resolve).then((isFinished) => {
-        // This has no effect if the promise was already resolved with a result.
-        resolve(undefined);
-        // The decision has already removed standalone transfers from the state.
-        if (isFinished && crossTransfers.every(settlesAtOnce)) forget();
-        else this.options.time.after(isFinished ? RESULT_CACHE_MS : POLL_INTERVAL_MS, forget);
-      });
+      void run(resolve)
+        .catch(onError)
+        .then((isFinished) => {
+          // This has no effect if the promise was already resolved with a result.
+          resolve(undefined);
+          // The decision has already removed standalone transfers from the state.
+          if (isFinished && crossTransfers.every(settlesAtOnce)) forget();
+          else this.options.time.after(isFinished ? RESULT_CACHE_MS : POLL_INTERVAL_MS, forget);
+        });
     });
     for (const start of starts) this.inFlight.set(start, results);
   }
 
-  /**
-   * Returns the transfer, or all open transfers of its transaction in order. Returns none if the transfer is finished.
-   */
-  private openTransfersOf(start: number): readonly CrossTransferView[] {
+  /** Returns the transfer, or all open transfers of its transaction in order. */
+  private openTransfersOf({ start, group }: CrossTransferState): readonly CrossTransferView[] {
     const ledger = this.options.ledger();
-    const crossTransfer = ledger.crossTransfer(start);
-    // A transfer of a multi-payer transaction is driven by the partition that proposed it.
-    const isProposed = crossTransfer?.multiPayer !== undefined && crossTransfer.kind !== 'proposal';
-    if (crossTransfer === undefined || isProposed) return [];
-    if (crossTransfer.group === undefined) return [crossTransfer];
-    const { first, size } = crossTransfer.group;
+    const { first = start, size = 1 } = group ?? {};
     const members = Array.from({ length: size }, (_, i) => ledger.crossTransfer(first + i));
-    return members.filter((member) => member?.group?.first === first) as CrossTransferView[];
+    return members.filter((member) => member !== undefined).filter((member) => member.group?.first === group?.first);
   }
 
-  /**
-   * Resolves to false if the run could not continue. The transfers then stay open, and `resume` picks them up again.
-   */
-  private async run(
-    crossTransfers: readonly CrossTransferView[],
-    reply: (finalResult: FinalResults) => void,
-  ): Promise<boolean> {
-    try {
-      const [first] = crossTransfers;
-      if (first?.kind === 'proposal') return await this.runMultiPayer(crossTransfers as readonly Proposal[], reply);
-      if (first !== undefined && settlesAtOnce(first)) return await this.runStandalone(first.to, crossTransfers, reply);
-      const decided = await this.decide(crossTransfers);
-      if (decided === undefined) return false;
-      const posts = decided.every(({ outcome }) => outcome.readUInt8(0) === (ResultCode.OK as number));
-      // A refusal changes nothing for the payee, so it is reported at once. A payment is reported only after the
-      // payee's side is settled.
-      if (!posts) reply(finalResultsOf(crossTransfers, decided));
-      // A refused attempt to end a hold never reaches the payee's partition, so there is nothing to settle.
-      const needsSettlement = posts || !crossTransfers.every(endsHold);
-      const settled = needsSettlement
-        ? await Promise.all(crossTransfers.map((crossTransfer) => this.settle(crossTransfer, posts)))
-        : [];
-      if (settled.includes(undefined)) return false;
-      reply(finalResultsOf(crossTransfers, decided, settled));
-      for (const { start } of crossTransfers) this.finishSoon(start);
-      return true;
-    } catch (error) {
-      const starts = crossTransfers.map(({ start }) => start);
-      this.options.events.error({ err: error, starts }, 'a cross-partition transfer was interrupted; retrying');
-      return false;
-    }
+  /** Runs a transaction, or a change of a hold. */
+  private async runTogether(crossTransfers: readonly CrossTransferView[], reply: Reply): Promise<boolean> {
+    if (crossTransfers[0]?.kind === 'proposal') return this.runMultiPayer(crossTransfers as readonly Proposal[], reply);
+    const decided = await this.decide(crossTransfers);
+    if (decided === undefined) return false;
+    const posts = decided.every(({ outcome }) => outcome.readUInt8(0) === (ResultCode.OK as number));
+    // A refusal changes nothing for the payee, so it is reported at once. A payment is reported only after the
+    // payee's side is settled.
+    if (!posts) reply(finalResultsOf(crossTransfers, decided));
+    // A refused attempt to end a hold never reaches the payee's partition, so there is nothing to settle.
+    const needsSettlement = posts || !crossTransfers.every(endsHold);
+    const settled = needsSettlement
+      ? await Promise.all(crossTransfers.map((crossTransfer) => this.settle(crossTransfer, posts)))
+      : [];
+    if (settled.includes(undefined)) return false;
+    reply(finalResultsOf(crossTransfers, decided, settled));
+    for (const { start } of crossTransfers) this.finishSoon(start);
+    return true;
   }
 
   /** Runs a multi-payer transaction, whose payers are in several partitions. */
-  private runMultiPayer(proposals: readonly Proposal[], reply: (finalResult: FinalResults) => void): Promise<boolean> {
+  private runMultiPayer(proposals: readonly Proposal[], reply: Reply): Promise<boolean> {
     const { ledger, partition, responseTimeoutMs = DEFAULT_RESPONSE_TIMEOUT_MS } = this.options;
     const group = new MultiPayerTransaction(proposals, {
       partition,
@@ -296,8 +292,8 @@ export class CrossTransferDriver implements SeenPartitions {
    */
   private async runStandalone(
     to: number,
-    crossTransfers: readonly CrossTransferView[],
-    reply: (finalResult: FinalResults) => void,
+    crossTransfers: readonly CrossTransferState[],
+    reply: Reply,
   ): Promise<boolean> {
     const { partition: from, ledger } = this.options;
     const reserved = await this.submitWithRetries(to, () => {
@@ -364,7 +360,7 @@ export class CrossTransferDriver implements SeenPartitions {
   }
 
   private async reserve(crossTransfer: CrossTransferView, timeoutMs: number): Promise<AppliedRecord | undefined> {
-    const record = (): CrossTransferCommand => reservationOf(crossTransfer, this.referenceTo(crossTransfer));
+    const record = (): CrossTransferStep => reservationOf(crossTransfer, this.referenceTo(crossTransfer));
     return (await this.submitWithRetries(crossTransfer.to, () => [record()], timeoutMs))?.[0];
   }
 
@@ -372,7 +368,7 @@ export class CrossTransferDriver implements SeenPartitions {
     const { start, to } = crossTransfer;
     const { partition: from } = this.options;
     // The payee's partition must see the changes of a hold in order, so unfinished earlier ones are repeated first.
-    const records = (): CrossTransferCommand[] => {
+    const records = (): CrossTransferStep[] => {
       const ledger = this.options.ledger();
       const changes = posts ? (ledger.crossTransfer(start)?.earlierChanges ?? []) : [];
       const steps = [...changes.flatMap((earlier) => ledger.crossTransfer(earlier) ?? []), crossTransfer];
@@ -421,7 +417,7 @@ export class CrossTransferDriver implements SeenPartitions {
    */
   private async submitWithRetries(
     partition: number,
-    records: () => readonly CrossTransferCommand[],
+    records: () => readonly CrossTransferStep[],
     timeoutMs = Infinity,
   ): Promise<readonly AppliedRecord[] | undefined> {
     const { events, time } = this.options;
@@ -439,7 +435,7 @@ export class CrossTransferDriver implements SeenPartitions {
     return undefined;
   }
 
-  private tracesOf(steps: readonly CrossTransferCommand[]): readonly WriteTrace[] {
+  private tracesOf(steps: readonly CrossTransferStep[]): readonly WriteTrace[] {
     if (this.traces.size === 0) return [];
     return steps.flatMap((step) => ('start' in step ? (this.traces.get(step.start) ?? []) : []));
   }

@@ -1,6 +1,6 @@
 import { type GroupPort } from '../../group/node-port';
-import { CommandRange, decodeCommand, LogRecordField } from '../../ledger/commands/command-codec';
-import { type Command } from '../../ledger/commands/commands';
+import { CommandRange, decodeEncodedStep, LogRecordField } from '../../ledger/commands/command-codec';
+import { decodeSplit } from '../../ledger/splits/split-codec';
 import { decodeTransfer } from '../../ledger/commands/transfer-codec';
 import { TransferFields } from '../../ledger/commands/transfer-fields';
 import { WireReader, WireType } from '../../ledger/commands/wire';
@@ -8,7 +8,7 @@ import { encodeValues, iterateChunks, RecordType } from '../../log/chunk';
 import { type CrossTransferPartition, type TransactionRange } from './cross-transfer';
 import { type CrossTransferDriver } from './cross-transfer-driver';
 import { type LeaderWrite } from '../../group/leader-write';
-import { decodeOutcomeRow, OUTCOME_ROW_BYTES } from '../../ledger/commands/outcome-row';
+import { isLegRow, OUTCOME_ROW_BYTES, readLegMark } from '../../ledger/commands/outcome-row';
 
 /** Adapts a ledger partition's port to the interface that the driver needs. */
 export function partitionOf(port: Pick<GroupPort, 'submit'>): CrossTransferPartition {
@@ -20,31 +20,20 @@ export function partitionOf(port: Pick<GroupPort, 'submit'>): CrossTransferParti
   };
 }
 
-/** The records that can start a cross-partition transfer begin with these protobuf tags, which are two-byte varints. */
-const FIRST_BYTES = [LogRecordField.START_CROSSING, LogRecordField.SPLIT].map((field) => {
-  const tag = field * 8 + WireType.BYTES;
-  return [(tag & 0x7f) | 0x80, tag >> 7] as const;
-});
+/** The first byte of the record of a transfer within one partition. */
+const TRANSFER_TAG = LogRecordField.TRANSFER * 8 + WireType.BYTES;
+const LENGTH_BYTES = 4;
 
 /** Wraps the write of a partition's leader, so that it returns the final outcomes of cross-partition transfers. */
 export function completingWrite(write: LeaderWrite, driver: CrossTransferDriver, now: () => number): LeaderWrite {
   return async (request, deadlineMs) => {
-    const starts = findStartRecords(request.chunk);
-    if (starts.length === 0) return write(request, deadlineMs);
+    const { count, linked } = findStartRecords(request.chunk);
+    if (count === 0) return write(request, deadlineMs);
     const until = now() + deadlineMs;
-    driver.assertCapacity(starts.length);
+    driver.assertCapacity(count);
     const committed = await write(request, deadlineMs);
-    // Skip transfers that another partition proposed. That partition waits for them and reports the result of the
-    // whole transaction.
-    const linked = starts.filter(({ record }) => !isStandalone(record));
-    const own = linked
-      .map(({ at, record }) => ({ at, command: decodeCommand(record) }))
-      .filter(({ command }) =>
-        command?.kind === 'split'
-          ? command.request?.partitions !== undefined
-          : command?.kind === 'start_crossing' && !command.multiPayer?.proposal,
-      );
-    return own.length === 0 && linked.length === starts.length
+    const own = linked.filter(({ isDrivenHere }) => isDrivenHere);
+    return own.length === 0 && linked.length === count
       ? committed
       : driver.complete(committed, until - now(), transactionRanges(own, committed.outcomes), request.trace);
   };
@@ -52,46 +41,50 @@ export function completingWrite(write: LeaderWrite, driver: CrossTransferDriver,
 
 const scratch = { range: new CommandRange(), reader: new WireReader(), fields: new TransferFields() };
 
-/** Whether a record starts a transfer outside any transaction. This is much cheaper than decoding the record. */
-function isStandalone(record: Buffer): boolean {
-  const { range, reader, fields } = scratch;
-  range.find(record, 0, record.length);
-  if (range.field !== LogRecordField.START_CROSSING) return false;
-  range.findInner(record, 1);
-  return decodeTransfer(reader, fields, record, range.start, range.end) && fields.groupSize === 0;
-}
-
-interface StartRecord {
+/** A record of a transaction or a split. */
+interface LinkedRecord {
   /** Index of the record in the chunk. */
   readonly at: number;
-  readonly record: Buffer;
+  /** False for a transfer that another partition proposed. That one reports the result of the whole transaction. */
+  readonly isDrivenHere: boolean;
+  /** The size of the transaction that begins with this record, or 0. For a split, only the outcome tells. */
+  readonly size: number;
 }
 
-interface StartCommand {
-  readonly at: number;
-  readonly command: Command | undefined;
-}
-
-function findStartRecords(chunk: Buffer): readonly StartRecord[] {
-  const starts: StartRecord[] = [];
-  let at = 0;
-  for (const part of iterateChunks(chunk)) {
-    const isSearched = part.type === RecordType.Ledger && part.width === 0;
-    for (let i = 0; isSearched && i < part.count; i++) {
-      const record = part.record(i);
-      if (FIRST_BYTES.some(([first, second]) => record[0] === first && record[1] === second))
-        starts.push({ at: at + i, record });
+/** Counts the records that may start a cross-partition transfer, without allocating anything for the others. */
+function findStartRecords(chunk: Buffer): { readonly count: number; readonly linked: readonly LinkedRecord[] } {
+  const { range, reader, fields } = scratch;
+  const linked: LinkedRecord[] = [];
+  let [count, first] = [0, 0];
+  for (const { type, width, body, count: records } of iterateChunks(chunk)) {
+    for (let i = 0, end = 0; type === RecordType.Ledger && width === 0 && i < records; i++) {
+      const start = end + LENGTH_BYTES;
+      end = start + body.readUInt32LE(end);
+      if (body[start] === TRANSFER_TAG) continue;
+      range.find(body, start, end);
+      if (range.field !== LogRecordField.START_CROSSING && range.field !== LogRecordField.SPLIT) continue;
+      count++;
+      if (range.field === LogRecordField.SPLIT) {
+        const isDrivenHere = decodeSplit(body, range.start, range.end)?.request?.partitions !== undefined;
+        linked.push({ at: first + i, isDrivenHere, size: 0 });
+        continue;
+      }
+      const { start: stepStart, end: stepEnd } = range;
+      range.findInner(body, 1);
+      if (!decodeTransfer(reader, fields, body, range.start, range.end) || fields.groupSize === 0) continue;
+      const step = decodeEncodedStep(range.field, body, stepStart, stepEnd);
+      const isDrivenHere = step?.kind === 'start_crossing' && !step.multiPayer?.proposal;
+      linked.push({ at: first + i, isDrivenHere, size: fields.groupIndex === 0 ? fields.groupSize : 0 });
     }
-    at += part.count;
+    first += records;
   }
-  return starts;
+  return { count, linked };
 }
 
-function transactionRanges(starts: readonly StartCommand[], outcomes: Buffer): readonly TransactionRange[] {
-  return starts.flatMap(({ at, command }) => {
-    const { leg } = decodeOutcomeRow(outcomes, at * OUTCOME_ROW_BYTES);
-    if (leg) return [{ first: at, size: leg.size }];
-    const group = command?.kind === 'start_crossing' ? command.transfer.group : undefined;
-    return group?.index === 0 ? [{ first: at, size: group.size }] : [];
+function transactionRanges(records: readonly LinkedRecord[], outcomes: Buffer): readonly TransactionRange[] {
+  return records.flatMap(({ at, size }) => {
+    const row = at * OUTCOME_ROW_BYTES;
+    if (isLegRow(outcomes, row)) return [{ first: at, size: readLegMark(outcomes, row).size }];
+    return size > 0 ? [{ first: at, size }] : [];
   });
 }

@@ -4,13 +4,14 @@
  */
 import { u128ToBytes } from '../../ledger/commands/amounts';
 import {
+  type Encoded,
   type ReserveCrossTransferCommand,
   type ResolveCrossTransferCommand,
   type SettleCrossTransferCommand,
 } from '../../ledger/commands/commands';
 import { decodeOutcomeRow, OutcomeFlag } from '../../ledger/commands/outcome-row';
 import { ResultCode, resultName } from '../../ledger/commands/result-codes';
-import { type CrossTransferView } from '../../ledger/cross-transfer-views';
+import { type CrossTransferState, type CrossTransferView } from '../../ledger/cross-transfer-views';
 import { invariant } from '../../ledger/invariant';
 import { usesExistingHold } from '../../ledger/tables/cross-transfer-table';
 
@@ -22,7 +23,7 @@ const HOLD_EFFECTS = OutcomeFlag.POSTS | OutcomeFlag.POSTS_PART | OutcomeFlag.RE
 export const AMOUNT_AT = 32;
 
 /** Whether the transfer ends or reduces a hold, or changes its timeout. */
-export function endsHold({ kind }: CrossTransferView): boolean {
+export function endsHold({ kind }: CrossTransferState): boolean {
   return usesExistingHold(kind);
 }
 
@@ -30,7 +31,7 @@ export function endsHold({ kind }: CrossTransferView): boolean {
  * Whether the payee's partition settles its side as soon as it has checked the payee. A transfer in a transaction has
  * to wait for the others. A change of a hold is decided by the payer's partition alone.
  */
-export function settlesAtOnce(crossTransfer: CrossTransferView): boolean {
+export function settlesAtOnce(crossTransfer: CrossTransferState): boolean {
   return (
     crossTransfer.group === undefined &&
     crossTransfer.multiPayer === undefined &&
@@ -45,11 +46,11 @@ export function settlesAtOnce(crossTransfer: CrossTransferView): boolean {
  * the payee.
  */
 export function reservationOf(
-  crossTransfer: CrossTransferView,
+  crossTransfer: CrossTransferState,
   reference: TransferReference,
-): ReserveCrossTransferCommand {
-  const { to, transfer, ledger, scale, amount, subject } = crossTransfer;
-  invariant(transfer !== undefined, 'Only the expiry of a hold has no transfer, and it needs no reservation.');
+): Encoded<ReserveCrossTransferCommand> {
+  const { to, encoded: transfer, ledger, scale, amount, subject } = crossTransfer;
+  invariant(transfer.length > 0, 'Only the expiry of a hold has no transfer, and it needs no reservation.');
   const settles = settlesAtOnce(crossTransfer);
   const { from, start, oldest } = reference;
   return { kind: 'reserve_crossing', from, start, oldest, to, transfer, ledger, scale, amount, subject, settles };
@@ -94,7 +95,7 @@ export function assertSettled(
  * Converts the outcome of the decision into the transfer's outcome. Only a pending transfer reports a hold to its
  * caller; the amount was put on hold when the transfer started.
  */
-export function finalOutcomeOf(crossTransfer: CrossTransferView, decided: Buffer): Buffer {
+export function finalOutcomeOf(crossTransfer: CrossTransferState, decided: Buffer): Buffer {
   const finalOutcome = Buffer.from(decided);
   const addsToHold = crossTransfer.kind === 'pending' || crossTransfer.kind === 'increase';
   const isHeld = addsToHold && decided.readUInt8(0) === (ResultCode.OK as number);

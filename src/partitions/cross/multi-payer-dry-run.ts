@@ -1,6 +1,7 @@
 import {
   type Command,
   type CrossTransferCommand,
+  type EncodedStep,
   type StartCrossTransferCommand,
 } from '../../ledger/commands/commands';
 import { decodeOutcomeRow, OUTCOME_ROW_BYTES } from '../../ledger/commands/outcome-row';
@@ -11,7 +12,7 @@ import { hasResult, isOpen, isRefusedBefore, isReplay, linkedResults, resultOf }
 
 interface Partitions {
   /** Applies commands to a partition's dry-run state, and returns their outcomes. */
-  readonly applyIn: (partition: number, commands: readonly Command[]) => Buffer;
+  readonly applyIn: (partition: number, commands: readonly (Command | EncodedStep)[]) => Buffer;
   readonly readerOf: (partition: number) => LedgerReader;
 }
 

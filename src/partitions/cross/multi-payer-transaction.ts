@@ -1,6 +1,7 @@
 import { type GroupPosition } from '../../group/node-port';
 import {
-  type CrossTransferCommand,
+  type CrossTransferStep,
+  type Encoded,
   type CrossTransferRequest,
   type ReserveCrossTransferCommand,
   type StartCrossTransferCommand,
@@ -44,7 +45,7 @@ export interface MultiPayerTransactionOptions {
    */
   readonly submitWithRetries: (
     partition: number,
-    records: () => readonly CrossTransferCommand[],
+    records: () => readonly CrossTransferStep[],
     timeoutMs?: number,
   ) => Promise<readonly AppliedRecord[] | undefined>;
 }
@@ -92,7 +93,7 @@ export class MultiPayerTransaction {
 
   /** Asks the payers' partitions to hold the amounts. The response is undefined for a partition that timed out. */
   private async begin(timeoutMs: number): Promise<Responses> {
-    const starts = this.proposals.map((proposal) => (): CrossTransferCommand => this.startOf(proposal));
+    const starts = this.proposals.map((proposal) => (): CrossTransferStep => this.startOf(proposal));
     return this.inPayersPartitions(starts, timeoutMs);
   }
 
@@ -102,14 +103,23 @@ export class MultiPayerTransaction {
     subject,
     to,
     transfer,
+    encoded,
     holdStart,
     payeeRefusal,
-  }: Proposal): StartCrossTransferCommand {
+  }: Proposal): Encoded<StartCrossTransferCommand> {
     const { oldest, partition } = this.options;
     const { digest, from } = spread;
     const proposal = { partition, start, oldest: oldest(start), subject };
     const reversed = transfer.kind === 'refer' ? holdStart : undefined;
-    return { kind: 'start_crossing', transfer, from, to, reversed, payeeRefusal, multiPayer: { digest, proposal } };
+    return {
+      kind: 'start_crossing',
+      transfer: encoded,
+      from,
+      to,
+      reversed,
+      payeeRefusal,
+      multiPayer: { digest, proposal },
+    };
   }
 
   /**
@@ -118,7 +128,7 @@ export class MultiPayerTransaction {
    * @returns the response for each transfer
    */
   private async inPayersPartitions(
-    records: readonly ((() => CrossTransferCommand) | undefined)[],
+    records: readonly ((() => CrossTransferStep) | undefined)[],
     timeoutMs = Infinity,
   ): Promise<Responses> {
     const responses = new Map<number, AppliedRecord | undefined>();
@@ -126,7 +136,7 @@ export class MultiPayerTransaction {
     const write = async (partition: number): Promise<void> => {
       const indexes = [...records.keys()].filter((i) => records[i] && this.proposals[i]?.multiPayer.from === partition);
       if (indexes.length === 0) return;
-      const commands = (): CrossTransferCommand[] => indexes.flatMap((i) => records[i]?.() ?? []);
+      const commands = (): CrossTransferStep[] => indexes.flatMap((i) => records[i]?.() ?? []);
       const applied = await this.options.submitWithRetries(partition, commands, timeoutMs);
       indexes.forEach((position, i) => responses.set(position, applied?.[i]));
     };
@@ -171,7 +181,7 @@ export class MultiPayerTransaction {
     const decisions = begun.map((record, i) => {
       const result = decodeOutcomeRow((decided[i] as AppliedRecord).outcome).result;
       const { offset: start } = decodeOutcomeRow(record.outcome);
-      return isOpen(record) ? (): CrossTransferCommand => ({ kind: 'decide_crossing', start, result }) : undefined;
+      return isOpen(record) ? (): CrossTransferStep => ({ kind: 'decide_crossing', start, result }) : undefined;
     });
     const [payers, payees] = await Promise.all([
       this.inPayersPartitions(decisions),
@@ -212,7 +222,7 @@ export class MultiPayerTransaction {
     const { partition, submitWithRetries } = this.options;
     const records = begun.map((record) => {
       const starts = [decodeOutcomeRow(record.outcome).offset];
-      return isOpen(record) ? (): CrossTransferCommand => ({ kind: 'finish_crossings', starts }) : undefined;
+      return isOpen(record) ? (): CrossTransferStep => ({ kind: 'finish_crossings', starts }) : undefined;
     });
     const finished = await this.inPayersPartitions(records);
     if (finished.some((record, i) => records[i] && !record)) return false;

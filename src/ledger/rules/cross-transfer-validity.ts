@@ -1,0 +1,56 @@
+/** Decides whether the steps of cross-partition transfers are well-formed. */
+import { type EncodedStep } from '../commands/commands';
+import { AmountForm, HOLD_CHANGE_FLAGS, type TransferFields, TransferFlag } from '../commands/transfer-fields';
+import { MONEY_FLOWS_VERSION } from '../tables/tables';
+
+/** Exclusive upper bound for the number of a ledger partition. */
+const PARTITION_LIMIT = 0x1_0000;
+/** Exclusive upper bound for offsets, which rows store as signed 48-bit integers. */
+const OFFSET_LIMIT = 2 ** 47;
+/** Maximum number of transfers in a transaction that spans several partitions. */
+export const MAX_CROSS_TRANSFERS_PER_TRANSACTION = 1_000;
+
+/** @param fields the step's transfer */
+export function isValidStep(step: EncodedStep, fields: TransferFields, rulesVersion: number): boolean {
+  const { from, to } = step;
+  // Both accounts must be given by name, because handles are local to a partition.
+  const isComplete =
+    fields.debit.hasName &&
+    fields.credit.hasName &&
+    (fields.hasReference ? fields.reference.isGiven : fields.amountForm !== AmountForm.NONE);
+  if (!isComplete || from >= PARTITION_LIMIT || to >= PARTITION_LIMIT) return false;
+  if (fields.groupSize > MAX_CROSS_TRANSFERS_PER_TRANSACTION) return false;
+  const isAllowed = rulesVersion >= MONEY_FLOWS_VERSION ? isAllowedKind(step, fields) : isOldKind(step, fields);
+  return isAllowed && (step.kind === 'reserve_crossing' || hasValidMultiPayerFields(step, fields));
+}
+
+/**
+ * In a transaction, transfers within the payer's partition also use the cross-partition protocol, and so do the
+ * transfers that refer to them. Only these may have `from` equal to `to`.
+ */
+function isAllowedKind({ from, to }: EncodedStep, fields: TransferFields): boolean {
+  return fields.groupSize === 0 ? from !== to || fields.hasReference : (fields.flags & TransferFlag.ADJUST) === 0;
+}
+
+/** Like `isAllowedKind`, for rules version 3. */
+function isOldKind({ from, to }: EncodedStep, fields: TransferFields): boolean {
+  if (fields.hasLabelsOrConditions || (fields.hasReference && (fields.flags & HOLD_CHANGE_FLAGS) !== 0)) return false;
+  if (fields.groupSize === 0) return from !== to || fields.reverses.isGiven;
+  return !fields.hasReference && (fields.flags & TransferFlag.PENDING) === 0;
+}
+
+/** Checks the multi-payer fields, which are allowed only on a transfer that belongs to a transaction. */
+function hasValidMultiPayerFields(
+  { multiPayer }: Extract<EncodedStep, { kind: 'start_crossing' }>,
+  fields: TransferFields,
+): boolean {
+  if (multiPayer === undefined) return true;
+  const { proposal } = multiPayer;
+  // The coordinator cannot know whether a hold in another partition is still open when it decides.
+  if (fields.hasReference && !fields.reverses.isGiven) return false;
+  return fields.groupSize > 0 && (!proposal || isValidOrigin({ ...proposal, from: proposal.partition }));
+}
+
+export function isValidOrigin({ from, start, oldest }: { from: number; start: number; oldest: number }): boolean {
+  return from < PARTITION_LIMIT && start < OFFSET_LIMIT && oldest <= start;
+}
