@@ -1,5 +1,4 @@
 /** Makes unary calls: chooses a server and retries until the call times out. */
-import { type MethodDefinition } from '@grpc/grpc-js';
 import { CallBatcher, MAX_BATCH_CALLS, type Method } from './batching/call-batcher';
 import { CallWindow } from './batching/call-window';
 import { type Directory } from './directory';
@@ -71,6 +70,11 @@ interface CallerOptions {
 /** Makes one attempt on one server. Rejects with a LedgerError. */
 export type Attempt<T> = (connection: ServerConnection, timeoutMs: number) => Promise<T>;
 
+interface FailedAttempt {
+  readonly connection: ServerConnection;
+  readonly error: unknown;
+}
+
 /** No attempt is started with less time left than this, because it could not succeed. */
 const MIN_ATTEMPT_MS = 2;
 
@@ -94,25 +98,59 @@ export class Caller {
     return this.callUntil(this.options.now() + plan.timeoutMs, plan, attempt);
   }
 
-  /** Like `call`, but each attempt is sent together with the concurrent ones for the same server. */
-  batched<Request, Response>(
-    plan: CallPlan,
-    method: MethodDefinition<Request, Response>,
-    request: Request,
-  ): Promise<Response> {
-    // The encoded request takes much less memory while the call waits, and serves all attempts.
-    return this.sendBatched(plan, method, method.requestSerialize(request));
+  /**
+   * Like `call`, but each attempt is sent together with the concurrent ones for the same server.
+   * @param request the encoded request, which takes little memory while the call waits and serves all attempts
+   */
+  batched<Response>(plan: CallPlan, method: Method<Response>, request: Buffer): Promise<Response> {
+    const { directory, now } = this.options;
+    const deadline = now() + plan.timeoutMs;
+    const window = plan.kind === 'read' ? this.reads : this.writes;
+    const isOrdinary = !this.closed && plan.signal === undefined && plan.timeoutMs >= MIN_ATTEMPT_MS;
+    if (!isOrdinary || !window.tryEnter()) return this.batchedLater(window, deadline, plan, method, request);
+    // Nearly all calls succeed at once, so the first attempt is made without the state of the retry loop.
+    const connection = plan.target === 'leader' ? directory.forWrite() : this.forRead();
+    if (!connection.isReady) return this.batchedInWindow(window, deadline, plan, method, request);
+    const attemptDeadline = deadline - plan.timeoutMs + this.attemptMs(plan, plan.timeoutMs);
+    return this.batcherOf(connection)
+      .call(method, request, attemptDeadline)
+      .then(
+        (response) => {
+          window.leave();
+          directory.answered(connection);
+          return response;
+        },
+        (error: unknown) => this.batchedInWindow(window, deadline, plan, method, request, { connection, error }),
+      );
   }
 
-  private async sendBatched<Response>(plan: CallPlan, method: Method<Response>, request: Buffer): Promise<Response> {
-    const deadline = this.options.now() + plan.timeoutMs;
-    const window = plan.kind === 'read' ? this.reads : this.writes;
+  private async batchedLater<Response>(
+    window: CallWindow,
+    deadline: number,
+    plan: CallPlan,
+    method: Method<Response>,
+    request: Buffer,
+  ): Promise<Response> {
     if (!window.tryEnter()) {
       this.throwIfEnded(plan);
       await window.enter(deadline, plan);
     }
+    return this.batchedInWindow(window, deadline, plan, method, request);
+  }
+
+  /** Makes attempts until the call ends, and then returns its place in the window. */
+  private async batchedInWindow<Response>(
+    window: CallWindow,
+    deadline: number,
+    plan: CallPlan,
+    method: Method<Response>,
+    request: Buffer,
+    first?: FailedAttempt,
+  ): Promise<Response> {
+    const attempt: Attempt<Response> = (server, timeoutMs) =>
+      this.batcherOf(server).call(method, request, this.options.now() + timeoutMs);
     try {
-      return await this.callUntil(deadline, plan, (server, time) => this.batcherOf(server).call(method, request, time));
+      return await this.callUntil(deadline, plan, attempt, first);
     } finally {
       window.leave();
     }
@@ -133,11 +171,12 @@ export class Caller {
     if (signal?.aborted) throw abortedError(signal);
   }
 
-  private async callUntil<T>(deadline: number, plan: CallPlan, attempt: Attempt<T>): Promise<T> {
+  /** @param first the first attempt, if it has been made already */
+  private async callUntil<T>(deadline: number, plan: CallPlan, attempt: Attempt<T>, first?: FailedAttempt): Promise<T> {
     // If any attempt at a write may have succeeded, the outcome is unknown, whatever error a later attempt gets.
     const outcome = { isUnknown: false };
     try {
-      return await this.retryLoop(deadline, plan, attempt, outcome);
+      return await this.retryLoop(deadline, plan, attempt, outcome, first);
     } catch (error) {
       throw outcome.isUnknown && error instanceof LedgerError ? unknownOutcome(error) : error;
     }
@@ -148,6 +187,7 @@ export class Caller {
     plan: CallPlan,
     attempt: Attempt<T>,
     outcome: { isUnknown: boolean },
+    first: FailedAttempt | undefined,
   ): Promise<T> {
     const { directory, now } = this.options;
     const { signal, timeoutMs } = plan;
@@ -157,21 +197,24 @@ export class Caller {
     const excluded = new Set<string>();
     let isCatchingUp = false;
     for (let tries = 0; ; tries++) {
-      const remainingMs = deadline - now();
-      this.throwIfEnded(plan);
-      // An attempt that cannot complete in time would only make the outcome unknown. Timers may also fire slightly
-      // early.
-      if (remainingMs < MIN_ATTEMPT_MS) throw timeoutError(timeoutMs, outcome.isUnknown, errorToReport);
-      const connection = plan.target === 'leader' ? directory.forWrite() : this.forRead(tries, excluded);
-      let lastError: LedgerError;
-      try {
-        const answer = await unlessAborted(this.tryOnce(plan, connection, remainingMs, attempt), signal);
-        directory.answered(connection);
-        return answer;
-      } catch (error) {
-        if (!(error instanceof LedgerError)) throw error;
-        lastError = error;
+      let failed = tries === 0 ? first : undefined;
+      if (failed === undefined) {
+        const remainingMs = deadline - now();
+        this.throwIfEnded(plan);
+        // An attempt that cannot complete in time would only make the outcome unknown. Timers may also fire slightly
+        // early.
+        if (remainingMs < MIN_ATTEMPT_MS) throw timeoutError(timeoutMs, outcome.isUnknown, errorToReport);
+        const server = this.serverFor(plan, tries, excluded);
+        try {
+          const answer = await unlessAborted(this.tryOnce(plan, server, remainingMs, attempt), signal);
+          directory.answered(server);
+          return answer;
+        } catch (error) {
+          failed = { connection: server, error };
+        }
       }
+      const { connection, error: lastError } = failed;
+      if (!(lastError instanceof LedgerError)) throw lastError;
       // Keep an earlier server error if this attempt merely timed out, because that error is more informative.
       if (errorToReport === undefined || lastError.reason !== ClientReason.DEADLINE) errorToReport = lastError;
       outcome.isUnknown ||= plan.kind !== 'read' && mayHaveBeenApplied(lastError);
@@ -198,11 +241,9 @@ export class Caller {
   }
 
   private tryOnce<T>(plan: CallPlan, server: ServerConnection, remainingMs: number, attempt: Attempt<T>): Promise<T> {
-    const { now, attemptTimeoutMs } = this.options;
-    // A call that can be retried gets a short timeout per attempt, so that it can move on to another server.
-    if (plan.kind !== 'once') return attempt(server, Math.min(remainingMs, plan.attemptTimeoutMs ?? attemptTimeoutMs));
-    // A call that cannot be retried gets all the remaining time, and is sent only once the server is connected.
-    if (server.isReady) return attempt(server, remainingMs);
+    const { now } = this.options;
+    // A call that cannot be retried is sent only once the server is connected.
+    if (plan.kind !== 'once' || server.isReady) return attempt(server, this.attemptMs(plan, remainingMs));
     const startedAt = now();
     return server
       .untilReady(Math.min(remainingMs, CONNECT_TIMEOUT_MS))
@@ -210,11 +251,23 @@ export class Caller {
   }
 
   /**
+   * A call that can be retried gets a short timeout per attempt, so that it can move on to another server. Any other
+   * call gets all the remaining time.
+   */
+  private attemptMs({ kind, attemptTimeoutMs = this.options.attemptTimeoutMs }: CallPlan, remainingMs: number): number {
+    return kind === 'once' ? remainingMs : Math.min(remainingMs, attemptTimeoutMs);
+  }
+
+  private serverFor({ target }: CallPlan, tries: number, excluded: ReadonlySet<string>): ServerConnection {
+    if (target === 'leader') return this.options.directory.forWrite();
+    return tries === 0 ? this.forRead() : this.forRetriedRead(excluded);
+  }
+
+  /**
    * Chooses a server for a read. The reads of one event loop iteration go to the same server until they fill a batch,
    * because each batch costs a message to the server and a confirmation by the leader.
    */
-  private forRead(tries: number, excluded: ReadonlySet<string>): ServerConnection {
-    if (tries > 0) return this.forRetriedRead(excluded);
+  private forRead(): ServerConnection {
     if (this.reading === undefined) this.options.timers.soon(() => (this.reading = undefined));
     if (this.reading === undefined || this.reading.count === MAX_BATCH_CALLS) {
       this.reading = { server: this.options.directory.forRead(), count: 0 };

@@ -36,6 +36,11 @@ const CHANNEL_OPTIONS = {
   'grpc-node.flow_control_window': 4 * 1024 * 1024,
 };
 
+type UnaryMethod<Request, Response> = Pick<
+  MethodDefinition<Request, Response>,
+  'path' | 'requestSerialize' | 'responseDeserialize'
+>;
+
 export interface ConnectionEvents {
   /** Called when a response's metadata names the leader. */
   leaderNamed(name: string): void;
@@ -77,7 +82,7 @@ export class Connection {
 
   /** Makes a unary call. Rejects with a LedgerError. Aborting `signal` also cancels the call on the server. */
   async unary<Request, Response>(
-    method: MethodDefinition<Request, Response>,
+    method: UnaryMethod<Request, Response>,
     request: Request,
     timeoutMs: number,
     signal?: AbortSignal,
@@ -255,7 +260,7 @@ class Link {
 function unary<Request, Response>(
   client: Client,
   address: string,
-  { path, requestSerialize, responseDeserialize }: MethodDefinition<Request, Response>,
+  { path, requestSerialize, responseDeserialize }: UnaryMethod<Request, Response>,
   request: Request,
   { deadline, signal }: { readonly deadline: number; readonly signal?: AbortSignal | undefined },
   onMetadata: (metadata: Metadata) => void = () => undefined,

@@ -5,6 +5,8 @@ import { type SignedHead } from '../proof/signed-head';
 import { type TransferProof } from '../proof/transfer-proof';
 import { type ReadPosition as WirePosition, type SignedHead as WireHead } from '../proto/ledger-v1';
 import { clientDefinition } from '../proto/load';
+import { type Method } from './batching/call-batcher';
+import { encodeTransaction, TRANSACTION_METHOD, transactionOutcome } from './batching/transaction-codec';
 import { type Attempt, type Caller } from './caller';
 import { dryRunRequest, dryRunOutcomes } from './dry-run';
 import { type ServerConnection } from './environment';
@@ -24,8 +26,6 @@ import {
   openAccountOutcome,
   pointOut,
   positionOf,
-  transactionOutcome,
-  transferOut,
   transferPage,
   transferView,
 } from './wire-views';
@@ -99,16 +99,15 @@ export class LedgerCalls {
     ids: readonly string[],
     options: Timed<CallOptions>,
   ): Promise<TransactionOutcome> {
-    const request = { transfers: transfers.map((transfer, i) => transferOut(ids[i]!, transfer, id)) };
-    // An async function would keep the request in memory while the call waits.
-    return this.batchedWrite(options, LEDGER.CreateTransfers, request).then((response) => {
-      this.recordPosition(response.position);
+    // An async function would keep the transfers in memory while the call waits.
+    return this.batchedWrite(options, TRANSACTION_METHOD, encodeTransaction(id, transfers, ids)).then((response) => {
+      this.seen.observe(response.token, response.offset);
       return transactionOutcome(response, id, ids);
     });
   }
 
   async send(id: string, input: SendInput, options: Timed<CallOptions>): Promise<FlowOutcome> {
-    const response = await this.batchedWrite(options, LEDGER.Send, sendOut(id, input));
+    const response = await this.batchedWrite(options, LEDGER.Send, LEDGER.Send.requestSerialize(sendOut(id, input)));
     this.recordPosition(response.position);
     return flowOutcome(response);
   }
@@ -286,13 +285,17 @@ export class LedgerCalls {
     method: MethodDefinition<Request, Response>,
     request: Request,
   ): Promise<Response> {
-    return this.caller.batched({ target: 'follower', kind: 'read', timeoutMs, signal }, method, request);
+    return this.caller.batched(
+      { target: 'follower', kind: 'read', timeoutMs, signal },
+      method,
+      method.requestSerialize(request),
+    );
   }
 
-  private batchedWrite<Request, Response>(
+  private batchedWrite<Response>(
     { signal, timeoutMs }: Timed<CallOptions>,
-    method: MethodDefinition<Request, Response>,
-    request: Request,
+    method: Method<Response>,
+    request: Buffer,
   ): Promise<Response> {
     return this.caller.batched({ target: 'leader', kind: 'idempotent', timeoutMs, signal }, method, request);
   }

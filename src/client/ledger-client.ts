@@ -349,12 +349,12 @@ export class LedgerClient {
    *   ],
    * });
    */
-  async transaction(transaction: TransactionInput, options: CallOptions = {}): Promise<TransactionOutcome> {
+  async transaction(transaction: TransactionInput, options?: CallOptions): Promise<TransactionOutcome> {
     // Generate the ids before the first attempt, so that retries use the same ids.
     const { id = uuidV7(), transfers } = checked(args.transaction, transaction, 'transaction');
     const ids = transferIdsOf(id, transfers);
     const call = this.calls.transaction(id, membersOf(transaction), ids, this.timed(args.callOptions, options));
-    return adviseOnFailure(call, { ids, ...retryWithId(id) });
+    return adviseOnFailure(call, () => ({ ids, ...retryWithId(id) }));
   }
 
   /**
@@ -368,12 +368,10 @@ export class LedgerClient {
    *   to: [{ account: 'Bob', share: '97%' }, { account: 'fees', share: 'remaining' }],
    * });
    */
-  async send(send: SendInput, options: CallOptions = {}): Promise<FlowOutcome> {
+  async send(send: SendInput, options?: CallOptions): Promise<FlowOutcome> {
     const { id = uuidV7() } = checked(sendInput, send, 'send');
-    return adviseOnFailure(this.calls.send(id, send, this.timed(args.callOptions, options)), {
-      ids: [id],
-      ...retryWithId(id),
-    });
+    const call = this.calls.send(id, send, this.timed(args.callOptions, options));
+    return adviseOnFailure(call, () => ({ ids: [id], ...retryWithId(id) }));
   }
 
   /**
@@ -567,10 +565,7 @@ export class LedgerClient {
    * const { posted, available } = await client.balance('Bob');
    * const earlier = await client.balance('Bob', { at: { offset: 100 } });
    */
-  async balance(
-    name: string,
-    options: BalanceOptions = {},
-  ): Promise<BalanceView & { readonly position: ReadPosition }> {
+  async balance(name: string, options?: BalanceOptions): Promise<BalanceView & { readonly position: ReadPosition }> {
     return this.calls.balance(checked(args.name, name, 'name'), this.timed(args.balanceOptions, options));
   }
 
@@ -677,7 +672,7 @@ export class LedgerClient {
    * @example
    * const offset = await client.produce('paid', { key: 'order-7', idempotencyKey: 'order-7-paid' });
    */
-  async produce(value: Value, options: ProduceOptions = {}): Promise<number> {
+  async produce(value: Value, options?: ProduceOptions): Promise<number> {
     const timed = this.timed(args.produceOptions, options);
     const call = produce(this.caller, '', checked(args.value, value, 'value'), timed);
     return (await adviseOnFailure(call, CHECK_LOG)).offset;
@@ -1121,7 +1116,8 @@ export class LedgerClient {
   }
 
   /** Validates the options and adds the default timeout. */
-  private timed<T extends CallOptions>(shape: ObjectShape<T>, options: CallOptions): Timed<T> {
+  private timed<T extends CallOptions>(shape: ObjectShape<T>, options: CallOptions | undefined): Timed<T> {
+    if (options === undefined) return this.defaultLimits as Timed<T>;
     const given = fieldsOf(shape, checked(shape, options as T, 'options'));
     return Object.assign(given, { timeoutMs: given.timeoutMs ?? this.defaultLimits.timeoutMs });
   }
@@ -1170,13 +1166,12 @@ const CHECK_WEBHOOKS: RetryAdvice = {
 };
 const CHECK_MEMBERS: RetryAdvice = { advice: 'Check the result with members().' };
 
-/** Awaits a write. If it fails, adds advice to the error on how to retry it. */
-async function adviseOnFailure<T>(call: Promise<T>, retryAdvice: RetryAdvice): Promise<T> {
-  try {
-    return await call;
-  } catch (error) {
-    throw error instanceof LedgerError ? withRetryAdvice(error, retryAdvice) : error;
-  }
+/** If the write fails, adds advice to its error on how to retry it. Frequent calls create the advice only then. */
+function adviseOnFailure<T>(call: Promise<T>, advice: RetryAdvice | (() => RetryAdvice)): Promise<T> {
+  return call.catch((error: unknown) => {
+    if (!(error instanceof LedgerError)) throw error;
+    throw withRetryAdvice(error, typeof advice === 'function' ? advice() : advice);
+  });
 }
 
 /**

@@ -3,14 +3,16 @@
  * its first attempt, so that retries have the same id.
  */
 import { randomFillSync } from 'node:crypto';
+import { formatUuid } from '../ledger/commands/identifiers';
 
 const POOL_BYTES = 4096;
+const TIME_BYTES = 6;
 const RANDOM_BYTES = 10;
-const HEX = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, '0'));
 
 /** A pool of random bytes, so that one system call serves hundreds of ids. */
 const pool = Buffer.alloc(POOL_BYTES);
 let used = POOL_BYTES;
+const bytes = new Uint8Array(16);
 
 /** @param nowMs milliseconds since the Unix epoch */
 export function uuidV7(nowMs: number = Date.now()): string {
@@ -18,14 +20,9 @@ export function uuidV7(nowMs: number = Date.now()): string {
     randomFillSync(pool);
     used = 0;
   }
-  const at = used;
-  used += RANDOM_BYTES;
-  const hex = (i: number): string => HEX[pool[at + i]!]!;
-  const time = Math.trunc(nowMs).toString(16).padStart(12, '0');
-  const version = HEX[0x70 | (pool[at]! & 0x0f)]!;
-  const variant = HEX[0x80 | (pool[at + 2]! & 0x3f)]!;
-  return (
-    `${time.slice(0, 8)}-${time.slice(8)}-${version}${hex(1)}-${variant}${hex(3)}-` +
-    `${hex(4)}${hex(5)}${hex(6)}${hex(7)}${hex(8)}${hex(9)}`
-  );
+  for (let i = TIME_BYTES - 1, rest = Math.trunc(nowMs); i >= 0; i--, rest = Math.floor(rest / 256)) bytes[i] = rest;
+  for (let i = 0; i < RANDOM_BYTES; i++) bytes[TIME_BYTES + i] = pool[used++]!;
+  bytes[6] = 0x70 | (bytes[6]! & 0x0f);
+  bytes[8] = 0x80 | (bytes[8]! & 0x3f);
+  return formatUuid(bytes);
 }

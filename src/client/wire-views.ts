@@ -22,7 +22,6 @@ import {
   type ReadConsistency,
   type ReadPosition,
   type TimeBasis,
-  type TransactionOutcome,
   type TransferPage,
   type TransferView,
 } from './types';
@@ -128,24 +127,6 @@ export function transferOut(id: string, transfer: DryRunTransfer, group: string)
     reverses: transfer.reverses ?? '',
     ...attributesByName(({ key }) => String(transfer[key] ?? 0)),
   };
-}
-
-/** @param ids the ids of the transfers, in the order in which they were sent */
-export function transactionOutcome(
-  response: wire.CreateTransfersResponse,
-  id: string,
-  ids: readonly string[],
-): TransactionOutcome {
-  const { token } = positionOf(response.position);
-  const group = requireField(response.groups[0] ?? null, 'group');
-  const transfers = response.results.map((result, i) => ({
-    id: ids[i] ?? '',
-    ...itemOutcome(result.result),
-    amountMoved: result.amount_moved,
-    amountHeld: result.amount_held,
-    token,
-  }));
-  return { id, ...itemOutcome(group.result), failed: group.failed < 0 ? undefined : group.failed, transfers, token };
 }
 
 export function itemOutcome(result: wire.ItemResult | null): ItemOutcome {

@@ -42,5 +42,7 @@ export async function appendOnce(
 }
 
 function appendedRecordsOf({ baseOffset, replayed = false }: Committed, count: number): readonly AppendedRecord[] {
-  return Array.from({ length: count }, (_, i) => ({ offset: baseOffset + i, replayed }));
+  const appended: AppendedRecord[] = [];
+  for (let i = 0; i < count; i++) appended.push({ offset: baseOffset + i, replayed });
+  return appended;
 }

@@ -314,19 +314,26 @@ export class StateReader implements LedgerReader {
   }
 
   account(name: string): AccountView | undefined {
-    const bytes = Buffer.from(name, 'utf8');
-    return this.accountByHandle(this.tables.accounts.findName(bytes, 0, bytes.length));
+    const { accounts, arena } = this.tables;
+    const handle = accounts.findText(name);
+    if (handle === 0) return undefined;
+    // An ASCII name is exactly the stored one, which therefore need not be decoded.
+    const isAscii = arena.lengthOf(accounts.nameRef(handle)) === name.length;
+    return this.accountView(handle, isAscii ? name : accounts.name(handle));
   }
 
   accountByHandle(handle: number): AccountView | undefined {
+    return this.isHandle(handle) ? this.accountView(handle, this.tables.accounts.name(handle)) : undefined;
+  }
+
+  private accountView(handle: number, name: string): AccountView {
     const { accounts, arena, limits } = this.tables;
-    if (!this.isHandle(handle)) return undefined;
     const metadata = accounts.metadataRef(handle);
     const limit = accounts.limitsOf(handle);
     const labels = labelsOfAccount(this.tables, handle);
     const view = {
       handle,
-      name: accounts.name(handle),
+      name,
       ledger: this.ledgerOf(handle),
       minBalance: limits.minimum(limit),
       maxBalance: limits.maximum(limit),

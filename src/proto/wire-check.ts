@@ -51,7 +51,7 @@ interface FieldShape {
 }
 
 /** The expected wire format of one message type, by field number. */
-export type WireShape = ReadonlyMap<number, FieldShape>;
+export type WireShape = readonly (FieldShape | undefined)[];
 
 const WIRE_OF_TYPE: Readonly<Record<string, number>> = {
   TYPE_FIXED64: FIXED64,
@@ -74,7 +74,7 @@ export function compileShape(
   path = '',
 ): WireShape {
   if (depth > MAX_DEPTH) throw new Error(`The message type ${type.name} nests deeper than ${MAX_DEPTH} levels.`);
-  const fields = new Map<number, FieldShape>();
+  const fields: FieldShape[] = [];
   for (const field of type.field) {
     const wire = WIRE_OF_TYPE[field.type] ?? VARINT;
     const name = path + field.name;
@@ -88,7 +88,7 @@ export function compileShape(
     const packable = repeated && wire !== LENGTH_DELIMITED;
     const text = field.type === 'TYPE_STRING';
     const maxBytes = message ? Infinity : maxBytesOf(type.name, field.name);
-    fields.set(field.number, { name, path: `${name}.`, wire, text, packable, message, repeated, maxBytes });
+    fields[field.number] = { name, path: `${name}.`, wire, text, packable, message, repeated, maxBytes };
   }
   return fields;
 }
@@ -182,7 +182,7 @@ class WireWalker {
         const start = this.at;
         const tag = this.varint(end, '');
         this.value(tag % 8, undefined, end, '');
-        const field = shape.get(Math.floor(tag / 8));
+        const field = shape[Math.floor(tag / 8)];
         if (field) visit(field, start, this.at);
       }
       return true;
@@ -195,13 +195,13 @@ class WireWalker {
   message(shape: WireShape, end: number, path: string): void {
     while (this.at < end) {
       const tag = this.varint(end, path);
-      const number = Math.floor(tag / 8);
-      const wire = tag % 8;
+      const number = tag >>> 3;
+      const wire = tag & 7;
       if (number === 0 || tag > 0xffffffff)
         throw new WireFormatError(`${describePath(path)} has a field number out of range`);
       if (++this.fields > MAX_WIRE_FIELDS)
         throw new WireFormatError(`the message has more than ${MAX_WIRE_FIELDS} fields`);
-      const field = shape.get(number);
+      const field = shape[number];
       const name = field === undefined ? `${path}field ${number}` : field.name;
       if (field?.packable === true && wire === LENGTH_DELIMITED) {
         this.packed(field, end, name);
@@ -271,6 +271,7 @@ class WireWalker {
    * only the magnitude matters.
    */
   private varint(end: number, name: string): number {
+    if (this.at < end && this.bytes[this.at]! < 0x80) return this.bytes[this.at++]!;
     let value = 0;
     let scale = 1;
     for (let count = 0; count < 10; count++) {

@@ -24,6 +24,13 @@ export function stepBudget(remainingMs: number, defaultMs: number): Budget {
   return budgetOf(Math.min(remainingMs, defaultMs / WORK_FRACTION), defaultMs);
 }
 
+/** Calls may share work, and the deadline of the first, if their budgets differ by at most this fraction. */
+const BUDGET_TOLERANCE = 0.02;
+
+export function canShareDeadline(firstMs: number, otherMs: number): boolean {
+  return Math.abs(otherMs - firstMs) <= otherMs * BUDGET_TOLERANCE;
+}
+
 /** The kind of work. Unlike a read, a write may still take effect after it has timed out. */
 export type Effect = 'write' | 'read';
 

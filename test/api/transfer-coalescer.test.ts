@@ -47,6 +47,13 @@ test('concurrent calls share a chunk, and each gets its own outcome and offset',
   ]);
 });
 
+test('a call with another deadline gets its own chunk, after the calls before it', async () => {
+  const deadlines = [60_000, 59_999, 1_000, 60_000];
+  const results = await Promise.all(deadlines.map((deadlineMs, i) => pay(`id-${i}`, {}, { deadlineMs })));
+  expect(port.submitted.map(({ count }) => count)).toEqual([2, 1, 1]);
+  expect(results.map(({ offset }) => offset - results[0]!.offset)).toEqual([0, 1, 2, 3]);
+});
+
 test('a transfer is never recorded under the subject of another caller', async () => {
   await Promise.all(['shop', 'bank', 'shop'].map((subject, i) => pay(`id-${i}`, {}, { subject })));
   expect(chunks()).toEqual([
@@ -64,9 +71,9 @@ test('of two calls that require the same version of a balance, only the first su
   ]);
 });
 
-test('a chunk has at most 256 transfers', async () => {
-  await Promise.all(Array.from({ length: 300 }, (_, i) => pay(`id-${i}`)));
-  expect(port.submitted.map(({ count }) => count)).toEqual([256, 44]);
+test('a chunk has at most 1,024 commands', async () => {
+  await Promise.all(Array.from({ length: 1030 }, (_, i) => pay(`id-${i}`)));
+  expect(port.submitted.map(({ count }) => count)).toEqual([1024, 6]);
 });
 
 test('only a call that is too large by itself is refused for its size', async () => {

@@ -57,6 +57,28 @@ test('concurrent calls of all kinds get their own results and errors, without a 
   expect(unaryMethods()).toEqual([]);
 });
 
+test('concurrent transactions and sends share a chunk, and each is applied or refused by itself', async () => {
+  const server = cluster.door(0);
+  const writes = server.writes;
+  const twelve = { id: 'twelve', transfers: times(12, () => pay) };
+  const outcomes = await Promise.all([
+    client.transaction(twelve),
+    client.transaction({ transfers: [...times(10, () => pay), { ...pay, debitAccount: undefined, debitHandle: 99 }] }),
+    client.transaction(twelve),
+    client.transaction({ id: 'twelve', transfers: [pay] }),
+    client.send({ amount: '5', from: [{ account: 'A' }], to: [{ account: 'B' }] }),
+  ]);
+  expect(outcomes).toMatchObject([
+    { result: 'ok', replayed: false, failed: undefined },
+    { result: 'debit_account_not_found', failed: 10 },
+    { result: 'ok', replayed: true },
+    { result: 'exists_with_different_transfers' },
+    { result: 'ok' },
+  ]);
+  expect(server.writes - writes).toBe(1);
+  expect(cluster.shared.posted('B')).toBe('18.00');
+});
+
 test('a call that waits neither delays the others nor shares its timeout with them', async () => {
   const { opened, open } = gate();
   cluster.door(0).beforeWrite = () => opened;

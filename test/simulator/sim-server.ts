@@ -152,6 +152,10 @@ class VirtualTimeServer extends GrpcApi {
     return fullAccess();
   }
 
+  protected override defer(task: () => void): void {
+    this.time.after(0, task);
+  }
+
   override budget(call: object): Budget {
     return this.budgetFor((call as { readonly timeoutMs: number }).timeoutMs);
   }

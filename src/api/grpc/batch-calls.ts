@@ -1,7 +1,8 @@
 /**
  * `ledger.v1.Ledger.BatchCalls`: many unary calls on one stream, without the cost of an HTTP/2 stream for each. A call
  * runs the handler of its method with its own permissions, quotas, deadline and result. Results are sent as soon as they
- * are ready, so a slow call does not delay the others.
+ * are ready, so a slow call does not delay the others. Similar calls that follow each other may form a group; see
+ * calls/call-group.ts.
  */
 import { type ServerDuplexStream } from '@grpc/grpc-js';
 import {
@@ -11,11 +12,14 @@ import {
   type BatchedResult,
 } from '../../proto/ledger-v1';
 import { serverDefinition } from '../../proto/load';
+import { Malformed } from '../../proto/malformed';
 import { type CallContext } from '../../service/call-context';
+import { canShareDeadline } from '../../service/deadline';
 import { traced } from '../../service/call-trace';
 import { ApiError } from '../../service/errors';
 import { type Lease, SMALL_MESSAGE_BYTES } from '../../service/limits/lease';
 import { truncateEcho } from '../../service/text/echoed-text';
+import { FailedCall, type GroupHandler } from './calls/call-group';
 import { DuplexSession } from './calls/duplex-session';
 import { heapBytesOf } from './calls/request-reader';
 import { type ServedMethod, servedMethod } from './calls/served-method';
@@ -31,13 +35,26 @@ const BATCHED_METHODS = {
 const MAX_RESPONSE_BYTES = 256 * 1024;
 /** Estimated heap size of a result, beyond the bytes of its response. */
 const RESULT_BYTES = 256;
+/** Limits of a group, which keep its records within one chunk and its work within a short turn of the event loop. */
+const MAX_GROUP_CALLS = 256;
+const MAX_GROUPED_REQUEST_BYTES = 1024;
 const EMPTY = Buffer.alloc(0);
 
 type Call = ServerDuplexStream<BatchCallsRequest, BatchCallsResponseOut>;
 
+type MutableContext = { -readonly [Field in keyof CallContext]: CallContext[Field] };
+
 interface BatchedMethod extends ServedMethod {
   /** The name without the service, such as `Produce`. */
   readonly shortName: string;
+}
+
+/** A call that is within the caller's quotas, and whose request has been decoded. */
+interface OpenCall {
+  readonly call: BatchedCall;
+  readonly method: BatchedMethod;
+  readonly request: unknown;
+  readonly lease: Lease | undefined;
 }
 
 export function batchCalls(api: GrpcApi): (call: Call) => void {
@@ -73,8 +90,20 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
   protected enqueue({ calls }: BatchCallsRequest): void {
     const shared = this.api.contextOf(this.call, this.api.stepBudget(this.call));
     this.hasStartedCalls = true;
-    // The message has been counted against the request rate, which covers its first call.
-    calls.forEach((call, i) => void this.runCall(call, shared, i === 0));
+    let path = '';
+    let group: OpenCall[] = [];
+    calls.forEach((call, i) => {
+      if (call.method !== '') path = call.method;
+      // The message has been counted against the request rate, which covers its first call.
+      const opened = this.open(call, path, i === 0);
+      if (opened === undefined) return;
+      if (group.length > 0 && !this.canJoin(group, opened)) {
+        void this.runCalls(group, shared);
+        group = [];
+      }
+      group.push(opened);
+    });
+    if (group.length > 0) void this.runCalls(group, shared);
   }
 
   protected isFull(): boolean {
@@ -101,33 +130,82 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
     this.call.write({ closing_status: encodeFailure(this.api.apiError(error, 'BatchCalls')) });
   }
 
-  /** Runs one call and queues its result. Never rejects. */
-  private async runCall(call: BatchedCall, shared: CallContext, isCounted: boolean): Promise<void> {
-    const { api } = this;
-    const method = this.methods.get(call.method);
+  /** Returns undefined if the call has failed already. */
+  private open(call: BatchedCall, path: string, isCounted: boolean): OpenCall | undefined {
+    const method = this.methods.get(path);
     let lease: Lease | undefined;
-    this.running++;
     try {
-      if (!method) throw notBatched(call.method);
-      const context = this.contextOf(call, method, shared);
+      if (!method) throw notBatched(path);
       lease = this.lease?.openCall(isCounted);
       const request = method.decode(call.request);
       lease?.claim(call.request.length + heapBytesOf(request));
-      const handle = (): unknown => api.handlerOf(method.shortName)(requireDecoded(request), context);
-      const trace = call.traceparent === '' ? undefined : api.tracer?.begin(method.name, [call.traceparent]);
-      context.trace = trace;
-      const result = await (trace ? traced(trace, handle) : handle());
-      await context.access.checkBeforeResponse();
+      return { call, method, request, lease };
+    } catch (error) {
+      lease?.close();
+      this.addFailure(call, error, method?.shortName ?? 'BatchCalls');
+      return undefined;
+    }
+  }
+
+  private canJoin(group: readonly OpenCall[], next: OpenCall): boolean {
+    const first = group[0]!;
+    if (next.method !== first.method || group.length === MAX_GROUP_CALLS) return false;
+    const handler = this.groupHandlerOf(first.method);
+    return (
+      handler !== undefined &&
+      mayBeGrouped(first) &&
+      mayBeGrouped(next) &&
+      canShareDeadline(first.call.timeout_ms, next.call.timeout_ms) &&
+      handler.canJoin(first.request, next.request)
+    );
+  }
+
+  private groupHandlerOf({ shortName }: BatchedMethod): GroupHandler<unknown, unknown> | undefined {
+    return this.api.groupHandlers.get(shortName);
+  }
+
+  /** Runs a single call or a group, and queues the results. Never rejects. */
+  private async runCalls(calls: readonly OpenCall[], shared: CallContext): Promise<void> {
+    const first = calls[0]!;
+    let responses: readonly unknown[];
+    this.running++;
+    try {
+      const context = this.contextOf(first.call, first.method, shared);
+      if (calls.length === 1) responses = [await this.handleAlone(first, context)];
+      else {
+        const requests = calls.map(({ request }) => request);
+        responses = await this.groupHandlerOf(first.method)!.handle(requests, context);
+      }
+      if (responses.some((response) => !(response instanceof FailedCall))) await context.access.checkBeforeResponse();
+    } catch (error) {
+      responses = calls.map(() => new FailedCall(error));
+    }
+    calls.forEach((call, i) => this.finish(call, responses[i]));
+    this.running--;
+  }
+
+  private handleAlone({ call, method, request }: OpenCall, context: MutableContext): unknown {
+    const { api } = this;
+    const handle = (): unknown => api.handlerOf(method.shortName)(requireDecoded(request), context);
+    context.trace = call.traceparent === '' ? undefined : api.tracer?.begin(method.name, [call.traceparent]);
+    return context.trace ? traced(context.trace, handle) : handle();
+  }
+
+  private finish({ call, method, lease }: OpenCall, result: unknown): void {
+    try {
+      if (result instanceof FailedCall) throw result.error;
       const response = method.encode(result);
       if (method.isUnaryRead && response.length > SMALL_MESSAGE_BYTES) lease?.requireSpace();
       this.addResult({ id: call.id, response, status: EMPTY });
     } catch (error) {
-      const status = encodeFailure(api.apiError(error, method?.shortName ?? 'BatchCalls'));
-      this.addResult({ id: call.id, response: EMPTY, status });
+      this.addFailure(call, error, method.shortName);
     } finally {
       lease?.close();
-      this.running--;
     }
+  }
+
+  private addFailure({ id }: BatchedCall, error: unknown, where: string): void {
+    this.addResult({ id, response: EMPTY, status: encodeFailure(this.api.apiError(error, where)) });
   }
 
   /** Throws a RefusedError if the caller may not call the method. */
@@ -135,7 +213,7 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
     { timeout_ms: timeoutMs }: BatchedCall,
     method: BatchedMethod,
     { access, caller, quotaOwner, receivedAt }: CallContext,
-  ): { -readonly [Field in keyof CallContext]: CallContext[Field] } {
+  ): MutableContext {
     const budget = this.api.budgetFor(timeoutMs === 0 ? Infinity : timeoutMs);
     return { caller, access: access.forCall(method.name), quotaOwner, budget, receivedAt, trace: undefined };
   }
@@ -150,6 +228,10 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
     // The next tick follows all promise callbacks that are due, so calls that finish together share one response.
     if (onResults) process.nextTick(onResults);
   }
+}
+
+function mayBeGrouped({ call, request }: OpenCall): boolean {
+  return call.traceparent === '' && call.request.length <= MAX_GROUPED_REQUEST_BYTES && !(request instanceof Malformed);
 }
 
 function sizeOf({ response, status }: BatchedResult): number {

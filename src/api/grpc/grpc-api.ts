@@ -22,7 +22,9 @@ import { type Lease } from '../../service/limits/lease';
 import { type Limits } from '../../group/limits';
 import { Partitions } from '../../service/streams/partitions';
 import { quotaOwner, RefusalQuota } from '../../service/ledger/refusal-quota';
+import { TransferCoalescer } from '../../service/ledger/transfer-coalescer';
 import { TransferWrites } from '../../service/ledger/transfer-writes';
+import { type GroupHandler } from './calls/call-group';
 import { InFlightCalls } from './calls/in-flight-calls';
 import { undecodedRequestError } from './calls/undecoded-request';
 import { type Backend } from '../../service/backend';
@@ -46,7 +48,10 @@ export interface CallFailure {
 
 export class GrpcApi {
   readonly calls = new InFlightCalls();
+  /** For unary calls, which are combined with concurrent ones. */
   readonly transfers: TransferWrites;
+  /** For the batches of a stream, which the client has combined already. */
+  readonly batches: TransferWrites;
   readonly partitions: Partitions;
   readonly time: FeedClock = systemFeedClock;
   /**
@@ -56,6 +61,8 @@ export class GrpcApi {
   readonly admitted = new WeakMap<Metadata, { readonly access: Access; readonly lease: Lease }>();
   /** The handlers of the unary methods, by name, for calls that arrive through BatchCalls. */
   private readonly handlers = new Map<string, UnaryHandler<never, unknown>>();
+  /** The handlers that answer several of these calls at once, by name. Few methods have one. */
+  readonly groupHandlers = new Map<string, GroupHandler<never, unknown>>();
 
   constructor(
     readonly node: Backend,
@@ -66,7 +73,9 @@ export class GrpcApi {
     /** Undefined if the node sends no traces. */
     readonly tracer?: CallTracer,
   ) {
-    this.transfers = new TransferWrites(node.ledger, limits, quota);
+    const coalescer = new TransferCoalescer(node.ledger, (task) => this.defer(task));
+    this.transfers = new TransferWrites(node.ledger, limits, quota, coalescer);
+    this.batches = new TransferWrites(node.ledger, limits, quota);
     this.partitions = new Partitions(node);
   }
 
@@ -116,6 +125,11 @@ export class GrpcApi {
     const response = await handler(requireDecoded(call.request), context);
     await context.access.checkBeforeResponse();
     return response;
+  }
+
+  /** Runs the task at the end of the event loop iteration. */
+  protected defer(task: () => void): void {
+    setImmediate(task);
   }
 
   budget(call: AnyCall): Budget {

@@ -41,6 +41,7 @@ import { portOfAccount, readAt } from '../../service/ledger/reads';
 import { sagasOf } from '../../service/ledger/sagas';
 import { checkCount, submitItems } from '../../service/ledger/submit-items';
 import { transferBatch } from '../../service/ledger/transfer-batch';
+import { balanceGroup } from './balance-group';
 import { batchCalls } from './batch-calls';
 import { type GrpcApi } from './grpc-api';
 import { dryRunOut } from './dry-run-codec';
@@ -64,6 +65,7 @@ import { labelFilterOf } from '../../service/ledger/label-items';
 import { flowCalls } from './flow-calls';
 
 export function ledgerService(api: GrpcApi): UntypedServiceImplementation {
+  api.groupHandlers.set('GetBalance', balanceGroup(api.node.ledger));
   return {
     CreateLedgers: api.unary('CreateLedgers', (r: CreateLedgersRequest, context) => createLedgers(api, r, context)),
     OpenAccounts: api.unary('OpenAccounts', (r: OpenAccountsRequest, context) => openAccounts(api, r, context)),

@@ -9,23 +9,25 @@ import {
 } from '../../proto/log-v1';
 import { streamObject } from '../../security/permissions/objects';
 import { type GroupPort } from '../../group/node-port';
-import { AppendCombiner } from '../../service/streams/append-combiner';
 import { type CallContext } from '../../service/call-context';
 import { withTimeout } from '../../service/deadline';
 import { invalid } from '../../service/errors';
 import { offsetOutOfRange } from '../../service/streams/log-range';
+import { FailedCall } from './calls/call-group';
 import { consumeStream } from './consume-stream';
 import { type GrpcApi } from './grpc-api';
 import { joinConsumer } from './join-consumer';
+import { ProduceGroup } from './produce-group';
 import { produceStream } from './produce-stream';
-import { offsetOf, destinationOf, produceResponse, producedRecord, recordOut } from './record-codec';
+import { offsetOf, recordOut } from './record-codec';
 import { streamCalls } from './stream-calls';
 import { webhookCalls } from './webhook-calls';
 
 export function logService(api: GrpcApi): UntypedServiceImplementation {
-  const appends = new AppendCombiner(api.node);
+  const produces = new ProduceGroup(api);
+  api.groupHandlers.set('Produce', produces);
   return {
-    Produce: api.unary('Produce', (request: ProduceRequest, context) => produce(api, appends, request, context)),
+    Produce: api.unary('Produce', (request: ProduceRequest, context) => produce(produces, request, context)),
     Consume: api.unary('Consume', (request: ConsumeRequest, context) => consume(api, request, context)),
     ProduceStream: produceStream(api),
     ConsumeStream: consumeStream(api),
@@ -37,15 +39,13 @@ export function logService(api: GrpcApi): UntypedServiceImplementation {
 }
 
 async function produce(
-  api: GrpcApi,
-  appends: AppendCombiner,
+  group: ProduceGroup,
   request: ProduceRequest,
   context: CallContext,
 ): Promise<ProduceResponseOut> {
-  context.access.authorize('produce', streamObject(request.stream));
-  const record = producedRecord(request, api.limits);
-  const [chosen] = await api.partitions.choose([destinationOf(request, record)], context.budget);
-  return produceResponse(await appends.append(chosen!, record, context), chosen!.partition);
+  const [response] = await group.handle([request], context);
+  if (response instanceof FailedCall) throw response.error;
+  return response!;
 }
 
 async function consume(

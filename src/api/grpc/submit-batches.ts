@@ -91,7 +91,7 @@ async function submitMessages(api: GrpcApi, request: SubmitBatchRequest, context
   if (count > limits.batchItems)
     throw invalid('transfers', 'BATCH_TOO_LARGE', tooManyItemsMessage(count, limits.batchItems));
   const { commands } = transferBatch(request.transfers, node.ledger.reader);
-  const { outcomes, committed, position } = await api.transfers.submit(commands, 'transfers', context);
+  const { outcomes, committed, position } = await api.batches.submit(commands, 'transfers', context);
   return {
     sequence: request.sequence,
     count,
@@ -119,7 +119,7 @@ async function submitRows(api: GrpcApi, request: SubmitBatchRequest, context: Ca
     throw errorForResult(info, failure.row === undefined ? 'rows' : `rows[${failure.row}]`, where + info.message);
   }
   checkBytes(rows.length, api.limits, 'rows');
-  const committed = await api.transfers.submitRows(rows, context);
+  const committed = await api.batches.submitRows(rows, context);
   return {
     ...EMPTY,
     ...classifyRows(committed.outcomes),

@@ -10,6 +10,7 @@ import { u128FromBytes } from '../../ledger/commands/amounts';
 import { TransferKind } from '../../proto/ledger-v1';
 import {
   type Condition,
+  type DryRunTransfer,
   type Labels,
   type RowAmount,
   type RowNote,
@@ -27,7 +28,7 @@ export const KIND_NUMBERS: Readonly<Record<TransferKindName, number>> = {
 };
 
 /** Result of one transfer in a batch of protobuf messages (as opposed to packed rows). */
-interface BatchItem {
+export interface BatchItem {
   result: string;
   message: string;
   offset: number;
@@ -77,6 +78,18 @@ export function beginTransferBatch(writer: ProtobufWriter, sequence: number): vo
 /** Appends one transfer. Its fields must already have been validated (see `arguments.ts`). */
 export function appendTransfer(writer: ProtobufWriter, id: string, transfer: TransferInput): void {
   const start = writer.beginMessage(3);
+  writeTransfer(writer, id, transfer);
+  writer.endMessage(start);
+}
+
+/** Writes the fields of a transfer that belongs to a transaction. */
+export function writeMember(writer: ProtobufWriter, id: string, transfer: DryRunTransfer, transaction: string): void {
+  writeTransfer(writer, id, transfer);
+  writer.textField(18, transaction);
+  if (transfer.transactionIf) for (const condition of transfer.transactionIf) appendCondition(writer, 43, condition);
+}
+
+function writeTransfer(writer: ProtobufWriter, id: string, transfer: TransferInput): void {
   writer.textField(1, id);
   writer.textField(2, transfer.debitAccount ?? '');
   writer.textField(3, transfer.creditAccount ?? '');
@@ -96,9 +109,8 @@ export function appendTransfer(writer: ProtobufWriter, id: string, transfer: Tra
   writer.uintField(16, transfer.effectiveTime ?? 0);
   writer.uintField(17, transfer.importedTime ?? 0);
   if (transfer.labels) appendLabels(writer, transfer.labels);
-  if (transfer.if) for (const condition of transfer.if) appendCondition(writer, condition);
+  if (transfer.if) for (const condition of transfer.if) appendCondition(writer, 41, condition);
   if (transfer.keepRest) writer.uintField(42, 1);
-  writer.endMessage(start);
 }
 
 function appendLabels(writer: ProtobufWriter, labels: Labels): void {
@@ -110,8 +122,8 @@ function appendLabels(writer: ProtobufWriter, labels: Labels): void {
   }
 }
 
-function appendCondition(writer: ProtobufWriter, condition: Condition): void {
-  const start = writer.beginMessage(41);
+function appendCondition(writer: ProtobufWriter, field: number, condition: Condition): void {
+  const start = writer.beginMessage(field);
   writer.textField(1, condition.account);
   if (condition.version !== undefined) {
     // Version 0 must be sent too, which `uintField` would not do.
@@ -193,16 +205,12 @@ function decodeMinorUnits(bytes: Buffer): bigint {
   return u128FromBytes(bytes);
 }
 
-function readTransferResult(reader: ProtobufReader): BatchItem {
-  const item: BatchItem = {
-    result: '',
-    message: '',
-    offset: 0,
-    timestamp: 0,
-    replayed: false,
-    amountMoved: '',
-    amountHeld: '',
-  };
+export function newBatchItem(): BatchItem {
+  return { result: '', message: '', offset: 0, timestamp: 0, replayed: false, amountMoved: '', amountHeld: '' };
+}
+
+export function readTransferResult(reader: ProtobufReader): BatchItem {
+  const item = newBatchItem();
   const outer = reader.enter();
   while (reader.next()) {
     if (reader.field === 1) readItemResult(reader, item);
@@ -214,7 +222,7 @@ function readTransferResult(reader: ProtobufReader): BatchItem {
   return item;
 }
 
-function readItemResult(reader: ProtobufReader, item: BatchItem): void {
+export function readItemResult(reader: ProtobufReader, item: BatchItem): void {
   const outer = reader.enter();
   while (reader.next()) {
     if (reader.field === 1) item.result = reader.isOk() ? 'ok' : reader.text();

@@ -34,7 +34,7 @@ export interface CallBatcherOptions {
 }
 
 /** A unary method whose request is already encoded. */
-export type Method<Response> = Omit<MethodDefinition<unknown, Response>, 'requestSerialize'>;
+export type Method<Response> = Pick<MethodDefinition<unknown, Response>, 'path' | 'responseDeserialize'>;
 
 interface PendingCall<Response = unknown> {
   readonly method: Method<Response>;
@@ -60,7 +60,7 @@ export class CallBatcher {
   private current: CallStream | undefined;
   /** All open streams, including those that only wait for their last results. */
   private readonly streams = new Set<CallStream>();
-  private unaryUntil = -Infinity;
+  private unaryUntil: number | undefined;
   private stopSweeping: (() => void) | undefined;
 
   constructor(
@@ -69,15 +69,14 @@ export class CallBatcher {
   ) {}
 
   /** Makes one attempt at a call. Rejects with the LedgerError that `ServerConnection.unary` would reject with. */
-  call<Response>(method: Method<Response>, bytes: Buffer, timeoutMs: number): Promise<Response> {
-    const { connection } = this;
-    const now = this.options.now();
-    if (now < this.unaryUntil || bytes.length > MAX_REQUEST_BYTES) return this.unary(method, bytes, timeoutMs);
-    const deadline = now + timeoutMs;
+  call<Response>(method: Method<Response>, bytes: Buffer, deadline: number): Promise<Response> {
+    const { connection, unaryUntil } = this;
+    const isUnary = bytes.length > MAX_REQUEST_BYTES || (unaryUntil !== undefined && this.options.now() < unaryUntil);
+    if (isUnary) return this.unary(method, bytes, deadline);
     const span = startSpan(method.path.slice(1));
     const result = connection.isReady
       ? this.enqueue(method, bytes, deadline, span)
-      : connection.untilReady(timeoutMs).then(() => this.enqueue(method, bytes, deadline, span));
+      : connection.untilReady(this.remainingMs(deadline)).then(() => this.enqueue(method, bytes, deadline, span));
     return span ? inSpan(span, result) : result;
   }
 
@@ -87,8 +86,13 @@ export class CallBatcher {
     if (this.current) this.retire(this.current);
   }
 
-  private unary<Response>(method: Method<Response>, bytes: Buffer, timeoutMs: number): Promise<Response> {
-    return this.connection.unary<unknown, Response>({ ...method, requestSerialize: () => bytes }, bytes, timeoutMs);
+  private unary<Response>(method: Method<Response>, bytes: Buffer, deadline: number): Promise<Response> {
+    const encoded = { ...method, requestSerialize: () => bytes };
+    return this.connection.unary<unknown, Response>(encoded, bytes, this.remainingMs(deadline));
+  }
+
+  private remainingMs(deadline: number): number {
+    return Math.max(1, deadline - this.options.now());
   }
 
   private enqueue<Response>(
@@ -120,6 +124,7 @@ export class CallBatcher {
     const now = this.options.now();
     let batch: BatchedCall[] = [];
     let batchBytes = 0;
+    let previousPath = '';
     for (const call of calls) {
       if (batch.length === MAX_BATCH_CALLS || batchBytes >= MAX_BATCH_BYTES) {
         stream.duplex.write(BATCH_CALLS.requestSerialize({ calls: batch }));
@@ -131,7 +136,9 @@ export class CallBatcher {
       stream.calls.set(id, call);
       const { method, bytes, deadline, traceparent } = call;
       const timeoutMs = Math.min(Math.max(1, Math.floor(deadline - now)), 0xffff_ffff);
-      batch.push({ id, method: method.path, request: bytes, timeout_ms: timeoutMs, traceparent });
+      const path = batch.length > 0 && method.path === previousPath ? '' : method.path;
+      previousPath = method.path;
+      batch.push({ id, method: path, request: bytes, timeout_ms: timeoutMs, traceparent });
       batchBytes += bytes.length;
     }
     stream.duplex.write(BATCH_CALLS.requestSerialize({ calls: batch }));
@@ -214,8 +221,7 @@ export class CallBatcher {
   }
 
   private sendUnary(call: PendingCall): void {
-    const timeoutMs = Math.max(1, call.deadline - this.options.now());
-    this.unary(call.method, call.bytes, timeoutMs).then(
+    this.unary(call.method, call.bytes, call.deadline).then(
       (response) => call.resolve(response),
       (error: unknown) => call.reject(error),
     );

@@ -2,6 +2,7 @@
 import { type ClientDuplexStream } from '@grpc/grpc-js';
 import { clientDefinition } from '../../proto/load';
 import { type ProduceRequestOut, type ProduceResponse } from '../../proto/log-v1';
+import { type Method } from '../batching/call-batcher';
 import { type Caller, type CallLimits } from '../caller';
 import { type ServerConnection } from '../environment';
 import { ClientReason, LedgerError, mayHaveBeenApplied } from '../errors';
@@ -18,6 +19,10 @@ import {
 } from '../types';
 
 const LOG = clientDefinition('log.v1.Log');
+const PRODUCE: Method<RecordPlace> = {
+  path: LOG.Produce.path,
+  responseDeserialize: (bytes) => toRecordPlace(LOG.Produce.responseDeserialize(bytes)),
+};
 
 /** Maximum number of values in flight on one ProduceStream. */
 const MAX_IN_FLIGHT = 8190;
@@ -25,16 +30,16 @@ const MAX_IN_FLIGHT = 8190;
 export type Values<V> = Iterable<Value | V> | AsyncIterable<Value | V>;
 
 /** Resolves once the record is committed. */
-export async function produce(
+export function produce(
   caller: Caller,
   stream: string,
   value: Value,
   options: Timed<StreamProduceOptions>,
 ): Promise<RecordPlace> {
   const { atLeastOnce = false, idempotencyKey, producer, signal, timeoutMs } = options;
-  const request = produceRequest(value, options, stream);
+  const request = LOG.Produce.requestSerialize(produceRequest(value, options, stream));
   const kind = atLeastOnce || idempotencyKey !== undefined || producer !== undefined ? 'idempotent' : 'once';
-  return toRecordPlace(await caller.batched({ target: 'leader', kind, timeoutMs, signal }, LOG.Produce, request));
+  return caller.batched({ target: 'leader', kind, timeoutMs, signal }, PRODUCE, request);
 }
 
 /**
@@ -92,10 +97,15 @@ async function pump(
     if (stream.destroyed) return;
     window.sent += 1;
     const record: StreamValue = typeof value === 'string' || !('value' in value) ? { value } : value;
-    const canWrite = stream.write(produceRequest(record.value, record, name));
+    // The stream encodes a request later, and the caller may reuse its buffers in the meantime.
+    const canWrite = stream.write(produceRequest(Buffer.from(record.value), withCopiedKey(record), name));
     if (!canWrite || window.sent - window.acknowledged >= MAX_IN_FLIGHT) await waitForWake();
   }
   stream.end();
+}
+
+function withCopiedKey(record: StreamValue): StreamValue {
+  return record.key === undefined ? record : { ...record, key: Buffer.from(record.key) };
 }
 
 function withAcknowledgedCount(error: LedgerError, window: Window): LedgerError {
@@ -109,7 +119,8 @@ function withAcknowledgedCount(error: LedgerError, window: Window): LedgerError 
 
 /** Rejects with OUT_OF_RANGE if there is no record at the offset. */
 export async function consume(caller: Caller, offset: number, limits: CallLimits): Promise<RecordView> {
-  const { record } = await caller.batched({ ...limits, target: 'follower', kind: 'read' }, LOG.Consume, { offset });
+  const request = LOG.Consume.requestSerialize({ offset });
+  const { record } = await caller.batched({ ...limits, target: 'follower', kind: 'read' }, LOG.Consume, request);
   return recordView(record);
 }
 
@@ -147,5 +158,6 @@ function toRecordPlace({ partition, offset, replayed }: ProduceResponse): Record
 }
 
 function bytesOf(value: Value): Buffer {
-  return typeof value === 'string' ? Buffer.from(value, 'utf8') : Buffer.from(value);
+  if (typeof value === 'string') return Buffer.from(value, 'utf8');
+  return Buffer.isBuffer(value) ? value : Buffer.from(value);
 }

@@ -13,11 +13,14 @@ export const MAX_SCALE = 18;
 /** Maximum number of minor units in an amount, a balance or a total: 38 nines. */
 export const MAX_MINOR = 10n ** 38n - 1n;
 
+/** Zero at each scale. */
+const ZEROS = Array.from({ length: MAX_SCALE + 1 }, (_, scale) => (0).toFixed(scale));
+
 export type Rounding = 'reject' | 'half_up';
 
 type AmountError = Extract<ValidationErrorName, `amount_${string}`>;
 
-const PLAIN_DECIMAL = /^(\d+)(?:\.(\d+))?$/;
+const PLAIN_DECIMAL = /^\d+(?:\.\d+)?$/;
 /** A plain decimal that is not zero and needs no normalising. */
 const NORMALISED_DECIMAL = /^(?:[1-9]\d*|(?:0|[1-9]\d*)\.\d*[1-9])$/;
 const SIGNED_DECIMAL = /^(-?)(\d+(?:\.\d+)?)$/;
@@ -40,10 +43,14 @@ const MAX_REST_TEXT_LENGTH = 2048;
 export function normaliseAmount(text: string): { text: string } | { error: AmountError } {
   if (text.length <= MAX_DIGITS && NORMALISED_DECIMAL.test(text)) return { text };
   if (text.length > MAX_TEXT_LENGTH) return { error: errorOfLongText(text) };
-  const parts = PLAIN_DECIMAL.exec(text);
-  if (parts === null) return { error: 'amount_invalid' };
-  const whole = (parts[1] ?? '').replace(/^0+/, '');
-  const fraction = (parts[2] ?? '').replace(/0+$/, '');
+  if (!PLAIN_DECIMAL.test(text)) return { error: 'amount_invalid' };
+  const point = text.includes('.') ? text.indexOf('.') : text.length;
+  let start = 0;
+  let end = text.length;
+  while (start < point && text[start] === '0') start++;
+  while (end > point && text[end - 1] === '0') end--;
+  const whole = text.slice(start, point);
+  const fraction = text.slice(point + 1, end);
   if (whole === '' && fraction === '') return { error: 'amount_must_not_be_zero' };
   if (whole.length > MAX_DIGITS) return { error: 'amount_too_large' };
   if (whole.length + fraction.length > MAX_DIGITS) return { error: 'amount_precision' };
@@ -73,6 +80,14 @@ export function minorFromText(
   // No rounding is needed, and shifting the decimal point in the string is ten times faster than decimal.js.
   const minor = BigInt(normal.text.replace('.', '') + '0'.repeat(scale - places));
   return minor > MAX_MINOR ? { error: 'amount_too_large' } : { minor };
+}
+
+/** Returns the error that `minorFromText` would return for a normalised amount, usually without converting it. */
+export function amountErrorAt(text: string, scale: number, rounding: Rounding): AmountError | undefined {
+  const point = text.indexOf('.');
+  if ((point < 0 || text.length - point - 1 <= scale) && text.length + scale <= MAX_DIGITS) return undefined;
+  const converted = minorFromText(text, scale, rounding);
+  return 'error' in converted ? converted.error : undefined;
 }
 
 /**
@@ -116,6 +131,7 @@ function minorFromDecimal(
 /** Formats minor units with exactly `scale` decimal places: -50n at scale 2 is `-0.50`, and 7n at scale 0 is `7`. */
 export function formatMinor(minor: bigint, scale: number): string {
   assertScale(scale);
+  if (minor === 0n) return ZEROS[scale] as string;
   const sign = minor < 0n ? '-' : '';
   const digits = (minor < 0n ? -minor : minor).toString().padStart(scale + 1, '0');
   if (scale === 0) return sign + digits;

@@ -21,9 +21,12 @@ export type TransferId =
 const UUID_BODY = '([0-9a-f]{8})(-?)([0-9a-f]{4})\\2([0-9a-f]{4})\\2([0-9a-f]{4})\\2([0-9a-f]{12})';
 const UUID = new RegExp(`^(?:urn:uuid:)?${UUID_BODY}$|^\\{${UUID_BODY.replaceAll('\\2', '\\8')}\\}$`, 'i');
 const HYPHEN = 0x2d;
+const HEX_DIGITS = '0123456789abcdef';
+/** The characters of the UUID that `formatUuid` is working on. */
+const uuidCodes = Array.from({ length: 36 }, () => HYPHEN);
 /** The value of each ASCII character as a hexadecimal digit, or -1 if it is not one. */
 const HEX_VALUES = Int8Array.from({ length: 128 }, (_, code) =>
-  '0123456789abcdef'.indexOf(String.fromCharCode(code).toLowerCase()),
+  HEX_DIGITS.indexOf(String.fromCharCode(code).toLowerCase()),
 );
 const LONE_SURROGATE = /\p{Surrogate}/u;
 /** ASCII without blanks or control characters, which normalising leaves as it is. */
@@ -50,7 +53,7 @@ export function parseUuid(text: string): Buffer | undefined {
 function parseHyphenatedUuid(text: string): Buffer | undefined {
   const bytes = Buffer.allocUnsafe(16);
   for (let i = 0, at = 0; i < 16; i++, at += 2) {
-    if ((i === 4 || i === 6 || i === 8 || i === 10) && text.charCodeAt(at++) !== HYPHEN) return undefined;
+    if (isAfterHyphen(i) && text.charCodeAt(at++) !== HYPHEN) return undefined;
     const byte = ((HEX_VALUES[text.charCodeAt(at)] ?? -1) << 4) | (HEX_VALUES[text.charCodeAt(at + 1)] ?? -1);
     if (byte < 0) return undefined;
     bytes[i] = byte;
@@ -65,8 +68,18 @@ function hexDigit(code: number): number {
 
 /** Formats a UUID in lower case with hyphens. */
 export function formatUuid(bytes: Uint8Array): string {
-  const hex = Buffer.from(bytes.buffer, bytes.byteOffset, 16).toString('hex');
-  return `${hex.slice(0, 8)}-${hex.slice(8, 12)}-${hex.slice(12, 16)}-${hex.slice(16, 20)}-${hex.slice(20)}`;
+  for (let i = 0, at = 0; i < 16; i++, at += 2) {
+    if (isAfterHyphen(i)) at++;
+    const byte = bytes[i] as number;
+    uuidCodes[at] = HEX_DIGITS.charCodeAt(byte >>> 4);
+    uuidCodes[at + 1] = HEX_DIGITS.charCodeAt(byte & 0x0f);
+  }
+  // Concatenating the parts would allocate a string for each, and another one when the result is first read.
+  return String.fromCharCode(...uuidCodes);
+}
+
+function isAfterHyphen(byteIndex: number): boolean {
+  return byteIndex === 4 || byteIndex === 6 || byteIndex === 8 || byteIndex === 10;
 }
 
 /** The nil and max UUIDs are reserved, because many programs use them to mean "no id" (RFC 9562, 5.9 and 5.10). */

@@ -94,15 +94,40 @@ export class WireReader {
 
 /** Lengths below this take one byte. */
 const ONE_BYTE_LENGTHS = 0x80;
+/** Up to this length, a loop copies bytes faster than a call into C++. */
+const SHORT_BYTES = 48;
+const WORD_BYTES = 4;
 
 /** Writes the fields of a message to a growing buffer. As usual in proto3, fields with default values are left out. */
 export class WireWriter {
-  private buffer = Buffer.allocUnsafe(256);
+  private buffer: Buffer;
   private used = 0;
+
+  constructor(initialBytes = 256) {
+    this.buffer = Buffer.allocUnsafe(initialBytes);
+  }
 
   /** Bytes written so far. */
   get length(): number {
     return this.used;
+  }
+
+  /** Starts again, and overwrites what `finish` has returned. */
+  clear(): void {
+    this.used = 0;
+  }
+
+  /** Starts a record that is preceded by its length as a u32. Pass the returned value to `endRecord`. */
+  beginRecord(): number {
+    this.word(0);
+    return this.used;
+  }
+
+  endRecord(start: number): void {
+    const end = this.used;
+    this.used = start - WORD_BYTES;
+    this.word(end - start);
+    this.used = end;
   }
 
   /** Returns the bytes written so far. Later writes do not change them. */
@@ -136,10 +161,12 @@ export class WireWriter {
       this.buffer[start] = length;
       return;
     }
-    const fields = Buffer.from(this.buffer.subarray(start + 1, this.used));
+    const lengthBytes = Math.ceil((32 - Math.clz32(length)) / 7);
+    this.ensureCapacity(lengthBytes);
+    this.buffer.copyWithin(start + lengthBytes, start + 1, this.used);
     this.used = start;
     this.varint(length);
-    this.raw(fields);
+    this.used += length;
   }
 
   bytes(field: number, value: Uint8Array): void {
@@ -148,15 +175,45 @@ export class WireWriter {
 
   /** Writes a field even if it is empty, because an empty message differs from an absent one. */
   message(field: number, value: Uint8Array): void {
-    this.tag(field, WireType.BYTES);
-    this.varint(value.length);
+    this.beginBytes(field, value.length);
     this.raw(value);
   }
 
+  /** Like `bytes`, for a part of `source`. */
+  range(field: number, source: Uint8Array, start: number, length: number): void {
+    if (length === 0) return;
+    this.beginBytes(field, length);
+    this.rawRange(source, start, length);
+  }
+
+  /** Starts a field whose `length` bytes the caller writes next. */
+  beginBytes(field: number, length: number): void {
+    this.tag(field, WireType.BYTES);
+    this.varint(length);
+  }
+
   raw(value: Uint8Array): void {
-    this.ensureCapacity(value.length);
-    this.buffer.set(value, this.used);
-    this.used += value.length;
+    this.rawRange(value, 0, value.length);
+  }
+
+  rawRange(source: Uint8Array, start: number, length: number): void {
+    this.ensureCapacity(length);
+    const { buffer, used } = this;
+    if (length > SHORT_BYTES)
+      buffer.set(length === source.length ? source : source.subarray(start, start + length), used);
+    else for (let i = 0; i < length; i++) buffer[used + i] = source[start + i] as number;
+    this.used = used + length;
+  }
+
+  byte(value: number): void {
+    this.ensureCapacity(1);
+    this.buffer[this.used++] = value;
+  }
+
+  /** Writes a little-endian u32. */
+  word(value: number): void {
+    this.ensureCapacity(WORD_BYTES);
+    for (let shift = 0; shift < 32; shift += 8) this.buffer[this.used++] = value >>> shift;
   }
 
   /**
@@ -165,8 +222,7 @@ export class WireWriter {
   private tryWriteShortAscii(field: number, value: string): boolean {
     if (value.length >= ONE_BYTE_LENGTHS) return false;
     const start = this.used;
-    this.tag(field, WireType.BYTES);
-    this.varint(value.length);
+    this.beginBytes(field, value.length);
     this.ensureCapacity(value.length);
     const { buffer, used } = this;
     let bits = 0;

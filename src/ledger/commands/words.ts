@@ -105,6 +105,12 @@ export function toBigInt128(array: Uint32Array, at: number): bigint {
   );
 }
 
+/** Formats a 128-bit integer as decimal text. */
+export function decimalOf128(array: Uint32Array, at: number): string {
+  const isOneWord = (word(array, at + 1) | word(array, at + 2) | word(array, at + 3)) === 0;
+  return isOneWord ? `${word(array, at)}` : `${toBigInt128(array, at)}`;
+}
+
 /** Writes a non-negative bigint below 2^128. */
 export function fromBigInt128(array: Uint32Array, at: number, value: bigint): void {
   // Each operation on a bigint allocates, and nearly all amounts fit into one word.

@@ -1,22 +1,21 @@
-import { hash } from 'node:crypto';
 import { CommandRange, LogRecordField } from '../commands/command-codec';
-import { type DecimalBytes } from '../commands/decimal-bytes';
 import { OutcomeFlag } from '../commands/outcome-row';
 import { burnsId, ResultCode } from '../commands/result-codes';
 import { decodeTransfer } from '../commands/transfer-codec';
-import { AmountForm, type IdFields, IdKind, TransferFields, TransferFlag } from '../commands/transfer-fields';
-import { WireReader, WireWriter } from '../commands/wire';
-import { toBigInt128 } from '../commands/words';
-import { DIGEST_WORDS } from '../tables/transaction-table';
+import { IdKind, TransferFields, TransferFlag } from '../commands/transfer-fields';
+import { WireReader } from '../commands/wire';
+import { compare128 } from '../commands/words';
+import { sameBytes } from '../tables/byte-arena';
 import { MONEY_FLOWS_VERSION, type Tables } from '../tables/tables';
 import { type ApplyContext } from './apply-context';
 import { type TransferRules } from './transfer-rules';
-import { TRANSFER_ATTRIBUTES } from '../commands/transfer-attributes';
+import { TransactionContent } from './transaction-content';
 import { transactionIdOf } from './waiting-rules';
 import { isCrossTransactionId } from '../in-flight-reader';
 
 const LENGTH_BYTES = 4;
-const NO_BYTES = new Uint8Array(0);
+/** The first transfers of a transaction stay decoded. Later ones are decoded each time that they are needed. */
+const DECODED_MEMBERS = 8;
 
 /**
  * Rules for transactions, in which either all transfers are applied or none (see docs/rules-of-money.md). The records
@@ -24,20 +23,19 @@ const NO_BYTES = new Uint8Array(0);
  * the transaction's size.
  */
 export class TransactionRules {
-  private readonly fields = new TransferFields();
+  private readonly decoded = Array.from({ length: DECODED_MEMBERS }, () => new TransferFields());
+  private readonly later = new TransferFields();
   private readonly range = new CommandRange();
   private readonly wire = new WireReader();
-  private readonly digest: TransactionDigest;
+  private readonly content: TransactionContent;
   /** Start and end of each transfer's TransferCommand in the chunk, as two entries per transfer. */
   private readonly commandRanges: number[] = [];
-  /** Id of the transaction, taken from its first transfer. */
-  private transactionId: Uint8Array = NO_BYTES;
 
   constructor(
     private readonly tables: Tables,
     private readonly rules: TransferRules,
   ) {
-    this.digest = new TransactionDigest(rules.decimal);
+    this.content = new TransactionContent(rules.decimal);
   }
 
   /**
@@ -50,9 +48,9 @@ export class TransactionRules {
   apply(body: Buffer, at: number, remaining: number, context: ApplyContext): number {
     const size = this.readMembers(body, at, remaining);
     if (size === 0) return 0;
-    const { fields, rules, tables } = this;
-    const digest = this.digest.finish();
-    this.decode(body, 0);
+    const { rules, tables } = this;
+    const digest = this.content.digest();
+    const fields = this.member(body, 0);
     const ageResult = rules.checkAge(fields.source, fields.group, context.time);
     const known = tables.transactions.find(fields.source, fields.group);
     if (ageResult !== ResultCode.OK) this.refuseAll(size, ageResult, context);
@@ -66,38 +64,41 @@ export class TransactionRules {
 
   /** Checks that the transaction is complete and computes its digest. Returns its size, or 0 if it is not valid. */
   private readMembers(body: Buffer, at: number, remaining: number): number {
-    const { fields, digest, commandRanges } = this;
-    commandRanges.length = 0;
-    digest.begin();
+    const { content, commandRanges } = this;
+    const first = this.member(body, 0);
+    content.begin();
     let size = 1;
     for (let i = 0, next = at; i < size; i++) {
       const start = next + LENGTH_BYTES;
       next = start + body.readUInt32LE(next);
       this.range.find(body, start, next);
       if (this.range.field !== LogRecordField.TRANSFER) return 0;
-      commandRanges.push(this.range.start, this.range.end);
-      if (!this.decode(body, i) || fields.groupIndex !== i) return 0;
+      commandRanges[2 * i] = this.range.start;
+      commandRanges[2 * i + 1] = this.range.end;
+      const fields = this.decoded[i] ?? this.later;
+      if (!this.decode(body, i, fields) || fields.groupIndex !== i) return 0;
       if (i === 0) {
         size = fields.groupSize;
         if (size > remaining || !fields.isIdValid(fields.group)) return 0;
-        this.transactionId = idBytes(fields, fields.group);
-      } else if (fields.groupSize !== size || !this.hasTransactionId()) return 0;
-      digest.add(fields);
+      } else if (fields.groupSize !== size || !haveSameTransactionId(first, fields)) return 0;
+      content.add(fields);
     }
     return size;
   }
 
-  private hasTransactionId(): boolean {
-    return Buffer.compare(idBytes(this.fields, this.fields.group), this.transactionId) === 0;
+  /** Returns a transfer of the transaction that `readMembers` has read. It may be overwritten by the next call. */
+  private member(body: Buffer, index: number): TransferFields {
+    if (index >= DECODED_MEMBERS) this.decode(body, index, this.later);
+    return this.decoded[index] ?? this.later;
   }
 
-  private decode(body: Buffer, member: number): boolean {
-    const start = this.commandRanges[2 * member] as number;
-    const end = this.commandRanges[2 * member + 1] as number;
-    const isTransfer = decodeTransfer(this.wire, this.fields, body, start, end);
+  private decode(body: Buffer, index: number, fields: TransferFields): boolean {
+    const start = this.commandRanges[2 * index] as number;
+    const end = this.commandRanges[2 * index + 1] as number;
+    const isTransfer = decodeTransfer(this.wire, fields, body, start, end);
     // This call computes the words of a text id, which are needed to look up the transaction.
-    if (isTransfer) this.fields.isIdValid(this.fields.group);
-    return isTransfer && (!this.fields.hasLabelsOrConditions || this.tables.rulesVersion >= MONEY_FLOWS_VERSION);
+    if (isTransfer) fields.isIdValid(fields.group);
+    return isTransfer && (!fields.hasLabelsOrConditions || this.tables.rulesVersion >= MONEY_FLOWS_VERSION);
   }
 
   /** The digest does not cover labels. Of a refused transaction, only the transfer that failed was stored. */
@@ -106,16 +107,17 @@ export class TransactionRules {
     const failed = transactions.failed(transaction);
     for (let i = 0; i < transactions.size(transaction); i++) {
       if (failed >= 0 && i !== failed) continue;
-      this.decode(body, i);
-      const { id, source } = this.fields;
-      const row = this.fields.isIdValid(id) ? transfers.find(transfers.hashOf(id.words, 0), source, id) : -1;
-      if (row >= 0 && !this.rules.repeats.hasSameLabels(row, this.fields)) return false;
+      const fields = this.member(body, i);
+      const { id, source } = fields;
+      const row = fields.isIdValid(id) ? transfers.find(transfers.hashOf(id.words, 0), source, id) : -1;
+      if (row >= 0 && !this.rules.repeats.hasSameLabels(row, fields)) return false;
     }
     return true;
   }
 
   private executeIfIdIsFree(body: Buffer, size: number, digest: Uint32Array, context: ApplyContext): void {
-    const { fields, rules, tables } = this;
+    const { rules, tables } = this;
+    const fields = this.member(body, 0);
     const { crossTransfers } = tables;
     const isInFlight =
       crossTransfers.oldest !== undefined &&
@@ -129,15 +131,15 @@ export class TransactionRules {
   }
 
   private execute(body: Buffer, size: number, digest: Uint32Array, context: ApplyContext): void {
-    const { fields, rules, tables } = this;
+    const { rules, tables } = this;
     const mark = tables.begin();
     const { offset, time } = context;
     const firstRow = tables.transfers.count;
     const number = tables.transactions.count + 1;
     const adjustedHolds: number[] = [];
     for (let i = 0; i < size; i++) {
-      this.decode(body, i);
-      const result = this.decideMember(context);
+      const fields = this.member(body, i);
+      const result = this.decideMember(fields, context);
       if (result === ResultCode.OK) {
         rules.execute(fields, context, number);
         if ((fields.flags & TransferFlag.ADJUST) !== 0) adjustedHolds.push(rules.plan.hold);
@@ -147,7 +149,7 @@ export class TransactionRules {
       tables.rollBack(mark);
       tables.uncount(ResultCode.OK, i);
       context.rewind(i);
-      this.refuse(i, size, result, context);
+      this.refuse(fields, size, result, context);
       // Store the transaction only if this failure newly uses up the transfer's id. An id that was used before fails
       // again on a retry anyway.
       if (!burnsId(result) || rules.originalRow >= 0) return;
@@ -166,10 +168,9 @@ export class TransactionRules {
     }
     tables.commit(mark);
     for (const hold of adjustedHolds) tables.queueExpiry(hold);
-    this.decode(body, 0);
     const result = ResultCode.OK;
     tables.transactions.add({
-      id: fields.group,
+      id: this.member(body, 0).group,
       source: body,
       digest,
       offset,
@@ -185,9 +186,9 @@ export class TransactionRules {
    * A transfer whose id was used before makes the transaction fail. The result is the earlier refusal, the code for the
    * field that differs, or EXISTS.
    */
-  private decideMember(context: ApplyContext): ResultCode {
+  private decideMember(fields: TransferFields, context: ApplyContext): ResultCode {
     const { rules, tables } = this;
-    const result = rules.decide(this.fields, context.time);
+    const result = rules.decide(fields, context.time);
     if (rules.originalRow < 0 || result !== ResultCode.OK) return result;
     const earlierResult: ResultCode = tables.transfers.result(rules.originalRow);
     return earlierResult === ResultCode.OK ? ResultCode.EXISTS : earlierResult;
@@ -197,16 +198,16 @@ export class TransactionRules {
    * Writes the outcomes of all transfers after one has failed. The failed transfer gets its own result, which may use
    * up its id. The ids of the other transfers remain available.
    */
-  private refuse(failed: number, size: number, result: ResultCode, context: ApplyContext): void {
-    const { fields, rules, tables } = this;
+  private refuse(failed: TransferFields, size: number, result: ResultCode, context: ApplyContext): void {
+    const { rules, tables } = this;
     for (let i = 0; i < size; i++) {
-      if (i !== failed) {
+      if (i !== failed.groupIndex) {
         context.write(ResultCode.LINKED_TRANSFER_FAILED, 0, 0, 0, undefined);
         tables.count(ResultCode.LINKED_TRANSFER_FAILED);
       } else {
         // If the id was already known, its result is already in the table.
         if (burnsId(result) && rules.originalRow < 0)
-          rules.storeTransfer(result, fields, context, tables.transactions.count + 1);
+          rules.storeTransfer(result, failed, context, tables.transactions.count + 1);
         rules.writeRefusal(result, context);
       }
       context.nextRecord();
@@ -230,8 +231,7 @@ export class TransactionRules {
     const { transactions } = this.tables;
     if (transactions.failed(transaction) >= 0 || transactions.size(transaction) !== size) return false;
     for (let i = 0; i < size; i++) {
-      this.decode(body, i);
-      const isSame = rules.decide(this.fields, context.time) === ResultCode.OK;
+      const isSame = rules.decide(this.member(body, i), context.time) === ResultCode.OK;
       if (!isSame || rules.originalRow !== transactions.firstRow(transaction) + i) return false;
     }
     return true;
@@ -257,80 +257,8 @@ export class TransactionRules {
   }
 }
 
-const DIGEST_DOMAIN = Buffer.from('ledger-node/linked-group/v1\0');
-
-/**
- * SHA-256 over the fields of all transfers, in order. It uses only the content of the commands and no ledger state, so
- * it never changes. Only insignificant zeros of a decimal amount are ignored.
- */
-class TransactionDigest {
-  private parts: Buffer[] = [];
-  private readonly coefficient = new Uint32Array(4);
-
-  constructor(private readonly decimal: DecimalBytes) {}
-
-  begin(): void {
-    this.parts = [DIGEST_DOMAIN];
-  }
-
-  add(fields: TransferFields): void {
-    const content = this.contentOf(fields);
-    const length = Buffer.allocUnsafe(4);
-    length.writeUInt32LE(content.length);
-    this.parts.push(length, content);
-  }
-
-  finish(): Uint32Array {
-    // Hashing in one call costs a fraction of creating a Hash object and updating it.
-    const digest = hash('sha256', Buffer.concat(this.parts), 'buffer');
-    this.parts = [];
-    const words = new Uint32Array(DIGEST_WORDS);
-    for (let i = 0; i < DIGEST_WORDS; i++) words[i] = digest.readUInt32LE(4 * i);
-    return words;
-  }
-
-  private contentOf(fields: TransferFields): Buffer {
-    const out = new WireWriter();
-    const range = (start: number, length: number): Uint8Array => fields.source.subarray(start, start + length);
-    out.bytes(1, idBytes(fields, fields.id));
-    out.bytes(2, range(fields.debit.nameStart, fields.debit.nameLength));
-    out.bytes(3, range(fields.credit.nameStart, fields.credit.nameLength));
-    out.uint(4, fields.debit.handle);
-    out.uint(5, fields.credit.handle);
-    out.bytes(6, range(fields.ledgerStart, fields.ledgerLength));
-    out.bytes(7, this.amountBytes(fields));
-    out.uint(8, fields.code);
-    out.uint(9, (BigInt(fields.userDataHigh) << 32n) | BigInt(fields.userDataLow));
-    out.bytes(10, range(fields.metadataStart, fields.metadataLength));
-    out.uint(11, fields.flags);
-    out.uint(12, fields.timeout);
-    out.bytes(13, idBytes(fields, fields.pending));
-    out.bytes(14, idBytes(fields, fields.reverses));
-    for (let i = 0; i < TRANSFER_ATTRIBUTES.length; i++) out.uint(15 + i, fields.attributes.at(i));
-    return out.finish();
-  }
-
-  private amountBytes(fields: TransferFields): Uint8Array {
-    const { amountStart: start, amountLength: length, source } = fields;
-    if (fields.amountForm === AmountForm.NONE) return NO_BYTES;
-    if (fields.amountForm === AmountForm.MINOR) return Buffer.from(`minor ${toBigInt128(fields.amount, 0)}`);
-    if (!this.decimal.scan(source, start, length) || this.decimal.checkAtAnyScale() !== ResultCode.OK) {
-      return source.subarray(start, start + length);
-    }
-    this.decimal.readCoefficient(this.coefficient, 0);
-    return Buffer.from(`${toBigInt128(this.coefficient, 0)}e-${this.decimal.fractionDigits}`);
-  }
-}
-
-/** A copy of the id's bytes, preceded by its kind. */
-function idBytes(fields: TransferFields, id: IdFields): Uint8Array {
-  if (id.kind === IdKind.NONE) return NO_BYTES;
-  const bytes =
-    id.kind === IdKind.TEXT
-      ? fields.source.subarray(id.textStart, id.textStart + id.textLength)
-      : new Uint8Array(id.words.buffer, 0, 16);
-  const copy = Buffer.allocUnsafe(1 + bytes.length);
-  copy[0] = id.kind;
-  copy.set(bytes, 1);
-  return copy;
+function haveSameTransactionId({ group: a, source }: TransferFields, { group: b }: TransferFields): boolean {
+  if (a.kind !== b.kind) return false;
+  if (a.kind === IdKind.UUID) return compare128(a.words, 0, b.words, 0) === 0;
+  return a.textLength === b.textLength && sameBytes(source, a.textStart, source, b.textStart, a.textLength);
 }

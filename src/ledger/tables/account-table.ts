@@ -1,5 +1,6 @@
 import { type ByteArena } from './byte-arena';
 import { HashIndex, hashBytes } from './hash-index';
+import { NAME_MAX_BYTES } from '../commands/identifiers';
 import { invariant } from '../invariant';
 import { PagedRows } from './paged-rows';
 import { highWord, joinSigned, joinWords, lowWord, toBigInt128, toBigInt64, word } from '../commands/words';
@@ -39,6 +40,9 @@ export const Cold = {
   NAME: 14,
   METADATA: 15,
 } as const;
+
+/** `findText` copies an ASCII name here, which is faster than encoding it into a new buffer. */
+const asciiName = Buffer.alloc(NAME_MAX_BYTES);
 
 interface NewAccount {
   readonly ledger: number;
@@ -91,6 +95,9 @@ export class AccountTable {
 
   /** Like `findName`, for a name that is a string. */
   findText(name: string): number {
+    let bits = name.length <= asciiName.length ? 0 : 0x80;
+    for (let i = 0; i < name.length && bits < 0x80; i++) bits |= asciiName[i] = name.charCodeAt(i);
+    if (bits < 0x80) return this.findName(asciiName, 0, name.length);
     const bytes = Buffer.from(name, 'utf8');
     return this.findName(bytes, 0, bytes.length);
   }

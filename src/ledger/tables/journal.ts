@@ -1,5 +1,7 @@
 import { type PagedRows } from './paged-rows';
 
+const INITIAL_WORDS = 256;
+
 /**
  * An undo log: copies of rows from before they were changed by a transaction or a dry run, which may be rolled back.
  * Appended rows need no copy, because a rollback truncates them (see `Tables.rollBack`).
@@ -7,7 +9,10 @@ import { type PagedRows } from './paged-rows';
 export class Journal {
   /** Current nesting depth. A dry run can contain transactions. */
   private depth = 0;
-  private readonly savedRows: { readonly table: PagedRows; readonly row: number; readonly words: Uint32Array }[] = [];
+  private savedRows: { readonly table: PagedRows; readonly row: number; readonly at: number }[] = [];
+  /** The words of the saved rows, one row after the other. */
+  private words = new Uint32Array(INITIAL_WORDS);
+  private usedWords = 0;
 
   /** @returns the position that `undo` needs */
   begin(): number {
@@ -18,15 +23,27 @@ export class Journal {
   /** Must be called before changing a row that may have existed before `begin`. */
   saveRow(table: PagedRows, row: number): void {
     if (this.depth === 0) return;
+    const at = this.usedWords;
+    this.usedWords += table.wordsPerRow;
+    if (this.usedWords > this.words.length) {
+      const grown = new Uint32Array(2 * this.usedWords);
+      grown.set(this.words);
+      this.words = grown;
+    }
+    const { words } = this;
+    const page = table.pageOf(row);
     const start = table.startOf(row);
-    this.savedRows.push({ table, row, words: table.pageOf(row).slice(start, start + table.wordsPerRow) });
+    for (let i = 0; i < table.wordsPerRow; i++) words[at + i] = page[start + i] as number;
+    this.savedRows.push({ table, row, at });
   }
 
   /**
    * Restores the rows that were saved since `begin`, newest first, so that each row ends up with its original content.
    */
   undo(from: number): void {
-    for (const { table, row, words } of this.savedRows.splice(from).reverse()) {
+    for (const { table, row, at } of this.savedRows.splice(from).reverse()) {
+      const words = this.words.subarray(at, at + table.wordsPerRow);
+      this.usedWords = at;
       if (row < table.rows) table.writablePageOf(row).set(words, table.startOf(row));
     }
     this.end();
@@ -35,6 +52,8 @@ export class Journal {
   /** Commits the changes. The saved rows are retained until the outermost level has ended. */
   end(): void {
     this.depth--;
-    if (this.depth === 0) this.savedRows.length = 0;
+    if (this.depth > 0) return;
+    this.savedRows = [];
+    this.usedWords = 0;
   }
 }

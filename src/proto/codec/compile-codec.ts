@@ -6,7 +6,7 @@
  */
 import { compileFunction } from 'node:vm';
 import { ProtobufReader } from './protobuf-reader';
-import { ProtobufWriter } from './protobuf-writer';
+import { encodeWith, type ProtobufWriter } from './protobuf-writer';
 
 /** The parts of google.protobuf.DescriptorProto and EnumDescriptorProto that this module uses. */
 export interface TypeDescriptor {
@@ -65,10 +65,7 @@ const SCALARS: Readonly<Record<string, FieldCode>> = {
   },
 };
 
-/** The shared writer is replaced after a larger message, so that it does not hold on to that much memory. */
-const MAX_RETAINED_BYTES = 2 * 1024 * 1024;
 const NO_BYTES = Buffer.alloc(0);
-let writer = new ProtobufWriter();
 
 type Encode = (writer: ProtobufWriter, message: object) => void;
 type Decode = (reader: ProtobufReader) => object;
@@ -81,13 +78,7 @@ export function compileCodec(type: TypeDescriptor, findType: FindType): Codec | 
   const create = compileFunction(body, ['NO_BYTES', 'Buffer', 'TypeError'], { filename: `${type.name}.codec` });
   const [encode, decode] = Reflect.apply(create, undefined, [NO_BYTES, Buffer, TypeError]) as [Encode, Decode];
   return {
-    encode: (message) => {
-      writer.rewind();
-      encode(writer, message);
-      const bytes = writer.copy();
-      if (bytes.length > MAX_RETAINED_BYTES) writer = new ProtobufWriter();
-      return bytes;
-    },
+    encode: (message) => encodeWith((writer) => encode(writer, message)),
     decode: (bytes) => decode(new ProtobufReader(bytes)),
   };
 }

@@ -79,8 +79,9 @@ export class ProtobufWriter {
   /** Writes an integer of up to 64 bits, which may be given as decimal text. A negative one takes ten bytes. */
   integer(value: number | bigint | string): void {
     this.reserve(MAX_VARINT_BYTES);
-    const number = typeof value === 'string' && value.length > SAFE_DIGITS ? -1 : Math.trunc(Number(value));
+    const number = typeof value === 'string' && value.length > SAFE_DIGITS ? NaN : Math.trunc(Number(value));
     if (number >= 0 && number <= Number.MAX_SAFE_INTEGER) this.varint(number);
+    else if (number === -1) this.minusOne();
     else this.bigVarint(BigInt.asUintN(64, BigInt(value)));
   }
 
@@ -109,12 +110,14 @@ export class ProtobufWriter {
 
   endMessage(start: number): void {
     const length = this.position - start;
+    if (length < 0x80) {
+      this.bytes[start - 1] = length;
+      return;
+    }
     let lengthBytes = 1;
     for (let rest = length; rest >= 0x80; rest = Math.floor(rest / 0x80)) lengthBytes++;
-    if (lengthBytes > 1) {
-      this.reserve(lengthBytes);
-      this.bytes.copyWithin(start - 1 + lengthBytes, start, this.position);
-    }
+    this.reserve(lengthBytes);
+    this.bytes.copyWithin(start - 1 + lengthBytes, start, this.position);
     this.position = start - 1;
     this.varint(length);
     this.position += length;
@@ -149,6 +152,12 @@ export class ProtobufWriter {
     bytes[this.position++] = rest;
   }
 
+  /** Many fields use -1 for "none", which is worth writing without a bigint. */
+  private minusOne(): void {
+    for (let i = 1; i < MAX_VARINT_BYTES; i++) this.bytes[this.position++] = 0xff;
+    this.bytes[this.position++] = 1;
+  }
+
   private bigVarint(value: bigint): void {
     let rest = value;
     while (rest >= 0x80n) {
@@ -164,4 +173,17 @@ export class ProtobufWriter {
     this.bytes.copy(larger, 0, 0, this.position);
     this.bytes = larger;
   }
+}
+
+/** The shared writer is replaced after a larger message, so that it does not hold on to that much memory. */
+const MAX_RETAINED_BYTES = 2 * 1024 * 1024;
+let shared = new ProtobufWriter();
+
+/** Returns the message that `write` writes. It must not call this function itself, because the writer is shared. */
+export function encodeWith(write: (writer: ProtobufWriter) => void): Buffer {
+  shared.rewind();
+  write(shared);
+  const bytes = shared.copy();
+  if (bytes.length > MAX_RETAINED_BYTES) shared = new ProtobufWriter();
+  return bytes;
 }

@@ -1,62 +1,83 @@
 /**
- * Submits the single transfers of concurrent calls as one chunk. Routing, forwarding and proposing then happen once for
- * all of them, which saves about a tenth of the CPU time of an HTTP payment. Each call has been authorized by itself.
+ * Submits the transfers, transactions and sends of concurrent calls as one chunk. Routing, forwarding and proposing then
+ * happen once for all of them. Each call has been authorized by itself, and the calls of one subject keep their order.
  */
 import { type Command } from '../../ledger/commands/commands';
-import { type CommandResults, type Ledger, type Outcome, type WriteOptions } from '../../partitions/ledger';
+import { type CommandResults, type Ledger, type WriteOptions } from '../../partitions/ledger';
+import { canShareDeadline } from '../deadline';
 import { ApiError } from '../errors';
 
-/** Maximum number of transfers in one chunk. More would save little. */
-const MAX_TRANSFERS = 256;
+/** Maximum number of commands that calls are combined into. More would save little. */
+const MAX_COMMANDS = 1024;
 
 interface WaitingCall {
-  readonly command: Command;
+  readonly commands: readonly Command[];
+  readonly options: WriteOptions;
   readonly resolve: (results: CommandResults | Promise<CommandResults>) => void;
   readonly reject: (error: unknown) => void;
 }
 
-export class TransferCoalescer {
-  /** The calls of this turn of the event loop. A chunk has one subject and one deadline, which form the key. */
-  private readonly waiting = new Map<string, WaitingCall[]>();
+/** The calls of one subject in this turn of the event loop. The chunk has the options of the first. */
+interface OpenChunk {
+  readonly options: WriteOptions;
+  readonly calls: WaitingCall[];
+  readonly commands: Command[];
+}
 
-  constructor(private readonly ledger: Pick<Ledger, 'submit' | 'partitionCount'>) {}
+export class TransferCoalescer {
+  private readonly chunks = new Map<string, OpenChunk>();
+
+  /** @param defer runs a task at the end of the event loop iteration */
+  constructor(
+    private readonly ledger: Pick<Ledger, 'submit' | 'partitionCount'>,
+    private readonly defer: (task: () => void) => void = setImmediate,
+  ) {}
 
   submit(commands: readonly Command[], options: WriteOptions): Promise<CommandResults> {
-    const [command] = commands;
-    const isSingle = commands.length === 1 && command?.kind === 'transfer' && command.group === undefined;
     // With several partitions, one that is slow or down would hold up the calls for the others.
-    if (!isSingle || options.trace || this.ledger.partitionCount > 1) return this.ledger.submit(commands, options);
-    return new Promise((resolve, reject) => this.callsLike(options).push({ command, resolve, reject }));
+    const isAlone = commands.length > MAX_COMMANDS || options.trace !== undefined || this.ledger.partitionCount > 1;
+    const open = this.chunks.get(options.subject);
+    if (open && (isAlone || !accepts(open, commands, options))) this.flush(open);
+    if (isAlone) return this.ledger.submit(commands, options);
+    const chunk = this.chunks.get(options.subject) ?? this.open(options);
+    for (const command of commands) chunk.commands.push(command);
+    return new Promise((resolve, reject) => chunk.calls.push({ commands, options, resolve, reject }));
   }
 
-  private callsLike(options: WriteOptions): WaitingCall[] {
-    const key = `${options.deadlineMs} ${options.subject}`;
-    const known = this.waiting.get(key);
-    if (known && known.length < MAX_TRANSFERS) return known;
-    const calls: WaitingCall[] = [];
-    this.waiting.set(key, calls);
-    setImmediate(() => {
-      if (this.waiting.get(key) === calls) this.waiting.delete(key);
-      this.submitTogether(calls, options);
-    });
-    return calls;
+  private open(options: WriteOptions): OpenChunk {
+    const chunk: OpenChunk = { options, calls: [], commands: [] };
+    this.chunks.set(options.subject, chunk);
+    this.defer(() => this.flush(chunk));
+    return chunk;
   }
 
-  private submitTogether(calls: readonly WaitingCall[], options: WriteOptions): void {
-    const onResults = ({ outcomes, token, baseOffset, time }: CommandResults): void =>
-      calls.forEach(({ resolve }, i) => {
-        const offset = baseOffset + i;
-        resolve({ outcomes: [outcomes[i] as Outcome], token, offset, baseOffset: offset, time });
-      });
+  private flush(chunk: OpenChunk): void {
+    const { calls, options } = chunk;
+    if (this.chunks.get(options.subject) !== chunk) return;
+    this.chunks.delete(options.subject);
+    const onResults = ({ outcomes, token, baseOffset, time }: CommandResults): void => {
+      let end = 0;
+      for (const { commands, resolve } of calls) {
+        const start = end;
+        end += commands.length;
+        const offset = baseOffset + end - 1;
+        resolve({ outcomes: outcomes.slice(start, end), token, offset, baseOffset: baseOffset + start, time });
+      }
+    };
     const onError = (error: unknown): void => {
       // The size is checked before anything is written, and no call may be refused for the size of the others.
       const isTooLarge = error instanceof ApiError && error.reason === 'BATCH_TOO_LARGE';
-      for (const { command, resolve, reject } of calls) {
-        if (isTooLarge) resolve(this.ledger.submit([command], options));
-        else reject(error);
+      for (const call of calls) {
+        if (isTooLarge) call.resolve(this.ledger.submit(call.commands, call.options));
+        else call.reject(error);
       }
     };
-    const commands = calls.map(({ command }) => command);
-    this.ledger.submit(commands, options).then(onResults, onError);
+    this.ledger.submit(chunk.commands, options).then(onResults, onError);
   }
+}
+
+function accepts(chunk: OpenChunk, commands: readonly Command[], { deadlineMs }: WriteOptions): boolean {
+  return (
+    chunk.commands.length + commands.length <= MAX_COMMANDS && canShareDeadline(chunk.options.deadlineMs, deadlineMs)
+  );
 }

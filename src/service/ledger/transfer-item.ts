@@ -1,6 +1,6 @@
 /** Turns a transfer of a request into a command, with every check that doesn't depend on balances. */
 import { METADATA_MAX_BYTES } from '../../ledger/rules/account-rules';
-import { minorFromText, normaliseAmount } from '../../ledger/commands/amounts';
+import { amountErrorAt, normaliseAmount } from '../../ledger/commands/amounts';
 import {
   type AccountRef,
   type AmountSpec,
@@ -47,8 +47,8 @@ export function transferCommand(item: Transfer, reader: LedgerReader): TransferI
   if (command instanceof ItemError) return command;
   const ledger = knownLedger(item.ledger, debit, credit, reader);
   if (ledger !== undefined && amount !== undefined) {
-    const minor = minorFromText(amount.text, ledger.scale, ledger.rounding);
-    if ('error' in minor) return itemError(minor.error, 'amount', item.ledger === '' ? usesOf(debit, credit) : []);
+    const error = amountErrorAt(amount.text, ledger.scale, ledger.rounding);
+    if (error !== undefined) return itemError(error, 'amount', item.ledger === '' ? usesOf(debit, credit) : []);
   }
   return command;
 }

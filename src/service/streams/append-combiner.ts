@@ -6,14 +6,12 @@ import { type AppendedRecord } from '../../group/append-once';
 import { hasKeyOrProducer, type ProducedRecord } from '../../log/produced-record';
 import { type Backend } from '../backend';
 import { type CallContext } from '../call-context';
-import { type Budget } from '../deadline';
+import { type Budget, canShareDeadline } from '../deadline';
 import { commitRecords, confirmAppend } from './append-records';
 import { type StreamPartition } from './partitions';
 
 const MAX_CHUNK_BYTES = 256 * 1024;
 const MAX_CHUNK_RECORDS = 4096;
-/** A chunk has the deadline of its first call. A later call joins it only if its budget differs by at most this fraction. */
-const BUDGET_TOLERANCE = 0.02;
 
 /** Records that are waiting to be submitted to one partition. */
 interface OpenChunk {
@@ -32,22 +30,28 @@ export class AppendCombiner {
 
   constructor(private readonly node: Backend) {}
 
-  /** Like `appendRecords` for one record. */
-  async append(to: StreamPartition, record: ProducedRecord, context: CallContext): Promise<AppendedRecord> {
-    const confirming = confirmAppend(this.node, [record], context);
+  /** Like `appendRecords`. If there are several records, all or none have a key, and none can be a duplicate. */
+  async append(
+    to: StreamPartition,
+    records: readonly ProducedRecord[],
+    context: CallContext,
+  ): Promise<readonly AppendedRecord[]> {
+    const confirming = confirmAppend(this.node, records, context);
     if (confirming) await confirming;
+    const first = records[0]!;
+    const bytes = records.reduce((sum, { value, key }) => sum + value.length + key.length, 0);
     let chunk = this.chunks.get(to.group);
     // A chunk is refused as a whole, so a record that may be refused as a duplicate or out of sequence stays alone.
-    const isAlone = record.producer !== undefined || record.idempotencyKey !== '' || context.trace !== undefined;
-    if (chunk && (isAlone || !accepts(chunk, record, context))) {
+    const isAlone = first.producer !== undefined || first.idempotencyKey !== '' || context.trace !== undefined;
+    if (chunk && (isAlone || !accepts(chunk, records, bytes, context))) {
       chunk.submit();
       chunk = undefined;
     }
-    if (isAlone) return (await commitRecords(to.port, [record], context, context.receivedAt))[0]!;
-    chunk ??= this.open(to, record, context);
-    const index = chunk.records.push(record) - 1;
-    chunk.bytes += sizeOf(record);
-    return (await chunk.committed)[index]!;
+    if (isAlone) return commitRecords(to.port, records, context, context.receivedAt);
+    chunk ??= this.open(to, first, context);
+    const end = chunk.records.push(...records);
+    chunk.bytes += bytes;
+    return (await chunk.committed).slice(end - records.length, end);
   }
 
   private open({ group, port }: StreamPartition, first: ProducedRecord, context: CallContext): OpenChunk {
@@ -72,16 +76,17 @@ export class AppendCombiner {
   }
 }
 
-function accepts(chunk: OpenChunk, record: ProducedRecord, { caller, budget }: CallContext): boolean {
+function accepts(
+  chunk: OpenChunk,
+  records: readonly ProducedRecord[],
+  bytes: number,
+  { caller, budget }: CallContext,
+): boolean {
   return (
     chunk.subject === caller.subject &&
-    chunk.hasKeys === hasKeyOrProducer(record) &&
-    chunk.records.length < MAX_CHUNK_RECORDS &&
-    chunk.bytes + sizeOf(record) <= MAX_CHUNK_BYTES &&
-    Math.abs(budget.workMs - chunk.budget.workMs) <= budget.workMs * BUDGET_TOLERANCE
+    chunk.hasKeys === hasKeyOrProducer(records[0]!) &&
+    chunk.records.length + records.length <= MAX_CHUNK_RECORDS &&
+    chunk.bytes + bytes <= MAX_CHUNK_BYTES &&
+    canShareDeadline(chunk.budget.workMs, budget.workMs)
   );
-}
-
-function sizeOf({ value, key }: ProducedRecord): number {
-  return value.length + key.length;
 }

@@ -46,6 +46,14 @@ test('an invalid call fails alone', async () => {
   expect(reasonsOf(stream)).toEqual([notBatched, notBatched, 'MALFORMED_REQUEST', 'RECORD_REQUIRED', 'ok']);
 });
 
+test('a call without a method has the method of the call before it, and an invalid record in a group fails alone', async () => {
+  const stream = await open();
+  const { request } = PRODUCE;
+  await stream.finish(batchOf([{ request }, PRODUCE, {}, { request }]));
+  expect(reasonsOf(stream)).toEqual(['METHOD_NOT_BATCHED', 'ok', 'RECORD_REQUIRED', 'ok']);
+  expect(node.port.submitted.at(-1)).toMatchObject({ count: 2 });
+});
+
 test.each([
   ['TOO_MANY_CALLS', { calls: 2 }],
   ['RATE_LIMITED', { requestRate: 2 }],

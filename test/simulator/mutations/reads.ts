@@ -67,12 +67,13 @@ export const READ_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'src/api/grpc/batch-calls.ts',
-        original: `      const request = method.decode(call.request);`,
-        replacement: `      const request = method.decode(call.request);
-      if (method.shortName === 'GetBalance' && request.consistency.level === 0) {
+        original: `      const context = this.contextOf(first.call, first.method, shared);`,
+        replacement: `      const context = this.contextOf(first.call, first.method, shared);
+      if (first.method.shortName === 'GetBalance' && first.request.consistency.level === 0) {
+        const { api } = this;
         const confirm = () => api.node.ledger.barrier({ level: 'LINEARIZABLE' }, context.budget.workMs);
         await (api.confirming ??= confirm().finally(() => (api.confirming = undefined)));
-        request.consistency.level = 2;
+        for (const { request } of calls) request.consistency.level = 2;
       }`,
       },
     ],

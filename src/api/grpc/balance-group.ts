@@ -1,0 +1,29 @@
+/** Answers concurrent GetBalance calls from one state of the ledger. */
+import { type Consistency, type GetBalanceRequest, type GetBalanceResponseOut } from '../../proto/ledger-v1';
+import { type Ledger } from '../../partitions/ledger';
+import { readableAccount } from '../../service/ledger/readable';
+import { readAt } from '../../service/ledger/reads';
+import { FailedCall, type GroupHandler, mapCalls } from './calls/call-group';
+import { balanceOut, decodeConsistency } from './ledger-codec';
+
+export function balanceGroup(ledger: Ledger): GroupHandler<GetBalanceRequest, GetBalanceResponseOut> {
+  return {
+    // With several partitions, one that is slow or down would hold up the reads of the others.
+    canJoin: (first, next) =>
+      first.at === null &&
+      next.at === null &&
+      isSameConsistency(first.consistency, next.consistency) &&
+      ledger.partitionCount === 1,
+    async handle(requests, { access, budget }) {
+      const consistency = decodeConsistency(requests[0]?.consistency ?? null);
+      const { value, position } = await readAt(ledger, consistency, budget, (reader) =>
+        mapCalls(requests, ({ account }) => balanceOut(readableAccount(reader, access, account, 'account'))),
+      );
+      return value.map((balance) => (balance instanceof FailedCall ? balance : { balance, position }));
+    },
+  };
+}
+
+function isSameConsistency(a: Consistency | null, b: Consistency | null): boolean {
+  return a?.level === b?.level && a?.token === b?.token && a?.max_staleness_ms === b?.max_staleness_ms;
+}

@@ -1,0 +1,48 @@
+/** Handles Produce calls, alone or in a group whose records go to one partition. */
+import { type ProducedRecord } from '../../log/produced-record';
+import { type ProduceRequest, type ProduceResponseOut } from '../../proto/log-v1';
+import { streamObject } from '../../security/permissions/objects';
+import { type CallContext } from '../../service/call-context';
+import { AppendCombiner } from '../../service/streams/append-combiner';
+import { FailedCall, type GroupHandler, mapCalls } from './calls/call-group';
+import { type GrpcApi } from './grpc-api';
+import { destinationOf, producedRecord, produceResponse } from './record-codec';
+
+export class ProduceGroup implements GroupHandler<ProduceRequest, ProduceResponseOut> {
+  private readonly appends: AppendCombiner;
+
+  constructor(private readonly api: GrpcApi) {
+    this.appends = new AppendCombiner(api.node);
+  }
+
+  canJoin(first: ProduceRequest, next: ProduceRequest): boolean {
+    const hasFixedPartition = first.stream === '' || first.partition !== undefined;
+    const hasSameDestination = first.stream === next.stream && first.partition === next.partition;
+    return hasFixedPartition && hasSameDestination && isPlain(first) && isPlain(next) && hasKey(first) === hasKey(next);
+  }
+
+  async handle(
+    requests: readonly ProduceRequest[],
+    context: CallContext,
+  ): Promise<(ProduceResponseOut | FailedCall)[]> {
+    const { limits, partitions } = this.api;
+    const first = requests[0]!;
+    context.access.authorize('produce', streamObject(first.stream));
+    const checked = mapCalls(requests, (request) => producedRecord(request, limits));
+    const records = checked.filter((record): record is ProducedRecord => !(record instanceof FailedCall));
+    if (records[0] === undefined) return checked.filter((record) => record instanceof FailedCall);
+    const [to] = await partitions.choose([destinationOf(first, records[0])], context.budget);
+    const places = await this.appends.append(to!, records, context);
+    let next = 0;
+    return checked.map((one) => (one instanceof FailedCall ? one : produceResponse(places[next++]!, to!.partition)));
+  }
+}
+
+/** A record that may be refused as a duplicate or out of sequence is not plain, because its chunk would fail with it. */
+function isPlain({ idempotency_key: idempotencyKey, producer_id: producer }: ProduceRequest): boolean {
+  return idempotencyKey === '' && producer === '0';
+}
+
+function hasKey({ record }: ProduceRequest): boolean {
+  return record !== null && record.key.length > 0;
+}

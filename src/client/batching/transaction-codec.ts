@@ -1,0 +1,81 @@
+/** Encodes a transaction as a CreateTransfersRequest and decodes the response, without intermediate message objects. */
+import { ProtobufFormatError, ProtobufReader } from '../../proto/codec/protobuf-reader';
+import { encodeWith } from '../../proto/codec/protobuf-writer';
+import { clientDefinition } from '../../proto/load';
+import { type DryRunTransfer, type TransactionOutcome } from '../types';
+import { type BatchItem, newBatchItem, readItemResult, readTransferResult, writeMember } from './batch-codec';
+import { type Method } from './call-batcher';
+
+/** A decoded CreateTransfersResponse to a request that has one transaction. */
+export interface TransactionResponse {
+  readonly items: BatchItem[];
+  readonly result: BatchItem;
+  /** Index of the transfer that was refused, or -1. */
+  failed: number;
+  token: string;
+  offset: number;
+}
+
+export const TRANSACTION_METHOD: Method<TransactionResponse> = {
+  path: clientDefinition('ledger.v1.Ledger').CreateTransfers.path,
+  responseDeserialize: decodeResponse,
+};
+
+/** @param ids the ids of the transfers, in order */
+export function encodeTransaction(id: string, transfers: readonly DryRunTransfer[], ids: readonly string[]): Buffer {
+  return encodeWith((writer) => {
+    transfers.forEach((transfer, i) => {
+      const start = writer.beginMessage(1);
+      writeMember(writer, ids[i]!, transfer, id);
+      writer.endMessage(start);
+    });
+  });
+}
+
+export function transactionOutcome(
+  response: TransactionResponse,
+  id: string,
+  ids: readonly string[],
+): TransactionOutcome {
+  const { token } = response;
+  const transfers = response.items.map((item, i) => {
+    const { result, message, offset, timestamp, replayed, amountMoved, amountHeld } = item;
+    return { id: ids[i] ?? '', result, message, offset, timestamp, replayed, amountMoved, amountHeld, token };
+  });
+  const { result, message, offset, timestamp, replayed } = response.result;
+  const failed = response.failed < 0 ? undefined : response.failed;
+  return { id, result, message, offset, timestamp, replayed, failed, transfers, token };
+}
+
+function decodeResponse(bytes: Buffer): TransactionResponse {
+  const reader = new ProtobufReader(bytes);
+  const response: TransactionResponse = { items: [], result: newBatchItem(), failed: 0, token: '', offset: 0 };
+  while (reader.next()) {
+    if (reader.field === 1) response.items.push(readTransferResult(reader));
+    else if (reader.field === 2) readPosition(reader, response);
+    else if (reader.field === 3) readGroupResult(reader, response);
+    else reader.skip();
+  }
+  if (response.result.result === '') throw new ProtobufFormatError('it has no result for the transaction');
+  return response;
+}
+
+function readPosition(reader: ProtobufReader, response: TransactionResponse): void {
+  const outer = reader.enter();
+  while (reader.next()) {
+    if (reader.field === 1) response.token = reader.text();
+    else if (reader.field === 2) response.offset = reader.int();
+    else reader.skip();
+  }
+  reader.leave(outer);
+}
+
+function readGroupResult(reader: ProtobufReader, response: TransactionResponse): void {
+  const outer = reader.enter();
+  while (reader.next()) {
+    if (reader.field === 2) readItemResult(reader, response.result);
+    else if (reader.field === 5) response.failed = reader.int32();
+    else reader.skip();
+  }
+  reader.leave(outer);
+}
