@@ -17,6 +17,11 @@ export const MAX_LIST_ITEMS = 8190;
  */
 export const MAX_WIRE_FIELDS = 500_000;
 
+/** Maximum size of a bank statement as it is sent. With its options, it stays below the client's message limit of 16 MiB. */
+export const MAX_UPLOAD_BYTES = 15 * 1024 * 1024;
+/** Maximum size of a bank statement after it has been unpacked. */
+export const MAX_STATEMENT_BYTES = 128 * 1024 * 1024;
+
 /**
  * Messages that are items of a batch. An invalid field must refuse only its own item, so their sizes are not limited
  * here. The item's validator checks the sizes first.
@@ -30,6 +35,9 @@ const LIMIT_OVERRIDES: Readonly<Record<string, number>> = {
   'SubmitBatchRequest.rows': Infinity,
   // The request is checked against the limits of its own method.
   'BatchedCall.request': Infinity,
+  'ReconcileRequest.file': MAX_UPLOAD_BYTES,
+  'ReconcileRequest.profile': 64 * 1024,
+  'ReconcileRequest.options': 64 * 1024,
   'SqlRequest.statement': 1024 * 1024,
   'SqlValue.text': 1024 * 1024,
   'SetPolicyRequest.policy': 256 * 1024,

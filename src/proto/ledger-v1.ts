@@ -210,6 +210,16 @@ export interface AccountUpdateOut {
   delete_labels?: string[];
 }
 
+export interface AppliedCounts {
+  labelled: number;
+  booked: number;
+}
+
+export interface AppliedCountsOut {
+  labelled?: number;
+  booked?: number;
+}
+
 export interface Balance<N = string> {
   account: string;
   ledger: string;
@@ -640,6 +650,22 @@ export type ExpireHold = object;
 
 export type ExpireHoldOut = object;
 
+export interface ExportJournalRequest<N = string> {
+  ledger: string;
+  format: string;
+  from?: N;
+  to?: N;
+  consistency: Consistency<N> | null;
+}
+
+export interface ExportJournalRequestOut {
+  ledger?: string;
+  format?: string;
+  from?: Int64;
+  to?: Int64;
+  consistency?: ConsistencyOut | null;
+}
+
 export interface FinishCrossings<N = string> {
   starts: N[];
 }
@@ -1026,6 +1052,14 @@ export interface ItemResultOut {
   replayed?: boolean;
 }
 
+export interface JournalChunk {
+  data: Buffer;
+}
+
+export interface JournalChunkOut {
+  data?: Buffer;
+}
+
 export interface Label {
   key: string;
   value: string;
@@ -1374,6 +1408,24 @@ export interface LoggedConditionOut {
   number?: number;
 }
 
+export interface MatchedLine {
+  line: number;
+  date?: string;
+  amount: string;
+  text: string;
+  transfer: string;
+  by: string;
+}
+
+export interface MatchedLineOut {
+  line?: number;
+  date?: string;
+  amount?: string;
+  text?: string;
+  transfer?: string;
+  by?: string;
+}
+
 export interface OpenAccount<N = string> {
   name: string;
   ledger: string;
@@ -1514,6 +1566,100 @@ export interface ReadPosition<N = string> {
 export interface ReadPositionOut {
   token?: string;
   offset?: Int64;
+}
+
+export interface ReconcileRequest {
+  account: string;
+  file: Buffer;
+  days?: number;
+  money_in: number;
+  apply: boolean;
+  book: string;
+  profile: string;
+  options: string;
+  format: string;
+  sheet: string;
+  derive_ids: string;
+}
+
+export interface ReconcileRequestOut {
+  account?: string;
+  file?: Buffer;
+  days?: number;
+  money_in?: number;
+  apply?: boolean;
+  book?: string;
+  profile?: string;
+  options?: string;
+  format?: string;
+  sheet?: string;
+  derive_ids?: string;
+}
+
+export interface ReconcileResponse<N = string> {
+  summary: ReconciliationSummary | null;
+  matched: MatchedLine[];
+  only_at_bank: UnmatchedLine[];
+  only_in_ledger: UnmatchedTransfer[];
+  refused: RefusedLine[];
+  position: ReadPosition<N> | null;
+}
+
+export interface ReconcileResponseOut {
+  summary?: ReconciliationSummaryOut | null;
+  matched?: MatchedLineOut[];
+  only_at_bank?: UnmatchedLineOut[];
+  only_in_ledger?: UnmatchedTransferOut[];
+  refused?: RefusedLineOut[];
+  position?: ReadPositionOut | null;
+}
+
+export interface ReconciledBalances {
+  bank?: string;
+  ledger: string;
+  difference?: string;
+  only_at_bank: string;
+  only_in_ledger: string;
+  dated_later: string;
+  unexplained?: string;
+}
+
+export interface ReconciledBalancesOut {
+  bank?: string;
+  ledger?: string;
+  difference?: string;
+  only_at_bank?: string;
+  only_in_ledger?: string;
+  dated_later?: string;
+  unexplained?: string;
+}
+
+export interface ReconciliationSummary {
+  account: string;
+  ledger: string;
+  money_in: number;
+  balances: ReconciledBalances | null;
+  applied: AppliedCounts | null;
+}
+
+export interface ReconciliationSummaryOut {
+  account?: string;
+  ledger?: string;
+  money_in?: number;
+  balances?: ReconciledBalancesOut | null;
+  applied?: AppliedCountsOut | null;
+}
+
+export interface RefusedLine {
+  line: number;
+  result: string;
+  message: string;
+}
+
+export interface RefusedLineOut {
+  line?: number;
+  result?: string;
+  message?: string;
 }
 
 export interface ReportRow<N = string> {
@@ -2266,6 +2412,34 @@ export interface TypeTotalOut {
   closing?: string;
 }
 
+export interface UnmatchedLine {
+  line: number;
+  date?: string;
+  amount: string;
+  text: string;
+  doubt?: string;
+}
+
+export interface UnmatchedLineOut {
+  line?: number;
+  date?: string;
+  amount?: string;
+  text?: string;
+  doubt?: string;
+}
+
+export interface UnmatchedTransfer {
+  transfer: string;
+  date: string;
+  amount: string;
+}
+
+export interface UnmatchedTransferOut {
+  transfer?: string;
+  date?: string;
+  amount?: string;
+}
+
 export interface UpdateAccount<N = string> {
   account: string;
   handle: N;
@@ -2332,12 +2506,14 @@ export interface WatchBalancesResponseOut {
 
 export interface AccountingDefinition extends ServiceDefinition {
   ClosePeriod: MethodDefinition<ClosePeriodRequestOut, ClosePeriodResponse>;
+  ExportJournal: MethodDefinition<ExportJournalRequestOut, JournalChunk>;
   GetBalanceProof: MethodDefinition<GetBalanceProofRequestOut, GetBalanceProofResponse>;
   GetChart: MethodDefinition<GetChartRequestOut, ChartResponse>;
   GetReport: MethodDefinition<GetReportRequestOut, GetReportResponse>;
   GetTotals: MethodDefinition<GetTotalsRequestOut, GetTotalsResponse>;
   ListClosedPeriods: MethodDefinition<ListClosedPeriodsRequestOut, ListClosedPeriodsResponse>;
   ListLedgers: MethodDefinition<ListLedgersRequestOut, ListLedgersResponse>;
+  Reconcile: MethodDefinition<ReconcileRequestOut, ReconcileResponse>;
   SetChart: MethodDefinition<SetChartRequestOut, ChartResponse>;
 }
 
@@ -2374,6 +2550,7 @@ export interface Messages {
   'ledger.v1.Account': MessageTypeDefinition<AccountOut, Account>;
   'ledger.v1.AccountSpec': MessageTypeDefinition<AccountSpecOut, AccountSpec>;
   'ledger.v1.AccountUpdate': MessageTypeDefinition<AccountUpdateOut, AccountUpdate>;
+  'ledger.v1.AppliedCounts': MessageTypeDefinition<AppliedCountsOut, AppliedCounts>;
   'ledger.v1.Balance': MessageTypeDefinition<BalanceOut, Balance>;
   'ledger.v1.BatchCallsRequest': MessageTypeDefinition<BatchCallsRequestOut, BatchCallsRequest>;
   'ledger.v1.BatchCallsResponse': MessageTypeDefinition<BatchCallsResponseOut, BatchCallsResponse>;
@@ -2408,6 +2585,7 @@ export interface Messages {
   'ledger.v1.DryRunRequest': MessageTypeDefinition<DryRunRequestOut, DryRunRequest>;
   'ledger.v1.DryRunResponse': MessageTypeDefinition<DryRunResponseOut, DryRunResponse>;
   'ledger.v1.ExpireHold': MessageTypeDefinition<ExpireHoldOut, ExpireHold>;
+  'ledger.v1.ExportJournalRequest': MessageTypeDefinition<ExportJournalRequestOut, ExportJournalRequest>;
   'ledger.v1.FinishCrossings': MessageTypeDefinition<FinishCrossingsOut, FinishCrossings>;
   'ledger.v1.FollowUpRequest': MessageTypeDefinition<FollowUpRequestOut, FollowUpRequest>;
   'ledger.v1.GetAccountRequest': MessageTypeDefinition<GetAccountRequestOut, GetAccountRequest>;
@@ -2437,6 +2615,7 @@ export interface Messages {
   'ledger.v1.GroupResult': MessageTypeDefinition<GroupResultOut, GroupResult>;
   'ledger.v1.Hold': MessageTypeDefinition<HoldOut, Hold>;
   'ledger.v1.ItemResult': MessageTypeDefinition<ItemResultOut, ItemResult>;
+  'ledger.v1.JournalChunk': MessageTypeDefinition<JournalChunkOut, JournalChunk>;
   'ledger.v1.Label': MessageTypeDefinition<LabelOut, Label>;
   'ledger.v1.LabelChange': MessageTypeDefinition<LabelChangeOut, LabelChange>;
   'ledger.v1.LabelTransfer': MessageTypeDefinition<LabelTransferOut, LabelTransfer>;
@@ -2457,6 +2636,7 @@ export interface Messages {
   'ledger.v1.ListedTransfer': MessageTypeDefinition<ListedTransferOut, ListedTransfer>;
   'ledger.v1.LogRecord': MessageTypeDefinition<LogRecordOut, LogRecord>;
   'ledger.v1.LoggedCondition': MessageTypeDefinition<LoggedConditionOut, LoggedCondition>;
+  'ledger.v1.MatchedLine': MessageTypeDefinition<MatchedLineOut, MatchedLine>;
   'ledger.v1.OpenAccount': MessageTypeDefinition<OpenAccountOut, OpenAccount>;
   'ledger.v1.OpenAccountResult': MessageTypeDefinition<OpenAccountResultOut, OpenAccountResult>;
   'ledger.v1.OpenAccountsRequest': MessageTypeDefinition<OpenAccountsRequestOut, OpenAccountsRequest>;
@@ -2466,6 +2646,11 @@ export interface Messages {
   'ledger.v1.PointInTime': MessageTypeDefinition<PointInTimeOut, PointInTime>;
   'ledger.v1.Proposal': MessageTypeDefinition<ProposalOut, Proposal>;
   'ledger.v1.ReadPosition': MessageTypeDefinition<ReadPositionOut, ReadPosition>;
+  'ledger.v1.ReconcileRequest': MessageTypeDefinition<ReconcileRequestOut, ReconcileRequest>;
+  'ledger.v1.ReconcileResponse': MessageTypeDefinition<ReconcileResponseOut, ReconcileResponse>;
+  'ledger.v1.ReconciledBalances': MessageTypeDefinition<ReconciledBalancesOut, ReconciledBalances>;
+  'ledger.v1.ReconciliationSummary': MessageTypeDefinition<ReconciliationSummaryOut, ReconciliationSummary>;
+  'ledger.v1.RefusedLine': MessageTypeDefinition<RefusedLineOut, RefusedLine>;
   'ledger.v1.ReportRow': MessageTypeDefinition<ReportRowOut, ReportRow>;
   'ledger.v1.ReportWebhook': MessageTypeDefinition<ReportWebhookOut, ReportWebhook>;
   'ledger.v1.ReserveCrossing': MessageTypeDefinition<ReserveCrossingOut, ReserveCrossing>;
@@ -2505,6 +2690,8 @@ export interface Messages {
   'ledger.v1.TransferResult': MessageTypeDefinition<TransferResultOut, TransferResult>;
   'ledger.v1.TransferView': MessageTypeDefinition<TransferViewOut, TransferView>;
   'ledger.v1.TypeTotal': MessageTypeDefinition<TypeTotalOut, TypeTotal>;
+  'ledger.v1.UnmatchedLine': MessageTypeDefinition<UnmatchedLineOut, UnmatchedLine>;
+  'ledger.v1.UnmatchedTransfer': MessageTypeDefinition<UnmatchedTransferOut, UnmatchedTransfer>;
   'ledger.v1.UpdateAccount': MessageTypeDefinition<UpdateAccountOut, UpdateAccount>;
   'ledger.v1.UpdateAccountsRequest': MessageTypeDefinition<UpdateAccountsRequestOut, UpdateAccountsRequest>;
   'ledger.v1.UpdateAccountsResponse': MessageTypeDefinition<UpdateAccountsResponseOut, UpdateAccountsResponse>;

@@ -19,17 +19,21 @@ export class ValidationErrors {
     this.add(line, message);
   }
 
-  throwIfAny(): void {
-    if (this.count === 0) return;
+  /** Lists the first errors, each on a new line. Returns an empty text if there are none. */
+  list(maxShown: number): string {
     const shown = this.kept
       .sort((a, b) => a.line - b.line)
-      .slice(0, MAX_SHOWN)
+      .slice(0, maxShown)
       .map(({ line, message }) => `\n  line ${line}: ${message}`);
-    const more = this.count > MAX_SHOWN ? `\n  and ${this.count - MAX_SHOWN} more` : '';
+    return shown.join('') + (this.count > maxShown ? `\n  and ${this.count - maxShown} more` : '');
+  }
+
+  throwIfAny(): void {
+    if (this.count === 0) return;
     const advice =
       this.firstMismatch === undefined
         ? '--row-by-row imports the other rows anyway'
         : 'The file does not add up; --ignore-balances imports it anyway';
-    throw new Refused('file_has_mistakes', `${shown.join('')}${more}\nNothing was done and no id was used. ${advice}`);
+    throw new Refused('file_has_mistakes', `${this.list(MAX_SHOWN)}\nNothing was done and no id was used. ${advice}`);
   }
 }

@@ -2,6 +2,7 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
 import { LedgerClient } from '../../src/client';
 import { ledger } from '../cli/ledger/run-command';
 import { ClusterProcess, STEADY } from '../support/cluster-process';
@@ -36,6 +37,12 @@ describe.each([
       ...(body && { method: 'POST', body: JSON.stringify(body) }),
       headers: key ? { authorization: `Bearer ${key}` } : {},
     });
+    return { status: response.status, ...((await response.json()) as any) };
+  };
+
+  const upload = async (path: string, body: string | Buffer) => {
+    const url = `http://${cluster.node(nodes - 1).addresses.http}/api/v1/accounts/${path}`;
+    const response = await fetch(url, { method: 'POST', body: new Uint8Array(Buffer.from(body)) });
     return { status: response.status, ...((await response.json()) as any) };
   };
 
@@ -175,6 +182,16 @@ describe.each([
     expect(check(stdout.replace(/(balance Assets:Bank:Eur {2}-?)/, '$11')).status).toBe(1);
   });
 
+  test('HTTP and the client export the same journal, and refuse an unknown format before any text', async () => {
+    const url = `http://${cluster.node(nodes - 1).addresses.http}/api/v1/ledgers/EUR/journal?to=2024-03-01&format=`;
+    let text = '';
+    for await (const part of client.accounting.journal('EUR', 'hledger', { to: MARCH })) text += part;
+    expect(text).toMatch(/^decimal-mark[^]*\n2024-02-\d\d closing balances\n( .* = .*\n)+$/);
+    expect(await (await fetch(`${url}hledger`)).text()).toBe(text);
+    expect(await http('ledgers/EUR/journal?format=qif')).toMatchObject({ status: 400, code: 'filter_invalid' });
+    await expect(client.accounting.journal('CHF', 'hledger').next()).rejects.toMatchObject({ reason: 'LEDGER_NOT_FOUND' });
+  });
+
   test('a period that is closed under load never changes, and its balances can be proven', async () => {
     let isClosed = false;
     const writers = Array.from({ length: 8 }, async () => {
@@ -274,6 +291,43 @@ describe.each([
     });
   });
 
+  test('an upload over HTTP is booked once, even after a run whose bookings were refused', async () => {
+    await client.openAccounts([{ name: 'till', ledger: 'EUR', minBalance: null }, { name: 'float', ledger: 'EUR' }]);
+    const rows = Array.from({ length: 1200 }, (_, i) => `02.05.2024;Sale ${i};1,00`);
+    const statement = gzipSync(['Tag;Text;Betrag', ...rows].join('\n'));
+    const options = JSON.stringify({ dates: 'dmy', map: { effective_time: 'Tag', metadata_text: 'Text', amount: 'Betrag' } });
+    const path = `till/reconcile?apply=true&book=float&money_in=credit&options=${encodeURIComponent(options)}`;
+    await client.transfer({ debitAccount: 'costs', creditAccount: 'float', amount: '1198' });
+    const first = await upload(path, statement);
+    expect(first).toMatchObject({
+      status: 200,
+      applied: { labelled: 0, booked: 1198 },
+      refused: [{ result: 'insufficient_funds' }, { result: 'insufficient_funds' }],
+      only_at_bank: [{ date: '2024-05-02', amount: '1.00' }, {}],
+      only_in_ledger: [],
+    });
+    expect(first.matched).toHaveLength(1198);
+    await client.transfer({ debitAccount: 'costs', creditAccount: 'float', amount: '10' });
+    expect(await upload(path, statement)).toMatchObject({ applied: { booked: 2 }, refused: [], balances: { ledger: '1200.00' } });
+  });
+
+  if (partitions === 1) {
+    test.each([
+      ['no bytes', '', () => '', 400, 'statement_unreadable'],
+      ['broken gzip', '', () => gzipSync('Date,Amount\n').subarray(0, 15), 400, 'statement_unreadable'],
+      ['broken zip', '', () => 'PK\x03\x04', 400, 'statement_unreadable'],
+      ['a path as its profile', `?profile=${__filename}`, () => 'Date,Amount\n', 400, 'statement_unreadable'],
+      ['a wrong sum', '', () => 'Date,Amount,Balance\n2024-05-01,1,1\n2024-05-02,1,5\n', 400, 'file_has_mistakes'],
+      ['too many rows', '', () => `Date,Amount\n${'2024-05-01,1\n'.repeat(202_000)}`, 400, 'statement_too_large'],
+      ['too much when unpacked', '', () => Buffer.concat(Array(129).fill(gzipSync(Buffer.alloc(2 ** 20)))), 400, 'statement_too_large'],
+      ['too many bytes', '', () => Buffer.alloc(15 * 2 ** 20 + 1), 413, 'body_too_large'],
+      ['book without apply', '?book=costs', () => 'Date,Amount\n', 400, 'filter_invalid'],
+    ])('an upload with %s is refused', async (_, query, body, status, code) => {
+      const refusal = await upload(`till/reconcile${query}`, body());
+      expect(refusal).toMatchObject({ status, code, message: expect.not.stringContaining('ledger-job-') });
+    });
+  }
+
   test('a tenant gets sums and proofs of its own accounts only, and cannot change the books', async () => {
     const root = await client.createAccessKey('root');
     const admin = await LedgerClient.connect({ addresses: cluster.addresses, accessToken: root, timeoutMs: 120_000 });
@@ -298,6 +352,7 @@ describe.each([
       'reports/income?ledger=EUR&prefix=sellers:1',
       'reports/trial-balance?ledger=EUR',
       'ledgers/EUR/periods',
+      'ledgers/EUR/journal?format=hledger',
       'accounts/costs/balance/proof',
     ];
     for (const path of foreign) expect([path, await statusOf(path)]).toEqual([path, 403]);

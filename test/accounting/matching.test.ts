@@ -1,4 +1,4 @@
-import { match } from '../../src/cli/ledger/reconcile/matching';
+import { match } from '../../src/service/reconciliation/matching';
 import { SeededRandom } from '../support/seeded-random';
 import { testSeed } from '../support/test-seed';
 

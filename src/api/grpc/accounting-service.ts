@@ -12,6 +12,7 @@ import { readTotals } from '../../service/accounting/totals';
 import { type CallContext } from '../../service/call-context';
 import { invalid } from '../../service/errors';
 import { type Read } from '../../service/ledger/reads';
+import { accountingStreams } from './accounting-streams';
 import { type GrpcApi } from './grpc-api';
 import { parsePoint, parseTimeBasis, parseTimestamp } from './history-calls';
 import { decodeConsistency } from './ledger-codec';
@@ -19,6 +20,7 @@ import { decodeConsistency } from './ledger-codec';
 export function accountingService(api: GrpcApi): UntypedServiceImplementation {
   const { node } = api;
   return {
+    ...accountingStreams(api),
     ListLedgers: api.unary('ListLedgers', (request: wire.ListLedgersRequest, context) =>
       ledgers(api, request, context),
     ),

@@ -77,7 +77,7 @@ function describeDefault(schema: z.core.JSONSchema.BaseSchema): void {
 }
 
 function operationOf(route: Route): object {
-  const { id, summary, body, idempotencyKey } = route;
+  const { id, summary, body, file, idempotencyKey } = route;
   const parameters = [...pathParameters(route), ...queryParameters(route), ...headerParameters(route)];
   const responses: Record<string, object> = Object.fromEntries(commonErrors(route).map((code) => [code, COMMON_ERROR]));
   for (const [status, response] of Object.entries(route.responses)) {
@@ -96,7 +96,7 @@ function operationOf(route: Route): object {
     summary,
     description,
     ...(parameters.length > 0 && { parameters }),
-    requestBody,
+    requestBody: file ? { required: true, description: file.description, content: { 'application/octet-stream': {} } } : requestBody,
     responses,
   };
 }
@@ -140,8 +140,8 @@ function responseOf(response: Responses[number]): object {
 }
 
 /** Returns the statuses of the errors that do not depend on what the handler does. */
-function commonErrors({ callClass, queryNames, body }: Route): number[] {
+function commonErrors({ callClass, queryNames, body, file }: Route): number[] {
   if (callClass === 'health') return [];
   const admission = callClass === 'public' ? [429] : [401, 403, 429, 503, 504];
-  return [...(queryNames ? [400] : []), ...(body ? [413] : []), ...admission];
+  return [...(queryNames ? [400] : []), ...(body || file ? [413] : []), ...admission];
 }

@@ -20,6 +20,7 @@ import { ANY_PARAMETERS, type QueryNames } from './query';
 import { type Reply } from './reply';
 import { type RequestBody } from './request-body';
 import { type ErrorBody, type Json } from './schemas';
+import { type StreamedReply } from './streamed-reply';
 
 /** The dependencies that all handlers of a server share. */
 export interface Services {
@@ -41,6 +42,8 @@ export interface HttpRequest<Body = unknown, Params = object> extends CallContex
   readonly body: Body;
   /** The body as it was sent, without defaults. */
   readonly json: JsonObject;
+  /** The bytes of the body, for a route that takes a file. */
+  readonly file: Buffer;
   /** The `Last-Event-ID` header, which an event reader sends when it reconnects. */
   readonly lastEventId: string | undefined;
   /** The `Idempotency-Key` header, for routes that accept it. */
@@ -56,11 +59,11 @@ export interface HttpRequest<Body = unknown, Params = object> extends CallContex
 export type Responses = Readonly<Record<number, string | readonly [string, ...(z.ZodType | string)[]]>>;
 
 type BodiesOf<Response> = Response extends readonly (infer Form)[] ? Json<Extract<Form, z.ZodType>> : never;
-type ReplyOf<R> = Reply<BodiesOf<R[keyof R]> | Json<typeof ErrorBody> | string> | EventReply;
+type ReplyOf<R> = Reply<BodiesOf<R[keyof R]> | Json<typeof ErrorBody> | string> | EventReply | StreamedReply;
 type ParamNames<Call> = Call extends `${string}{${infer Name}}${infer Rest}` ? Name | ParamNames<Rest> : never;
 export type Method = 'GET' | 'POST' | 'PATCH' | 'DELETE';
 
-export interface RouteDefinition<Body = unknown, Params = object, R = Responses, Result = Reply | EventReply> {
+export interface RouteDefinition<Body = unknown, Params = object, R = Responses, Result = Reply | EventReply | StreamedReply> {
   /** The `operationId` in OpenAPI. A route without one is left out of that document. */
   readonly id?: string;
   readonly summary: string;
@@ -70,6 +73,8 @@ export interface RouteDefinition<Body = unknown, Params = object, R = Responses,
   /** The query parameters. Others are refused, and only an array may be given several times. */
   readonly query?: Readonly<Record<string, z.ZodType>> | typeof ANY_PARAMETERS;
   readonly body?: RequestBody<Body>;
+  /** Set instead of `body` if the body is a file, which has its own size limit. */
+  readonly file?: { readonly description: string; readonly maxBytes: number };
   /** Maximum number of items in a list in the body, if that is more than the batch limit. */
   readonly maxItems?: number;
   /**

@@ -9,7 +9,7 @@ import { type ConnectionCaller } from '../../security/connection-caller';
 import type { LiveCertificates } from '../../security/live-certificates';
 import { type Budget, budgetOf } from '../../service/deadline';
 import { truncateEcho } from '../../service/text/echoed-text';
-import { type ApiError, toApiError, type OnUnexpectedError, shuttingDown } from '../../service/errors';
+import { ApiError, toApiError, type OnUnexpectedError, shuttingDown } from '../../service/errors';
 import { type Lease } from '../../service/limits/lease';
 import { Limiter } from '../../service/limits/limiter';
 import { DEFAULT_LIMITS, type Limits } from '../../group/limits';
@@ -32,6 +32,7 @@ import { ROUTES } from './routes';
 import { addTls } from './tls';
 import { MetricsHistory } from '../../service/cluster/metrics-history';
 import { type Backend } from '../../service/backend';
+import { sendParts, type StreamedReply } from './streamed-reply';
 
 /** How long a caller may take to send its headers, and to send its whole request. */
 const HEADERS_TIMEOUT_MS = 10_000;
@@ -111,8 +112,8 @@ export function createHttpServer(node: Backend, options: HttpServerOptions): Htt
   };
 }
 
-/** An EventReply with the lease that counts its buffers. */
-type LeasedEvents = EventReply & { readonly lease: Lease; readonly access: Access };
+/** A reply that is sent over time, with the lease that counts its buffers. */
+type Leased<T = EventReply | StreamedReply> = T & { readonly lease: Lease; readonly access: Access };
 
 class HttpApi {
   readonly sockets: ClientSockets;
@@ -160,9 +161,10 @@ class HttpApi {
     for (const [name, value] of Object.entries(this.cors.headersFor(request))) response.setHeader(name, value);
     const { connection, caller } = this.sockets.of(response);
     const limited = new LimitedRequest(request, response, connection, this.limiter);
-    const onReply = async (reply: Reply | LeasedEvents): Promise<void> => {
+    const onReply = async (reply: Reply | Leased): Promise<void> => {
       try {
         if ('follow' in reply) await this.stream(reply, request, response);
+        else if ('parts' in reply) await this.respondInParts(reply, limited);
         else this.respond(reply, limited);
       } catch (error) {
         // This is reached only if the reply cannot be written, which makes the connection unusable.
@@ -181,12 +183,35 @@ class HttpApi {
 
   /** Refuses a body whose declared size is too large before the caller sends it (RFC 9110, 10.1.1). */
   serveAfterContinue(request: IncomingMessage, response: ServerResponse): void {
-    if ((declaredBodyBytes(request) ?? 0) > this.limits.bodyBytes) {
+    const limit = this.bodyLimit(request);
+    if ((declaredBodyBytes(request) ?? 0) > limit) {
       response.setHeader('Connection', 'close');
-      send(response, errorReply(bodyTooLarge(this.limits.bodyBytes)));
+      send(response, errorReply(bodyTooLarge(limit)));
       return;
     }
     this.serve(request, response, true);
+  }
+
+  /** A request that matches no route has the general limit, and `handle` reports its error. */
+  private bodyLimit({ method = '', url = '' }: IncomingMessage): number {
+    try {
+      return this.router.match(method, url).route.file?.maxBytes ?? this.limits.bodyBytes;
+    } catch (error) {
+      if (error instanceof ApiError) return this.limits.bodyBytes;
+      throw error;
+    }
+  }
+
+  private async respondInParts(reply: Leased<StreamedReply>, limited: LimitedRequest): Promise<void> {
+    const { request, response } = limited;
+    try {
+      await sendParts(reply, response, this.stop.signal);
+    } catch (error) {
+      const apiError = toApiError(error, describeRequest(request), this.options.onUnexpectedError);
+      // Once the status is sent, only a missing end of the body can tell the reader that it is incomplete.
+      if (response.headersSent) response.destroy();
+      else this.respond(errorReply(apiError, errorHeaders(apiError)), limited);
+    }
   }
 
   private respond(reply: Reply, limited: LimitedRequest): void {
@@ -194,7 +219,7 @@ class HttpApi {
     if (this.stopping || (limited.isBodyConsumed && !request.complete)) response.setHeader('Connection', 'close');
     if (!limited.isBodyConsumed && limited.bodyBytes !== 0) {
       // Closing the connection while the body is still arriving could destroy the refusal before the caller reads it.
-      limited.discardBody(this.limits.bodyBytes).catch(() => {
+      limited.discardBody(this.bodyLimit(request)).catch(() => {
         if (!request.complete) request.socket.destroy();
       });
     }
@@ -202,7 +227,7 @@ class HttpApi {
   }
 
   /** Resolves when the stream ends: the reader has disconnected, the server is closing, or an error occurred. */
-  private async stream(reply: LeasedEvents, request: IncomingMessage, response: ServerResponse): Promise<void> {
+  private async stream(reply: Leased<EventReply>, request: IncomingMessage, response: ServerResponse): Promise<void> {
     if (request.method === 'HEAD') {
       response.writeHead(200, EVENT_HEADERS).end();
       return;
@@ -231,7 +256,7 @@ class HttpApi {
     limited: LimitedRequest,
     connection: ConnectionCaller,
     awaitsContinue: boolean,
-  ): Promise<Reply | LeasedEvents> {
+  ): Promise<Reply | Leased> {
     const { request, response } = limited;
     let match: Match | Reply;
     try {
@@ -247,13 +272,13 @@ class HttpApi {
     const admission = this.options.admission.admit(route.call, credentials, route.permission);
     const { access, lease } = await limited.admit(route.callClass, admission);
     if (awaitsContinue) response.writeContinue();
-    const bytes = await limited.readBody(lease, this.limits.bodyBytes);
+    const bytes = await limited.readBody(lease, route.file?.maxBytes ?? this.limits.bodyBytes);
     if (route.queryNames) {
       refuseUnknownParameters(query, route.queryNames);
       refuseLongParameters(Object.entries(params));
       refuseLongParameters(query);
     }
-    await limited.reserveItems(lease, bytes, route.maxItems);
+    if (!route.file) await limited.reserveItems(lease, bytes, route.maxItems);
     // Recheck access, because a caller could delay its body until its credentials or permissions have been revoked.
     access.revalidate();
     if (this.stopping && !READ_METHODS.has(request.method ?? '')) throw shuttingDown();
@@ -275,6 +300,7 @@ class HttpApi {
           lastEventId,
           idempotencyKey,
           json,
+          file: bytes,
           body,
           lease,
           caller,
@@ -287,6 +313,8 @@ class HttpApi {
         services,
       );
     });
+    // The parts are authorized as they are made.
+    if ('parts' in reply) return { ...reply, lease, access };
     await access.checkBeforeResponse();
     return 'follow' in reply ? { ...reply, lease, access } : limited.encode(reply);
   }

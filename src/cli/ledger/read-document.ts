@@ -1,4 +1,4 @@
-/** Reads a small text document, such as JSON or YAML, from a file or from standard input. */
+/** Reads a whole document from a file or from standard input. */
 import { createReadStream } from 'node:fs';
 import { reasonOf } from '../../platform/error-text';
 import { decodeJson } from '../../service/text/json-text';
@@ -11,7 +11,7 @@ const MAX_BYTES = 8 * 1024 * 1024;
  * @param command the name of the command, with which error messages begin
  * @param file a path, or "-" for standard input
  */
-export async function readDocument(terminal: Terminal, command: string, file: string): Promise<string> {
+export async function readBytes(terminal: Terminal, command: string, file: string, maxBytes: number): Promise<Buffer> {
   const name = file === '-' ? 'stdin' : file;
   const parts: Buffer[] = [];
   let bytes = 0;
@@ -20,15 +20,21 @@ export async function readDocument(terminal: Terminal, command: string, file: st
     for await (const part of source) {
       const piece = Buffer.from(part);
       bytes += piece.length;
-      if (bytes > MAX_BYTES) break;
+      if (bytes > maxBytes) break;
       parts.push(piece);
     }
   } catch (error) {
     throw new UsageError(`${command}: ${name}: ${reasonOf(error)}`);
   }
-  if (bytes > MAX_BYTES) throw new UsageError(`${command}: ${name} has more than ${MAX_BYTES} bytes`);
+  if (bytes > maxBytes) throw new UsageError(`${command}: ${name} has more than ${maxBytes} bytes`);
+  return Buffer.concat(parts);
+}
+
+/** Like `readBytes`, for a small text such as JSON or YAML. */
+export async function readDocument(terminal: Terminal, command: string, file: string): Promise<string> {
+  const bytes = await readBytes(terminal, command, file, MAX_BYTES);
   try {
-    return decodeJson(Buffer.concat(parts));
+    return decodeJson(bytes);
   } catch (error) {
     throw new UsageError(`${command}: ${reasonOf(error)}`);
   }

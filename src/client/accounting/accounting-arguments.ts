@@ -1,12 +1,15 @@
 /** The shapes of the arguments of `client.accounting`. */
 import { ACCOUNT_TYPES } from '../../ledger/accounting/chart';
 import { COMMON_OPTION_FIELDS, flag, limit, name, optionsOf, pointInTime, text, time, uint32 } from '../arguments';
-import { listOf, objectOf, oneOf } from '../shape';
+import { listOf, objectOf, oneOf, plain } from '../shape';
 import { type ReadOptions } from '../types';
 import {
   type BalanceProofOptions,
   type ChartEntryInput,
   type ChartInput,
+  type FileOptions,
+  type JournalOptions,
+  type ReconcileOptions,
   type ReportOptions,
   type TotalsOptions,
 } from './accounting-types';
@@ -38,3 +41,21 @@ export const balanceProofOptions = optionsOf<BalanceProofOptions & ReadOptions>(
   ...COMMON_OPTION_FIELDS,
   before: time,
 });
+
+const isObject = (value: unknown): boolean => typeof value === 'object' && value !== null && !Array.isArray(value);
+
+export const reconcileOptions = optionsOf<ReconcileOptions & ReadOptions>({
+  ...COMMON_OPTION_FIELDS,
+  days: uint32,
+  moneyIn: oneOf('debit', 'credit'),
+  apply: flag,
+  book: name,
+  profile: plain<string | FileOptions>('a name or an object', (value) => typeof value === 'string' || isObject(value)),
+  fileOptions: plain<FileOptions>('an object', isObject),
+  format: oneOf('csv', 'ndjson'),
+  sheet: name,
+  deriveIds: name,
+});
+
+export const journalFormat = oneOf('hledger', 'beancount');
+export const journalOptions = optionsOf<JournalOptions>({ ...COMMON_OPTION_FIELDS, from: time, to: time });

@@ -107,3 +107,68 @@ export interface BalanceProofOptions extends CallOptions {
   /** The end of a closed period. Default: the newest one. */
   readonly before?: number;
 }
+
+/** Options of `ledger import` by the names of their flags, such as `{ dates: 'dmy', map: { amount: 'Betrag' } }`. */
+export type FileOptions = Readonly<Record<string, unknown>>;
+
+/** The timeout limits the search for a working server. The server limits the reconciliation itself. */
+export interface ReconcileOptions extends CallOptions {
+  /** How many days apart a line and a transfer may be to match by amount. Default: 3. */
+  readonly days?: number;
+  /** The side on which the account books money that comes in. Default: the side on which more lines match. */
+  readonly moneyIn?: 'debit' | 'credit';
+  /** Whether to store the matches as labels. */
+  readonly apply?: boolean;
+  /** With `apply`: the account against which lines without a candidate are booked. */
+  readonly book?: string;
+  /** The name of a built-in profile, or the content of a profile file. */
+  readonly profile?: string | FileOptions;
+  /** These override the profile. */
+  readonly fileOptions?: FileOptions;
+  readonly format?: 'csv' | 'ndjson';
+  readonly sheet?: string;
+  readonly deriveIds?: string;
+}
+
+export interface StatementLine {
+  /** The line number in the file. */
+  readonly line: number;
+  /** The day in UTC, such as 2026-11-30. */
+  readonly date: string | null;
+  readonly amount: string;
+  readonly text: string;
+}
+
+/** Amounts are positive for money that the bank received. */
+export interface Reconciliation {
+  readonly account: string;
+  readonly ledger: string;
+  readonly moneyIn: 'debit' | 'credit';
+  readonly matched: readonly (StatementLine & { readonly transfer: string; readonly by: 'earlier' | 'reference' | 'amount' })[];
+  readonly onlyAtBank: readonly (StatementLine & { readonly doubt: 'several_candidates' | 'amount_differs' | null })[];
+  readonly onlyInLedger: readonly { readonly transfer: string; readonly date: string; readonly amount: string }[];
+  readonly balances: {
+    /** The closing balance of the statement, if it has one. */
+    readonly bank: string | null;
+    /** The account's balance at the end of the statement's last day. */
+    readonly ledger: string;
+    readonly difference: string | null;
+    readonly onlyAtBank: string;
+    readonly onlyInLedger: string;
+    /** The sum of the matched transfers that are dated after the statement. */
+    readonly datedLater: string;
+    /** The part of the difference that is from before the statement. */
+    readonly unexplained: string | null;
+  };
+  /** Null without `apply`. */
+  readonly applied: { readonly labelled: number; readonly booked: number } | null;
+  /** The lines that could not be labelled or booked. */
+  readonly refused: readonly { readonly line: number; readonly result: string; readonly message: string }[];
+}
+
+export interface JournalOptions extends ReadOptions {
+  /** The first effective time. Earlier transfers become opening balances. */
+  readonly from?: number;
+  /** The effective time before which the journal ends. */
+  readonly to?: number;
+}

@@ -1,3 +1,4 @@
+import { StringDecoder } from 'node:string_decoder';
 import { ACCOUNT_TYPES, type AccountType } from '../../ledger/accounting/chart';
 import { type BalanceProof, type SignedSeal } from '../../proof/balance-proof';
 import * as wire from '../../proto/ledger-v1';
@@ -15,13 +16,18 @@ import {
   type ChartInput,
   type ChartView,
   type ClosedPeriod,
+  type JournalOptions,
   type LedgerInfo,
+  type ReconcileOptions,
+  type Reconciliation,
   type Report,
   type ReportOptions,
   type ReportRow,
   type Totals,
   type TotalsOptions,
 } from './accounting-types';
+import { finiteStream } from './finite-stream';
+import { reconcileRequest, reconciliationOf } from './reconciliation-messages';
 
 const ACCOUNTING = clientDefinition('ledger.v1.Accounting');
 const NO_LIMIT = 'none';
@@ -33,7 +39,7 @@ interface AccountingHost {
   readonly timed: <T extends CallOptions>(shape: ObjectShape<T>, options: CallOptions) => Timed<T>;
 }
 
-/** Charts of accounts, totals, reports and closed periods. Get it as `client.accounting`. See docs/accounting.md. */
+/** Charts of accounts, totals, reports, closed periods, reconciliation and journals. Get it as `client.accounting`. See docs/accounting.md. */
 export class Accounting {
   /** @internal */
   constructor(private readonly host: AccountingHost) {}
@@ -195,6 +201,60 @@ export class Accounting {
       server.unary(ACCOUNTING.GetBalanceProof, request, time),
     );
     return { ...proof, index: Number(proof.index), seal: signedSeal(present(proof.seal)) };
+  }
+
+  /**
+   * Matches a bank statement to the transfers of an account, and explains the difference between their closing balances.
+   * It changes nothing without `apply`, and is safe to repeat.
+   *
+   * @param file the content of a file in any format that `ledger import` reads
+   * @example
+   * const statement = 'Date,Description,Amount\n2026-11-03,Order 1234,100.00\n';
+   * const { matched, onlyAtBank, balances } = await client.accounting.reconcile('bank:eur', statement);
+   */
+  async reconcile(account: string, file: string | Uint8Array, options: ReconcileOptions = {}): Promise<Reconciliation> {
+    const given = this.host.timed(shapes.reconcileOptions, options);
+    const request = await reconcileRequest(checked(args.name, account, 'account'), checked(args.value, file, 'file'), given);
+    const { signal, timeoutMs } = given;
+    const plan = { target: 'follower', kind: given.apply ? 'idempotent' : 'read', signal, timeoutMs } as const;
+    const parts = await this.host.caller.call(plan, async (server, connectMs) => {
+      const received: wire.ReconcileResponse[] = [];
+      for await (const part of finiteStream(server, ACCOUNTING.Reconcile, request, { connectMs, signal })) received.push(part);
+      return received;
+    });
+    const { token, offset } = positionOf(parts[0]?.position ?? null);
+    this.host.seen.observe(token, offset);
+    return reconciliationOf(parts);
+  }
+
+  /**
+   * Yields the text of a journal for hledger or Beancount in parts. If it throws after the first part, the journal is
+   * incomplete and has to be exported again.
+   *
+   * @example
+   * for await (const text of client.accounting.journal('EUR', 'hledger')) process.stdout.write(text);
+   */
+  async *journal(ledger: string, format: 'hledger' | 'beancount', options: JournalOptions = {}): AsyncGenerator<string, void, undefined> {
+    const given = this.host.timed(shapes.journalOptions, options);
+    const { from, to, signal, timeoutMs } = given;
+    const request = {
+      ledger: checked(args.name, ledger, 'ledger'),
+      format: checked(shapes.journalFormat, format, 'format'),
+      consistency: this.consistency(given),
+      ...(from !== undefined && { from }),
+      ...(to !== undefined && { to }),
+    };
+    const plan = { target: 'follower', kind: 'read', signal, timeoutMs } as const;
+    const { chunks, first } = await this.host.caller.call(plan, async (server, connectMs) => {
+      const stream = finiteStream(server, ACCOUNTING.ExportJournal, request, { connectMs, signal });
+      return { chunks: stream, first: await stream.next() };
+    });
+    const decoder = new StringDecoder();
+    try {
+      for (let next = first; next.done !== true; next = await chunks.next()) yield decoder.write(next.value.data);
+    } finally {
+      await chunks.return();
+    }
   }
 
   private async report(kind: number, ledger: string, options: ReportOptions): Promise<Report> {

@@ -31,8 +31,33 @@ export const ACCOUNTING = {
     'The account had no posting before the close, so the seal does not contain it.',
     'Its closing balance was zero. Ask for a later close.',
   ],
+  ACCOUNTING_BUSY: [
+    'RESOURCE_EXHAUSTED',
+    'The node is running as many reconciliations and journal exports as it allows.',
+    'Try again when one has ended, or use another node.',
+  ],
+  STATEMENT_UNREADABLE: [
+    'INVALID_ARGUMENT',
+    'The file is not a bank statement that the node can read with these options.',
+    'Follow the message. In the API, a flag such as `--dates dmy` is an entry of `options`.',
+  ],
+  STATEMENT_TOO_LARGE: [
+    'INVALID_ARGUMENT',
+    'The bank statement exceeds a limit of size, memory or time.',
+    'Split it, and reconcile each part.',
+  ],
+  MONEY_IN_REQUIRED: [
+    'INVALID_ARGUMENT',
+    'Neither the matches nor the chart show on which side the account books money that comes in, so nothing was booked.',
+    'Give `money_in`: `debit` for an asset account, and `credit` for one that `ledger import` filled.',
+  ],
+  JOURNAL_TOO_LARGE: [
+    'INVALID_ARGUMENT',
+    'The export of the journal exceeded its limit of memory or time.',
+    'Export a shorter range.',
+  ],
   JOURNAL_DIFFERS: [
-    undefined,
+    'FAILED_PRECONDITION',
     "The transfers of an exported journal do not add up to the ledger's trial balance.",
     'Do not use the journal. Operators: run `ledger-node verify --projection`, and rebuild the projection if it differs.',
   ],

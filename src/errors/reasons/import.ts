@@ -7,9 +7,9 @@ export const IMPORT = {
     'Correct the row and import it again. Its id is still free.',
   ],
   FILE_HAS_MISTAKES: [
-    undefined,
+    'INVALID_ARGUMENT',
     'Some rows of the file are invalid or would be refused. No rows were sent, and no ids were used.',
-    'Correct the listed lines, or use `--row-by-row` to import the other rows anyway.',
+    'Correct the listed lines. `ledger import --row-by-row` imports the other rows anyway.',
   ],
   NAME_TAKEN: [undefined, 'Another user has already signed up with this name.', 'Choose another name.'],
   ROWS_REFUSED: [

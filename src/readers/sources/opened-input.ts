@@ -24,16 +24,28 @@ export async function withInput<T>(
   try {
     const path = file === '-' ? join(folder, 'stdin') : file;
     if (file === '-') await pipeline(stdin, createWriteStream(path), { signal });
-    if (await isZip(path)) {
-      const csv = join(folder, 'sheet.csv');
-      const sheet = await writeSheetAsCsv(path, sheetName, csv, signal);
-      return await use(csv, sheet, folder);
-    }
-    if (sheetName !== undefined) throw new UsageError(`--sheet: ${file} is not a workbook (.xlsx); omit the option`);
-    return await use(path, undefined, folder);
+    const table = await tableOf(path, file, { sheetName, folder, signal });
+    return await use(table.path, table.sheet, folder);
   } finally {
     rmSync(folder, { recursive: true });
   }
+}
+
+/**
+ * Converts a workbook to CSV in `folder`, and leaves any other file as it is.
+ * @param name what error messages call the file
+ */
+export async function tableOf(
+  path: string,
+  name: string,
+  { sheetName, folder, signal }: { readonly sheetName: string | undefined; readonly folder: string; readonly signal: AbortSignal },
+): Promise<{ path: string; sheet: WrittenSheet | undefined }> {
+  if (await isZip(path)) {
+    const csv = join(folder, 'sheet.csv');
+    return { path: csv, sheet: await writeSheetAsCsv(path, sheetName, csv, signal) };
+  }
+  if (sheetName !== undefined) throw new UsageError(`--sheet: ${name} is not a workbook (.xlsx); omit the option`);
+  return { path, sheet: undefined };
 }
 
 async function isZip(path: string): Promise<boolean> {

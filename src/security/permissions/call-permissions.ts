@@ -28,6 +28,7 @@ export const BOTH_ACCOUNTS = on('the debited and the credited account of each tr
 export const READ_ACCOUNTS = on('each account', 'read');
 export const READ_EITHER_ACCOUNT = on('one of the two accounts', 'read');
 export const READ_LIST = on('lists only what the caller may read', 'read');
+export const RECONCILE = on('the account; `apply` also needs `transfer` on the accounts that it changes', 'read');
 export const CHANGE_STREAM = on('the stream', 'admin');
 export const LIST_STREAMS = on(
   'lists only the streams that the caller has a permission for',
@@ -101,6 +102,8 @@ export const CALL_PERMISSIONS: Readonly<Record<string, CallPermission>> = {
   'ledger.v1.Accounting/ClosePeriod': NEW_LEDGERS,
   'ledger.v1.Accounting/ListClosedPeriods': READ_ACCOUNTS,
   'ledger.v1.Accounting/GetBalanceProof': READ_ACCOUNTS,
+  'ledger.v1.Accounting/Reconcile': RECONCILE,
+  'ledger.v1.Accounting/ExportJournal': READ_ACCOUNTS,
 
   'cluster.v1.Cluster/Status': CREDENTIALS,
   'cluster.v1.Cluster/Members': CREDENTIALS,

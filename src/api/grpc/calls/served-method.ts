@@ -7,6 +7,9 @@ import { type CallClass, classOfCall } from '../../../service/limits/limiter';
 /** Streams that keep each request in memory until its response is sent. Other streams consume a request immediately. */
 const ANSWERS_EACH_REQUEST = /\/(SubmitBatches|ProduceStream|DryRunStream|ServerReflectionInfo)$/;
 const READS = /\/(Get\w+|List\w+|Describe\w+|Consume|DryRun|Sql)$/;
+/** The method whose request contains a whole file. */
+const UPLOADS = 'ledger.v1.Accounting/Reconcile';
+const UPLOAD_MESSAGE_BYTES = 16 * 1024 * 1024;
 
 export interface ServedMethod {
   /** The name as it appears in the table of required permissions, such as `log.v1.Log/Produce`. */
@@ -38,7 +41,7 @@ export function servedMethod(definition: MethodDefinition<unknown, unknown>, lim
     answersEachRequest: ANSWERS_EACH_REQUEST.test(path),
     isUnaryRead: !responseStream && READS.test(path),
     // Health and reflection requests contain only a name, so a small limit is enough.
-    maxRequestBytes: needsNoCredentials ? SMALL_MESSAGE_BYTES : limits.messageBytes,
+    maxRequestBytes: needsNoCredentials ? SMALL_MESSAGE_BYTES : name === UPLOADS ? UPLOAD_MESSAGE_BYTES : limits.messageBytes,
     decode: definition.requestDeserialize,
     encode: definition.responseSerialize,
   };

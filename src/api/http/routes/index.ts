@@ -1,6 +1,7 @@
 /** All routes of the HTTP server. */
 import { CHART_ROUTES } from './charts';
 import { PERIOD_ROUTES } from './periods';
+import { RECONCILIATION_ROUTES } from './reconciliation';
 import { REPORT_ROUTES } from './reports';
 import { NOTHING } from '../../../security/permissions/call-permissions';
 import { openApiDocument } from '../openapi';
@@ -35,6 +36,7 @@ export const ROUTES: readonly Route[] = [
   ...CHART_ROUTES,
   ...REPORT_ROUTES,
   ...PERIOD_ROUTES,
+  ...RECONCILIATION_ROUTES,
   ...ACCOUNT_ROUTES,
   ...BALANCE_ROUTES,
   ...HISTORY_ROUTES,

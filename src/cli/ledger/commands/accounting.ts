@@ -1,13 +1,13 @@
 /** The commands for ledgers, charts of accounts, closed periods, journals and reconciliation. */
+import { once } from 'node:events';
 import { type Command } from 'commander';
-import { type ClosedPeriod, sealJson } from '../../../client';
+import { type ClosedPeriod, type JournalOptions, sealJson } from '../../../client';
 import { timeMicros, wholeNumber } from '../arguments';
 import { addReadingOptions } from '../import/import-options';
-import { type JournalOptions } from '../journal/export-journal';
 import { chosenLedger, LEDGER_OPTION } from '../ledger-choice';
 import { timeText } from '../output';
 import { readDocument } from '../read-document';
-import { type ReconcileFlags } from '../reconcile/run-reconcile';
+import { type ReconcileFlags } from '../run-reconcile';
 import { oneOf, type Session } from '../session';
 import { UsageError } from '../terminal';
 
@@ -60,15 +60,20 @@ function addExportCommand(program: Command, session: () => Session): void {
     .option(...LEDGER_OPTION)
     .option('--from <time>', 'first effective time; earlier transfers become opening balances', timeMicros('--from'))
     .option('--to <time>', 'effective time before which the journal ends', timeMicros('--to'))
-    .action(async (flags: Omit<JournalOptions, 'ledger'> & LedgerFlag) => {
-      const { exportJournal } = await import('../journal/export-journal.js');
-      const current = session();
-      if (current.output.json)
-        throw new UsageError('export: --format chooses the output, so --output json is not possible');
-      await current.connected(async (client) =>
-        exportJournal(current, client, { ...flags, ledger: await chosenLedger(client, flags.ledger) }),
-      );
-    });
+    .action((flags: ExportFlags) => exportJournal(session(), flags));
+}
+
+type ExportFlags = LedgerFlag & JournalOptions & { readonly format: 'hledger' | 'beancount' };
+
+async function exportJournal(session: Session, { ledger, format, ...range }: ExportFlags): Promise<void> {
+  if (session.output.json) throw new UsageError('export: --format chooses the output, so --output json is not possible');
+  const { stdout, signal } = session.terminal;
+  await session.connected(async (client) => {
+    const { code } = await chosenLedger(client, ledger);
+    for await (const text of client.accounting.journal(code, format, { ...range, signal })) {
+      if (!stdout.write(text)) await once(stdout, 'drain');
+    }
+  });
 }
 
 function addReconcileCommand(program: Command, session: () => Session): void {
@@ -91,7 +96,7 @@ function addReconcileCommand(program: Command, session: () => Session): void {
     .option('--apply', 'store the matches as labels of the transfers', false)
     .option('--book <account>', 'with --apply: book the lines that have no candidate against this account');
   addReadingOptions(command).action(async (file: string, flags: ReconcileFlags) => {
-    const { runReconcile } = await import('../reconcile/run-reconcile.js');
+    const { runReconcile } = await import('../run-reconcile.js');
     await runReconcile(session(), file, flags);
   });
 }

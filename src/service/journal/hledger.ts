@@ -1,4 +1,4 @@
-import { formatMinor } from '../../../ledger/commands/amounts';
+import { formatMinor } from '../../ledger/commands/amounts';
 import { type JournalEntry, type JournalFormat, type JournalLedger } from './journal-format';
 
 const TYPE_CODES = { asset: 'A', liability: 'L', equity: 'E', income: 'R', expense: 'X' } as const;

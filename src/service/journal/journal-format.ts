@@ -1,5 +1,8 @@
 /** What a journal consists of, independent of the program that reads it. Amounts are debits minus credits, in minor units. */
-import { type AccountType } from '../../../client';
+import { type AccountType } from '../../ledger/accounting/chart';
+
+export const JOURNAL_FORMATS = ['hledger', 'beancount'] as const;
+export type JournalFormatName = (typeof JOURNAL_FORMATS)[number];
 
 export interface JournalLedger {
   readonly code: string;

@@ -1,0 +1,60 @@
+/** The methods of ledger.v1.Accounting whose response is too large for one message. */
+import { type UntypedServiceImplementation } from '@grpc/grpc-js';
+import * as wire from '../../proto/ledger-v1';
+import { invalid } from '../../service/errors';
+import { type JobContext } from '../../service/jobs/job';
+import { exportJournal } from '../../service/journal/export-journal';
+import { DEFAULT_DAYS, reconcile, type ReconciliationPart } from '../../service/reconciliation/reconcile';
+import { type SubscriptionCall, subscriptionStream, writeAndFlush } from './calls/subscription-stream';
+import { type GrpcApi } from './grpc-api';
+import { parseTimestamp } from './history-calls';
+import { decodeConsistency } from './ledger-codec';
+
+/** Well below the 4 MiB limit of a gRPC message. */
+const CHUNK_BYTES = 1024 * 1024;
+const SIDES = [undefined, 'debit', 'credit'] as const;
+
+export function accountingStreams(api: GrpcApi): UntypedServiceImplementation {
+  return {
+    Reconcile: finiteStream(api, 'Reconcile', async function* (request: wire.ReconcileRequest, context) {
+      const { money_in: side, days = DEFAULT_DAYS, profile, options, format, sheet, derive_ids: deriveIds } = request;
+      if (!(side in SIDES)) throw invalid('money_in', 'FILTER_INVALID', `There is no side ${side}.`);
+      const asked = { ...request, days, moneyIn: SIDES[side], reading: { profile, options, format, sheet, deriveIds } };
+      for await (const part of reconcile(api, asked, context)) yield partOut(part);
+    }),
+    ExportJournal: finiteStream(api, 'ExportJournal', async function* (request: wire.ExportJournalRequest, context) {
+      const range = { from: parseTimestamp(request.from, 'from'), to: parseTimestamp(request.to, 'to') };
+      const asked = { ...request, ...range, consistency: decodeConsistency(request.consistency) };
+      for await (const text of exportJournal(api.node, asked, context)) {
+        const bytes = Buffer.from(text);
+        for (let at = 0; at < bytes.length; at += CHUNK_BYTES) yield { data: bytes.subarray(at, at + CHUNK_BYTES) };
+      }
+    }),
+  };
+}
+
+function finiteStream<Request, Response>(
+  api: GrpcApi,
+  name: string,
+  responses: (request: Request, context: JobContext) => AsyncIterable<Response>,
+): (call: SubscriptionCall<Request, Response>) => void {
+  return subscriptionStream<Request, Response>(api, name, async (request, call, signal) => {
+    const context = { ...api.contextOf(call, api.stepBudget(call)), signal };
+    for await (const response of responses(request, context)) {
+      context.access.revalidate();
+      await writeAndFlush(call, response, signal);
+    }
+    call.end();
+  });
+}
+
+function partOut(part: ReconciliationPart): wire.ReconcileResponseOut {
+  if (!('summary' in part)) return { [part.list]: part.rows.map(withoutNulls) };
+  const { money_in: side, balances, applied, account, ledger } = part.summary;
+  const summary = { account, ledger, money_in: SIDES.indexOf(side), balances: withoutNulls(balances), ...(applied && { applied }) };
+  return { summary, position: part.position };
+}
+
+function withoutNulls(fields: object): object {
+  return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== null));
+}

@@ -1,0 +1,123 @@
+/** Reconciliation with a bank statement, and the export of a journal. */
+import { z } from 'zod';
+import { MAX_UPLOAD_BYTES } from '../../../proto/field-limits';
+import { READ_ACCOUNTS, RECONCILE } from '../../../security/permissions/call-permissions';
+import { invalid } from '../../../service/errors';
+import { exportJournal } from '../../../service/journal/export-journal';
+import { JOURNAL_FORMATS } from '../../../service/journal/journal-format';
+import { DEFAULT_DAYS, MAX_DAYS, reconcile, type ReconciliationPart } from '../../../service/reconciliation/reconcile';
+import { parseTime } from '../history-query';
+import { CONSISTENCY, consistencyOf, optionalText, quoted, wholeNumber } from '../query';
+import { route } from '../route';
+import { Decimal, Integer, named, POSITION, Text } from '../schemas';
+
+const SIDES = ['debit', 'credit'] as const;
+const LINE = { line: Integer.describe('The line number in the file.'), date: Text.nullable(), amount: Decimal, text: Text };
+
+export const Reconciliation = named(
+  'Reconciliation',
+  z
+    .object({
+      account: Text,
+      ledger: Text,
+      money_in: z.enum(SIDES).describe('The side of the account on which money that the bank received is booked.'),
+      balances: z.object({
+        bank: Decimal.nullable().describe('The closing balance of the statement, if it has one.'),
+        ledger: Decimal.describe("The balance at the end of the statement's last day."),
+        difference: Decimal.nullable().describe('`bank` minus `ledger`.'),
+        only_at_bank: Decimal,
+        only_in_ledger: Decimal,
+        dated_later: Decimal.describe('The sum of the matched transfers that are dated after the statement.'),
+        unexplained: Decimal.nullable().describe('The part of the difference that is from before the statement.'),
+      }),
+      applied: z.object({ labelled: Integer, booked: Integer }).nullable(),
+      matched: z.array(z.object({ ...LINE, transfer: Text, by: z.enum(['earlier', 'reference', 'amount']) })),
+      only_at_bank: z.array(z.object({ ...LINE, doubt: z.enum(['several_candidates', 'amount_differs']).nullable() })),
+      only_in_ledger: z.array(z.object({ transfer: Text, date: Text, amount: Decimal })),
+      refused: z.array(z.object({ line: Integer, result: Text, message: Text })).describe('The lines that could not be labelled or booked.'),
+      ...POSITION,
+    })
+    .describe('Amounts are positive for money that the bank received.'),
+);
+
+function choice<T extends string>(query: URLSearchParams, name: string, choices: readonly T[]): T | undefined {
+  const given = query.get(name);
+  const chosen = choices.find((one) => one === given);
+  if (given === null || chosen !== undefined) return chosen;
+  throw invalid(name, 'QUERY_INVALID', `${name} must be ${choices.join(' or ')}, not ${quoted(given)}.`);
+}
+
+/** Writes the parts as one JSON object. */
+async function* asJson(parts: AsyncIterable<ReconciliationPart>): AsyncGenerator<string> {
+  let list: string | undefined;
+  for await (const part of parts) {
+    if ('summary' in part) yield JSON.stringify({ ...part.summary, ...part.position }).slice(0, -1);
+    else {
+      const start = part.list === list ? ',' : `${list === undefined ? '' : ']'},"${part.list}":[`;
+      yield start + JSON.stringify(part.rows).slice(1, -1);
+      list = part.list;
+    }
+  }
+  yield ']}';
+}
+
+export const RECONCILIATION_ROUTES = [
+  route('POST /api/v1/accounts/{name}/reconcile', {
+    id: 'reconcile',
+    summary: 'Match a bank statement to the transfers of an account, and explain the difference',
+    permission: RECONCILE,
+    query: {
+      days: Integer.min(0).max(MAX_DAYS).default(DEFAULT_DAYS).describe('How many days apart a line and a transfer may be to match by amount.'),
+      money_in: z.enum(SIDES).optional().describe('The side on which the account books money that comes in.'),
+      apply: z.boolean().default(false).describe('Whether to store the matches as labels.'),
+      book: optionalText('With `apply`: the account against which lines without a candidate are booked.'),
+      profile: optionalText('The name of a built-in profile, or a profile as YAML or JSON.'),
+      options: optionalText('Options of `ledger import` that override the profile, as JSON: `{"dates": "dmy"}`.'),
+      format: z.enum(['csv', 'ndjson']).optional().describe('By default, the format is detected.'),
+      sheet: optionalText('The sheet of a workbook. By default, the first one is read.'),
+      derive_ids: optionalText('The namespace for the ids of rows that have none.'),
+    },
+    file: {
+      description: 'The statement, in any format that `ledger import` reads. It may be compressed with gzip.',
+      maxBytes: MAX_UPLOAD_BYTES,
+    },
+    responses: { 200: ['The result.', Reconciliation], 404: 'There is no such account.' },
+    handle(context, services) {
+      const { query, params, file } = context;
+      const text = (name: string): string => query.get(name) ?? '';
+      const request = {
+        account: params.name,
+        file,
+        reading: { profile: text('profile'), options: text('options'), format: text('format'), sheet: text('sheet'), deriveIds: text('derive_ids') },
+        days: query.has('days') ? wholeNumber(query, 'days') : DEFAULT_DAYS,
+        moneyIn: choice(query, 'money_in', SIDES),
+        apply: choice(query, 'apply', ['true', 'false']) === 'true',
+        book: text('book'),
+      };
+      return { contentType: 'application/json', parts: (signal: AbortSignal) => asJson(reconcile(services, request, { ...context, signal })) };
+    },
+  }),
+  route('GET /api/v1/ledgers/{code}/journal', {
+    id: 'exportJournal',
+    summary: 'Export the transfers of a ledger as a journal with balance assertions',
+    permission: READ_ACCOUNTS,
+    query: {
+      format: z.enum(JOURNAL_FORMATS).meta({ description: 'The program that reads the journal.', examples: ['hledger'] }),
+      from: optionalText('The first effective time. Earlier transfers become opening balances.'),
+      to: optionalText('The effective time before which the journal ends.'),
+      ...CONSISTENCY,
+    },
+    responses: { 200: ['The journal. The connection is closed early if it cannot be completed.', 'text/plain'], 404: 'There is no such ledger.' },
+    handle(context, { node }) {
+      const { query, params } = context;
+      const request = {
+        ledger: params.code,
+        format: query.get('format') ?? '',
+        from: parseTime(query.get('from'), 'from'),
+        to: parseTime(query.get('to'), 'to'),
+        consistency: consistencyOf(query),
+      };
+      return { contentType: 'text/plain; charset=utf-8', parts: (signal: AbortSignal) => exportJournal(node, request, { ...context, signal }) };
+    },
+  }),
+];

@@ -1,0 +1,60 @@
+/** Responses that are too large to be held in memory, and are sent in parts as they are made. */
+import { once } from 'node:events';
+import { type ServerResponse } from 'node:http';
+import { type Access } from '../../security/access';
+import { shuttingDown } from '../../service/errors';
+import { type Lease } from '../../service/limits/lease';
+
+/** How long a reader may take to accept one part. */
+const STALL_MS = 60_000;
+
+export interface StreamedReply {
+  readonly contentType: string;
+  /** @param signal aborted when the reader has disconnected, has lost its permissions, or the server closes */
+  readonly parts: (signal: AbortSignal) => AsyncIterable<string>;
+}
+
+/**
+ * The headers are sent with the first part. Rejects if the body cannot be completed, and leaves the response open.
+ * @param stop aborted when the server closes
+ */
+export async function sendParts(
+  { contentType, parts, lease, access }: StreamedReply & { readonly lease: Lease; readonly access: Access },
+  response: ServerResponse,
+  stop: AbortSignal,
+): Promise<void> {
+  const ended = new AbortController();
+  const end = (): void => ended.abort();
+  const permission = access.watch();
+  permission.lost.addEventListener('abort', end, { once: true });
+  stop.addEventListener('abort', end, { once: true });
+  response.once('close', end);
+  if (stop.aborted || response.destroyed) end();
+  try {
+    for await (const part of parts(ended.signal)) {
+      access.revalidate();
+      if (!response.headersSent) {
+        response.writeHead(200, { 'Content-Type': contentType, 'Cache-Control': 'no-store', 'X-Content-Type-Options': 'nosniff' });
+      }
+      if (response.req.method === 'HEAD') break;
+      if (!response.write(Buffer.from(part))) await drained(response, lease, ended.signal);
+    }
+    response.end();
+  } catch (error) {
+    throw permission.lost.reason ?? (ended.signal.aborted ? shuttingDown() : error);
+  } finally {
+    permission.release();
+    stop.removeEventListener('abort', end);
+  }
+}
+
+async function drained(response: ServerResponse, lease: Lease, signal: AbortSignal): Promise<void> {
+  const stall = setTimeout(() => response.destroy(), STALL_MS).unref();
+  lease.beginSending(response.writableLength);
+  try {
+    await once(response, 'drain', { signal });
+  } finally {
+    clearTimeout(stall);
+    lease.endSending();
+  }
+}

@@ -1,0 +1,51 @@
+/** `ledger reconcile`: sends the statement to a node, and prints the result. */
+import { type ReconcileOptions, type Reconciliation } from '../../client';
+import { MAX_STATEMENT_BYTES } from '../../proto/field-limits';
+import { profileFromOptions } from './import/given-profile';
+import { type ImportOptions } from './import/import-options';
+import { type Output } from './output';
+import { readBytes } from './read-document';
+import { type Session } from './session';
+import { Refused, UsageError } from './terminal';
+
+export type ReconcileFlags = ImportOptions & Omit<ReconcileOptions, 'profile'> & { readonly account: string };
+
+export async function runReconcile(session: Session, file: string, flags: ReconcileFlags): Promise<void> {
+  const { account, days, moneyIn, apply, book, format, sheet, deriveIds } = flags;
+  if (book !== undefined && !apply) throw new UsageError('reconcile: --book writes transfers, so it needs --apply');
+  const { named, flags: fileOptions } = profileFromOptions(flags);
+  const { terminal } = session;
+  const statement = await readBytes(terminal, 'reconcile', file, MAX_STATEMENT_BYTES);
+  const profile = flags.profile === undefined ? undefined : named;
+  const given = Object.entries({ days, moneyIn, apply, book, format, sheet, deriveIds, profile, fileOptions });
+  const options = { ...Object.fromEntries(given.filter(([, value]) => value !== undefined)), signal: terminal.signal };
+  const result = await session.whileWaiting('reconciling', (client) => client.accounting.reconcile(account, statement, options));
+  print(session.output, result);
+  const { 0: first, length } = result.refused;
+  if (first) throw new Refused(first.result, `${length} lines were not applied; line ${first.line}: ${first.message}`);
+}
+
+function print(output: Output, result: Reconciliation): void {
+  if (output.json) return output.document(result);
+  const { account, moneyIn, matched, onlyAtBank, onlyInLedger, balances, applied } = result;
+  const section = (title: string, rows: readonly object[]): void => {
+    output.line(`${title}: ${rows.length}`);
+    const cells = rows.map((row) => Object.values(row).map((cell: string | number | null) => cell ?? undefined));
+    if (rows[0]) output.list({}, Object.keys(rows[0]), cells);
+    output.line('');
+  };
+  section('matched', matched);
+  section('only at the bank', onlyAtBank);
+  section('only in the ledger', onlyInLedger);
+  output.record({}, [
+    ['closing balance at the bank', balances.bank ?? 'not in the file'],
+    ['closing balance in the ledger', balances.ledger],
+    ['difference', balances.difference ?? undefined],
+    ['  lines only at the bank', balances.onlyAtBank],
+    ['  less transfers only in the ledger', balances.onlyInLedger],
+    ['  matched transfers dated after the statement', balances.datedLater],
+    ['  from before the statement', balances.unexplained ?? undefined],
+  ]);
+  output.note(`money that came in is a ${moneyIn} of ${JSON.stringify(account)}; --money-in changes that`);
+  if (applied) output.line(`labelled ${applied.labelled} transfers, and booked ${applied.booked} lines`);
+}

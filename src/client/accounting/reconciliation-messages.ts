@@ -1,0 +1,60 @@
+/** Converts the request and the responses of `Reconcile`. */
+import { promisify } from 'node:util';
+import { gzip } from 'node:zlib';
+import { MAX_UPLOAD_BYTES } from '../../proto/field-limits';
+import * as wire from '../../proto/ledger-v1';
+import { invalidArgument } from '../errors';
+import { type ReconcileOptions, type Reconciliation, type StatementLine } from './accounting-types';
+
+export async function reconcileRequest(account: string, file: string | Uint8Array, options: ReconcileOptions): Promise<wire.ReconcileRequestOut> {
+  const { days, moneyIn, apply = false, book = '', profile = '', fileOptions, format = '', sheet = '', deriveIds = '' } = options;
+  return {
+    account,
+    file: await withinLimit(Buffer.from(file)),
+    ...(days !== undefined && { days }),
+    ...(moneyIn && { money_in: moneyIn === 'debit' ? wire.Side.DEBIT : wire.Side.CREDIT }),
+    apply,
+    book,
+    profile: typeof profile === 'string' ? profile : JSON.stringify(profile),
+    options: fileOptions ? JSON.stringify(fileOptions) : '',
+    format,
+    sheet,
+    derive_ids: deriveIds,
+  };
+}
+
+async function withinLimit(file: Buffer): Promise<Buffer> {
+  const sent = file.length > MAX_UPLOAD_BYTES ? await promisify(gzip)(file) : file;
+  if (sent.length <= MAX_UPLOAD_BYTES) return sent;
+  throw invalidArgument(`file has more than ${MAX_UPLOAD_BYTES} bytes even when it is compressed. Split it.`, { field: 'file' });
+}
+
+export function reconciliationOf(parts: readonly wire.ReconcileResponse[]): Reconciliation {
+  const summary = parts[0]?.summary;
+  if (!summary?.balances) throw new Error("The server's response lacks the summary of the reconciliation.");
+  const { account, ledger, balances, applied } = summary;
+  const lineOf = ({ line, date, amount, text }: wire.MatchedLine | wire.UnmatchedLine): StatementLine => ({ line, date: date ?? null, amount, text });
+  return {
+    account,
+    ledger,
+    moneyIn: summary.money_in === wire.Side.DEBIT ? 'debit' : 'credit',
+    matched: parts.flatMap(({ matched }) =>
+      matched.map((row) => ({ ...lineOf(row), transfer: row.transfer, by: row.by as Reconciliation['matched'][number]['by'] })),
+    ),
+    onlyAtBank: parts.flatMap(({ only_at_bank: rows }) =>
+      rows.map((row) => ({ ...lineOf(row), doubt: (row.doubt ?? null) as Reconciliation['onlyAtBank'][number]['doubt'] })),
+    ),
+    onlyInLedger: parts.flatMap(({ only_in_ledger: rows }) => rows),
+    balances: {
+      bank: balances.bank ?? null,
+      ledger: balances.ledger,
+      difference: balances.difference ?? null,
+      onlyAtBank: balances.only_at_bank,
+      onlyInLedger: balances.only_in_ledger,
+      datedLater: balances.dated_later,
+      unexplained: balances.unexplained ?? null,
+    },
+    applied: applied && { labelled: applied.labelled, booked: applied.booked },
+    refused: parts.flatMap(({ refused }) => refused),
+  };
+}

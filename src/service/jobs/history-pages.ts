@@ -1,0 +1,71 @@
+/** Reads the history for a job, which cannot leave it to its caller to repeat one query. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { NodeError } from '../../errors/node-error';
+import { DEFAULT_LIMITS } from '../../group/limits';
+import { type Consistency } from '../../group/node-port';
+import { type PastTransfer } from '../../ledger/history';
+import { type Ledger } from '../../partitions/ledger';
+import { checkTransferQuery, type TransferListRequest } from '../history/history-queries';
+import { readHistory } from '../history/history-reads';
+import { type JobContext } from './job';
+
+/** The state that this node has applied. */
+const AS_APPLIED: Consistency = { level: 'STALE', maxStalenessMs: 0 };
+const TEMPORARY_REASONS: ReadonlySet<string> = new Set(['PROJECTION_BEHIND', 'HISTORY_BUSY']);
+const RETRY_PAUSE_MS = 200;
+const RETRY_FOR_MS = 60_000;
+
+const NO_FILTER = {
+  account: '',
+  side: '',
+  ids: [],
+  ledger: '',
+  kinds: [],
+  results: [],
+  codes: [],
+  minAmount: '',
+  maxAmount: '',
+  newestFirst: false,
+  fromOffset: undefined,
+  toOffset: undefined,
+  pageSize: DEFAULT_LIMITS.pageItems,
+};
+
+/** Repeats a query while the projection is behind or busy. */
+export async function retrying<T>({ signal, access }: JobContext, query: () => Promise<T>): Promise<T> {
+  const deadline = performance.now() + RETRY_FOR_MS;
+  for (;;) {
+    signal.throwIfAborted();
+    access.revalidate();
+    try {
+      return await query();
+    } catch (error) {
+      const isTemporary = error instanceof NodeError && TEMPORARY_REASONS.has(error.reason);
+      if (!isTemporary || performance.now() > deadline) throw error;
+    }
+    await sleep(RETRY_PAUSE_MS);
+  }
+}
+
+/** Yields the pages of the successful transfers in the order of effective time, all from one state of the ledger. */
+export async function* transferPages(
+  ledger: Ledger,
+  filter: Pick<TransferListRequest, 'fromTime' | 'toTime'> & ({ account: string } | { ledger: string }),
+  consistency: Consistency,
+  context: JobContext,
+): AsyncGenerator<readonly PastTransfer[]> {
+  let pageToken = '';
+  do {
+    const query = checkTransferQuery({ ...NO_FILTER, ...filter, by: 'effective', pageToken }, DEFAULT_LIMITS);
+    const { answer } = await retrying(context, () =>
+      readHistory(
+        ledger,
+        query.isFirstPage ? consistency : AS_APPLIED,
+        context,
+        (reader) => query.question(reader, context.access).question,
+      ),
+    );
+    yield answer.transfers;
+    pageToken = query.nextToken(answer.asOf, answer.next);
+  } while (pageToken !== '');
+}

@@ -1,0 +1,143 @@
+/**
+ * Runs work whose time and memory depend on a caller's input in a process of its own. A worker thread would not do,
+ * because one large allocation beyond its heap limit ends the whole process.
+ */
+import { type ChildProcess, fork } from 'node:child_process';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type Backend } from '../backend';
+import { type CallContext } from '../call-context';
+import { ApiError, invalid, shuttingDown } from '../errors';
+import { type JobCall, type JobReply, type Jobs } from './job-protocol';
+
+export const JOB_HEAP_MIB = 768;
+export const MAX_JOBS = 3;
+/** One caller cannot take all places. */
+export const MAX_JOBS_PER_CALLER = 2;
+const MAX_MINUTES = { journal: 60, reconciliation: 10 } as const;
+const MAX_STDERR_CHARACTERS = 8_192;
+
+/** The callers of the running jobs of each node. */
+const running = new WeakMap<Backend, string[]>();
+
+export interface JobContext extends CallContext {
+  /** Aborted when the caller is gone or the node stops. */
+  readonly signal: AbortSignal;
+}
+
+/** Yields what `work` yields. The process and its folder last until `work` ends or is abandoned. */
+export async function* withJob<Kind extends keyof Jobs, T>(
+  node: Backend,
+  kind: Kind,
+  { quotaOwner, signal }: JobContext,
+  work: (job: Job<Jobs[Kind]>) => AsyncIterable<T>,
+): AsyncGenerator<T> {
+  const callers = running.get(node) ?? [];
+  if (callers.length >= MAX_JOBS || callers.filter((one) => one === quotaOwner).length >= MAX_JOBS_PER_CALLER) {
+    const limits = `${MAX_JOBS} reconciliations and journal exports at once, and ${MAX_JOBS_PER_CALLER} for one caller`;
+    throw new ApiError('ACCOUNTING_BUSY', `A node runs at most ${limits}. Try again when one has ended.`);
+  }
+  running.set(node, callers);
+  callers.push(quotaOwner);
+  const leave = (): void => void callers.splice(callers.indexOf(quotaOwner), 1);
+  const folder = await mkdtemp(join(tmpdir(), 'ledger-job-')).catch((error: unknown) => {
+    leave();
+    throw error;
+  });
+  // The place is freed when the process ends, so a caller that stops reading keeps it only until the time limit.
+  const job = new Job<Jobs[Kind]>(kind, folder, signal, leave);
+  try {
+    yield* work(job);
+  } finally {
+    await job.close();
+    await rm(folder, { recursive: true, force: true });
+  }
+}
+
+type Argument<Method> = Method extends (argument: infer A) => unknown ? A : never;
+type Result<Method> = Method extends (argument: never) => infer R ? Awaited<R> : never;
+
+export class Job<Methods> {
+  private readonly child: ChildProcess;
+  private readonly exited: Promise<void>;
+  private readonly ended = new AbortController();
+  private onReply: ((reply: JobReply | undefined) => void) | undefined;
+  private stderr = '';
+
+  constructor(
+    kind: keyof Jobs,
+    /** For temporary files, which both processes can use. */
+    readonly folder: string,
+    signal: AbortSignal,
+    onExit: () => void,
+  ) {
+    const child = (this.child = fork(join(__dirname, 'job-main.js'), [kind, folder], {
+      serialization: 'advanced',
+      execArgv: [`--max-old-space-size=${JOB_HEAP_MIB}`],
+      stdio: ['ignore', 'ignore', 'pipe', 'ipc', 'pipe'],
+    }));
+    child.stderr?.setEncoding('utf8').on('data', (text: string) => {
+      this.stderr = (this.stderr + text).slice(-MAX_STDERR_CHARACTERS);
+    });
+    child.on('message', (reply: JobReply) => this.onReply?.(reply));
+    const minutes = MAX_MINUTES[kind];
+    const timer = setTimeout(() => this.end(tooLarge(kind, `${minutes} minutes`)), minutes * 60_000).unref();
+    const onAbort = (): void => this.end(shuttingDown());
+    signal.addEventListener('abort', onAbort, { once: true });
+    if (signal.aborted) onAbort();
+    this.exited = new Promise<void>((resolve) => {
+      child.on('error', (error) => {
+        this.end(error);
+        if (child.pid === undefined) resolve();
+      });
+      child.once('close', (status, cause) => {
+        const crash = new Error(`The process of a ${kind} ended with ${cause ?? status}: ${this.stderr}`);
+        this.end(/out of memory|invalid (array|table) size/i.test(this.stderr) ? tooLarge(kind, `${JOB_HEAP_MIB} MiB of memory`) : crash);
+        resolve();
+      });
+    }).then(() => {
+      clearTimeout(timer);
+      signal.removeEventListener('abort', onAbort);
+      onExit();
+    });
+  }
+
+  /** Aborted, with the error as its reason, once the job cannot continue. */
+  get signal(): AbortSignal {
+    return this.ended.signal;
+  }
+
+  async call<Name extends keyof Methods & string>(
+    method: Name,
+    argument: Argument<Methods[Name]>,
+  ): Promise<Result<Methods[Name]>> {
+    this.signal.throwIfAborted();
+    const reply = await new Promise<JobReply | undefined>((resolve) => {
+      this.onReply = resolve;
+      // Sending fails only if the process has ended, and its `close` event tells why.
+      this.child.send({ method, argument } satisfies JobCall, () => undefined);
+    });
+    if (reply === undefined) throw this.signal.reason;
+    if ('failure' in reply) throw new Error(reply.failure);
+    if ('refusal' in reply) throw invalid(reply.refusal.field, reply.refusal.reason, reply.refusal.message);
+    return reply.value as Result<Methods[Name]>;
+  }
+
+  close(): Promise<void> {
+    this.end(new Error('The job was used after its end.'));
+    return this.exited;
+  }
+
+  private end(reason: Error): void {
+    this.ended.abort(reason);
+    this.child.kill('SIGKILL');
+    this.onReply?.(undefined);
+  }
+}
+
+function tooLarge(kind: keyof Jobs, limit: string): ApiError {
+  return kind === 'journal'
+    ? invalid('to', 'JOURNAL_TOO_LARGE', `The journal needs more than ${limit}. Export a shorter range.`)
+    : invalid('file', 'STATEMENT_TOO_LARGE', `The statement needs more than ${limit}. Split it.`);
+}

@@ -1,0 +1,75 @@
+/** Exports the transfers of a ledger as a journal for hledger or Beancount, in the order of effective time. */
+import { type Consistency } from '../../group/node-port';
+import { existingLedger } from '../accounting/ledger-lookup';
+import { authorizeNames } from '../accounting/readable-names';
+import { readReport, type Report } from '../accounting/reports';
+import { type Backend } from '../backend';
+import { ApiError, invalid } from '../errors';
+import { retrying, transferPages } from '../jobs/history-pages';
+import { type Job, type JobContext, withJob } from '../jobs/job';
+import { atLeast, readAt } from '../ledger/reads';
+import { JOURNAL_FORMATS } from './journal-format';
+import { type JournalWriter } from './journal-writer';
+
+export interface JournalRequest {
+  readonly ledger: string;
+  readonly format: string;
+  readonly from: number | undefined;
+  readonly to: number | undefined;
+  readonly consistency: Consistency;
+}
+
+/** Yields the text in parts. A request that cannot be served fails before the first part. */
+export async function* exportJournal(node: Backend, request: JournalRequest, context: JobContext): AsyncGenerator<string> {
+  const { ledger: code, from, to } = request;
+  authorizeNames(context.access, code, '');
+  const format = JOURNAL_FORMATS.find((name) => name === request.format);
+  if (format === undefined) throw invalid('format', 'FILTER_INVALID', `format must be ${JOURNAL_FORMATS.join(' or ')}.`);
+  if (from !== undefined && to !== undefined && from > to) throw invalid('from', 'FILTER_INVALID', '"from" is later than "to".');
+  const { value: setup, position } = await readAt(node.ledger, request.consistency, context.budget, (reader) => ({
+    format,
+    code,
+    scale: existingLedger(reader, code).scale,
+    chart: reader.books(code).chart?.entries ?? [],
+  }));
+  const consistency = atLeast(position.token);
+  const trialBalance = (end: number | undefined): Promise<Report | undefined> => trialBalanceAt(node, { ...request, to: end, consistency }, context);
+  const opening = from === undefined ? undefined : await trialBalance(from);
+  if (from !== undefined && opening === undefined) {
+    throw invalid('from', 'REPORT_TOO_LARGE', 'The ledger has too many accounts for opening balances. Leave out "from".');
+  }
+  yield* withJob(node, 'journal', context, async function* (job) {
+    let text = await job.call('begin', setup);
+    if (opening) text += await job.call('openingBalances', { time: from ?? 0, rows: opening.rows });
+    const filter = { ledger: code, fromTime: from, toTime: to };
+    for await (const page of transferPages(node.ledger, filter, consistency, context)) {
+      yield text + (await job.call('transfers', page));
+      text = '';
+    }
+    yield (await job.call('endEntry', undefined)) + (await comparisonComment(job, await trialBalance(to)));
+    while ((text = await job.call('assertions', undefined)) !== '') yield text;
+  });
+}
+
+/** Resolves to undefined if the ledger has too many accounts for one report. */
+async function trialBalanceAt({ ledger }: Backend, request: JournalRequest, context: JobContext): Promise<Report | undefined> {
+  const report = { ...request, kind: 'trial-balance', from: undefined, by: 'effective', depth: 0, prefix: '' } as const;
+  try {
+    return (await retrying(context, () => readReport(ledger, report, request.consistency, context))).value;
+  } catch (error) {
+    if (error instanceof ApiError && error.reason === 'REPORT_TOO_LARGE') return undefined;
+    throw error;
+  }
+}
+
+/** The assertions are sums of the exported transfers. They say something about the ledger only if it has the same sums. */
+async function comparisonComment(job: Job<JournalWriter>, report: Report | undefined): Promise<string> {
+  if (report === undefined) return '; The ledger has too many accounts for one trial balance, so these sums were not compared with it.\n';
+  const other = await job.call('differingAccount', report.rows);
+  if (other === undefined) return '';
+  // A cross-partition transfer at the very end of the range is in the journal, although its payee got it just after.
+  if (report.closed && !report.rows.some(({ name }) => name === 'in-transit')) {
+    throw new ApiError('JOURNAL_DIFFERS', `The journal and the trial balance differ for ${other}.`);
+  }
+  return '; Balances changed during the export, so these are the sums of the exported transfers.\n';
+}

@@ -1,0 +1,116 @@
+/** Stores the result of a reconciliation. Every write is idempotent, so a run that was interrupted can be repeated. */
+import { formatMinor } from '../../ledger/commands/amounts';
+import { burnsId } from '../../ledger/commands/result-codes';
+import { type Transfer, TransferKind } from '../../proto/ledger-v1';
+import { scopedId } from '../../readers/statement/statement-ids';
+import { RefusedError } from '../../security/refused';
+import { ApiError } from '../errors';
+import { labelTransfer } from '../flows/label-transfer';
+import { type FlowServices, isOk } from '../flows/run-flow';
+import { type Job, type JobContext } from '../jobs/job';
+import { infoOf, ItemError } from '../ledger/item-error';
+import { transferCommand } from '../ledger/transfer-item';
+import { reconciledLabel } from './reconciled-label';
+import { type Reconciler } from './reconciler';
+import { type Lists, type MoneyIn, type ReconciledAccount, type Write } from './reconciliation-types';
+
+/** This many bookings with the longest text fit into one batch. */
+const WRITES_AT_ONCE = 250;
+/** How many runs may have had a line refused with a result that uses up its id. */
+const MAX_ATTEMPTS = 20;
+
+interface Target {
+  readonly account: ReconciledAccount;
+  readonly moneyIn: MoneyIn;
+  readonly book: string;
+}
+
+interface Applied {
+  labelled: number;
+  booked: number;
+  readonly refused: Lists['refused'];
+}
+
+type Booking = Extract<Write, { readonly amount: bigint }>;
+
+export async function applyWrites(services: FlowServices, job: Job<Reconciler>, target: Target, context: JobContext): Promise<Applied> {
+  const applied: Applied = { labelled: 0, booked: 0, refused: [] };
+  const key = reconciledLabel(target.account.name);
+  await job.call('planWrites', target.book !== '');
+  for (let writes; (writes = await job.call('takeWrites', WRITES_AT_ONCE)).length > 0;) {
+    const step = { ...context, receivedAt: performance.now() };
+    const label = async ({ line, id, transfer }: Exclude<Write, Booking>): Promise<void> => {
+      try {
+        await labelTransfer(services, { id: transfer, labels: [{ key, value: id }], delete_labels: [] }, step);
+        applied.labelled++;
+      } catch (error) {
+        if (!concernsOneTransfer(error)) throw error;
+        applied.refused.push({ line, result: error.reason.toLowerCase(), message: error.message });
+      }
+    };
+    await Promise.all(writes.flatMap((write) => ('transfer' in write ? label(write) : [])));
+    await bookLines(services, writes.filter((write) => 'amount' in write), target, applied, step);
+  }
+  applied.refused.sort((a, b) => a.line - b.line);
+  return applied;
+}
+
+/** The other account of a transfer may belong to another caller, or the transfer may have no space for a label. */
+function concernsOneTransfer(error: unknown): error is ApiError | RefusedError {
+  if (error instanceof RefusedError) return error.reason === 'NOT_PERMITTED';
+  return error instanceof ApiError && error.reason === 'LABELS_TOO_LARGE';
+}
+
+/**
+ * A refusal such as `insufficient_funds` uses up the id, so a later run takes the next id of a fixed sequence. It does so
+ * only after the ledger has replayed that refusal, which is why concurrent runs cannot book a line twice.
+ */
+async function bookLines(
+  { ledger, transfers }: FlowServices,
+  all: readonly Booking[],
+  target: Target,
+  applied: Applied,
+  context: JobContext,
+): Promise<void> {
+  for (let attempt = 0, lines = all; lines.length > 0; attempt++) {
+    const items = lines.map((line) => transferCommand(transferOf(line, attempt, target), ledger.reader));
+    const { outcomes } = await transfers.submit(items, 'book', context);
+    lines = lines.filter(({ line }, i) => {
+      const outcome = outcomes[i]!;
+      const wasRefusedEarlier = !(outcome instanceof ItemError) && !isOk(outcome) && outcome.replayed && burnsId(outcome.result);
+      if (wasRefusedEarlier && attempt < MAX_ATTEMPTS) return true;
+      const { name, message } = infoOf(outcome);
+      if (isOk(outcome)) applied.booked++;
+      else applied.refused.push({ line, result: name, message });
+      return false;
+    });
+  }
+}
+
+function transferOf({ id, amount, time = 0, text }: Booking, attempt: number, { account, moneyIn, book }: Target): Transfer {
+  const isDebit = amount > 0n === (moneyIn === 'debit');
+  return {
+    id: attempt === 0 ? id : scopedId(account.name, `${id}\n${attempt}`),
+    debit_account: isDebit ? account.name : book,
+    credit_account: isDebit ? book : account.name,
+    amount: formatMinor(amount < 0n ? -amount : amount, account.scale),
+    ledger: account.ledger,
+    metadata: Buffer.from(text),
+    labels: [{ key: reconciledLabel(account.name), value: id }],
+    effective_time: String(time),
+    kind: TransferKind.PLAIN,
+    code: 0,
+    user_data: '0',
+    debit_handle: '0',
+    credit_handle: '0',
+    pending_id: '',
+    timeout_ms: '0',
+    balancing: false,
+    reverses: '',
+    imported_time: '0',
+    group: '',
+    conditions: [],
+    keep_rest: false,
+    group_conditions: [],
+  };
+}

@@ -1,0 +1,85 @@
+/** Compares a statement with the transfers of an account, and explains the difference between their closing balances. */
+import { formatMinor } from '../../ledger/commands/amounts';
+import { type LedgerItem, match, type Matching } from './matching';
+import { type BankLine, type Statement } from './read-statement';
+import { type Balances, type MoneyIn } from './reconciliation-types';
+
+export const DAY_MICROS = 86_400_000_000;
+
+export interface LedgerTransfer extends LedgerItem {
+  readonly id: string;
+}
+
+export interface Comparison extends Matching<BankLine, LedgerTransfer> {
+  readonly moneyIn: MoneyIn;
+  /** False if neither the matches, the chart nor the caller said on which side money comes in. */
+  readonly isSideKnown: boolean;
+  readonly onlyAtBank: readonly BankLine[];
+  readonly onlyInLedger: readonly LedgerTransfer[];
+  /** The account's balance at the end of the statement's last day, with the bank's sign. */
+  readonly ledgerClosing: bigint;
+  /** The sum of the matched transfers that are dated after the statement's last day. */
+  readonly datedLater: bigint;
+}
+
+export interface CompareOptions {
+  readonly days: number;
+  /** The sides to try. The first wins a tie. Empty if nothing is known about the account. */
+  readonly sides: readonly MoneyIn[];
+  /** Credits minus debits at the end of the statement's last day. */
+  readonly balance: bigint;
+}
+
+/** @param transfers their amounts are credits minus debits */
+export function compare(
+  lines: readonly BankLine[],
+  transfers: readonly LedgerTransfer[],
+  { days, sides, balance }: CompareOptions,
+): Comparison {
+  const { start, end } = rangeOf(lines);
+  const attempt = (
+    moneyIn: MoneyIn,
+  ): Matching<BankLine, LedgerTransfer> & { moneyIn: MoneyIn; signed: readonly LedgerTransfer[] } => {
+    const signed = moneyIn === 'credit' ? transfers : transfers.map((one) => ({ ...one, amount: -one.amount }));
+    return { ...match(lines, signed, days * DAY_MICROS), moneyIn, signed };
+  };
+  const [first, second] = (sides.length === 0 ? (['credit', 'debit'] as const) : sides).map(attempt);
+  const { signed, ...best } = second && second.matches.size > first!.matches.size ? second : first!;
+  const matched = new Set([...best.matches.values()].map(({ transfer }) => transfer));
+  return {
+    ...best,
+    isSideKnown:
+      sides.length > 0 || first!.matches.size !== second?.matches.size || (transfers.length === 0 && balance === 0n),
+    onlyAtBank: lines.filter((line) => !best.matches.has(line)),
+    onlyInLedger: signed.filter((one) => !matched.has(one) && one.time >= start && one.time < end),
+    ledgerClosing: best.moneyIn === 'credit' ? balance : -balance,
+    datedLater: sumOf([...matched].filter(({ time }) => time >= end)),
+  };
+}
+
+/** Whole days in UTC. A statement with a line without a date covers all time. */
+export function rangeOf(lines: readonly BankLine[]): { start: number; end: number } {
+  if (lines.length === 0 || lines.some(({ time }) => time === undefined)) return { start: -Infinity, end: Infinity };
+  const days = lines.map(({ time = 0 }) => Math.floor(time / DAY_MICROS));
+  const [first, last] = [days.reduce((a, b) => Math.min(a, b)), days.reduce((a, b) => Math.max(a, b))];
+  return { start: first * DAY_MICROS, end: (last + 1) * DAY_MICROS };
+}
+
+export function explainBalances({ closing }: Statement, comparison: Comparison, scale: number): Balances {
+  const { ledgerClosing, datedLater } = comparison;
+  const text = (minor: bigint): string => formatMinor(minor, scale);
+  const [onlyAtBank, onlyInLedger] = [sumOf(comparison.onlyAtBank), sumOf(comparison.onlyInLedger)];
+  return {
+    bank: closing === undefined ? null : text(closing),
+    ledger: text(ledgerClosing),
+    difference: closing === undefined ? null : text(closing - ledgerClosing),
+    only_at_bank: text(onlyAtBank),
+    only_in_ledger: text(onlyInLedger),
+    dated_later: text(datedLater),
+    unexplained: closing === undefined ? null : text(closing - ledgerClosing - onlyAtBank + onlyInLedger - datedLater),
+  };
+}
+
+function sumOf(items: readonly { readonly amount: bigint }[]): bigint {
+  return items.reduce((sum, { amount }) => sum + amount, 0n);
+}

@@ -1,0 +1,197 @@
+/** Reads a statement with the readers and checks of `ledger import`, and keeps the lines of one account. */
+import { createReadStream, createWriteStream, readFileSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import { createGunzip } from 'node:zlib';
+import { UsageError } from '../../errors/command-errors';
+import { NodeError } from '../../errors/node-error';
+import { minorFromText } from '../../ledger/commands/amounts';
+import { normaliseName } from '../../ledger/commands/identifiers';
+import { messageOf } from '../../platform/error-text';
+import { MAX_STATEMENT_BYTES } from '../../proto/field-limits';
+import { FilePasses } from '../../readers/file-passes';
+import { scanFile } from '../../readers/first-pass';
+import { detectFileFormat, type DetectOptions, type GivenProfile } from '../../readers/import-input';
+import { type ImportRow, type NamedTransfer, transfersOf } from '../../readers/import-row';
+import { BUILT_IN_PROFILES } from '../../readers/profiles/built-in-profiles';
+import { type ImportProfile, withFlags } from '../../readers/profiles/import-profile';
+import { parseProfile } from '../../readers/profiles/profile-text';
+import { tableOf } from '../../readers/sources/opened-input';
+import { type StatementLine } from './matching';
+import { type ReadingOptions, type ReconciledAccount } from './reconciliation-types';
+import { comparable, referencesIn } from './references';
+
+/** The lines are kept in memory. */
+const MAX_ROWS = 200_000;
+/** Titles, headers and balances do not count as rows. */
+const MAX_OTHER_ROWS = 1_000;
+/** An error message of the API has at most 512 characters. */
+const MAX_ERRORS_SHOWN = 3;
+const GZIP_MAGIC = 0x1f8b;
+/** The node ends the process of a job, so the readers need no signal. */
+const { signal } = new AbortController();
+/** The readers need another account for each line. Only `--book` decides where a line really goes. */
+const PLACEHOLDER = 'reconcile:unmatched';
+
+export interface BankLine extends StatementLine {
+  /** The line number in the file. */
+  readonly line: number;
+  readonly text: string;
+}
+
+export interface Statement {
+  readonly lines: readonly BankLine[];
+  /** Undefined if the file does not state it. */
+  readonly closing: bigint | undefined;
+}
+
+export interface Upload {
+  readonly path: string;
+  readonly account: ReconciledAccount;
+  readonly reading: ReadingOptions;
+}
+
+/** @param folder for temporary files */
+export async function readStatement(upload: Upload, folder: string): Promise<Statement> {
+  try {
+    const sheetName = upload.reading.sheet || undefined;
+    const { path, sheet } = await tableOf(await unpacked(upload.path, folder), 'the file', { sheetName, folder, signal });
+    if (statSync(path).size > MAX_STATEMENT_BYTES) throw tooLarge(`${MAX_STATEMENT_BYTES} bytes when it is unpacked`);
+    const form = { isSheet: sheet !== undefined, format: upload.reading.format || undefined, folder, signal };
+    return await firstThatFits(profilesToTry(upload), (given) => readWith(given, { ...upload, path }, form));
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error;
+    const message = error.message.replace(/^import: /, '').replaceAll(join(folder, 'unpacked'), 'the file').replaceAll(upload.path, 'the file');
+    throw new NodeError('STATEMENT_UNREADABLE', message, { field: 'file' });
+  }
+}
+
+/** Returns the path of the file without its gzip compression, if it has any. */
+async function unpacked(path: string, folder: string): Promise<string> {
+  const bytes = readFileSync(path);
+  if (bytes.length < 2 || bytes.readUInt16BE(0) !== GZIP_MAGIC) return path;
+  let size = 0;
+  const tooMuch = tooLarge(`${MAX_STATEMENT_BYTES} bytes when it is unpacked`);
+  async function* limited(parts: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+    for await (const part of parts) {
+      if ((size += part.length) > MAX_STATEMENT_BYTES) throw tooMuch;
+      yield part;
+    }
+  }
+  const target = join(folder, 'unpacked');
+  await pipeline(createReadStream(path), createGunzip(), limited, createWriteStream(target)).catch((error: NodeJS.ErrnoException) => {
+    if (size > MAX_STATEMENT_BYTES) throw tooMuch;
+    throw error.code?.startsWith('Z_') ? new UsageError(`the file cannot be unpacked with gzip: ${messageOf(error)}`) : error;
+  });
+  return target;
+}
+
+function profilesToTry({ account, reading }: Upload): GivenProfile[] {
+  const named = profileOf(reading.profile);
+  const flags = reading.options === '' ? {} : parseProfile(reading.options, 'options');
+  const set = { counter_account: PLACEHOLDER, fee_account: PLACEHOLDER, ...flags.set };
+  const asStatement = { ...flags, 'own-account': account.name, set };
+  const withBankProfile = reading.profile === '' ? [{ named: profileOf('bank'), flags: asStatement }] : [];
+  // A file that names both accounts of each row is not a statement, so it is tried last.
+  return [{ named, flags: asStatement }, ...withBankProfile, { named, flags }];
+}
+
+/** The text is never taken for a path, because callers must not read the node's files. */
+function profileOf(text: string): ImportProfile {
+  if (text === '') return {};
+  const profile = BUILT_IN_PROFILES.get(text) ?? (/[:{]/.test(text) ? parseProfile(text, 'profile') : undefined);
+  if (profile) return profile;
+  throw new UsageError(`profile must be ${[...BUILT_IN_PROFILES.keys()].join(', ')}, or the text of a profile`);
+}
+
+/** A UsageError means that the options do not fit the file. If none fit, the error of the last statement reading is reported. */
+async function firstThatFits(profiles: readonly GivenProfile[], read: (given: GivenProfile) => Promise<Statement>): Promise<Statement> {
+  const errors: UsageError[] = [];
+  for (const given of profiles) {
+    try {
+      return await read(given);
+    } catch (error) {
+      if (!(error instanceof UsageError)) throw error;
+      errors.push(error);
+    }
+  }
+  throw errors.at(-2)!;
+}
+
+async function readWith(given: GivenProfile, { path, account, reading }: Upload, form: DetectOptions): Promise<Statement> {
+  const namespace = reading.deriveIds || `reconcile:${account.name}`;
+  const file = await detectFileFormat(path, given, form);
+  const first = new FilePasses({ signal }, file, { kind: 'transfers', ledger: account.ledger, namespace });
+  let rows = 0;
+  for await (const records of first.records()) {
+    rows += records.filter(({ bytes }) => bytes.length > 0).length;
+    if (rows > MAX_ROWS + MAX_OTHER_ROWS) throw tooLarge(`${MAX_ROWS} rows`);
+  }
+  const { passes, errors, figures = [] } = await scanFile(first, {
+    profile: withFlags(given.named, given.flags),
+    folder: form.folder,
+    haveThreeDecimals: () => Promise.resolve(account.scale >= 3),
+  });
+  const list = errors.list(MAX_ERRORS_SHOWN);
+  if (errors.firstMismatch !== undefined) throw mistake(`The file does not add up; --ignore-balances reads it anyway.${list}`);
+  if (list !== '') throw mistake(`The file has rows that cannot be read.${list}`);
+  const [own, other] = figures.filter((one) => normaliseName(one.account) === account.name);
+  const closing = other ? undefined : own?.closing;
+  return { lines: await linesOf(passes.rows(), account), closing: closing && minorUnits(closing.toFixed(), account) };
+}
+
+function mistake(message: string): NodeError {
+  return new NodeError('FILE_HAS_MISTAKES', message, { field: 'file' });
+}
+
+function tooLarge(limit: string): NodeError {
+  return new NodeError('STATEMENT_TOO_LARGE', `The statement has more than ${limit}. Split it.`, { field: 'file' });
+}
+
+async function linesOf(pages: AsyncIterable<readonly ImportRow[]>, account: ReconciledAccount): Promise<BankLine[]> {
+  const lines: BankLine[] = [];
+  const ids = new Set<string>();
+  for await (const rows of pages) {
+    for (const row of rows) {
+      if (row.parseError !== undefined) throw mistake(`line ${row.line}: ${row.parseError}`);
+      for (const transfer of transfersOf(row)) {
+        const line = lineOf(transfer, row, account);
+        // An import pays a repeated row once, so it counts once here too.
+        if (line && !ids.has(line.id)) lines.push(line);
+        ids.add(transfer.id);
+      }
+    }
+  }
+  if (lines.length === 0 && ids.size > 0) throw new UsageError(`no row of the file names ${account.name}`);
+  return lines;
+}
+
+function lineOf(
+  transfer: NamedTransfer,
+  { line, record }: ImportRow,
+  account: ReconciledAccount,
+): BankLine | undefined {
+  const { id, debitAccount = '', creditAccount = '', amount = '', ledger = account.ledger, kind = 'plain' } = transfer;
+  const sign =
+    normaliseName(creditAccount) === account.name ? 1n : normaliseName(debitAccount) === account.name ? -1n : 0n;
+  if (sign === 0n) return undefined;
+  if (ledger !== account.ledger || kind !== 'plain' || transfer.balancing === true || amount === '') {
+    throw mistake(`line ${line}: the row is not a plain payment in ${account.ledger}`);
+  }
+  const text = Buffer.from(transfer.metadata ?? []).toString('utf8');
+  // Banks put a reference into all kinds of columns, so the whole row is searched.
+  const references = [
+    ...new Set([comparable(id), ...referencesIn(text), ...referencesIn(record.bytes.toString('utf8'))]),
+  ];
+  return { id, line, text, references, amount: sign * minorUnits(amount, account), time: transfer.effectiveTime };
+}
+
+function minorUnits(decimal: string, { ledger, scale }: ReconciledAccount): bigint {
+  const digits = decimal
+    .replace('-', '')
+    .replace(/(\.\d*?)0+$/, '$1')
+    .replace(/\.$/, '');
+  const converted = /^0+$/.test(digits) ? { minor: 0n } : minorFromText(digits, scale, 'reject');
+  if ('error' in converted) throw mistake(`${decimal} is not an amount in ${ledger}`);
+  return decimal.startsWith('-') ? -converted.minor : converted.minor;
+}

@@ -1,0 +1,136 @@
+/** Reconciles an account with a bank statement. The node does the reads and writes, and a job does the rest. */
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { type Consistency } from '../../group/node-port';
+import { PatternList } from '../../ledger/accounting/name-pattern';
+import { normaliseName } from '../../ledger/commands/identifiers';
+import { type PastBalanceQuery } from '../../ledger/history';
+import { type LedgerReader } from '../../ledger/reader';
+import { type Ledger } from '../../partitions/ledger';
+import { parseMinorUnits } from '../../projection/history/number-parsing';
+import { type Access } from '../../security/access';
+import { accountObject } from '../../security/permissions/objects';
+import { type Backend } from '../backend';
+import { errorForResult, invalid, refusalInfo } from '../errors';
+import { readHistory } from '../history/history-reads';
+import { retrying, transferPages } from '../jobs/history-pages';
+import { type Job, type JobContext, withJob } from '../jobs/job';
+import { readableAccount } from '../ledger/readable';
+import { readAt, type ReadPosition } from '../ledger/reads';
+import { requireMoneyFlows } from '../ledger/require-rules';
+import { type TransferWrites } from '../ledger/transfer-writes';
+import { applyWrites } from './apply-writes';
+import { partsOf } from './list-parts';
+import { type Reconciler, type StatementRange } from './reconciler';
+import { type Balances, type ListPart, type MoneyIn, type ReadingOptions, type ReconciledAccount, type Summary } from './reconciliation-types';
+
+export const DEFAULT_DAYS = 3;
+export const MAX_DAYS = 366;
+const LATEST: Consistency = { level: 'LINEARIZABLE' };
+/** Later than every effective time that the ledger accepts. */
+const END_OF_TIME = Number.MAX_SAFE_INTEGER;
+
+export interface ReconcileRequest {
+  readonly account: string;
+  readonly file: Buffer;
+  readonly reading: ReadingOptions;
+  readonly days: number;
+  readonly moneyIn: MoneyIn | undefined;
+  readonly apply: boolean;
+  /** The account against which lines without a candidate are booked. Empty to book none. */
+  readonly book: string;
+}
+
+interface Services {
+  readonly node: Backend;
+  readonly transfers: TransferWrites;
+}
+
+interface Subject extends ReconciledAccount {
+  readonly handle: number;
+  readonly sides: readonly MoneyIn[];
+}
+
+/** The summary comes first, and then the lists, one after the other. */
+export type ReconciliationPart = { readonly summary: Summary; readonly position: ReadPosition } | ListPart;
+
+/** A request that cannot be served fails before the first part, and all writes are done by then. */
+export async function* reconcile(
+  { node, transfers }: Services,
+  request: ReconcileRequest,
+  context: JobContext,
+): AsyncGenerator<ReconciliationPart> {
+  const { ledger } = node;
+  const { file, reading, days, book } = request;
+  const { value: account } = await readAt(ledger, LATEST, context.budget, (reader) => subjectOf(reader, context.access, request));
+  checkRequest(request, account);
+  if (request.apply) requireMoneyFlows(ledger);
+  yield* withJob(node, 'reconciliation', context, async function* (job): AsyncGenerator<ReconciliationPart> {
+    const path = join(job.folder, 'upload');
+    await writeFile(path, file);
+    const range = await job.call('read', { path, account, reading, days });
+    const step = { ...context, signal: job.signal };
+    const compare = (sides: readonly MoneyIn[]): Promise<{ moneyIn: MoneyIn; balances: Balances }> =>
+      compareWithLedger(ledger, job, { ...account, ...range, sides, days }, step);
+    const { moneyIn, balances } = await compare(account.sides);
+    const { refused = [], ...counts } = request.apply
+      ? await applyWrites({ ledger, transfers }, job, { account, moneyIn, book }, step)
+      : { labelled: 0, booked: 0 };
+    const summary = {
+      account: account.name,
+      ledger: account.ledger,
+      money_in: moneyIn,
+      balances: counts.booked > 0 ? (await compare([moneyIn])).balances : balances,
+      applied: request.apply ? counts : null,
+    };
+    const { token, offset } = ledger.position();
+    yield { summary, position: { token, offset } };
+    for (let part; (part = await job.call('nextPart', undefined));) yield part;
+    for (const rows of partsOf(refused)) yield { list: 'refused', rows };
+  });
+}
+
+function subjectOf(reader: LedgerReader, access: Access, request: ReconcileRequest): Subject {
+  const { account } = readableAccount(reader, access, request.account, 'account');
+  const { name, handle, ledger } = account;
+  access.require(`reconcile ${name}`, () => {
+    if (!access.mayRead(account)) throw access.refusal('read', accountObject('read', ledger.code, name));
+    const mayWrite = access.grants.allowsAccount('debit', account) || access.grants.allowsAccount('credit', account);
+    if (request.apply && !mayWrite) throw access.refusal('transfer', accountObject('debit', ledger.code, name));
+  });
+  const sides = request.moneyIn ? [request.moneyIn] : likelySides(reader, ledger.code, name);
+  return { name, handle, ledger: ledger.code, scale: ledger.scale, sides };
+}
+
+/** An asset is debited when money comes in, whereas `ledger import` credits the account of a statement. */
+function likelySides(reader: LedgerReader, ledger: string, name: string): MoneyIn[] {
+  const entries = reader.books(ledger).chart?.entries ?? [];
+  const type = entries[new PatternList(entries.map(({ pattern }) => pattern)).indexOf(name)]?.type;
+  if (!type) return [];
+  return type === 'asset' ? ['debit', 'credit'] : ['credit', 'debit'];
+}
+
+function checkRequest({ file, reading, days, apply, book }: ReconcileRequest, account: Subject): void {
+  if (file.length === 0) throw invalid('file', 'STATEMENT_UNREADABLE', 'The file is empty.');
+  if (days > MAX_DAYS) throw invalid('days', 'FILTER_INVALID', `days is at most ${MAX_DAYS}.`);
+  if (!['', 'csv', 'ndjson'].includes(reading.format)) throw invalid('format', 'FILTER_INVALID', 'format must be csv or ndjson.');
+  if (book === '') return;
+  if (!apply) throw invalid('book', 'FILTER_INVALID', 'book writes transfers, so it needs apply.');
+  const other = normaliseName(book);
+  if (other === undefined) throw errorForResult(refusalInfo('account_name_invalid'), 'book');
+  if (other === account.name) throw errorForResult(refusalInfo('accounts_must_be_different'), 'book');
+}
+
+async function compareWithLedger(
+  ledger: Ledger,
+  job: Job<Reconciler>,
+  { name, handle, scale, fromTime, toTime, end = END_OF_TIME, sides, days }: Subject & StatementRange & { days: number },
+  context: JobContext,
+): Promise<{ moneyIn: MoneyIn; balances: Balances }> {
+  for await (const page of transferPages(ledger, { account: name, fromTime, toTime }, LATEST, context)) {
+    await job.call('addTransfers', page);
+  }
+  const query: PastBalanceQuery = { kind: 'balance', account: handle, at: { time: end - 1, by: 'effective' } };
+  const { answer } = await retrying(context, () => readHistory(ledger, LATEST, context, () => query));
+  return job.call('compare', { days, sides, balance: parseMinorUnits(answer.balance?.posted ?? '0', scale) });
+}

@@ -1,0 +1,116 @@
+/** The part of a reconciliation that runs in the process of a job: it holds the statement and the transfers, and matches them. */
+import { NodeError } from '../../errors/node-error';
+import { formatMinor } from '../../ledger/commands/amounts';
+import { type PastTransfer } from '../../ledger/history';
+import { parseMinorUnits } from '../../projection/history/number-parsing';
+import { compare, type CompareOptions, type Comparison, DAY_MICROS, explainBalances, type LedgerTransfer, rangeOf } from './comparison';
+import { partsOf } from './list-parts';
+import { type BankLine, readStatement, type Statement, type Upload } from './read-statement';
+import { LABEL_PREFIX, reconciledLabel } from './reconciled-label';
+import { type Balances, type ListPart, type Lists, type MoneyIn, type ReconciledAccount, type Write } from './reconciliation-types';
+import { comparable } from './references';
+
+/** A line can match by reference a transfer that is dated this many days before or after the statement. */
+const REFERENCE_DAYS = 60;
+const MAX_TRANSFERS = 500_000;
+
+/** Effective times. Each is undefined if there is no such bound. */
+export interface StatementRange {
+  /** The transfers that can match a line. */
+  readonly fromTime: number | undefined;
+  readonly toTime: number | undefined;
+  /** The end of the statement's last day. */
+  readonly end: number | undefined;
+}
+
+/** The node calls `read`, then `addTransfers` and `compare` once or twice, and takes the results of the last comparison. */
+export class Reconciler {
+  private account!: ReconciledAccount;
+  private statement!: Statement;
+  private comparison!: Comparison;
+  private transfers: LedgerTransfer[] = [];
+  private writes: Write[] = [];
+  private parts: Iterator<ListPart, undefined> | undefined;
+
+  constructor(private readonly folder: string) {}
+
+  async read({ days, ...upload }: Upload & { readonly days: number }): Promise<StatementRange> {
+    this.account = upload.account;
+    this.statement = await readStatement(upload, this.folder);
+    const { start, end } = rangeOf(this.statement.lines);
+    const margin = Math.max(days, REFERENCE_DAYS) * DAY_MICROS;
+    const bound = (time: number): number | undefined => (time > REFERENCE_DAYS * DAY_MICROS && time < Infinity ? time : undefined);
+    return { fromTime: bound(start - margin), toTime: bound(end + margin), end: bound(end) };
+  }
+
+  addTransfers(page: readonly PastTransfer[]): void {
+    const { name, scale } = this.account;
+    const label = reconciledLabel(name);
+    for (const { id, group = '', labels = {}, creditAccount, moved, effectiveTime, timestamp } of page) {
+      const amount = parseMinorUnits(moved, scale);
+      if (amount === 0n) continue;
+      const values = Object.entries(labels).flatMap(([key, value]) => (key.startsWith(LABEL_PREFIX) ? [] : [value]));
+      this.transfers.push({
+        id,
+        amount: creditAccount === name ? amount : -amount,
+        time: effectiveTime || timestamp,
+        references: [id, group, ...values].map(comparable).filter(Boolean),
+        reconciledWith: Object.hasOwn(labels, label) ? labels[label] : undefined,
+      });
+    }
+    if (this.transfers.length <= MAX_TRANSFERS) return;
+    const message = `${name} has more than ${MAX_TRANSFERS} transfers within ${REFERENCE_DAYS} days of the statement. Split the statement.`;
+    throw new NodeError('STATEMENT_TOO_LARGE', message, { field: 'file' });
+  }
+
+  /** Compares the statement with the transfers that were added since the last comparison. */
+  compare(options: CompareOptions): { moneyIn: MoneyIn; balances: Balances } {
+    this.comparison = compare(this.statement.lines, this.transfers, options);
+    this.transfers = [];
+    return { moneyIn: this.comparison.moneyIn, balances: explainBalances(this.statement, this.comparison, this.account.scale) };
+  }
+
+  planWrites(booksLines: boolean): void {
+    const { matches, onlyAtBank, doubts, isSideKnown } = this.comparison;
+    const unbooked = booksLines ? onlyAtBank.filter((line) => !doubts.has(line)) : [];
+    if (unbooked.length > 0 && !isSideKnown) {
+      const message = `Nothing shows on which side ${this.account.name} books money that comes in. Give --money-in debit or credit.`;
+      throw new NodeError('MONEY_IN_REQUIRED', message, { field: 'money_in' });
+    }
+    const labelled = [...matches].flatMap(([{ line, id }, { transfer, by }]) => (by === 'earlier' ? [] : { line, id, transfer: transfer.id }));
+    this.writes = [...labelled, ...unbooked.map(({ line, id, amount, time, text }) => ({ line, id, amount, time, text }))];
+  }
+
+  takeWrites(count: number): Write[] {
+    return this.writes.splice(0, count);
+  }
+
+  /** Returns undefined after the last part. Each list has at least one part. */
+  nextPart(): ListPart | undefined {
+    return (this.parts ??= this.allParts()).next().value;
+  }
+
+  private *allParts(): Generator<ListPart, undefined> {
+    const { matches, onlyAtBank, onlyInLedger, doubts } = this.comparison;
+    const amountOf = ({ amount }: { readonly amount: bigint }): string => formatMinor(amount, this.account.scale);
+    const rowOf = (line: BankLine): Omit<Lists['only_at_bank'][number], 'doubt'> => ({
+      line: line.line,
+      date: line.time === undefined ? null : dateOf(line.time),
+      amount: amountOf(line),
+      text: line.text,
+    });
+    for (const part of partsOf([...matches].sort(([a], [b]) => a.line - b.line))) {
+      yield { list: 'matched', rows: part.map(([line, { transfer, by }]) => ({ ...rowOf(line), transfer: transfer.id, by })) };
+    }
+    for (const part of partsOf(onlyAtBank)) {
+      yield { list: 'only_at_bank', rows: part.map((line) => ({ ...rowOf(line), doubt: doubts.get(line) ?? null })) };
+    }
+    for (const part of partsOf(onlyInLedger)) {
+      yield { list: 'only_in_ledger', rows: part.map((one) => ({ transfer: one.id, date: dateOf(one.time), amount: amountOf(one) })) };
+    }
+  }
+}
+
+function dateOf(micros: number): string {
+  return new Date(Math.floor(micros / 1000)).toISOString().slice(0, 10);
+}

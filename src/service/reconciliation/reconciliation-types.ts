@@ -1,0 +1,63 @@
+/** The request and the result of a reconciliation. Amounts of the result are positive for money that the bank received. */
+import { type Doubt, type MatchedBy } from './matching';
+
+/** The side of the account on which money that the bank received is booked. */
+export type MoneyIn = 'debit' | 'credit';
+
+/** How the file is read. An empty text selects the default. */
+export interface ReadingOptions {
+  /** The name of a built-in profile, or the text of a profile. */
+  readonly profile: string;
+  /** The text of a profile that overrides `profile`, as the flags of `ledger import` do. */
+  readonly options: string;
+  readonly format: string;
+  readonly sheet: string;
+  readonly deriveIds: string;
+}
+
+export interface ReconciledAccount {
+  readonly name: string;
+  readonly ledger: string;
+  readonly scale: number;
+}
+
+export interface Balances {
+  readonly bank: string | null;
+  readonly ledger: string;
+  readonly difference: string | null;
+  readonly only_at_bank: string;
+  readonly only_in_ledger: string;
+  readonly dated_later: string;
+  readonly unexplained: string | null;
+}
+
+export interface Summary {
+  readonly account: string;
+  readonly ledger: string;
+  readonly money_in: MoneyIn;
+  readonly balances: Balances;
+  readonly applied: { readonly labelled: number; readonly booked: number } | null;
+}
+
+interface LineRow {
+  readonly line: number;
+  readonly date: string | null;
+  readonly amount: string;
+  readonly text: string;
+}
+
+export interface Lists {
+  readonly matched: (LineRow & { readonly transfer: string; readonly by: MatchedBy })[];
+  readonly only_at_bank: (LineRow & { readonly doubt: Doubt | null })[];
+  readonly only_in_ledger: { readonly transfer: string; readonly date: string; readonly amount: string }[];
+  readonly refused: { readonly line: number; readonly result: string; readonly message: string }[];
+}
+
+/** Some consecutive rows of one list. */
+export type ListPart = { [Name in keyof Lists]: { readonly list: Name; readonly rows: Lists[Name] } }[keyof Lists];
+
+/** Stores a match in a label of the transfer, or books a line that has no candidate. */
+export type Write = { readonly line: number; readonly id: string } & (
+  | { readonly transfer: string }
+  | { readonly amount: bigint; readonly time: number | undefined; readonly text: string }
+);
