@@ -189,7 +189,9 @@ describe.each([
     expect(text).toMatch(/^decimal-mark[^]*\n2024-02-\d\d closing balances\n( .* = .*\n)+$/);
     expect(await (await fetch(`${url}hledger`)).text()).toBe(text);
     expect(await http('ledgers/EUR/journal?format=qif')).toMatchObject({ status: 400, code: 'filter_invalid' });
-    await expect(client.accounting.journal('CHF', 'hledger').next()).rejects.toMatchObject({ reason: 'LEDGER_NOT_FOUND' });
+    await expect(client.accounting.journal('CHF', 'hledger').next()).rejects.toMatchObject({
+      reason: 'LEDGER_NOT_FOUND',
+    });
   });
 
   test('a period that is closed under load never changes, and its balances can be proven', async () => {
@@ -292,10 +294,16 @@ describe.each([
   });
 
   test('an upload over HTTP is booked once, even after a run whose bookings were refused', async () => {
-    await client.openAccounts([{ name: 'till', ledger: 'EUR', minBalance: null }, { name: 'float', ledger: 'EUR' }]);
+    await client.openAccounts([
+      { name: 'till', ledger: 'EUR', minBalance: null },
+      { name: 'float', ledger: 'EUR' },
+    ]);
     const rows = Array.from({ length: 1200 }, (_, i) => `02.05.2024;Sale ${i};1,00`);
     const statement = gzipSync(['Tag;Text;Betrag', ...rows].join('\n'));
-    const options = JSON.stringify({ dates: 'dmy', map: { effective_time: 'Tag', metadata_text: 'Text', amount: 'Betrag' } });
+    const options = JSON.stringify({
+      dates: 'dmy',
+      map: { effective_time: 'Tag', metadata_text: 'Text', amount: 'Betrag' },
+    });
     const path = `till/reconcile?apply=true&book=float&money_in=credit&options=${encodeURIComponent(options)}`;
     await client.transfer({ debitAccount: 'costs', creditAccount: 'float', amount: '1198' });
     const first = await upload(path, statement);
@@ -308,7 +316,11 @@ describe.each([
     });
     expect(first.matched).toHaveLength(1198);
     await client.transfer({ debitAccount: 'costs', creditAccount: 'float', amount: '10' });
-    expect(await upload(path, statement)).toMatchObject({ applied: { booked: 2 }, refused: [], balances: { ledger: '1200.00' } });
+    expect(await upload(path, statement)).toMatchObject({
+      applied: { booked: 2 },
+      refused: [],
+      balances: { ledger: '1200.00' },
+    });
   });
 
   if (partitions === 1) {
@@ -319,7 +331,13 @@ describe.each([
       ['a path as its profile', `?profile=${__filename}`, () => 'Date,Amount\n', 400, 'statement_unreadable'],
       ['a wrong sum', '', () => 'Date,Amount,Balance\n2024-05-01,1,1\n2024-05-02,1,5\n', 400, 'file_has_mistakes'],
       ['too many rows', '', () => `Date,Amount\n${'2024-05-01,1\n'.repeat(202_000)}`, 400, 'statement_too_large'],
-      ['too much when unpacked', '', () => Buffer.concat(Array(129).fill(gzipSync(Buffer.alloc(2 ** 20)))), 400, 'statement_too_large'],
+      [
+        'too much when unpacked',
+        '',
+        () => Buffer.concat(Array(129).fill(gzipSync(Buffer.alloc(2 ** 20)))),
+        400,
+        'statement_too_large',
+      ],
       ['too many bytes', '', () => Buffer.alloc(15 * 2 ** 20 + 1), 413, 'body_too_large'],
       ['book without apply', '?book=costs', () => 'Date,Amount\n', 400, 'filter_invalid'],
     ])('an upload with %s is refused', async (_, query, body, status, code) => {

@@ -179,7 +179,7 @@ describe('gRPC', () => {
     anonymous.stream.write(prefix(4_000_000));
     expect(await anonymous.status).toMatchObject({ code: status.UNAUTHENTICATED });
     const tooLarge = new RawCall(sessions.root, path, credentials.root).read();
-    tooLarge.stream.write(prefix(5_000_000));
+    tooLarge.stream.write(prefix(path.endsWith('/Reconcile') ? 17_000_000 : 5_000_000));
     expect(await tooLarge.status).toMatchObject({ code: status.RESOURCE_EXHAUSTED });
   });
 

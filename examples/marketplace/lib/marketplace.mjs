@@ -76,6 +76,11 @@ export class Marketplace {
     return this.client.accounting.trialBalance(ledger, { from, to, depth: 1 });
   }
 
+  /** Lines that only the bank has, such as its fees, are booked as expenses. */
+  reconcile(statement) {
+    return this.client.accounting.reconcile(BANK, statement, { apply: true, book: 'expenses:bank' });
+  }
+
   closeMonth(before) {
     return this.client.accounting.closePeriod(ledger, before);
   }

@@ -1,5 +1,6 @@
 // Runs one month of a marketplace on three nodes, and prints what happened to the money.
 import { execFile } from 'node:child_process';
+import { readFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import { parseArgs, promisify } from 'node:util';
 import clusterProcess from '../../../dist/bench/cluster-process.js';
@@ -47,21 +48,12 @@ function show(title, lines) {
 }
 
 // `attempt` runs one write.
-async function runMonth(shop, ledger, attempt) {
+async function runMonth(shop, attempt) {
   for (const [title, job] of Object.entries(writes(shop))) show(title, describe(await attempt(job)));
   const { posted, reversed } = await shop.findOrder('1234');
   show('Order 1234', [`${posted} paid, ${reversed} refunded`]);
   show('Owed to all sellers', [(await shop.owedToSellers()).posted]);
-  const reconcile = [
-    'reconcile',
-    path('../statement.csv'),
-    '--account',
-    'bank:eur',
-    '--apply',
-    '--book',
-    'expenses:bank',
-  ];
-  const { matched, balances } = JSON.parse(await ledger('--output', 'json', ...reconcile));
+  const { matched, balances } = await shop.reconcile(await readFile(path('../statement.csv')));
   show("The bank's statement", [`${matched.length} lines match, and the balances differ by ${balances.difference}`]);
   const { seal } = await shop.closeMonth(on('12-01'));
   show('November is closed', [`the seal covers ${seal.accounts} accounts`]);
@@ -106,9 +98,7 @@ await main('run', async () => {
   const client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS });
   await client.createLedgers([{ code: 'EUR', scale: 2 }]);
   await ledger('chart', 'set', path('../chart.yaml'));
-  await runMonth(new Marketplace(client), ledger, (job) =>
-    values['kill-leaders'] ? throughFailover(cluster, job) : job(),
-  );
+  await runMonth(new Marketplace(client), (job) => (values['kill-leaders'] ? throughFailover(cluster, job) : job()));
   await client.close();
   await cluster.close();
   await postgres.stop();

@@ -51,7 +51,13 @@ function finiteStream<Request, Response>(
 function partOut(part: ReconciliationPart): wire.ReconcileResponseOut {
   if (!('summary' in part)) return { [part.list]: part.rows.map(withoutNulls) };
   const { money_in: side, balances, applied, account, ledger } = part.summary;
-  const summary = { account, ledger, money_in: SIDES.indexOf(side), balances: withoutNulls(balances), ...(applied && { applied }) };
+  const summary = {
+    account,
+    ledger,
+    money_in: SIDES.indexOf(side),
+    balances: withoutNulls(balances),
+    ...(applied && { applied }),
+  };
   return { summary, position: part.position };
 }
 

@@ -96,7 +96,9 @@ function operationOf(route: Route): object {
     summary,
     description,
     ...(parameters.length > 0 && { parameters }),
-    requestBody: file ? { required: true, description: file.description, content: { 'application/octet-stream': {} } } : requestBody,
+    requestBody: file
+      ? { required: true, description: file.description, content: { 'application/octet-stream': {} } }
+      : requestBody,
     responses,
   };
 }

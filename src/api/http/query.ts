@@ -73,7 +73,10 @@ const PROFILE_PARAMETERS = ['profile', 'options'];
 /** Refuses path and query parameters that are longer than any valid one, before a handler looks at them. */
 export function refuseLongParameters(parameters: Iterable<readonly [string, string]>): void {
   for (const [name, value] of parameters) {
-    const limit = name.endsWith('token') || PROFILE_PARAMETERS.includes(name) || name.startsWith(LABEL_PREFIX) ? MAX_TEXT_BYTES : MAX_PARAMETER_LENGTH;
+    const limit =
+      name.endsWith('token') || PROFILE_PARAMETERS.includes(name) || name.startsWith(LABEL_PREFIX)
+        ? MAX_TEXT_BYTES
+        : MAX_PARAMETER_LENGTH;
     if (value.length > limit) throw fieldTooLarge(name, limit);
   }
 }

@@ -63,7 +63,12 @@ type ReplyOf<R> = Reply<BodiesOf<R[keyof R]> | Json<typeof ErrorBody> | string> 
 type ParamNames<Call> = Call extends `${string}{${infer Name}}${infer Rest}` ? Name | ParamNames<Rest> : never;
 export type Method = 'GET' | 'POST' | 'PATCH' | 'DELETE';
 
-export interface RouteDefinition<Body = unknown, Params = object, R = Responses, Result = Reply | EventReply | StreamedReply> {
+export interface RouteDefinition<
+  Body = unknown,
+  Params = object,
+  R = Responses,
+  Result = Reply | EventReply | StreamedReply,
+> {
   /** The `operationId` in OpenAPI. A route without one is left out of that document. */
   readonly id?: string;
   readonly summary: string;

@@ -34,7 +34,11 @@ export async function sendParts(
     for await (const part of parts(ended.signal)) {
       access.revalidate();
       if (!response.headersSent) {
-        response.writeHead(200, { 'Content-Type': contentType, 'Cache-Control': 'no-store', 'X-Content-Type-Options': 'nosniff' });
+        response.writeHead(200, {
+          'Content-Type': contentType,
+          'Cache-Control': 'no-store',
+          'X-Content-Type-Options': 'nosniff',
+        });
       }
       if (response.req.method === 'HEAD') break;
       if (!response.write(Buffer.from(part))) await drained(response, lease, ended.signal);

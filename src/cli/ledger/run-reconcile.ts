@@ -19,7 +19,9 @@ export async function runReconcile(session: Session, file: string, flags: Reconc
   const profile = flags.profile === undefined ? undefined : named;
   const given = Object.entries({ days, moneyIn, apply, book, format, sheet, deriveIds, profile, fileOptions });
   const options = { ...Object.fromEntries(given.filter(([, value]) => value !== undefined)), signal: terminal.signal };
-  const result = await session.whileWaiting('reconciling', (client) => client.accounting.reconcile(account, statement, options));
+  const result = await session.whileWaiting('reconciling', (client) =>
+    client.accounting.reconcile(account, statement, options),
+  );
   print(session.output, result);
   const { 0: first, length } = result.refused;
   if (first) throw new Refused(first.result, `${length} lines were not applied; line ${first.line}: ${first.message}`);

@@ -144,7 +144,10 @@ export interface Reconciliation {
   readonly account: string;
   readonly ledger: string;
   readonly moneyIn: 'debit' | 'credit';
-  readonly matched: readonly (StatementLine & { readonly transfer: string; readonly by: 'earlier' | 'reference' | 'amount' })[];
+  readonly matched: readonly (StatementLine & {
+    readonly transfer: string;
+    readonly by: 'earlier' | 'reference' | 'amount';
+  })[];
   readonly onlyAtBank: readonly (StatementLine & { readonly doubt: 'several_candidates' | 'amount_differs' | null })[];
   readonly onlyInLedger: readonly { readonly transfer: string; readonly date: string; readonly amount: string }[];
   readonly balances: {

@@ -214,12 +214,17 @@ export class Accounting {
    */
   async reconcile(account: string, file: string | Uint8Array, options: ReconcileOptions = {}): Promise<Reconciliation> {
     const given = this.host.timed(shapes.reconcileOptions, options);
-    const request = await reconcileRequest(checked(args.name, account, 'account'), checked(args.value, file, 'file'), given);
+    const request = await reconcileRequest(
+      checked(args.name, account, 'account'),
+      checked(args.value, file, 'file'),
+      given,
+    );
     const { signal, timeoutMs } = given;
     const plan = { target: 'follower', kind: given.apply ? 'idempotent' : 'read', signal, timeoutMs } as const;
     const parts = await this.host.caller.call(plan, async (server, connectMs) => {
       const received: wire.ReconcileResponse[] = [];
-      for await (const part of finiteStream(server, ACCOUNTING.Reconcile, request, { connectMs, signal })) received.push(part);
+      for await (const part of finiteStream(server, ACCOUNTING.Reconcile, request, { connectMs, signal }))
+        received.push(part);
       return received;
     });
     const { token, offset } = positionOf(parts[0]?.position ?? null);
@@ -234,7 +239,11 @@ export class Accounting {
    * @example
    * for await (const text of client.accounting.journal('EUR', 'hledger')) process.stdout.write(text);
    */
-  async *journal(ledger: string, format: 'hledger' | 'beancount', options: JournalOptions = {}): AsyncGenerator<string, void, undefined> {
+  async *journal(
+    ledger: string,
+    format: 'hledger' | 'beancount',
+    options: JournalOptions = {},
+  ): AsyncGenerator<string, void, undefined> {
     const given = this.host.timed(shapes.journalOptions, options);
     const { from, to, signal, timeoutMs } = given;
     const request = {

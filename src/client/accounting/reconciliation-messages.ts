@@ -6,8 +6,22 @@ import * as wire from '../../proto/ledger-v1';
 import { invalidArgument } from '../errors';
 import { type ReconcileOptions, type Reconciliation, type StatementLine } from './accounting-types';
 
-export async function reconcileRequest(account: string, file: string | Uint8Array, options: ReconcileOptions): Promise<wire.ReconcileRequestOut> {
-  const { days, moneyIn, apply = false, book = '', profile = '', fileOptions, format = '', sheet = '', deriveIds = '' } = options;
+export async function reconcileRequest(
+  account: string,
+  file: string | Uint8Array,
+  options: ReconcileOptions,
+): Promise<wire.ReconcileRequestOut> {
+  const {
+    days,
+    moneyIn,
+    apply = false,
+    book = '',
+    profile = '',
+    fileOptions,
+    format = '',
+    sheet = '',
+    deriveIds = '',
+  } = options;
   return {
     account,
     file: await withinLimit(Buffer.from(file)),
@@ -26,23 +40,37 @@ export async function reconcileRequest(account: string, file: string | Uint8Arra
 async function withinLimit(file: Buffer): Promise<Buffer> {
   const sent = file.length > MAX_UPLOAD_BYTES ? await promisify(gzip)(file) : file;
   if (sent.length <= MAX_UPLOAD_BYTES) return sent;
-  throw invalidArgument(`file has more than ${MAX_UPLOAD_BYTES} bytes even when it is compressed. Split it.`, { field: 'file' });
+  throw invalidArgument(`file has more than ${MAX_UPLOAD_BYTES} bytes even when it is compressed. Split it.`, {
+    field: 'file',
+  });
 }
 
 export function reconciliationOf(parts: readonly wire.ReconcileResponse[]): Reconciliation {
   const summary = parts[0]?.summary;
   if (!summary?.balances) throw new Error("The server's response lacks the summary of the reconciliation.");
   const { account, ledger, balances, applied } = summary;
-  const lineOf = ({ line, date, amount, text }: wire.MatchedLine | wire.UnmatchedLine): StatementLine => ({ line, date: date ?? null, amount, text });
+  const lineOf = ({ line, date, amount, text }: wire.MatchedLine | wire.UnmatchedLine): StatementLine => ({
+    line,
+    date: date ?? null,
+    amount,
+    text,
+  });
   return {
     account,
     ledger,
     moneyIn: summary.money_in === wire.Side.DEBIT ? 'debit' : 'credit',
     matched: parts.flatMap(({ matched }) =>
-      matched.map((row) => ({ ...lineOf(row), transfer: row.transfer, by: row.by as Reconciliation['matched'][number]['by'] })),
+      matched.map((row) => ({
+        ...lineOf(row),
+        transfer: row.transfer,
+        by: row.by as Reconciliation['matched'][number]['by'],
+      })),
     ),
     onlyAtBank: parts.flatMap(({ only_at_bank: rows }) =>
-      rows.map((row) => ({ ...lineOf(row), doubt: (row.doubt ?? null) as Reconciliation['onlyAtBank'][number]['doubt'] })),
+      rows.map((row) => ({
+        ...lineOf(row),
+        doubt: (row.doubt ?? null) as Reconciliation['onlyAtBank'][number]['doubt'],
+      })),
     ),
     onlyInLedger: parts.flatMap(({ only_in_ledger: rows }) => rows),
     balances: {

@@ -38,7 +38,11 @@ export async function withInput<T>(
 export async function tableOf(
   path: string,
   name: string,
-  { sheetName, folder, signal }: { readonly sheetName: string | undefined; readonly folder: string; readonly signal: AbortSignal },
+  {
+    sheetName,
+    folder,
+    signal,
+  }: { readonly sheetName: string | undefined; readonly folder: string; readonly signal: AbortSignal },
 ): Promise<{ path: string; sheet: WrittenSheet | undefined }> {
   if (await isZip(path)) {
     const csv = join(folder, 'sheet.csv');

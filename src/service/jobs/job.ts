@@ -11,12 +11,14 @@ import { type CallContext } from '../call-context';
 import { ApiError, invalid, shuttingDown } from '../errors';
 import { type JobCall, type JobReply, type Jobs } from './job-protocol';
 
-export const JOB_HEAP_MIB = 768;
-export const MAX_JOBS = 3;
+const JOB_HEAP_MIB = 768;
+const MAX_JOBS = 3;
 /** One caller cannot take all places. */
-export const MAX_JOBS_PER_CALLER = 2;
+const MAX_JOBS_PER_CALLER = 2;
 const MAX_MINUTES = { journal: 60, reconciliation: 10 } as const;
 const MAX_STDERR_CHARACTERS = 8_192;
+/** The same path leads there from the sources and from the build. */
+const PROGRAM = join(__dirname, '..', '..', '..', 'dist', 'service', 'jobs', 'job-main.js');
 
 /** The callers of the running jobs of each node. */
 const running = new WeakMap<Backend, string[]>();
@@ -72,7 +74,7 @@ export class Job<Methods> {
     signal: AbortSignal,
     onExit: () => void,
   ) {
-    const child = (this.child = fork(join(__dirname, 'job-main.js'), [kind, folder], {
+    const child = (this.child = fork(PROGRAM, [kind, folder], {
       serialization: 'advanced',
       execArgv: [`--max-old-space-size=${JOB_HEAP_MIB}`],
       stdio: ['ignore', 'ignore', 'pipe', 'ipc', 'pipe'],
@@ -93,7 +95,11 @@ export class Job<Methods> {
       });
       child.once('close', (status, cause) => {
         const crash = new Error(`The process of a ${kind} ended with ${cause ?? status}: ${this.stderr}`);
-        this.end(/out of memory|invalid (array|table) size/i.test(this.stderr) ? tooLarge(kind, `${JOB_HEAP_MIB} MiB of memory`) : crash);
+        this.end(
+          /out of memory|invalid (array|table) size/i.test(this.stderr)
+            ? tooLarge(kind, `${JOB_HEAP_MIB} MiB of memory`)
+            : crash,
+        );
         resolve();
       });
     }).then(() => {

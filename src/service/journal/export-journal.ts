@@ -20,12 +20,18 @@ export interface JournalRequest {
 }
 
 /** Yields the text in parts. A request that cannot be served fails before the first part. */
-export async function* exportJournal(node: Backend, request: JournalRequest, context: JobContext): AsyncGenerator<string> {
+export async function* exportJournal(
+  node: Backend,
+  request: JournalRequest,
+  context: JobContext,
+): AsyncGenerator<string> {
   const { ledger: code, from, to } = request;
   authorizeNames(context.access, code, '');
   const format = JOURNAL_FORMATS.find((name) => name === request.format);
-  if (format === undefined) throw invalid('format', 'FILTER_INVALID', `format must be ${JOURNAL_FORMATS.join(' or ')}.`);
-  if (from !== undefined && to !== undefined && from > to) throw invalid('from', 'FILTER_INVALID', '"from" is later than "to".');
+  if (format === undefined)
+    throw invalid('format', 'FILTER_INVALID', `format must be ${JOURNAL_FORMATS.join(' or ')}.`);
+  if (from !== undefined && to !== undefined && from > to)
+    throw invalid('from', 'FILTER_INVALID', '"from" is later than "to".');
   const { value: setup, position } = await readAt(node.ledger, request.consistency, context.budget, (reader) => ({
     format,
     code,
@@ -33,10 +39,15 @@ export async function* exportJournal(node: Backend, request: JournalRequest, con
     chart: reader.books(code).chart?.entries ?? [],
   }));
   const consistency = atLeast(position.token);
-  const trialBalance = (end: number | undefined): Promise<Report | undefined> => trialBalanceAt(node, { ...request, to: end, consistency }, context);
+  const trialBalance = (end: number | undefined): Promise<Report | undefined> =>
+    trialBalanceAt(node, { ...request, to: end, consistency }, context);
   const opening = from === undefined ? undefined : await trialBalance(from);
   if (from !== undefined && opening === undefined) {
-    throw invalid('from', 'REPORT_TOO_LARGE', 'The ledger has too many accounts for opening balances. Leave out "from".');
+    throw invalid(
+      'from',
+      'REPORT_TOO_LARGE',
+      'The ledger has too many accounts for opening balances. Leave out "from".',
+    );
   }
   yield* withJob(node, 'journal', context, async function* (job) {
     let text = await job.call('begin', setup);
@@ -52,7 +63,11 @@ export async function* exportJournal(node: Backend, request: JournalRequest, con
 }
 
 /** Resolves to undefined if the ledger has too many accounts for one report. */
-async function trialBalanceAt({ ledger }: Backend, request: JournalRequest, context: JobContext): Promise<Report | undefined> {
+async function trialBalanceAt(
+  { ledger }: Backend,
+  request: JournalRequest,
+  context: JobContext,
+): Promise<Report | undefined> {
   const report = { ...request, kind: 'trial-balance', from: undefined, by: 'effective', depth: 0, prefix: '' } as const;
   try {
     return (await retrying(context, () => readReport(ledger, report, request.consistency, context))).value;
@@ -64,7 +79,8 @@ async function trialBalanceAt({ ledger }: Backend, request: JournalRequest, cont
 
 /** The assertions are sums of the exported transfers. They say something about the ledger only if it has the same sums. */
 async function comparisonComment(job: Job<JournalWriter>, report: Report | undefined): Promise<string> {
-  if (report === undefined) return '; The ledger has too many accounts for one trial balance, so these sums were not compared with it.\n';
+  if (report === undefined)
+    return '; The ledger has too many accounts for one trial balance, so these sums were not compared with it.\n';
   const other = await job.call('differingAccount', report.rows);
   if (other === undefined) return '';
   // A cross-partition transfer at the very end of the range is in the journal, although its payee got it just after.

@@ -25,7 +25,9 @@ export class JournalWriter {
   private format!: JournalFormat;
   private scale = 0;
   private readonly balances = new Map<string, bigint>();
-  private open: { readonly transaction: string | undefined; readonly entry: JournalEntry & { postings: [string, bigint][] } } | undefined;
+  private open:
+    | { readonly transaction: string | undefined; readonly entry: JournalEntry & { postings: [string, bigint][] } }
+    | undefined;
   private lastDate: string | undefined;
   private remaining: Iterator<string> | undefined;
 
@@ -38,7 +40,9 @@ export class JournalWriter {
 
   openingBalances({ time, rows }: { readonly time: number; readonly rows: Closings }): string {
     const postings = rows.map(({ name, closing }) => [name, -parseMinorUnits(closing, this.scale)] as const);
-    return rows.length === 0 ? '' : this.write({ date: dateOf(time), description: 'opening balances', labels: {}, postings });
+    return rows.length === 0
+      ? ''
+      : this.write({ date: dateOf(time), description: 'opening balances', labels: {}, postings });
   }
 
   /** Consecutive transfers of one transaction on one day form one entry. */
@@ -66,7 +70,8 @@ export class JournalWriter {
 
   /** Returns an account whose exported transfers do not add up to its closing balance, if there is one. */
   differingAccount(rows: Closings): string | undefined {
-    return rows.find(({ name, closing }) => -parseMinorUnits(closing, this.scale) !== (this.balances.get(name) ?? 0n))?.name;
+    return rows.find(({ name, closing }) => -parseMinorUnits(closing, this.scale) !== (this.balances.get(name) ?? 0n))
+      ?.name;
   }
 
   /** Returns an empty text after the last assertion. */

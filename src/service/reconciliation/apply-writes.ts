@@ -33,7 +33,12 @@ interface Applied {
 
 type Booking = Extract<Write, { readonly amount: bigint }>;
 
-export async function applyWrites(services: FlowServices, job: Job<Reconciler>, target: Target, context: JobContext): Promise<Applied> {
+export async function applyWrites(
+  services: FlowServices,
+  job: Job<Reconciler>,
+  target: Target,
+  context: JobContext,
+): Promise<Applied> {
   const applied: Applied = { labelled: 0, booked: 0, refused: [] };
   const key = reconciledLabel(target.account.name);
   await job.call('planWrites', target.book !== '');
@@ -49,7 +54,13 @@ export async function applyWrites(services: FlowServices, job: Job<Reconciler>, 
       }
     };
     await Promise.all(writes.flatMap((write) => ('transfer' in write ? label(write) : [])));
-    await bookLines(services, writes.filter((write) => 'amount' in write), target, applied, step);
+    await bookLines(
+      services,
+      writes.filter((write) => 'amount' in write),
+      target,
+      applied,
+      step,
+    );
   }
   applied.refused.sort((a, b) => a.line - b.line);
   return applied;
@@ -77,7 +88,8 @@ async function bookLines(
     const { outcomes } = await transfers.submit(items, 'book', context);
     lines = lines.filter(({ line }, i) => {
       const outcome = outcomes[i]!;
-      const wasRefusedEarlier = !(outcome instanceof ItemError) && !isOk(outcome) && outcome.replayed && burnsId(outcome.result);
+      const wasRefusedEarlier =
+        !(outcome instanceof ItemError) && !isOk(outcome) && outcome.replayed && burnsId(outcome.result);
       if (wasRefusedEarlier && attempt < MAX_ATTEMPTS) return true;
       const { name, message } = infoOf(outcome);
       if (isOk(outcome)) applied.booked++;
@@ -87,7 +99,11 @@ async function bookLines(
   }
 }
 
-function transferOf({ id, amount, time = 0, text }: Booking, attempt: number, { account, moneyIn, book }: Target): Transfer {
+function transferOf(
+  { id, amount, time = 0, text }: Booking,
+  attempt: number,
+  { account, moneyIn, book }: Target,
+): Transfer {
   const isDebit = amount > 0n === (moneyIn === 'debit');
   return {
     id: attempt === 0 ? id : scopedId(account.name, `${id}\n${attempt}`),

@@ -3,5 +3,6 @@ const ROWS_PER_PART = 1_000;
 
 /** Divides a list into the parts that are sent at once. An empty list has one empty part. */
 export function* partsOf<T>(rows: readonly T[]): Generator<T[]> {
-  for (let first = 0; first === 0 || first < rows.length; first += ROWS_PER_PART) yield rows.slice(first, first + ROWS_PER_PART);
+  for (let first = 0; first === 0 || first < rows.length; first += ROWS_PER_PART)
+    yield rows.slice(first, first + ROWS_PER_PART);
 }

@@ -55,13 +55,20 @@ export interface Upload {
 export async function readStatement(upload: Upload, folder: string): Promise<Statement> {
   try {
     const sheetName = upload.reading.sheet || undefined;
-    const { path, sheet } = await tableOf(await unpacked(upload.path, folder), 'the file', { sheetName, folder, signal });
+    const { path, sheet } = await tableOf(await unpacked(upload.path, folder), 'the file', {
+      sheetName,
+      folder,
+      signal,
+    });
     if (statSync(path).size > MAX_STATEMENT_BYTES) throw tooLarge(`${MAX_STATEMENT_BYTES} bytes when it is unpacked`);
     const form = { isSheet: sheet !== undefined, format: upload.reading.format || undefined, folder, signal };
     return await firstThatFits(profilesToTry(upload), (given) => readWith(given, { ...upload, path }, form));
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
-    const message = error.message.replace(/^import: /, '').replaceAll(join(folder, 'unpacked'), 'the file').replaceAll(upload.path, 'the file');
+    const message = error.message
+      .replace(/^import: /, '')
+      .replaceAll(join(folder, 'unpacked'), 'the file')
+      .replaceAll(upload.path, 'the file');
     throw new NodeError('STATEMENT_UNREADABLE', message, { field: 'file' });
   }
 }
@@ -79,10 +86,14 @@ async function unpacked(path: string, folder: string): Promise<string> {
     }
   }
   const target = join(folder, 'unpacked');
-  await pipeline(createReadStream(path), createGunzip(), limited, createWriteStream(target)).catch((error: NodeJS.ErrnoException) => {
-    if (size > MAX_STATEMENT_BYTES) throw tooMuch;
-    throw error.code?.startsWith('Z_') ? new UsageError(`the file cannot be unpacked with gzip: ${messageOf(error)}`) : error;
-  });
+  await pipeline(createReadStream(path), createGunzip(), limited, createWriteStream(target)).catch(
+    (error: NodeJS.ErrnoException) => {
+      if (size > MAX_STATEMENT_BYTES) throw tooMuch;
+      throw error.code?.startsWith('Z_')
+        ? new UsageError(`the file cannot be unpacked with gzip: ${messageOf(error)}`)
+        : error;
+    },
+  );
   return target;
 }
 
@@ -105,7 +116,10 @@ function profileOf(text: string): ImportProfile {
 }
 
 /** A UsageError means that the options do not fit the file. If none fit, the error of the last statement reading is reported. */
-async function firstThatFits(profiles: readonly GivenProfile[], read: (given: GivenProfile) => Promise<Statement>): Promise<Statement> {
+async function firstThatFits(
+  profiles: readonly GivenProfile[],
+  read: (given: GivenProfile) => Promise<Statement>,
+): Promise<Statement> {
   const errors: UsageError[] = [];
   for (const given of profiles) {
     try {
@@ -118,7 +132,11 @@ async function firstThatFits(profiles: readonly GivenProfile[], read: (given: Gi
   throw errors.at(-2)!;
 }
 
-async function readWith(given: GivenProfile, { path, account, reading }: Upload, form: DetectOptions): Promise<Statement> {
+async function readWith(
+  given: GivenProfile,
+  { path, account, reading }: Upload,
+  form: DetectOptions,
+): Promise<Statement> {
   const namespace = reading.deriveIds || `reconcile:${account.name}`;
   const file = await detectFileFormat(path, given, form);
   const first = new FilePasses({ signal }, file, { kind: 'transfers', ledger: account.ledger, namespace });
@@ -127,13 +145,18 @@ async function readWith(given: GivenProfile, { path, account, reading }: Upload,
     rows += records.filter(({ bytes }) => bytes.length > 0).length;
     if (rows > MAX_ROWS + MAX_OTHER_ROWS) throw tooLarge(`${MAX_ROWS} rows`);
   }
-  const { passes, errors, figures = [] } = await scanFile(first, {
+  const {
+    passes,
+    errors,
+    figures = [],
+  } = await scanFile(first, {
     profile: withFlags(given.named, given.flags),
     folder: form.folder,
     haveThreeDecimals: () => Promise.resolve(account.scale >= 3),
   });
   const list = errors.list(MAX_ERRORS_SHOWN);
-  if (errors.firstMismatch !== undefined) throw mistake(`The file does not add up; --ignore-balances reads it anyway.${list}`);
+  if (errors.firstMismatch !== undefined)
+    throw mistake(`The file does not add up; --ignore-balances reads it anyway.${list}`);
   if (list !== '') throw mistake(`The file has rows that cannot be read.${list}`);
   const [own, other] = figures.filter((one) => normaliseName(one.account) === account.name);
   const closing = other ? undefined : own?.closing;

@@ -22,7 +22,14 @@ import { type TransferWrites } from '../ledger/transfer-writes';
 import { applyWrites } from './apply-writes';
 import { partsOf } from './list-parts';
 import { type Reconciler, type StatementRange } from './reconciler';
-import { type Balances, type ListPart, type MoneyIn, type ReadingOptions, type ReconciledAccount, type Summary } from './reconciliation-types';
+import {
+  type Balances,
+  type ListPart,
+  type MoneyIn,
+  type ReadingOptions,
+  type ReconciledAccount,
+  type Summary,
+} from './reconciliation-types';
 
 export const DEFAULT_DAYS = 3;
 export const MAX_DAYS = 366;
@@ -62,7 +69,9 @@ export async function* reconcile(
 ): AsyncGenerator<ReconciliationPart> {
   const { ledger } = node;
   const { file, reading, days, book } = request;
-  const { value: account } = await readAt(ledger, LATEST, context.budget, (reader) => subjectOf(reader, context.access, request));
+  const { value: account } = await readAt(ledger, LATEST, context.budget, (reader) =>
+    subjectOf(reader, context.access, request),
+  );
   checkRequest(request, account);
   if (request.apply) requireMoneyFlows(ledger);
   yield* withJob(node, 'reconciliation', context, async function* (job): AsyncGenerator<ReconciliationPart> {
@@ -113,7 +122,8 @@ function likelySides(reader: LedgerReader, ledger: string, name: string): MoneyI
 function checkRequest({ file, reading, days, apply, book }: ReconcileRequest, account: Subject): void {
   if (file.length === 0) throw invalid('file', 'STATEMENT_UNREADABLE', 'The file is empty.');
   if (days > MAX_DAYS) throw invalid('days', 'FILTER_INVALID', `days is at most ${MAX_DAYS}.`);
-  if (!['', 'csv', 'ndjson'].includes(reading.format)) throw invalid('format', 'FILTER_INVALID', 'format must be csv or ndjson.');
+  if (!['', 'csv', 'ndjson'].includes(reading.format))
+    throw invalid('format', 'FILTER_INVALID', 'format must be csv or ndjson.');
   if (book === '') return;
   if (!apply) throw invalid('book', 'FILTER_INVALID', 'book writes transfers, so it needs apply.');
   const other = normaliseName(book);
@@ -124,7 +134,16 @@ function checkRequest({ file, reading, days, apply, book }: ReconcileRequest, ac
 async function compareWithLedger(
   ledger: Ledger,
   job: Job<Reconciler>,
-  { name, handle, scale, fromTime, toTime, end = END_OF_TIME, sides, days }: Subject & StatementRange & { days: number },
+  {
+    name,
+    handle,
+    scale,
+    fromTime,
+    toTime,
+    end = END_OF_TIME,
+    sides,
+    days,
+  }: Subject & StatementRange & { days: number },
   context: JobContext,
 ): Promise<{ moneyIn: MoneyIn; balances: Balances }> {
   for await (const page of transferPages(ledger, { account: name, fromTime, toTime }, LATEST, context)) {

@@ -3,11 +3,26 @@ import { NodeError } from '../../errors/node-error';
 import { formatMinor } from '../../ledger/commands/amounts';
 import { type PastTransfer } from '../../ledger/history';
 import { parseMinorUnits } from '../../projection/history/number-parsing';
-import { compare, type CompareOptions, type Comparison, DAY_MICROS, explainBalances, type LedgerTransfer, rangeOf } from './comparison';
+import {
+  compare,
+  type CompareOptions,
+  type Comparison,
+  DAY_MICROS,
+  explainBalances,
+  type LedgerTransfer,
+  rangeOf,
+} from './comparison';
 import { partsOf } from './list-parts';
 import { type BankLine, readStatement, type Statement, type Upload } from './read-statement';
 import { LABEL_PREFIX, reconciledLabel } from './reconciled-label';
-import { type Balances, type ListPart, type Lists, type MoneyIn, type ReconciledAccount, type Write } from './reconciliation-types';
+import {
+  type Balances,
+  type ListPart,
+  type Lists,
+  type MoneyIn,
+  type ReconciledAccount,
+  type Write,
+} from './reconciliation-types';
 import { comparable } from './references';
 
 /** A line can match by reference a transfer that is dated this many days before or after the statement. */
@@ -39,7 +54,8 @@ export class Reconciler {
     this.statement = await readStatement(upload, this.folder);
     const { start, end } = rangeOf(this.statement.lines);
     const margin = Math.max(days, REFERENCE_DAYS) * DAY_MICROS;
-    const bound = (time: number): number | undefined => (time > REFERENCE_DAYS * DAY_MICROS && time < Infinity ? time : undefined);
+    const bound = (time: number): number | undefined =>
+      time > REFERENCE_DAYS * DAY_MICROS && time < Infinity ? time : undefined;
     return { fromTime: bound(start - margin), toTime: bound(end + margin), end: bound(end) };
   }
 
@@ -67,7 +83,10 @@ export class Reconciler {
   compare(options: CompareOptions): { moneyIn: MoneyIn; balances: Balances } {
     this.comparison = compare(this.statement.lines, this.transfers, options);
     this.transfers = [];
-    return { moneyIn: this.comparison.moneyIn, balances: explainBalances(this.statement, this.comparison, this.account.scale) };
+    return {
+      moneyIn: this.comparison.moneyIn,
+      balances: explainBalances(this.statement, this.comparison, this.account.scale),
+    };
   }
 
   planWrites(booksLines: boolean): void {
@@ -77,8 +96,13 @@ export class Reconciler {
       const message = `Nothing shows on which side ${this.account.name} books money that comes in. Give --money-in debit or credit.`;
       throw new NodeError('MONEY_IN_REQUIRED', message, { field: 'money_in' });
     }
-    const labelled = [...matches].flatMap(([{ line, id }, { transfer, by }]) => (by === 'earlier' ? [] : { line, id, transfer: transfer.id }));
-    this.writes = [...labelled, ...unbooked.map(({ line, id, amount, time, text }) => ({ line, id, amount, time, text }))];
+    const labelled = [...matches].flatMap(([{ line, id }, { transfer, by }]) =>
+      by === 'earlier' ? [] : { line, id, transfer: transfer.id },
+    );
+    this.writes = [
+      ...labelled,
+      ...unbooked.map(({ line, id, amount, time, text }) => ({ line, id, amount, time, text })),
+    ];
   }
 
   takeWrites(count: number): Write[] {
@@ -100,13 +124,19 @@ export class Reconciler {
       text: line.text,
     });
     for (const part of partsOf([...matches].sort(([a], [b]) => a.line - b.line))) {
-      yield { list: 'matched', rows: part.map(([line, { transfer, by }]) => ({ ...rowOf(line), transfer: transfer.id, by })) };
+      yield {
+        list: 'matched',
+        rows: part.map(([line, { transfer, by }]) => ({ ...rowOf(line), transfer: transfer.id, by })),
+      };
     }
     for (const part of partsOf(onlyAtBank)) {
       yield { list: 'only_at_bank', rows: part.map((line) => ({ ...rowOf(line), doubt: doubts.get(line) ?? null })) };
     }
     for (const part of partsOf(onlyInLedger)) {
-      yield { list: 'only_in_ledger', rows: part.map((one) => ({ transfer: one.id, date: dateOf(one.time), amount: amountOf(one) })) };
+      yield {
+        list: 'only_in_ledger',
+        rows: part.map((one) => ({ transfer: one.id, date: dateOf(one.time), amount: amountOf(one) })),
+      };
     }
   }
 }

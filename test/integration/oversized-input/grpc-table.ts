@@ -1,7 +1,7 @@
 /** One oversized request for every field of every gRPC method, derived from the descriptors. */
 import { type MethodDefinition } from '@grpc/grpc-js';
 import { type MessageTypeDefinition } from '@grpc/proto-loader';
-import { MAX_TEXT_BYTES, maxBytesOf } from '../../../src/proto/field-limits';
+import { MAX_TEXT_BYTES, MAX_UPLOAD_BYTES, maxBytesOf } from '../../../src/proto/field-limits';
 import { publishedPackage } from '../../../src/proto/load';
 import { type MessageType } from '../../../src/proto/wire-check';
 import { LONG_TEXTS, TEXT_BYTES } from './long-texts';
@@ -18,12 +18,13 @@ export interface GrpcRow {
   readonly refused: 'item' | 'call' | 'malformed';
 }
 
-/** Just above the largest limit of any text or bytes field. */
+/** Just above the largest limit of any text or bytes field other than an uploaded file. */
 const FIELD_BYTES = 1024 * 1024 + 64;
 /** A list of messages this long would exceed the heap once decoded. Strings and numbers need less memory. */
 const LIST_BYTES = { messages: 4_000_000, others: 100_000 };
 const TEXTS = Object.entries(LONG_TEXTS).map(([name, make]) => [name, Buffer.from(make(TEXT_BYTES))] as const);
 const LARGEST = ['more than a megabyte', Buffer.alloc(FIELD_BYTES, 'x')] as const;
+const LARGEST_FILE = ['more than an upload', Buffer.alloc(MAX_UPLOAD_BYTES + 1, 'x')] as const;
 
 /** Valid batch items, so that the oversized field is the only reason to refuse an item. */
 export const VALID_ITEMS: Readonly<Record<string, object>> = {
@@ -64,7 +65,9 @@ function rowsOf(definition: Definition, scope: string, path: string, wrap: (fiel
     } else if (isDelimited(field)) {
       // Fields of items reach their validators, so their content matters. Other fields are refused by size alone.
       const isLarge = !valid && maxBytesOf(type.name, field.name) > MAX_TEXT_BYTES;
-      const texts = isLarge ? [LARGEST] : TEXTS.slice(0, valid && field.type === 'TYPE_STRING' ? undefined : 1);
+      const texts = isLarge
+        ? [field.name === 'file' ? LARGEST_FILE : LARGEST]
+        : TEXTS.slice(0, valid && field.type === 'TYPE_STRING' ? undefined : 1);
       for (const [name, text] of texts) add(name, valid ? 'item' : 'call', () => delimited(field, text));
     } else {
       add('a long number', 'malformed', () => Buffer.concat([varint(field.number * 8), Buffer.alloc(1000, 0xff)]));

@@ -77,6 +77,7 @@ function parameterRows(path: string, operation: Operation): Row[] {
   const example = operation.requestBody?.content['application/json']?.example;
   const body = (): string => (example === undefined ? '' : JSON.stringify(example));
   const url = urlOf(path, operation);
+  const isUpload = operation.requestBody?.content['application/octet-stream'] !== undefined;
   const long = '9'.repeat(PARAMETER_LENGTH);
   const rows = (operation.parameters ?? []).map((parameter): Row => {
     const title = `${parameter.in} parameter ${parameter.name}`;
@@ -86,7 +87,13 @@ function parameterRows(path: string, operation: Operation): Row[] {
   return [
     ...rows,
     { title: 'headers', url, headers: { 'X-Large': long + long }, body: () => '', status: 431 },
-    { title: 'body', url, body: () => TOO_LARGE, status: 413, code: 'body_too_large' },
+    {
+      title: 'body',
+      url,
+      body: () => (isUpload ? TOO_LARGE.repeat(16) : TOO_LARGE),
+      status: 413,
+      code: 'body_too_large',
+    },
   ];
 }
 

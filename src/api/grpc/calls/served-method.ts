@@ -41,7 +41,11 @@ export function servedMethod(definition: MethodDefinition<unknown, unknown>, lim
     answersEachRequest: ANSWERS_EACH_REQUEST.test(path),
     isUnaryRead: !responseStream && READS.test(path),
     // Health and reflection requests contain only a name, so a small limit is enough.
-    maxRequestBytes: needsNoCredentials ? SMALL_MESSAGE_BYTES : name === UPLOADS ? UPLOAD_MESSAGE_BYTES : limits.messageBytes,
+    maxRequestBytes: needsNoCredentials
+      ? SMALL_MESSAGE_BYTES
+      : name === UPLOADS
+        ? UPLOAD_MESSAGE_BYTES
+        : limits.messageBytes,
     decode: definition.requestDeserialize,
     encode: definition.responseSerialize,
   };

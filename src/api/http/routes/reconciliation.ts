@@ -12,7 +12,12 @@ import { route } from '../route';
 import { Decimal, Integer, named, POSITION, Text } from '../schemas';
 
 const SIDES = ['debit', 'credit'] as const;
-const LINE = { line: Integer.describe('The line number in the file.'), date: Text.nullable(), amount: Decimal, text: Text };
+const LINE = {
+  line: Integer.describe('The line number in the file.'),
+  date: Text.nullable(),
+  amount: Decimal,
+  text: Text,
+};
 
 export const Reconciliation = named(
   'Reconciliation',
@@ -34,7 +39,9 @@ export const Reconciliation = named(
       matched: z.array(z.object({ ...LINE, transfer: Text, by: z.enum(['earlier', 'reference', 'amount']) })),
       only_at_bank: z.array(z.object({ ...LINE, doubt: z.enum(['several_candidates', 'amount_differs']).nullable() })),
       only_in_ledger: z.array(z.object({ transfer: Text, date: Text, amount: Decimal })),
-      refused: z.array(z.object({ line: Integer, result: Text, message: Text })).describe('The lines that could not be labelled or booked.'),
+      refused: z
+        .array(z.object({ line: Integer, result: Text, message: Text }))
+        .describe('The lines that could not be labelled or booked.'),
       ...POSITION,
     })
     .describe('Amounts are positive for money that the bank received.'),
@@ -67,7 +74,10 @@ export const RECONCILIATION_ROUTES = [
     summary: 'Match a bank statement to the transfers of an account, and explain the difference',
     permission: RECONCILE,
     query: {
-      days: Integer.min(0).max(MAX_DAYS).default(DEFAULT_DAYS).describe('How many days apart a line and a transfer may be to match by amount.'),
+      days: Integer.min(0)
+        .max(MAX_DAYS)
+        .default(DEFAULT_DAYS)
+        .describe('How many days apart a line and a transfer may be to match by amount.'),
       money_in: z.enum(SIDES).optional().describe('The side on which the account books money that comes in.'),
       apply: z.boolean().default(false).describe('Whether to store the matches as labels.'),
       book: optionalText('With `apply`: the account against which lines without a candidate are booked.'),
@@ -88,13 +98,22 @@ export const RECONCILIATION_ROUTES = [
       const request = {
         account: params.name,
         file,
-        reading: { profile: text('profile'), options: text('options'), format: text('format'), sheet: text('sheet'), deriveIds: text('derive_ids') },
+        reading: {
+          profile: text('profile'),
+          options: text('options'),
+          format: text('format'),
+          sheet: text('sheet'),
+          deriveIds: text('derive_ids'),
+        },
         days: query.has('days') ? wholeNumber(query, 'days') : DEFAULT_DAYS,
         moneyIn: choice(query, 'money_in', SIDES),
         apply: choice(query, 'apply', ['true', 'false']) === 'true',
         book: text('book'),
       };
-      return { contentType: 'application/json', parts: (signal: AbortSignal) => asJson(reconcile(services, request, { ...context, signal })) };
+      return {
+        contentType: 'application/json',
+        parts: (signal: AbortSignal) => asJson(reconcile(services, request, { ...context, signal })),
+      };
     },
   }),
   route('GET /api/v1/ledgers/{code}/journal', {
@@ -102,12 +121,17 @@ export const RECONCILIATION_ROUTES = [
     summary: 'Export the transfers of a ledger as a journal with balance assertions',
     permission: READ_ACCOUNTS,
     query: {
-      format: z.enum(JOURNAL_FORMATS).meta({ description: 'The program that reads the journal.', examples: ['hledger'] }),
+      format: z
+        .enum(JOURNAL_FORMATS)
+        .meta({ description: 'The program that reads the journal.', examples: ['hledger'] }),
       from: optionalText('The first effective time. Earlier transfers become opening balances.'),
       to: optionalText('The effective time before which the journal ends.'),
       ...CONSISTENCY,
     },
-    responses: { 200: ['The journal. The connection is closed early if it cannot be completed.', 'text/plain'], 404: 'There is no such ledger.' },
+    responses: {
+      200: ['The journal. The connection is closed early if it cannot be completed.', 'text/plain'],
+      404: 'There is no such ledger.',
+    },
     handle(context, { node }) {
       const { query, params } = context;
       const request = {
@@ -117,7 +141,10 @@ export const RECONCILIATION_ROUTES = [
         to: parseTime(query.get('to'), 'to'),
         consistency: consistencyOf(query),
       };
-      return { contentType: 'text/plain; charset=utf-8', parts: (signal: AbortSignal) => exportJournal(node, request, { ...context, signal }) };
+      return {
+        contentType: 'text/plain; charset=utf-8',
+        parts: (signal: AbortSignal) => exportJournal(node, request, { ...context, signal }),
+      };
     },
   }),
 ];

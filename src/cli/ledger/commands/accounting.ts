@@ -66,7 +66,8 @@ function addExportCommand(program: Command, session: () => Session): void {
 type ExportFlags = LedgerFlag & JournalOptions & { readonly format: 'hledger' | 'beancount' };
 
 async function exportJournal(session: Session, { ledger, format, ...range }: ExportFlags): Promise<void> {
-  if (session.output.json) throw new UsageError('export: --format chooses the output, so --output json is not possible');
+  if (session.output.json)
+    throw new UsageError('export: --format chooses the output, so --output json is not possible');
   const { stdout, signal } = session.terminal;
   await session.connected(async (client) => {
     const { code } = await chosenLedger(client, ledger);
