@@ -15,6 +15,7 @@ type Fields = Readonly<Record<string, unknown>>;
 const RETURNED_TRANSFER_FIELDS: ReadonlySet<string> = new Set([
   'amountHeld',
   'amountMoved',
+  'changedHold',
   'entry',
   'failed',
   'hold',
@@ -56,11 +57,11 @@ export function isFieldOfReturnedTransfer(name: string, object: Fields): boolean
 }
 
 /**
- * Returns the amount to send. A void request must have no amount, but a void that the client returned (recognized by
+ * Returns the amount to send. A void of a whole hold has no amount, but a void that the client returned (recognized by
  * its empty `reverses`) shows the released amount, which is dropped here.
  */
-export function requestedAmount({ amount, kind, reverses }: TransferInput): string {
-  return kind === 'void' && reverses === '' ? '' : (amount ?? '');
+export function requestedAmount({ amount, kind, reverses, keepRest }: TransferInput): string {
+  return kind === 'void' && reverses === '' && keepRest !== true ? '' : (amount ?? '');
 }
 
 /** Returns true if the object is an account that the client returned, or a copy of one. */

@@ -281,9 +281,18 @@ export function transferPage(response: wire.ListTransfersResponse): TransferPage
   };
 }
 
-function listedTransfer({ transfer, entry }: wire.ListedTransfer): ListedTransfer {
+function listedTransfer({
+  transfer,
+  entry,
+  amount_held: held,
+  changed_hold: hold,
+}: wire.ListedTransfer): ListedTransfer {
+  const view = transferView(transfer);
   return {
-    ...transferView(transfer),
+    ...view,
+    ...(held !== '' && { amountHeld: held }),
+    ...(hold && { changedHold: holdView(hold) }),
+    ...(hold && view.kind !== 'adjust' && hold.resolved_by !== view.id && { keepRest: true }),
     entry:
       entry === null
         ? undefined

@@ -219,6 +219,10 @@ export interface PastTransfer extends TransferAttributes {
   readonly refersTo?: string;
   readonly group?: string;
   readonly hold?: PastHold;
+  /** What a pending transfer put on hold, before any later change. */
+  readonly held?: string;
+  /** The hold that this transfer posted, voided or adjusted. */
+  readonly changedHold?: PastHold;
   readonly reversedBy: readonly string[];
   /** The caller that requested the transfer, or empty if the caller was not authenticated. */
   readonly subject: string;

@@ -1313,11 +1313,15 @@ export interface ListTransfersResponseOut {
 export interface ListedTransfer<N = string> {
   transfer: TransferView<N> | null;
   entry: StatementEntry | null;
+  changed_hold: Hold<N> | null;
+  amount_held: string;
 }
 
 export interface ListedTransferOut {
   transfer?: TransferViewOut | null;
   entry?: StatementEntryOut | null;
+  changed_hold?: HoldOut | null;
+  amount_held?: string;
 }
 
 export interface LogRecord<N = string> {

@@ -1,3 +1,4 @@
+import { type Labels } from '../ledger/labels/labels';
 import { type InputRecord } from './input-records';
 
 /** The fields that the columns of a file can set. They have the names and meanings of the client's `TransferInput`. */
@@ -10,7 +11,9 @@ export interface NamedTransfer {
   readonly code?: number;
   readonly userData?: bigint;
   readonly metadata?: Uint8Array;
-  readonly kind?: 'plain' | 'pending' | 'post' | 'void';
+  readonly kind?: 'plain' | 'pending' | 'post' | 'void' | 'adjust';
+  readonly keepRest?: boolean;
+  readonly labels?: Labels;
   readonly pendingId?: string;
   readonly timeoutMs?: number;
   readonly balancing?: boolean;
@@ -25,6 +28,7 @@ export interface NamedAccount {
   readonly ledger: string;
   readonly minBalance?: string | null;
   readonly maxBalance?: string;
+  readonly labels?: Labels;
   readonly userData?: bigint;
   readonly metadata?: Uint8Array;
   readonly importedTime?: number;

@@ -3,10 +3,11 @@ import { readTime } from '../text/time-text';
 import { type Columns, RowError, text, type ValueReader, trimmedText } from './row-values';
 import { type TableOptions } from './formats/table-options';
 import { TRANSFER_ATTRIBUTES } from '../ledger/commands/transfer-attributes';
+import { areWithinLimits, type Labels } from '../ledger/labels/labels';
 
 export type ImportKind = 'accounts' | 'transfers';
 
-const KINDS: readonly unknown[] = ['plain', 'pending', 'post', 'void'];
+const KINDS: readonly unknown[] = ['plain', 'pending', 'post', 'void', 'adjust'];
 const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;
 const MAX_U64 = 2n ** 64n - 1n;
 
@@ -66,6 +67,21 @@ function limit(value: unknown): string | null {
   return given.toLowerCase() === 'none' ? null : given;
 }
 
+/** Accepts an object, or the JSON text of one. */
+function labels(value: unknown): unknown {
+  const rule = 'must be a JSON object of at most 32 texts and 2 KiB';
+  let object = value;
+  try {
+    if (typeof value === 'string') object = JSON.parse(value);
+  } catch {
+    throw new RowError(rule);
+  }
+  const isObject = typeof object === 'object' && object !== null && !Array.isArray(object);
+  if (!isObject || !Object.values(object as object).every((one) => typeof one === 'string')) throw new RowError(rule);
+  if (!areWithinLimits(object as Labels)) throw new RowError(rule);
+  return object;
+}
+
 const SHARED_COLUMNS = [
   ['user_data', ['userData', uint64]],
   ['metadata', ['metadata', base64]],
@@ -84,6 +100,7 @@ export const TRANSFER_COLUMNS: Columns = new Map<string, readonly [string, Value
   ['pending_id', ['pendingId', trimmedText]],
   ['timeout_ms', ['timeoutMs', integer]],
   ['balancing', ['balancing', flag]],
+  ['keep_rest', ['keepRest', flag]],
   ['reverses', ['reverses', trimmedText]],
   ['transaction', ['transaction', trimmedText]],
   ['code', ['code', code]],
@@ -100,6 +117,12 @@ export const ACCOUNT_COLUMNS: Columns = new Map<string, readonly [string, ValueR
   ...SHARED_COLUMNS,
   ['imported_time', ['importedTime', time]],
 ]);
+
+/** Tables of other systems have columns named `labels` with other content, so only JSON and exports can set labels. */
+export const JSON_COLUMNS: Readonly<Record<ImportKind, Columns>> = {
+  accounts: new Map([...ACCOUNT_COLUMNS, ['labels', ['labels', labels]]]),
+  transfers: new Map([...TRANSFER_COLUMNS, ['labels', ['labels', labels]]]),
+};
 
 /**
  * Parses named values and omits empty ones. Throws RowError.

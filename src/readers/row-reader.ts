@@ -7,9 +7,9 @@ import { lineId } from './ids/derived-ids';
 import { headerOf, MAPPED_COLUMNS } from './formats/file-header';
 import { type ImportRow, type NamedAccount, type NamedTransfer, type VerbatimIds } from './import-row';
 import { type InputRecord, type RecordForm } from './input-records';
-import { ACCOUNT_COLUMNS, type ImportKind, readValues, TRANSFER_COLUMNS } from './row-columns';
+import { ACCOUNT_COLUMNS, type ImportKind, JSON_COLUMNS, readValues } from './row-columns';
 import { ledgerOf } from './row-ledger';
-import { type Columns, RowError } from './row-values';
+import { RowError } from './row-values';
 import { type EarlierMatcher, type StatementObserver, StatementReader } from './statement/statement-reader';
 import { type TableOptions } from './formats/table-options';
 import { hasTotalLabel, type TotalRow } from './formats/table-totals';
@@ -166,10 +166,6 @@ export class RowReader {
     return this.rowOf(record, header.lineIn(cells) ?? record.line, header.entriesOf(cells), verbatim);
   }
 
-  private get columns(): Columns {
-    return this.kind === 'accounts' ? ACCOUNT_COLUMNS : TRANSFER_COLUMNS;
-  }
-
   private rowOf(
     record: InputRecord,
     line: number,
@@ -181,7 +177,7 @@ export class RowReader {
     const rawValue = entries.find(([name]) => name === 'transaction')?.[1] ?? '';
     const transaction = typeof rawValue === 'string' ? rawValue.trim() : undefined;
     try {
-      const columns = table && this.kind === 'transfers' ? MAPPED_COLUMNS : this.columns;
+      const columns = !table ? JSON_COLUMNS[this.kind] : this.kind === 'transfers' ? MAPPED_COLUMNS : ACCOUNT_COLUMNS;
       const values = readValues(columns, entries, record.line, table);
       if (table?.isLearning) table.amounts.noteOwner(record.line, ownerOf(values, this.options.ledger));
       if (this.kind === 'accounts') return { record, line, account: this.accountOf(values), transaction: '' };

@@ -78,7 +78,7 @@ class Ledger {
   /** Lists transfers, without the fields that depend on their position in a log. */
   async list(filter: Parameters<LedgerClient['listTransfers']>[0]): Promise<unknown[]> {
     const { transfers } = await this.client.listTransfers(filter);
-    return transfers.map(({ hold, ...transfer }: ListedTransfer) => {
+    return transfers.map(({ changedHold, hold = changedHold, ...transfer }: ListedTransfer) => {
       const { amount, status, resolvedBy, expiresAt } = hold ?? {};
       const held = { amount, status, resolvedBy, expires: expiresAt !== undefined };
       return { ...transfer, offset: 0, timestamp: 0, debitHandle: 0n, creditHandle: 0n, held };

@@ -1,11 +1,18 @@
 /** Handlers for `GetBalance` at a past point in time and for `ListTransfers`. */
 import { VALIDATION_ERRORS } from '../../ledger/commands/result-codes';
 import { isPlausibleMicros } from '../../ledger/commands/time-numbers';
-import { type HistoryPoint, type PastBalanceQuery, type PastBalance, type TimeBasis } from '../../ledger/history';
+import {
+  type HistoryPoint,
+  type PastBalanceQuery,
+  type PastBalance,
+  type PastHold,
+  type TimeBasis,
+} from '../../ledger/history';
 import {
   type Balance,
   type GetBalanceRequest,
   type GetBalanceResponse,
+  type Hold,
   type ListedTransfer,
   type ListTransfersRequest,
   type ListTransfersResponse,
@@ -24,7 +31,7 @@ import { transferViewOf } from '../../service/history/history-views';
 import { readableAccount } from '../../service/ledger/readable';
 import { type AccountState } from '../../service/ledger/reads';
 import { type GrpcApi } from './grpc-api';
-import { decodeConsistency, transferOut } from './ledger-codec';
+import { decodeConsistency, HOLD_STATUSES, transferOut } from './ledger-codec';
 
 export async function getPastBalance(
   api: GrpcApi,
@@ -70,7 +77,13 @@ export async function listTransfers(
   return {
     transfers: transfers.map((past): ListedTransfer<Int64> => {
       const transfer = transferOut(transferViewOf(past, node.ledger.reader));
-      return { transfer, entry: past.entry ? entryOut(past.entry) : null };
+      const { entry, held = '', changedHold } = past;
+      return {
+        transfer,
+        entry: entry ? entryOut(entry) : null,
+        amount_held: held,
+        changed_hold: changedHold ? pastHoldOut(changedHold) : null,
+      };
     }),
     next_page_token: checked.nextToken(asOf, next),
     position: positionAt(asOf.index, asOf.offset),
@@ -91,6 +104,17 @@ function pastBalanceOut({ account }: AccountState, balance: PastBalance): Balanc
     posted: balance.posted,
     ...(balance.available === null ? {} : { available: balance.available }),
     version: 0,
+  };
+}
+
+function pastHoldOut({ number, amount, status, expiresAt = 0, resolvedBy = '' }: PastHold): Hold<Int64> {
+  return {
+    number,
+    amount,
+    status: HOLD_STATUSES[status],
+    expires_at: expiresAt,
+    resolved_by: resolvedBy,
+    changed_by: [],
   };
 }
 

@@ -128,7 +128,7 @@ const KINDS: Record<TransferView['kind'], number> = {
   expiry: TransferKind.EXPIRY,
 };
 
-const HOLD_STATUSES: Record<HoldView['status'], number> = {
+export const HOLD_STATUSES: Record<HoldView['status'], number> = {
   pending: HoldStatus.PENDING,
   posted: HoldStatus.POSTED,
   voided: HoldStatus.VOIDED,

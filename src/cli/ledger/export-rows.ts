@@ -1,5 +1,5 @@
 /** The rows that `ledger transfers` and `ledger account list` print. */
-import { type AccountPage, type TransferView } from '../../client';
+import { type AccountPage, type Labels, type ListedTransfer, type TransferView } from '../../client';
 import { type Cell, timeText } from './output';
 
 export function kindOf({ kind, reverses }: TransferView): string {
@@ -10,28 +10,48 @@ export function kindOf({ kind, reverses }: TransferView): string {
  * Returns the amount that a transfer moved or held, which can be less than `amount` for a balancing transfer. For a
  * refused transfer, returns the requested amount.
  */
-function listedAmount({ amount, amountMoved, hold, kind, result }: TransferView): string | undefined {
-  if (kind === 'void' || kind === 'expiry') return undefined;
+function listedAmount({
+  amount,
+  amountHeld,
+  amountMoved,
+  hold,
+  keepRest,
+  kind,
+  result,
+}: ListedTransfer): string | undefined {
+  if (kind === 'expiry' || (kind === 'void' && !keepRest)) return undefined;
   if (result !== 'ok') return amount || undefined;
-  return kind === 'pending' ? (hold?.amount ?? amount) : amountMoved;
+  // An adjustment that only sets a timeout has an amount of zero.
+  if (kind === 'void' || kind === 'adjust') return /[1-9]/.test(amount) ? amount : undefined;
+  return kind === 'pending' ? (amountHeld ?? hold?.amount ?? amount) : amountMoved;
 }
 
-export function transferListRow(transfer: TransferView): Cell[] {
+/**
+ * A timeout is exported only while it applies. Otherwise the hold could expire during an import, before the row that ends
+ * it or gives it another timeout.
+ */
+function currentTimeout({ changedHold, hold = changedHold, timeoutMs, timestamp }: ListedTransfer): number | undefined {
+  const applies = hold === undefined || (hold.status === 'pending' && hold.expiresAt === timestamp + timeoutMs * 1000);
+  return applies && timeoutMs !== 0 ? timeoutMs : undefined;
+}
+
+function labelsCell(labels: Labels | undefined): Cell {
+  return labels && JSON.stringify(labels);
+}
+
+export function transferListRow(transfer: ListedTransfer): Cell[] {
   const { creditAccount, debitAccount, id, ledger, offset, result, timestamp } = transfer;
   const amount = listedAmount(transfer);
   return [offset, timeText(timestamp), id, kindOf(transfer), debitAccount, creditAccount, amount, ledger, result];
 }
 
-export function transferExportRow(transfer: TransferView): Cell[] {
-  const { effectiveTime, hold, importedTime, timeoutMs } = transfer;
-  // If the hold has ended, a later row posts or voids it. Omit the timeout then, or the hold could expire before that
-  // row is imported.
-  const hasEnded = hold !== undefined && hold.status !== 'pending';
+export function transferExportRow(transfer: ListedTransfer): Cell[] {
+  const { effectiveTime, importedTime } = transfer;
   return [
     ...transferListRow(transfer),
     transfer.pendingId || undefined,
     transfer.reverses || undefined,
-    hasEnded || timeoutMs === 0 ? undefined : timeoutMs,
+    currentTimeout(transfer),
     transfer.transaction || undefined,
     transfer.code,
     transfer.userData,
@@ -39,6 +59,8 @@ export function transferExportRow(transfer: TransferView): Cell[] {
     effectiveTime === 0 ? undefined : timeText(effectiveTime),
     importedTime === 0 ? undefined : timeText(importedTime),
     transfer.balancing ? transfer.amount : undefined,
+    labelsCell(transfer.labels),
+    transfer.keepRest,
   ];
 }
 
@@ -58,5 +80,6 @@ export function accountExportRow(listed: ListedAccount): Cell[] {
     userData,
     metadata.toString('base64') || undefined,
     importedTime === 0 ? undefined : timeText(importedTime),
+    labelsCell(listed.account.labels),
   ];
 }

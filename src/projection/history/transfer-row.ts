@@ -52,7 +52,7 @@ export const JOINS = `
       LEFT JOIN ledger.ledgers l ON l.code = t.ledger
       LEFT JOIN ledger.ledgers dl ON dl.code = d.ledger
       LEFT JOIN ledger.ledgers cl ON cl.code = c.ledger
-      LEFT JOIN ledger.holds h ON h.partition = t.partition AND h.number = t.hold AND ${KIND} = 'pending'`;
+      LEFT JOIN ledger.holds h ON h.partition = t.partition AND h.number = t.hold AND ${KIND} <> 'expiry'`;
 
 export function transferOf(row: TextRow): PastTransfer {
   const text = (column: string): string => row[column] ?? '';
@@ -79,12 +79,18 @@ export function transferOf(row: TextRow): PastTransfer {
     timeoutMs: expiresAt === undefined ? 0 : (expiresAt - timestamp) / MICROS_PER_MILLI,
     ...(row['refers_to'] !== null && { refersTo: text('refers_to') }),
     ...(row['group_id'] !== null && { group: text('group_id') }),
-    ...(row['hold_number'] !== null && { hold: holdOf(row, scale) }),
+    ...(row['hold_number'] !== null && holdFields(row, scale)),
     subject: text('subject'),
     ...(row['labels'] !== null && { labels: JSON.parse(text('labels')) as Labels }),
     reversedBy: row['reversed_by'] === null ? [] : (JSON.parse(text('reversed_by')) as string[]),
   };
   return withAttributes(transfer, ({ name }) => optionalInteger(row[name]));
+}
+
+function holdFields(row: TextRow, scale: number): Pick<PastTransfer, 'hold' | 'held' | 'changedHold'> {
+  const hold = holdOf(row, scale);
+  if (row['kind'] === 'pending') return { hold, held: formatAtScale(row['amount_held'], scale) };
+  return row['result'] === 'ok' ? { changedHold: hold } : {};
 }
 
 function holdOf(row: TextRow, scale: number): PastHold {

@@ -19,6 +19,8 @@ export const TRANSFER_EXPORT_COLUMNS = [
   'effective_time',
   'imported_time',
   'balancing_limit',
+  'labels',
+  'keep_rest',
 ];
 export const ACCOUNT_EXPORT_COLUMNS = [
   ...ACCOUNT_LIST_COLUMNS,
@@ -28,4 +30,11 @@ export const ACCOUNT_EXPORT_COLUMNS = [
   'user_data',
   'metadata',
   'imported_time',
+  'labels',
 ];
+
+/** The headers that the import recognizes. Exports of version 0.1.0 end before `labels`. */
+export const EXPORT_HEADERS = [TRANSFER_EXPORT_COLUMNS, ACCOUNT_EXPORT_COLUMNS].flatMap((columns) => [
+  columns,
+  columns.slice(0, columns.indexOf('labels')),
+]);

@@ -11,11 +11,11 @@ import { unescapeFormula } from '../../text/spreadsheet-text';
 import { csvFields } from '../formats/csv-fields';
 import { type InputRecord, RecordSplitter } from '../input-records';
 import { UsageError } from '../../errors/command-errors';
-import { ACCOUNT_EXPORT_COLUMNS, TRANSFER_EXPORT_COLUMNS } from './export-columns';
+import { EXPORT_HEADERS, TRANSFER_EXPORT_COLUMNS } from './export-columns';
 
 type Row = Readonly<Record<string, string>>;
 
-const ACCOUNT_FIELDS = ['ledger', 'min_balance', 'max_balance', 'user_data', 'metadata', 'imported_time'];
+const ACCOUNT_FIELDS = ['ledger', 'min_balance', 'max_balance', 'user_data', 'metadata', 'imported_time', 'labels'];
 /** Columns to import. The excluded ones describe the transfer's outcome in the source ledger. */
 const TRANSFER_FIELDS = TRANSFER_EXPORT_COLUMNS.filter(
   (name) => !['offset', 'time', 'result', 'balancing_limit'].includes(name),
@@ -30,7 +30,7 @@ const MAX_REMEMBERED_TRANSACTIONS = 100_000;
 /** @returns the export's columns if the text starts with the header of an export, otherwise undefined */
 export function exportColumnsOf(head: string): readonly string[] | undefined {
   const header = /^\ufeff?([^\r\n]*)/.exec(head)?.[1];
-  return [TRANSFER_EXPORT_COLUMNS, ACCOUNT_EXPORT_COLUMNS].find((columns) => columns.join(',') === header);
+  return EXPORT_HEADERS.find((columns) => columns.join(',') === header);
 }
 
 /**
@@ -65,7 +65,7 @@ class ExportConverter {
     for (const record of records) {
       if (record.line === 1 || record.bytes.length === 0) continue;
       const row = this.rowOf(record);
-      const item = this.columns === ACCOUNT_EXPORT_COLUMNS ? accountOf(row) : this.transferOf(row, record.line);
+      const item = this.columns[0] === 'account' ? accountOf(row) : this.transferOf(row, record.line);
       if (!item) continue;
       text += `${'\n'.repeat(record.line - this.line)}${JSON.stringify(item)}\n`;
       this.line = record.line + 1;
@@ -94,6 +94,8 @@ class ExportConverter {
     this.time = time || this.time;
     const transaction = this.transactionOf(row['transaction'] ?? '');
     if (kind === 'expiry') return { id: expiryId(hold), kind: 'void', pending_id: hold };
+    // An adjustment has neither if it only set a timeout that no longer applies.
+    if (kind === 'adjust' && !row['amount'] && !row['timeout_ms']) return undefined;
     return pickNonEmpty({ ...row, transaction, kind: kind === 'reversal' ? 'plain' : (kind ?? '') }, TRANSFER_FIELDS);
   }
 

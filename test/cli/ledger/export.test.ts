@@ -38,7 +38,7 @@ async function makeHistory(): Promise<void> {
   await source.openAccounts([
     { name: 'bank', ledger: 'USD', minBalance: null },
     { name: 'shop', ledger: 'USD', maxBalance: '100000', userData: 2n ** 64n - 1n, metadata: Buffer.from([0xfb, 0]) },
-    { name: 'owner', ledger: 'USD', minBalance: '-0.50' },
+    { name: 'owner', ledger: 'USD', minBalance: '-0.50', labels: { tier: 'gold' } },
     { name: 'dinars', ledger: 'KWD', minBalance: null },
     { name: 'yen', ledger: 'JPY', minBalance: null },
     ...NAMES.map((name) => ({ name, ledger: 'KWD' })),
@@ -55,6 +55,12 @@ async function makeHistory(): Promise<void> {
     { id: 'posted', kind: 'post', pendingId: 'whole' },
     { kind: 'post', pendingId: 'part', amount: '4.33' },
     { kind: 'void', pendingId: 'voided' },
+    hold('stay', { timeoutMs: 1_800_000, labels: { note: '=1,"a"\n' } }),
+    { id: 'night', kind: 'post', pendingId: 'stay', amount: '3', keepRest: true, labels: { night: '1' } },
+    { kind: 'adjust', pendingId: 'stay', amount: '20' },
+    { kind: 'adjust', pendingId: 'stay', timeoutMs: 3_600_000 },
+    { kind: 'void', pendingId: 'stay', amount: '2', keepRest: true },
+    { id: 'longer', kind: 'adjust', pendingId: 'stay', timeoutMs: 7_200_000 },
     { reverses: 'in', amount: '110' },
     { reverses: 'posted' },
     { reverses: ' =1+1 ', amount: '0.250' },
@@ -68,6 +74,13 @@ async function makeHistory(): Promise<void> {
     await source.transfer(move('nobody', 'bank', '1')),
   ];
   expect(refused.map(({ result }) => result)).toEqual(['insufficient_funds', 'debit_account_not_found']);
+  await source.labelTransfer('in', { invoice: '7' });
+  const shares = [
+    { account: 'owner', share: '1/3' },
+    { account: 'shop', share: 'remaining' },
+  ];
+  await source.send({ id: 'split', amount: '3', from: [{ account: 'bank' }], to: shares, pending: true });
+  await source.postTransaction('split', { amount: '1.50', keepRest: true });
   await source.transaction({ id: 'sale', transfers: [move('bank', 'shop', '5'), move('bank', 'owner', '2')] });
   await source.transaction({ transfers: [move('bank', 'shop', '5'), move('shop', 'bank', '500')] });
   await source.transfer(move('shop', 'owner', '77', { kind: 'pending', balancing: true }));
@@ -128,17 +141,30 @@ test('an export, imported into an empty ledger, gives the same balances', async 
   const expected = await balancesOf(source);
   expect(Object.keys(expected)).toHaveLength(5 + NAMES.length + MANY);
   expect(await balancesOf(target.client)).toEqual(expected);
-  for (const id of ['in', 'open', ' #N/A ']) {
-    const { code, effectiveTime, metadata, timeoutMs } = await source.getTransfer(id);
-    expect(await target.client.getTransfer(id)).toMatchObject({ code, effectiveTime, metadata, timeoutMs });
+  for (const id of ['in', 'open', ' #N/A ', 'night', 'longer']) {
+    const { code, effectiveTime, metadata, timeoutMs, labels } = await source.getTransfer(id);
+    expect(await target.client.getTransfer(id)).toMatchObject({
+      code,
+      effectiveTime,
+      metadata,
+      timeoutMs,
+      ...(labels && { labels }),
+    });
   }
   expect(await copy(['transfers'], '--ignore-columns')).toMatchObject({ exitCode: 0 });
   expect(await balancesOf(target.client)).toEqual(expected);
 }, 600_000);
 
+test('an export of version 0.1.0, which has no labels, is still recognized', async () => {
+  const { stdout } = await atSource(['--output', 'csv', 'transfers', '--id', 'payout']);
+  const file = join(folder, 'old.csv');
+  writeFileSync(file, stdout.replace(',labels,keep_rest', '').replace(/,,(\r?\n)$/, '$1'));
+  expect(await atTarget(['import', file])).toMatchObject({ exitCode: 0 });
+});
+
 test('a list shows the amount that moved', async () => {
   const { stdout } = await atSource(['transfers', '--id', 'payout']);
-  expect(stdout).toMatch(/payout +plain +shop +owner +8275\.67 +USD/);
+  expect(stdout).toMatch(/payout +plain +shop +owner +8254\.67 +USD/);
 });
 
 test('CSV has one page only if it is asked for', async () => {
@@ -154,10 +180,11 @@ test('CSV has one page only if it is asked for', async () => {
 
 test('listed transfers and positions can be passed back', async () => {
   const { position, transfers } = await source.listTransfers({ ledger: 'USD' });
-  const requested = transfers.filter(({ kind }) => kind !== 'expiry') as TransferInput[];
+  // A list shows the current and inherited labels, whereas a retry is compared with those that were first sent.
+  const requested = transfers.filter(({ kind, labels }) => kind !== 'expiry' && !labels) as TransferInput[];
   for (const outcome of await source.transfers(requested))
     expect(outcome).toMatchObject({ result: 'ok', replayed: true });
-  expect((await source.balance('shop', { at: position })).posted).toBe('15.00');
+  expect((await source.balance('shop', { at: position })).posted).toBe('34.00');
 });
 
 test('SQL takes parameters, and sees the writes of its client or shell', async () => {

@@ -73,8 +73,8 @@ export class PackableRows {
 
 /** Returns whether the transfer uses only fields that a packed row can hold. */
 function fitsPackedRow(transfer: TransferInput): boolean {
-  const { kind = 'plain', pendingId, timeoutMs, reverses, metadata } = transfer;
-  const rest = pendingId ?? timeoutMs ?? reverses ?? metadata;
+  const { kind = 'plain', pendingId, timeoutMs, reverses, metadata, labels, keepRest } = transfer;
+  const rest = pendingId ?? timeoutMs ?? reverses ?? metadata ?? labels ?? keepRest;
   if (TRANSFER_ATTRIBUTES.some(({ key }) => transfer[key] !== undefined)) return false;
   // Looking up an oversized name would fail the whole import. As a message, only its own row is refused.
   const hasShortNames = [transfer.debitAccount, transfer.creditAccount].every(

@@ -42,6 +42,8 @@ export class PartitionOrder {
         ids.clear();
       }
       ids.add(id);
+      // The changes of one hold depend on each other.
+      if (pendingId !== undefined) ids.add(pendingId);
       if (funds.has(debitAccount)) funds.set(debitAccount, (funds.get(debitAccount) ?? ZERO).minus(amount));
       const isCertain = kind !== 'pending' && balancing !== true;
       received.set(creditAccount, (received.get(creditAccount) ?? ZERO).plus(isCertain ? amount : 0));
