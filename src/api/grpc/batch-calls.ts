@@ -53,7 +53,8 @@ interface BatchedMethod extends ServedMethod {
 interface OpenCall {
   readonly call: BatchedCall;
   readonly method: BatchedMethod;
-  readonly request: unknown;
+  /** Cleared once the handler has it, so that the handler decides how long it stays in memory. */
+  request: unknown;
   readonly lease: Lease | undefined;
 }
 
@@ -171,11 +172,8 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
     this.running++;
     try {
       const context = this.contextOf(first.call, first.method, shared);
-      if (calls.length === 1) responses = [await this.handleAlone(first, context)];
-      else {
-        const requests = calls.map(({ request }) => request);
-        responses = await this.groupHandlerOf(first.method)!.handle(requests, context);
-      }
+      responses =
+        calls.length === 1 ? [await this.handleAlone(first, context)] : await this.handleGroup(calls, context);
       if (responses.some((response) => !(response instanceof FailedCall))) await context.access.checkBeforeResponse();
     } catch (error) {
       responses = calls.map(() => new FailedCall(error));
@@ -184,9 +182,14 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
     this.running--;
   }
 
-  private handleAlone({ call, method, request }: OpenCall, context: MutableContext): unknown {
+  private handleGroup(calls: readonly OpenCall[], context: CallContext): Promise<readonly unknown[]> {
+    return this.groupHandlerOf(calls[0]!.method)!.handle(calls.map(takeRequest), context);
+  }
+
+  private handleAlone(opened: OpenCall, context: MutableContext): unknown {
     const { api } = this;
-    const handle = (): unknown => api.handlerOf(method.shortName)(requireDecoded(request), context);
+    const { call, method } = opened;
+    const handle = (): unknown => api.handlerOf(method.shortName)(requireDecoded(takeRequest(opened)), context);
     context.trace = call.traceparent === '' ? undefined : api.tracer?.begin(method.name, [call.traceparent]);
     return context.trace ? traced(context.trace, handle) : handle();
   }
@@ -228,6 +231,12 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
     // The next tick follows all promise callbacks that are due, so calls that finish together share one response.
     if (onResults) process.nextTick(onResults);
   }
+}
+
+function takeRequest(opened: OpenCall): unknown {
+  const { request } = opened;
+  opened.request = undefined;
+  return request;
 }
 
 function mayBeGrouped({ call, request }: OpenCall): boolean {

@@ -26,6 +26,7 @@ import { TransferCoalescer } from '../../service/ledger/transfer-coalescer';
 import { TransferWrites } from '../../service/ledger/transfer-writes';
 import { type GroupHandler } from './calls/call-group';
 import { InFlightCalls } from './calls/in-flight-calls';
+import { ResponsePacer } from './calls/response-pacer';
 import { undecodedRequestError } from './calls/undecoded-request';
 import { type Backend } from '../../service/backend';
 
@@ -59,6 +60,7 @@ export class GrpcApi {
    * and the handler have that object.
    */
   readonly admitted = new WeakMap<Metadata, { readonly access: Access; readonly lease: Lease }>();
+  private readonly pacer = new ResponsePacer((task) => this.defer(task));
   /** The handlers of the unary methods, by name, for calls that arrive through BatchCalls. */
   private readonly handlers = new Map<string, UnaryHandler<never, unknown>>();
   /** The handlers that answer several of these calls at once, by name. Few methods have one. */
@@ -124,6 +126,8 @@ export class GrpcApi {
     const context = this.contextOf(call, this.budget(call), trace);
     const response = await handler(requireDecoded(call.request), context);
     await context.access.checkBeforeResponse();
+    const turn = this.pacer.turn();
+    if (turn) await turn;
     return response;
   }
 

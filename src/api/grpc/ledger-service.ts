@@ -138,16 +138,19 @@ async function updateAccounts(
   return { results: outcomes.map(itemResult), position };
 }
 
-async function createTransfers(
+/** An async function would keep the decoded request in memory, where the garbage collector copies it again and again. */
+function createTransfers(
   api: GrpcApi,
   request: CreateTransfersRequest,
   context: CallContext,
 ): Promise<CreateTransfersResponse<Int64>> {
   checkCount(request.transfers.length, api.limits, 'transfers');
   const { commands, groups } = transferBatch(request.transfers, api.node.ledger.reader);
-  const { outcomes, position } = await api.transfers.submit(commands, 'transfers', context);
-  const results = outcomes.map(transferResult);
-  return { results, position, groups: groups.map((group) => transactionResult(group, outcomes)) };
+  return api.transfers.submit(commands, 'transfers', context).then(({ outcomes, position }) => ({
+    results: outcomes.map(transferResult),
+    position,
+    groups: groups.map((group) => transactionResult(group, outcomes)),
+  }));
 }
 
 async function dryRunItems(api: GrpcApi, request: DryRunRequest, context: CallContext): Promise<DryRunResponse<Int64>> {

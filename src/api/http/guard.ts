@@ -14,6 +14,8 @@ export class RequestGuard {
   /** Allowed domain suffixes, each with a leading dot. */
   private readonly domains: readonly string[];
   private readonly anyAddress: boolean;
+  /** The last Host header that was accepted. Nearly all requests have the same one. */
+  private knownHost: string | undefined;
 
   /**
    * @param cors decides which other origins may read: the consoles of the cluster's members
@@ -35,6 +37,15 @@ export class RequestGuard {
   /** Throws PERMISSION_DENIED for a request that is not meant for this server or comes from another origin. */
   check(request: IncomingMessage): void {
     const host = request.headers.host ?? '';
+    if (host !== this.knownHost) this.checkHost(host);
+    const { origin } = request.headers;
+    if (origin !== undefined && !isSameOrigin(origin, host) && !this.cors.mayRead(request)) {
+      const message = `Pages of ${JSON.stringify(origin)} may not use this server.`;
+      throw new ApiError('ORIGIN_NOT_ALLOWED', message);
+    }
+  }
+
+  private checkHost(host: string): void {
     const name = parseHostName(host);
     if (name === undefined || !this.isKnown(name)) {
       throw new ApiError(
@@ -42,11 +53,7 @@ export class RequestGuard {
         `This server is not known as ${JSON.stringify(host)}. To allow that name, add it to --http-allowed-hosts.`,
       );
     }
-    const { origin } = request.headers;
-    if (origin !== undefined && !isSameOrigin(origin, host) && !this.cors.mayRead(request)) {
-      const message = `Pages of ${JSON.stringify(origin)} may not use this server.`;
-      throw new ApiError('ORIGIN_NOT_ALLOWED', message);
-    }
+    this.knownHost = host;
   }
 
   private isKnown(name: string): boolean {

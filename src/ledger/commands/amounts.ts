@@ -13,6 +13,7 @@ export const MAX_SCALE = 18;
 /** Maximum number of minor units in an amount, a balance or a total: 38 nines. */
 export const MAX_MINOR = 10n ** 38n - 1n;
 
+const POWERS_OF_TEN = Array.from({ length: MAX_SCALE + 1 }, (_, exponent) => 10n ** BigInt(exponent));
 /** Zero at each scale. */
 const ZEROS = Array.from({ length: MAX_SCALE + 1 }, (_, scale) => (0).toFixed(scale));
 
@@ -78,7 +79,8 @@ export function minorFromText(
   const places = point < 0 ? 0 : normal.text.length - point - 1;
   if (places > scale) return minorFromDecimal(new ExactDecimal(normal.text), scale, rounding);
   // No rounding is needed, and shifting the decimal point in the string is ten times faster than decimal.js.
-  const minor = BigInt(normal.text.replace('.', '') + '0'.repeat(scale - places));
+  const digits = point < 0 ? normal.text : normal.text.slice(0, point) + normal.text.slice(point + 1);
+  const minor = BigInt(digits) * (POWERS_OF_TEN[scale - places] as bigint);
   return minor > MAX_MINOR ? { error: 'amount_too_large' } : { minor };
 }
 

@@ -53,6 +53,7 @@ function writeCondition(out: WireWriter, { account, test, value, number }: Condi
 
 /** Returns undefined if the bytes are malformed. */
 export function decodeConditions(bytes: Uint8Array): Condition[] | undefined {
+  if (bytes.length === 0) return [];
   const list = new MessageFields();
   if (!list.read(bytes, 0, bytes.length, 'b') || list.all(1).length > MAX_CONDITIONS) return undefined;
   const conditions = list.all(1).map(readCondition);

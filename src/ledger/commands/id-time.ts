@@ -21,6 +21,8 @@ const KSUID_EPOCH_SECONDS = 1_400_000_000;
 const KSUID_RANDOM_BITS = 128n;
 const KSUID_END = 1n << 160n;
 
+const scratchId = new IdFields();
+
 /** Returns the id's creation time in microseconds since the Unix epoch, or undefined if the id contains no time. */
 export function timeOfId(source: Uint8Array, id: IdFields): number | undefined {
   if (id.kind === IdKind.UUID) return timeOfUuid(id.words);
@@ -36,7 +38,7 @@ export function hasTimestamp(id: TransferId): boolean {
 
 /** Returns the id's creation time in milliseconds since the Unix epoch, or undefined if the id contains no time. */
 export function timeOfIdMs(id: TransferId): number | undefined {
-  const fields = new IdFields();
+  const fields = scratchId;
   let micros: number | undefined;
   if (id.kind === 'text') {
     const source = Buffer.from(id.text, 'utf8');

@@ -42,9 +42,15 @@ export class MessageFields {
 
   /** All values of a repeated field. */
   all(field: number): readonly Buffer[] {
-    const values: Buffer[] = [];
+    return this.decodeAll(field, copyOf);
+  }
+
+  /** Passes each value of a repeated field to `decode` without copying it. */
+  decodeAll<T>(field: number, decode: (bytes: Buffer, start: number, end: number) => T): T[] {
+    const values: T[] = [];
     for (let at = 0; at < this.entries.length; at += ENTRIES_PER_FIELD) {
-      if (this.entries[at] === field) values.push(this.copyAt(at));
+      if (this.entries[at] === field)
+        values.push(decode(this.source, this.first(at), this.first(at) + this.second(at)));
     }
     return values;
   }
@@ -65,11 +71,16 @@ export class MessageFields {
    * Whether these fields are valid UTF-8. As in every protobuf library, an invalid string makes the message malformed.
    */
   isText(...fields: number[]): boolean {
-    return fields.every((field) => this.decode(field, isUtf8Range));
+    for (const field of fields) {
+      const at = this.find(field);
+      if (!isUtf8Range(this.source, this.first(at), this.first(at) + this.second(at))) return false;
+    }
+    return true;
   }
 
   text(field: number): string {
-    return this.decode(field, textOf);
+    const at = this.find(field);
+    return textOf(this.source, this.first(at), this.first(at) + this.second(at));
   }
 
   long(field: number): bigint {
@@ -107,8 +118,9 @@ export class MessageFields {
   }
 }
 
-/** Below this length, a loop is faster than a call into C++. */
+/** Up to these lengths, a loop is faster than a call into C++. */
 const SHORT_BYTES = 24;
+const SHORT_TEXT = 6;
 
 /** Copies a range into a new buffer. */
 export function copyOf(bytes: Uint8Array, start: number, end: number): Buffer {
@@ -126,7 +138,11 @@ function isUtf8Range(bytes: Buffer, start: number, end: number): boolean {
 
 /** Decodes a range as UTF-8. */
 export function textOf(bytes: Uint8Array, start: number, end: number): string {
-  if (end === start) return '';
+  let text = '';
+  let at = start;
+  if (end - start <= SHORT_TEXT)
+    for (; at < end && (bytes[at] as number) < 0x80; at++) text += String.fromCharCode(bytes[at] as number);
+  if (at === end) return text;
   const buffer = Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
-  return buffer.toString('utf8', start, end);
+  return buffer.toString(undefined, start, end);
 }

@@ -5,6 +5,8 @@
  */
 import { joinWords } from './words';
 
+const NO_BYTES = Buffer.alloc(0);
+
 export const WireType = { VARINT: 0, FIXED64: 1, BYTES: 2, FIXED32: 5 } as const;
 
 /**
@@ -20,7 +22,7 @@ export class WireReader {
   high = 0;
   start = 0;
   length = 0;
-  bytes: Uint8Array = new Uint8Array(0);
+  bytes: Uint8Array = NO_BYTES;
   private at = 0;
   private end = 0;
 

@@ -48,7 +48,7 @@ export function areValidPairs(labels: LabelChange): boolean {
 }
 
 export function hasLabels(labels: LabelChange | undefined): labels is LabelChange {
-  return labels !== undefined && Object.keys(labels).length > 0;
+  return labels !== undefined && labels !== NO_LABELS && Object.keys(labels).length > 0;
 }
 
 export function withChange(labels: Labels, change: LabelChange): Labels {
@@ -81,6 +81,7 @@ function writePair(out: WireWriter, [key = '', value = '']: readonly string[]): 
 
 /** Returns undefined if the bytes are malformed or the labels break a limit. */
 export function decodeLabels(bytes: Uint8Array): StoredLabels | undefined {
+  if (bytes.length === 0) return { own: {}, inherited: {} };
   if (bytes.length > ENCODED_LABELS_MAX_BYTES) return undefined;
   const own: Record<string, string> = {};
   const inherited: Record<string, string> = {};

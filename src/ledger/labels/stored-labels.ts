@@ -7,9 +7,13 @@ import { type Tables } from '../tables/tables';
 import { type TransferExtras } from '../tables/transfer-extras';
 import { allLabels, areWithinLimits, encodeLabels, type LabelChange, type Labels, withChange } from './labels';
 
+/** Every view of an account needs its labels, so their key is not allocated each time. */
+const accountKey = noteKey(0);
+
 export function labelsOfAccount({ notes }: Tables, handle: number): Labels {
   if (notes.count === 0) return allLabels(undefined);
-  const key = noteKey(handle);
+  const key = accountKey;
+  key[0] = handle;
   return allLabels(notes.find(NoteKind.ACCOUNT_LABELS, key) ?? notes.find(NoteKind.FIRST_ACCOUNT_LABELS, key));
 }
 

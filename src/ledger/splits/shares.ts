@@ -15,6 +15,11 @@ const RATIO = /^(\d{1,12})\/(\d{1,12})$/;
 /** A program uses the same few shares again and again, and reading one takes several bigint divisions. */
 const knownShares = new Map<string, Fraction>();
 const MAX_KNOWN_SHARES = 1_000;
+/** The last result of `weightsOf`, which the next send is likely to need again. */
+let latest: { readonly shares: readonly string[]; readonly weights: readonly bigint[] | undefined } = {
+  shares: [],
+  weights: undefined,
+};
 
 /** Reads `85%`, `2.9%` or `1/3` in lowest terms. Returns undefined for other text, and for a share above 1. */
 export function parseShare(text: string): Fraction | undefined {
@@ -38,7 +43,13 @@ function readShare(text: string): Fraction | undefined {
  * Converts shares to whole weights with the same proportions. Returns undefined unless they sum to 1, where one of them
  * may be `remaining`.
  */
-export function weightsOf(shares: readonly string[]): bigint[] | undefined {
+export function weightsOf(shares: readonly string[]): readonly bigint[] | undefined {
+  const isSame = shares.length === latest.shares.length && shares.every((share, i) => share === latest.shares[i]);
+  if (!isSame) latest = { shares: [...shares], weights: computeWeights(shares) };
+  return latest.weights;
+}
+
+function computeWeights(shares: readonly string[]): bigint[] | undefined {
   const fractions = shares.map((share) =>
     share === REMAINING ? { numerator: 0n, denominator: 1n } : parseShare(share),
   );

@@ -3,7 +3,7 @@ import { hash } from 'node:crypto';
 import { normaliseAmount } from '../commands/amounts';
 import { decodeConditions, encodeConditions } from '../commands/conditions';
 import { formatId, normaliseId, type TransferId } from '../commands/identifiers';
-import { MessageFields } from '../commands/message-fields';
+import { copyOf, MessageFields } from '../commands/message-fields';
 import { WireReader, WireType, WireWriter } from '../commands/wire';
 import { decodeLabels, encodeLabels, hasLabels } from '../labels/labels';
 import {
@@ -48,6 +48,10 @@ const FIELD_TYPES = 'bnbnnbnbbnnbnbbbbb';
 
 const UUID_BYTES = 16;
 const PARTITION_BYTES = 4;
+const DIGEST_BYTES = 32;
+
+/** The functions that use these are synchronous and keep no reference to them. */
+const scratch = { reader: new WireReader(), writer: new WireWriter() };
 
 export function writeSplit(out: WireWriter, { id, index, size, request }: SplitCommand): void {
   if (id.kind !== 'uuid') throw new RangeError('The id of a leg must be a UUID.');
@@ -62,9 +66,13 @@ export function writeSplit(out: WireWriter, { id, index, size, request }: SplitC
  * the targets and the partitions are left out, because the node that receives the request fills them in.
  */
 export function requestDigest(request: SplitRequest): Buffer {
-  const out = new WireWriter();
-  writeComparedFields(out, request);
-  return Buffer.from(hash('sha256', out.finish(), 'hex'), 'hex');
+  const { writer } = scratch;
+  writer.clear();
+  writeComparedFields(writer, request);
+  const text = hash('sha256', writer.finish(), 'binary');
+  const digest = Buffer.allocUnsafe(DIGEST_BYTES);
+  for (let i = 0; i < DIGEST_BYTES; i++) digest[i] = text.charCodeAt(i);
+  return digest;
 }
 
 function writeComparedFields(out: WireWriter, request: SplitRequest): void {
@@ -100,7 +108,7 @@ function writeRequest(out: WireWriter, request: SplitRequest): void {
 }
 
 function writeTexts(out: WireWriter, texts: readonly (string | undefined)[]): void {
-  texts.forEach((text, i) => out.string(i + 1, text ?? ''));
+  for (let i = 0; i < texts.length; i++) out.string(i + 1, texts[i] ?? '');
 }
 
 function writeTarget(out: WireWriter, { id, debit, credit, leg }: Target): void {
@@ -110,16 +118,16 @@ function writeTarget(out: WireWriter, { id, debit, credit, leg }: Target): void 
 
 /** Returns undefined if the record is malformed. */
 export function decodeSplit(bytes: Uint8Array, start: number, end: number): SplitCommand | undefined {
-  const reader = new WireReader();
+  const { reader } = scratch;
   reader.reset(bytes, start, end);
-  let [index, size] = [0, 0];
+  let index = 0;
+  let size = 0;
   let id: TransferId | undefined;
   let request: SplitRequest | undefined;
   while (reader.next()) {
     const { field, type, start: at, length } = reader;
     if (type !== (field === 2 || field === 3 ? WireType.VARINT : WireType.BYTES)) return undefined;
-    if (field === 1 && length === UUID_BYTES)
-      id = { kind: 'uuid', bytes: Buffer.from(bytes.subarray(at, at + length)) };
+    if (field === 1 && length === UUID_BYTES) id = { kind: 'uuid', bytes: copyOf(bytes, at, at + length) };
     else if (field === 2) index = reader.value;
     else if (field === 3) size = reader.value;
     else if (field !== 4 || (request = readRequest(bytes, at, at + length)) === undefined) return undefined;
@@ -162,8 +170,8 @@ function readRequest(bytes: Uint8Array, start: number, end: number): SplitReques
 }
 
 function readSend(message: MessageFields): Send | undefined {
-  const sources = readList(message.all(Field.SOURCES), MAX_SOURCES, 'bb', readSource);
-  const destinations = readList(message.all(Field.DESTINATIONS), MAX_DESTINATIONS, 'bbb', readDestination);
+  const sources = readList(message, Field.SOURCES, MAX_SOURCES, 'bb', readSource);
+  const destinations = readList(message, Field.DESTINATIONS, MAX_DESTINATIONS, 'bbb', readDestination);
   if (sources === undefined || destinations === undefined) return undefined;
   const [isPending, timeoutMs] = [message.number(Field.PENDING) !== 0, message.number(Field.TIMEOUT_MS)];
   return { action: 'send', sources, destinations, isPending, timeoutMs };
@@ -171,21 +179,23 @@ function readSend(message: MessageFields): Send | undefined {
 
 function readFollowUp(message: MessageFields, action: FollowUp['action']): FollowUp | undefined {
   const transaction = normaliseId(message.text(Field.TRANSACTION));
-  const targets = readList(message.all(Field.TARGETS), MAX_TARGETS, 'bbbn', readTarget);
+  const targets = readList(message, Field.TARGETS, MAX_TARGETS, 'bbbn', readTarget);
   return transaction && targets && { action, transaction, targets, keepRest: message.number(Field.KEEP_REST) !== 0 };
 }
 
 /** Returns undefined unless the list has 1 to `limit` items, which are all valid. */
 function readList<T>(
-  items: readonly Buffer[],
+  parent: MessageFields,
+  field: number,
   limit: number,
   types: string,
   read: (message: MessageFields) => T | undefined,
 ): T[] | undefined {
-  if (items.length === 0 || items.length > limit) return undefined;
   const message = new MessageFields();
-  const list = items.map((item) => (message.read(item, 0, item.length, types) ? read(message) : undefined));
-  return list.every((item) => item !== undefined) ? list : undefined;
+  const list = parent.decodeAll(field, (bytes, start, end) =>
+    message.read(bytes, start, end, types) ? read(message) : undefined,
+  );
+  return list.length > 0 && list.length <= limit && list.every((item) => item !== undefined) ? list : undefined;
 }
 
 function readSource(message: MessageFields): Source | undefined {

@@ -6,13 +6,15 @@
  * 32 u16 number of legs   34 for each leg: u16 choice, u128 amount; then the encoded labels
  * ```
  */
-import { u128FromBytes, u128ToBytes } from '../commands/amounts';
+import { u128FromBytes } from '../commands/amounts';
 import { type ResultCode } from '../commands/result-codes';
+import { fromBigInt128, highWord, lowWord, word } from '../commands/words';
 import { type Leg } from './split';
 
 export const NOTE_DIGEST_BYTES = 16;
 const HEADER_BYTES = 34;
 const LEG_BYTES = 18;
+const amountWords = new Uint32Array(4);
 
 export interface SplitNote {
   readonly digest: Buffer;
@@ -28,18 +30,20 @@ export interface SplitNote {
 
 export function encodeSplitNote({ digest, labels, offset, time, legs, result, condition }: SplitNote): Buffer {
   const bytes = Buffer.allocUnsafe(HEADER_BYTES + legs.length * LEG_BYTES + labels.length);
-  digest.copy(bytes, 0, 0, NOTE_DIGEST_BYTES);
+  for (let i = 0; i < NOTE_DIGEST_BYTES; i++) bytes[i] = digest[i] as number;
   bytes.writeUIntLE(offset, 16, 6);
-  bytes.writeBigUInt64LE(BigInt(time), 22);
+  bytes.writeUInt32LE(lowWord(time), 22);
+  bytes.writeUInt32LE(highWord(time), 26);
   bytes.writeUInt8(result, 30);
   bytes.writeUInt8(condition, 31);
   let at = bytes.writeUInt16LE(legs.length, 32);
   for (const { choice, amount } of legs) {
     bytes.writeUInt16LE(choice, at);
-    u128ToBytes(amount).copy(bytes, at + 2);
+    fromBigInt128(amountWords, 0, amount);
+    for (let i = 0; i < 4; i++) bytes.writeUInt32LE(word(amountWords, i), at + 2 + 4 * i);
     at += LEG_BYTES;
   }
-  labels.copy(bytes, at);
+  if (labels.length > 0) labels.copy(bytes, at);
   return bytes;
 }
 

@@ -1,6 +1,6 @@
 /** Commits or dry-runs a transaction whose transfers are computed, and reports the transfers that it made. */
 import { type AccountRef, type Command } from '../../ledger/commands/commands';
-import { derivedId } from '../../ledger/commands/derived-id';
+import { idDeriver } from '../../ledger/commands/derived-id';
 import { formatId, type TransferId } from '../../ledger/commands/identifiers';
 import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../../ledger/commands/outcome-row';
 import { ResultCode } from '../../ledger/commands/result-codes';
@@ -55,10 +55,11 @@ export async function runSplit(
 ): Promise<FlowResult> {
   const size = maxLegsOf(request.order);
   const records: SplitCommand[] = [];
+  const derive = idDeriver(request.id);
   for (let index = 0; index < size; index++) {
     records.push({
       kind: 'split',
-      id: derivedId(request.id, index),
+      id: derive(index),
       index,
       size,
       request: index === 0 ? request : undefined,

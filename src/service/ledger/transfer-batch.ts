@@ -1,12 +1,12 @@
 /** Converts the transfers of one call into commands and links those that form transactions (docs/rules-of-money.md). */
-import { formatId, normaliseId } from '../../ledger/commands/identifiers';
+import { formatId, normaliseId, type TransferId } from '../../ledger/commands/identifiers';
 import { type OutcomeRow } from '../../ledger/commands/outcome-row';
 import { type LedgerReader } from '../../ledger/reader';
 import { ResultCode, resultInfo } from '../../ledger/commands/result-codes';
 import { type Transfer } from '../../proto/ledger-v1';
 import { truncateEcho } from '../text/echoed-text';
 import { ItemError, itemError } from './item-error';
-import { transferCommand, transferId, type TransferItem } from './transfer-item';
+import { checkedId, transferCommand, type TransferItem } from './transfer-item';
 import { conditionsOfMember } from '../../ledger/commands/conditions';
 import { conditionsOf, joinConditions } from './condition-items';
 
@@ -17,6 +17,11 @@ export interface TransactionSpan {
   /** Index of the transaction's first transfer in the call. */
   readonly first: number;
   readonly count: number;
+}
+
+interface ParsedSpan extends TransactionSpan {
+  /** Undefined if the id is invalid. */
+  readonly parsedId: TransferId | undefined;
 }
 
 export interface TransferBatch {
@@ -39,31 +44,31 @@ export function transferBatch(items: readonly Transfer[], reader: LedgerReader):
     linkTransaction(
       commands,
       group,
-      seen.has(group.id) ? itemError('group_invalid', 'group') : transferId(group.id, reader),
+      seen.has(group.id) ? itemError('group_invalid', 'group') : checkedId(group.parsedId, reader),
     );
     seen.add(group.id);
   }
   return { commands, groups };
 }
 
-function transactionSpans(items: readonly Transfer[]): TransactionSpan[] {
-  const spans: TransactionSpan[] = [];
-  for (let first = 0; first < items.length;) {
-    const id = transactionIdOf(items[first]);
-    let end = first + 1;
-    const isMember = (item: Transfer): boolean => item.group === items[first]?.group || transactionIdOf(item) === id;
-    while (id !== '' && end < items.length && isMember(items[end]!)) end++;
-    if (id !== '') spans.push({ id, first, count: end - first });
-    first = end;
+function transactionSpans(items: readonly Transfer[]): ParsedSpan[] {
+  const spans: ParsedSpan[] = [];
+  for (let first = 0, end = 1; first < items.length; first = end++) {
+    const text = items[first]?.group ?? '';
+    if (text === '') continue;
+    const parsedId = normaliseId(text);
+    const id = canonicalId(text, parsedId);
+    const isMember = ({ group = '' }: Transfer): boolean =>
+      group === text || canonicalId(group, normaliseId(group)) === id;
+    while (end < items.length && isMember(items[end]!)) end++;
+    spans.push({ id, parsedId, first, count: end - first });
   }
   return spans;
 }
 
-/** Normalises the transaction id, so that two spellings of a UUID mean the same transaction. */
-function transactionIdOf(item: Transfer | undefined): string {
-  const text = item?.group ?? '';
-  const id = text === '' ? undefined : normaliseId(text);
-  return id === undefined ? truncateEcho(text) : formatId(id);
+/** Two spellings of a UUID mean the same transaction. */
+function canonicalId(text: string, parsed: TransferId | undefined): string {
+  return parsed === undefined ? truncateEcho(text) : formatId(parsed);
 }
 
 /** Gives the conditions of a transaction to its first and last transfer, which check them. */
@@ -88,7 +93,7 @@ function addTransactionConditions(
 function linkTransaction(
   commands: (TransferItem | ItemError)[],
   group: TransactionSpan,
-  id: ReturnType<typeof transferId>,
+  id: TransferId | ItemError,
 ): void {
   const { first, count } = group;
   const members = commands.slice(first, first + count);
@@ -97,8 +102,7 @@ function linkTransaction(
     if (id instanceof ItemError) {
       commands[first + index] = id.info.name === 'id_invalid' ? itemError('group_invalid', 'group') : id;
     } else if (member instanceof ItemError) return;
-    // With the spread first, V8 would give every command a shape of its own, which slows down all code that reads them.
-    else if (isAllValid) commands[first + index] = { group: { id, index, size: count }, ...member };
+    else if (isAllValid) (member as { group: TransferItem['group'] }).group = { id, index, size: count };
     else commands[first + index] = new ItemError(resultInfo(ResultCode.LINKED_TRANSFER_FAILED), 'group');
   });
 }

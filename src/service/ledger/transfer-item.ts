@@ -81,7 +81,7 @@ function withLabelsAndConditions(command: TransferItem, item: Transfer): Transfe
 
 function validCommand(item: Transfer, { id, debit, credit, amount }: TransferParts, kind: number): TransferItem {
   const { ledger: code, code: number, metadata } = item;
-  const userData = BigInt(item.user_data);
+  const userData = item.user_data === '0' ? 0n : BigInt(item.user_data);
   // Written out twice because spreading the common fields costs more than the rest of this function.
   if (refersTo(item, kind)) {
     return {
@@ -115,12 +115,17 @@ function validCommand(item: Transfer, { id, debit, credit, amount }: TransferPar
     metadata,
     flags: (kind === TransferKind.PENDING ? TransferFlag.PENDING : 0) | (item.balancing ? TransferFlag.BALANCING : 0),
     timeoutMs: numberOf(item.timeout_ms),
+    group: undefined,
   };
 }
 
 /** Normalises an id. With `--dedup-age`, ids that don't carry their time are invalid. */
 export function transferId(text: string, reader: LedgerReader, field = 'id'): TransferId | ItemError {
-  const id = normaliseId(text);
+  return checkedId(normaliseId(text), reader, field);
+}
+
+/** Like `transferId`, for the result of `normaliseId`. */
+export function checkedId(id: TransferId | undefined, reader: LedgerReader, field = 'id'): TransferId | ItemError {
   if (id === undefined) return itemError('id_invalid', field);
   return reader.dedupAgeMs() > 0 && !hasTimestamp(id) ? itemError('id_must_carry_time', field) : id;
 }
@@ -214,7 +219,7 @@ function validateRemainingFields(item: Transfer, kind: number): ItemError | unde
   }
   if (item.ledger !== '' && !isLedgerCode(item.ledger)) return itemError('ledger_code_invalid', 'ledger');
   for (const { name } of TRANSFER_ATTRIBUTES) {
-    if (!isPlausibleMicros(Number(item[name] ?? '0'))) return itemError('time_invalid', name);
+    if (!isPlausibleMicros(numberOf(item[name]) ?? 0)) return itemError('time_invalid', name);
   }
   return item.metadata.length > METADATA_MAX_BYTES ? itemError('metadata_too_large', 'metadata') : undefined;
 }

@@ -11,6 +11,7 @@ export class JsonTextError extends Error {
  */
 const MAX_SEARCHED_LENGTH = 128 * 1024;
 
+const OPENING_BRACE = 0x7b;
 const UTF8 = new TextDecoder('utf-8', { fatal: true });
 
 /** Reads a document, with or without a byte-order mark. Throws JsonTextError. */
@@ -41,6 +42,7 @@ export function decodeJson(bytes: Buffer): string {
  * Detects UTF-16 and UTF-32. JSON begins with an ASCII character, so the zero bytes reveal the encoding (RFC 4627, 3).
  */
 function detectWideEncoding(bytes: Buffer): string | undefined {
+  if (bytes[0] === OPENING_BRACE && bytes[1] !== 0) return undefined;
   const hex = bytes.subarray(0, 4).toString('hex');
   if (/^(?:0000feff|000000[^0]|fffe0000|..000000)/.test(hex)) return 'UTF-32';
   return /^(?:feff|fffe|00..|..00)/.test(hex) ? 'UTF-16' : undefined;

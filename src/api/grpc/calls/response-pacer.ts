@@ -1,0 +1,29 @@
+/**
+ * Spreads the responses to a burst of unary calls over several iterations of the event loop. HTTP/2 sends nothing until
+ * an iteration ends. If one commit answered hundreds of calls at once, the client would be idle until the last response
+ * is encoded, and this node would then be idle until the client has sent its next calls.
+ */
+const RESPONSES_PER_ITERATION = 32;
+
+export class ResponsePacer {
+  private sent = 0;
+  private readonly waiting: (() => void)[] = [];
+
+  /** @param defer runs a task at the end of the event loop iteration */
+  constructor(private readonly defer: (task: () => void) => void) {}
+
+  /** Returns undefined if a response may be sent now, and otherwise a promise that resolves when it may. */
+  turn(): Promise<void> | undefined {
+    if (this.sent === RESPONSES_PER_ITERATION) return new Promise((resolve) => this.waiting.push(resolve));
+    if (this.sent++ === 0) this.defer(() => this.nextIteration());
+    return undefined;
+  }
+
+  private nextIteration(): void {
+    // A long queue moves faster, so that it cannot grow when calls arrive at a higher rate than the minimum.
+    const admitted = this.waiting.splice(0, Math.max(RESPONSES_PER_ITERATION, this.waiting.length >>> 3));
+    this.sent = Math.min(admitted.length, RESPONSES_PER_ITERATION);
+    if (this.sent > 0) this.defer(() => this.nextIteration());
+    for (const resolve of admitted) resolve();
+  }
+}
