@@ -39,6 +39,8 @@ import { BackupSender } from './peers/peer-backup';
 import { type CallMember, PEER_CALLS } from './peers/peer-calls';
 import { serveEntries } from './peers/peer-entries';
 import { PeerRecords } from './peers/peer-records';
+import { REPLICA_CALL, serveReplicaCall } from './peers/peer-replica';
+import { ReplicaCalls } from './queries/replica-calls';
 import { ProducerCheck } from './producer-check';
 import { ProjectionFeed } from './projection-feed';
 import type { Quarantine } from './integrity/quarantine';
@@ -132,6 +134,8 @@ export class GroupRuntime {
   readonly stateMonitor: StateMonitor;
   readonly proofs: TransferProofs | undefined;
   readonly outcomes: OutcomeManager;
+  readonly calls: ReplicaCalls;
+  isStopped = false;
   private readonly environment: GroupEnvironment;
   private readonly archive: GroupArchive | undefined;
   private readonly peerRecords: PeerRecords;
@@ -201,6 +205,7 @@ export class GroupRuntime {
     this.projectionFeed = new ProjectionFeed({ ...shared, signal: this.appliedSignal, fromPeers });
     this.backup = this.makeBackup(shared);
     this.proofs = this.makeProofs();
+    this.calls = new ReplicaCalls(this, environment);
     this.servePeers();
   }
 
@@ -321,12 +326,14 @@ export class GroupRuntime {
   }
 
   async stop(): Promise<void> {
+    this.calls.endSessions();
     this.appliedSignal.notify();
     this.stopMaintenance?.();
     const stopping = [this.maintenance.stop(), this.holdExpiry.stop(), this.replica.stop()];
     // Close the disk monitor now. The stopping replica waits for its writes, which would block forever on a full disk.
     this.space.close();
     await Promise.all(stopping);
+    this.isStopped = true;
     this.options.transport.closeGroup(this.id);
     await this.storage.close();
   }
@@ -359,6 +366,8 @@ export class GroupRuntime {
     const sender = new BackupSender(this.backup, this.scheduler);
     const backup = (call: IncomingCall) => sender.serve(call.body, remainingMs(call.deadline));
     handle(PEER_CALLS.backup, quarantine.guarded(backup));
+    const replicaCall = (call: IncomingCall) => serveReplicaCall(this, call.body, remainingMs(call.deadline));
+    if (this.id < FIRST_STREAM_GROUP) handle(REPLICA_CALL, quarantine.guarded(replicaCall));
     handle(PEER_CALLS.checks, async () => this.stateMonitor.comparison.serve());
     handle(PEER_CALLS.changeMember, (call) => this.memberChanges.serve(call.body));
     handle(PEER_CALLS.transferLeadership, (call) => this.leadership.serve(call.body));
@@ -411,6 +420,7 @@ export class GroupRuntime {
     return {
       applied: (header, batch) => {
         this.storage.snapshotter.applied(header, batch.length);
+        this.calls.onApplied();
         this.appliedSignal.notify();
         this.holdExpiry.scheduleNext();
       },

@@ -16,7 +16,7 @@ import { LogTree, LogTreeReader } from './integrity/log-tree';
 import { rowsToStore } from './storage/plain-outcomes';
 import type { RowArchive } from '../ledger/tables/row-archive';
 import { dryRunEnded } from './dry-run/dry-run-protocol';
-import type { DryRunSource } from './dry-run/dry-run-thread';
+import type { DryRunSource } from './dry-run/dry-run-source';
 
 const NO_OUTCOMES = Buffer.alloc(0);
 
@@ -136,12 +136,12 @@ export class LedgerMachine implements StateMachine {
   }
 
   /** See LedgerState.dryRunSteps. Nothing is written, and the state stays as it is. */
-  runDryRun<T>(time: number, work: (apply: (chunk: Buffer) => Buffer) => T): T {
-    return this.state.dryRunSteps(time, work);
+  runDryRun<T>(time: number, work: (apply: (chunk: Buffer) => Buffer) => T, firstOffset?: number): T {
+    return this.state.dryRunSteps(time, work, firstOffset);
   }
 
   /**
-   * Captures the current state for a dry run. The caller must read `frames` to the end or close it, as for a snapshot.
+   * Captures the current state for a dry run. The caller must close the result.
    */
   dryRunSource(): DryRunSource {
     const { state, ids, hashSeed } = this;
@@ -151,12 +151,14 @@ export class LedgerMachine implements StateMachine {
       if (archive && this.state === state && ids?.archive === archive) return archive;
       throw dryRunEnded("a snapshot has replaced this node's state");
     };
+    const frames = state.snapshot();
     return {
       hashSeed,
       archived,
       readRow: (row) => requireArchive().readRow(row),
       readExtras: (row) => requireArchive().readExtras(row),
-      frames: state.snapshot(),
+      frames,
+      close: () => void frames[Symbol.iterator]().return?.(),
       chain: new Uint8Array(archive?.chain ?? []),
       lookUp: async (names) => {
         const found = (await ids?.lookUpForQuery(names)) ?? [];

@@ -4,7 +4,6 @@ import type { SignedHead } from '../proof/signed-head';
 import type { ProofKind, TransferProof } from '../proof/transfer-proof';
 import type { ChangeSignal } from './change-signal';
 import type { GroupRuntime } from './group-runtime';
-import { NodeError } from '../errors/node-error';
 import {
   type Committed,
   type Consistency,
@@ -15,14 +14,15 @@ import {
 } from './node-port';
 import type { Quarantine } from './integrity/quarantine';
 import { encodeToken } from './consistency-token';
-import type { TransferProofs } from './integrity/transfer-proofs';
+import type { CallReplica } from './queries/call-replica';
+import { callDirectly, type ReplicaCalls } from './queries/replica-calls';
 
 /** The parts of a group that serve requests. */
 export interface ServingGroup extends Pick<GroupRuntime, 'machine' | 'writes' | 'barrier' | 'records' | 'replica'> {
   readonly appliedSignal: Pick<ChangeSignal, 'next' | 'notify'>;
   /** Blocks all requests if this node's state has diverged from that of its peers. */
   readonly quarantine?: Quarantine;
-  readonly proofs?: TransferProofs | undefined;
+  readonly calls: ReplicaCalls;
 }
 
 interface LocalGroupOptions {
@@ -98,25 +98,23 @@ export class LocalGroup implements GroupPort {
     return this.options.open()?.replica.leaderId ?? '';
   }
 
+  async withReplica<T>(deadlineMs: number, work: (call: CallReplica, deadlineMs: number) => Promise<T>): Promise<T> {
+    return work(callDirectly(this.options.running().calls), deadlineMs);
+  }
+
   head(): SignedHead {
-    return this.proofs().head();
+    return this.options.running().calls.head();
   }
 
   prove(id: string, offset: number, kind: ProofKind): Promise<TransferProof> {
-    return this.proofs().prove(id, offset, kind);
+    return this.options.running().calls.prove(id, offset, kind);
   }
 
   checkpoint(): string {
-    return this.proofs().checkpoint();
+    return this.options.running().calls.checkpoint();
   }
 
   continuation(from: number, to: number): Promise<Continuation> {
-    return this.proofs().continuation(from, to);
-  }
-
-  private proofs(): TransferProofs {
-    const { proofs } = this.options.running();
-    if (proofs) return proofs;
-    throw new NodeError('NO_NODE_KEY', 'This node has no key to sign with.');
+    return this.options.running().calls.continuation(from, to);
   }
 }

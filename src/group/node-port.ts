@@ -9,6 +9,7 @@ import { type Continuation } from '../proof/consistency-proof';
 import { type SignedHead } from '../proof/signed-head';
 import { type ProofKind, type TransferProof } from '../proof/transfer-proof';
 import { type Limits } from './limits';
+import { type CallReplica } from './queries/call-replica';
 
 export interface NodeInfo {
   /** 32 hexadecimal digits. */
@@ -291,12 +292,18 @@ export interface GroupPort {
   /** Id of the group's leader as far as this node knows; empty if unknown. */
   leaderId(): string;
 
-  /** The signed head of the log that this node has applied. */
-  head?(): SignedHead;
+  /**
+   * Runs `work` with a replica whose state is at least as recent as `position`. If that replica is unavailable, `work` is
+   * run again with another one. Only partitions of the ledger support this.
+   */
+  withReplica?<T>(deadlineMs: number, work: (call: CallReplica, deadlineMs: number) => Promise<T>): Promise<T>;
+
+  /** The signed head of the log that this node has applied, or else that of a node that holds the partition. */
+  head?(): SignedHead | Promise<SignedHead>;
   /** Proves that the transfer with this id, whose record is at `offset`, is in the log. */
   prove?(id: string, offset: number, kind: ProofKind): Promise<TransferProof>;
   /** The head as a C2SP checkpoint. */
-  checkpoint?(): string;
+  checkpoint?(): string | Promise<string>;
   /**
    * Proves that the first `to` entries of the log extend the first `from`. If `to` is 0, the proof covers all applied
    * entries and includes a new head.

@@ -35,6 +35,7 @@ const REQUIREMENTS: { readonly [Kind in Command['kind']]?: Requirement } = {
   report_webhook: system(WEBHOOKS_VERSION),
   rotate_webhook_secret: system(SECRET_ROTATION_VERSION),
   claim_id: system(PARTITION_GUARANTEES_VERSION),
+  set_replication: system(PARTITION_GUARANTEES_VERSION),
   use_placement_keys: system(PARTITION_GUARANTEES_VERSION),
   // A cross-partition transfer is identified by the offset of its start, and consumers need its steps to compute balances.
   start_crossing: regular(CROSS_TRANSFERS_VERSION),

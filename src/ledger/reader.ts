@@ -33,6 +33,8 @@ import { findTransaction, type StoredTransaction } from './transaction-views';
 import { type AttributeKey, attributesByKey, type TransferAttributes } from './commands/transfer-attributes';
 import { ATTRIBUTE_INDEX } from './commands/attribute-values';
 import { InFlightReader } from './in-flight-reader';
+import { copyInFlight, type InFlightCopy } from './in-flight-copy';
+import { type Replication, replicationOf } from './metadata/replication';
 
 export interface LedgerView {
   /** Numbered from 1 in order of creation. Outcome rows refer to ledgers by this number. */
@@ -208,10 +210,15 @@ export interface ProducerReader {
   };
 }
 
+/** The interface of InFlightReader, which is also implemented for the partitions on other nodes; see group/queries/query-reader.ts. */
+export type InFlightView = Pick<InFlightReader, keyof InFlightReader>;
+
 export interface LedgerReader {
   readonly catalog: CatalogReader;
   readonly producers: ProducerReader;
-  readonly inFlight: InFlightReader;
+  readonly inFlight: InFlightView;
+  /** @param handles the accounts whose incoming holds are included */
+  inFlightCopy(handles: ReadonlySet<number>): InFlightCopy;
   ledger(code: string): LedgerView | undefined;
   ledgerByNumber(number: number): LedgerView | undefined;
   /** In the order of creation. */
@@ -244,6 +251,8 @@ export interface LedgerReader {
   dedupAgeMs(): number;
   /** Whether accounts are placed by the keys in their names. Only partition 0 stores this. */
   hasPlacementKeys(): boolean;
+  /** Undefined if every node has always had every partition. Only partition 0 stores this. */
+  replication(): Replication | undefined;
   counts(): LedgerCounts;
   /** In the order of creation. */
   accessKeys(): readonly AccessKey[];
@@ -415,6 +424,14 @@ export class StateReader implements LedgerReader {
 
   countExpiredHolds(time: number, limit: number): number {
     return this.tables.expiries.countExpired(time, limit);
+  }
+
+  inFlightCopy(handles: ReadonlySet<number>): InFlightCopy {
+    return copyInFlight(this.tables, this.inFlight, handles);
+  }
+
+  replication(): Replication | undefined {
+    return replicationOf(this.tables);
   }
 
   hasPlacementKeys(): boolean {

@@ -33,6 +33,7 @@ import { writeSnapshot } from './snapshot/snapshot-writer';
 import { StateHasher, StateSlices } from './snapshot/state-hash';
 import { assertInvariants } from './snapshot/state-invariants';
 import { recordDigest } from './metadata/idempotency-key-table';
+import { setReplication } from './metadata/replication';
 import { noteKey, NoteKind } from './tables/note-table';
 import { type ArchivedRow, type RowArchive } from './tables/row-archive';
 import {
@@ -168,11 +169,16 @@ export class LedgerState {
   /**
    * Like `dryRun`, but `work` can apply several payloads, each of which may depend on earlier outcomes in other
    * partitions. `apply` returns the outcomes of a payload.
+   * @param firstOffset the offset of the first record
    */
-  dryRunSteps<T>(time: number, work: (apply: (payload: Buffer) => Buffer) => T): T {
+  dryRunSteps<T>(
+    time: number,
+    work: (apply: (payload: Buffer) => Buffer) => T,
+    firstOffset = this.tables.nextOffset,
+  ): T {
     const { tables } = this;
     const at = Math.max(time, tables.lastTime + 1);
-    let baseOffset = tables.nextOffset;
+    let baseOffset = firstOffset;
     const apply = (payload: Buffer): Buffer => {
       const chunks = this.chunksOf(payload);
       const canBeUndone = chunks.every(({ type, width }) => type === RecordType.Ledger && width === 0);
@@ -419,6 +425,7 @@ export class LedgerState {
       case 'create_stream':
       case 'delete_stream':
       case 'place_group':
+      case 'set_replication':
       case 'commit_positions':
       case 'delete_consumer':
         this.applyCatalog(command);
@@ -461,6 +468,7 @@ export class LedgerState {
     const { catalogRules, context } = this;
     if (command.kind === 'create_stream') catalogRules.createStream(command, context);
     else if (command.kind === 'delete_stream') catalogRules.deleteStream(command, context);
+    else if (command.kind === 'set_replication') setReplication(command, this.tables, context);
     else if (command.kind === 'place_group') catalogRules.placeGroup(command, context);
     else if (command.kind === 'delete_consumer') this.positionRules.delete(command, context);
     else this.positionRules.commit(command, context);

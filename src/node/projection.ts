@@ -11,6 +11,7 @@ import type { EventLog } from '../platform/environment';
 import type { NodeConfig } from './config/node-config';
 import type { DataDirectory } from './data/data-directory';
 import type { GroupRuntime } from '../group/group-runtime';
+import type { RemotePartition } from '../group/peers/remote-partition';
 import { type Reason } from '../errors/catalogue';
 
 export interface NodeProjection {
@@ -75,6 +76,8 @@ interface ProjectionParts {
   readonly data: Pick<DataDirectory, 'clusterId' | 'partitions'>;
   /** Returns a ledger partition, or undefined while it is not open on this node. */
   readonly group: (partition: number) => ProjectedGroup | undefined;
+  /** Returns a ledger partition that this node reads from other nodes. */
+  readonly elsewhere?: (partition: number) => Pick<RemotePartition, 'fetch' | 'position'> | undefined;
   readonly events: EventLog;
 }
 
@@ -118,7 +121,7 @@ class LedgerProjection implements NodeProjection {
           source: { fetch: (fromIndex, maxBytes, partition) => this.fetch(fromIndex, maxBytes, partition) },
           onCrash: (stderr) =>
             events.error({ ...this.logFields(group), stderr }, 'the process of the projection ended'),
-          onStatus: (status, partition) => this.logStatus(status, partition),
+          onStatus: (status, partition) => this.onStatus(status, partition),
         }),
     );
   }
@@ -179,12 +182,13 @@ class LedgerProjection implements NodeProjection {
 
   /** Returns the number of records that the projection does not reflect yet. */
   private lagRecords(partition: number): number {
-    const nextOffset = this.parts.group(partition)?.machine.nextOffset ?? 0;
-    return Math.max(0, nextOffset - 1 - this.statusOf(partition).checkpointOffset);
+    const { group, elsewhere } = this.parts;
+    const last = elsewhere?.(partition)?.position().offset ?? (group(partition)?.machine.nextOffset ?? 0) - 1;
+    return Math.max(0, last - this.statusOf(partition).checkpointOffset);
   }
 
   private fetch(fromIndex: number, maxBytes: number, partition: number): Promise<FetchResult> {
-    return this.follow(partition).projectionFeed.fetch(fromIndex, maxBytes);
+    return (this.parts.elsewhere?.(partition) ?? this.follow(partition).projectionFeed).fetch(fromIndex, maxBytes);
   }
 
   /** Returns the partition's group, and makes it retain the entries that have not been projected yet. */
@@ -202,7 +206,10 @@ class LedgerProjection implements NodeProjection {
     return this.partitions.length > 1 ? { partition } : {};
   }
 
-  private logStatus(status: ProjectionStatus, partition: number): void {
+  private onStatus(status: ProjectionStatus, partition: number): void {
+    // A projection on standby never fetches, but it must still release the log of a partition that has moved here.
+    if (this.parts.group(partition)) this.follow(partition);
+    else this.followed.delete(partition);
     const line = `${status.state} ${status.why}`;
     if (line === this.lastLogged.get(partition)) return;
     this.lastLogged.set(partition, line);

@@ -16,6 +16,8 @@ export interface Placement {
   readonly partitions: number;
   /** Whether only the placement key of a name is hashed. */
   readonly hasKeys: boolean;
+  /** Whether partition 0 has no accounts, because it is on all nodes while the others are not. */
+  readonly skipsFirst?: boolean;
 }
 
 export const SINGLE_PARTITION: Placement = { partitions: 1, hasKeys: false };
@@ -34,10 +36,12 @@ export function placementKeyOf(name: string): string {
 }
 
 /** @param name a normalized account name */
-export function partitionOfAccount(name: string, { partitions: count, hasKeys }: Placement): number {
+export function partitionOfAccount(name: string, { partitions: count, hasKeys, skipsFirst }: Placement): number {
   if (count === 1) return 0;
   const own = name.startsWith(IN_TRANSIT_PREFIX) ? Number(IN_TRANSIT.exec(name)?.[1] ?? count) : count;
-  return own < count ? own : partitionOfKey(hasKeys ? placementKeyOf(name) : name, count);
+  if (own < count) return own;
+  const first = skipsFirst ? 1 : 0;
+  return first + partitionOfKey(hasKeys ? placementKeyOf(name) : name, count - first);
 }
 
 export function isReservedName(name: string): boolean {

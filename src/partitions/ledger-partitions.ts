@@ -12,6 +12,7 @@ import { type LedgerReader } from '../ledger/reader';
 import { AccountsPort } from './reads/accounts-port';
 import { type CrossTransferClock, systemCrossTransferClock } from './cross/cross-transfer-clock';
 import { type CommandResults, type Ledger, type Outcome, type PackedResult, type WriteOptions } from './ledger';
+import { checkRemoteDryRun } from './reads/remote-dry-run';
 import { dryRunCommands, type DryRunPartition } from './ledger-dry-run';
 import { LedgerWrite } from './ledger-write';
 import { IdClaims } from './id-claims';
@@ -56,6 +57,20 @@ export class PartitionedLedger implements Ledger {
     return this.partitions.port(number);
   }
 
+  readerOf(partition: number): LedgerReader {
+    // This throws if there is no such partition.
+    this.partitions.port(partition);
+    return this.partitions.reader(partition);
+  }
+
+  lookUp<T>(deadlineMs: number, read: (reader: LedgerReader) => T): Promise<T> {
+    return this.partitions.lookUp(deadlineMs, () => read(this.reader));
+  }
+
+  prefetch(touch: (reader: LedgerReader) => void): void {
+    this.partitions.prefetch(touch);
+  }
+
   barrier(consistency: Consistency, deadlineMs: number): Promise<void> {
     return this.partitions.barrier(this.partitions.all, consistency, deadlineMs);
   }
@@ -88,12 +103,14 @@ export class PartitionedLedger implements Ledger {
 
   dryRun<T>(commands: readonly Command[], inspect: (outcomes: readonly Outcome[]) => T): T {
     const { partitions } = this;
+    const { attempts } = partitions;
+    if (attempts) checkRemoteDryRun(commands, partitions.combinedReader);
     // Each call adds one more partition to the dry run, and rolls that partition back when it returns.
     const dryRunIn = (begun: readonly DryRunPartition[]): T => {
       const partition = begun.length;
       if (partition === partitions.count) return inspect(dryRunCommands(commands, begun, partitions.combinedReader));
-      const port = partitions.port(partition);
-      if (!port.runDryRun) throw new Error(`Partition ${partition} is on this node, but does not support dry runs.`);
+      const port = attempts?.partition(partition) ?? partitions.port(partition);
+      if (!port.runDryRun) throw new Error(`Partition ${partition} does not support dry runs outside a read.`);
       return port.runDryRun((apply) => dryRunIn([...begun, { apply, reader: partitions.reader(partition) }]));
     };
     return dryRunIn([]);

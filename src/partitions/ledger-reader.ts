@@ -6,6 +6,7 @@ import {
   type BalanceView,
   type CatalogReader,
   type HoldView,
+  type InFlightView,
   type LedgerCounts,
   type LedgerReader,
   type LedgerView,
@@ -21,10 +22,11 @@ export interface PartitionStates {
   reader(partition: number): LedgerReader;
   /** Called before an account is placed while partition 0 is still empty. A node throws, because it may be behind. */
   onUnknownPlacement?(): void;
+  /** Whether the router leaves it to claims to find the ids that this partition has used. */
+  reliesOnClaims?(partition: number): boolean;
 }
 import { commonLabels } from '../ledger/transaction-views';
 import { ResultCode } from '../ledger/commands/result-codes';
-import { type InFlightReader } from '../ledger/in-flight-reader';
 
 /**
  * A combined view of this node's applied state of all ledger partitions. Everything except accounts and transfers is
@@ -42,7 +44,11 @@ export class PartitionedReader implements LedgerReader {
 
   /** The placement is set in the entry that creates the first ledger, and never changes afterwards. */
   private readPlacement(): Placement {
-    const placement = { partitions: this.count, hasKeys: this.hasPlacementKeys() };
+    const placement = {
+      partitions: this.count,
+      hasKeys: this.hasPlacementKeys(),
+      skipsFirst: this.replication()?.isFromStart === true,
+    };
     if (this.at(0).ledgers().length > 0) this.knownPlacement = placement;
     else this.source.onUnknownPlacement?.();
     return placement;
@@ -50,6 +56,19 @@ export class PartitionedReader implements LedgerReader {
 
   hasPlacementKeys(): boolean {
     return this.at(0).hasPlacementKeys();
+  }
+
+  replication(): ReturnType<LedgerReader['replication']> {
+    return this.at(0).replication();
+  }
+
+  inFlightCopy(handles: ReadonlySet<number>): ReturnType<LedgerReader['inFlightCopy']> {
+    return this.at(0).inFlightCopy(handles);
+  }
+
+  /** Whether the partition has used the id, as far as this node knows without a claim. */
+  isKnownAsUsed(partition: number, id: TransferId, isTransaction: boolean): boolean {
+    return this.source.reliesOnClaims?.(partition) !== true && this.inFlightIn(partition).isUsed(id, isTransaction);
   }
 
   private get count(): number {
@@ -65,11 +84,11 @@ export class PartitionedReader implements LedgerReader {
     return this.at(0).catalog;
   }
 
-  get inFlight(): InFlightReader {
+  get inFlight(): InFlightView {
     return this.inFlightIn(0);
   }
 
-  inFlightIn(partition: number): InFlightReader {
+  inFlightIn(partition: number): InFlightView {
     return this.at(partition).inFlight;
   }
 

@@ -85,7 +85,7 @@ export class LedgerRoutes {
 
   isUsedIn(id: TransferId, isTransaction: boolean, partition: number): boolean {
     return (
-      this.knownOwner?.(id, isTransaction) === partition || this.reader.inFlightIn(partition).isUsed(id, isTransaction)
+      this.knownOwner?.(id, isTransaction) === partition || this.reader.isKnownAsUsed(partition, id, isTransaction)
     );
   }
 

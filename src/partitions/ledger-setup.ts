@@ -23,18 +23,31 @@ export function lacksLedgers(partitionZero: LedgerReader, partition: LedgerReade
   );
 }
 
+/** What a partition lacks of the ledgers of partition 0. */
+export interface MissingSetup {
+  readonly ledgers: readonly LedgerView[];
+  readonly dedupAgeMs: number;
+  readonly books: readonly AccountingCommand[];
+}
+
+export function missingSetup(partitionZero: LedgerReader, partition: LedgerReader): MissingSetup {
+  const all = partitionZero.ledgers();
+  const ledgers = all.slice(partition.ledgers().length).slice(0, MAX_LEDGERS_PER_WRITE);
+  return { ledgers, dedupAgeMs: partitionZero.dedupAgeMs(), books: missingBooks(partitionZero, partition) };
+}
+
 /**
  * Copies the ledgers of partition 0 to another partition, with their charts and closed periods.
  * @returns the position to wait for, or undefined if there was nothing to copy
  */
 export async function copyLedgers(
-  partitionZero: LedgerReader,
-  to: Pick<GroupPort, 'submit' | 'reader'>,
+  missing: MissingSetup,
+  to: Pick<GroupPort, 'submit'>,
   deadlineMs: number,
 ): Promise<Pick<GroupPosition, 'index'> | undefined> {
-  let position = await createLedgers(partitionZero, to, deadlineMs);
+  let position = await createLedgers(missing, to, deadlineMs);
   // One at a time, because a chart is large.
-  for (const command of missingBooks(partitionZero, to.reader)) {
+  for (const command of missing.books) {
     const chunk = encodeValues(RecordType.Ledger, [encodeCommand(command)]);
     const { index, outcomes } = await to.submit({ type: 1, kind: 'records', chunk, count: 1, subject: '' }, deadlineMs);
     const { result } = decodeOutcomeRow(outcomes, 0);
@@ -69,14 +82,12 @@ function missingBooks(partitionZero: LedgerReader, partition: LedgerReader): Acc
  * @returns the position to wait for, or undefined if there was nothing to copy
  */
 async function createLedgers(
-  partitionZero: LedgerReader,
-  to: Pick<GroupPort, 'submit' | 'reader'>,
+  { ledgers: missing, dedupAgeMs: ageMs }: MissingSetup,
+  to: Pick<GroupPort, 'submit'>,
   deadlineMs: number,
 ): Promise<Pick<GroupPosition, 'index'> | undefined> {
-  const missing = partitionZero.ledgers().slice(to.reader.ledgers().length).slice(0, MAX_LEDGERS_PER_WRITE);
   if (missing.length === 0) return undefined;
   const commands: Command[] = missing.map(creationOf);
-  const ageMs = partitionZero.dedupAgeMs();
   // Set the dedup age before the first ledger is created, so that no id is used without it.
   if (missing[0]?.number === 1 && ageMs > 0) commands.unshift({ kind: 'set_dedup_age', ageMs });
   const chunk = encodeValues(RecordType.Ledger, commands.map(encodeCommand));

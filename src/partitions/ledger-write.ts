@@ -14,8 +14,9 @@ import { type IdClaims, type WantedId } from './id-claims';
 import { homeOfId } from './id-placement';
 import { type CommandResults, type Outcome, type PackedResult, type WriteOptions } from './ledger';
 import { isRoute, LedgerRoutes, type Route, type Routed } from './ledger-routes';
-import { copyLedgers, isCopiedToPartitions } from './ledger-setup';
+import { copyLedgers, isCopiedToPartitions, missingSetup } from './ledger-setup';
 import { placeOutcomes, rowId, rowsOf, splitRows, transferAt, writeOutcome } from './packed-rows';
+import { touchRouted } from './reads/routed-data';
 import { type PartitionSet } from './partition-set';
 import { withGlobalHandles } from './global-outcomes';
 
@@ -90,8 +91,9 @@ export class LedgerWrite {
     };
     const writePacked = async (own: readonly number[], partition: number): Promise<void> => {
       const ids = own.map((rowIndex): WantedId => ({ id: rowId(rows, rowIndex), isTransaction: false, partition }));
-      const router = this.router();
-      const free = new Set(ids.filter(({ id }) => router.otherOwner(id, false, partition) === undefined));
+      const isFree = (router: LedgerRoutes, { id }: WantedId): boolean =>
+        router.otherOwner(id, false, partition) === undefined;
+      const free = new Set(await this.route([], (router) => ids.filter((wanted) => isFree(router, wanted))));
       const denials = usesClaims ? await claims.claim([...free], false, () => this.remainingMs()) : undefined;
       for (const wanted of denials?.keys() ?? []) free.delete(wanted);
       const rowIndexes = own.filter((_, i) => free.has(ids[i] as WantedId));
@@ -119,19 +121,15 @@ export class LedgerWrite {
     const hasIds = commands.some((command) => 'id' in command);
     const usesClaims = hasIds && (await this.claims.prepare(() => this.remainingMs()));
     const outcomes: Outcome[] = commands.map(() => NOT_DONE);
-    const direct = usesClaims && !isRetry ? directRoutes(commands, this.router()) : undefined;
+    const direct =
+      usesClaims && !isRetry ? await this.route(commands, (router) => directRoutes(commands, router)) : undefined;
     if (direct) {
       await this.writeRoutes([{ first: 0, routes: direct }], outcomes);
       if (!outcomes.some(isUnfinished) || !(await this.pauseBetweenRounds(MIN_RETRY_DELAY_MS))) return outcomes;
     }
     let pending: readonly Unit[] = unitsOf(commands).filter(({ first }) => isUnfinished(outcomes[first] as Outcome));
     for (let delayMs = direct ? MIN_RETRY_DELAY_MS : 0; pending.length > 0;) {
-      let router = this.router();
-      if (pending.some((unit) => router.needsCatchUp(unit.commands))) {
-        await partitions.catchUp(this.remainingMs());
-        router = this.router();
-      }
-      const round = nextRound(pending, router);
+      const round = await this.nextRound(pending);
       const claimed = usesClaims ? await this.claimIds(round, outcomes, isRetry || delayMs > 0) : round;
       await this.writeRoutes(claimed, outcomes);
       for (const unit of claimed) if (unit.ids[0]?.isTransaction) await this.verifyReplay(unit, outcomes);
@@ -141,8 +139,31 @@ export class LedgerWrite {
       delayMs = unfinished.length === 0 ? 0 : Math.min(Math.max(MIN_RETRY_DELAY_MS, 2 * delayMs), MAX_RETRY_DELAY_MS);
       if (!(await this.pauseBetweenRounds(delayMs))) break;
     }
+    if (commands.some(({ kind }) => kind === 'update_account')) partitions.recentAccounts.clear();
     if (commands.some(({ kind }) => isCopiedToPartitions(kind))) await this.copyLedgers();
     return outcomes;
+  }
+
+  private async nextRound(pending: readonly Unit[]): Promise<readonly RoutedUnit[]> {
+    const commands = this.partitions.holdsAll ? [] : pending.flatMap((unit) => unit.commands);
+    const round = await this.route(commands, (router) =>
+      pending.some((unit) => router.needsCatchUp(unit.commands)) ? undefined : nextRound(pending, router),
+    );
+    if (round) return round;
+    await this.partitions.catchUp(this.remainingMs());
+    return this.route(commands, (router) => nextRound(pending, router));
+  }
+
+  /**
+   * Runs `work` with a router. It is repeated if it needs something of a partition that this node lacks.
+   * @param commands the commands that `work` routes, so that their accounts are fetched together
+   */
+  private route<T>(commands: readonly Command[], work: (router: LedgerRoutes) => T): Promise<T> {
+    const { partitions } = this;
+    return partitions.lookUp(this.remainingMs(), () => {
+      partitions.prefetch((reader) => commands.forEach((command) => touchRouted(command, reader)));
+      return work(this.router());
+    });
   }
 
   /** Resolves to false if there is no time for another round. */
@@ -166,14 +187,13 @@ export class LedgerWrite {
     outcomes: Outcome[],
     isRetry: boolean,
   ): Promise<readonly RoutedUnit[]> {
-    const router = this.router();
-    const wanted: WantedId[] = [];
-    for (const { ids } of round) {
-      for (const one of ids) {
-        const isAtHome = !isRetry && homeOfId(one.id, this.partitions.count) === one.partition;
-        if (!isAtHome && !router.isUsedIn(one.id, one.isTransaction, one.partition)) wanted.push(one);
-      }
-    }
+    const isAtHome = ({ id, partition }: WantedId): boolean =>
+      !isRetry && homeOfId(id, this.partitions.count) === partition;
+    const wanted = await this.route([], (router) =>
+      round.flatMap(({ ids }) =>
+        ids.filter((one) => !isAtHome(one) && !router.isUsedIn(one.id, one.isTransaction, one.partition)),
+      ),
+    );
     const denials = await this.claims.claim(wanted, isRetry, () => this.remainingMs());
     if (denials.size === 0) return round;
     const claimed: RoutedUnit[] = [];
@@ -214,13 +234,18 @@ export class LedgerWrite {
 
   private async writePart({ partition, callIndexes, routes }: Part, chunk: Buffer, outcomes: Outcome[]): Promise<void> {
     const committed = await this.commit(partition, chunk, routes.length);
+    const { partitions } = this;
+    const rows = await partitions.lookUp(this.remainingMs(), () =>
+      routes.map((route, i) =>
+        withGlobalHandles(
+          route,
+          decodeOutcomeRow(committed.outcomes, i * OUTCOME_ROW_BYTES),
+          partitions.combinedReader,
+        ),
+      ),
+    );
     callIndexes.forEach((callIndex, i) => {
-      const row = withGlobalHandles(
-        routes[i] as Route,
-        decodeOutcomeRow(committed.outcomes, i * OUTCOME_ROW_BYTES),
-        this.partitions.combinedReader,
-      );
-      outcomes[callIndex] = afterRetry(row, outcomes[callIndex] as Outcome);
+      outcomes[callIndex] = afterRetry(rows[i] as OutcomeRow, outcomes[callIndex] as Outcome);
     });
     const callIndex = callIndexes.at(-1) ?? -1;
     if (callIndex >= this.last.callIndex) this.last = { callIndex, offset: committed.baseOffset + routes.length - 1 };
@@ -237,7 +262,9 @@ export class LedgerWrite {
     const { partition, transfers } = replay;
     // The leader may have applied transfers that this node has not.
     await partitions.reach(this.positions, this.remainingMs());
-    const starts = transfers.map(({ id }) => partitions.reader(partition).transferById(id)?.crossTransfer?.start);
+    const starts = await partitions.lookUp(this.remainingMs(), () =>
+      transfers.map(({ id }) => partitions.reader(partition).transferById(id)?.crossTransfer?.start),
+    );
     const [start] = starts;
     if (start === undefined) return;
     const { records } = await partitions.port(partition).readRecords(start, 1, this.remainingMs());
@@ -250,7 +277,10 @@ export class LedgerWrite {
     const { partitions } = this;
     await partitions.reach(this.positions, this.remainingMs());
     const copies = partitions.all.slice(1).map(async (group) => {
-      const copied = await copyLedgers(partitions.reader(0), partitions.port(group), this.remainingMs());
+      const missing = await partitions.lookUp(this.remainingMs(), () =>
+        missingSetup(partitions.reader(0), partitions.reader(group)),
+      );
+      const copied = await copyLedgers(missing, partitions.port(group), this.remainingMs());
       if (copied) this.positions.push({ group, index: copied.index });
     });
     await Promise.all(copies);

@@ -17,6 +17,7 @@ import { type WriteTimes } from '../group/write-times';
 import { type Command } from '../ledger/commands/commands';
 import { type OutcomeRow } from '../ledger/commands/outcome-row';
 import { type ResultInfo } from '../ledger/commands/result-codes';
+import { type LedgerReader } from '../ledger/reader';
 import { type AsOf, type HistoryQuery, type HistoryResultOf } from '../ledger/history';
 
 export interface WriteOptions {
@@ -53,6 +54,10 @@ export interface PackedResult extends Pick<CommandResults, 'token' | 'baseOffset
 /**
  * `read`, `reader`, `barrier` and `position` cover all partitions. The offset of a position refers to partition 0. Only
  * `read` shows the balances of several partitions as one state; `reader` shows each replica as it is.
+ *
+ * This node may lack some partitions. `reader` then throws for their accounts and transfers, except inside the callback
+ * of `read` or `lookUp`. Such a callback is called repeatedly, at first with missing data, and only its last result
+ * counts. So it must have no side effects.
  */
 export interface Ledger extends ReadPort, Pick<GroupPort, 'reader' | 'barrier' | 'position'> {
   readonly partitionCount: number;
@@ -72,6 +77,20 @@ export interface Ledger extends ReadPort, Pick<GroupPort, 'reader' | 'barrier' |
   /** Returns a port for reading one partition. It also accepts consistency tokens that cover other partitions. */
   readsOf(partition: number): ReadPort;
 
+  /** Returns the state of one partition, with local handles. The same rules apply as to `reader`. */
+  readerOf(partition: number): LedgerReader;
+  /**
+   * Calls `read` with `reader`, and fetches what it asks of the partitions that this node lacks. These may lag like any
+   * replica. Only the names, handles and ledgers of their accounts are reliable after a barrier.
+   */
+  lookUp<T>(deadlineMs: number, read: (reader: LedgerReader) => T): Promise<T>;
+  /**
+   * Inside the callback of `read` or `lookUp`: makes sure that everything that `touch` reads is known before the callback
+   * goes on. This saves round trips, and keeps the rest from seeing missing data. Does nothing if this node holds all
+   * partitions.
+   */
+  prefetch(touch: (reader: LedgerReader) => void): void;
+
   /** Commits each command in its partition. Commands whose payers are in the same partition are applied in order. */
   submit(commands: readonly Command[], options: WriteOptions): Promise<CommandResults>;
   /** Like `submit`, for packed rows whose format has already been validated. */
@@ -79,7 +98,8 @@ export interface Ledger extends ReadPort, Pick<GroupPort, 'reader' | 'barrier' |
 
   /**
    * Temporarily applies transfers and new accounts to this node's state, within one turn of the event loop. While
-   * `inspect` runs, `reader` shows the resulting state. Afterwards the commands are rolled back.
+   * `inspect` runs, `reader` shows the resulting state. Afterwards the commands are rolled back. If this node lacks
+   * partitions, it must be called inside the callback of `read`.
    */
   dryRun<T>(commands: readonly Command[], inspect: (outcomes: readonly Outcome[]) => T): T;
   /**

@@ -3,6 +3,8 @@ import { type Consistency, type GroupPort, type GroupPosition } from '../group/n
 import { type LedgerReader } from '../ledger/reader';
 import { PartitionedReader, type PartitionStates } from './ledger-reader';
 import { type CrossTransferClock } from './cross/cross-transfer-clock';
+import { type Attempt, QueryAttempts, resultOf } from './reads/query-attempts';
+import { RecentAccounts } from './reads/recent-accounts';
 
 /** How a node reaches the partitions of the ledger. */
 export interface PartitionSource extends PartitionStates {
@@ -11,19 +13,44 @@ export interface PartitionSource extends PartitionStates {
   readonly clusterId: string;
   /** Returns a partition, which need not be on this node. Throws a NodeError if it is not available. */
   port(partition: number): GroupPort;
+  /** False if this node reads some partitions from other nodes. This can change at any time. */
+  readonly holdsAll?: boolean;
+  /** False if this node reads the partition from other nodes. Its `reader` then refuses to read accounts and transfers. */
+  holds?(partition: number): boolean;
+  /** Whether the partition has a ledger, as far as this node knows. It defaults to asking `reader`. */
+  hasLedgers?(partition: number): boolean;
 }
 
 /** The partitions of a ledger, with the positions and consistency tokens that span them. */
 export class PartitionSet {
   /** A view of all partitions in which account handles are global. */
   readonly combinedReader: PartitionedReader;
+  /** The states that `combinedReader` shows. */
+  readonly states: PartitionStates;
+  readonly recentAccounts = new RecentAccounts();
   private allHaveLedgers = false;
+  /** Set while a read is being attempted with answers from other nodes. */
+  attempts: QueryAttempts | undefined;
+  /** Whether that read is a lookup in a ledger that has no unclaimed ids. */
+  private reliesOnClaims = false;
 
   constructor(
     readonly source: PartitionSource,
     readonly time: CrossTransferClock,
   ) {
-    this.combinedReader = new PartitionedReader(source);
+    this.states = {
+      get partitionCount() {
+        return source.partitionCount;
+      },
+      reader: (partition) => this.reader(partition),
+      onUnknownPlacement: () => source.onUnknownPlacement?.(),
+      reliesOnClaims: (partition) => this.reliesOnClaims && source.holds?.(partition) === false,
+    };
+    this.combinedReader = new PartitionedReader(this.states);
+  }
+
+  get holdsAll(): boolean {
+    return this.source.holdsAll !== false;
   }
 
   get count(): number {
@@ -44,13 +71,48 @@ export class PartitionSet {
   }
 
   reader(partition: number): LedgerReader {
-    return this.source.reader(partition);
+    return this.attempts ? this.attempts.reader(partition) : this.source.reader(partition);
+  }
+
+  /** Calls `read` once, during which all readers of this set show the answers that `attempts` has. */
+  attempt<T>(attempts: QueryAttempts, read: () => T): Attempt<T> | undefined {
+    this.attempts = attempts;
+    try {
+      return attempts.attempt(read);
+    } finally {
+      this.attempts = undefined;
+    }
+  }
+
+  /** See Ledger.lookUp. */
+  async lookUp<T>(deadlineMs: number, read: () => T): Promise<T> {
+    if (this.holdsAll) return read();
+    const { time, recentAccounts } = this;
+    const until = time.now() + deadlineMs;
+    const attempts = new QueryAttempts(this.source, recentAccounts);
+    const hasOnlyClaimedIds = this.source.reader(0).replication()?.isFromStart === true;
+    recentAccounts.expire(time.now());
+    for (;;) {
+      this.reliesOnClaims = hasOnlyClaimedIds;
+      const attempt = this.attempt(attempts, read);
+      this.reliesOnClaims = false;
+      if (attempt) return resultOf(attempt);
+      await attempts.fetch(attempts.incomplete, until - time.now());
+    }
+  }
+
+  /** See Ledger.prefetch. */
+  prefetch(touch: (reader: PartitionedReader) => void): void {
+    if (!this.attempts) return;
+    touch(this.combinedReader);
+    this.attempts.endIfIncomplete();
   }
 
   /** Whether partition 0 has a ledger while another partition has none, as in the first moments of a cluster. */
   lacksFirstLedger(): boolean {
     if (this.allHaveLedgers) return false;
-    const hasLedgers = (partition: number): boolean => this.reader(partition).ledgers().length > 0;
+    const hasLedgers = (partition: number): boolean =>
+      this.source.hasLedgers?.(partition) ?? this.reader(partition).ledgers().length > 0;
     this.allHaveLedgers = this.all.every(hasLedgers);
     return !this.allHaveLedgers && hasLedgers(0);
   }

@@ -1359,6 +1359,7 @@ export interface LogRecord<N = string> {
   close_period?: ClosePeriod<N> | null;
   seal_period?: SealPeriod<N> | null;
   use_placement_keys?: UsePlacementKeys | null;
+  set_replication?: SetReplication | null;
 }
 
 export interface LogRecordOut {
@@ -1396,6 +1397,7 @@ export interface LogRecordOut {
   close_period?: ClosePeriodOut | null;
   seal_period?: SealPeriodOut | null;
   use_placement_keys?: UsePlacementKeysOut | null;
+  set_replication?: SetReplicationOut | null;
 }
 
 export interface LoggedCondition {
@@ -1946,6 +1948,14 @@ export interface SetDedupAge<N = string> {
 
 export interface SetDedupAgeOut {
   age_ms?: Int64;
+}
+
+export interface SetReplication {
+  replicas: number;
+}
+
+export interface SetReplicationOut {
+  replicas?: number;
 }
 
 export interface SettleCrossing<N = string> {
@@ -2673,6 +2683,7 @@ export interface Messages {
   'ledger.v1.SetChart': MessageTypeDefinition<SetChartOut, SetChart>;
   'ledger.v1.SetChartRequest': MessageTypeDefinition<SetChartRequestOut, SetChartRequest>;
   'ledger.v1.SetDedupAge': MessageTypeDefinition<SetDedupAgeOut, SetDedupAge>;
+  'ledger.v1.SetReplication': MessageTypeDefinition<SetReplicationOut, SetReplication>;
   'ledger.v1.SettleCrossing': MessageTypeDefinition<SettleCrossingOut, SettleCrossing>;
   'ledger.v1.SignedHead': MessageTypeDefinition<SignedHeadOut, SignedHead>;
   'ledger.v1.SignedSeal': MessageTypeDefinition<SignedSealOut, SignedSeal>;

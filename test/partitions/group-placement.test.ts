@@ -4,10 +4,11 @@ import {
   ledgerPlacements,
   nextMove,
   preferredLeaders,
-  REPLICAS,
+  spreadPlacements,
   type PlacedGroup,
   type Placement,
 } from '../../src/node/groups/group-placement';
+import { REPLICAS } from '../../src/ledger/metadata/replication';
 
 const groups = (count: number) => Array.from({ length: count }, (_, i) => ({ group: 65_536 + i, members: [] }));
 
@@ -130,5 +131,45 @@ describe('the partitions of the ledger', () => {
     ]);
     expect(ledgerPlacements(placed, 3, ['a', 'b'], ['a', 'b'], new Set('a'))).toEqual([]);
     expect(ledgerPlacements(placed, 3, ['a'], ['a'], new Set('a'))).toEqual([{ group: 1, members: ['a'] }]);
+  });
+});
+
+describe('spread partitions of the ledger', () => {
+  const six = ['a', 'b', 'c', 'd', 'e', 'f'];
+
+  /** Makes moves until there is none. */
+  function settled(start: readonly PlacedGroup[], nodes: readonly string[], alive = nodes): readonly PlacedGroup[] {
+    let placed = start;
+    for (let moves = 0; moves < 100; moves++) {
+      const next = spreadPlacements(placed, nodes, new Set(alive));
+      if (next.length === 0) return placed;
+      placed = placed.map((old) => next.find(({ group }) => group === old.group) ?? old);
+    }
+    throw new Error('The moves never end.');
+  }
+  const onNodes = (members: readonly string[]) => [1, 2, 3, 4].map((group) => ({ group, members }));
+  const loads = (placed: readonly PlacedGroup[]) => [...groupsPerNode(placed, six).values()];
+
+  test.each([
+    ['nowhere', []],
+    ['one node', ['a']],
+    ['three nodes', ['a', 'b', 'c']],
+    ['all nodes', six],
+  ])('that start on %s end up evenly on three nodes each', (_, members) => {
+    const placed = settled(onNodes(members), six);
+    expect(placed.map((one) => one.members.length)).toEqual([3, 3, 3, 3]);
+    expect(loads(placed)).toEqual([2, 2, 2, 2, 2, 2]);
+  });
+
+  test('keep only live nodes when they are thinned out', () => {
+    expect(loads(settled(onNodes(six), six, ['c', 'd', 'e', 'f']))).toEqual([0, 0, 3, 3, 3, 3]);
+  });
+
+  test('replace a lost node before they thin out another partition', () => {
+    const placed = [
+      { group: 1, members: six },
+      { group: 2, members: ['a', 'b', 'gone'] },
+    ];
+    expect(spreadPlacements(placed, six, new Set(six))).toEqual([{ group: 2, members: ['a', 'b', 'c'] }]);
   });
 });

@@ -40,7 +40,7 @@ import { readableAccount, findReadableAccount, readableTransfer } from '../../se
 import { portOfAccount, readAt } from '../../service/ledger/reads';
 import { sagasOf } from '../../service/ledger/sagas';
 import { checkCount, submitItems } from '../../service/ledger/submit-items';
-import { transferBatch } from '../../service/ledger/transfer-batch';
+import { type TransferBatch, transferBatch } from '../../service/ledger/transfer-batch';
 import { balanceGroup } from './balance-group';
 import { batchCalls } from './batch-calls';
 import { type GrpcApi } from './grpc-api';
@@ -133,7 +133,9 @@ async function updateAccounts(
   context: CallContext,
 ): Promise<UpdateAccountsResponse<Int64>> {
   checkCount(request.accounts.length, api.limits, 'accounts');
-  const commands = request.accounts.map((update) => updateAccountCommand(update, api.node.ledger.reader));
+  const commands = await api.node.ledger.lookUp(context.budget.workMs, (reader) =>
+    request.accounts.map((update) => updateAccountCommand(update, reader)),
+  );
   const { outcomes, position } = await submitItems(api.node.ledger, api.limits, commands, 'accounts', context);
   return { results: outcomes.map(itemResult), position };
 }
@@ -145,7 +147,16 @@ function createTransfers(
   context: CallContext,
 ): Promise<CreateTransfersResponse<Int64>> {
   checkCount(request.transfers.length, api.limits, 'transfers');
-  const { commands, groups } = transferBatch(request.transfers, api.node.ledger.reader);
+  return api.node.ledger
+    .lookUp(context.budget.workMs, (reader) => transferBatch(request.transfers, reader))
+    .then((batch) => submitTransfers(api, batch, context));
+}
+
+function submitTransfers(
+  api: GrpcApi,
+  { commands, groups }: TransferBatch,
+  context: CallContext,
+): Promise<CreateTransfersResponse<Int64>> {
   return api.transfers.submit(commands, 'transfers', context).then(({ outcomes, position }) => ({
     results: outcomes.map(transferResult),
     position,

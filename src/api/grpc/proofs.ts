@@ -26,12 +26,12 @@ export async function getProof(
   return { id, batch, record, outcomes, path: [...path], head: headOut(head) };
 }
 
-export function getHead(api: GrpcApi, { partition }: GetHeadRequest): HeadMessage<Int64> {
-  return headOut(headOf(api.node.ledger, partition));
+export async function getHead(api: GrpcApi, { partition }: GetHeadRequest): Promise<HeadMessage<Int64>> {
+  return headOut(await headOf(api.node.ledger, partition));
 }
 
-export function getCheckpoint(api: GrpcApi, { partition }: GetHeadRequest): GetCheckpointResponse {
-  return { checkpoint: checkpointOf(api.node.ledger, partition) };
+export async function getCheckpoint(api: GrpcApi, { partition }: GetHeadRequest): Promise<GetCheckpointResponse> {
+  return { checkpoint: await checkpointOf(api.node.ledger, partition) };
 }
 
 export async function getConsistencyProof(

@@ -90,7 +90,9 @@ async function submitMessages(api: GrpcApi, request: SubmitBatchRequest, context
   const count = request.transfers.length;
   if (count > limits.batchItems)
     throw invalid('transfers', 'BATCH_TOO_LARGE', tooManyItemsMessage(count, limits.batchItems));
-  const { commands } = transferBatch(request.transfers, node.ledger.reader);
+  const { commands } = await node.ledger.lookUp(context.budget.workMs, (reader) =>
+    transferBatch(request.transfers, reader),
+  );
   const { outcomes, committed, position } = await api.batches.submit(commands, 'transfers', context);
   return {
     sequence: request.sequence,
@@ -111,8 +113,9 @@ async function submitRows(api: GrpcApi, request: SubmitBatchRequest, context: Ca
   const count = rows.length / PACKED_ROW_BYTES;
   if (count > api.limits.batchItems)
     throw invalid('rows', 'BATCH_TOO_LARGE', tooManyItemsMessage(count, api.limits.batchItems));
-  const failure =
-    validateRows(rows) ?? (api.node.ledger.reader.dedupAgeMs() > 0 ? findRowWithoutTimestamp(rows) : undefined);
+  // This is a lookup like the one for messages, so that neither kind of batch overtakes the other.
+  const dedupAgeMs = await api.node.ledger.lookUp(context.budget.workMs, (reader) => reader.dedupAgeMs());
+  const failure = validateRows(rows) ?? (dedupAgeMs > 0 ? findRowWithoutTimestamp(rows) : undefined);
   if (failure !== undefined) {
     const info = refusalInfo(failure.error);
     const where = failure.row === undefined ? '' : `Row ${failure.row}: `;

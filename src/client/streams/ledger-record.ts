@@ -26,6 +26,7 @@ const COMMANDS = [
   'create_stream',
   'delete_stream',
   'place_group',
+  'set_replication',
   'commit_positions',
   'create_webhook',
   'delete_webhook',

@@ -9,7 +9,12 @@ export const DRY_RUNS = {
   DRY_RUN_TOO_LARGE: [
     'FAILED_PRECONDITION',
     "The node's state exceeds 1 GiB, or the dry run needs more than 3 GiB of memory.",
-    'Use a smaller dry run. A single call with up to 8,190 items always works.',
+    'Use a smaller dry run. A single call needs no copy of the state.',
+  ],
+  DRY_RUN_TOO_WIDE: [
+    'FAILED_PRECONDITION',
+    'The node lacks some partitions, and the dry run has more than 50 transfers or transactions that may cross partitions.',
+    'Use `DryRunStream`, as the client does if it is permitted to, or fewer transfers.',
   ],
   DRY_RUN_IDLE: [
     'DEADLINE_EXCEEDED',

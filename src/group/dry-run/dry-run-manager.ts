@@ -1,7 +1,8 @@
 import { NodeError } from '../../errors/node-error';
 import { type NodePosition, type DryRun, type DryRunStart } from '../node-port';
 import { dryRunEnded } from './dry-run-protocol';
-import { type DryRunSource, DryRunThread } from './dry-run-thread';
+import { type AnyDryRunSource } from './dry-run-source';
+import { DryRunThread } from './dry-run-thread';
 
 /** Default maximum size of the state's snapshot. */
 const DEFAULT_MAX_STATE_BYTES = 1 << 30;
@@ -19,8 +20,8 @@ export interface DryRunOptions {
 /** The node whose state is copied. */
 interface DryRunNode {
   barrier(): Promise<void>;
-  /** Captures all partitions. Called in the same event loop turn as `position`, so that both describe the same state. */
-  sources(): readonly DryRunSource[];
+  /** Captures all partitions. Those on this node are captured in the event loop turn of the call, like `position`. */
+  sources(): Promise<readonly AnyDryRunSource[]>;
   position(): NodePosition;
 }
 
@@ -73,10 +74,10 @@ export class DryRunManager {
     this.current = undefined;
   }
 
-  private copy(thread: DryRunThread, { limits }: DryRunStart, node: DryRunNode): Promise<void> {
+  private async copy(thread: DryRunThread, { limits }: DryRunStart, node: DryRunNode): Promise<void> {
     const { stateBytes = DEFAULT_MAX_STATE_BYTES, memoryBytes = DEFAULT_MAX_MEMORY_BYTES } = this.options;
     const { token, offset } = node.position();
-    const sources = node.sources();
+    const sources = await node.sources();
     const partitions = sources.map(({ hashSeed, archived, chain }) => ({ hashSeed, archived, chain }));
     return thread.copy(sources, { partitions, limits, memoryBytes, position: { token, offset } }, stateBytes);
   }

@@ -1,33 +1,22 @@
 import { MessageChannel, Worker } from 'node:worker_threads';
 import { NodeError } from '../../errors/node-error';
 import { type DryRun } from '../node-port';
-import type { ArchivedRow, RowArchive } from '../../ledger/tables/row-archive';
+import { type AnyDryRunSource, piecesOf } from './dry-run-source';
 import { packFound, transferListOf } from './found-rows';
 import {
   type ArchiveRequest,
   type FromDryRun,
   type DryRunSetup,
-  type PartitionSetup,
   dryRunEnded,
   tooLarge,
   type ToDryRun,
 } from './dry-run-protocol';
 import { messageOf } from '../../platform/error-text';
 
-/** The state is copied in pieces of this size. Each piece blocks the main thread for about a millisecond. */
-const PIECE_BYTES = 512 << 10;
 /** Maximum number of bytes that were sent to the worker but not yet acknowledged. */
 const MAX_UNREAD_BYTES = 8 << 20;
 /** Limit of the worker's JavaScript heap in MiB. The heap holds one batch as objects; the tables are off-heap. */
 const HEAP_LIMIT_MIB = 512;
-
-/** A point-in-time view of a partition's state, from which a dry run makes its copy. */
-export interface DryRunSource extends PartitionSetup, Pick<RowArchive, 'readRow' | 'readExtras'> {
-  /** See LedgerState.snapshot. */
-  readonly frames: Iterable<Buffer>;
-  /** Finds these ids in the archived rows. Rejects if the node's state was replaced meanwhile. */
-  lookUp(ids: Uint32Array): Promise<readonly ArchivedRow[]>;
-}
 
 interface PendingResponse {
   readonly resolve: (bytes: Buffer | undefined) => void;
@@ -40,7 +29,7 @@ interface PendingResponse {
  */
 export class DryRunThread implements DryRun {
   private readonly worker: Worker;
-  private sources: readonly DryRunSource[] = [];
+  private sources: readonly AnyDryRunSource[] = [];
   private readonly responses = new MessageChannel();
   private readonly hasResponse = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
   private unreadBytes = 0;
@@ -64,22 +53,17 @@ export class DryRunThread implements DryRun {
    * ready for requests.
    * @param maxStateBytes a state with a larger snapshot is rejected
    */
-  async copy(sources: readonly DryRunSource[], setup: DryRunSetup, maxStateBytes: number): Promise<void> {
+  async copy(sources: readonly AnyDryRunSource[], setup: DryRunSetup, maxStateBytes: number): Promise<void> {
     this.sources = sources;
     const archive = { responses: this.responses.port2, hasResponse: this.hasResponse };
-    try {
-      this.worker.postMessage({ type: 'begin', setup, archive } satisfies ToDryRun, [archive.responses]);
-      await this.sendStates(maxStateBytes);
-    } finally {
-      // After a failure, the snapshots that were not read must still be released.
-      for (const { frames } of sources) frames[Symbol.iterator]().return?.();
-    }
+    this.worker.postMessage({ type: 'begin', setup, archive } satisfies ToDryRun, [archive.responses]);
+    await this.sendStates(maxStateBytes);
     await this.sendAndWait({ type: 'complete' });
   }
 
   private async sendStates(maxStateBytes: number): Promise<void> {
     let copied = 0;
-    for (const { partition, bytes } of piecesOfAll(this.sources)) {
+    for await (const { partition, bytes } of piecesOfAll(this.sources)) {
       copied += bytes.length;
       if (copied > maxStateBytes) {
         throw tooLarge(`The state of this node has more than ${maxStateBytes} bytes, the most that a dry run copies.`);
@@ -109,6 +93,7 @@ export class DryRunThread implements DryRun {
   /** Resolves when the thread has ended and its memory is free. */
   async close(): Promise<void> {
     this.end(dryRunEnded('it was stopped'));
+    for (const source of this.sources) source.close();
     this.responses.port1.close();
     await this.worker.terminate();
   }
@@ -163,7 +148,9 @@ export class DryRunThread implements DryRun {
     } else {
       // These are copied, because they may be views of large blocks, which `postMessage` would send in full.
       const { read, row } = request;
-      port1.postMessage(read === 'row' ? new Uint32Array(source.readRow(row)) : new Uint8Array(source.readExtras(row)));
+      port1.postMessage(
+        read === 'row' ? new Uint32Array(await source.readRow(row)) : new Uint8Array(await source.readExtras(row)),
+      );
     }
     Atomics.store(this.hasResponse, 0, 1);
     Atomics.notify(this.hasResponse, 0);
@@ -185,35 +172,12 @@ export class DryRunThread implements DryRun {
   }
 }
 
-function* piecesOfAll(sources: readonly DryRunSource[]): Generator<{ partition: number; bytes: Uint8Array }> {
-  for (const [partition, { frames }] of sources.entries()) {
-    for (const bytes of piecesOf(frames)) yield { partition, bytes };
+async function* piecesOfAll(
+  sources: readonly AnyDryRunSource[],
+): AsyncGenerator<{ partition: number; bytes: Uint8Array }> {
+  for (const [partition, source] of sources.entries()) {
+    for await (const bytes of 'pieces' in source ? source.pieces : piecesOf(source.frames)) yield { partition, bytes };
   }
-}
-
-/** Merges small frames into pieces of at least PIECE_BYTES. If the caller stops early, the snapshot is released. */
-function* piecesOf(frames: Iterable<Buffer>): Generator<Uint8Array> {
-  let parts: Buffer[] = [];
-  let size = 0;
-  for (const frame of frames) {
-    parts.push(frame);
-    size += frame.length;
-    if (size < PIECE_BYTES) continue;
-    yield concatParts(parts, size);
-    parts = [];
-    size = 0;
-  }
-  if (size > 0) yield concatParts(parts, size);
-}
-
-function concatParts(parts: readonly Buffer[], size: number): Uint8Array {
-  const bytes = new Uint8Array(size);
-  let at = 0;
-  for (const part of parts) {
-    bytes.set(part, at);
-    at += part.length;
-  }
-  return bytes;
 }
 
 function nextTurn(): Promise<void> {

@@ -28,7 +28,7 @@ import { PeerRecords } from './peer-records';
 import { encodeToken, tokenInvalid } from '../consistency-token';
 import { WriteForwarding } from '../write-forwarding';
 
-interface RemoteGroupOptions {
+export interface RemoteGroupOptions {
   readonly group: number;
   /** Id of this node. */
   readonly self: NodeId;
@@ -37,6 +37,8 @@ interface RemoteGroupOptions {
   readonly members: () => readonly NodeId[];
   /** Returns the local replica of the group, if one has been opened in the meantime. */
   readonly local: () => GroupRuntime | undefined;
+  /** Returns the local replica even if it does not serve reads, because it may still be the leader. */
+  readonly open: () => GroupRuntime | undefined;
   /** Throws a NodeError if this node is not serving requests. */
   readonly assertRunning: () => void;
   readonly call: CallMember;
@@ -49,6 +51,8 @@ interface RemoteGroupOptions {
 
 const QUERY_TIMEOUT_MS = 1_000;
 const RETRY_DELAY_MS = 25;
+/** The share of the remaining time that one member gets, so that one that hangs does not use up all of it. */
+const ATTEMPT_FRACTION = 1 / 3;
 /** How long a member waits for the next record before it responds. */
 const LONG_POLL_MS = 10_000;
 /** Error codes that are worth retrying, on another member or a little later. */
@@ -70,16 +74,18 @@ const UNKNOWN_POSITION: MemberPosition = {
 /** Proxy for a group of which this node has no open replica. Calls go to the group's members. */
 export class RemoteGroup implements GroupPort {
   /** The most recent position that a member reported. */
-  private known = UNKNOWN_POSITION;
+  protected known = UNKNOWN_POSITION;
   private readonly positionChanged: ChangeSignal;
   private readonly now: () => number;
   private polling: Promise<void> | undefined;
   private waiterCount = 0;
+  /** The member that failed most recently. It is asked last. */
+  private failedMember: NodeId | undefined;
   private readonly writes: WriteForwarding;
   private readonly records: PeerRecords;
 
-  constructor(private readonly options: RemoteGroupOptions) {
-    const { self, call, nameOf, members, events, local, environment } = options;
+  constructor(protected readonly options: RemoteGroupOptions) {
+    const { self, call, nameOf, members, events, open, environment } = options;
     const now = (): number => environment.clock.monotonicMs();
     this.now = now;
     this.positionChanged = new ChangeSignal(environment.after);
@@ -94,7 +100,7 @@ export class RemoteGroup implements GroupPort {
         },
         wake: () => undefined,
       },
-      write: (request, deadlineMs) => local()?.write(request, deadlineMs) ?? rejectNotOpen(),
+      write: (request, deadlineMs) => open()?.write(request, deadlineMs) ?? rejectNotOpen(),
       call,
       nameOf,
       now,
@@ -210,15 +216,18 @@ export class RemoteGroup implements GroupPort {
   }
 
   /** Queries the position, and retries until a member responds or the deadline passes. Rejects with NodeError. */
-  private async queryWithRetries(query: PositionQuery, deadlineMs: number): Promise<MemberPosition> {
+  private queryWithRetries(query: PositionQuery, deadlineMs: number): Promise<MemberPosition> {
+    return this.withRetries(deadlineMs, (remainingMs) => this.queryOnce(query, remainingMs));
+  }
+
+  protected async withRetries<T>(deadlineMs: number, attempt: (remainingMs: number) => Promise<T>): Promise<T> {
     const until = this.now() + deadlineMs;
     for (;;) {
       this.options.assertRunning();
       try {
-        return await this.queryOnce(query, Math.max(1, until - this.now()));
+        return await attempt(Math.max(1, until - this.now()));
       } catch (error) {
-        const isOutOfTime = this.now() + RETRY_DELAY_MS >= until;
-        if (!(error instanceof NodeError) || !RETRYABLE_CODES.has(error.code) || isOutOfTime) throw error;
+        if (!isRetryable(error) || this.now() + RETRY_DELAY_MS >= until) throw error;
         await this.positionChanged.next(RETRY_DELAY_MS);
       }
     }
@@ -231,35 +240,60 @@ export class RemoteGroup implements GroupPort {
       : this.queryMembers(query, deadlineMs);
   }
 
-  /** Queries the members in order, each at most once, and returns the first response. */
-  private async queryMembers(query: PositionQuery, deadlineMs: number): Promise<MemberPosition> {
-    const { group, members, call } = this.options;
-    const until = this.now() + deadlineMs;
-    let lastError = new NodeError('NOT_READY', `No member of group ${group} answers; try again.`, {
-      retryAfterMs: QUERY_TIMEOUT_MS,
-    });
-    for (const member of members()) {
-      const remainingMs = until - this.now();
-      if (remainingMs <= 0) break;
+  protected queryMembers(query: PositionQuery, deadlineMs: number): Promise<MemberPosition> {
+    const body = encodePositionQuery(query);
+    return this.tryMembers(deadlineMs, query.offset === undefined, async (member, attemptMs) => {
       try {
         return this.updatePosition(
-          decodePosition(await call(member, PEER_CALLS.position, encodePositionQuery(query), remainingMs)),
+          decodePosition(await this.options.call(member, PEER_CALLS.position, body, attemptMs)),
         );
       } catch (error) {
-        lastError = nodeErrorOf(error);
-        if (!RETRYABLE_CODES.has(lastError.code)) throw lastError;
+        throw nodeErrorOf(error);
+      }
+    });
+  }
+
+  /**
+   * Tries each member at most once, and returns the first response. The leader comes first, because it never has to
+   * catch up.
+   * @param isQuick false for a long poll, which may use all of the time
+   */
+  protected async tryMembers<T>(
+    deadlineMs: number,
+    isQuick: boolean,
+    attempt: (member: NodeId, deadlineMs: number) => Promise<T>,
+  ): Promise<T> {
+    const { group, members } = this.options;
+    const until = this.now() + deadlineMs;
+    const rank = (id: NodeId): number => (id === this.failedMember ? 1 : id === this.known.leader ? -1 : 0);
+    let lastError: NodeError | undefined;
+    for (const member of [...members()].sort((a, b) => rank(a) - rank(b))) {
+      const remainingMs = until - this.now();
+      if (remainingMs <= 0) break;
+      const shareMs = Math.max(QUERY_TIMEOUT_MS, remainingMs * ATTEMPT_FRACTION);
+      try {
+        return await attempt(member, isQuick ? Math.min(remainingMs, shareMs) : remainingMs);
+      } catch (error) {
+        if (!isRetryable(error)) throw error;
+        this.failedMember = member;
+        lastError = error;
       }
     }
-    throw lastError;
+    const message = `No member of group ${group} answers; try again.`;
+    throw lastError ?? new NodeError('NOT_READY', message, { retryAfterMs: QUERY_TIMEOUT_MS });
   }
 
   /** Updates the known position. From a member that is behind, only the leader is taken. */
-  private updatePosition(position: MemberPosition): MemberPosition {
+  protected updatePosition(position: MemberPosition): MemberPosition {
     const isNewer = position.appliedIndex >= this.known.appliedIndex;
     this.known = isNewer ? position : { ...this.known, leader: position.leader };
     if (isNewer) this.positionChanged.notify();
     return position;
   }
+}
+
+function isRetryable(error: unknown): error is NodeError {
+  return error instanceof NodeError && RETRYABLE_CODES.has(error.code);
 }
 
 function nodeErrorOf(error: unknown): NodeError {

@@ -130,6 +130,7 @@ export function encodeCommand(command: Command | EncodedStep): Buffer {
     case 'create_stream':
     case 'delete_stream':
     case 'place_group':
+    case 'set_replication':
     case 'commit_positions':
     case 'delete_consumer':
       writeCatalogCommand(record, command);

@@ -208,8 +208,20 @@ export interface DeleteConsumerCommand {
   readonly stream: string;
 }
 
+/** Sets the number of nodes that hold each ledger partition other than partition 0. */
+export interface SetReplicationCommand {
+  readonly kind: 'set_replication';
+  /** 0 for all nodes. */
+  readonly replicas: number;
+}
+
 export type CatalogCommand =
-  CreateStreamCommand | DeleteStreamCommand | PlaceGroupCommand | CommitPositionsCommand | DeleteConsumerCommand;
+  | SetReplicationCommand
+  | CreateStreamCommand
+  | DeleteStreamCommand
+  | PlaceGroupCommand
+  | CommitPositionsCommand
+  | DeleteConsumerCommand;
 
 /** Adds a webhook. Webhook commands are system records of group 0, and require rules version 3. */
 export interface CreateWebhookCommand {

@@ -10,10 +10,11 @@ export const CatalogField = {
   PLACE_GROUP: 22,
   COMMIT_POSITIONS: 23,
   DELETE_CONSUMER: 28,
+  SET_REPLICATION: 110,
 } as const;
 
 export function isCatalogField(field: number): boolean {
-  if (field === CatalogField.DELETE_CONSUMER) return true;
+  if (field === CatalogField.DELETE_CONSUMER || field === CatalogField.SET_REPLICATION) return true;
   return field >= CatalogField.CREATE_STREAM && field <= CatalogField.COMMIT_POSITIONS;
 }
 
@@ -32,6 +33,9 @@ export function writeCatalogCommand(record: WireWriter, command: CatalogCommand)
       out.uint(1, command.group);
       for (const member of command.members) out.message(2, Buffer.from(member, 'utf8'));
       return record.message(CatalogField.PLACE_GROUP, out.finish());
+    case 'set_replication':
+      out.uint(1, command.replicas);
+      return record.message(CatalogField.SET_REPLICATION, out.finish());
     case 'commit_positions':
       out.string(1, command.consumer);
       out.string(2, command.stream);
@@ -65,6 +69,10 @@ export function readCatalogCommand(
       const members = message.read(bytes, start, end, 'nb') ? message.allTexts(2) : undefined;
       return members && { kind: 'place_group', group: message.number(1), members };
     }
+    case CatalogField.SET_REPLICATION:
+      return message.read(bytes, start, end, 'n')
+        ? { kind: 'set_replication', replicas: message.number(1) }
+        : undefined;
     case CatalogField.DELETE_CONSUMER:
       return message.read(bytes, start, end, 'bb') && message.isText(1, 2)
         ? { kind: 'delete_consumer', consumer: message.text(1), stream: message.text(2) }

@@ -15,6 +15,8 @@ export const NoteKind = {
   SPLIT: 4,
   /** One decided transfer of a cross-partition transaction. The key is the transaction's id. */
   TRANSACTION_MEMBER: 5,
+  /** How the ledger's partitions are replicated, see metadata/replication.ts. The key is 0. */
+  REPLICATION: 20,
   /** The permanent refusal of a cross-partition transaction that this partition decided. The key is the transaction's id. */
   TRANSACTION_REFUSAL: 30,
   /** Present if accounts are placed by their placement keys. The key is 0, and the value is empty. */

@@ -2,6 +2,8 @@ import { DRY_RUN_PROGRAM } from '../../api/grpc/dry-run-stream';
 import { NodeError } from '../../errors/node-error';
 import { decodePositions, tokenInvalid } from '../../group/consistency-token';
 import { DryRunManager, type DryRunOptions } from '../../group/dry-run/dry-run-manager';
+import type { AnyDryRunSource } from '../../group/dry-run/dry-run-source';
+import { remoteDryRunSource } from '../../group/dry-run/remote-source';
 import type { CrossTransferClock } from '../../partitions/cross/cross-transfer-clock';
 import type { Ledger } from '../../partitions/ledger';
 import { PartitionedLedger } from '../../partitions/ledger-partitions';
@@ -49,11 +51,7 @@ export class NodeBackend implements Backend {
       beginDryRun: (request) =>
         this.dryRuns.begin(request, {
           barrier: () => this.ledger.barrier(request.consistency, request.deadlineMs),
-          sources: () => {
-            // Get all partitions first, so that no state is left captured if one of them is not open.
-            const partitions = Array.from({ length: state.partitionCount }, (_, number) => state.openPartition(number));
-            return partitions.map(({ machine }) => machine.dryRunSource());
-          },
+          sources: () => dryRunSources(state, request.deadlineMs),
           position: () => this.ledger.position(),
         }),
     });
@@ -64,6 +62,18 @@ export class NodeBackend implements Backend {
     this.state.beginStop();
     this.dryRuns.stop(stoppingError());
   }
+}
+
+/** Captures every partition. If one fails, no state is left captured. */
+async function dryRunSources(state: ServingState, deadlineMs: number): Promise<readonly AnyDryRunSource[]> {
+  const capture = async (partition: number): Promise<AnyDryRunSource> =>
+    state.elsewhere(partition)?.withReplica(deadlineMs, remoteDryRunSource) ??
+    state.openPartition(partition).machine.dryRunSource();
+  const captures = Array.from({ length: state.partitionCount }, (_, partition) => capture(partition));
+  const results = await Promise.allSettled(captures);
+  if (results.some(({ status }) => status === 'rejected'))
+    for (const result of results) if (result.status === 'fulfilled') result.value.close();
+  return Promise.all(captures);
 }
 
 function projectionReads(

@@ -11,6 +11,8 @@ import type {
   ServerView,
   StatusOptions,
 } from '../../group/node-port';
+import type { GroupBackup } from '../../group/storage/group-backup';
+import { prepareRemoteBackup } from '../../group/storage/remote-backup';
 import type { Cluster, NodeStatus } from '../../service/backend';
 import { backupOfNode } from '../groups/node-backup';
 import type { ServingState } from './serving-state';
@@ -24,6 +26,7 @@ export interface NodeClusterOptions {
 }
 
 const LEADER_POLL_INTERVAL_MS = 20;
+const REMOVAL_POLL_INTERVAL_MS = 250;
 
 /** Answers questions about the cluster, and carries out the operations of an operator. */
 export class NodeCluster implements Cluster {
@@ -104,11 +107,25 @@ export class NodeCluster implements Cluster {
   }
 
   async removeMember(name: string, deadlineMs: number): Promise<void> {
-    await this.state.running().first.memberChanges.make('remove', name, deadlineMs);
+    const { first, others } = this.state.running();
+    const deadline = performance.now() + deadlineMs;
+    const id = first.replica.status().configuration.servers.find((server) => server.name === name)?.id ?? '';
+    for (let needy = await others?.partitionThatNeeds(id); needy; needy = await others?.partitionThatNeeds(id)) {
+      if (performance.now() + REMOVAL_POLL_INTERVAL_MS >= deadline) {
+        const message =
+          `Partition ${needy} of the ledger would lose its majority without "${name}", because another of its nodes is ` +
+          'down or is still being replaced. Try again when `ledger partitions` shows three live nodes for it.';
+        throw new NodeError('MEMBERSHIP_BUSY', message, { retryAfterMs: REMOVAL_POLL_INTERVAL_MS });
+      }
+      await first.leaderSignal.next(REMOVAL_POLL_INTERVAL_MS);
+    }
+    await first.memberChanges.make('remove', name, others?.isSpread ? deadline - performance.now() : deadlineMs);
   }
 
   async takeSnapshot(): Promise<number> {
-    const [first, ...others] = this.ledgerGroups();
+    const { state } = this;
+    const { first } = state.running();
+    const others = this.otherPartitions().flatMap((number) => (state.holds(number) ? state.openPartition(number) : []));
     const index = await first.takeSnapshot();
     // Take the snapshots one at a time, so that the disk can still keep up with the log.
     for (const group of others) await group.takeSnapshot();
@@ -116,10 +133,10 @@ export class NodeCluster implements Cluster {
   }
 
   async backup(deadlineMs: number): Promise<RunningBackup> {
-    const { others } = this.state.running();
+    const { first, others } = this.state.running();
     return backupOfNode(
       {
-        ledger: this.ledgerGroups(),
+        ledger: [first, ...this.otherPartitions().map((number) => ({ backup: this.backupOf(number, deadlineMs) }))],
         get: (group) => others?.get(group),
         elsewhere: (group, timeoutMs) =>
           others?.backupElsewhere(group, timeoutMs) ?? Promise.reject(groupNotFound(group)),
@@ -128,9 +145,15 @@ export class NodeCluster implements Cluster {
     );
   }
 
-  private ledgerGroups(): readonly [GroupRuntime, ...GroupRuntime[]] {
-    const { first, partitionCount } = this.state.running();
-    return [first, ...Array.from({ length: partitionCount - 1 }, (_, i) => this.state.openPartition(i + 1))];
+  private backupOf(partition: number, deadlineMs: number): Pick<GroupBackup, 'prepare'> {
+    const remote = this.state.elsewhere(partition);
+    if (!remote) return this.state.openPartition(partition).backup;
+    return { prepare: () => remote.withReplica(deadlineMs, prepareRemoteBackup) };
+  }
+
+  /** The numbers of the ledger's partitions from 1 up. */
+  private otherPartitions(): number[] {
+    return Array.from({ length: this.state.partitionCount - 1 }, (_, i) => i + 1);
   }
 
   private statusOf(group: GroupRuntime, { stateHash }: StatusOptions): GroupStatusView {

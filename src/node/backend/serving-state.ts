@@ -3,6 +3,7 @@ import type { ChangeSignal } from '../../group/change-signal';
 import type { GroupRuntime } from '../../group/group-runtime';
 import { LocalGroup, type ServingGroup } from '../../group/local-group';
 import type { GroupPort, NodeInfo, Readiness } from '../../group/node-port';
+import type { RemotePartition } from '../../group/peers/remote-partition';
 import type { LedgerReader } from '../../ledger/reader';
 import type { PartitionSource } from '../../partitions/partition-set';
 import type { ConsumerCoordinator } from '../../streams/consumer-coordinator';
@@ -14,7 +15,12 @@ import type { ClusterView } from '../membership/cluster-view';
 export interface MemberParts {
   readonly first: GroupRuntime;
   /** The groups other than group 0. */
-  readonly others?: Pick<NodeGroups, 'all' | 'get' | 'elsewhere' | 'backupElsewhere' | 'wake'> | undefined;
+  readonly others?:
+    | Pick<
+        NodeGroups,
+        'all' | 'get' | 'elsewhere' | 'backupElsewhere' | 'wake' | 'partitions' | 'partitionThatNeeds' | 'isSpread'
+      >
+    | undefined;
   readonly partitionCount: number;
   readonly cluster: ClusterView;
   readonly consumers: Pick<ConsumerCoordinator, 'join' | 'change'>;
@@ -100,8 +106,30 @@ export class ServingState implements PartitionSource {
     );
   }
 
+  get holdsAll(): boolean {
+    return this.parts?.others?.partitions.areAllHeld ?? true;
+  }
+
+  holds(partition: number): boolean {
+    return this.elsewhere(partition) === undefined;
+  }
+
+  /** Returns the port of a ledger partition that this node reads from other nodes. */
+  elsewhere(partition: number): RemotePartition | undefined {
+    return this.parts?.others?.partitions.elsewhere(partition);
+  }
+
+  hasLedgers(partition: number): boolean {
+    return this.elsewhere(partition)?.hasLedgers ?? this.reader(partition).ledgers().length > 0;
+  }
+
+  /** The id of a ledger partition's leader, as far as this node knows; empty if it knows none. */
+  leaderOf(partition: number): string {
+    return this.elsewhere(partition)?.leaderId() ?? this.runtime(partition)?.replica.leaderId ?? '';
+  }
+
   reader(group: number): LedgerReader {
-    return this.runtime(group)?.machine.reader ?? this.options.emptyReader;
+    return this.elsewhere(group)?.reader ?? this.runtime(group)?.machine.reader ?? this.options.emptyReader;
   }
 
   onUnknownPlacement(): void {
@@ -115,7 +143,7 @@ export class ServingState implements PartitionSource {
     if (group === FIRST_GROUP) return this.partitionPort(group);
     const { first, others, partitionCount } = this.running();
     // A partition of the ledger exists even if this node has not replayed the catalog that far.
-    if (group < partitionCount) return this.partitionPort(this.openPartition(group).id);
+    if (group < partitionCount) return this.elsewhere(group) ?? this.partitionPort(this.openPartition(group).id);
     if (!others || !first.machine.reader.catalog.group(group)) throw groupNotFound(group);
     return others.get(group) ? this.localPort(group) : others.elsewhere(group);
   }
@@ -152,8 +180,8 @@ export class ServingState implements PartitionSource {
     if (replica.leaderId === '') return 'no leader is known';
     if (this.caughtUpState === undefined) return 'it is not known yet what is committed';
     for (let partition = 1; partition < parts.partitionCount; partition++) {
-      const hasLeader = (this.runtime(partition)?.replica.leaderId ?? '') !== '';
-      const hasLedgers = [FIRST_GROUP, partition].every((group) => this.reader(group).ledgers().length > 0);
+      const hasLeader = this.leaderOf(partition) !== '';
+      const hasLedgers = this.hasLedgers(FIRST_GROUP) && this.hasLedgers(partition);
       if (!hasLeader || !hasLedgers) return `partition ${partition} of the ledger is not open yet`;
     }
     return undefined;

@@ -1,7 +1,5 @@
+import { REPLICAS } from '../../ledger/metadata/replication';
 import type { NodeId } from '../../raft/core';
-
-/** More replicas would make writes slower without surviving many more failures. */
-export const REPLICAS = 3;
 
 /** A group and the nodes that it is placed on. */
 export interface PlacedGroup {
@@ -49,8 +47,7 @@ export function firstPlacements(
 }
 
 /**
- * Places the ledger partitions from 1 up. They are replicated on all members, because every node serves reads from its
- * own state. Returns all partitions that are not placed yet, or else the next one that needs a membership change.
+ * Places the ledger partitions from 1 up on all members. Returns all partitions that are not placed yet, or else the next one that needs a membership change.
  * @param voters the cluster's voters. They are a partition's initial members, since all initial members vote
  */
 export function ledgerPlacements(
@@ -75,6 +72,43 @@ export function ledgerPlacements(
     if (placement) return [placement];
   }
   return [];
+}
+
+/**
+ * Places the ledger partitions from 1 up on REPLICAS nodes each. They are balanced apart from the streams, which do far
+ * less work. Returns all partitions that are not placed yet, or else the next move.
+ * @param groups the ledger partitions, in the order in which they are considered
+ * @param nodes members of the cluster that may hold groups
+ */
+export function spreadPlacements(
+  groups: readonly PlacedGroup[],
+  nodes: readonly NodeId[],
+  alive: ReadonlySet<NodeId>,
+): readonly Placement[] {
+  const first = firstPlacements(groups, nodes, alive);
+  if (first.length > 0) return first;
+  // A partition that has lost a member comes first, because other moves may be waiting for that node.
+  const hasLostMember = groups.some(({ members }) => members.some((id) => !nodes.includes(id)));
+  const move = (hasLostMember ? undefined : thinningMove(groups, nodes, alive)) ?? nextMove(groups, nodes, alive);
+  return move ? [move] : [];
+}
+
+/** Reduces a group that has too many members to the live ones that have the fewest of the reduced groups. */
+function thinningMove(
+  groups: readonly PlacedGroup[],
+  nodes: readonly NodeId[],
+  alive: ReadonlySet<NodeId>,
+): Placement | undefined {
+  const crowded = groups.find(({ members }) => members.length > REPLICAS);
+  if (!crowded) return undefined;
+  const counts = groupsPerNode(
+    groups.filter(({ members }) => members.length <= REPLICAS),
+    nodes,
+  );
+  const order = [...crowded.members].sort(
+    (a, b) => Number(alive.has(b)) - Number(alive.has(a)) || loadOf(counts, a) - loadOf(counts, b) || (a < b ? -1 : 1),
+  );
+  return placementOf(crowded.group, order.slice(0, REPLICAS));
 }
 
 /**

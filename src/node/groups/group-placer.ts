@@ -2,7 +2,14 @@ import type { CatalogReader } from '../../ledger/reader';
 import { FIRST_STREAM_GROUP } from '../../ledger/metadata/catalog-table';
 import { encodeCommand } from '../../ledger/commands/command-codec';
 import { encodeValues, RecordType } from '../../log/chunk';
-import { firstPlacements, ledgerPlacements, nextMove, type Placement } from './group-placement';
+import {
+  firstPlacements,
+  ledgerPlacements,
+  nextMove,
+  type PlacedGroup,
+  type Placement,
+  spreadPlacements,
+} from './group-placement';
 import type { EventLog } from '../../platform/environment';
 import { EntryKind, type NodeId } from '../../raft/core';
 import { ReplicaError } from '../../raft/replica/errors';
@@ -13,14 +20,16 @@ interface GroupPlacerOptions {
   readonly replica: Pick<Replica, 'isLeader' | 'status' | 'appliedIndex' | 'linearizable' | 'submit'>;
   /** Returns the catalog. Don't cache the result, because installing a snapshot replaces it. */
   readonly catalog: () => CatalogReader;
-  /** Returns the members of the cluster, all of which replicate the ledger. */
+  /** Returns the members of the cluster, all of which replicate group 0. */
   readonly members: () => readonly NodeId[];
-  /** Returns the members that may host streams. */
+  /** Returns the members that may host streams and spread partitions. */
   readonly nodes: () => readonly NodeId[];
   /** Returns the members that are alive according to gossip. */
   readonly alive: () => ReadonlySet<NodeId>;
   /** Returns the number of ledger partitions, each of which has a group. */
   readonly partitions: () => number;
+  /** Whether the ledger partitions are on REPLICAS nodes each, rather than on all. */
+  readonly isSpread: () => boolean;
   /** Resolves to a group's current members, or to undefined if they are not known yet. */
   readonly membersOf: (group: number) => Promise<readonly NodeId[] | undefined>;
   readonly events: EventLog;
@@ -69,32 +78,58 @@ export class GroupPlacer {
 
   /** Returns the initial placements of new groups or, if there are none, a single move. */
   private nextPlacements(): readonly Placement[] {
-    const { catalog, nodes, alive, partitions, members, replica } = this.options;
-    const all = catalog().groups();
-    const { voters } = replica.status().configuration;
-    const forLedger = partitions() > 1 ? ledgerPlacements(all, partitions(), members(), voters, alive()) : [];
-    if (forLedger.length > 0) return forLedger;
-    const groups = all.filter(({ group }) => group >= FIRST_STREAM_GROUP);
-    if (groups.length === 0) return [];
-    const first = firstPlacements(groups, nodes(), alive());
+    const { catalog, nodes, alive } = this.options;
+    const forLedger = this.nextLedgerPlacements();
+    const [ledgerMove] = forLedger;
+    if (ledgerMove && this.membersBefore(ledgerMove).length === 0) return forLedger;
+    const streams = catalog()
+      .groups()
+      .filter(({ group }) => group >= FIRST_STREAM_GROUP);
+    if (streams.length === 0) return forLedger;
+    const first = firstPlacements(streams, nodes(), alive());
     if (first.length > 0) return first.slice(0, MAX_PLACEMENTS_PER_ENTRY);
-    const prioritized = [...groups].sort(
-      (a, b) => Number(this.unresponsive.has(a.group)) - Number(this.unresponsive.has(b.group)),
+    const moves = [ledgerMove, nextMove(this.prioritized(streams), nodes(), alive())].filter(
+      (move) => move !== undefined,
     );
-    const move = nextMove(prioritized, nodes(), alive());
+    const move = moves.find((candidate) => this.hasLostMember(candidate)) ?? moves[0];
     return move ? [move] : [];
   }
 
+  private nextLedgerPlacements(): readonly Placement[] {
+    const { catalog, nodes, alive, partitions, members, replica, isSpread } = this.options;
+    if (partitions() === 1) return [];
+    if (!isSpread()) {
+      const { voters } = replica.status().configuration;
+      return ledgerPlacements(catalog().groups(), partitions(), members(), voters, alive());
+    }
+    const groups = Array.from(
+      { length: partitions() - 1 },
+      (_, i) => catalog().group(i + 1) ?? { group: i + 1, members: [] },
+    );
+    return spreadPlacements(this.prioritized(groups), nodes(), alive());
+  }
+
+  private prioritized(groups: readonly PlacedGroup[]): readonly PlacedGroup[] {
+    return [...groups].sort((a, b) => Number(this.unresponsive.has(a.group)) - Number(this.unresponsive.has(b.group)));
+  }
+
+  private membersBefore({ group }: Placement): readonly NodeId[] {
+    return this.options.catalog().group(group)?.members ?? [];
+  }
+
+  private hasLostMember(move: Placement): boolean {
+    const { members, nodes } = this.options;
+    const current = new Set(move.group < FIRST_STREAM_GROUP ? members() : nodes());
+    return this.membersBefore(move).some((id) => !current.has(id));
+  }
+
   private async mayPlace(placements: readonly Placement[]): Promise<boolean> {
-    const { catalog, members, nodes } = this.options;
     const [next] = placements;
     if (!next) return false;
-    const before = catalog().group(next.group)?.members ?? [];
-    if (before.length === 0) return true;
-    const current = new Set(next.group < FIRST_STREAM_GROUP ? members() : nodes());
+    if (this.membersBefore(next).length === 0) return true;
     // A member has left permanently. Don't wait for an earlier move, which may have targeted that same node and never
     // finish.
-    if (before.some((id) => !current.has(id))) return this.isResponsive(next.group);
+    if (this.hasLostMember(next)) return this.isResponsive(next.group);
     return (await this.isSettled(this.lastMovedGroup ?? next.group)) && this.isSettled(next.group);
   }
 
@@ -120,10 +155,10 @@ export class GroupPlacer {
   }
 
   private async place(placements: readonly Placement[]): Promise<void> {
-    const { replica, catalog, events } = this.options;
+    const { replica, events } = this.options;
     const [first] = placements;
     if (!first || !replica.isLeader) return;
-    const before = catalog().group(first.group)?.members ?? [];
+    const before = this.membersBefore(first);
     const records = placements.map(({ group, members }) => encodeCommand({ kind: 'place_group', group, members }));
     const chunk = encodeValues(RecordType.Ledger, records);
     try {

@@ -4,6 +4,7 @@ import type { GroupRuntime } from '../../group/group-runtime';
 import { NodeError } from '../../errors/node-error';
 import type { CatalogReader } from '../../ledger/reader';
 import { FIRST_STREAM_GROUP } from '../../ledger/metadata/catalog-table';
+import { REPLICAS } from '../../ledger/metadata/replication';
 import { type MemberChange, nextMemberChange } from './group-members';
 import { preferredLeaders } from './group-placement';
 import type { Clock, EventLog } from '../../platform/environment';
@@ -17,6 +18,8 @@ interface LedGroupsOptions {
   readonly catalog: () => CatalogReader;
   /** Returns the configuration of group 0, which lists the members of the cluster. */
   readonly configuration: () => Configuration;
+  /** Whether the ledger partitions are on REPLICAS nodes each, rather than on all. */
+  readonly isSpread: () => boolean;
   /** Resolves when this node has applied every entry of group 0 that was committed before the call. */
   readonly caughtUp: () => Promise<void>;
   readonly events: EventLog;
@@ -110,16 +113,21 @@ export class LedGroups {
     });
   }
 
-  /** Ledger partitions have the same voters as group 0. Streams are placed only on nodes that may vote. */
+  /**
+   * A ledger partition that is on all nodes has the same voters as group 0. Other groups are placed only on nodes that may
+   * vote.
+   */
   private mayVote(group: number, id: NodeId): boolean {
-    return group >= FIRST_STREAM_GROUP || this.options.configuration().voters.includes(id);
+    const { catalog, configuration, isSpread } = this.options;
+    if (group >= FIRST_STREAM_GROUP || configuration().voters.includes(id)) return true;
+    return isSpread() && (catalog().group(group)?.members.length ?? 0) <= REPLICAS;
   }
 
   private async balanceLeaders(): Promise<void> {
     const { self, catalog, events } = this.options;
     const current = catalog();
     const { revision } = current;
-    const voters = this.options.configuration().voters.join();
+    const voters = [this.options.isSpread(), ...this.options.configuration().voters].join();
     const cacheKey = this.preferredCacheKey;
     if (cacheKey?.catalog !== current || cacheKey.revision !== revision || cacheKey.voters !== voters) {
       this.preferred = preferredLeaders(current.groups(), (group, id) => this.mayVote(group, id));

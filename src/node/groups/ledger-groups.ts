@@ -5,7 +5,7 @@ import { type LedgerReader } from '../../ledger/reader';
 import { CrossTransferDriver } from '../../partitions/cross/cross-transfer-driver';
 import { completingWrite, partitionOf } from '../../partitions/cross/cross-transfer-ports';
 import { type CrossTransferClock, systemCrossTransferClock } from '../../partitions/cross/cross-transfer-clock';
-import { copyLedgers, lacksLedgers } from '../../partitions/ledger-setup';
+import { copyLedgers, lacksLedgers, missingSetup } from '../../partitions/ledger-setup';
 import { type EventLog, type Scheduler } from '../../platform/environment';
 import { type LeaderWrite } from '../../group/leader-write';
 
@@ -15,7 +15,7 @@ interface LedgerGroupsOptions {
   /** Undefined if the partition is not open on this node. */
   readonly group: (partition: number) => GroupRuntime | undefined;
   /** Throws a NodeError if the node is not currently serving calls. */
-  readonly port: (partition: number) => Pick<GroupPort, 'submit' | 'reader'>;
+  readonly port: (partition: number) => Pick<GroupPort, 'submit'>;
   readonly emptyReader: LedgerReader;
   readonly scheduler: Scheduler;
   readonly events: EventLog;
@@ -73,18 +73,21 @@ export class LedgerGroups {
 
   /**
    * Copies missing ledgers from partition 0 to the other partitions, because a node may have stopped after creating a
-   * ledger only there. Runs on the leader of partition 0. Never rejects.
+   * ledger only there. Runs on the leader of partition 0 or, if that node may lack partitions, on each partition's own
+   * leader. Never rejects.
    */
   private async copyLedgers(): Promise<void> {
     const { count, group, port, events } = this.options;
     const first = group(0);
-    if (this.busy || first?.replica.isLeader !== true) return;
+    if (this.busy || !first) return;
+    const isOnAllNodes = first.machine.reader.replication() === undefined;
     this.busy = true;
     try {
       for (let partition = 1; partition < count; partition++) {
-        const reader = group(partition)?.machine.reader;
-        if (!reader || !lacksLedgers(first.machine.reader, reader)) continue;
-        await copyLedgers(first.machine.reader, port(partition), TIMEOUT_MS);
+        const own = group(partition);
+        if (!own || !(isOnAllNodes ? first : own).replica.isLeader) continue;
+        const [zero, reader] = [first.machine.reader, own.machine.reader];
+        if (lacksLedgers(zero, reader)) await copyLedgers(missingSetup(zero, reader), port(partition), TIMEOUT_MS);
       }
     } catch (error) {
       if (!(error instanceof NodeError)) events.error({ err: error }, 'ledgers were not copied; trying again');

@@ -1,5 +1,5 @@
 import type { GroupRuntime } from '../../group/group-runtime';
-import type { PreparedBackup } from '../../group/storage/group-backup';
+import type { GroupBackup, PreparedBackup } from '../../group/storage/group-backup';
 import { NodeError } from '../../errors/node-error';
 import { type RunningBackup } from '../../group/node-port';
 import { FIRST_STREAM_GROUP } from '../../ledger/metadata/catalog-table';
@@ -9,7 +9,10 @@ const RETRY_DELAY_MS = 100;
 
 interface BackedUpNode {
   /** The partitions of the ledger. The first one contains the catalog. */
-  readonly ledger: readonly [Pick<GroupRuntime, 'backup' | 'machine'>, ...Pick<GroupRuntime, 'backup'>[]];
+  readonly ledger: readonly [
+    Pick<GroupRuntime, 'backup' | 'machine'>,
+    ...{ readonly backup: Pick<GroupBackup, 'prepare'> }[],
+  ];
   /**
    * Returns a stream's group, or undefined if it is not open on this node. If the stream was deleted or moved, the
    * group may be closing.
@@ -87,7 +90,7 @@ async function streamBackup(
 
 /** Starts one backup per partition. Together they end at a consistent cut. */
 async function ledgerBackups(
-  partitions: readonly Pick<GroupRuntime['backup'], 'prepare'>[],
+  partitions: readonly Pick<GroupBackup, 'prepare'>[],
   deadlineMs: number,
 ): Promise<readonly RunningBackup[]> {
   const prepared: PreparedBackup[] = [];

@@ -1,7 +1,8 @@
 import { GroupRuntime, type GroupOptions } from '../../group/group-runtime';
-import { RemoteGroup } from '../../group/peers/remote-group';
+import { RemoteGroup, type RemoteGroupOptions } from '../../group/peers/remote-group';
 import { type GroupEnvironment, systemEnvironment } from '../../group/group-environment';
 import type { CatalogReader, LedgerReader } from '../../ledger/reader';
+import { REPLICAS } from '../../ledger/metadata/replication';
 import { ACCESS_CONTROL_VERSION } from '../../ledger/tables/tables';
 import { localPosition, type MemberPosition } from '../../group/peers/member-position';
 import { NodeError } from '../../errors/node-error';
@@ -17,6 +18,7 @@ import { GroupBudgets, IDLE_CACHE_BYTES } from './group-budgets';
 import { GroupPlacer } from './group-placer';
 import { GroupNotifier } from './group-notifier';
 import { GroupSet } from './group-set';
+import { HeldPartitions } from './held-partitions';
 import { LedGroups } from './led-groups';
 
 interface NodeGroupsOptions {
@@ -51,6 +53,7 @@ const MAX_UNANIMOUS_VOTERS = 2;
 
 /** Runs all groups other than group 0, according to the catalog in group 0. */
 export class NodeGroups {
+  readonly partitions: HeldPartitions;
   private readonly set: GroupSet;
   private readonly placer: GroupPlacer;
   private readonly led: LedGroups;
@@ -74,6 +77,7 @@ export class NodeGroups {
     this.budgets = new GroupBudgets(options.retentionBytes);
     const servers = (): readonly Server[] => first.replica.status().configuration.servers;
     const caughtUp = (): Promise<void> => first.replica.linearizable(CATCH_UP_TIMEOUT_MS);
+    this.partitions = this.heldPartitions();
     this.set = new GroupSet({
       data,
       catalog,
@@ -90,6 +94,7 @@ export class NodeGroups {
       members: () => servers().map(({ id }) => id),
       nodes: () => servers().flatMap((server) => (mayHold(server) ? [server.id] : [])),
       alive,
+      isSpread: () => this.isSpread,
       membersOf: (group) => this.membersOf(group),
       // Place the other partitions only once this rules version is active, because older versions serve calls for any
       // group from group 0.
@@ -101,6 +106,7 @@ export class NodeGroups {
       self: data.nodeId,
       catalog,
       configuration: () => first.replica.status().configuration,
+      isSpread: () => this.isSpread,
       caughtUp,
       events,
       environment,
@@ -111,6 +117,23 @@ export class NodeGroups {
       onStep: () => this.step(),
       environment,
     });
+  }
+
+  private heldPartitions(): HeldPartitions {
+    const { first, data, assertRunning } = this.options;
+    return new HeldPartitions({
+      count: data.partitions,
+      self: data.nodeId,
+      first: () => first.machine.reader,
+      open: (partition) => this.get(partition),
+      // A partition of the ledger exists even if it has not been placed yet.
+      remoteOptions: (partition) => ({ ...this.remoteOptions(partition), assertRunning }),
+    });
+  }
+
+  /** Whether the ledger partitions are on REPLICAS nodes each, rather than on all. */
+  get isSpread(): boolean {
+    return this.options.first.machine.reader.replication()?.replicas === REPLICAS;
   }
 
   /** The members of these groups, some of which may have left the cluster. */
@@ -154,6 +177,7 @@ export class NodeGroups {
   /** Wakes all readers that are waiting for a record. Called when this node stops. */
   wake(): void {
     for (const port of this.ports.values()) port.notify();
+    this.partitions.wake();
     for (const { appliedSignal } of this.set.all()) appliedSignal.notify();
   }
 
@@ -190,14 +214,16 @@ export class NodeGroups {
 
   /**
    * Called on a node that was removed from the cluster. A group with two voters needs both to commit the removal of
-   * one, so this node must keep running until then. Resolves when no group needs this node any more, or at the
+   * one, so this node must keep running until then. So does a spread partition, whose other members may be removed at
+   * the same time. Resolves when no group needs this node any more, or at the
    * deadline.
    */
   async leave(deadlineMs: number): Promise<void> {
     const { clock } = this.environment;
     const deadline = clock.monotonicMs() + deadlineMs;
-    const isNeeded = ({ replica }: GroupRuntime): boolean =>
-      replica.status().configuration.voters.length <= MAX_UNANIMOUS_VOTERS;
+    const isNeeded = ({ id, replica }: GroupRuntime): boolean =>
+      replica.status().configuration.voters.length <= MAX_UNANIMOUS_VOTERS ||
+      (this.isSpread && id < this.options.data.partitions);
     for (const group of [...this.set.all()].filter(isNeeded)) {
       while (clock.monotonicMs() < deadline && !(await this.hasLeft(group.id))) {
         // Hand over leadership, because this node's catalog is no longer updated and cannot tell it who the members
@@ -206,6 +232,23 @@ export class NodeGroups {
         await group.leaderSignal.next(LEAVE_POLL_INTERVAL_MS);
       }
     }
+  }
+
+  /**
+   * Returns a spread partition that would lose its majority without this node, because another of its members is down or
+   * was removed and has not been replaced yet.
+   */
+  async partitionThatNeeds(id: NodeId): Promise<number | undefined> {
+    const { first, data, alive } = this.options;
+    if (!this.isSpread || !alive().has(id)) return undefined;
+    const { servers } = first.replica.status().configuration;
+    const isHealthy = (other: NodeId): boolean => alive().has(other) && servers.some((server) => server.id === other);
+    for (let partition = 1; partition < data.partitions; partition++) {
+      const members = await this.membersOf(partition);
+      const known = members ?? first.machine.reader.catalog.group(partition)?.members ?? [];
+      if (known.includes(id) && !members?.every(isHealthy)) return partition;
+    }
+    return undefined;
   }
 
   /** Returns the group's committed members, or undefined if no member responds or there is no leader. */
@@ -243,20 +286,21 @@ export class NodeGroups {
   }
 
   private portTo(group: number): RemoteGroup {
-    const port = this.ports.get(group) ?? this.createPort(group);
+    const port = this.ports.get(group) ?? new RemoteGroup(this.remoteOptions(group));
     this.ports.set(group, port);
     return port;
   }
 
-  private createPort(group: number): RemoteGroup {
+  private remoteOptions(group: number): RemoteGroupOptions {
     const { first, data, optionsOf, emptyReader, events } = this.options;
     const { transport, nameOf } = optionsOf(group);
-    return new RemoteGroup({
+    return {
       group,
       self: data.nodeId,
       clusterId: () => data.clusterId,
       members: () => this.peersIn(group),
       local: () => this.get(group),
+      open: () => this.get(group),
       assertRunning: () => {
         this.options.assertRunning();
         if (!first.machine.reader.catalog.group(group)) throw groupGoneError(group);
@@ -266,7 +310,7 @@ export class NodeGroups {
       emptyReader,
       events,
       environment: this.environment,
-    });
+    };
   }
 
   /** The other members of the group, live ones first. */
@@ -277,6 +321,7 @@ export class NodeGroups {
   }
 
   private step(): void {
+    this.partitions.step();
     this.set.reconcile();
     const { catalog } = this.options.first.machine.reader;
     for (const group of this.ports.keys()) if (!catalog.group(group)) this.ports.delete(group);
@@ -319,6 +364,7 @@ export class NodeGroups {
       scheduler: this.timers,
       maintenance: this.upkeep,
     });
+    this.partitions.onOpen(opened);
     this.options.onOpen(opened);
     return opened;
   }

@@ -181,6 +181,9 @@ export class LedgerReplay {
       case 'claim_id':
         // Every node finds the ids that the new partitions have used in its own replicas.
         break;
+      case 'set_replication':
+        // The new partitions are on all nodes at first, and partition 0 has accounts.
+        break;
       case 'place_group':
         // The new cluster places its own ledger partitions.
         if (command.group >= FIRST_STREAM_GROUP) add(first, command, subject);

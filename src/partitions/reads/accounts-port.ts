@@ -4,9 +4,8 @@ import { type LedgerReader } from '../../ledger/reader';
 import { pause } from '../cross/cross-transfer-clock';
 import { type PartitionSet } from '../partition-set';
 import { CommittedView } from './committed-view';
+import { RemoteRead, STALE_WAIT_MS } from './remote-read';
 
-/** How long a stale read waits for a replica that lags behind another one, before it shows them as they are. */
-const STALE_WAIT_MS = 500;
 const MIN_LOOKUP_PAUSE_MS = 2;
 const MAX_LOOKUP_PAUSE_MS = 50;
 
@@ -41,11 +40,13 @@ export class AccountsPort implements WatchPort {
       consistency.level === 'LINEARIZABLE' && partitions[0] !== 0 && set.reader(0).accessPolicy() !== '';
     await set.barrier(needsPolicy ? [0, ...partitions] : partitions, consistency, deadlineMs);
     if (set.count === 1) return { position: this.position(), value: read(set.reader(0)) };
+    if (!set.holdsAll) return this.readRemotely(consistency, remainingMs, read);
     const deciding = this.involved().filter((partition) => !partitions.includes(partition));
     if (deciding.length > 0) await set.barrier(deciding, consistency, remainingMs());
     /** Dependencies up to these offsets were already waited for. */
     const awaited = new Map<number, number>();
     for (let pauseMs = MIN_LOOKUP_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, MAX_LOOKUP_PAUSE_MS)) {
+      if (!set.holdsAll) return this.readRemotely(consistency, remainingMs, read);
       const involved = this.involved();
       const lagging = this.lagging(involved, awaited);
       if (lagging.length === 0) {
@@ -55,6 +56,26 @@ export class AccountsPort implements WatchPort {
         await pause(set.time, pauseMs);
       } else if (set.time.now() >= until) throw stillLagging();
       else await this.catchUp(lagging, awaited, consistency, remainingMs());
+    }
+  }
+
+  private async readRemotely<T>(
+    consistency: Consistency,
+    remainingMs: () => number,
+    read: (reader: LedgerReader) => T,
+  ): Promise<ReadResult<T>> {
+    const { set, partitions } = this;
+    const remote = new RemoteRead({ set, awaited: partitions, consistency, remainingMs });
+    for (let pauseMs = MIN_LOOKUP_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, MAX_LOOKUP_PAUSE_MS)) {
+      const result = await remote.run(read);
+      if (result) {
+        const positions = partitions.map((partition) => remote.position(partition));
+        this.reportedOffsets = positions.map(({ offset }) => offset);
+        const token = set.tokenOf(remote.positions(partitions));
+        return { value: result.value, position: { ...(positions[0] as NodePosition), token } };
+      }
+      if (remainingMs() <= pauseMs + MAX_LOOKUP_PAUSE_MS) throw stillInFlight();
+      await pause(set.time, pauseMs);
     }
   }
 

@@ -6,7 +6,7 @@ import {
   type ReferringCommand,
   type TransferCommand,
 } from '../../ledger/commands/commands';
-import { formatId } from '../../ledger/commands/identifiers';
+import { formatId, type TransferId } from '../../ledger/commands/identifiers';
 import { PACKED_ROW_WORDS } from '../../ledger/commands/packed-rows';
 import { joinWords, word, wordsOf } from '../../ledger/commands/words';
 import { type AccountView, type LedgerReader } from '../../ledger/reader';
@@ -19,7 +19,10 @@ import { type SplitCommand } from '../../ledger/splits/split';
 
 /** The ledger state in which accounts are looked up. */
 export interface LedgerState {
-  readonly reader: LedgerReader;
+  /** See Ledger.lookUp. */
+  lookUp<T>(read: (reader: LedgerReader) => T): Promise<T>;
+  /** See Ledger.prefetch. */
+  prefetch(touch: (reader: LedgerReader) => void): void;
   /** Resolves once the reader shows everything that is committed. */
   catchUp(): Promise<void>;
 }
@@ -48,12 +51,18 @@ const CREDIT_AT = 6;
  * @returns the commands to submit in place of the given ones; see `WriteAuthorizer.refer`
  */
 export function authorizeWrites(access: Access, writes: Writes, state: LedgerState): Promise<readonly Command[]> {
-  return authorizeWithCatchUp(access, state, (authorizer) => authorizer.writes(writes));
+  return authorizeWithCatchUp(access, state, (authorizer) => {
+    state.prefetch((reader) => touchWrites(writes, reader, access.grants.allowsAll('transfer')));
+    return authorizer.writes(writes);
+  });
 }
 
 /** @param rows packed transfers whose format has already been validated */
 export function authorizeRows(access: Access, rows: Buffer, state: LedgerState): Promise<void> {
-  return authorizeWithCatchUp(access, state, (authorizer) => authorizer.rows(rows));
+  return authorizeWithCatchUp(access, state, (authorizer) => {
+    state.prefetch((reader) => authorizer.forUndecided(rows, (_, handle) => reader.accountByHandle(handle)));
+    authorizer.rows(rows);
+  });
 }
 
 /** Like `authorizeWrites`, for a dry run on the reader's state. The caller also needs `read` on every account. */
@@ -61,19 +70,56 @@ export function authorizeDryRun(access: Access, writes: Writes, reader: LedgerRe
   return new WriteAuthorizer(access, reader, { isUpToDate: true, requiresRead: true }).writes(writes);
 }
 
+/**
+ * Reads the accounts and transfers that authorization depends on, so that a node can fetch those that it lacks together.
+ * @param skipsTransfers true if the caller may make any transfer
+ */
+export function touchWrites({ commands, lookedUp }: Writes, reader: LedgerReader, skipsTransfers: boolean): void {
+  const touch = (ref: AccountRef | undefined): unknown =>
+    ref && ('name' in ref ? reader.account(ref.name) : reader.accountByHandle(ref.handle));
+  const touchStored = (id: TransferId): void => {
+    const view = reader.transferById(id);
+    if (view) for (const handle of [view.debitHandle, view.creditHandle]) touch({ handle });
+  };
+  for (const { account } of lookedUp) touch(account);
+  for (const command of commands) {
+    if (command.kind === 'update_account') touch(command.account);
+    else if (command.kind === 'split') for (const name of namesIn(command)) touch({ name });
+    else if (command.kind === 'label_transfer' && !skipsTransfers) touchStored(command.id);
+    if (command.kind !== 'transfer' && command.kind !== 'refer') continue;
+    for (const { account } of command.conditions ?? []) touch({ name: account });
+    if (skipsTransfers) continue;
+    touch(command.debit);
+    touch(command.credit);
+    if (command.kind === 'refer' && !(command.debit && command.credit)) touchStored(command.to);
+  }
+}
+
+function namesIn({ request }: SplitCommand): readonly string[] {
+  if (request === undefined) return [];
+  const { order, conditions } = request;
+  const parties =
+    order.action === 'send'
+      ? [...order.sources, ...order.destinations].map(({ account }) => account)
+      : order.targets.flatMap(({ debit, credit }) => [debit, credit]);
+  return [...parties, ...conditions.map(({ account }) => account)];
+}
+
 async function authorizeWithCatchUp<T>(
   access: Access,
   state: LedgerState,
   run: (authorizer: WriteAuthorizer) => T,
 ): Promise<T> {
+  const attempt = (isUpToDate: boolean): Promise<T> =>
+    state.lookUp((reader) => run(new WriteAuthorizer(access, reader, { isUpToDate, requiresRead: false })));
   try {
-    return run(new WriteAuthorizer(access, state.reader, { isUpToDate: false, requiresRead: false }));
+    return await attempt(false);
   } catch (error) {
     if (!(error instanceof StateMayBeStale)) throw error;
     // The account may exist even though this node has not applied its creation yet.
     await state.catchUp();
     access.revalidate();
-    return run(new WriteAuthorizer(access, state.reader, { isUpToDate: true, requiresRead: false }));
+    return attempt(true);
   }
 }
 
@@ -129,14 +175,19 @@ class WriteAuthorizer {
   }
 
   rows(rows: Buffer): void {
+    this.forUndecided(rows, (operation, handle) => this.account(operation, { handle }, ''));
+  }
+
+  /** Visits the accounts of the rows for which the caller is not yet known to have permission. */
+  forUndecided(rows: Buffer, visit: (operation: 'debit' | 'credit', handle: number) => unknown): void {
     const { grants } = this;
     if (grants.allowsAll('transfer')) return;
     const words = wordsOf(rows, rows.length);
     for (let at = 0; at < words.length; at += PACKED_ROW_WORDS) {
       const debit = joinWords(word(words, at + DEBIT_AT), word(words, at + DEBIT_AT + 1));
-      if (grants.cachedDecision('debit', debit) !== true) this.account('debit', { handle: debit }, '');
+      if (grants.cachedDecision('debit', debit) !== true) visit('debit', debit);
       const credit = joinWords(word(words, at + CREDIT_AT), word(words, at + CREDIT_AT + 1));
-      if (grants.cachedDecision('credit', credit) !== true) this.account('credit', { handle: credit }, '');
+      if (grants.cachedDecision('credit', credit) !== true) visit('credit', credit);
     }
   }
 

@@ -66,13 +66,13 @@ export class PeriodSealer {
   private async untilSettled({ code }: LedgerView, { before }: ClosedPeriod): Promise<void> {
     const { ledger } = this;
     const isSettled = (partition: number): boolean => {
-      const { reader } = ledger.partition(partition);
+      const reader = ledger.readerOf(partition);
       const close = reader.books(code).periods.find((period) => period.before === before);
       return close !== undefined && (reader.oldestCrossTransfer() ?? Infinity) > close.offset;
     };
     const deadline = performance.now() + STEP_TIMEOUT_MS;
     for (let partition = 0; partition < ledger.partitionCount; partition++) {
-      while (!isSettled(partition)) {
+      while (!(await ledger.lookUp(STEP_TIMEOUT_MS, () => isSettled(partition)))) {
         if (performance.now() > deadline) {
           const message = `Partition ${partition} has not finished the transfers from before the close. Try again later.`;
           throw new ApiError('SEAL_IN_PROGRESS', message);

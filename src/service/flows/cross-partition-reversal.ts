@@ -18,28 +18,30 @@ import { reversedOf } from './transaction-state';
 import { infoOf } from '../ledger/item-error';
 
 /** @param payments the transfer of each target */
-export function reverseAcrossPartitions(
+export async function reverseAcrossPartitions(
   services: FlowServices,
   request: SplitRequest & { readonly order: FollowUp },
   payments: readonly TransferView[],
   isDryRun: boolean,
   context: CallContext,
-): Promise<FlowResult> | FlowResult {
+): Promise<FlowResult> {
   const { ledger } = services;
   // The ids depend on the whole request, so only an exact retry finds the transfers of the first attempt.
   const digest = requestDigest(request).toString('hex');
   const ids = payments.map((_, target) => derivedId(request.id, `${digest} ${target}`));
-  const earlier = ids.flatMap((id) => ledger.reader.transferById(id) ?? []);
-  const refused = earlier.find(({ result }) => result !== ResultCode.OK);
-  if (refused !== undefined) return refusedFlow(ledger, request.id, refused.result, refused);
-  const legs =
-    earlierLegs(ledger.reader, request.id, ids, earlier.length > 0) ??
-    followUpLegs(
-      request.order,
-      request.amount,
-      payments.map((payment) => remainderOf(ledger.reader, payment)),
-    );
-  if (typeof legs === 'number') return refusedFlow(ledger, request.id, legs);
+  const { refused, legs } = await ledger.lookUp(context.budget.workMs, (reader) => {
+    const earlier = ids.flatMap((id) => reader.transferById(id) ?? []);
+    const failed = earlier.find(({ result }) => result !== ResultCode.OK);
+    const remainders = (): Remainder[] => payments.map((payment) => remainderOf(reader, payment));
+    return {
+      refused: failed,
+      legs:
+        failed?.result ??
+        earlierLegs(reader, request.id, ids, earlier.length > 0) ??
+        followUpLegs(request.order, request.amount, remainders()),
+    };
+  });
+  if (typeof legs === 'number') return refusedFlow(ledger, request.id, legs, refused);
   const size = legs.length;
   const commands = legs.map((leg, index) => {
     const conditions = conditionsOfMember(request.conditions, index, size);

@@ -57,10 +57,13 @@ async function attempt(
   if (request.keep_rest && (action !== 'post' || request.amount === undefined))
     throw fieldError('keep_rest_invalid', 'keep_rest');
   // The holds of a transaction never change, but a reversal has to know all posts of them.
-  if (action === 'reverse' || !ledger.reader.transactionById(transaction))
-    await knownState(ledger, context.budget).catchUp();
-  const { reader } = ledger;
-  const found = targetsOf(reader, action, usableTransaction(reader, context.access, action, transaction));
+  const { access, budget } = context;
+  if (action === 'reverse' || !(await ledger.lookUp(budget.workMs, (reader) => reader.transactionById(transaction))))
+    await knownState(ledger, budget).catchUp();
+  const found = await ledger.lookUp(budget.workMs, (reader) => {
+    ledger.prefetch(() => touchAccountsOf(reader, transaction));
+    return targetsOf(reader, action, usableTransaction(reader, access, action, transaction));
+  });
   const [first] = found;
   if (first === undefined) {
     const result =
@@ -86,6 +89,11 @@ async function attempt(
     );
   }
   return runSplit(services, split, request.dry_run, context);
+}
+
+function touchAccountsOf(reader: LedgerReader, transaction: TransferId): void {
+  for (const { transfer } of reader.transactionById(transaction)?.members ?? [])
+    for (const handle of [transfer.debitHandle, transfer.creditHandle]) reader.accountByHandle(handle);
 }
 
 /**

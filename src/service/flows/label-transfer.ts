@@ -29,11 +29,8 @@ export async function labelTransfer(
   const find = (reader: LedgerReader): TransferView => readableTransfer(reader, access, reader.transferById(id));
   const { value: transfer } = await readAt(ledger, { level: 'LINEARIZABLE' }, budget, find);
   const command: LabelTransferCommand = { kind: 'label_transfer', id, offset: transfer.offset, change };
-  const { outcomes, position } = await transfers.submit(
-    [command, ...forPayee(ledger, transfer, command)],
-    'labels',
-    context,
-  );
+  const copies = await ledger.lookUp(budget.workMs, () => forPayee(ledger, transfer, command));
+  const { outcomes, position } = await transfers.submit([command, ...copies], 'labels', context);
   const refused = outcomes.find((outcome) => !isOk(outcome));
   if (refused !== undefined) throw errorForResult(infoOf(refused), 'labels');
   return readAt(ledger, { level: 'AT_LEAST', token: position.token }, budget, find);
@@ -44,7 +41,7 @@ function forPayee(ledger: Ledger, transfer: TransferView, command: LabelTransfer
   const { crossTransfer, debitAccount, id, result } = transfer;
   if (crossTransfer === undefined || result !== ResultCode.OK) return [];
   const origin = { partition: ledger.partitionOf(debitAccount), start: crossTransfer.start };
-  const arrived = ledger.partition(crossTransfer.partition).reader.incomingTransfer(origin.partition, origin.start, id);
+  const arrived = ledger.readerOf(crossTransfer.partition).incomingTransfer(origin.partition, origin.start, id);
   if (arrived === undefined) throw errorForResult(resultInfo(ResultCode.TRANSFER_UNDER_WAY));
   return [{ ...command, offset: arrived.offset, origin }];
 }

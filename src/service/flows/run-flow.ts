@@ -6,7 +6,7 @@ import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../../ledg
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { legTransfer, maxLegsOf, type SplitCommand, type SplitRequest } from '../../ledger/splits/split';
 import { type Ledger } from '../../partitions/ledger';
-import { authorizeDryRun } from '../../security/permissions/write-authorization';
+import { authorizeDryRun, touchWrites } from '../../security/permissions/write-authorization';
 import { type CallContext } from '../call-context';
 import { withFailedCondition } from '../ledger/condition-items';
 import { handlesIn } from '../ledger/dry-run-batch';
@@ -134,7 +134,9 @@ async function apply(
   }
   const { value, position } = await readAt(ledger, { level: 'LINEARIZABLE' }, context.budget, (reader) => {
     requireMoneyFlows(ledger);
-    const authorized = authorizeDryRun(context.access, { commands, lookedUp: [] }, reader);
+    const writes = { commands, lookedUp: [] };
+    ledger.prefetch(() => touchWrites(writes, reader, false));
+    const authorized = authorizeDryRun(context.access, writes, reader);
     const { outcomes, states } = ledger.dryRun(authorized, (results) => {
       const decided = mergeOutcomes(commands, results, 'id');
       const accounts = [...new Set(handlesIn(decided))].flatMap((handle) => reader.accountByHandle(handle) ?? []);

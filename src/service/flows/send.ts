@@ -20,11 +20,13 @@ export async function send(services: FlowServices, request: SendRequest, context
   checkLength(request.from, MAX_SOURCES, 'from');
   checkLength(request.to, MAX_DESTINATIONS, 'to');
   if (request.ledger !== '' && !isLedgerCode(request.ledger)) throw fieldError('ledger_code_invalid', 'ledger');
-  const known = ledgerOf(request, reader, context.access);
+  const findLedger = (): Promise<LedgerView | undefined> =>
+    services.ledger.lookUp(context.budget.workMs, (state) => ledgerOf(request, state, context.access));
+  const known = await findLedger();
   const checked = orderOf(request, known);
   // This node may not have applied the opening of the accounts yet.
   if (known === undefined) await knownState(services.ledger, context.budget).catchUp();
-  const ledger = known ?? ledgerOf(request, services.ledger.reader, context.access);
+  const ledger = known ?? (await findLedger());
   const { order, amount } = ledger === known ? checked : orderOf(request, ledger);
   const split = Object.assign(shared, { order, amount, ledger: ledger?.code ?? request.ledger });
   return runSplit(services, split, request.dry_run, context);

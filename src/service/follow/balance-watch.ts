@@ -10,8 +10,8 @@ import { type Budget } from '../deadline';
 import { errorForResult, invalid, refusalInfo } from '../errors';
 import { type Limits } from '../../group/limits';
 import { type Consistency } from '../../group/node-port';
-import { findReadableAccount } from '../ledger/readable';
-import { type AccountState, readAt, type ReadPosition } from '../ledger/reads';
+import { findReadableAccount, ifReadable } from '../ledger/readable';
+import { type AccountState, type Read, readAt, type ReadPosition } from '../ledger/reads';
 import { waitForRecord } from './wait-for-record';
 import { type Ledger } from '../../partitions/ledger';
 
@@ -67,16 +67,22 @@ export async function* watchBalances(
   { ledger, access, consistency, budget, signal }: WatchOptions,
 ): AsyncGenerator<BalanceChanges, never, undefined> {
   const port = ledger.ofAccounts(names);
-  const seen = new Map<string, string>();
-  const readChanges = (reader: LedgerReader): WatchedBalance[] => changesSince(seen, names, reader, access);
-  let latest = await readAt(port, consistency, budget, readChanges);
-  access.require('balances', () => names.forEach((name) => findReadableAccount(ledger.reader, access, name)));
+  const seen = new Map<string, AccountState | undefined>();
+  const readChanges = async (level: Consistency): Promise<Read<WatchedBalance[]>> => {
+    const read = await readAt(port, level, budget, (reader) => changesSince(seen, names, reader, access));
+    for (const { name, state } of read.value) seen.set(name, state);
+    return read;
+  };
+  let latest = await readChanges(consistency);
+  access.require('balances', () =>
+    seen.forEach((state, name) => ifReadable(ledger.reader, access, name, state?.account)),
+  );
   yield { balances: latest.value, position: latest.position };
   let lastSentAt = performance.now();
   for (;;) {
     const timeoutMs = Math.max(1, lastSentAt + HEARTBEAT_MS - performance.now());
     const hasAdvanced = await waitForRecord(port, latest.position.offset + 1, timeoutMs, signal);
-    latest = await readAt(port, ANY_AGE, budget, readChanges);
+    latest = await readChanges(ANY_AGE);
     if (latest.value.length > 0 || !hasAdvanced) {
       yield { balances: latest.value, position: latest.position };
       lastSentAt = performance.now();
@@ -86,20 +92,21 @@ export async function* watchBalances(
 }
 
 function changesSince(
-  seen: Map<string, string>,
+  seen: ReadonlyMap<string, AccountState | undefined>,
   names: readonly string[],
   reader: LedgerReader,
   access: Access,
 ): WatchedBalance[] {
   access.revalidate();
   const changed: WatchedBalance[] = [];
-  for (const name of names) {
+  for (const name of new Set(names)) {
     const state = findReadableAccount(reader, access, name);
-    // A change of limits changes the available amount without changing the balance's version.
-    const fingerprint = state ? `${state.balance.version} ${state.balance.available}` : '';
-    if (seen.get(name) === fingerprint) continue;
-    seen.set(name, fingerprint);
-    changed.push({ name, state });
+    if (!seen.has(name) || !isSameBalance(seen.get(name), state)) changed.push({ name, state });
   }
   return changed;
+}
+
+/** A change of limits changes the available amount without changing the balance's version. */
+function isSameBalance(a: AccountState | undefined, b: AccountState | undefined): boolean {
+  return a?.balance.version === b?.balance.version && a?.balance.available === b?.balance.available;
 }

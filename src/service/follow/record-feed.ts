@@ -7,6 +7,7 @@ import { type Lease } from '../limits/lease';
 import { PageBuffer } from '../limits/page-buffer';
 import { offsetOutOfRange } from '../streams/log-range';
 import { type GroupPort, type LogRecordView, type RecordPage } from '../../group/node-port';
+import { type AnswerOf, queryOf } from '../../group/queries/state-queries';
 import { waitForRecord, type FeedClock, systemFeedClock } from './wait-for-record';
 import { type RecordFilter } from './record-filter';
 
@@ -71,8 +72,8 @@ export async function* recordPages(from: number, options: FeedOptions): AsyncGen
       continue;
     }
     if (filter) await waitUntilApplied(port, page.records, signal);
+    const records = filter ? await matching(page.records, filter, options) : page.records;
     signal.throwIfAborted();
-    const records = filter ? page.records.filter((record) => filter.matches(record, port.reader)) : page.records;
     const last = records.at(-1);
     if (last) yield progress.report(last.offset + 1, records);
     next = page.records.at(-1)!.offset + 1;
@@ -119,6 +120,20 @@ async function waitUntilApplied(
 ): Promise<void> {
   const last = records.at(-1)!.offset;
   if (port.position().offset < last) await port.waitForOffset(last, signal);
+}
+
+/** The log may be that of a partition on other nodes, so the filter's accounts are looked up in one of its replicas. */
+async function matching(
+  records: readonly LogRecordView[],
+  filter: RecordFilter,
+  { port, budget }: FeedOptions,
+): Promise<readonly LogRecordView[]> {
+  const queries = filter.unresolvedNames.map((name) => queryOf('account', name));
+  if (queries.length === 0 || !port.withReplica) return records.filter((record) => filter.matches(record, port.reader));
+  const script = { queries, steps: [], withBalances: false };
+  const { answers } = await port.withReplica(budget().workMs, (call, deadlineMs) => call('ask', [script], deadlineMs));
+  const account = (name: string): AnswerOf<'account'> => answers.get(queryOf('account', name)) as AnswerOf<'account'>;
+  return records.filter((record) => filter.matches(record, { account }));
 }
 
 function readPage({ port, budget }: FeedOptions, from: number, maxBytes = PAGE_BYTES): Promise<RecordPage> {

@@ -65,8 +65,13 @@ export class RecordFilter {
     this.wantsLedgerOnly = this.wantsAccounts || this.commands.size + this.ledgers.size + this.results.size > 0;
   }
 
+  /** The names that `matches` is going to look up. */
+  get unresolvedNames(): readonly string[] {
+    return [...this.unresolved];
+  }
+
   /** @param ledger a state at least as new as the record, so that every account in the record has a handle */
-  matches(record: LogRecordView, ledger: LedgerReader): boolean {
+  matches(record: LogRecordView, ledger: Pick<LedgerReader, 'account'>): boolean {
     if (this.types.size > 0 && !this.types.has(record.type)) return false;
     if (!this.wantsLedgerOnly) return true;
     if (record.type !== RecordType.Ledger) return false;
@@ -79,7 +84,7 @@ export class RecordFilter {
     return !this.wantsAccounts || this.involvesWantedAccount(content, ledger);
   }
 
-  private involvesWantedAccount({ command, outcome }: LogRecord, ledger: LedgerReader): boolean {
+  private involvesWantedAccount({ command, outcome }: LogRecord, ledger: Pick<LedgerReader, 'account'>): boolean {
     for (const name of this.unresolved) {
       const account = ledger.account(name);
       if (account === undefined) continue;

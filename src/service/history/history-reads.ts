@@ -29,7 +29,7 @@ export interface HistoryRead<Q extends AccountHistoryQuery> {
   readonly positionAt: (index: number, offset: number) => ReadPosition;
 }
 
-/** @param buildQuery called once this node's state is recent enough */
+/** @param buildQuery called once this node's state is recent enough, as a lookup */
 export async function readHistory<Q extends AccountHistoryQuery>(
   ledger: Ledger,
   consistency: Consistency,
@@ -43,7 +43,7 @@ export async function readHistory<Q extends AccountHistoryQuery>(
     timeoutMs: remainingMs(budget.timeoutMs),
   });
   await withTimeout(ledger.barrier(consistency, budget.workMs), budget.timeoutMs, 'read');
-  const question = buildQuery(ledger.reader);
+  const question = await ledger.lookUp(remainingBudget().workMs, buildQuery);
   if (question.kind !== 'transfers' || question.account !== undefined) {
     return readFrom(partitionSource(ledger, question), consistency, remainingBudget());
   }
@@ -56,7 +56,10 @@ export async function readHistory<Q extends AccountHistoryQuery>(
     ? (await read(question)).answer
     : await readableTransfers(question, {
         read,
-        mayRead: (transfer) => mayReadTransfer(ledger.reader, access, transfer),
+        readable: (transfers) =>
+          ledger.lookUp(remainingBudget().workMs, (reader) =>
+            transfers.map((past) => mayReadTransfer(reader, access, past)),
+          ),
         isLate: () => remainingBudget().workMs < budget.workMs / 2,
       });
   // With several partitions, report the combined position of all partitions from before the query ran.
@@ -107,7 +110,7 @@ function readAllPartitions(ledger: Ledger, question: PastTransfersQuery, deadlin
   return mergedTransfers(question, ledger.partitionCount, async (partition, request) => {
     const time = Math.max(MIN_QUERY_MS, deadline - performance.now());
     const found = await ledger.history(partition, request, minPosition[partition] ?? ANY_POSITION, time);
-    return { ...found, transfers: found.transfers.map((past) => withGlobalHandles(ledger.reader, past)) };
+    return { ...found, transfers: await withGlobalHandles(ledger, found.transfers, time) };
   });
 }
 
@@ -122,15 +125,25 @@ function partitionSource<Q extends AccountHistoryQuery>(ledger: Ledger, request:
     ask: async (minPosition, deadlineMs) => {
       const answer = await ledger.history(partition, question, minPosition, deadlineMs);
       if (ledger.partitionCount === 1 || !('transfers' in answer)) return answer;
-      return { ...answer, transfers: answer.transfers.map((past) => withGlobalHandles(ledger.reader, past)) };
+      return { ...answer, transfers: await withGlobalHandles(ledger, answer.transfers, deadlineMs) };
     },
   };
 }
 
 /** Replaces the partition-local account handles with cluster-wide ones. */
-function withGlobalHandles(reader: LedgerReader, past: PastTransfer): PastTransfer {
-  const handleOf = (name: string): number => reader.account(name)?.handle ?? 0;
-  return { ...past, debitHandle: handleOf(past.debitAccount), creditHandle: handleOf(past.creditAccount) };
+function withGlobalHandles(
+  ledger: Ledger,
+  transfers: readonly PastTransfer[],
+  deadlineMs: number,
+): Promise<PastTransfer[]> {
+  return ledger.lookUp(deadlineMs, (reader) => {
+    const handleOf = (name: string): number => reader.account(name)?.handle ?? 0;
+    return transfers.map((past) => ({
+      ...past,
+      debitHandle: handleOf(past.debitAccount),
+      creditHandle: handleOf(past.creditAccount),
+    }));
+  });
 }
 
 function requiredPosition(

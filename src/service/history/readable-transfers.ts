@@ -23,7 +23,8 @@ export interface TransferWindow {
 
 export interface ReadableScan {
   readonly read: (question: PastTransfersQuery) => Promise<TransferWindow>;
-  readonly mayRead: (transfer: PastTransfer) => boolean;
+  /** Resolves to whether the caller may read each of the transfers. */
+  readonly readable: (transfers: readonly PastTransfer[]) => Promise<readonly boolean[]>;
   /** Checked between windows. If it returns true, time is running out and the page ends early. */
   readonly isLate: () => boolean;
 }
@@ -39,8 +40,9 @@ export async function readableTransfers(
   let [bytes, scanned] = [0, 0];
   for (;;) {
     const { answer, placeAfter } = await scan.read(unfiltered);
+    const isReadable = await scan.readable(answer.transfers);
     for (const [index, transfer] of answer.transfers.entries()) {
-      if (!scan.mayRead(transfer) || !matchesFilters(transfer, question)) continue;
+      if (isReadable[index] !== true || !matchesFilters(transfer, question)) continue;
       const isFull = transfers.length >= question.limit || bytes >= MAX_PAGE_BYTES;
       if (last && isFull) return { asOf: last.asOf, transfers, next: last.place };
       transfers.push(transfer);

@@ -3,7 +3,7 @@ import { type Command } from '../../ledger/commands/commands';
 import { type LedgerReader } from '../../ledger/reader';
 import { type Access } from '../../security/access';
 import { accountObject, EVERYTHING } from '../../security/permissions/objects';
-import { authorizeDryRun } from '../../security/permissions/write-authorization';
+import { authorizeDryRun, touchWrites } from '../../security/permissions/write-authorization';
 import { type CallContext } from '../call-context';
 import {
   balancesOf,
@@ -50,14 +50,16 @@ function evaluate(
 ): Omit<DryRunResult, 'position'> {
   const batch = dryRunBatch(items, reader, limits);
   const candidates: readonly (Command | ItemError)[] = [...batch.openings, ...batch.commands];
-  const commands = authorizeDryRun(access, writesIn(candidates), reader);
-  const before = stateBefore(
-    Array.from({ length: ledger.partitionCount }, (_, number) => ledger.partition(number).reader),
-  );
+  const writes = writesIn(candidates);
+  ledger.prefetch(() => touchWrites(writes, reader, false));
+  const commands = authorizeDryRun(access, writes, reader);
+  const before = stateBefore(Array.from({ length: ledger.partitionCount }, (_, number) => ledger.readerOf(number)));
   const { outcomes, balances } = ledger.dryRun(commands, (results) => {
     const decided = mergeOutcomes(candidates, results, 'transfers');
     return { outcomes: decided, balances: balancesOf(new Set(handlesIn(decided)), reader, before) };
   });
+  // The refusal below is logged, so it must not follow from missing data.
+  ledger.prefetch(() => undefined);
   // A replayed or refused item can involve accounts that the request does not name, so the error must not reveal them.
   const { grants } = access;
   if (

@@ -125,13 +125,19 @@ async function filterForeign(
   token: string,
   { access, budget }: CallContext,
 ): Promise<readonly Disclosure[]> {
-  try {
-    await ledger.barrier({ level: 'AT_LEAST', token }, budget.workMs);
-  } catch (error) {
-    // The write is committed, so the call must not fail. Transfers that this node lacks count as foreign.
-    if (!(error instanceof NodeError)) throw error;
-  }
-  return found.filter(({ id }) => isOwn(ledger.reader, access, id) !== true);
+  const foreignIn = (reader: LedgerReader): readonly Disclosure[] =>
+    found.filter(({ id }) => isOwn(reader, access, id) !== true);
+  // The write is committed, so the call must not fail. Transfers that this node lacks count as foreign.
+  await ledger.barrier({ level: 'AT_LEAST', token }, budget.workMs).catch(orElse(undefined));
+  return ledger.lookUp(budget.workMs, foreignIn).catch(orElse(found));
+}
+
+/** Returns a handler that replaces a NodeError with the value. */
+function orElse<T>(value: T): (error: unknown) => T {
+  return (error) => {
+    if (error instanceof NodeError) return value;
+    throw error;
+  };
 }
 
 /** Whether the caller may read or debit an account of the transfer. Undefined if the reader has no such transfer. */

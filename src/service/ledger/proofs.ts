@@ -35,13 +35,13 @@ export async function proofOf(
  * Returns the signed head of a partition. Each partition of the ledger has its own log and head.
  * @throws NodeError if there is no such partition
  */
-export function headOf(ledger: Ledger, partition: number): SignedHead {
+export async function headOf(ledger: Ledger, partition: number): Promise<SignedHead> {
   const log = ledger.partition(partition);
   if (log.head === undefined) throw proofsUnimplemented();
   return log.head();
 }
 
-export function checkpointOf(ledger: Ledger, partition: number): string {
+export async function checkpointOf(ledger: Ledger, partition: number): Promise<string> {
   const log = ledger.partition(partition);
   if (log.checkpoint === undefined) throw proofsUnimplemented();
   return log.checkpoint();

@@ -1,6 +1,6 @@
 /** Checks which accounts and transfers the caller may read. Call these in the same event-loop turn as the lookup. */
 import { normaliseName } from '../../ledger/commands/identifiers';
-import { type LedgerReader, type LedgerView } from '../../ledger/reader';
+import { type AccountView, type LedgerReader, type LedgerView } from '../../ledger/reader';
 import { type Access } from '../../security/access';
 import { accountObject, objectInAnyLedger } from '../../security/permissions/objects';
 import { errorForResult, notFound, refusalInfo } from '../errors';
@@ -23,8 +23,18 @@ export function readableAccount(reader: LedgerReader, access: Access, name: stri
  * @param name a normalised account name
  */
 export function findReadableAccount(reader: LedgerReader, access: Access, name: string): AccountState | undefined {
-  const account = reader.account(name);
-  if (account && access.mayRead(account)) return stateOf(reader, account);
+  const account = ifReadable(reader, access, name, reader.account(name));
+  return account && stateOf(reader, account);
+}
+
+/** Like `findReadableAccount`, for an account that was already looked up. */
+export function ifReadable(
+  reader: Pick<LedgerReader, 'ledgers'>,
+  access: Access,
+  name: string,
+  account: AccountView | undefined,
+): AccountView | undefined {
+  if (account && access.mayRead(account)) return account;
   const { grants } = access;
   const ledgers = reader.ledgers();
   const isReadable = ({ code }: LedgerView): boolean => grants.allows('read', accountObject('read', code, name));

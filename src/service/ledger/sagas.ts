@@ -33,29 +33,37 @@ export async function sagasOf(
   budget: Budget,
 ): Promise<Read<Saga<number>[]>> {
   if (id === '') {
-    const group = ledger.partition(partition);
-    const reads = ledger.readsOf(partition);
-    return readAt(reads, consistency, budget, () =>
-      inProgress(group.reader, partition).filter((saga) => saga.side === 'payer' || !hasEnded(ledger, saga)),
-    );
+    // This throws if there is no such partition.
+    ledger.partition(partition);
+    return readAt(ledger.readsOf(partition), consistency, budget, () => {
+      const hasEnded = endedTest(ledger);
+      return inProgress(ledger.readerOf(partition), partition).filter(
+        (saga) => saga.side === 'payer' || !hasEnded(saga),
+      );
+    });
   }
   const transferId = normaliseId(id);
   if (transferId === undefined) throw invalid('id', 'ID_INVALID', 'This is not a valid transfer id.');
   const count = ledger.partitionCount;
   return readAt(ledger, consistency, budget, () => {
-    const readers = Array.from({ length: count }, (_, number) => ledger.partition(number).reader);
+    const readers = Array.from({ length: count }, (_, number) => ledger.readerOf(number));
     return sidesOf(readers, transferId);
   });
 }
 
 /**
- * Whether a payee-side entry is obsolete. The payee's partition keeps an ended transfer until it learns that the
+ * Returns a test of whether a payee-side entry is obsolete. The payee's partition keeps an ended transfer until it learns that the
  * payer's partition has dropped it, which happens only with the next transfer.
  */
-function hasEnded(ledger: Ledger, { from, start, status }: Saga<number>): boolean {
-  if (status === 'held' || from >= ledger.partitionCount) return false;
-  const payers = ledger.partition(from).reader;
-  return start < payers.nextOffset && payers.crossTransfer(start) === undefined;
+function endedTest(ledger: Ledger): (saga: Saga<number>) => boolean {
+  const openStarts = new Map<number, ReadonlySet<number>>();
+  return ({ from, start, status }) => {
+    if (status === 'held' || from >= ledger.partitionCount) return false;
+    const payers = ledger.readerOf(from);
+    const open = openStarts.get(from) ?? new Set(payers.crossTransferStarts());
+    openStarts.set(from, open);
+    return start < payers.nextOffset && !open.has(start);
+  };
 }
 
 function inProgress(reader: LedgerReader, partition: number): Saga<number>[] {

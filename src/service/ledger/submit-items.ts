@@ -108,7 +108,8 @@ export function writesIn(items: readonly (Command | ItemError)[]): Writes {
 /** Returns the state in which authorization looks up the accounts of a write. */
 export function knownState(ledger: Ledger, { workMs, timeoutMs }: Budget): LedgerState {
   return {
-    reader: ledger.reader,
+    lookUp: (read) => ledger.lookUp(workMs, read),
+    prefetch: (touch) => ledger.prefetch(touch),
     catchUp: () => withTimeout(ledger.barrier({ level: 'LINEARIZABLE' }, workMs), timeoutMs, 'read'),
   };
 }

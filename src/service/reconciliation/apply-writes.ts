@@ -84,7 +84,9 @@ async function bookLines(
   context: JobContext,
 ): Promise<void> {
   for (let attempt = 0, lines = all; lines.length > 0; attempt++) {
-    const items = lines.map((line) => transferCommand(transferOf(line, attempt, target), ledger.reader));
+    const items = await ledger.lookUp(context.budget.workMs, (reader) =>
+      lines.map((line) => transferCommand(transferOf(line, attempt, target), reader)),
+    );
     const { outcomes } = await transfers.submit(items, 'book', context);
     lines = lines.filter(({ line }, i) => {
       const outcome = outcomes[i]!;

@@ -125,7 +125,7 @@ export const ACCOUNT_ROUTES = [
       200: ['The account.', Account],
       422: 'There is no such account, or its balance is outside the new limits.',
     },
-    handle(request, services) {
+    async handle(request, services) {
       const { body, params } = request;
       const { ledger } = services.node;
       const [min_change, min_balance] = limitChangeOf(body.min_balance);
@@ -141,7 +141,7 @@ export const ACCOUNT_ROUTES = [
         max_balance,
         ...labelChangeFields(body.labels),
       };
-      const command = updateAccountCommand(update, ledger.reader);
+      const command = await ledger.lookUp(request.budget.workMs, (reader) => updateAccountCommand(update, reader));
       if (command instanceof ItemError) return refuseItem(ledger, command, request);
       return writeAccount(services, request, command, params.name);
     },

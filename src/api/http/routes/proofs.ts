@@ -68,8 +68,8 @@ export const PROOF_ROUTES = [
     permission: CREDENTIALS,
     query: PARTITION,
     responses: { 200: ['The signed head.', Head], ...NO_PARTITION },
-    handle: ({ query }, { node }) =>
-      ok(headJson(headOf(node.ledger, wholeNumber(query, 'partition'))) as Json<typeof Head>),
+    handle: async ({ query }, { node }) =>
+      ok(headJson(await headOf(node.ledger, wholeNumber(query, 'partition'))) as Json<typeof Head>),
   }),
   route('GET /api/v1/head/consistency', {
     id: 'getConsistencyProof',
@@ -96,7 +96,7 @@ export const PROOF_ROUTES = [
     permission: CREDENTIALS,
     query: PARTITION,
     responses: { 200: ['A signed note.', 'text/plain'], ...NO_PARTITION },
-    handle: ({ query }, { node }) =>
-      text(checkpointOf(node.ledger, wholeNumber(query, 'partition')), 'text/plain; charset=utf-8'),
+    handle: async ({ query }, { node }) =>
+      text(await checkpointOf(node.ledger, wholeNumber(query, 'partition')), 'text/plain; charset=utf-8'),
   }),
 ];

@@ -212,7 +212,7 @@ async function commitTransaction(
   items: readonly Transfer[],
   context: CallContext,
 ): Promise<TransactionReply> {
-  const { commands, groups } = transferBatch(items, ledger.reader);
+  const { commands, groups } = await ledger.lookUp(context.budget.workMs, (reader) => transferBatch(items, reader));
   const { outcomes, position } = await transfers.submit(commands, 'transfers', context);
   const legs = outcomes.map((outcome, i) => ({
     id: items[i]?.id ?? '',

@@ -40,7 +40,7 @@ export const TRANSFER_BATCH_ROUTES = [
     async handle(request, { node, limits, transfers }) {
       checkCount(request.body.transfers.length, limits, 'transfers');
       const items = parseTransfers(request.body.transfers);
-      const { commands } = transferBatch(items, node.ledger.reader);
+      const { commands } = await node.ledger.lookUp(request.budget.workMs, (reader) => transferBatch(items, reader));
       const { outcomes, position } = await transfers.submit(commands, 'transfers', request);
       const results = outcomes.map((outcome, i) => resultJson(truncateEcho(items[i]?.id ?? ''), outcome));
       return ok({ results, offset: position.offset, token: position.token });

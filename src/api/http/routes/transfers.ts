@@ -178,7 +178,7 @@ async function submitFollowUp(
   context: CallContext,
   item: Transfer,
 ): Promise<DetailedReply> {
-  const command = transferCommand(item, node.ledger.reader);
+  const command = await node.ledger.lookUp(context.budget.workMs, (reader) => transferCommand(item, reader));
   if (command instanceof ItemError) return refuseItem(node.ledger, command, context);
   return detailedReply(node, context, command, await transfers.submit([command], 'transfer', context));
 }

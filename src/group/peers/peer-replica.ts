@@ -1,0 +1,78 @@
+/** The encoding of PEER_CALLS.replica, which carries one of the ReplicaCalls. */
+import { isReason } from '../../errors/catalogue';
+import { NodeError } from '../../errors/node-error';
+import { type LedgerReader } from '../../ledger/reader';
+import { CallError } from '../../raft/transport';
+import { type CallName } from '../queries/call-replica';
+import { callDirectly, isCallName, type ReplicaCalls } from '../queries/replica-calls';
+import { decodeValue, encodeValue } from '../queries/value-codec';
+import { type Replica } from '../../raft/replica/replica';
+import { type LedgerMachine } from '../ledger-machine';
+import { PeerBodyError } from './peer-calls';
+import { throwAsCallError } from './peer-errors';
+
+export interface ReplicaRequest {
+  readonly name: CallName;
+  readonly args: readonly unknown[];
+  /** The replica first applies its log up to this index, so that the calling node never sees a partition go back. */
+  readonly minIndex: number;
+}
+
+/** What every write needs to know about a partition. Both values only ever grow. */
+export interface SetupProgress {
+  readonly rulesVersion: number;
+  readonly hasLedgers: boolean;
+}
+
+export interface ReplicaResponse {
+  readonly value: unknown;
+  readonly appliedIndex: number;
+  readonly nextOffset: number;
+  readonly leader: string;
+  readonly setup: SetupProgress;
+}
+
+interface CalledGroup {
+  readonly calls: ReplicaCalls;
+  readonly replica: Pick<Replica, 'appliedIndex' | 'leaderId' | 'waitApplied'>;
+  readonly machine: Pick<LedgerMachine, 'nextOffset' | 'reader'>;
+}
+
+export const REPLICA_CALL = 50;
+const RETRY_AFTER_MS = 200;
+
+export function setupOf(reader: LedgerReader): SetupProgress {
+  return { rulesVersion: reader.rulesVersion(), hasLedgers: reader.ledgerByNumber(1) !== undefined };
+}
+
+export async function serveReplicaCall(
+  { calls, replica, machine }: CalledGroup,
+  body: Buffer,
+  deadlineMs: number,
+): Promise<Buffer> {
+  const { name, args, minIndex } = decodeValue(body) as ReplicaRequest;
+  if (!isCallName(name)) throw new PeerBodyError(`A peer made the unknown call ${JSON.stringify(name)}.`);
+  try {
+    if (replica.appliedIndex < minIndex) await replica.waitApplied(minIndex, deadlineMs);
+    const value: unknown = await callDirectly(calls)(name, args as never, deadlineMs);
+    const { appliedIndex, leaderId: leader } = replica;
+    return encodeValue({
+      value,
+      appliedIndex,
+      leader,
+      nextOffset: machine.nextOffset,
+      setup: setupOf(machine.reader),
+    } satisfies ReplicaResponse);
+  } catch (error) {
+    throwAsCallError(error);
+  }
+}
+
+/** Keeps the replica's own refusals, such as that of a proof. Any other failure means that another replica may succeed. */
+export function replicaCallError(error: unknown, partition: number): NodeError {
+  if (!(error instanceof CallError) && !(error instanceof PeerBodyError)) throw error;
+  if (error instanceof CallError && error.remote && error.code !== 'UNAVAILABLE' && isReason(error.reason))
+    return new NodeError(error.reason, error.message, { cause: error });
+  const message = `A node with partition ${partition} of the ledger did not answer: ${error.message}`;
+  return new NodeError('NOT_READY', message, { retryAfterMs: RETRY_AFTER_MS, cause: error });
+}

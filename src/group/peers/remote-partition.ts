@@ -1,0 +1,179 @@
+import { NodeError } from '../../errors/node-error';
+import { type LedgerReader } from '../../ledger/reader';
+import { type FetchResult } from '../../projection/source';
+import { type Continuation } from '../../proof/consistency-proof';
+import { type SignedHead } from '../../proof/signed-head';
+import { type ProofKind, type TransferProof } from '../../proof/transfer-proof';
+import { type NodeId } from '../../raft/core';
+import { decodeToken } from '../consistency-token';
+import { type GroupRuntime } from '../group-runtime';
+import { type Consistency, type NodePosition } from '../node-port';
+import { QueryReader } from '../queries/query-reader';
+import { type CallName, type CallReplica, type ReplicaInterface } from '../queries/call-replica';
+import { callDirectly } from '../queries/replica-calls';
+import { decodeValue, encodeValue } from '../queries/value-codec';
+import {
+  REPLICA_CALL,
+  type SetupProgress,
+  setupOf,
+  replicaCallError,
+  type ReplicaRequest,
+  type ReplicaResponse,
+} from './peer-replica';
+import { RemoteGroup, type RemoteGroupOptions } from './remote-group';
+
+const CALL_TIMEOUT_MS = 10_000;
+const REFRESH_TIMEOUT_MS = 2_000;
+
+/**
+ * A partition of the ledger that this node does not hold. It behaves like a replica that has applied the log up to the
+ * highest index that this node has heard of: every answer comes from a state that is at least that recent.
+ */
+export class RemotePartition extends RemoteGroup {
+  /** This node's replica, while it catches up or moves away. It is kept until its last position has been noted. */
+  private lastOpen: GroupRuntime | undefined;
+  private isRefreshing = false;
+  private setup: SetupProgress = { rulesVersion: 0, hasLedgers: false };
+  private readonly unavailable: LedgerReader;
+
+  /** @param first returns this node's state of partition 0 */
+  constructor(
+    options: RemoteGroupOptions,
+    private readonly first: () => LedgerReader,
+  ) {
+    super(options);
+    const answer = (): never => {
+      const message = `Partition ${options.group} of the ledger is not on this node; try again, or ask another one.`;
+      throw new NodeError('NOT_READY', message, { retryAfterMs: 200 });
+    };
+    this.unavailable = new QueryReader(options.group, { answer, rulesVersion: () => this.setup.rulesVersion }, first);
+  }
+
+  /** Throws a NodeError when it is asked about accounts or transfers. Use `withReplica` for those. */
+  override get reader(): LedgerReader {
+    return this.unavailable;
+  }
+
+  /** The highest index that another member has reported. A local replica must reach it before it serves reads. */
+  get reportedIndex(): number {
+    return this.known.appliedIndex;
+  }
+
+  get hasLedgers(): boolean {
+    return this.setup.hasLedgers;
+  }
+
+  override position(): NodePosition {
+    this.noteLocalPosition();
+    return super.position();
+  }
+
+  override async barrier(consistency: Consistency, deadlineMs: number): Promise<void> {
+    const wanted = consistency.level === 'AT_LEAST' ? decodeToken(this.options.clusterId(), consistency.token) : '';
+    const isReached = typeof wanted !== 'string' && wanted.group === this.options.group;
+    if (!isReached || wanted.index > this.known.appliedIndex) await super.barrier(consistency, deadlineMs);
+    await this.learnSetup(deadlineMs);
+  }
+
+  /** Must be called whenever this node has opened a replica of the partition. */
+  onOpen(group: GroupRuntime): void {
+    this.noteLocalPosition();
+    this.lastOpen = group;
+  }
+
+  /** Learns the leader and the position. Called periodically. Never rejects. */
+  async refresh(): Promise<void> {
+    this.noteLocalPosition();
+    if (this.isRefreshing) return;
+    this.isRefreshing = true;
+    try {
+      await this.queryMembers({}, REFRESH_TIMEOUT_MS);
+      await this.learnSetup(REFRESH_TIMEOUT_MS);
+    } catch (error) {
+      this.known = { ...this.known, leader: '' };
+      this.options.events.debug({ group: this.options.group, err: error }, 'no member reported its log position');
+    } finally {
+      this.isRefreshing = false;
+    }
+  }
+
+  withReplica<T>(deadlineMs: number, work: (call: CallReplica, deadlineMs: number) => Promise<T>): Promise<T> {
+    return this.withRetries(deadlineMs, (remainingMs) => {
+      const local = this.options.local();
+      if (local) return work(callDirectly(local.calls), remainingMs);
+      return this.tryMembers(remainingMs, true, (member, attemptMs) => work(this.callerOf(member), attemptMs));
+    });
+  }
+
+  head(): Promise<SignedHead> {
+    return this.callAny('head', []);
+  }
+
+  checkpoint(): Promise<string> {
+    return this.callAny('checkpoint', []);
+  }
+
+  prove(id: string, offset: number, kind: ProofKind): Promise<TransferProof> {
+    return this.callAny('prove', [id, offset, kind]);
+  }
+
+  continuation(from: number, to: number): Promise<Continuation> {
+    return this.callAny('continuation', [from, to]);
+  }
+
+  /** Feeds this node's projection. */
+  fetch(fromIndex: number, maxBytes: number): Promise<FetchResult> {
+    return this.callAny('batches', [fromIndex, maxBytes]);
+  }
+
+  private callAny<Name extends CallName>(
+    name: Name,
+    args: Parameters<ReplicaInterface[Name]>,
+  ): Promise<Awaited<ReturnType<ReplicaInterface[Name]>>> {
+    return this.withReplica(CALL_TIMEOUT_MS, (call, deadlineMs) => call(name, args, deadlineMs));
+  }
+
+  private callerOf(member: NodeId): CallReplica {
+    const call = async (name: CallName, args: readonly unknown[], deadlineMs: number): Promise<unknown> => {
+      const request: ReplicaRequest = { name, args, minIndex: this.position().appliedIndex };
+      try {
+        const body = await this.options.call(member, REPLICA_CALL, encodeValue(request), deadlineMs);
+        const { value, setup, ...position } = decodeValue(body) as ReplicaResponse;
+        this.updatePosition({ ...this.known, ...position });
+        this.noteSetup(setup);
+        return value;
+      } catch (error) {
+        throw replicaCallError(error, this.options.group);
+      }
+    };
+    return call as CallReplica;
+  }
+
+  /** Every response of a replica reports its setup. An empty script asks for one until the partition has caught up with partition 0. */
+  private async learnSetup(deadlineMs: number): Promise<void> {
+    const { rulesVersion, hasLedgers } = this.setup;
+    if (hasLedgers && rulesVersion >= this.first().rulesVersion()) return;
+    const script = { queries: [], steps: [], withBalances: false };
+    await this.withReplica(deadlineMs, (call, attemptMs) => call('ask', [script], attemptMs));
+  }
+
+  private noteSetup({ rulesVersion, hasLedgers }: SetupProgress): void {
+    this.setup = {
+      rulesVersion: Math.max(rulesVersion, this.setup.rulesVersion),
+      hasLedgers: hasLedgers || this.setup.hasLedgers,
+    };
+  }
+
+  /** Reads that this node has served from its own replica count as well. */
+  private noteLocalPosition(): void {
+    const { lastOpen } = this;
+    if (!lastOpen) return;
+    const { replica, machine } = lastOpen;
+    const { appliedIndex } = replica;
+    if (appliedIndex > this.known.appliedIndex) {
+      this.known = { ...this.known, appliedIndex, nextOffset: machine.nextOffset };
+      this.noteSetup(setupOf(machine.reader));
+    }
+    if (lastOpen.isStopped) this.lastOpen = undefined;
+  }
+}

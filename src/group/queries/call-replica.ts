@@ -1,0 +1,63 @@
+/** Everything that a node can ask of a replica of a ledger partition, through PEER_CALLS.replica or directly. */
+import { type ArchivedRow } from '../../ledger/tables/row-archive';
+import { type FetchResult } from '../../projection/source';
+import { type Continuation } from '../../proof/consistency-proof';
+import { type SignedHead } from '../../proof/signed-head';
+import { type ProofKind, type TransferProof } from '../../proof/transfer-proof';
+import { type Script, type ScriptAnswers, type StateVersion } from './state-queries';
+
+export interface LogEnd {
+  readonly lastIndex: number;
+  readonly nextOffset: number;
+}
+
+/** A `number` identifies a session that an earlier call has begun. */
+export interface ReplicaInterface {
+  ask(script: Script): ScriptAnswers;
+
+  /** Answers the script now and after every batch, so that the caller can choose a state. */
+  record(script: Script): number;
+  /** Resolves to the recorded states, which include everything that was committed before the call. */
+  stopRecording(number: number, deadlineMs: number): Promise<readonly StateVersion[]>;
+  /** Returns the answers in one of the recorded states, and drops the recording. */
+  recorded(number: number, version: number): ScriptAnswers;
+  dropRecording(number: number): void;
+
+  head(): SignedHead;
+  checkpoint(): string;
+  prove(id: string, offset: number, kind: ProofKind): Promise<TransferProof>;
+  continuation(from: number, to: number): Promise<Continuation>;
+
+  /** Feeds the projection of another node. */
+  batches(fromIndex: number, maxBytes: number): Promise<FetchResult>;
+
+  /** Captures the state for a large dry run; see DryRunSource. */
+  beginCopy(): { number: number; hashSeed: number; archived: number; chain: Uint8Array };
+  /** Returns undefined after the last piece. */
+  copyPiece(number: number): Uint8Array | undefined;
+  archivedRows(number: number, ids: Uint32Array): Promise<readonly ArchivedRow[]>;
+  archivedRow(number: number, row: number): Uint32Array;
+  archivedExtras(number: number, row: number): Uint8Array;
+  endCopy(number: number): void;
+
+  /** See PreparedBackup. */
+  prepareBackup(): Promise<number>;
+  /** Keeps the backup from ending while the caller reads those of other partitions. */
+  keepBackup(number: number): void;
+  backupEnd(number: number, deadlineMs: number): Promise<LogEnd>;
+  /** Resolves to the first entries of the range. */
+  backupEntries(number: number, from: number, to: number): Promise<readonly Buffer[]>;
+  /** Resolves to the next piece of the backup that ends at `end`, or to undefined after the last one. */
+  backupPiece(number: number, end: LogEnd): Promise<Buffer | undefined>;
+  backupBytes(): number;
+  endBackup(number: number): void;
+}
+
+export type CallName = keyof ReplicaInterface;
+
+/** Calls one particular replica. Rejects with a NodeError. */
+export type CallReplica = <Name extends CallName>(
+  name: Name,
+  args: Parameters<ReplicaInterface[Name]>,
+  deadlineMs: number,
+) => Promise<Awaited<ReturnType<ReplicaInterface[Name]>>>;

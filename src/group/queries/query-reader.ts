@@ -1,0 +1,203 @@
+import { type Books, StoredChart } from '../../ledger/accounting/accounting-table';
+import { formatId, type TransferId } from '../../ledger/commands/identifiers';
+import { ResultCode } from '../../ledger/commands/result-codes';
+import { type InFlightCopy, originKey } from '../../ledger/in-flight-copy';
+import { type HeldAmount } from '../../ledger/in-flight-reader';
+import { type BalanceView, type InFlightView, type LedgerReader } from '../../ledger/reader';
+import {
+  CrossTransferTable,
+  type IncomingCrossTransfer,
+  type MultiPayerInfo,
+  type OpenCrossTransfer,
+} from '../../ledger/tables/cross-transfer-table';
+import { PARTITION_GUARANTEES_VERSION } from '../../ledger/tables/tables';
+import { type AnswerOf, type ArgumentsOf, type ChartData, type QueryName } from './state-queries';
+
+/** Where a QueryReader gets its answers. */
+export interface AnswerSource {
+  /**
+   * Returns the answer to a query. If it is not known yet, the source may note the query and return the placeholder, so
+   * that the caller goes on to its other queries. Without a placeholder it throws.
+   */
+  answer<Name extends QueryName>(
+    name: Name,
+    args: ArgumentsOf<Name>,
+    placeholder?: { readonly value: AnswerOf<Name> },
+  ): AnswerOf<Name>;
+  rulesVersion(): number;
+}
+
+const NOT_FOUND = { value: undefined };
+const NO = { value: false };
+const EMPTY_LIST = { value: [] };
+const NO_BOOKS = { value: { chart: undefined, periods: [] } };
+const NO_COUNTS = { value: { ledgers: 0, accounts: 0, transfers: 0, replayed: 0, transfersByResult: [] } };
+const NOTHING_IN_FLIGHT: { readonly value: InFlightCopy } = {
+  value: { open: [], incoming: [], finished: [], holds: new Map(), incomingHolds: new Map() },
+};
+const NO_TOTALS = { debitsPosted: 0n, creditsPosted: 0n, debitsPending: 0n, creditsPending: 0n };
+
+/** Reads the state of a ledger partition through queries. */
+export class QueryReader implements LedgerReader {
+  readonly inFlight: InFlightView;
+
+  /** @param first this node's state of partition 0, which has the metadata of the cluster and all ledgers */
+  constructor(
+    private readonly partition: number,
+    private readonly source: AnswerSource,
+    private readonly first: () => LedgerReader,
+  ) {
+    this.inFlight = new QueryInFlight(source);
+  }
+
+  get catalog(): LedgerReader['catalog'] {
+    return this.first().catalog;
+  }
+
+  get producers(): LedgerReader['producers'] {
+    return this.first().producers;
+  }
+
+  get nextOffset(): number {
+    return this.source.answer('nextOffset', [], { value: 0 });
+  }
+
+  ledger: LedgerReader['ledger'] = (code) => this.first().ledger(code);
+  ledgerByNumber: LedgerReader['ledgerByNumber'] = (number) => this.first().ledgerByNumber(number);
+  dedupAgeMs: LedgerReader['dedupAgeMs'] = () => this.first().dedupAgeMs();
+  hasPlacementKeys: LedgerReader['hasPlacementKeys'] = () => this.first().hasPlacementKeys();
+  replication: LedgerReader['replication'] = () => this.first().replication();
+  accessKeys: LedgerReader['accessKeys'] = () => this.first().accessKeys();
+  accessKey: LedgerReader['accessKey'] = (hash) => this.first().accessKey(hash);
+  accessPolicy: LedgerReader['accessPolicy'] = () => this.first().accessPolicy();
+  rulesVersion: LedgerReader['rulesVersion'] = () => this.source.rulesVersion();
+
+  account: LedgerReader['account'] = (name) => this.source.answer('account', [name], NOT_FOUND);
+  accountByHandle: LedgerReader['accountByHandle'] = (handle) =>
+    this.source.answer('accountByHandle', [handle], NOT_FOUND);
+  /** Has no placeholder, because an empty page would make the caller ask for a page of every later partition. */
+  accountsFrom: LedgerReader['accountsFrom'] = (handle, limit, code) =>
+    this.source.answer('accountsFrom', [handle, limit, code ?? null]);
+  transferById: LedgerReader['transferById'] = (id) => this.source.answer('transferById', [formatId(id)], NOT_FOUND);
+  transactionById: LedgerReader['transactionById'] = (id) =>
+    this.source.answer('transactionById', [formatId(id)], NOT_FOUND);
+  incomingTransfer: LedgerReader['incomingTransfer'] = (...args) =>
+    this.source.answer('incomingTransfer', args, NOT_FOUND);
+  hold: LedgerReader['hold'] = (number) => this.source.answer('hold', [number], NOT_FOUND);
+  nextExpiry: LedgerReader['nextExpiry'] = () => this.source.answer('nextExpiry', [], NOT_FOUND);
+  countExpiredHolds: LedgerReader['countExpiredHolds'] = (...args) =>
+    this.source.answer('countExpiredHolds', args, { value: 0 });
+  counts: LedgerReader['counts'] = () => this.source.answer('counts', [], NO_COUNTS);
+  crossTransfers: LedgerReader['crossTransfers'] = () => this.source.answer('crossTransfers', [], EMPTY_LIST);
+  crossTransfer: LedgerReader['crossTransfer'] = (start) => this.source.answer('crossTransfer', [start], NOT_FOUND);
+  crossTransferStarts: LedgerReader['crossTransferStarts'] = () =>
+    this.source.answer('crossTransferStarts', [], EMPTY_LIST);
+  oldestCrossTransfer: LedgerReader['oldestCrossTransfer'] = () =>
+    this.source.answer('oldestCrossTransfer', [], NOT_FOUND);
+  incomingTransfers: LedgerReader['incomingTransfers'] = () => this.source.answer('incomingTransfers', [], EMPTY_LIST);
+  inFlightCopy: LedgerReader['inFlightCopy'] = () => this.source.answer('inFlight', [], NOTHING_IN_FLIGHT);
+
+  balance(handle: number): BalanceView | undefined {
+    const value = { handle, posted: 0n, available: undefined, version: 0, ...NO_TOTALS };
+    return this.source.answer('balance', [handle], { value });
+  }
+
+  ledgers(): ReturnType<LedgerReader['ledgers']> {
+    return this.partition === 0 ? this.first().ledgers() : this.source.answer('ledgers', [], EMPTY_LIST);
+  }
+
+  books(code: string): Books {
+    if (this.partition === 0) return this.first().books(code);
+    const { chart, periods } = this.source.answer('books', [code], NO_BOOKS);
+    return { chart: chartOf(chart), periods: periods.map((period) => ({ ...period, chart: chartOf(period.chart) })) };
+  }
+}
+
+function chartOf(data: ChartData | undefined): StoredChart | undefined {
+  return data && new StoredChart(data, data.revision, data.limitRows);
+}
+
+/**
+ * The transfers in flight change with every batch, so queries about single ones would be outdated by the time they are
+ * answered. One query copies all of them instead.
+ */
+class QueryInFlight implements InFlightView {
+  private indexed: { readonly copy: InFlightCopy; readonly table: CrossTransferTable } | undefined;
+
+  constructor(private readonly source: AnswerSource) {}
+
+  get supportsClaims(): boolean {
+    return this.source.rulesVersion() >= PARTITION_GUARANTEES_VERSION;
+  }
+
+  get dependencies(): ReadonlyMap<number, number> {
+    return this.source.answer('dependencies', [], { value: new Map() });
+  }
+
+  isUsed(id: TransferId, isTransaction: boolean): boolean {
+    return this.source.answer('isUsed', [formatId(id), isTransaction], NO);
+  }
+
+  isInFlight(id: TransferId, isTransaction: boolean): boolean {
+    return this.source.answer('isInFlight', [formatId(id), isTransaction], NO);
+  }
+
+  stateAt(start: number): ReturnType<InFlightView['stateAt']> {
+    return this.source.answer('stateAt', [start], NOT_FOUND);
+  }
+
+  outgoing(handle: number): Iterable<OpenCrossTransfer> {
+    return this.table.outgoingHolds.of(handle).keys();
+  }
+
+  incoming(handle: number): Iterable<IncomingCrossTransfer> {
+    return this.table.incomingReservations.of(handle).keys();
+  }
+
+  open(): Iterable<OpenCrossTransfer> {
+    return this.copy.open;
+  }
+
+  openAt(start: number): OpenCrossTransfer | undefined {
+    return this.table.openAt(start);
+  }
+
+  incomingAt(from: number, start: number): IncomingCrossTransfer | undefined {
+    return this.table.incomingAt(from, start);
+  }
+
+  hasSettled(from: number, start: number): boolean {
+    const status = this.incomingAt(from, start)?.status;
+    return status === undefined ? this.table.isFinished(from, start) : status !== 'held';
+  }
+
+  hasCommitted({ id, digest }: MultiPayerInfo): boolean {
+    const proposal = this.openAt(this.table.proposals.firstOf(id) ?? -1);
+    return proposal?.decision?.result === ResultCode.OK && proposal.multiPayer?.digest.equals(digest) === true;
+  }
+
+  hold(number: number): HeldAmount {
+    const held = this.copy.holds.get(number);
+    if (!held) throw new Error(`No transfer in flight refers to the hold ${number}.`);
+    return held;
+  }
+
+  incomingHold(from: number, start: number): HeldAmount | undefined {
+    return this.copy.incomingHolds.get(originKey(from, start));
+  }
+
+  private get copy(): InFlightCopy {
+    return this.source.answer('inFlight', [], NOTHING_IN_FLIGHT);
+  }
+
+  private get table(): CrossTransferTable {
+    const { copy } = this;
+    if (this.indexed?.copy === copy) return this.indexed.table;
+    const table = new CrossTransferTable((id) => id.reduce((hash, word) => hash ^ word, 0));
+    for (const [from, before] of copy.finished) table.finishBefore(from, before);
+    for (const transfer of copy.open) table.putOpen(transfer);
+    for (const transfer of copy.incoming) table.putIncoming(transfer);
+    this.indexed = { copy, table };
+    return table;
+  }
+}

@@ -1,0 +1,262 @@
+import { NodeError } from '../../errors/node-error';
+import { type ArchivedRow } from '../../ledger/tables/row-archive';
+import { type FetchResult } from '../../projection/source';
+import { type Continuation } from '../../proof/consistency-proof';
+import { type SignedHead } from '../../proof/signed-head';
+import { type ProofKind, type TransferProof } from '../../proof/transfer-proof';
+import { type Replica } from '../../raft/replica/replica';
+import { type DryRunSource, piecesOf } from '../dry-run/dry-run-source';
+import { type GroupEnvironment } from '../group-environment';
+import { type TransferProofs } from '../integrity/transfer-proofs';
+import { type LedgerMachine } from '../ledger-machine';
+import { type ProjectionFeed } from '../projection-feed';
+import { type ReadBarrier } from '../read-barrier';
+import { type GroupBackup, type PreparedBackup } from '../storage/group-backup';
+import { type CallName, type CallReplica, type LogEnd, type ReplicaInterface } from './call-replica';
+import { Sessions } from './sessions';
+import { runScript, type Script, type ScriptAnswers, type StateVersion } from './state-queries';
+
+interface CalledGroup {
+  readonly machine: LedgerMachine;
+  readonly replica: Pick<Replica, 'appliedIndex' | 'logMicros'>;
+  readonly barrier: Pick<ReadBarrier, 'wait'>;
+  readonly projectionFeed: Pick<ProjectionFeed, 'fetch'>;
+  readonly proofs: TransferProofs | undefined;
+  readonly backup: Pick<GroupBackup, 'prepare' | 'logBytes'>;
+}
+
+/** The answers to one script in every state since the recording began. */
+interface Recording {
+  readonly script: Script;
+  readonly versions: ScriptAnswers[];
+  isStopped: boolean;
+}
+
+interface StateCopy {
+  readonly source: DryRunSource;
+  readonly pieces: Iterator<Uint8Array, void>;
+}
+
+interface OutgoingBackup {
+  readonly prepared: PreparedBackup;
+  pieces?: AsyncIterator<Buffer, void>;
+}
+
+const MAX_RECORDINGS = 256;
+const RECORDING_IDLE_MS = 5_000;
+/** Bounds the work and the memory that one recording takes: the number of its queries times the number of states. */
+const MAX_RECORDED_ANSWERS = 500_000;
+const MAX_RECORDED_VERSIONS = 2_000;
+const MAX_COPIES = 4;
+/** Longer than a dry run may last. */
+const COPY_IDLE_MS = 11 * 60_000;
+const BACKUP_IDLE_MS = 60_000;
+const BACKUP_PIECE_BYTES = 1 << 20;
+/** The response must fit into a frame, and the outcomes of small records are larger than their batch. */
+const MAX_FETCHED_BYTES = 4 << 20;
+
+/** The private members use `#`, so that a peer cannot call them by name. */
+export class ReplicaCalls implements ReplicaInterface {
+  readonly #options: CalledGroup;
+  readonly #backups: Sessions<OutgoingBackup>;
+  readonly #recordings: Sessions<Recording>;
+  readonly #copies: Sessions<StateCopy>;
+
+  constructor(options: CalledGroup, { after, clock }: GroupEnvironment) {
+    const shared = { after, firstNumber: (): number => clock.wallMicros() };
+    this.#options = options;
+    this.#recordings = new Sessions({
+      name: 'reads across partitions',
+      limit: MAX_RECORDINGS,
+      idleMs: RECORDING_IDLE_MS,
+      ...shared,
+    });
+    this.#backups = new Sessions({
+      name: 'backups',
+      limit: 1,
+      idleMs: BACKUP_IDLE_MS,
+      // Closing only releases a file that was read.
+      onEnd: ({ prepared }) => void Promise.allSettled([prepared.close()]),
+      ...shared,
+    });
+    this.#copies = new Sessions({
+      name: 'large dry runs',
+      limit: MAX_COPIES,
+      idleMs: COPY_IDLE_MS,
+      onEnd: ({ source }) => source.close(),
+      ...shared,
+    });
+  }
+
+  ask(script: Script): ScriptAnswers {
+    const { machine, replica } = this.#options;
+    const time = script.steps.length === 0 ? 0 : replica.logMicros();
+    return runScript(machine, script, { appliedIndex: replica.appliedIndex, time });
+  }
+
+  record(script: Script): number {
+    return this.#recordings.begin(() => ({ script, versions: [this.ask(script)], isStopped: false }));
+  }
+
+  async stopRecording(number: number, deadlineMs: number): Promise<readonly StateVersion[]> {
+    await this.#options.barrier.wait({ level: 'LINEARIZABLE' }, deadlineMs);
+    const recording = this.#recordings.use(number);
+    recording.isStopped = true;
+    return recording.versions.map(({ appliedIndex, nextOffset, dependencies }) => ({
+      appliedIndex,
+      nextOffset,
+      dependencies,
+    }));
+  }
+
+  recorded(number: number, version: number): ScriptAnswers {
+    const answers = this.#recordings.use(number).versions[version];
+    if (!answers) throw new Error(`The recording has no version ${version}.`);
+    this.#recordings.end(number);
+    return answers;
+  }
+
+  dropRecording(number: number): void {
+    this.#recordings.end(number);
+  }
+
+  head(): SignedHead {
+    return this.#proofs().head();
+  }
+
+  checkpoint(): string {
+    return this.#proofs().checkpoint();
+  }
+
+  prove(id: string, offset: number, kind: ProofKind): Promise<TransferProof> {
+    return this.#proofs().prove(id, offset, kind);
+  }
+
+  continuation(from: number, to: number): Promise<Continuation> {
+    return this.#proofs().continuation(from, to);
+  }
+
+  async batches(fromIndex: number, maxBytes: number): Promise<FetchResult> {
+    const fetched = await this.#options.projectionFeed.fetch(fromIndex, maxBytes);
+    let bytes = 0;
+    const batches = fetched.batches.filter(
+      ({ batch, outcomes }, i) => (bytes += batch.length + outcomes.length) <= MAX_FETCHED_BYTES || i === 0,
+    );
+    return { ...fetched, batches };
+  }
+
+  beginCopy(): ReturnType<ReplicaInterface['beginCopy']> {
+    const number = this.#copies.begin(() => {
+      const source = this.#options.machine.dryRunSource();
+      return { source, pieces: piecesOf(source.frames) };
+    });
+    const { hashSeed, archived, chain } = this.#copies.use(number).source;
+    return { number, hashSeed, archived, chain };
+  }
+
+  copyPiece(number: number): Uint8Array | undefined {
+    return this.#copies.use(number).pieces.next().value ?? undefined;
+  }
+
+  archivedRows(number: number, ids: Uint32Array): Promise<readonly ArchivedRow[]> {
+    return this.#copies.use(number).source.lookUp(ids);
+  }
+
+  archivedRow(number: number, row: number): Uint32Array {
+    return this.#copies.use(number).source.readRow(row);
+  }
+
+  archivedExtras(number: number, row: number): Uint8Array {
+    return this.#copies.use(number).source.readExtras(row);
+  }
+
+  endCopy(number: number): void {
+    this.#copies.end(number);
+  }
+
+  async prepareBackup(): Promise<number> {
+    const prepared = await this.#options.backup.prepare();
+    return this.#backups.begin(() => ({ prepared }));
+  }
+
+  keepBackup(number: number): void {
+    this.#backups.use(number);
+  }
+
+  backupEnd(number: number, deadlineMs: number): Promise<LogEnd> {
+    return this.#backups.use(number).prepared.end(deadlineMs);
+  }
+
+  async backupEntries(number: number, from: number, to: number): Promise<readonly Buffer[]> {
+    for await (const batches of this.#backups.use(number).prepared.entries(from, to)) return batches;
+    return [];
+  }
+
+  async backupPiece(number: number, end: LogEnd): Promise<Buffer | undefined> {
+    const backup = this.#backups.use(number);
+    backup.pieces ??= inSmallPieces(backup.prepared.run(end).bytes);
+    return (await backup.pieces.next()).value ?? undefined;
+  }
+
+  backupBytes(): number {
+    return this.#options.backup.logBytes;
+  }
+
+  endBackup(number: number): void {
+    this.#backups.end(number);
+  }
+
+  /** Must be called after each applied entry, before the next one is applied. */
+  onApplied(): void {
+    if (this.#recordings.size === 0) return;
+    for (const [number, { script, versions, isStopped }] of this.#recordings.values()) {
+      if (isStopped) continue;
+      const answers = versions.length * (versions[0]?.answers.size ?? 0);
+      const isTooLong = versions.length >= MAX_RECORDED_VERSIONS || answers > MAX_RECORDED_ANSWERS;
+      // A snapshot has skipped states, one of which the caller may need.
+      const hasGap = versions.at(-1)?.appliedIndex !== this.#options.replica.appliedIndex - 1;
+      if (isTooLong || hasGap) this.#recordings.end(number);
+      else versions.push(this.ask(script));
+    }
+  }
+
+  /** Must be called when the replica stops. */
+  endSessions(): void {
+    this.#recordings.endAll();
+    this.#copies.endAll();
+    this.#backups.endAll();
+  }
+
+  #proofs(): TransferProofs {
+    if (this.#options.proofs) return this.#options.proofs;
+    throw new NodeError('NO_NODE_KEY', 'This node has no key to sign with.');
+  }
+}
+
+/** Merges and splits the parts of a backup into pieces of BACKUP_PIECE_BYTES, except for the last one. */
+async function* inSmallPieces(parts: AsyncIterable<Buffer>): AsyncGenerator<Buffer, void> {
+  let waiting: Buffer[] = [];
+  let bytes = 0;
+  for await (const part of parts) {
+    waiting.push(part);
+    bytes += part.length;
+    if (bytes < BACKUP_PIECE_BYTES) continue;
+    let rest = Buffer.concat(waiting);
+    for (; rest.length >= BACKUP_PIECE_BYTES; rest = rest.subarray(BACKUP_PIECE_BYTES))
+      yield rest.subarray(0, BACKUP_PIECE_BYTES);
+    [waiting, bytes] = [[rest], rest.length];
+  }
+  if (bytes > 0) yield Buffer.concat(waiting);
+}
+
+export function isCallName(name: unknown): name is CallName {
+  const isInternal = name === 'constructor' || name === 'onApplied' || name === 'endSessions';
+  return typeof name === 'string' && !isInternal && Object.hasOwn(ReplicaCalls.prototype, name);
+}
+
+/** Calls a replica on this node. */
+export function callDirectly(calls: ReplicaCalls): CallReplica {
+  const call = async (name: CallName, args: readonly unknown[]): Promise<unknown> =>
+    (calls[name] as (...args: readonly unknown[]) => unknown).apply(calls, [...args]);
+  return call as CallReplica;
+}

@@ -1,0 +1,153 @@
+/**
+ * The questions that a node can ask a replica about the state of a ledger partition. A query is a JSON array of a name
+ * and arguments, and this text is also the key of its answer. All queries of a script are answered from one state.
+ */
+import { type StoredChart } from '../../ledger/accounting/accounting-table';
+import { normaliseId, type TransferId } from '../../ledger/commands/identifiers';
+import { type InFlightCopy } from '../../ledger/in-flight-copy';
+import { type AccountView, type BalanceView, type LedgerReader } from '../../ledger/reader';
+
+const QUERIES = {
+  account: (reader, name: string) => reader.account(name),
+  accountByHandle: (reader, handle: number) => reader.accountByHandle(handle),
+  accountsFrom: (reader, handle: number, limit: number, code: string | null) =>
+    reader.accountsFrom(handle, limit, code ?? undefined),
+  balance: (reader, handle: number) => reader.balance(handle),
+  transferById: (reader, id: string) => reader.transferById(idOf(id)),
+  transactionById: (reader, id: string) => reader.transactionById(idOf(id)),
+  incomingTransfer: (reader, from: number, start: number, id: string) => reader.incomingTransfer(from, start, id),
+  hold: (reader, number: number) => reader.hold(number),
+  isUsed: (reader, id: string, isTransaction: boolean) => reader.inFlight.isUsed(idOf(id), isTransaction),
+  isInFlight: (reader, id: string, isTransaction: boolean) => reader.inFlight.isInFlight(idOf(id), isTransaction),
+  stateAt: (reader, start: number) => reader.inFlight.stateAt(start),
+  dependencies: (reader): ReadonlyMap<number, number> => new Map(reader.inFlight.dependencies),
+  nextOffset: (reader) => reader.nextOffset,
+  counts: (reader) => reader.counts(),
+  nextExpiry: (reader) => reader.nextExpiry(),
+  countExpiredHolds: (reader, time: number, limit: number) => reader.countExpiredHolds(time, limit),
+  crossTransfers: (reader) => reader.crossTransfers(),
+  crossTransfer: (reader, start: number) => reader.crossTransfer(start),
+  crossTransferStarts: (reader) => reader.crossTransferStarts(),
+  oldestCrossTransfer: (reader) => reader.oldestCrossTransfer(),
+  incomingTransfers: (reader) => reader.incomingTransfers(),
+  ledgers: (reader) => reader.ledgers(),
+  books: (reader, code: string) => {
+    const { chart, periods } = reader.books(code);
+    return {
+      chart: chart && chartData(chart),
+      periods: periods.map((period) => ({ ...period, chart: period.chart && chartData(period.chart) })),
+    };
+  },
+} satisfies Record<string, (reader: LedgerReader, ...args: never[]) => unknown>;
+
+type Queries = typeof QUERIES & {
+  /** Is answered last, because it includes the incoming holds of the accounts whose balances were asked for. */
+  readonly inFlight: (reader: LedgerReader) => InFlightCopy;
+};
+export type QueryName = keyof Queries;
+export type ArgumentsOf<Name extends QueryName> = Queries[Name] extends (
+  reader: LedgerReader,
+  ...args: infer Args
+) => unknown
+  ? Args
+  : never;
+export type AnswerOf<Name extends QueryName> = ReturnType<Queries[Name]>;
+export type ChartData = Pick<StoredChart, 'strict' | 'entries' | 'revision' | 'limitRows'>;
+
+export type Answers = ReadonlyMap<string, unknown>;
+
+/** Queries, and optionally a dry run with further queries after each of its chunks. */
+export interface Script {
+  readonly queries: readonly string[];
+  readonly steps: readonly { readonly chunk: Buffer; readonly queries: readonly string[] }[];
+  /** Whether the answers include the balance of every account in them, which saves a round trip. */
+  readonly withBalances: boolean;
+}
+
+export interface ScriptAnswers extends StateVersion {
+  readonly answers: Answers;
+  readonly steps: readonly { readonly outcomes: Buffer; readonly answers: Answers }[];
+}
+
+/** Identifies a state of a partition, and the records of other partitions that it depends on. */
+export interface StateVersion {
+  readonly appliedIndex: number;
+  readonly nextOffset: number;
+  readonly dependencies: ReadonlyMap<number, number>;
+}
+
+/**
+ * The records of a scripted dry run get offsets from here on, which no log reaches. Later steps refer to earlier ones by
+ * offset, so the offsets must not change when the script is run again on a newer state.
+ */
+const DRY_RUN_BASE_OFFSET = 2 ** 46;
+const IN_FLIGHT_QUERY = queryOf('inFlight');
+
+export function queryOf<Name extends QueryName>(name: Name, ...args: ArgumentsOf<Name>): string {
+  return JSON.stringify([name, ...args]);
+}
+
+interface QueriedMachine {
+  readonly reader: LedgerReader;
+  runDryRun<T>(time: number, work: (apply: (chunk: Buffer) => Buffer) => T, firstOffset: number): T;
+}
+
+/** @param time the time of the dry run's records */
+export function runScript(
+  machine: QueriedMachine,
+  { queries, steps, withBalances }: Script,
+  { appliedIndex, time }: { readonly appliedIndex: number; readonly time: number },
+): ScriptAnswers {
+  const { reader } = machine;
+  const runSteps = (apply: (chunk: Buffer) => Buffer): ScriptAnswers['steps'] =>
+    steps.map((step) => ({
+      outcomes: Buffer.from(apply(step.chunk)),
+      answers: answerAll(reader, step.queries, withBalances),
+    }));
+  return {
+    appliedIndex,
+    nextOffset: reader.nextOffset,
+    dependencies: QUERIES.dependencies(reader),
+    answers: answerAll(reader, queries, withBalances),
+    steps: steps.length === 0 ? [] : machine.runDryRun(time, runSteps, DRY_RUN_BASE_OFFSET),
+  };
+}
+
+function answerAll(reader: LedgerReader, queries: readonly string[], withBalances: boolean): Answers {
+  const answers = new Map<string, unknown>();
+  const handles = new Set<number>();
+  const addBalance = (handle: number, balance: BalanceView | undefined): void => {
+    answers.set(queryOf('balance', handle), balance);
+    handles.add(handle);
+  };
+  for (const query of queries) {
+    if (query === IN_FLIGHT_QUERY) continue;
+    const [name, ...args] = JSON.parse(query) as [keyof typeof QUERIES, ...unknown[]];
+    if (!Object.hasOwn(QUERIES, name)) throw new Error(`A peer sent the unknown query ${query}.`);
+    const answer = (QUERIES[name] as (reader: LedgerReader, ...args: unknown[]) => unknown)(reader, ...args);
+    answers.set(query, answer);
+    if (name === 'balance') handles.add(args[0] as number);
+    if (!withBalances || answer === undefined) continue;
+    if (name === 'account') answers.set(queryOf('accountByHandle', (answer as AccountView).handle), answer);
+    for (const { handle } of accountsIn(name, args, answer)) addBalance(handle, reader.balance(handle));
+  }
+  if (queries.includes(IN_FLIGHT_QUERY)) answers.set(IN_FLIGHT_QUERY, reader.inFlightCopy(handles));
+  return answers;
+}
+
+/** Leaves out the accounts of a full page, because a filtered list needs the balances of only a few of them. */
+function accountsIn(name: QueryName, args: readonly unknown[], answer: unknown): readonly AccountView[] {
+  if (name === 'account' || name === 'accountByHandle') return [answer as AccountView];
+  const page = name === 'accountsFrom' ? (answer as readonly AccountView[]) : [];
+  return page.length === args[1] ? [] : page;
+}
+
+function chartData({ strict, entries, revision, limitRows }: StoredChart): ChartData {
+  return { strict, entries, revision, limitRows };
+}
+
+function idOf(text: string): TransferId {
+  const id = normaliseId(text);
+  if (id === undefined) throw new Error(`A peer asked about the invalid id ${JSON.stringify(text)}.`);
+  return id;
+}

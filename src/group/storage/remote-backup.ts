@@ -1,0 +1,40 @@
+import { NodeError } from '../../errors/node-error';
+import { type CallReplica, type LogEnd } from '../queries/call-replica';
+import { type PreparedBackup } from './group-backup';
+
+const CALL_TIMEOUT_MS = 30_000;
+const KEEP_INTERVAL_MS = 15_000;
+
+/** Prepares the backup of a ledger partition on another node. Rejects with a NodeError. */
+export async function prepareRemoteBackup(call: CallReplica, deadlineMs: number): Promise<PreparedBackup> {
+  const expectedBytes = await call('backupBytes', [], deadlineMs);
+  const number = await call('prepareBackup', [], deadlineMs);
+  const tell = (name: 'keepBackup' | 'endBackup'): Promise<void> =>
+    call(name, [number], CALL_TIMEOUT_MS).catch((error: unknown) => {
+      // The replica ends a backup that it does not hear of, and the next read of it then fails.
+      if (!(error instanceof NodeError)) throw error;
+    });
+  const keeping = setInterval(() => void tell('keepBackup'), KEEP_INTERVAL_MS).unref();
+  const close = (): Promise<void> => {
+    clearInterval(keeping);
+    return tell('endBackup');
+  };
+  async function* entries(from: number, to: number): AsyncGenerator<readonly Buffer[]> {
+    for (let next = from; next <= to;) {
+      const batches = await call('backupEntries', [number, next, to], CALL_TIMEOUT_MS);
+      yield batches;
+      next += batches.length;
+    }
+  }
+  async function* bytes({ lastIndex, nextOffset }: LogEnd): AsyncGenerator<Buffer> {
+    const nextPiece = (): Promise<Buffer | undefined> =>
+      call('backupPiece', [number, { lastIndex, nextOffset }], CALL_TIMEOUT_MS);
+    for (let piece = await nextPiece(); piece; piece = await nextPiece()) yield piece;
+  }
+  return {
+    end: (timeoutMs) => call('backupEnd', [number, timeoutMs], timeoutMs),
+    entries,
+    run: (end) => ({ expectedBytes, bytes: bytes(end), close }),
+    close,
+  };
+}

@@ -1,0 +1,41 @@
+import { type HeldAmount, type InFlightReader } from './in-flight-reader';
+import { type IncomingCrossTransfer, type OpenCrossTransfer } from './tables/cross-transfer-table';
+import { type Tables } from './tables/tables';
+
+/** The cross-partition transfers in flight of one partition, as plain data that can be sent to another node. */
+export interface InFlightCopy {
+  readonly open: readonly OpenCrossTransfer[];
+  readonly incoming: readonly IncomingCrossTransfer[];
+  /** For each partition, the offset before which its transfers have finished. */
+  readonly finished: readonly (readonly [partition: number, before: number])[];
+  /** The holds that open transfers refer to, by number. */
+  readonly holds: ReadonlyMap<number, HeldAmount>;
+  /** The pending holds of incoming transfers, by `originKey`. */
+  readonly incomingHolds: ReadonlyMap<string, HeldAmount>;
+}
+
+export function originKey(from: number, start: number): string {
+  return `${from} ${start}`;
+}
+
+/** @param handles the accounts whose incoming holds are copied. All others are left out, because holds can be many */
+export function copyInFlight(
+  { crossTransfers }: Tables,
+  reader: Pick<InFlightReader, 'hold'>,
+  handles: ReadonlySet<number>,
+): InFlightCopy {
+  const open = [...crossTransfers.open()];
+  const incomingHolds = new Map<string, HeldAmount>();
+  for (const { hold, isPayerSide, partition, start } of crossTransfers.pendingHolds()) {
+    const held = isPayerSide ? undefined : reader.hold(hold);
+    if (held && (handles.has(held.debit) || handles.has(held.credit)))
+      incomingHolds.set(originKey(partition, start), held);
+  }
+  return {
+    open,
+    incoming: [...crossTransfers.incoming()],
+    finished: [...crossTransfers.finished()],
+    holds: new Map(open.filter(({ hold }) => hold !== 0).map(({ hold }) => [hold, reader.hold(hold)])),
+    incomingHolds,
+  };
+}

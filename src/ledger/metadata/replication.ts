@@ -1,0 +1,36 @@
+/** How many nodes hold each partition of the ledger. Only partition 0 stores this, and it is always on all nodes. */
+import { type SetReplicationCommand } from '../commands/commands';
+import { type ApplyContext } from '../rules/apply-context';
+import { noteKey, NoteKind } from '../tables/note-table';
+import { type Tables } from '../tables/tables';
+import { MetadataResult } from './metadata-result';
+
+/** More replicas would make writes slower without surviving many more failures. */
+export const REPLICAS = 3;
+export const ON_ALL_NODES = 0;
+
+export interface Replication {
+  /** REPLICAS or ON_ALL_NODES. */
+  readonly replicas: number;
+  /**
+   * Whether the setting is older than the first ledger. Then partition 0 has no accounts, and every id was claimed before
+   * it was used. This never changes afterwards.
+   */
+  readonly isFromStart: boolean;
+}
+
+/** Returns undefined if every node has always had every partition. */
+export function replicationOf({ notes }: Tables): Replication | undefined {
+  const value = notes.find(NoteKind.REPLICATION, noteKey(0));
+  return value && { replicas: value.readUInt8(0), isFromStart: value.readUInt8(1) === 1 };
+}
+
+export function setReplication({ replicas }: SetReplicationCommand, tables: Tables, context: ApplyContext): void {
+  if (replicas !== REPLICAS && replicas !== ON_ALL_NODES) return context.writeResult(MetadataResult.MALFORMED);
+  const before = replicationOf(tables);
+  if (replicas !== (before?.replicas ?? ON_ALL_NODES)) {
+    const isFromStart = before?.isFromStart ?? tables.ledgers.count === 0;
+    tables.notes.add(NoteKind.REPLICATION, noteKey(0), Uint8Array.of(replicas, isFromStart ? 1 : 0));
+  }
+  context.writeResult(MetadataResult.OK);
+}

@@ -1,0 +1,80 @@
+import type { GroupRuntime } from '../../group/group-runtime';
+import type { RemoteGroupOptions } from '../../group/peers/remote-group';
+import { RemotePartition } from '../../group/peers/remote-partition';
+import type { LedgerReader } from '../../ledger/reader';
+import type { NodeId } from '../../raft/core';
+
+interface HeldPartitionsOptions {
+  /** Number of partitions of the ledger. */
+  readonly count: number;
+  readonly self: NodeId;
+  /** Returns this node's state of group 0. */
+  readonly first: () => LedgerReader;
+  /** Undefined if the group is not open on this node. */
+  readonly open: (partition: number) => GroupRuntime | undefined;
+  readonly remoteOptions: (partition: number) => RemoteGroupOptions;
+}
+
+/**
+ * Decides whether this node serves a ledger partition from its own replica or from other nodes. Having a replica is not
+ * enough: a new one starts empty, and one that is moving away no longer gets the log.
+ */
+export class HeldPartitions {
+  /** False while every node has every partition. A partition that is not open is then simply not ready. */
+  private mayLackSome = false;
+  private assigned: readonly boolean[] = [];
+  private readonly remotes: RemotePartition[] = [];
+  /** The replicas whose own configuration has listed this node. */
+  private readonly joined = new WeakSet<GroupRuntime>();
+
+  constructor(private readonly options: HeldPartitionsOptions) {}
+
+  get areAllHeld(): boolean {
+    if (!this.mayLackSome) return true;
+    for (let partition = 1; partition < this.options.count; partition++) if (this.elsewhere(partition)) return false;
+    return true;
+  }
+
+  /** Returns the port to other nodes if this node does not serve the partition itself. */
+  elsewhere(partition: number): RemotePartition | undefined {
+    const mayBeElsewhere = this.mayLackSome && partition > 0 && partition < this.options.count;
+    return mayBeElsewhere && !this.serving(partition) ? this.remote(partition) : undefined;
+  }
+
+  onOpen(group: GroupRuntime): void {
+    if (group.id < this.options.count) this.remote(group.id).onOpen(group);
+  }
+
+  /** Called when the catalog has changed, and every second. */
+  step(): void {
+    const { count, self, first } = this.options;
+    const reader = first();
+    this.mayLackSome = count > 1 && reader.replication() !== undefined;
+    if (!this.mayLackSome) return;
+    this.assigned = Array.from({ length: count }, (_, group) => !!reader.catalog.group(group)?.members.includes(self));
+    for (let partition = 1; partition < count; partition++) void this.elsewhere(partition)?.refresh();
+  }
+
+  /** Wakes all readers that are waiting for a record. */
+  wake(): void {
+    this.remotes.forEach((remote) => remote.notify());
+  }
+
+  private serving(partition: number): GroupRuntime | undefined {
+    const { self, open } = this.options;
+    const group = this.assigned[partition] === true ? open(partition) : undefined;
+    if (!group || group.replica.appliedIndex < this.remote(partition).reportedIndex) return undefined;
+    if (this.joined.has(group)) return group;
+    if (!group.replica.status().configuration.servers.some(({ id }) => id === self)) return undefined;
+    this.joined.add(group);
+    return group;
+  }
+
+  private remote(partition: number): RemotePartition {
+    const { remoteOptions, first } = this.options;
+    return (this.remotes[partition] ??= new RemotePartition(
+      { ...remoteOptions(partition), local: () => this.serving(partition) },
+      first,
+    ));
+  }
+}

@@ -1,0 +1,140 @@
+import { type GroupPort } from '../../group/node-port';
+import { type AnswerSource, QueryReader } from '../../group/queries/query-reader';
+import { type CallReplica } from '../../group/queries/call-replica';
+import {
+  type AnswerOf,
+  type ArgumentsOf,
+  type QueryName,
+  queryOf,
+  type Script,
+  type ScriptAnswers,
+} from '../../group/queries/state-queries';
+import { OUTCOME_ROW_BYTES } from '../../ledger/commands/outcome-row';
+import { type AccountView, type LedgerReader } from '../../ledger/reader';
+import { countRecords } from '../../log/chunk';
+import { type RecentAccounts } from './recent-accounts';
+
+interface QueriedPartitionOptions {
+  readonly partition: number;
+  readonly port: () => GroupPort;
+  readonly first: () => LedgerReader;
+  /** Given for a lookup, which accepts outdated accounts. Without it, all answers come from one state. */
+  readonly recent?: RecentAccounts | undefined;
+}
+
+interface Step {
+  readonly chunk: Buffer;
+  readonly queries: Set<string>;
+  /** Undefined unless the last script had the same chunks up to this one. */
+  readonly known: ScriptAnswers['steps'][number] | undefined;
+}
+
+/** Ends an attempt that cannot go on without an answer. */
+export class MissingAnswer extends Error {}
+
+/**
+ * One partition, as one synchronous read sees it. The read is attempted repeatedly. An attempt that asks something new
+ * gets a placeholder and is discarded, and the next one has the answers.
+ */
+export class QueriedPartition implements AnswerSource {
+  readonly partition: number;
+  readonly reader: LedgerReader;
+  /** Whether the current attempt has lacked an answer. */
+  isIncomplete = false;
+  /** Undefined until a replica has answered. */
+  known: ScriptAnswers | undefined;
+  private knownChunks: readonly Buffer[] = [];
+  /** The queries of all attempts. Each script repeats them, so that their answers come from one state. */
+  private readonly queries = new Set<string>();
+  /** Full pages of accounts. They are not asked for again, because accounts are never removed. */
+  private readonly pages = new Map<string, unknown>();
+  /** The dry run of the current attempt. */
+  private steps: Step[] = [];
+  private isInDryRun = false;
+
+  constructor(private readonly options: QueriedPartitionOptions) {
+    this.partition = options.partition;
+    this.reader = new QueryReader(options.partition, this, options.first);
+  }
+
+  get hasDryRun(): boolean {
+    return this.steps.length > 0;
+  }
+
+  get script(): Script {
+    return {
+      queries: [...this.queries],
+      steps: this.steps.map(({ chunk, queries }) => ({ chunk, queries: [...queries] })),
+      withBalances: this.options.recent === undefined,
+    };
+  }
+
+  beginAttempt(): void {
+    this.isIncomplete = false;
+    this.steps = [];
+  }
+
+  rulesVersion(): number {
+    return this.options.port().reader.rulesVersion();
+  }
+
+  answer<Name extends QueryName>(
+    name: Name,
+    args: ArgumentsOf<Name>,
+    placeholder?: { readonly value: AnswerOf<Name> },
+  ): AnswerOf<Name> {
+    const { recent, partition } = this.options;
+    const isAccount = name === 'account' || name === 'accountByHandle';
+    const account = isAccount ? recent?.find(partition, args[0] as string | number) : undefined;
+    if (account) return account as AnswerOf<Name>;
+    const query = queryOf(name, ...args);
+    if (this.pages.has(query)) return this.pages.get(query) as AnswerOf<Name>;
+    const step = this.isInDryRun ? this.steps.at(-1) : undefined;
+    (step?.queries ?? this.queries).add(query);
+    const answers = step ? step.known?.answers : this.known?.answers;
+    if (answers?.has(query) !== true) {
+      this.isIncomplete = true;
+      if (!placeholder) throw new MissingAnswer();
+      return placeholder.value;
+    }
+    const answer = answers.get(query);
+    if (isAccount && answer !== undefined) recent?.add(partition, answer as AccountView);
+    if (name === 'accountsFrom' && !step && (answer as readonly unknown[]).length === args[1]) {
+      this.pages.set(query, answer);
+      this.queries.delete(query);
+    }
+    return answer as AnswerOf<Name>;
+  }
+
+  /** See GroupPort.runDryRun. A chunk that the replica has not applied yet gets empty outcomes. */
+  runDryRun<T>(work: (apply: (chunk: Buffer) => Buffer) => T): T {
+    const apply = (chunk: Buffer): Buffer => {
+      const at = this.steps.length;
+      const isKnown = (at === 0 || this.steps[at - 1]?.known) && this.knownChunks[at]?.equals(chunk);
+      const known = isKnown ? this.known?.steps[at] : undefined;
+      this.steps.push({ chunk, known, queries: new Set() });
+      if (known) return Buffer.from(known.outcomes);
+      this.isIncomplete = true;
+      return Buffer.alloc(countRecords(chunk) * OUTCOME_ROW_BYTES);
+    };
+    this.isInDryRun = true;
+    try {
+      return work(apply);
+    } finally {
+      this.isInDryRun = false;
+    }
+  }
+
+  /** Gets the answers to everything that was asked. Rejects with a NodeError. */
+  async fetch(deadlineMs: number): Promise<void> {
+    const { script } = this;
+    this.known = await this.withReplica(deadlineMs, (call, attemptMs) => call('ask', [script], attemptMs));
+    this.knownChunks = script.steps.map(({ chunk }) => chunk);
+  }
+
+  withReplica<T>(deadlineMs: number, work: (call: CallReplica, deadlineMs: number) => Promise<T>): Promise<T> {
+    const port = this.options.port();
+    if (!port.withReplica) throw new Error(`Group ${this.partition} is not a partition of the ledger.`);
+    return port.withReplica(deadlineMs, work);
+  }
+}

@@ -1,0 +1,87 @@
+import { NodeError } from '../../errors/node-error';
+import { type GroupPort } from '../../group/node-port';
+import { type LedgerReader } from '../../ledger/reader';
+import { MissingAnswer, QueriedPartition } from './queried-partition';
+import { type RecentAccounts } from './recent-accounts';
+
+interface Partitions {
+  port(partition: number): GroupPort;
+  reader(partition: number): LedgerReader;
+  holds?(partition: number): boolean;
+}
+
+/** What an attempt has returned or thrown. */
+export type Attempt<T> = { readonly value: T } | { readonly error: unknown };
+
+export function resultOf<T>(attempt: Attempt<T>): T {
+  if ('error' in attempt) throw attempt.error;
+  return attempt.value;
+}
+
+/** Runs a synchronous read of partitions that are on other nodes, by attempting it until it has all its answers. */
+export class QueryAttempts {
+  private readonly partitions = new Map<number, QueriedPartition>();
+
+  /**
+   * @param recent given for a lookup, which reads this node's replicas directly. Otherwise they are queried too, so that
+   * their answers stay the same while those of other nodes are fetched
+   */
+  constructor(
+    private readonly source: Partitions,
+    private readonly recent?: RecentAccounts,
+  ) {}
+
+  /** The partitions that have answered so far. */
+  get answered(): readonly QueriedPartition[] {
+    return [...this.partitions.values()].filter(({ known }) => known !== undefined);
+  }
+
+  /** The partitions of which the last attempt lacked answers. */
+  get incomplete(): readonly QueriedPartition[] {
+    return [...this.partitions.values()].filter(({ isIncomplete }) => isIncomplete);
+  }
+
+  reader(partition: number): LedgerReader {
+    const isDirect = this.recent !== undefined && this.source.holds?.(partition) !== false;
+    return isDirect ? this.source.reader(partition) : this.partition(partition).reader;
+  }
+
+  partition(partition: number): QueriedPartition {
+    const { source, recent } = this;
+    let queried = this.partitions.get(partition);
+    if (queried) return queried;
+    queried = new QueriedPartition({
+      partition,
+      recent,
+      port: () => source.port(partition),
+      first: () => source.reader(0),
+    });
+    this.partitions.set(partition, queried);
+    return queried;
+  }
+
+  /** Returns undefined if `read` lacked an answer, whatever it made of the placeholder. */
+  attempt<T>(read: () => T): Attempt<T> | undefined {
+    for (const queried of this.partitions.values()) queried.beginAttempt();
+    let attempt: Attempt<T>;
+    try {
+      attempt = { value: read() };
+    } catch (error) {
+      attempt = { error };
+    }
+    return this.incomplete.length === 0 ? attempt : undefined;
+  }
+
+  endIfIncomplete(): void {
+    if (this.incomplete.length > 0) throw new MissingAnswer();
+  }
+
+  /** Rejects with a NodeError. */
+  async fetch(partitions: readonly QueriedPartition[], deadlineMs: number): Promise<void> {
+    if (deadlineMs <= 1) {
+      const message = 'The nodes that hold the partitions of the ledger did not answer in time; try again.';
+      throw new NodeError('NO_ANSWER', message, { retryAfterMs: 200 });
+    }
+    await Promise.all(partitions.map((queried) => queried.fetch(deadlineMs)));
+  }
+}

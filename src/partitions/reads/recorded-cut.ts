@@ -1,0 +1,93 @@
+/**
+ * Gets answers from several partitions that show one state of the ledger, however busy it is. Simply asking again would
+ * not do: by the time one partition has caught up with another, it depends on still newer records of that one.
+ *
+ * So every replica first starts to record its answers after each batch. When all have started, each one catches up and
+ * stops. The first recorded states were all committed before that moment, and so was everything that they depend on.
+ * The recordings therefore contain a consistent cut; see ../consistent-cut.ts.
+ */
+import { NodeError } from '../../errors/node-error';
+import { type CallReplica } from '../../group/queries/call-replica';
+import { type StateVersion } from '../../group/queries/state-queries';
+import { type QueriedPartition } from './queried-partition';
+
+interface Recording {
+  readonly queried: QueriedPartition;
+  readonly call: CallReplica;
+  readonly number: number;
+}
+
+/** A replica that does not answer in this time is given up, and the caller starts over. */
+const STEP_TIMEOUT_MS = 2_000;
+
+/** Whether no state depends on a record that another one lacks. */
+export function isConsistent(states: ReadonlyMap<number, StateVersion>): boolean {
+  return [...states].every(([partition, { nextOffset }]) => neededIn(partition, states.values()) <= nextOffset);
+}
+
+/**
+ * Returns the index of the earliest version of each partition such that the versions are consistent. A dependency
+ * beyond the last version is ignored, because its records were lost in a forced recovery.
+ */
+export function earliestCut(versions: ReadonlyMap<number, readonly StateVersion[]>): ReadonlyMap<number, number> {
+  const cut = new Map([...versions.keys()].map((partition) => [partition, 0]));
+  for (let hasChanged = true; hasChanged;) {
+    hasChanged = false;
+    const chosen = [...cut].flatMap(([partition, at]) => versions.get(partition)?.[at] ?? []);
+    for (const [partition, own] of versions) {
+      const last = own.at(-1)?.nextOffset ?? 0;
+      const existing = chosen.filter(({ dependencies }) => (dependencies.get(partition) ?? 0) <= last);
+      const needed = neededIn(partition, existing);
+      const at = own.findIndex(({ nextOffset }) => nextOffset >= needed);
+      if (at <= (cut.get(partition) ?? 0)) continue;
+      cut.set(partition, at);
+      hasChanged = true;
+    }
+  }
+  return cut;
+}
+
+function neededIn(partition: number, states: Iterable<StateVersion>): number {
+  return Math.max(0, ...Array.from(states, ({ dependencies }) => dependencies.get(partition) ?? 0));
+}
+
+/** Replaces the answers of the partitions with those of a consistent cut. Rejects with a NodeError. */
+export async function fetchCut(partitions: readonly QueriedPartition[], remainingMs: () => number): Promise<void> {
+  const stepMs = (): number => Math.min(STEP_TIMEOUT_MS, remainingMs());
+  const starts = partitions.map(async (queried): Promise<Recording> => {
+    const { script } = queried;
+    return queried.withReplica(remainingMs(), async (call, deadlineMs) => ({
+      queried,
+      call,
+      number: await call('record', [script], deadlineMs),
+    }));
+  });
+  try {
+    const recordings = await Promise.all(starts);
+    const stopped = recordings.map(
+      async ({ queried, call, number }) =>
+        [queried.partition, await call('stopRecording', [number, stepMs()], stepMs())] as const,
+    );
+    const cut = earliestCut(new Map(await Promise.all(stopped)));
+    const answers = await Promise.all(
+      recordings.map(({ queried, call, number }) =>
+        call('recorded', [number, cut.get(queried.partition) ?? 0], stepMs()),
+      ),
+    );
+    recordings.forEach(({ queried }, i) => (queried.known = answers[i]));
+  } catch (error) {
+    // A recording that cannot be dropped ends after its idle timeout.
+    void Promise.allSettled(starts.map(drop));
+    throw error;
+  }
+}
+
+async function drop(start: Promise<Recording>): Promise<void> {
+  const { call, number } = await start;
+  await call('dropRecording', [number], STEP_TIMEOUT_MS);
+}
+
+/** Whether the cut may succeed with other replicas, or a little later. */
+export function isTemporary(error: unknown): boolean {
+  return error instanceof NodeError && error.code === 'UNAVAILABLE';
+}

@@ -1,0 +1,24 @@
+import { NodeError } from '../../errors/node-error';
+import { type AccountRef, type Command } from '../../ledger/commands/commands';
+import { partitionOfHandle } from '../account-placement';
+import { unitsOf } from '../call-rounds';
+import { type PartitionedReader } from '../ledger-reader';
+
+/** Each one takes several round trips, and every round trip repeats the steps before it. */
+export const MAX_REMOTE_CROSSINGS = 50;
+
+/** Refuses a dry run that is too long for a node that has to send its steps to other nodes. */
+export function checkRemoteDryRun(commands: readonly Command[], reader: PartitionedReader): void {
+  const partitionOf = (ref: AccountRef): number =>
+    'name' in ref ? reader.partitionOf(ref.name) : partitionOfHandle(ref.handle);
+  const mayCross = (command: Command): boolean =>
+    command.kind === 'transfer'
+      ? partitionOf(command.debit) !== partitionOf(command.credit) || command.group !== undefined
+      : command.kind === 'refer';
+  const crossings = unitsOf(commands).filter((unit) => unit.commands.some(mayCross)).length;
+  if (crossings <= MAX_REMOTE_CROSSINGS) return;
+  const message =
+    `The dry run has ${crossings} transfers or transactions that may cross partitions. A node that lacks partitions ` +
+    `takes at most ${MAX_REMOTE_CROSSINGS} in one call. Use DryRunStream, or fewer transfers.`;
+  throw new NodeError('DRY_RUN_TOO_WIDE', message);
+}

@@ -1,0 +1,96 @@
+import { type Consistency, type GroupPosition, type NodePosition } from '../../group/node-port';
+import { type StateVersion } from '../../group/queries/state-queries';
+import { type LedgerReader } from '../../ledger/reader';
+import { pause } from '../cross/cross-transfer-clock';
+import { type PartitionSet } from '../partition-set';
+import { CommittedView } from './committed-view';
+import { QueryAttempts, resultOf } from './query-attempts';
+import { fetchCut, isConsistent, isTemporary } from './recorded-cut';
+
+/** How long a stale read waits for partitions that lag behind others, before it shows them as they are. */
+export const STALE_WAIT_MS = 500;
+const RETRY_PAUSE_MS = 20;
+
+interface RemoteReadOptions {
+  readonly set: PartitionSet;
+  /** The partitions that are already recent enough. */
+  readonly awaited: readonly number[];
+  readonly consistency: Consistency;
+  readonly remainingMs: () => number;
+}
+
+/** One read that shows one state of the ledger, on a node that lacks some partitions. */
+export class RemoteRead {
+  private readonly attempts: QueryAttempts;
+  private readonly awaited: Set<number>;
+
+  constructor(private readonly options: RemoteReadOptions) {
+    this.attempts = new QueryAttempts(options.set.source);
+    this.awaited = new Set(options.awaited);
+  }
+
+  /** The position of the state that was read. The partitions that were not read report their current one. */
+  position(partition: number): NodePosition {
+    const port = this.options.set.port(partition);
+    const known = this.versions().get(partition);
+    if (!known) return port.position();
+    const { appliedIndex, nextOffset } = known;
+    return { appliedIndex, offset: nextOffset - 1, token: port.tokenFor(appliedIndex) };
+  }
+
+  /** The positions in the given partitions and in all that were read. */
+  positions(partitions: readonly number[]): readonly GroupPosition[] {
+    const groups = new Set([...partitions, ...this.versions().keys()]);
+    return Array.from(groups, (group) => ({ group, index: this.position(group).appliedIndex }));
+  }
+
+  /** Resolves to undefined if `read` looked up a transfer that is in flight. Each call reads a newer state. */
+  async run<T>(read: (reader: LedgerReader) => T): Promise<{ readonly value: T } | undefined> {
+    const { attempts } = this;
+    const { set, remainingMs } = this.options;
+    if (attempts.answered.length > 0) await attempts.fetch(attempts.answered, remainingMs());
+    for (let isCut = false; ;) {
+      const view = new CommittedView(set.states);
+      const attempt = set.attempt(attempts, () => read(view));
+      if (!attempt) {
+        await this.fetchMissing();
+        isCut = false;
+      } else if (view.mustWait) return undefined;
+      // A dry run only predicts, so it may see each partition at a slightly different moment.
+      else if (isCut || attempts.answered.some(({ hasDryRun }) => hasDryRun) || isConsistent(this.versions()))
+        return { value: resultOf(attempt) };
+      else isCut = await this.cut();
+    }
+  }
+
+  private async fetchMissing(): Promise<void> {
+    const { set, consistency, remainingMs } = this.options;
+    const { incomplete } = this.attempts;
+    const added = incomplete.map(({ partition }) => partition).filter((partition) => !this.awaited.has(partition));
+    if (added.length > 0) await set.barrier(added, consistency, remainingMs());
+    for (const partition of added) this.awaited.add(partition);
+    await this.attempts.fetch(incomplete, remainingMs());
+  }
+
+  /** Resolves to false if it has to be repeated. */
+  private async cut(): Promise<boolean> {
+    const { set, consistency, remainingMs } = this.options;
+    const isStale = consistency.level === 'STALE';
+    const staleMs = (): number => Math.min(STALE_WAIT_MS, remainingMs() / 2);
+    try {
+      await fetchCut(this.attempts.answered, isStale ? staleMs : remainingMs);
+      return true;
+    } catch (error) {
+      if (!isTemporary(error)) throw error;
+      // A stale read is answered even if a partition has no leader.
+      if (isStale) return true;
+      if (remainingMs() <= RETRY_PAUSE_MS) throw error;
+      await pause(set.time, RETRY_PAUSE_MS);
+      return false;
+    }
+  }
+
+  private versions(): ReadonlyMap<number, StateVersion> {
+    return new Map(this.attempts.answered.flatMap(({ partition, known }) => (known ? [[partition, known]] : [])));
+  }
+}

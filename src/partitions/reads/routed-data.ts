@@ -1,0 +1,26 @@
+import { type AccountRef, type Command } from '../../ledger/commands/commands';
+import { type PartitionedReader } from '../ledger-reader';
+
+/**
+ * Reads what the router is going to read for a command. The router stops at the first command whose accounts it lacks,
+ * so it would otherwise take a round trip for each one.
+ */
+export function touchRouted(command: Command, reader: PartitionedReader): void {
+  if (command.kind === 'transfer') {
+    const { debit, credit, ledger } = command;
+    const hasNames = 'name' in debit && 'name' in credit;
+    if (hasNames && reader.partitionOf(debit.name) === reader.partitionOf(credit.name)) return;
+    touchAccount(credit, reader);
+    if (!hasNames || ledger === '') touchAccount(debit, reader);
+  } else if (command.kind === 'refer') {
+    for (const partition of reader.partitionsWith(command.to)) reader.transferIn(partition, command.to);
+    touchAccount(command.debit, reader);
+    touchAccount(command.credit, reader);
+  }
+}
+
+function touchAccount(ref: AccountRef | undefined, reader: PartitionedReader): void {
+  if (ref === undefined) return;
+  if ('name' in ref) reader.account(ref.name);
+  else reader.accountByHandle(ref.handle);
+}
