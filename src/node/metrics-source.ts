@@ -6,42 +6,23 @@ import type { NodeGroups } from './groups/node-groups';
 import type { GroupMetrics, MetricsSource } from './metrics';
 import type { NodeProjection } from './projection';
 
-interface MeasuredParts {
+/** The values that the node provides ready to use. */
+type DirectValue = 'archive' | 'cluster' | 'certificateEnds' | 'callsRefused' | 'writeTimes' | 'webhookPosts';
+
+interface MeasuredParts extends Pick<MetricsSource, DirectValue> {
   readonly group: () => GroupRuntime | undefined;
   /** The groups other than group 0. */
   readonly others: () => Pick<NodeGroups, 'all' | 'get'> | undefined;
   readonly ledgerPartitions: () => number;
   readonly projection: () => NodeProjection | undefined;
   readonly gossip: () => Pick<Gossip, 'dropped'> | undefined;
-  readonly archive: NonNullable<MetricsSource['archive']>;
-  readonly cluster: MetricsSource['cluster'];
-  readonly certificateEnds: MetricsSource['certificateEnds'];
-  readonly callsRefused: MetricsSource['callsRefused'];
-  readonly writeTimes: MetricsSource['writeTimes'];
-  readonly webhookPosts: MetricsSource['webhookPosts'];
 }
 
 /** Creates the MetricsSource, which reads each value from the component that maintains it. */
-export function metricsSource({
-  group,
-  others,
-  ledgerPartitions,
-  projection,
-  gossip,
-  archive,
-  cluster,
-  certificateEnds,
-  callsRefused,
-  writeTimes,
-  webhookPosts,
-}: MeasuredParts): MetricsSource {
+export function metricsSource(parts: MeasuredParts): MetricsSource {
+  const { group, others, ledgerPartitions, projection, gossip, ...directValues } = parts;
   return {
-    archive,
-    cluster,
-    certificateEnds,
-    callsRefused,
-    writeTimes,
-    webhookPosts,
+    ...directValues,
     gossipDropped: () => gossip()?.dropped() ?? new Map(),
     groups: () => {
       const first = group();

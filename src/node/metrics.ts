@@ -54,14 +54,21 @@ export interface GroupMetrics {
 
 type GroupMetricName = Exclude<keyof GroupMetrics, 'group'>;
 
-const COUNTERS: readonly [GroupMetricName, string, string][] = [
+const ARCHIVE_METRICS: readonly [name: string, help: string, read: (status: ArchiveStatus) => number][] = [
+  [
+    'ledger_archive_lag_seconds',
+    'Upper bound for the age of the oldest write that is not archived, in the groups that this node leads.',
+    ({ lagMs }) => lagMs / 1_000,
+  ],
+  ['ledger_archive_bytes_total', 'Bytes that this node has stored in the archive.', ({ storedBytes }) => storedBytes],
+  ['ledger_archive_failures_total', 'Failed attempts to archive.', ({ failures }) => failures],
+];
+
+const GROUP_METRICS: readonly [field: GroupMetricName, name: string, help: string][] = [
   ['fsyncs', 'ledger_log_fsyncs_total', 'Times the log made appended batches durable (fdatasync).'],
   ['batches', 'ledger_log_batches_total', 'Batches appended to the log.'],
   ['bytes', 'ledger_log_bytes_total', 'Bytes of batches appended to the log.'],
   ['damage', 'ledger_log_damage_total', 'Corrupt ranges found in the log since the node started.'],
-];
-
-const GAUGES: readonly [GroupMetricName, string, string][] = [
   ['segments', 'ledger_log_segments', 'Segment files of the log.'],
   ['term', 'ledger_raft_term', 'Current Raft term.'],
   ['isLeader', 'ledger_raft_is_leader', '1 on the leader.'],
@@ -85,21 +92,8 @@ const GAUGES: readonly [GroupMetricName, string, string][] = [
   ['queuedBytes', 'ledger_proposals_queued_bytes', 'Bytes of writes that wait to be proposed.'],
 ];
 
-const ARCHIVE_METRICS: readonly [typeof Gauge | typeof Counter, string, string, (status: ArchiveStatus) => number][] = [
-  [
-    Gauge,
-    'ledger_archive_lag_seconds',
-    'Upper bound for the age of the oldest write that is not archived, in the groups that this node leads.',
-    ({ lagMs }) => lagMs / 1_000,
-  ],
-  [
-    Counter,
-    'ledger_archive_bytes_total',
-    'Bytes that this node has stored in the archive.',
-    ({ storedBytes }) => storedBytes,
-  ],
-  [Counter, 'ledger_archive_failures_total', 'Failed attempts to archive.', ({ failures }) => failures],
-];
+type Labels = Readonly<Record<string, string>>;
+type Sample = readonly [labels: Labels, value: number];
 
 /** The metrics of a node in Prometheus format. */
 export class NodeMetrics {
@@ -111,166 +105,20 @@ export class NodeMetrics {
   constructor(private readonly source: MetricsSource) {
     collectDefaultMetrics({ register: this.registry, eventLoopMonitoringPrecision: NEVER_MS });
     this.close = addEventLoopLag(this.registry);
-    this.addDisk(source);
-    this.addArchive(source);
-    this.addCluster(source);
-    this.addConsumers(source);
-    this.addWebhooks(source);
-    for (const [field, name, help] of COUNTERS) this.addCounter(field, name, help);
-    for (const [field, name, help] of GAUGES) this.addGauge(field, name, help);
-    this.registry.registerMetric(
-      new Counter({
-        name: 'ledger_transfers_total',
-        help: 'Transfers applied by this node since it started, by result.',
-        labelNames: ['result'],
-        registers: [],
-        collect() {
-          this.reset();
-          for (const [result, count] of source.transferResults()) this.inc({ result }, count);
-        },
-      }),
-    );
-    this.registry.registerMetric(
-      new Gauge({
-        name: 'ledger_accounts',
-        help: 'Accounts in the ledger.',
-        registers: [],
-        collect() {
-          this.set(source.accounts());
-        },
-      }),
-    );
-    this.registry.registerMetric(
-      new Gauge({
-        name: 'ledger_projection_lag_records',
-        help: 'Records applied by this node and not yet in its database.',
-        registers: [],
-        collect() {
-          this.set(source.projectionLagRecords());
-        },
-      }),
-    );
-  }
-
-  private addConsumers(source: MetricsSource): void {
-    this.registry.registerMetric(
-      new Gauge({
-        name: 'ledger_consumer_lag_records',
-        help: 'Records that a named consumer has not processed, in the partitions that this node leads.',
-        labelNames: ['stream', 'consumer'],
-        registers: [],
-        collect() {
-          this.reset();
-          for (const { stream, consumer, records } of source.consumerLags()) this.set({ stream, consumer }, records);
-        },
-      }),
-    );
-  }
-
-  private addWebhooks(source: MetricsSource): void {
-    this.registry.registerMetric(
-      new Counter({
-        name: 'ledger_webhook_posts_total',
-        help: 'Requests that this node has sent for a webhook.',
-        labelNames: ['webhook', 'result'],
-        registers: [],
-        collect() {
-          this.reset();
-          for (const [webhook, { done, failed }] of source.webhookPosts()) {
-            this.inc({ webhook, result: 'ok' }, done);
-            this.inc({ webhook, result: 'failed' }, failed);
-          }
-        },
-      }),
-    );
-  }
-
-  private addDisk(source: MetricsSource): void {
-    const figures: readonly [string, string, (disk: { full: boolean; freeBytes: number }) => number][] = [
-      ['ledger_disk_full', '1 while the disk is full and writes are rejected.', ({ full }) => Number(full)],
-      ['ledger_disk_free_bytes', 'Bytes that are free on the disk of the data directory.', (disk) => disk.freeBytes],
-    ];
-    for (const [name, help, field] of figures) {
-      const gauge = new Gauge({
-        name,
-        help,
-        registers: [],
-        collect() {
-          const disk = source.disk();
-          // Omit the metric until the storage is open, because a zero would look like a full disk.
-          this.remove();
-          if (disk) this.set(field(disk));
-        },
-      });
-      this.registry.registerMetric(gauge);
+    this.addStorageMetrics(source);
+    this.addClusterMetrics(source);
+    for (const [field, name, help] of GROUP_METRICS) {
+      this.add(name, help, ['group'], () => this.groups.map((one) => [{ group: `${one.group}` }, Number(one[field])]));
     }
-  }
-
-  private addArchive(source: MetricsSource): void {
-    for (const [Metric, name, help, field] of ARCHIVE_METRICS) {
-      const metric: Gauge | Counter = new Metric({
-        name,
-        help,
-        registers: [],
-        collect() {
-          const status = source.archive?.();
-          metric.remove();
-          if (status) metric.inc(field(status));
-        },
-      });
-      this.registry.registerMetric(metric);
-    }
-  }
-
-  private addCluster(source: MetricsSource): void {
-    this.registry.registerMetric(
-      new Gauge({
-        name: 'ledger_cluster_info',
-        help: 'The cluster that this node belongs to, by id and name.',
-        labelNames: ['cluster', 'name'],
-        registers: [],
-        collect() {
-          this.reset();
-          const cluster = source.cluster();
-          if (cluster) this.set({ cluster: cluster.id, name: cluster.name }, 1);
-        },
-      }),
+    this.addCounts(
+      'ledger_transfers_total',
+      'Transfers applied by this node since it started, by result.',
+      'result',
+      () => source.transferResults(),
     );
-    this.registry.registerMetric(
-      new Gauge({
-        name: 'ledger_certificate_expiry_timestamp_seconds',
-        help: 'When the first certificate in a file expires, in seconds since the Unix epoch.',
-        labelNames: ['file'],
-        registers: [],
-        collect() {
-          this.reset();
-          for (const { expiresAt: endsAt, file } of source.certificateEnds()) this.set({ file }, endsAt / 1_000);
-        },
-      }),
-    );
-    this.registry.registerMetric(
-      new Counter({
-        name: 'ledger_calls_refused_total',
-        help: 'Calls refused because of credentials, permissions or quotas, by reason.',
-        labelNames: ['reason'],
-        registers: [],
-        collect() {
-          this.reset();
-          for (const [reason, count] of source.callsRefused()) this.inc({ reason }, count);
-        },
-      }),
-    );
-    this.registry.registerMetric(
-      new Counter({
-        name: 'ledger_gossip_dropped_total',
-        help: 'Gossip that was dropped, by reason.',
-        labelNames: ['reason'],
-        registers: [],
-        collect() {
-          this.reset();
-          for (const [reason, count] of source.gossipDropped()) this.inc({ reason }, count);
-        },
-      }),
+    this.addValue('ledger_accounts', 'Accounts in the ledger.', () => source.accounts());
+    this.addValue('ledger_projection_lag_records', 'Records applied by this node and not yet in its database.', () =>
+      source.projectionLagRecords(),
     );
   }
 
@@ -279,35 +127,87 @@ export class NodeMetrics {
     return (await this.registry.metrics()) + histogramText(this.source.writeTimes());
   }
 
-  private addCounter(field: GroupMetricName, name: string, help: string): void {
-    const groups = (): readonly GroupMetrics[] => this.groups;
-    const counter = new Counter({
-      name,
-      help,
-      labelNames: ['group'],
-      registers: [],
-      collect() {
-        this.reset();
-        for (const group of groups()) this.inc({ group: String(group.group) }, Number(group[field]));
-      },
-    });
-    this.registry.registerMetric(counter);
+  private addStorageMetrics(source: MetricsSource): void {
+    this.addValue('ledger_disk_full', '1 while the disk is full and writes are rejected.', () => source.disk()?.full);
+    this.addValue(
+      'ledger_disk_free_bytes',
+      'Bytes that are free on the disk of the data directory.',
+      () => source.disk()?.freeBytes,
+    );
+    for (const [name, help, read] of ARCHIVE_METRICS) {
+      this.addValue(name, help, () => {
+        const status = source.archive?.();
+        return status && read(status);
+      });
+    }
   }
 
-  private addGauge(field: GroupMetricName, name: string, help: string): void {
-    const groups = (): readonly GroupMetrics[] => this.groups;
-    const gauge = new Gauge({
-      name,
-      help,
-      labelNames: ['group'],
-      registers: [],
-      collect() {
-        // Reset first, so that deleted groups disappear from the output.
-        this.reset();
-        for (const group of groups()) this.set({ group: String(group.group) }, Number(group[field]));
+  private addClusterMetrics(source: MetricsSource): void {
+    this.add(
+      'ledger_cluster_info',
+      'The cluster that this node belongs to, by id and name.',
+      ['cluster', 'name'],
+      () => {
+        const cluster = source.cluster();
+        return cluster ? [[{ cluster: cluster.id, name: cluster.name }, 1]] : [];
       },
+    );
+    this.add(
+      'ledger_certificate_expiry_timestamp_seconds',
+      'When the first certificate in a file expires, in seconds since the Unix epoch.',
+      ['file'],
+      () => source.certificateEnds().map(({ file, expiresAt }) => [{ file }, expiresAt / 1_000]),
+    );
+    this.addCounts(
+      'ledger_calls_refused_total',
+      'Calls refused because of credentials, permissions or quotas, by reason.',
+      'reason',
+      () => source.callsRefused(),
+    );
+    this.addCounts('ledger_gossip_dropped_total', 'Gossip that was dropped, by reason.', 'reason', () =>
+      source.gossipDropped(),
+    );
+    this.add(
+      'ledger_consumer_lag_records',
+      'Records that a named consumer has not processed, in the partitions that this node leads.',
+      ['stream', 'consumer'],
+      () => source.consumerLags().map(({ stream, consumer, records }) => [{ stream, consumer }, records]),
+    );
+    this.add(
+      'ledger_webhook_posts_total',
+      'Requests that this node has sent for a webhook.',
+      ['webhook', 'result'],
+      () =>
+        [...source.webhookPosts()].flatMap(([webhook, { done, failed }]): Sample[] => [
+          [{ webhook, result: 'ok' }, done],
+          [{ webhook, result: 'failed' }, failed],
+        ]),
+    );
+  }
+
+  /** Adds a metric without labels. It is omitted while `read` returns undefined, because a zero would be misleading. */
+  private addValue(name: string, help: string, read: () => number | boolean | undefined): void {
+    this.add(name, help, [], () => {
+      const value = read();
+      return value === undefined ? [] : [[{}, Number(value)]];
     });
-    this.registry.registerMetric(gauge);
+  }
+
+  /** Adds a metric with one label, whose values are the keys of a map. */
+  private addCounts(name: string, help: string, label: string, read: () => ReadonlyMap<string, number>): void {
+    this.add(name, help, [label], () => Array.from(read(), ([key, count]) => [{ [label]: key }, count]));
+  }
+
+  /** Adds a metric whose samples are read at each scrape. By Prometheus convention, a counter's name ends in `_total`. */
+  private add(name: string, help: string, labelNames: readonly string[], read: () => readonly Sample[]): void {
+    const collect = (): void => {
+      // Drop the samples of the previous scrape, including the zero that `reset` gives a metric without labels.
+      metric.reset();
+      metric.remove({});
+      for (const [labels, value] of read()) metric.inc(labels, value);
+    };
+    const Metric = name.endsWith('_total') ? Counter : Gauge;
+    const metric: Counter | Gauge = new Metric({ name, help, labelNames, registers: [this.registry], collect });
   }
 }
 
