@@ -10,7 +10,7 @@ interface FirstLedgerOptions {
   /** Development mode: accounts are opened on first use and may be overdrawn. */
   readonly dev: boolean;
   /** How long the cluster remembers ids, in milliseconds. Undefined means forever. */
-  readonly dedupAge: number | undefined;
+  readonly dedupAge?: number | undefined;
   readonly placementKeys?: boolean;
 }
 

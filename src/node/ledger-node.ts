@@ -2,6 +2,7 @@ import { type GrpcServer } from '../api/grpc/server';
 import { type HttpServer } from '../api/http/server';
 import { Archive } from '../archive/archive';
 import { NodeArchiver } from '../archive/node-archiver';
+import { formatAddress, type Address } from '../discovery/address';
 import { Gossip } from '../discovery/gossip';
 import { Rules } from '../ledger/rules-versions';
 import { LedgerState } from '../ledger/state';
@@ -11,7 +12,7 @@ import type { Identity } from '../raft/transport';
 import { createFirstLedger, needsFirstLedger } from '../group/first-ledger';
 import { ClusterView } from './membership/cluster-view';
 import { type NodeConfig } from './config/node-config';
-import { formatAddress, type HostPort, isLoopback } from './config/units';
+import { isLoopback } from './config/units';
 import { DataDirectory, FIRST_GROUP } from './data/data-directory';
 import { NodeCertificates } from './certificates';
 import { openConsumerCoordinator } from './consumers';
@@ -604,7 +605,7 @@ function checkPartitions({ partitions }: NodeConfig, actual: number, events: Eve
 }
 
 /** Runs `open`, and turns a failure into a StartupError that names the option and the address. */
-async function listenOrFail<T>(option: string, address: HostPort, open: () => Promise<T>): Promise<T> {
+async function listenOrFail<T>(option: string, address: Address, open: () => Promise<T>): Promise<T> {
   try {
     return await open();
   } catch (error) {

@@ -1,6 +1,7 @@
 import { type Command, Option } from 'commander';
+import { formatAddress } from '../../discovery/address';
 import { NodeFiles } from '../../platform/node-files';
-import { formatAddress, OptionError, parseAddress } from '../../node/config/units';
+import { OptionError, parseAddress } from '../../node/config/units';
 import { DirectorySource } from '../../offline/directory-source';
 import { withDirectoryLock } from '../../offline/locked-directory';
 import { type BackupHeader, writeBackup } from '../../raft/backup';

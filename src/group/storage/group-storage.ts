@@ -24,7 +24,7 @@ export interface GroupStorageOptions extends GroupRecoveryOptions {
     readonly dataDir: string;
     readonly snapshotBytes: number;
     /** Size limit of the log. It may change while the group runs. */
-    readonly retentionBytes: number | undefined;
+    readonly retentionBytes?: number | undefined;
   };
   /** The versions of the ledger rules that this program can apply. Only tests replace the default. */
   readonly rules?: Rules | undefined;

@@ -14,7 +14,7 @@ interface StorageMaintenanceOptions {
   readonly snapshotter: Pick<Snapshotter, 'take' | 'runMaintenance' | 'isLogHeld'>;
   readonly appliedIndex: () => number;
   /** Maximum age of log entries in milliseconds. Undefined means no age limit. */
-  readonly retentionAge: number | undefined;
+  readonly retentionAge?: number | undefined;
   /** The parts of the log that retention must keep because a reader still needs them. */
   readonly unread?: UnreadLog | undefined;
   /** Returns the current log time, see Replica.logMicros. */

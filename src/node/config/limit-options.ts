@@ -1,5 +1,4 @@
 /** The options that limit callers' resource use. Each limit has one flag per caller and one for the whole node. */
-import { z } from 'zod';
 import { DEFAULT_COUNTS, MIN_BUFFER_BYTES, type Quota, type QuotaOverrides } from '../../service/limits/quotas';
 import { OptionError, parseSize } from './units';
 
@@ -26,12 +25,6 @@ export const LIMIT_OPTIONS = FLAGS.map(({ name, scope, key, help }) =>
     ? { name, kind: 'value' as const, placeholder: 'SIZE|off', help: `${help} (default: ${BUFFER_DEFAULTS[scope]})` }
     : { name, kind: 'value' as const, placeholder: 'N|off', help, default: String(DEFAULT_COUNTS[scope][key]) },
 );
-
-/** The part of the configuration schema for these options, which keeps them as unparsed strings. */
-export const LIMIT_SCHEMA = Object.fromEntries(FLAGS.map(({ name }) => [name, z.string().optional()])) as Record<
-  LimitFlag,
-  z.ZodOptional<z.ZodString>
->;
 
 /** Parses the limit flags. Throws an OptionError that names the invalid flag. */
 export function quotaOverridesOf(flags: Readonly<Partial<Record<LimitFlag, string | undefined>>>): QuotaOverrides {

@@ -2,88 +2,32 @@ import { isIP } from 'node:net';
 import { hostname } from 'node:os';
 import { join, resolve } from 'node:path';
 import { z } from 'zod';
-import type { ArchiveSettings } from '../../archive/archive';
 import { type ArchiveLocation, parseArchiveUrl } from '../../archive/store/archive-url';
-import type { QuotaOverrides } from '../../service/limits/quotas';
+import { formatAddress, type Address } from '../../discovery/address';
 import { parsePostgresUrl, PostgresUrlError } from '../../projection/postgres-url';
 import { MAX_TOKEN_POSITIONS } from '../../group/consistency-token';
 import { CLUSTER_NAME_RULE, isClusterName } from '../../platform/cluster-identity';
-import type { IssuerOptions } from '../../security/issuer-options';
-import type { PolicyFileNames } from '../../security/permissions/policy-files';
-import type { TlsFiles } from '../../security/tls-material';
-import { NO_TARGETS, type TargetRules } from '../../security/allowed-targets';
+import { NO_TARGETS } from '../../security/allowed-targets';
 import { issuerOf, policyFilesOf } from './access-options';
-import { LIMIT_SCHEMA, quotaOverridesOf } from './limit-options';
+import { quotaOverridesOf } from './limit-options';
 import { checkExposure, peerTlsOf, serverTlsOf } from './tls-options';
 import { parseTargets } from './webhook-options';
 import {
-  OptionError,
-  formatAddress,
+  HOST_NAME,
   isWildcard,
+  OptionError,
   parseAddress,
   parseDuration,
   parseDurationRange,
+  parseList,
   parseSize,
-  type HostPort,
 } from './units';
 
 /** The validated settings of a node. Times are in milliseconds, sizes in bytes. */
-export interface NodeConfig {
-  readonly bootstrap: boolean;
-  /** Number of nodes that bootstrap the cluster together. Undefined without `--bootstrap-expect`. */
-  readonly bootstrapExpect: number | undefined;
-  /** Empty if no cluster name is set. */
-  readonly clusterName: string;
-  readonly nodeName: string;
-  readonly dataDir: string;
-  readonly bindAddr: HostPort;
-  readonly rpcAddr: HostPort;
-  readonly advertiseAddr: HostPort | undefined;
-  readonly advertiseRpcAddr: HostPort | undefined;
-  readonly httpAddr: HostPort | undefined;
-  readonly advertiseHttpAddr: HostPort | undefined;
-  /** Host names in lower case, without ports. `*.example.com` matches every subdomain of example.com. */
-  readonly httpAllowedHosts: readonly string[];
-  readonly startJoinAddrs: readonly string[];
-  readonly nonVoter: boolean;
-  readonly database: { readonly kind: 'embedded' | 'off' } | { readonly kind: 'postgres'; readonly url: string };
-  readonly partitions: number;
-  readonly segmentBytes: number;
-  readonly retentionBytes: number | undefined;
-  readonly retentionAge: number | undefined;
-  readonly snapshotBytes: number;
-  /** Undefined without `--archive-url`. */
-  readonly archive: ArchiveSettings | undefined;
-  readonly archiveInterval: number;
-  /** Maximum bytes per second sent to each member that is catching up. */
-  readonly catchUpBytes: number;
-  /** How long ids are remembered, if this node bootstraps the cluster. Undefined for no limit. */
-  readonly dedupAge: number | undefined;
-  /** Whether accounts are placed by the keys in their names, if this node bootstraps the cluster. */
-  readonly placementKeys: boolean;
-  /** Maximum number of remembered refusals per caller and hour; Infinity for no limit. */
-  readonly refusalQuota: number;
-  /** Resource limits for each caller and for all callers together. */
-  readonly quotas: QuotaOverrides;
-  readonly electionTimeout: readonly [number, number];
-  readonly heartbeatInterval: number;
-  readonly encryptKeyFile: string | undefined;
-  /** Undefined if TLS is off. */
-  readonly serverTls: TlsFiles | undefined;
-  readonly peerTls: Required<TlsFiles> | undefined;
-  /** Undefined if no policy file is configured. The cluster's own policy then applies, if it has one. */
-  readonly policyFiles: PolicyFileNames | undefined;
-  readonly rescueKeyFile: string | undefined;
-  readonly issuer: IssuerOptions | undefined;
-  readonly webhookTargets: TargetRules;
-  /** The collector's URL without a trailing slash. Undefined if it is not set. */
-  readonly otlpEndpoint: string | undefined;
-  readonly logLevel: (typeof LOG_LEVELS)[number];
-  readonly logFormat: 'json' | 'pretty';
-  readonly insecure: boolean;
-  readonly dev: boolean;
-  readonly demo: boolean;
-}
+export type NodeConfig = Readonly<ReturnType<typeof resolveOptions>>;
+
+export type DatabaseConfig =
+  { readonly kind: 'embedded' | 'off' } | { readonly kind: 'postgres'; readonly url: string };
 
 const LOG_LEVELS = ['fatal', 'error', 'warn', 'info', 'debug', 'trace'] as const;
 /** A hundred years. */
@@ -124,7 +68,7 @@ function quota(text: string): number {
 }
 
 /** Parses `--database-url`. */
-export function parseDatabase(text: string): NodeConfig['database'] {
+export function parseDatabase(text: string): DatabaseConfig {
   if (text === 'off') return { kind: 'off' };
   if (!/^postgres(ql)?:\/\/./.test(text)) {
     // Redact generously, because in an unknown notation the password could be anywhere.
@@ -147,14 +91,7 @@ function socketHint(text: string): string {
   return /^\s*\w+\s*=/.test(text) ? '. A socket is written postgres:///name?host=/folder' : '';
 }
 
-const addresses = parsed((text) => {
-  const list = text
-    .split(',')
-    .map((part) => part.trim())
-    .filter((part) => part !== '');
-  if (list.length === 0 || list.length > 64) throw new OptionError('write 1 to 64 addresses, separated by commas');
-  return list.map((part) => formatAddress(parseAddress(part)));
-});
+const addresses = parsed((text) => parseList(text, 'addresses').map((part) => formatAddress(parseAddress(part))));
 
 function parseEndpoint(text: string): string {
   if (URL.canParse(text) && /^https?:$/.test(new URL(text).protocol)) return text.replace(/\/+$/, '');
@@ -167,14 +104,8 @@ function parseArchive(text: string): ArchiveLocation {
   return location;
 }
 
-const HOST_NAME = /^(\*\.)?[a-z0-9_]([a-z0-9_.-]*[a-z0-9_])?$/;
-
 const hostNames = parsed((text) => {
-  const names = text
-    .split(',')
-    .map((part) => part.trim().toLowerCase())
-    .filter((part) => part !== '');
-  if (names.length === 0 || names.length > 64) throw new OptionError('write 1 to 64 names, separated by commas');
+  const names = parseList(text.toLowerCase(), 'names');
   for (const name of names) {
     if (HOST_NAME.test(name) || isIP(name) !== 0) continue;
     throw new OptionError(
@@ -185,136 +116,113 @@ const hostNames = parsed((text) => {
 });
 
 const flag = z.boolean().default(false);
+const optionalText = z.string().min(1).optional();
+const optionalAddress = parsed(parseAddress).optional();
+const atLeastOneMib = bounded(parseSize, 1 << 20, Number.MAX_SAFE_INTEGER, 'bytes');
 
-/** The raw options by flag name: strings as written, and booleans for switches. */
-const SCHEMA = z.strictObject({
+/** Parses the options, whose keys are the flags in camel case. option-table.ts describes each of them. */
+const SCHEMA = z.object({
   bootstrap: flag,
-  'bootstrap-expect': bounded(integer, 1, 64, 'nodes').optional(),
-  'cluster-name': z.string().refine(isClusterName, CLUSTER_NAME_RULE).optional(),
-  'node-name': z
+  bootstrapExpect: bounded(integer, 1, 64, 'nodes').optional(),
+  clusterName: z.string().refine(isClusterName, CLUSTER_NAME_RULE).default(''),
+  nodeName: z
     .string()
     .regex(NODE_NAME, 'a node name has 1 to 63 letters, digits, ".", "_" or "-", and starts with a letter or a digit')
     .optional(),
-  'data-dir': z.string().min(1).optional(),
-  'bind-addr': parsed(parseAddress),
-  'rpc-addr': parsed(parseAddress),
-  'advertise-addr': parsed(parseAddress).optional(),
-  'advertise-rpc-addr': parsed(parseAddress).optional(),
-  'http-addr': parsed((text) => (text === 'off' ? undefined : parseAddress(text))),
-  'advertise-http-addr': parsed(parseAddress).optional(),
-  'http-allowed-hosts': hostNames.optional(),
-  'start-join-addrs': addresses.optional(),
-  'non-voter': flag,
-  'database-url': parsed(parseDatabase).optional(),
+  dataDir: optionalText,
+  bindAddr: parsed(parseAddress),
+  rpcAddr: parsed(parseAddress),
+  advertiseAddr: optionalAddress,
+  advertiseRpcAddr: optionalAddress,
+  httpAddr: parsed((text) => (text === 'off' ? undefined : parseAddress(text))),
+  advertiseHttpAddr: optionalAddress,
+  /** Host names in lower case, without ports. `*.example.com` matches every subdomain of example.com. */
+  httpAllowedHosts: hostNames.default([]),
+  startJoinAddrs: addresses.default([]),
+  nonVoter: flag,
+  databaseUrl: parsed(parseDatabase).default({ kind: 'embedded' }),
   partitions: bounded(integer, 1, MAX_TOKEN_POSITIONS, 'partitions'),
-  'segment-bytes': bounded(parseSize, 1 << 20, 1 << 30, 'bytes'),
-  'retention-bytes': bounded(parseSize, 1 << 20, Number.MAX_SAFE_INTEGER, 'bytes').optional(),
-  'retention-age': bounded(parseDuration, 10_000, Number.MAX_SAFE_INTEGER / 1_000, 'milliseconds').optional(),
-  'snapshot-bytes': bounded(parseSize, 1 << 20, Number.MAX_SAFE_INTEGER, 'bytes'),
-  'archive-url': parsed(parseArchive).optional(),
-  'archive-interval': bounded(parseDuration, 1_000, 3_600_000, 'milliseconds'),
-  'archive-key-file': z.string().min(1).optional(),
-  'catch-up-bytes': bounded(parseSize, 1 << 20, Number.MAX_SAFE_INTEGER, 'bytes'),
-  'dedup-age': bounded(parseDuration, 1_000, MAX_DEDUP_AGE_MS, 'milliseconds').optional(),
-  'refusal-quota': parsed(quota),
-  ...LIMIT_SCHEMA,
-  'election-timeout': parsed(parseDurationRange),
-  'heartbeat-interval': bounded(parseDuration, 5, 60_000, 'milliseconds'),
-  'encrypt-key-file': z.string().min(1).optional(),
-  'server-tls-cert-file': z.string().min(1).optional(),
-  'server-tls-key-file': z.string().min(1).optional(),
-  'server-tls-ca-file': z.string().min(1).optional(),
-  'peer-tls-cert-file': z.string().min(1).optional(),
-  'peer-tls-key-file': z.string().min(1).optional(),
-  'peer-tls-ca-file': z.string().min(1).optional(),
-  'acl-model-file': z.string().min(1).optional(),
-  'acl-policy-file': z.string().min(1).optional(),
-  'rescue-key-file': z.string().min(1).optional(),
-  'oidc-issuer': z.string().min(1).optional(),
-  'oidc-audience': z.string().min(1).optional(),
-  'oidc-keys': z.string().min(1).optional(),
-  'oidc-roles-claim': z.string().min(1).optional(),
-  'oidc-subject-prefix': z.string().min(1).optional(),
-  'webhook-allow': parsed(parseTargets).optional(),
-  'otlp-endpoint': parsed(parseEndpoint).optional(),
-  'log-level': z.enum(LOG_LEVELS),
-  'log-format': z.enum(['json', 'pretty']).optional(),
+  segmentBytes: bounded(parseSize, 1 << 20, 1 << 30, 'bytes'),
+  retentionBytes: atLeastOneMib.optional(),
+  retentionAge: bounded(parseDuration, 10_000, Number.MAX_SAFE_INTEGER / 1_000, 'milliseconds').optional(),
+  snapshotBytes: atLeastOneMib,
+  archiveUrl: parsed(parseArchive).optional(),
+  archiveInterval: bounded(parseDuration, 1_000, 3_600_000, 'milliseconds'),
+  archiveKeyFile: optionalText,
+  catchUpBytes: atLeastOneMib,
+  dedupAge: bounded(parseDuration, 1_000, MAX_DEDUP_AGE_MS, 'milliseconds').optional(),
+  /** Maximum number of remembered refusals per caller and hour; Infinity for no limit. */
+  refusalQuota: parsed(quota),
+  electionTimeout: parsed(parseDurationRange),
+  heartbeatInterval: bounded(parseDuration, 5, 60_000, 'milliseconds'),
+  encryptKeyFile: optionalText,
+  rescueKeyFile: optionalText,
+  webhookAllow: parsed(parseTargets).default(NO_TARGETS),
+  /** The collector's URL without a trailing slash. */
+  otlpEndpoint: parsed(parseEndpoint).optional(),
+  logLevel: z.enum(LOG_LEVELS),
+  logFormat: z.enum(['json', 'pretty']).optional(),
   insecure: flag,
   dev: flag,
-  'placement-keys': flag,
+  placementKeys: flag,
   demo: flag,
 });
 
+/** The options that access-options.ts, limit-options.ts and tls-options.ts interpret. */
+const TEXT_OPTIONS = z.record(z.string(), optionalText);
+
+/** The unparsed options by flag name: strings as written, and booleans for switches. */
 export type RawOptions = Readonly<Record<string, string | boolean>>;
 
 /** Validates each option and their combination. Throws an `OptionError` that names the invalid option. */
 export function nodeConfig(raw: RawOptions, isTerminal: boolean): NodeConfig {
-  const result = SCHEMA.safeParse(raw);
-  if (!result.success) {
-    const issue = result.error.issues[0];
-    throw new OptionError(`--${String(issue?.path[0] ?? 'options')}: ${issue?.message ?? 'not understood'}`);
-  }
-  const options = result.data;
-  const nodeName = options['node-name'] ?? (options.dev ? 'dev' : hostNodeName());
-  const config: NodeConfig = {
-    bootstrap: options.bootstrap || options.dev,
-    bootstrapExpect: options['bootstrap-expect'],
-    clusterName: options['cluster-name'] ?? '',
-    nodeName,
-    dataDir: resolve(options['data-dir'] ?? join('data', nodeName)),
-    bindAddr: options['bind-addr'],
-    rpcAddr: options['rpc-addr'],
-    advertiseAddr: options['advertise-addr'],
-    advertiseRpcAddr: options['advertise-rpc-addr'],
-    httpAddr: options['http-addr'],
-    advertiseHttpAddr: options['advertise-http-addr'],
-    httpAllowedHosts: options['http-allowed-hosts'] ?? [],
-    startJoinAddrs: options['start-join-addrs'] ?? [],
-    nonVoter: options['non-voter'],
-    database: databaseOfNode(options['database-url'] ?? { kind: 'embedded' }, nodeName),
-    partitions: options.partitions,
-    segmentBytes: options['segment-bytes'],
-    retentionBytes: options['retention-bytes'],
-    retentionAge: options['retention-age'],
-    snapshotBytes: options['snapshot-bytes'],
-    archive: archiveOf(options),
-    archiveInterval: options['archive-interval'],
-    catchUpBytes: options['catch-up-bytes'],
-    placementKeys: options['placement-keys'],
-    dedupAge: options['dedup-age'],
-    refusalQuota: options['refusal-quota'],
-    quotas: quotaOverridesOf(options),
-    electionTimeout: options['election-timeout'],
-    heartbeatInterval: options['heartbeat-interval'],
-    encryptKeyFile: options['encrypt-key-file'],
-    serverTls: serverTlsOf(options),
-    peerTls: peerTlsOf(options),
-    policyFiles: policyFilesOf(options),
-    rescueKeyFile: options['rescue-key-file'],
-    issuer: issuerOf(options),
-    webhookTargets: options['webhook-allow'] ?? NO_TARGETS,
-    otlpEndpoint: options['otlp-endpoint'],
-    logLevel: options['log-level'],
-    logFormat: options['log-format'] ?? (isTerminal ? 'pretty' : 'json'),
-    insecure: options.insecure,
-    dev: options.dev,
-    demo: options.demo,
-  };
+  const config = resolveOptions(raw, isTerminal);
   checkCombination(config, raw);
   return config;
 }
 
-function archiveOf(options: z.output<typeof SCHEMA>): NodeConfig['archive'] {
-  const { 'archive-url': location, 'archive-key-file': keyFile } = options;
-  if (!location && keyFile !== undefined) throw new OptionError('--archive-key-file needs --archive-url');
-  return location && { location, keyFile };
+function parseOptions<T>(schema: z.ZodType<T>, entries: readonly (readonly [string, unknown])[]): T {
+  const result = schema.safeParse(Object.fromEntries(entries));
+  if (result.success) return result.data;
+  const [issue] = result.error.issues;
+  const name = String(issue?.path[0]).replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
+  throw new OptionError(`--${name}: ${issue?.message}`);
+}
+
+function camelCase(name: string): string {
+  return name.replace(/-(.)/g, (_, letter: string) => letter.toUpperCase());
+}
+
+function resolveOptions(raw: RawOptions, isTerminal: boolean) {
+  const entries = Object.entries(raw).map(([name, value]) => [camelCase(name), value] as const);
+  const { databaseUrl, archiveUrl, archiveKeyFile, webhookAllow, ...options } = parseOptions(SCHEMA, entries);
+  const otherEntries = Object.entries(raw).filter(([name]) => !(camelCase(name) in SCHEMA.shape));
+  const texts = parseOptions(TEXT_OPTIONS, otherEntries);
+  if (!archiveUrl && archiveKeyFile !== undefined) throw new OptionError('--archive-key-file needs --archive-url');
+  const nodeName = options.nodeName ?? (options.dev ? 'dev' : hostNodeName());
+  return {
+    ...options,
+    bootstrap: options.bootstrap || options.dev,
+    nodeName,
+    dataDir: resolve(options.dataDir ?? join('data', nodeName)),
+    database: databaseOfNode(databaseUrl, nodeName),
+    archive: archiveUrl && { location: archiveUrl, keyFile: archiveKeyFile },
+    quotas: quotaOverridesOf(texts),
+    serverTls: serverTlsOf(texts),
+    peerTls: peerTlsOf(texts),
+    /** Undefined if no policy file is configured. The cluster's own policy then applies, if it has one. */
+    policyFiles: policyFilesOf(texts),
+    issuer: issuerOf(texts),
+    webhookTargets: webhookAllow,
+    logFormat: options.logFormat ?? (isTerminal ? 'pretty' : 'json'),
+  };
 }
 
 /**
  * Expands `$(NODE_NAME)` in the URL, so that all nodes can share one setting, such as a Kubernetes Secret, whose value
  * Kubernetes does not expand.
  */
-function databaseOfNode(database: NodeConfig['database'], nodeName: string): NodeConfig['database'] {
+function databaseOfNode(database: DatabaseConfig, nodeName: string): DatabaseConfig {
   if (database.kind !== 'postgres') return database;
   return { ...database, url: database.url.replaceAll('$(NODE_NAME)', nodeName) };
 }
@@ -350,10 +258,10 @@ function checkCombination(config: NodeConfig, raw: RawOptions): void {
       throw new OptionError(`--${name}: ${formatAddress(address)} has no port that others could connect to`);
     }
   }
-  const advertised: [string, HostPort][] = [
+  const advertised: [string, Address][] = [
     ['advertise-addr', config.advertiseAddr ?? config.bindAddr],
     ['advertise-rpc-addr', config.advertiseRpcAddr ?? config.rpcAddr],
-    ...(config.advertiseHttpAddr ? [['advertise-http-addr', config.advertiseHttpAddr] as [string, HostPort]] : []),
+    ...(config.advertiseHttpAddr ? [['advertise-http-addr', config.advertiseHttpAddr] as [string, Address]] : []),
   ];
   for (const [name, address] of advertised) {
     if (isWildcard(address.host)) {
@@ -376,19 +284,19 @@ function checkBootstrap(config: NodeConfig): void {
       '--bootstrap begins a cluster on this node alone, --bootstrap-expect on several nodes together: use only one of them',
     );
   }
-  const given = new Set(startJoinAddrs);
+  const joinAddresses = new Set(startJoinAddrs);
   const ownAddress = formatAddress(config.advertiseAddr ?? config.bindAddr);
-  const known = given.has(ownAddress) ? given.size : given.size + 1;
-  if (known < expected) {
+  const addressCount = joinAddresses.has(ownAddress) ? joinAddresses.size : joinAddresses.size + 1;
+  if (addressCount < expected) {
     throw new OptionError(
       `--bootstrap-expect ${expected} needs the gossip addresses of all ${expected} nodes in --start-join-addrs, the same list on ` +
-        `each of them; with this node's own, ${ownAddress}, there ${known === 1 ? 'is 1' : `are ${known}`}`,
+        `each of them; with this node's own, ${ownAddress}, there ${addressCount === 1 ? 'is 1' : `are ${addressCount}`}`,
     );
   }
-  if (given.size >= 2 * expected) {
+  if (joinAddresses.size >= 2 * expected) {
     throw new OptionError(
-      `--bootstrap-expect ${expected} with ${given.size} addresses could begin two clusters, of ${expected} nodes each: ` +
-        `expect at least ${Math.floor(given.size / 2) + 1}`,
+      `--bootstrap-expect ${expected} with ${joinAddresses.size} addresses could begin two clusters, of ${expected} nodes each: ` +
+        `expect at least ${Math.floor(joinAddresses.size / 2) + 1}`,
     );
   }
 }

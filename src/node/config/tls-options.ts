@@ -1,5 +1,6 @@
+import { formatAddress, type Address } from '../../discovery/address';
 import type { TlsFiles } from '../../security/tls-material';
-import { formatAddress, isLoopback, isWildcard, OptionError, type HostPort } from './units';
+import { isLoopback, isWildcard, OptionError } from './units';
 
 type TlsFlags = Readonly<Partial<Record<`${'server' | 'peer'}-tls-${'cert' | 'key' | 'ca'}-file`, string | undefined>>>;
 
@@ -31,11 +32,11 @@ function missingFlagError(flag: string, needed: string): OptionError {
 
 interface ExposureConfig {
   readonly nodeName: string;
-  readonly bindAddr: HostPort;
-  readonly rpcAddr: HostPort;
-  readonly httpAddr: HostPort | undefined;
-  readonly advertiseAddr: HostPort | undefined;
-  readonly advertiseRpcAddr: HostPort | undefined;
+  readonly bindAddr: Address;
+  readonly rpcAddr: Address;
+  readonly httpAddr: Address | undefined;
+  readonly advertiseAddr?: Address | undefined;
+  readonly advertiseRpcAddr?: Address | undefined;
   readonly serverTls: TlsFiles | undefined;
   readonly peerTls: TlsFiles | undefined;
   readonly insecure: boolean;

@@ -75,13 +75,8 @@ export function parseSize(text: string): number {
   return value;
 }
 
-export interface HostPort {
-  readonly host: string;
-  readonly port: number;
-}
-
 /** `127.0.0.1:8300`, `node1:8300`, `[::1]:8300`; a port of 0 asks the system for a free one. */
-export function parseAddress(text: string): HostPort {
+export function parseAddress(text: string): Address {
   const match = /^(?:\[([0-9a-fA-F:.]+)\]|([^:\s[\]]+)):(\d{1,5})$/.exec(text.trim());
   const host = match?.[1] ?? match?.[2];
   const port = Number(match?.[3]);
@@ -89,10 +84,6 @@ export function parseAddress(text: string): HostPort {
     throw new OptionError(`"${text}" is not an address: write host:port, such as 127.0.0.1:8300 or [::1]:8300`);
   }
   return { host, port };
-}
-
-export function formatAddress(address: HostPort): string {
-  return address.host.includes(':') ? `[${address.host}]:${address.port}` : `${address.host}:${address.port}`;
 }
 
 /**
@@ -106,3 +97,16 @@ export function isWildcard(host: string): boolean {
 export function isLoopback(host: string): boolean {
   return host === 'localhost' || host === '::1' || /^127\.\d+\.\d+\.\d+$/.test(host);
 }
+
+/** A host name in lower case, which may start with `*.` to match all subdomains. */
+export const HOST_NAME = /^(\*\.)?[a-z0-9_]([a-z0-9_.-]*[a-z0-9_])?$/;
+
+const MAX_LIST_ITEMS = 64;
+
+/** Splits a comma-separated list. `itemsName` names its items in the error message. */
+export function parseList(text: string, itemsName: string): string[] {
+  const items = text.split(',').flatMap((item) => item.trim() || []);
+  if (items.length > 0 && items.length <= MAX_LIST_ITEMS) return items;
+  throw new OptionError(`write 1 to ${MAX_LIST_ITEMS} ${itemsName}, separated by commas`);
+}
+import { type Address } from '../../discovery/address';

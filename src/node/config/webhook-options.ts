@@ -1,23 +1,15 @@
 import { isIP } from 'node:net';
 import { type TargetRules } from '../../security/allowed-targets';
-import { OptionError } from './units';
+import { HOST_NAME, OptionError, parseList } from './units';
 
-const NAME = /^(\*\.)?[a-z0-9_]([a-z0-9_.-]*[a-z0-9_])?$/;
 const PUBLIC = 'public';
-const MAX_ITEMS = 64;
 
 /** Parses `--webhook-allow`. */
 export function parseTargets(text: string): TargetRules {
-  const items = text
-    .split(',')
-    .map((part) => part.trim().toLowerCase())
-    .filter((part) => part !== '');
-  if (items.length === 0 || items.length > MAX_ITEMS) {
-    throw new OptionError(`write 1 to ${MAX_ITEMS} host names or networks, separated by commas`);
-  }
+  const items = parseList(text.toLowerCase(), 'host names or networks');
   const networks = items.flatMap((item) => networkOf(item) ?? []);
   const names = items.filter((item) => item !== PUBLIC && networkOf(item) === undefined);
-  const invalid = names.find((name) => !NAME.test(name));
+  const invalid = names.find((name) => !HOST_NAME.test(name));
   if (invalid !== undefined) {
     throw new OptionError(
       `"${invalid}" is not a host name (such as hooks.example.com), a network (such as 10.0.0.0/8) or "public"`,

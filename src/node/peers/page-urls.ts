@@ -1,9 +1,10 @@
+import { formatAddress } from '../../discovery/address';
 import { isLive, type GossipMember } from '../../discovery/member';
 import { decodeJson, encodeJson, PEER_CALLS } from '../../group/peers/peer-calls';
 import type { EventLog } from '../../platform/environment';
 import type { NodeId } from '../../raft/core';
 import type { NodeConfig } from '../config/node-config';
-import { formatAddress, isLoopback, isWildcard } from '../config/units';
+import { isLoopback, isWildcard } from '../config/units';
 import { newestMembers } from '../membership/newest-members';
 
 interface PageUrlsOptions {
