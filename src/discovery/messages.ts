@@ -1,5 +1,7 @@
+import { z } from 'zod';
+import { definedFields, tryParseJson } from '../platform/values';
 import { isReachable } from './address';
-import { tagsValidationError, type MemberState, type Tags } from './member';
+import { isLive, type MemberState, type Tags, tagsValidationError } from './member';
 
 /*
  * The messages of the npm package swim 0.6.0. Each is a type byte followed by JSON.
@@ -73,10 +75,10 @@ export function parseMessages(bytes: Buffer): GossipMessage[] | undefined {
     return message && [message];
   }
   if (bytes.length < 3) return undefined;
-  const count = bytes.readUInt16LE(1);
+  const messageCount = bytes.readUInt16LE(1);
   const messages: GossipMessage[] = [];
   let at = 3;
-  while (messages.length < count) {
+  while (messages.length < messageCount) {
     if (bytes.length < at + 2) return undefined;
     const end = at + 2 + bytes.readUInt16LE(at);
     if (bytes.length < end) return undefined;
@@ -88,90 +90,61 @@ export function parseMessages(bytes: Buffer): GossipMessage[] | undefined {
   return at === bytes.length ? messages : undefined;
 }
 
+const count = z.int().nonnegative();
+const bit = z.literal([0, 1]);
+const address = z.string().refine(isReachable);
+const PROBE = z.strictObject({ seq: count });
+const PING_REQUEST = z.strictObject({ seq: count, destination: address });
+
+const TAGS = z
+  .strictObject({
+    c: z.string(),
+    i: z.string(),
+    n: z.string(),
+    r: z.string(),
+    j: bit,
+    v: bit,
+    f: count,
+    p: count.optional(),
+  })
+  .transform(({ c: clusterId, i: nodeId, n: name, r: rpcAddr, j, v, f: formatVersion, p: partitions }): Tags => {
+    const role = j === 1 ? 'joining' : 'member';
+    return {
+      clusterId,
+      nodeId,
+      name,
+      rpcAddr,
+      role,
+      nonVoter: v === 1,
+      formatVersion,
+      ...definedFields({ partitions }),
+    };
+  })
+  .refine((tags) => tagsValidationError(tags) === undefined);
+
+const RECORD = z
+  .strictObject({
+    h: address,
+    s: count.max(3),
+    i: count.max(MAX_INCARNATION),
+    a: count.max(MAX_AGE_MS).optional(),
+    t: TAGS,
+  })
+  .transform(({ h, s, i, a, t }) => ({ gossipAddr: h, tags: t, state: STATES[s]!, incarnation: i, goneForMs: a }))
+  .refine(({ state, goneForMs }) => isLive(state) === (goneForMs === undefined));
+
 function parseMessage(bytes: Buffer): GossipMessage | undefined {
-  if (bytes.length === 0) return undefined;
-  const type = bytes.readUInt8(0);
-  const fields = parseObject(bytes.subarray(1));
-  if (!fields) return undefined;
-  switch (type) {
-    case PING:
-    case ACK:
-      if (!hasExactKeys(fields, ['seq']) || !isNonNegativeInteger(fields['seq'])) return undefined;
-      return { type: type === PING ? 'ping' : 'ack', seq: fields['seq'] };
-    case PING_REQ:
-      return parsePingRequest(fields);
-    case SYNC:
-    case UPDATE: {
-      const record = parseRecord(fields);
-      if (!record || (type === SYNC && record.state !== 'alive')) return undefined;
-      return { type: type === SYNC ? 'sync' : 'update', record };
-    }
-    default:
-      return undefined;
+  const type = bytes[0];
+  const json = tryParseJson(bytes.toString('utf8', 1));
+  if (type === PING || type === ACK) {
+    const probe = PROBE.safeParse(json).data;
+    return probe && { type: type === PING ? 'ping' : 'ack', ...probe };
   }
-}
-
-type Fields = Readonly<Record<string, unknown>>;
-
-function parseObject(bytes: Buffer): Fields | undefined {
-  try {
-    const value: unknown = JSON.parse(bytes.toString('utf8'));
-    return isObject(value) ? value : undefined;
-  } catch {
-    // Not JSON: the caller drops the datagram and counts it as malformed.
-    return undefined;
+  if (type === PING_REQ) {
+    const request = PING_REQUEST.safeParse(json).data;
+    return request && { type: 'pingReq', ...request };
   }
-}
-
-function parsePingRequest(fields: Fields): GossipMessage | undefined {
-  const { seq, destination } = fields;
-  if (!hasExactKeys(fields, ['seq', 'destination']) || !isNonNegativeInteger(seq)) return undefined;
-  if (typeof destination !== 'string' || !isReachable(destination)) return undefined;
-  return { type: 'pingReq', seq, destination };
-}
-
-function parseRecord(fields: Fields): MemberRecord | undefined {
-  const { h: gossipAddr, s, i: incarnation, a, t } = fields;
-  const state = typeof s === 'number' ? STATES[s] : undefined;
-  if (state === undefined || typeof gossipAddr !== 'string' || !isReachable(gossipAddr)) return undefined;
-  if (!isNonNegativeInteger(incarnation) || incarnation > MAX_INCARNATION) return undefined;
-  const gone = state === 'failed' || state === 'left';
-  if (!hasExactKeys(fields, gone ? ['h', 's', 'i', 'a', 't'] : ['h', 's', 'i', 't'])) return undefined;
-  if (gone && (!isNonNegativeInteger(a) || a > MAX_AGE_MS)) return undefined;
-  const tags = isObject(t) ? parseTags(t) : undefined;
-  if (!tags) return undefined;
-  return { gossipAddr, tags, state, incarnation, goneForMs: typeof a === 'number' ? a : 0 };
-}
-
-function parseTags(fields: Fields): Tags | undefined {
-  const { c, i, n, r, j, v, f, p } = fields;
-  const keys = ['c', 'i', 'n', 'r', 'j', 'v', 'f'];
-  if (!hasExactKeys(fields, p === undefined ? keys : [...keys, 'p'])) return undefined;
-  if (typeof c !== 'string' || typeof i !== 'string' || typeof n !== 'string' || typeof r !== 'string')
-    return undefined;
-  if ((j !== 0 && j !== 1) || (v !== 0 && v !== 1) || !isNonNegativeInteger(f)) return undefined;
-  if (p !== undefined && !isNonNegativeInteger(p)) return undefined;
-  const tags: Tags = {
-    clusterId: c,
-    nodeId: i,
-    name: n,
-    rpcAddr: r,
-    role: j === 1 ? 'joining' : 'member',
-    nonVoter: v === 1,
-    formatVersion: f,
-    ...(p === undefined ? {} : { partitions: p }),
-  };
-  return tagsValidationError(tags) === undefined ? tags : undefined;
-}
-
-function hasExactKeys(fields: Fields, keys: readonly string[]): boolean {
-  return Object.keys(fields).length === keys.length && keys.every((key) => Object.hasOwn(fields, key));
-}
-
-function isObject(value: unknown): value is Fields {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
-}
-
-function isNonNegativeInteger(value: unknown): value is number {
-  return Number.isSafeInteger(value) && Number(value) >= 0;
+  const record = type === SYNC || type === UPDATE ? RECORD.safeParse(json).data : undefined;
+  if (!record || (type === SYNC && record.state !== 'alive')) return undefined;
+  return { type: type === SYNC ? 'sync' : 'update', record: { ...record, goneForMs: record.goneForMs ?? 0 } };
 }

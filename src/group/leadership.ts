@@ -1,8 +1,9 @@
+import { z } from 'zod';
 import { NodeError } from '../errors/node-error';
 import type { CoreStatus, NodeId } from '../raft/core';
 import type { Replica } from '../raft/replica/replica';
 import { CallError } from '../raft/transport';
-import { type CallMember, PEER_CALLS, decodeJson, encodeJson, textField } from './peers/peer-calls';
+import { type CallMember, decodeBody, encodeJson, PEER_CALLS } from './peers/peer-calls';
 import { throwAsCallError, membershipRefused } from './peers/peer-errors';
 
 interface LeadershipOptions {
@@ -47,7 +48,7 @@ export class Leadership {
       throw new CallError('UNAVAILABLE', 'NOT_LEADER', 'this node does not lead', { sent: true });
     }
     try {
-      await this.handOver(textField(decodeJson(body), 'name'), 0);
+      await this.handOver(decodeBody(z.object({ name: z.string() }), body).name, 0);
     } catch (error) {
       throwAsCallError(error);
     }

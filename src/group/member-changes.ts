@@ -1,8 +1,9 @@
+import { z } from 'zod';
 import { NodeError } from '../errors/node-error';
 import type { Configuration, ConfigurationChange, ConfigurationRefusal, CoreStatus, NodeId } from '../raft/core';
 import type { Replica } from '../raft/replica/replica';
 import { CallError } from '../raft/transport';
-import { type CallMember, decodeJson, encodeJson, PEER_CALLS, textField } from './peers/peer-calls';
+import { type CallMember, decodeBody, encodeJson, PEER_CALLS } from './peers/peer-calls';
 import { throwAsCallError, membershipRefused } from './peers/peer-errors';
 
 type MemberChange = 'add' | 'remove';
@@ -48,6 +49,10 @@ const COMMITTING: Pending = { why: 'the change is being committed', began: true 
 /** The leader's next action for a change. */
 type Step = { readonly change: ConfigurationChange } | 'done' | 'hand_over';
 
+const BEGAN = z.boolean().default(false);
+const CHANGE_REQUEST = z.object({ change: z.enum(['add', 'remove']), name: z.string(), began: BEGAN });
+const CHANGE_RESPONSE = z.object({ why: z.string().optional(), began: BEGAN });
+
 /**
  * Adds and removes members at an operator's request. Every node accepts these calls and forwards them to the leader.
  * They are idempotent, so a call whose response was lost can be retried.
@@ -74,11 +79,9 @@ export class MemberChanges {
   async serve(body: Buffer): Promise<Buffer> {
     const { replica } = this.options;
     if (!replica.isLeader) throw new CallError('UNAVAILABLE', 'NOT_LEADER', 'this node does not lead', { sent: true });
-    const request = decodeJson(body);
-    const change = textField(request, 'change') === 'add' ? 'add' : 'remove';
-    const name = textField(request, 'name');
+    const request = decodeBody(CHANGE_REQUEST, body);
     try {
-      const outcome = await this.stepOnLeader({ change, name, began: request['began'] === true });
+      const outcome = await this.stepOnLeader(request);
       return encodeJson(outcome === 'done' ? {} : outcome);
     } catch (error) {
       throwAsCallError(error);
@@ -92,8 +95,11 @@ export class MemberChanges {
     if (leader === '') return notYet('no leader is known');
     try {
       const body = encodeJson(request);
-      const response = decodeJson(await call(leader, PEER_CALLS.changeMember, body, Math.ceil(deadlineMs)));
-      return 'why' in response ? { why: textField(response, 'why'), began: response['began'] === true } : 'done';
+      const { why, began } = decodeBody(
+        CHANGE_RESPONSE,
+        await call(leader, PEER_CALLS.changeMember, body, Math.ceil(deadlineMs)),
+      );
+      return why === undefined ? 'done' : { why, began };
     } catch (error) {
       if (!(error instanceof CallError)) throw error;
       if (error.remote && (error.code === 'FAILED_PRECONDITION' || error.code === 'NOT_FOUND')) {

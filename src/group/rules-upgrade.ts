@@ -4,7 +4,7 @@ import type { EventLog } from '../platform/environment';
 import { ReplicaError } from '../raft/replica/errors';
 import type { Replica } from '../raft/replica/replica';
 import { CallError } from '../raft/transport';
-import { type QueryMember, PEER_CALLS, decodeJson, encodeJson, rulesVersionField, textField } from './peers/peer-calls';
+import { decodeBody, encodeJson, PEER_CALLS, PEER_IDENTITY, type QueryMember } from './peers/peer-calls';
 
 interface RulesUpgradeOptions {
   readonly replica: Pick<Replica, 'id' | 'isLeader' | 'status' | 'appliedIndex' | 'linearizable' | 'submit'>;
@@ -91,8 +91,8 @@ export class RulesUpgrade {
     const { replica, rules, call } = this.options;
     if (id === replica.id) return { name, version: rules.newest };
     try {
-      const response = decodeJson(await call(id, PEER_CALLS.identify, encodeJson({})));
-      return { name, version: textField(response, 'nodeId') === id ? rulesVersionField(response) : 0 };
+      const response = decodeBody(PEER_IDENTITY, await call(id, PEER_CALLS.identify, encodeJson({})));
+      return { name, version: response.nodeId === id ? response.rulesVersion : 0 };
     } catch (error) {
       if (error instanceof CallError) return { name, version: 0 };
       throw error;

@@ -1,51 +1,29 @@
+import { z } from 'zod';
 import { type ChangeSignal } from '../group/change-signal';
 import { NodeError } from '../errors/node-error';
 import { type ConsumerChange, type ConsumerMembership } from '../group/node-port';
-import {
-  type CallMember,
-  decodeJson,
-  encodeJson,
-  numberField,
-  PEER_CALLS,
-  PeerBodyError,
-  textField,
-} from '../group/peers/peer-calls';
-import { type PartitionPosition } from '../ledger/commands/commands';
+import { type CallMember, decodeBody, encodeJson, PEER_CALLS, PeerBodyError } from '../group/peers/peer-calls';
 import { isStreamName } from '../ledger/commands/identifiers';
-import { type CatalogReader } from '../ledger/reader';
 import { type NodeId } from '../raft/core';
 import { ReplicaError } from '../raft/replica/errors';
 import { CallError } from '../raft/transport';
 import { ConsumerMember } from './consumer-member';
 import {
-  type HeartbeatResponse,
   ConsumerSessions,
-  type GroupZeroReplica,
+  type ConsumerSessionsOptions,
+  type HeartbeatResponse,
   type KnownMembers,
 } from './consumer-sessions';
 import { type ConsumerHeartbeat } from './partition-assignor';
 import { throwAsCallError } from '../group/peers/peer-errors';
 import { type Reason } from '../errors/catalogue';
 
-export interface ConsumerCoordinatorOptions {
-  readonly replica: GroupZeroReplica;
-  readonly catalog: () => CatalogReader;
+export interface ConsumerCoordinatorOptions extends Omit<ConsumerSessionsOptions, 'collectMembers'> {
   /** Calls another member of group 0. */
   readonly call: CallMember;
-  /** Monotonic clock in milliseconds. */
-  readonly now: () => number;
-  /** Runs `task` once after `millis` milliseconds. */
-  readonly after: (ms: number, task: () => void) => void;
   readonly signal: () => Pick<ChangeSignal, 'next' | 'notify'>;
-  /**
-   * Session timeout: a member that sends no heartbeat for this long is considered dead, and its partitions are
-   * reassigned. It must be the same on all nodes.
-   */
-  readonly sessionTimeoutMs: number;
   /** Returns a unique random member name. */
   readonly newName: () => string;
-  /** Number of ledger partitions, which is also that of the default stream. Defaults to 1. */
-  readonly ledgerPartitions?: number | undefined;
   /** The other members of group 0. */
   readonly others: () => readonly NodeId[];
   /**
@@ -55,6 +33,22 @@ export interface ConsumerCoordinatorOptions {
 }
 
 const QUERY_TIMEOUT_MS = 1_000;
+
+const OFFSET = z.object({ partition: z.int(), nextOffset: z.int() });
+const POSITIONS = z.array(OFFSET.extend({ epoch: z.int() }));
+const CHANGE = z.object({ consumer: z.string(), stream: z.string(), to: z.literal('delete').or(z.array(OFFSET)) });
+const HEARTBEAT = z.object({
+  consumer: z.string(),
+  stream: z.string(),
+  createdAt: z.int(),
+  member: z.string(),
+  round: z.int(),
+  holds: POSITIONS,
+  gaveBack: POSITIONS,
+  leaves: z.boolean().default(false),
+});
+const HEARTBEAT_RESPONSE = z.object({ createdAt: z.int(), partitions: POSITIONS, againMillis: z.int() });
+const MEMBERS = z.object({ beats: z.array(HEARTBEAT) });
 
 /**
  * Joins this node's clients to named consumers. While this node leads group 0, it also handles the heartbeats of
@@ -103,8 +97,8 @@ export class ConsumerCoordinator {
     const { others, call, hasEnded } = this.options;
     const queryNode = async (node: NodeId): Promise<readonly ConsumerHeartbeat[] | undefined> => {
       try {
-        const { beats } = decodeJson(await call(node, PEER_CALLS.consumerMembers, encodeJson({}), QUERY_TIMEOUT_MS));
-        return Array.isArray(beats) ? beats.map(parseHeartbeat) : undefined;
+        return decodeBody(MEMBERS, await call(node, PEER_CALLS.consumerMembers, encodeJson({}), QUERY_TIMEOUT_MS))
+          .beats;
       } catch (error) {
         if (!(error instanceof CallError) && !(error instanceof PeerBodyError)) throw error;
         return hasEnded(node) ? [] : undefined;
@@ -117,12 +111,12 @@ export class ConsumerCoordinator {
 
   /** Serves PEER_CALLS.consumerHeartbeat. */
   async serve(body: Buffer): Promise<Buffer> {
-    return encodeJson(await this.sessions.heartbeat(decodeHeartbeat(body)).catch(throwAsCallError));
+    return encodeJson(await this.sessions.heartbeat(decodeBody(HEARTBEAT, body)).catch(throwAsCallError));
   }
 
   /** Serves PEER_CALLS.consumerChange. */
   async serveChange(body: Buffer): Promise<Buffer> {
-    await this.sessions.change(decodeChange(body)).catch(throwAsCallError);
+    await this.sessions.change(decodeBody(CHANGE, body)).catch(throwAsCallError);
     return encodeJson({});
   }
 
@@ -142,16 +136,14 @@ export class ConsumerCoordinator {
   private async heartbeat(heartbeat: ConsumerHeartbeat, deadlineMs: number): Promise<HeartbeatResponse> {
     const { replica, call } = this.options;
     const { leaderId } = replica;
+    if (leaderId === '') throw noLeader('no leader is known');
     try {
       if (leaderId === replica.id) return await this.sessions.heartbeat(heartbeat);
-      if (leaderId !== '')
-        return decodeHeartbeatResponse(
-          await call(leaderId, PEER_CALLS.consumerHeartbeat, encodeJson(heartbeat), deadlineMs),
-        );
+      const response = await call(leaderId, PEER_CALLS.consumerHeartbeat, encodeJson(heartbeat), deadlineMs);
+      return decodeBody(HEARTBEAT_RESPONSE, response);
     } catch (error) {
       throw nodeErrorOf(error);
     }
-    throw noLeader('no leader is known');
   }
 }
 
@@ -174,56 +166,4 @@ function nodeErrorOf(error: unknown): unknown {
 function noLeader(why: string): NodeError {
   const message = `The leader of group 0, which coordinates consumers, did not answer (${why}).`;
   return new NodeError('NO_LEADER', message, { retryAfterMs: 500 });
-}
-
-function decodeHeartbeat(body: Buffer): ConsumerHeartbeat {
-  return parseHeartbeat(decodeJson(body));
-}
-
-function parseHeartbeat(value: unknown): ConsumerHeartbeat {
-  const fields = (value ?? {}) as Readonly<Record<string, unknown>>;
-  return {
-    consumer: textField(fields, 'consumer'),
-    stream: textField(fields, 'stream'),
-    createdAt: numberField(fields, 'createdAt'),
-    member: textField(fields, 'member'),
-    round: numberField(fields, 'round'),
-    holds: positionsField(fields, 'holds'),
-    gaveBack: positionsField(fields, 'gaveBack'),
-    leaves: fields['leaves'] === true,
-  };
-}
-
-function decodeChange(body: Buffer): ConsumerChange {
-  const fields = decodeJson(body);
-  const to = fields['to'] === 'delete' ? 'delete' : listField(fields, 'to').map(parseOffset);
-  return { consumer: textField(fields, 'consumer'), stream: textField(fields, 'stream'), to };
-}
-
-function decodeHeartbeatResponse(body: Buffer): HeartbeatResponse {
-  const fields = decodeJson(body);
-  return {
-    createdAt: numberField(fields, 'createdAt'),
-    partitions: positionsField(fields, 'partitions'),
-    againMillis: numberField(fields, 'againMillis'),
-  };
-}
-
-type Fields = Readonly<Record<string, unknown>>;
-
-function positionsField(fields: Fields, name: string): readonly PartitionPosition[] {
-  return listField(fields, name).map((position) => ({
-    ...parseOffset(position),
-    epoch: numberField(position, 'epoch'),
-  }));
-}
-
-function parseOffset(position: Fields): Omit<PartitionPosition, 'epoch'> {
-  return { partition: numberField(position, 'partition'), nextOffset: numberField(position, 'nextOffset') };
-}
-
-function listField(fields: Fields, name: string): readonly Fields[] {
-  const list = fields[name];
-  if (!Array.isArray(list)) throw new PeerBodyError(`A peer sent a JSON body whose "${name}" is not a list.`);
-  return list.map((item: unknown) => (item ?? {}) as Fields);
 }

@@ -33,7 +33,7 @@ export interface KnownMembers {
   readonly isComplete: boolean;
 }
 
-interface ConsumerSessionsOptions {
+export interface ConsumerSessionsOptions {
   readonly replica: GroupZeroReplica;
   readonly catalog: () => CatalogReader;
   /** Monotonic clock in milliseconds. */
@@ -41,7 +41,7 @@ interface ConsumerSessionsOptions {
   readonly after: (ms: number, task: () => void) => void;
   /**
    * Session timeout: a member that sends no heartbeat for this long is considered dead, and its partitions are
-   * reassigned.
+   * reassigned. It must be the same on all nodes.
    */
   readonly sessionTimeoutMs: number;
   /** Number of ledger partitions, which is also that of the default stream. Defaults to 1. */

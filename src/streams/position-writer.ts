@@ -16,7 +16,7 @@ interface PositionWriterOptions {
    * to other members.
    */
   readonly replica: Pick<Replica, 'submit' | 'leaderId'> & { status(): Pick<CoreStatus, 'term'> };
-  /** Runs `task` once after `millis` milliseconds. */
+  /** Runs `task` once after `ms` milliseconds. */
   readonly after: (ms: number, task: () => void) => void;
 }
 

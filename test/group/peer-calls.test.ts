@@ -1,9 +1,11 @@
+import { z } from 'zod';
 import fc from 'fast-check';
 import type { Committed, RecordPage, SubmitRequest } from '../../src/group/node-port';
 import { encodeValues } from '../../src/log/chunk';
 import {
   PEER_CALLS,
   PeerBodyError,
+  decodeBody,
   decodeCommitted,
   decodeJson,
   decodeRecordPage,
@@ -14,8 +16,6 @@ import {
   encodeRecordPage,
   encodeSubmit,
   encodeTraced,
-  numberField,
-  textField,
 } from '../../src/group/peers/peer-calls';
 import { check } from './seeded';
 
@@ -175,12 +175,11 @@ describe('the bodies of calls between peers', () => {
   });
 
   test('the fields of a JSON body are type-checked', () => {
-    const body = decodeJson(encodeJson({ name: 'node-1', from: 7, half: 1.5, none: null }));
-    expect(textField(body, 'name')).toBe('node-1');
-    expect(numberField(body, 'from')).toBe(7);
-    for (const name of ['from', 'none', 'missing']) expect(() => textField(body, name)).toThrow(PeerBodyError);
-    for (const name of ['name', 'half', 'none', 'missing'])
-      expect(() => numberField(body, name)).toThrow(PeerBodyError);
+    const schema = z.object({ name: z.string(), from: z.int() });
+    const decode = (fields: object) => decodeBody(schema, encodeJson({ name: 'node-1', from: 7, ...fields }));
+    expect(decode({ addedLater: true })).toEqual({ name: 'node-1', from: 7 });
+    for (const name of [7, null, undefined]) expect(() => decode({ name })).toThrow(PeerBodyError);
+    for (const from of ['7', 1.5, null, undefined]) expect(() => decode({ from })).toThrow('whose "from" is invalid');
   });
 });
 

@@ -2,12 +2,13 @@
  * Nodes compare digests of their states, see LogTree. The state that a majority of the voters has is taken as correct.
  * A node that differs has suffered a memory error or a bug, and must stop serving requests.
  */
+import { z } from 'zod';
 import type { NodeId } from '../../raft/core';
 import type { EventLog } from '../../platform/environment';
 import type { Replica } from '../../raft/replica/replica';
 import { CallError } from '../../raft/transport';
 import type { StateCheck } from './log-tree';
-import { type QueryMember, decodeJson, encodeJson, PEER_CALLS, PeerBodyError } from '../peers/peer-calls';
+import { decodeBody, encodeJson, PEER_CALLS, PeerBodyError, type QueryMember } from '../peers/peer-calls';
 
 interface StateComparisonOptions {
   readonly replica: Pick<Replica, 'status'>;
@@ -22,9 +23,9 @@ interface StateComparisonOptions {
 /** Hexadecimal digests by index. */
 type Checks = ReadonlyMap<number, string>;
 
-const DIGEST = /^[0-9a-f]{64}$/;
 /** Maximum number of checks accepted in a response. Peers keep fewer than this. */
 const MAX_CHECKS = 1024;
+const CHECKS = z.object({ checks: z.array(z.tuple([z.number(), z.string().regex(/^[0-9a-f]{64}$/)])).max(MAX_CHECKS) });
 
 export class StateComparison {
   private busy = false;
@@ -84,7 +85,7 @@ export class StateComparison {
    */
   private async fetchChecks(voter: NodeId): Promise<Checks | undefined> {
     try {
-      return parseChecks(await this.options.call(voter, PEER_CALLS.checks, encodeJson({})));
+      return new Map(decodeBody(CHECKS, await this.options.call(voter, PEER_CALLS.checks, encodeJson({}))).checks);
     } catch (error) {
       if (!(error instanceof CallError) && !(error instanceof PeerBodyError)) throw error;
       this.options.events.debug({ peer: voter, err: error }, 'a peer did not send the checks of its state');
@@ -129,17 +130,4 @@ export class StateComparison {
 
 function divergenceMessage(index: number): string {
   return `At entry ${index}, the state of this node differs from that of the majority, so its memory or its program is faulty.`;
-}
-
-function parseChecks(body: Buffer): Checks {
-  const { checks } = decodeJson(body);
-  if (!Array.isArray(checks) || checks.length > MAX_CHECKS)
-    throw new PeerBodyError('A peer sent an invalid list of checks.');
-  return new Map(checks.map(parseCheck));
-}
-
-function parseCheck(item: unknown): [number, string] {
-  const [index, digest] = (Array.isArray(item) ? item : []) as unknown[];
-  if (typeof index === 'number' && typeof digest === 'string' && DIGEST.test(digest)) return [index, digest];
-  throw new PeerBodyError('A peer sent an invalid check of its state.');
 }

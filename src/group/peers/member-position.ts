@@ -2,35 +2,45 @@
  * The call with which a node that has no replica of a group queries a member's log position. Request and response are
  * JSON.
  */
+import { z } from 'zod';
 import type { RecordReader } from '../storage/record-reader';
 import type { Replica } from '../../raft/replica/replica';
 import type { ChangeSignal } from '../change-signal';
 import type { LedgerMachine } from '../ledger-machine';
-import { type Consistency } from '../node-port';
-import { decodeJson, encodeJson, numberField, PeerBodyError, textField } from './peer-calls';
+import { decodeBody, encodeJson } from './peer-calls';
 import type { ReadBarrier } from '../read-barrier';
 import { throwAsCallError } from './peer-errors';
 
-export interface PositionQuery {
+const POSITION_QUERY = z.object({
   /** How recent the member's state must be. */
-  readonly consistency?: Consistency | undefined;
+  consistency: z
+    .discriminatedUnion('level', [
+      z.object({ level: z.literal('LINEARIZABLE') }),
+      z.object({ level: z.literal('AT_LEAST'), token: z.string() }),
+      z.object({ level: z.literal('STALE'), maxStalenessMs: z.int() }),
+    ])
+    .optional(),
   /** If set, the member long-polls until it has the record at this offset. */
-  readonly offset?: number | undefined;
-}
+  offset: z.int().optional(),
+});
 
-export interface MemberPosition {
+export type PositionQuery = Readonly<z.infer<typeof POSITION_QUERY>>;
+
+const MEMBER_POSITION = z.object({
   /** Id of the leader according to the member; empty if it knows of none. */
-  readonly leader: string;
-  readonly appliedIndex: number;
+  leader: z.string(),
+  appliedIndex: z.int(),
   /** Offset of the first record that the member still has. */
-  readonly firstOffset: number;
+  firstOffset: z.int(),
   /** The offset after the last applied record. */
-  readonly nextOffset: number;
+  nextOffset: z.int(),
   /** Ids of the members in the last committed configuration. */
-  readonly members: readonly string[];
+  members: z.array(z.string()).readonly(),
   /** Names of these members. */
-  readonly names: readonly string[];
-}
+  names: z.array(z.string()).readonly(),
+});
+
+export type MemberPosition = Readonly<z.infer<typeof MEMBER_POSITION>>;
 
 interface QueriedGroup {
   readonly barrier: Pick<ReadBarrier, 'wait'>;
@@ -46,10 +56,11 @@ export async function localPosition(
   { consistency, offset = -1 }: PositionQuery,
   deadlineMs: number,
 ): Promise<MemberPosition> {
-  const until = performance.now() + deadlineMs;
+  const deadline = performance.now() + deadlineMs;
   if (consistency) await group.barrier.wait(consistency, deadlineMs);
   const { machine, replica, records, appliedSignal } = group;
-  while (machine.nextOffset <= offset && performance.now() < until) await appliedSignal.next(until - performance.now());
+  while (machine.nextOffset <= offset && performance.now() < deadline)
+    await appliedSignal.next(deadline - performance.now());
   const { servers } = replica.configurationAt(replica.appliedIndex);
   return {
     members: servers.map(({ id }) => id),
@@ -66,7 +77,7 @@ const RESPONSE_TIME_FRACTION = 0.1;
 
 /** Serves PEER_CALLS.position. */
 export async function servePosition(group: QueriedGroup, body: Buffer, deadlineMs: number): Promise<Buffer> {
-  const query = decodePositionQuery(body);
+  const query = decodeBody(POSITION_QUERY, body);
   try {
     return encodeJson(await localPosition(group, query, deadlineMs * (1 - RESPONSE_TIME_FRACTION)));
   } catch (error) {
@@ -78,42 +89,6 @@ export function encodePositionQuery(query: PositionQuery): Buffer {
   return encodeJson(query);
 }
 
-function decodePositionQuery(body: Buffer): PositionQuery {
-  const query = decodeJson(body);
-  return {
-    ...(query['offset'] !== undefined && { offset: numberField(query, 'offset') }),
-    ...(query['consistency'] !== undefined && { consistency: parseConsistency(query['consistency']) }),
-  };
-}
-
-function parseConsistency(value: unknown): Consistency {
-  const fields = (value ?? {}) as Readonly<Record<string, unknown>>;
-  switch (fields['level']) {
-    case 'LINEARIZABLE':
-      return { level: 'LINEARIZABLE' };
-    case 'AT_LEAST':
-      return { level: 'AT_LEAST', token: textField(fields, 'token') };
-    case 'STALE':
-      return { level: 'STALE', maxStalenessMs: numberField(fields, 'maxStalenessMs') };
-    default:
-      throw new PeerBodyError(`A peer asked for an unknown consistency: ${JSON.stringify(value)}.`);
-  }
-}
-
 export function decodePosition(body: Buffer): MemberPosition {
-  const position = decodeJson(body);
-  return {
-    leader: textField(position, 'leader'),
-    appliedIndex: numberField(position, 'appliedIndex'),
-    firstOffset: numberField(position, 'firstOffset'),
-    nextOffset: numberField(position, 'nextOffset'),
-    members: stringListField(position, 'members'),
-    names: stringListField(position, 'names'),
-  };
-}
-
-function stringListField(object: Readonly<Record<string, unknown>>, name: string): string[] {
-  const value = object[name];
-  if (Array.isArray(value) && value.every((text): text is string => typeof text === 'string')) return value;
-  throw new PeerBodyError(`A peer sent a JSON body whose "${name}" is not a list of strings.`);
+  return decodeBody(MEMBER_POSITION, body);
 }

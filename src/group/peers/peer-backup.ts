@@ -2,13 +2,14 @@
  * Backup of a group that has no replica on the node that got the request. That node fetches the backup from a member,
  * piece by piece.
  */
+import { z } from 'zod';
 import type { Scheduler } from '../../platform/environment';
 import type { NodeId } from '../../raft/core';
 import { CallError } from '../../raft/transport';
 import type { GroupBackup } from '../storage/group-backup';
 import { NodeError } from '../../errors/node-error';
 import { type RunningBackup } from '../node-port';
-import { type CallMember, decodeJson, encodeJson, numberField, PEER_CALLS } from './peer-calls';
+import { type CallMember, decodeBody, encodeJson, PEER_CALLS } from './peer-calls';
 import { messageOf } from '../../platform/error-text';
 import { throwAsCallError } from './peer-errors';
 
@@ -18,6 +19,8 @@ const PIECE_BYTES = 1 << 20;
 const PIECE_TIMEOUT_MS = 30_000;
 const RETRY_AFTER_MS = 5_000;
 const END = Buffer.alloc(0);
+const BACKUP_REQUEST = z.object({ number: z.int().optional(), isOver: z.boolean().optional() });
+const BACKUP_STARTED = z.object({ number: z.int(), expectedBytes: z.int() });
 
 interface OutgoingBackup {
   readonly number: number;
@@ -35,7 +38,7 @@ interface OutgoingBackup {
  */
 export class BackupSender {
   private current: OutgoingBackup | undefined;
-  private begun = 0;
+  private lastNumber = 0;
 
   constructor(
     private readonly backup: Pick<GroupBackup, 'begin'>,
@@ -44,10 +47,9 @@ export class BackupSender {
 
   async serve(body: Buffer, deadlineMs: number): Promise<Buffer> {
     try {
-      const request = decodeJson(body);
-      if (request['number'] === undefined) return await this.begin(deadlineMs);
-      const number = numberField(request, 'number');
-      if (request['isOver'] !== true) return await this.next(number);
+      const { number, isOver } = decodeBody(BACKUP_REQUEST, body);
+      if (number === undefined) return await this.begin(deadlineMs);
+      if (!isOver) return await this.next(number);
       await this.end(number);
       return END;
     } catch (error) {
@@ -57,7 +59,7 @@ export class BackupSender {
 
   private async begin(deadlineMs: number): Promise<Buffer> {
     const running = await this.backup.begin(deadlineMs);
-    const number = ++this.begun;
+    const number = ++this.lastNumber;
     const stopIdleTimer = this.scheduler.every(IDLE_TIMEOUT_MS, () => {
       if (this.current?.wasRequestedRecently === false) void this.end(number);
       else if (this.current) this.current.wasRequestedRecently = false;
@@ -100,13 +102,13 @@ export async function backupFromMember(
   let lastError: unknown = 'none of its members is alive';
   for (const member of members) {
     try {
-      const begun = decodeJson(await call(member, PEER_CALLS.backup, encodeJson({}), deadlineMs));
-      const number = numberField(begun, 'number');
-      const callSender = (rest: object): Promise<Buffer> =>
+      const response = await call(member, PEER_CALLS.backup, encodeJson({}), deadlineMs);
+      const { number, expectedBytes } = decodeBody(BACKUP_STARTED, response);
+      const callSender = (rest: z.input<typeof BACKUP_REQUEST>): Promise<Buffer> =>
         call(member, PEER_CALLS.backup, encodeJson({ number, ...rest }), PIECE_TIMEOUT_MS);
       // If this call is lost, the member ends the backup after its idle timeout.
-      const close = (): Promise<void> => callSender({ isFinished: true }).then(ignore, ignore);
-      return { expectedBytes: numberField(begun, 'expectedBytes'), bytes: piecesFrom(() => callSender({})), close };
+      const close = (): Promise<void> => callSender({ isOver: true }).then(ignore, ignore);
+      return { expectedBytes, bytes: piecesFrom(() => callSender({})), close };
     } catch (error) {
       if (!(error instanceof CallError)) throw error;
       lastError = error;

@@ -1,7 +1,9 @@
 /**
  * The calls between nodes and the encoding of their bodies. Frequent ones are binary, the others are JSON.
  */
+import { z } from 'zod';
 import { ChunkFormatError, countRecords } from '../../log/chunk';
+import { isObject } from '../../platform/values';
 import type { NodeId } from '../../raft/core';
 import {
   MAX_TRACES,
@@ -274,6 +276,7 @@ export function encodeJson(value: object): Buffer {
   return Buffer.from(JSON.stringify(value), 'utf8');
 }
 
+/** Decodes a JSON object without checking its fields. Throws PeerBodyError. */
 export function decodeJson(body: Buffer): Readonly<Record<string, unknown>> {
   let value: unknown;
   try {
@@ -281,30 +284,20 @@ export function decodeJson(body: Buffer): Readonly<Record<string, unknown>> {
   } catch (error) {
     throw new PeerBodyError(`A peer sent a body that is not JSON: ${messageOf(error)}`);
   }
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) {
-    throw new PeerBodyError('A peer sent a JSON body that is not an object.');
-  }
-  return value as Record<string, unknown>;
-}
-
-export function textField(object: Readonly<Record<string, unknown>>, name: string): string {
-  const value = object[name];
-  if (typeof value !== 'string') throw new PeerBodyError(`A peer sent a JSON body whose "${name}" is not a string.`);
+  if (!isObject(value)) throw new PeerBodyError('A peer sent a JSON body that is not an object.');
   return value;
 }
 
-export function numberField(object: Readonly<Record<string, unknown>>, name: string): number {
-  const value = object[name];
-  if (typeof value !== 'number' || !Number.isSafeInteger(value)) {
-    throw new PeerBodyError(`A peer sent a JSON body whose "${name}" is not a whole number.`);
-  }
-  return value;
+/** Decodes a JSON object that must match a schema. Fields that a newer version may have added are dropped. */
+export function decodeBody<T>(schema: z.ZodType<T>, body: Buffer): T {
+  const result = schema.safeParse(decodeJson(body));
+  if (result.success) return result.data;
+  const [issue] = result.error.issues;
+  throw new PeerBodyError(`A peer sent a JSON body whose "${issue?.path.join('.')}" is invalid: ${issue?.message}`);
 }
 
-/** Returns the highest rules version that a node supports. Old versions omit the field, and support only version 1. */
-export function rulesVersionField(object: Readonly<Record<string, unknown>>): number {
-  return object['rulesVersion'] === undefined ? 1 : numberField(object, 'rulesVersion');
-}
+/** The part of the response to `identify` that every version sends. Those without `rulesVersion` support only version 1. */
+export const PEER_IDENTITY = z.object({ nodeId: z.string(), rulesVersion: z.int().default(1) });
 
 /** Reads a u64 that must fit into a number. */
 function readSafeInteger(body: Buffer, at: number): number {

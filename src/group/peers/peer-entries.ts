@@ -5,14 +5,16 @@
  * index and commit index of the responder's log. The batches follow, starting at the requested index. If the log
  * doesn't have that entry, there are none.
  */
+import { z } from 'zod';
 import { BatchFormatError, readHeader, verifyBatch } from '../../log/batch';
 import { LogRangeError } from '../../log/log-errors';
 import type { LogStore } from '../../log/log-store';
-import { PeerBodyError, decodeJson, encodeJson, numberField } from './peer-calls';
+import { decodeBody, encodeJson, PeerBodyError } from './peer-calls';
 
 /** A response ends after the batch that reaches this size, or before a batch that would not fit into a frame. */
 const MAX_RESPONSE_BYTES = 4 << 20;
 const RESPONSE_HEADER_BYTES = 24;
+const ENTRIES_REQUEST = z.object({ from: z.int(), to: z.int() });
 
 export interface PeerEntries {
   /** First index of the peer's log. */
@@ -30,8 +32,7 @@ export function encodeEntriesRequest(from: number, to: number): Buffer {
 
 /** Serves PEER_CALLS.entries. Rejects with LogDamageError if this node's log is corrupt as well. */
 export async function serveEntries(log: LogStore, commit: number, body: Buffer): Promise<Buffer> {
-  const request = decodeJson(body);
-  const [from, to] = [numberField(request, 'from'), numberField(request, 'to')];
+  const { from, to } = decodeBody(ENTRIES_REQUEST, body);
   const head = Buffer.alloc(RESPONSE_HEADER_BYTES);
   head.writeBigUInt64LE(BigInt(log.firstIndex), 0);
   head.writeBigUInt64LE(BigInt(log.lastIndex), 8);

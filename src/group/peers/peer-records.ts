@@ -1,3 +1,4 @@
+import { z } from 'zod';
 import { CallError } from '../../raft/transport';
 import type { EventLog } from '../../platform/environment';
 import type { RecordPage } from '../node-port';
@@ -6,13 +7,12 @@ import { BatchFormatError, readHeader, type BatchHeader } from '../../log/batch'
 import { OUTCOME_ROW_BYTES } from '../../ledger/commands/outcome-row';
 import {
   type CallMember,
-  PEER_CALLS,
-  PeerBodyError,
-  decodeJson,
+  decodeBody,
   decodeRecordPage,
   encodeJson,
   encodeRecordPage,
-  numberField,
+  PEER_CALLS,
+  PeerBodyError,
 } from './peer-calls';
 import type { ProjectionFeed } from '../projection-feed';
 import type { RecordReader } from '../storage/record-reader';
@@ -28,6 +28,8 @@ interface PeerRecordsOptions {
 
 const BATCHES_DEADLINE_MS = 5_000;
 const MAX_PEER_BYTES = 4 << 20;
+const RECORDS_REQUEST = z.object({ from: z.int(), maxBytes: z.int() });
+const BATCHES_REQUEST = z.object({ fromIndex: z.int(), maxBytes: z.int() });
 
 /**
  * Fetches older records from peers and serves them to peers. A node may lack them because it got a snapshot when it joined, or keeps
@@ -60,15 +62,13 @@ export class PeerRecords {
   }
 
   async serveRecords(reader: RecordReader, body: Buffer): Promise<Buffer> {
-    const request = decodeJson(body);
-    const maxBytes = Math.min(numberField(request, 'maxBytes'), MAX_PEER_BYTES);
-    return encodeRecordPage(await reader.readForPeer(numberField(request, 'from'), maxBytes));
+    const { from, maxBytes } = decodeBody(RECORDS_REQUEST, body);
+    return encodeRecordPage(await reader.readForPeer(from, Math.min(maxBytes, MAX_PEER_BYTES)));
   }
 
   async serveBatches(feed: ProjectionFeed, body: Buffer): Promise<Buffer> {
-    const request = decodeJson(body);
-    const maxBytes = Math.min(numberField(request, 'maxBytes'), MAX_PEER_BYTES);
-    const batches = await feed.localBatches(numberField(request, 'fromIndex'), maxBytes);
+    const { fromIndex, maxBytes } = decodeBody(BATCHES_REQUEST, body);
+    const batches = await feed.localBatches(fromIndex, Math.min(maxBytes, MAX_PEER_BYTES));
     const parts: Buffer[] = [];
     let bytes = 0;
     for (const { batch, outcomes } of batches) {
@@ -87,9 +87,9 @@ export class PeerRecords {
     read: (response: Buffer) => T | undefined,
   ): Promise<T | undefined> {
     const { peers, call, events, now } = this.options;
-    const until = now() + deadlineMs;
+    const deadline = now() + deadlineMs;
     for (const peer of peers()) {
-      const remaining = until - now();
+      const remaining = deadline - now();
       if (remaining <= 0) return undefined;
       try {
         const found = read(await call(peer, method, body, remaining));

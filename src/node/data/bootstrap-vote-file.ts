@@ -1,7 +1,7 @@
 import { join } from 'node:path';
-import { PeerBodyError } from '../../group/peers/peer-calls';
+import { decodeBody, PeerBodyError } from '../../group/peers/peer-calls';
 import type { FileSystem } from '../../platform/files';
-import { decodeVoteRecord, type VoteRecord } from '../membership/bootstrap-vote';
+import { VOTE_RECORD, type VoteRecord } from '../membership/bootstrap-vote';
 
 /**
  * Stores this node's vote on bootstrapping a cluster (`--bootstrap-expect`). The file is never deleted, because a
@@ -17,9 +17,9 @@ export async function loadVote(files: FileSystem, dataDir: string): Promise<Vote
   try {
     const bytes = Buffer.alloc(await file.size());
     await file.read(bytes, 0);
-    return decodeVoteRecord(JSON.parse(bytes.toString('utf8')));
+    return decodeBody(VOTE_RECORD, bytes);
   } catch (error) {
-    if (error instanceof SyntaxError || error instanceof PeerBodyError) return `${path} is damaged: ${error.message}`;
+    if ( error instanceof PeerBodyError) return `${path} is damaged: ${error.message}`;
     throw error;
   } finally {
     await file.close();

@@ -1,3 +1,4 @@
+import { z } from 'zod';
 import { PeerBodyError } from '../../group/peers/peer-calls';
 import {
   ConfigurationFormatError,
@@ -32,21 +33,16 @@ export function isBootstrapMember({ configuration }: BootstrapPlan, nodeId: Node
   return isMember(configuration, nodeId);
 }
 
-/** Validates data from a peer or a file. Throws PeerBodyError. */
-export function decodeBootstrapPlan(value: unknown): BootstrapPlan {
-  const { clusterId, partitions, configuration } = (value ?? {}) as Record<string, unknown>;
-  const isValid = typeof clusterId === 'string' && isClusterId(clusterId) && typeof partitions === 'number';
-  if (!isValid || !Number.isSafeInteger(partitions)) {
-    throw new PeerBodyError(`${JSON.stringify(value)} does not describe a new cluster.`);
-  }
-  try {
-    return {
-      clusterId,
-      partitions,
-      configuration: decodeConfiguration(Buffer.from(JSON.stringify(configuration ?? {}))),
-    };
-  } catch (error) {
-    if (!(error instanceof ConfigurationFormatError)) throw error;
-    throw new PeerBodyError(`The members of a new cluster are invalid: ${error.message}`);
-  }
-}
+/** Validates a plan from a peer or a file. */
+export const BOOTSTRAP_PLAN: z.ZodType<BootstrapPlan> = z.object({
+  clusterId: z.string().regex(CLUSTER_ID),
+  partitions: z.int(),
+  configuration: z.unknown().transform((configuration) => {
+    try {
+      return decodeConfiguration(Buffer.from(JSON.stringify(configuration ?? {})));
+    } catch (error) {
+      if (!(error instanceof ConfigurationFormatError)) throw error;
+      throw new PeerBodyError(`The members of a new cluster are invalid: ${error.message}`);
+    }
+  }),
+});

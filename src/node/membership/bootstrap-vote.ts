@@ -1,6 +1,7 @@
-import { PeerBodyError } from '../../group/peers/peer-calls';
+import { z } from 'zod';
+import { compareText } from '../../platform/values';
 import type { NodeId, Server } from '../../raft/core';
-import { decodeBootstrapPlan, type BootstrapPlan } from './bootstrap-plan';
+import { BOOTSTRAP_PLAN, type BootstrapPlan } from './bootstrap-plan';
 
 /*
  * Nodes that bootstrap a cluster together have no log and no leader yet. They use single-decree Paxos (Lamport: Paxos
@@ -9,32 +10,25 @@ import { decodeBootstrapPlan, type BootstrapPlan } from './bootstrap-plan';
  */
 
 /** A Paxos ballot number, which identifies and orders attempts. */
-export interface Ballot {
-  readonly round: number;
-  readonly proposer: NodeId;
-}
-
-export interface Accepted {
-  readonly ballot: Ballot;
-  readonly founding: BootstrapPlan;
-}
-
-/** A node's promise and accepted proposal. The record must be durable before the node responds. */
-export interface VoteRecord {
-  readonly promised: Ballot;
-  readonly accepted?: Accepted | undefined;
-}
-
+export const BALLOT = z.object({ round: z.int(), proposer: z.string() });
+export type Ballot = z.infer<typeof BALLOT>;
 export const NO_BALLOT: Ballot = { round: 0, proposer: '' };
 
-export type PromiseAnswer =
-  { readonly ok: true; readonly accepted?: Accepted | undefined } | { readonly ok: false; readonly promised: Ballot };
+/** A bootstrap plan with the ballot in which it is proposed. */
+export const PROPOSED_PLAN = z.object({ ballot: BALLOT, founding: BOOTSTRAP_PLAN });
 
-export type AcceptAnswer = { readonly ok: true } | { readonly ok: false; readonly promised: Ballot };
+/** A node's promise and accepted proposal. The record must be durable before the node responds. */
+export const VOTE_RECORD = z.object({ promised: BALLOT, accepted: PROPOSED_PLAN.optional() });
+export type VoteRecord = z.infer<typeof VOTE_RECORD>;
+
+const REJECTION = z.object({ ok: z.literal(false), promised: BALLOT });
+export const PROMISE_ANSWER = z.object({ ok: z.literal(true), accepted: PROPOSED_PLAN.optional() }).or(REJECTION);
+export type PromiseAnswer = z.infer<typeof PROMISE_ANSWER>;
+export const ACCEPT_ANSWER = z.object({ ok: z.literal(true) }).or(REJECTION);
+export type AcceptAnswer = z.infer<typeof ACCEPT_ANSWER>;
 
 export function compareBallots(a: Ballot, b: Ballot): number {
-  if (a.round !== b.round) return a.round - b.round;
-  return a.proposer < b.proposer ? -1 : a.proposer > b.proposer ? 1 : 0;
+  return a.round - b.round || compareText(a.proposer, b.proposer);
 }
 
 /** The vote of one node: a Paxos acceptor. */
@@ -149,34 +143,4 @@ async function collectResponses<T>(voters: readonly Voter[], request: (voter: Vo
 
 function latestRound(ballot: Ballot, answers: readonly { readonly answer: PromiseAnswer | AcceptAnswer }[]): number {
   return Math.max(ballot.round, ...answers.map(({ answer }) => (answer.ok ? 0 : answer.promised.round)));
-}
-
-type Fields = Readonly<Record<string, unknown>>;
-
-/** This and the following functions validate data from a peer or a file. They throw PeerBodyError. */
-export function decodeBallot(value: unknown): Ballot {
-  const { round, proposer } = (value ?? {}) as Fields;
-  if (typeof round === 'number' && Number.isSafeInteger(round) && typeof proposer === 'string')
-    return { round, proposer };
-  throw new PeerBodyError(`${JSON.stringify(value)} is no ballot.`);
-}
-
-export function decodeVoteRecord(value: unknown): VoteRecord {
-  const { promised, accepted } = (value ?? {}) as Fields;
-  return { promised: decodeBallot(promised), accepted: decodeAccepted(accepted) };
-}
-
-export function decodePromise(answer: Fields): PromiseAnswer {
-  if (answer['ok'] === true) return { ok: true, accepted: decodeAccepted(answer['accepted']) };
-  return { ok: false, promised: decodeBallot(answer['promised']) };
-}
-
-export function decodeAccept(answer: Fields): AcceptAnswer {
-  return answer['ok'] === true ? { ok: true } : { ok: false, promised: decodeBallot(answer['promised']) };
-}
-
-function decodeAccepted(value: unknown): Accepted | undefined {
-  if (value === undefined) return undefined;
-  const { ballot, founding } = (value ?? {}) as Fields;
-  return { ballot: decodeBallot(ballot), founding: decodeBootstrapPlan(founding) };
 }

@@ -1,6 +1,7 @@
-import { decodeJson, encodeJson, numberField, rulesVersionField, textField } from '../../group/peers/peer-calls';
+import { z } from 'zod';
+import { decodeBody, decodeJson, PEER_IDENTITY } from '../../group/peers/peer-calls';
 import type { Configuration } from '../../raft/core';
-import { decodeBootstrapPlan, isBootstrapMember, type BootstrapPlan } from './bootstrap-plan';
+import { BOOTSTRAP_PLAN, type BootstrapPlan, isBootstrapMember } from './bootstrap-plan';
 
 /** The node that requests an introduction. */
 export interface Requester {
@@ -12,51 +13,24 @@ export interface Requester {
 export type BootstrapMode = 'alone' | number;
 
 /** The response to `PEER_CALLS.identify`. Version 0.1.0 omits the optional fields. */
-export interface Introduction {
-  readonly nodeId: string;
-  readonly name: string;
+export const INTRODUCTION = PEER_IDENTITY.extend({
+  name: z.string(),
   /** Empty if the node has no cluster. */
-  readonly clusterId: string;
-  /** The newest rules version that the node supports. */
-  readonly rulesVersion: number;
-  /** The URL of the node's console. PageUrls reads it. */
-  readonly pageUrl?: string | undefined;
+  clusterId: z.string(),
   /** How the node may bootstrap a cluster. Set only by a node that has no cluster yet. */
-  readonly begins?: BootstrapMode | undefined;
+  begins: z.literal('alone').or(z.int()).optional(),
   /** Whether the cluster has a member with the requester's name. */
-  readonly knowsAsker?: boolean | undefined;
+  knowsAsker: z.boolean().optional(),
   /** The cluster's bootstrap plan, if the requester is one of its bootstrap members. */
-  readonly founding?: BootstrapPlan | undefined;
-}
+  founding: BOOTSTRAP_PLAN.optional(),
+});
 
-export function encodeRequester(requester: Requester): Buffer {
-  return encodeJson(requester);
-}
+export type Introduction = Readonly<z.infer<typeof INTRODUCTION>>;
 
 /** Returns undefined for callers running version 0.1.0, which do not identify themselves. */
 export function decodeRequester(body: Buffer): Requester | undefined {
-  const fields = decodeJson(body);
-  if (fields['name'] === undefined) return undefined;
-  return { name: textField(fields, 'name'), nodeId: textField(fields, 'nodeId') };
-}
-
-export function encodeIntroduction(introduction: Introduction): Buffer {
-  return encodeJson(introduction);
-}
-
-/** Throws PeerBodyError for an invalid introduction. */
-export function decodeIntroduction(body: Buffer): Introduction {
-  const fields = decodeJson(body);
-  const { begins, knowsAsker, founding } = fields;
-  return {
-    nodeId: textField(fields, 'nodeId'),
-    name: textField(fields, 'name'),
-    clusterId: textField(fields, 'clusterId'),
-    rulesVersion: rulesVersionField(fields),
-    begins: begins === undefined || begins === 'alone' ? begins : numberField(fields, 'begins'),
-    knowsAsker: typeof knowsAsker === 'boolean' ? knowsAsker : undefined,
-    founding: founding === undefined ? undefined : decodeBootstrapPlan(founding),
-  };
+  if (decodeJson(body)['name'] === undefined) return undefined;
+  return decodeBody(z.object({ name: z.string(), nodeId: z.string() }), body);
 }
 
 /** The fields that a member adds to its introduction. `configuration` is undefined until the log is open. */
@@ -65,13 +39,10 @@ export function memberDetails(
   configuration: Configuration | undefined,
   founding: BootstrapPlan | undefined,
 ): Pick<Introduction, 'knowsAsker' | 'founding'> {
+  const names = configuration?.servers.map(({ name }) => name) ?? [];
   return {
     // A new learner with an empty log does not know the members yet.
-    ...(configuration && configuration.servers.length > 0 && { knowsAsker: hasServer(configuration, requester.name) }),
+    ...(names.length > 0 && { knowsAsker: names.includes(requester.name) }),
     ...(founding && isBootstrapMember(founding, requester.nodeId) && { founding }),
   };
-}
-
-function hasServer(configuration: Configuration, name: string): boolean {
-  return configuration.servers.some((server) => server.name === name);
 }

@@ -1,10 +1,11 @@
+import { z } from 'zod';
 import type { IncomingCall, PeerTransport } from '../../raft/transport';
 import { CallError } from '../../raft/transport';
 import { RulesVersionError } from '../../ledger/rules-versions';
 import { StartupError } from '../../platform/startup-error';
-import { decodeJson, encodeJson, numberField, PEER_CALLS, textField } from '../../group/peers/peer-calls';
+import { decodeBody, encodeJson, PEER_CALLS } from '../../group/peers/peer-calls';
 import { isClusterId } from './bootstrap-plan';
-import { decodeRequester, encodeIntroduction, type Requester, type Introduction } from './introduction';
+import { decodeRequester, type Requester, type Introduction } from './introduction';
 
 export interface Adoption {
   readonly clusterId: string;
@@ -27,6 +28,11 @@ export interface NodeIdentity {
  * node's startup.
  */
 export type Objection = (clusterId: string) => Promise<string | undefined>;
+
+const ADDRESSEE = z.object({ nodeId: z.string() });
+const ADOPTION = ADDRESSEE.extend({ clusterId: z.string(), partitions: z.int() });
+/** Leaders running version 0.1.0 send only the reason. */
+const REFUSAL = ADDRESSEE.extend({ reason: z.string(), requiredRules: z.int().optional() });
 
 interface PendingJoin {
   readonly objection: Objection;
@@ -94,16 +100,12 @@ export class JoinService {
 
   async identify({ body }: Pick<IncomingCall, 'body'>): Promise<Buffer> {
     const requester = decodeRequester(body);
-    return encodeIntroduction({
-      ...this.options.identity(),
-      ...(requester && this.options.introductionDetails?.(requester)),
-    });
+    return encodeJson({ ...this.options.identity(), ...(requester && this.options.introductionDetails?.(requester)) });
   }
 
   async adopt(call: IncomingCall): Promise<Buffer> {
-    const body = decodeJson(call.body);
-    const adoption = { clusterId: textField(body, 'clusterId'), partitions: numberField(body, 'partitions') };
-    this.checkAddressee(textField(body, 'nodeId'));
+    const { nodeId, ...adoption } = decodeBody(ADOPTION, call.body);
+    this.checkAddressee(nodeId);
     if (!isClusterId(adoption.clusterId)) {
       throw refusal('CLUSTER_ID_INVALID', `"${adoption.clusterId}" is not the id of a cluster`);
     }
@@ -115,13 +117,10 @@ export class JoinService {
   }
 
   async refuse(call: IncomingCall): Promise<Buffer> {
-    const body = decodeJson(call.body);
-    this.checkAddressee(textField(body, 'nodeId'));
+    const { nodeId, reason, requiredRules: required } = decodeBody(REFUSAL, call.body);
+    this.checkAddressee(nodeId);
     if (!this.waiting || this.entered) return encodeJson({});
     await this.checkClusterAllowed(call.peer.clusterId);
-    const reason = textField(body, 'reason');
-    // Leaders running version 0.1.0 send only the reason.
-    const required = body['requiredRules'] === undefined ? undefined : numberField(body, 'requiredRules');
     const cause =
       required === undefined ? undefined : new RulesVersionError(rulesTooOld(required, this.identity.rulesVersion));
     this.waiting.reject(new StartupError(`the cluster refuses this node: ${cause?.message ?? reason}`, 2, { cause }));
@@ -130,7 +129,7 @@ export class JoinService {
 
   /** No cluster check is needed here, because the handshake has already refused callers from other clusters. */
   async removed(call: IncomingCall): Promise<Buffer> {
-    this.checkAddressee(textField(decodeJson(call.body), 'nodeId'));
+    this.checkAddressee(decodeBody(ADDRESSEE, call.body).nodeId);
     if (this.identity.clusterId === '') throw refusal('NOT_JOINING', 'this node belongs to no cluster');
     this.options.onRemoved?.();
     return encodeJson({});

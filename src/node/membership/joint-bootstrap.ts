@@ -1,17 +1,19 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
+import { z } from 'zod';
 import type { Gossip } from '../../discovery/gossip';
-import { decodeJson, encodeJson, PEER_CALLS } from '../../group/peers/peer-calls';
+import { decodeBody, decodeJson, encodeJson, PEER_CALLS } from '../../group/peers/peer-calls';
 import type { EventLog, Random } from '../../platform/environment';
 import type { Server } from '../../raft/core';
 import { CallError, type PeerTransport } from '../../raft/transport';
-import { decodeBootstrapPlan, firstConfiguration, isBootstrapMember, type BootstrapPlan } from './bootstrap-plan';
+import { BOOTSTRAP_PLAN, type BootstrapPlan, firstConfiguration, isBootstrapMember } from './bootstrap-plan';
 import {
-  decodeAccept,
-  decodeBallot,
-  decodePromise,
-  proposeBootstrap,
+  ACCEPT_ANSWER,
+  BALLOT,
   type BootstrapVote,
+  PROMISE_ANSWER,
+  proposeBootstrap,
+  PROPOSED_PLAN,
   type Voter,
 } from './bootstrap-vote';
 import type { Neighbours } from './neighbours';
@@ -56,15 +58,15 @@ export class JointBootstrap {
   serve(transport: Pick<PeerTransport, 'handle'>): this {
     const { vote } = this.options;
     transport.handle(PEER_CALLS.bootstrapPromise, async ({ body }) => {
-      const { ballot } = this.decode(body);
-      return encodeJson(await vote.promise(decodeBallot(ballot)));
+      const { ballot } = this.decode(z.object({ ballot: BALLOT }), body);
+      return encodeJson(await vote.promise(ballot));
     });
     transport.handle(PEER_CALLS.bootstrapAccept, async ({ body }) => {
-      const { ballot, founding } = this.decode(body);
-      return encodeJson(await vote.accept(decodeBallot(ballot), decodeBootstrapPlan(founding)));
+      const { ballot, founding } = this.decode(PROPOSED_PLAN, body);
+      return encodeJson(await vote.accept(ballot, founding));
     });
     transport.handle(PEER_CALLS.bootstrapped, async ({ body }) => {
-      await this.enterIfMember(decodeBootstrapPlan(this.decode(body)['founding']));
+      await this.enterIfMember(this.decode(z.object({ founding: BOOTSTRAP_PLAN }), body).founding);
       return encodeJson({});
     });
     return this;
@@ -173,28 +175,24 @@ export class JointBootstrap {
   private voter(server: Server): Voter {
     return {
       server,
-      promise: async (ballot) => decodePromise(await this.call(server, PEER_CALLS.bootstrapPromise, { ballot })),
+      promise: async (ballot) =>
+        decodeBody(PROMISE_ANSWER, await this.call(server, PEER_CALLS.bootstrapPromise, { ballot })),
       accept: async (ballot, founding) =>
-        decodeAccept(await this.call(server, PEER_CALLS.bootstrapAccept, { ballot, founding })),
+        decodeBody(ACCEPT_ANSWER, await this.call(server, PEER_CALLS.bootstrapAccept, { ballot, founding })),
     };
   }
 
-  private async call(to: Server, method: number, fields: object): Promise<Readonly<Record<string, unknown>>> {
+  private call(to: Server, method: number, fields: object): Promise<Buffer> {
     const { callAddress, expected } = this.options;
-    return decodeJson(await callAddress(to.rpcAddr, method, encodeJson({ nodeId: to.id, expected, ...fields })));
+    return callAddress(to.rpcAddr, method, encodeJson({ nodeId: to.id, expected, ...fields }));
   }
 
   /** Decodes a call, and refuses it if it is meant for another node or for a different `--bootstrap-expect` value. */
-  private decode(body: Buffer): Readonly<Record<string, unknown>> {
+  private decode<T>(schema: z.ZodType<T>, body: Buffer): T {
     const fields = decodeJson(body);
     const { self, expected, neighbours } = this.options;
-    if (
-      this.isVoting &&
-      !neighbours.isKnownToCluster &&
-      fields['nodeId'] === self.id &&
-      fields['expected'] === expected
-    )
-      return fields;
+    const isForThisNode = fields['nodeId'] === self.id && fields['expected'] === expected;
+    if (this.isVoting && !neighbours.isKnownToCluster && isForThisNode) return decodeBody(schema, body);
     const message = `node "${self.name}" (${self.id}) is not waiting to begin a cluster of ${String(fields['expected'])} nodes`;
     throw new CallError('FAILED_PRECONDITION', 'NOT_WAITING', message, { sent: true });
   }

@@ -2,9 +2,10 @@ import type { GossipMember } from '../../discovery/member';
 import type { CoreStatus, Server } from '../../raft/core';
 import type { EventLog } from '../../platform/environment';
 import type { Replica } from '../../raft/replica/replica';
+import { type Introduction, INTRODUCTION } from './introduction';
 import { nextMembershipAction, type Candidate, type MembershipAction } from './membership-policy';
 import { newestMembers } from './newest-members';
-import { PEER_CALLS, decodeJson, encodeJson, rulesVersionField, textField } from '../../group/peers/peer-calls';
+import { decodeBody, encodeJson, PEER_CALLS } from '../../group/peers/peer-calls';
 import { messageOf } from '../../platform/error-text';
 
 export interface MembershipManagerOptions {
@@ -123,7 +124,7 @@ export class MembershipManager {
 
   private async add(candidate: Candidate, replaces: string | undefined): Promise<void> {
     const { callAddress, clusterId, partitions, requiredRules } = this.options;
-    const { nodeId, name, belongsTo, rulesVersion } = await this.identify(candidate.rpcAddr);
+    const { nodeId, name, clusterId: belongsTo, rulesVersion } = await this.identify(candidate.rpcAddr);
     if (nodeId !== candidate.nodeId || name !== candidate.name) {
       throw new Error(
         `Gossip says that node "${candidate.name}" (${candidate.nodeId}) is at ${candidate.rpcAddr}, but "${name}" (${nodeId}) answers there.`,
@@ -164,10 +165,8 @@ export class MembershipManager {
     this.change({ type: 'promote', id }, { node: id });
   }
 
-  private async identify(rpcAddr: string): Promise<NewcomerIdentity> {
-    const response = decodeJson(await this.options.callAddress(rpcAddr, PEER_CALLS.identify, encodeJson({})));
-    const [nodeId, name] = [textField(response, 'nodeId'), textField(response, 'name')];
-    return { nodeId, name, belongsTo: textField(response, 'clusterId'), rulesVersion: rulesVersionField(response) };
+  private async identify(rpcAddr: string): Promise<Introduction> {
+    return decodeBody(INTRODUCTION, await this.options.callAddress(rpcAddr, PEER_CALLS.identify, encodeJson({})));
   }
 
   /**
@@ -215,14 +214,6 @@ export class MembershipManager {
   }
 }
 
-/** The identity that a new node reports. */
-interface NewcomerIdentity {
-  readonly nodeId: string;
-  readonly name: string;
-  readonly belongsTo: string;
-  readonly rulesVersion: number;
-}
-
 function unsupportedRulesMessage(required: number, known: number): string {
   return (
     `this cluster stands under version ${required} of the rules of money, and this node's program knows them up to version ${known}: ` +
@@ -230,14 +221,6 @@ function unsupportedRulesMessage(required: number, known: number): string {
   );
 }
 
-function candidateOf(member: GossipMember): Candidate {
-  return {
-    nodeId: member.tags.nodeId,
-    name: member.tags.name,
-    rpcAddr: member.tags.rpcAddr,
-    clusterId: member.tags.clusterId,
-    alive: member.state === 'alive',
-    suspect: member.state === 'suspect',
-    nonVoter: member.tags.nonVoter,
-  };
+function candidateOf({ tags: { nodeId, name, rpcAddr, clusterId, nonVoter }, state }: GossipMember): Candidate {
+  return { nodeId, name, rpcAddr, clusterId, nonVoter, alive: state === 'alive', suspect: state === 'suspect' };
 }

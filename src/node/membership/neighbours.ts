@@ -1,8 +1,9 @@
+import { decodeBody, encodeJson } from '../../group/peers/peer-calls';
 import { isLive, type GossipMember } from '../../discovery/member';
 import { PEER_CALLS } from '../../group/peers/peer-calls';
 import type { EventLog } from '../../platform/environment';
 import type { NodeId } from '../../raft/core';
-import { decodeIntroduction, encodeRequester, type Requester, type Introduction } from './introduction';
+import { type Introduction, INTRODUCTION, type Requester } from './introduction';
 import { newestMembers } from './newest-members';
 
 export interface NeighboursOptions {
@@ -75,7 +76,7 @@ export class Neighbours {
     this.inFlight.add(tags.nodeId);
     try {
       const { self, callAddress } = this.options;
-      const response = decodeIntroduction(await callAddress(tags.rpcAddr, PEER_CALLS.identify, encodeRequester(self)));
+      const response = decodeBody(INTRODUCTION, await callAddress(tags.rpcAddr, PEER_CALLS.identify, encodeJson(self)));
       if (response.nodeId === tags.nodeId) this.introductions.set(tags.nodeId, response);
     } catch (error) {
       // The node is paused, busy or gone. The next call of `ask` retries.

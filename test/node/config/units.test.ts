@@ -1,6 +1,6 @@
+import { formatAddress } from '../../../src/discovery/address';
 import {
   OptionError,
-  formatAddress,
   isLoopback,
   isWildcard,
   parseAddress,
