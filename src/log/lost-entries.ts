@@ -5,6 +5,7 @@
  */
 
 import { join } from 'node:path';
+import { withFile } from '../platform/files';
 import type { SegmentFiles } from './segment-files';
 
 const SUFFIX = '.lost';
@@ -24,9 +25,7 @@ export function recordedLoss(names: readonly string[]): number | undefined {
 export async function recordLoss(files: SegmentFiles, index: number): Promise<void> {
   const path = join(files.directory, String(index).padStart(20, '0') + SUFFIX);
   if (await files.files.exists(path)) return;
-  const file = await files.files.open(path, 'create');
-  await file.sync();
-  await file.close();
+  await withFile(files.files, path, 'create', (file) => file.sync());
   await files.syncDirectory();
 }
 

@@ -6,6 +6,7 @@
 import { dirname } from 'node:path';
 import { DiskFullError, type FreeSpaceMonitor } from '../platform/disk-space';
 import type { Scheduler } from '../platform/environment';
+import { asError } from '../platform/error-text';
 import { type FileSystem, isDiskFull, isMissing, type RandomAccessFile } from '../platform/files';
 import { LogClosedError } from './log-errors';
 import type { Segment } from './segment';
@@ -192,7 +193,7 @@ export class OutcomeStore {
     });
     this.queue = run.catch((error: unknown) => {
       if (error instanceof DiskFullError) return;
-      this.failure ??= error instanceof Error ? error : new Error(String(error));
+      this.failure ??= asError(error);
       this.wake();
     });
     return run;

@@ -4,6 +4,7 @@
  */
 import { join } from 'node:path';
 import type { FileSystem, RandomAccessFile } from '../platform/files';
+import { listIfExists, withFile } from '../platform/files';
 import { BATCH_HEADER_BYTES, BATCH_MAGIC } from './batch';
 import { FLUSH_MARK_BYTES, FLUSH_MARK_MAGIC, isAllZero, readFlushMark, SEGMENT_ID_BYTES } from './flush-mark';
 import { recordedLoss, recordLoss } from './lost-entries';
@@ -65,7 +66,7 @@ const MARK_ID_AT = 8;
  * number of batches that would fit into the unreadable bytes after it; 0 if there are no entries
  */
 export async function highestIndexIn(files: FileSystem, directory: string): Promise<number> {
-  const names = (await files.exists(directory)) ? await files.list(directory) : [];
+  const names = await listIfExists(files, directory);
   const segments = names.flatMap((name) => {
     const firstIndex = firstIndexOf(name);
     return firstIndex === undefined ? [] : [{ path: join(directory, name), firstIndex }];
@@ -73,13 +74,10 @@ export async function highestIndexIn(files: FileSystem, directory: string): Prom
   const last = segments.sort((a, b) => a.firstIndex - b.firstIndex).at(-1);
   const recorded = recordedLoss(names) ?? 0;
   if (!last) return recorded;
-  const file = await files.open(last.path, 'read');
-  try {
-    // All earlier segments were complete before the last one was created.
-    return Math.max(recorded, await new HighestIndexScanner(file, await file.size(), last.firstIndex - 1).highest());
-  } finally {
-    await file.close();
-  }
+  // All earlier segments were complete before the last one was created.
+  return withFile(files, last.path, 'read', async (file) =>
+    Math.max(recorded, await new HighestIndexScanner(file, await file.size(), last.firstIndex - 1).highest()),
+  );
 }
 
 class HighestIndexScanner {

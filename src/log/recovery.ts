@@ -4,7 +4,7 @@
  */
 
 import { join } from 'node:path';
-import { type RandomAccessFile, rewrite } from '../platform/files';
+import { type RandomAccessFile, rewrite, withFile } from '../platform/files';
 import { INITIAL_BOUNDARY } from './continuity';
 import { FLUSH_MARK_BYTES, type FlushMark } from './flush-mark';
 import { LogDamageError, LogVersionError } from './log-errors';
@@ -97,7 +97,9 @@ class Recovery {
   private async finishReset(): Promise<void> {
     const path = join(this.files.directory, RESET_MARKER_FILE);
     if (!(await this.files.files.exists(path))) return;
-    const { before } = await this.withFile(path, (file) => this.readSegmentHeader(file, undefined));
+    const { before } = await withFile(this.files.files, path, 'read', (file) =>
+      this.readSegmentHeader(file, undefined),
+    );
     await this.files.finishReset(join(this.files.directory, segmentName(before.index + 1)));
   }
 
@@ -124,7 +126,7 @@ class Recovery {
   private async openSegment(firstIndex: number, newer: number, nextFirst: number | undefined): Promise<void> {
     const path = join(this.files.directory, segmentName(firstIndex));
     if (newer <= 1) await this.makeDurable(path);
-    await this.withFile(path, async (file) => {
+    await withFile(this.files.files, path, 'read', async (file) => {
       const header = await this.readSegmentHeader(file, firstIndex);
       this.checkChain(path, header);
       const size = await this.finishTruncation(file, header);
@@ -246,32 +248,15 @@ class Recovery {
    * everything it reads as durable, so the file is synced first. Only the newest two segments can contain such bytes.
    */
   private async makeDurable(path: string): Promise<void> {
-    const file = await this.files.files.open(path, 'update');
-    try {
-      await file.datasync();
-    } finally {
-      await file.close();
-    }
+    await withFile(this.files.files, path, 'update', (file) => file.datasync());
     await this.files.syncDirectory();
   }
 
   /** Rewrites what a failed sync may not have written: the last flush, or the header after a truncation. */
   private async writeLastAgain(path: string, mark: FlushMark | undefined): Promise<void> {
-    const file = await this.files.files.open(path, 'update');
-    try {
+    await withFile(this.files.files, path, 'update', async (file) => {
       await rewrite(file, 0, SEGMENT_HEADER_BYTES);
       if (mark) await rewrite(file, mark.position, mark.position + FLUSH_MARK_BYTES + mark.bytes);
-    } finally {
-      await file.close();
-    }
-  }
-
-  private async withFile<T>(path: string, use: (file: RandomAccessFile) => Promise<T>): Promise<T> {
-    const file = await this.files.files.open(path, 'read');
-    try {
-      return await use(file);
-    } finally {
-      await file.close();
-    }
+    });
   }
 }

@@ -6,6 +6,7 @@
 
 import { join } from 'node:path';
 import type { FileSystem, RandomAccessFile } from '../platform/files';
+import { readFileStart } from '../platform/files';
 import { BATCH_HEADER_BYTES, BATCH_MAGIC, readHeader, verifyBatch } from './batch';
 import { continuityViolation, boundaryAfter, INITIAL_BOUNDARY } from './continuity';
 import {
@@ -258,14 +259,9 @@ class SegmentRepair {
   private async boundaryOfNext(before: LogBoundary): Promise<LogBoundary | undefined> {
     const firstIndex = await this.nextSegment(before);
     if (firstIndex === undefined) return undefined;
-    const file = await this.files.files.open(join(this.files.directory, segmentName(firstIndex)), 'read');
-    try {
-      const bytes = Buffer.alloc(SEGMENT_HEADER_BYTES);
-      const header = decodeSegmentHeader(bytes.subarray(0, await file.read(bytes, 0)));
-      return typeof header === 'string' ? undefined : header.before;
-    } finally {
-      await file.close();
-    }
+    const path = join(this.files.directory, segmentName(firstIndex));
+    const header = decodeSegmentHeader(await readFileStart(this.files.files, path, SEGMENT_HEADER_BYTES));
+    return typeof header === 'string' ? undefined : header.before;
   }
 
   private stillDamagedError(index: number, last: number, description: string): LogDamageError {

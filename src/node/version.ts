@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { types } from 'node:util';
+import { errorCode } from '../platform/error-text';
 
 /**
  * Returns the version from the nearest package.json above this file, which works for both the sources and the build.
@@ -11,8 +11,7 @@ export function programVersion(): string {
       const content: unknown = JSON.parse(readFileSync(join(dir, 'package.json'), 'utf8'));
       if (typeof content === 'object' && content !== null && 'version' in content) return String(content.version);
     } catch (error) {
-      const missing = types.isNativeError(error) && 'code' in error && error.code === 'ENOENT';
-      if (!missing || dirname(dir) === dir) throw error;
+      if (errorCode(error) !== 'ENOENT' || dirname(dir) === dir) throw error;
     }
   }
 }

@@ -1,16 +1,18 @@
 import { join } from 'node:path';
-import { BatchKind, type BatchHeader, payloadOf } from '../log/batch';
-import { INITIAL_BOUNDARY } from '../log/continuity';
+import { BatchKind, payloadOf } from '../log/batch';
+import { boundaryAfter, INITIAL_BOUNDARY } from '../log/continuity';
 import type { FileSystem } from '../platform/files';
 import type { LogBoundary } from '../log/log-store';
 import { OUTCOME_ROW_BYTES } from '../ledger/commands/outcome-row';
 import { FIRST_GROUP } from '../node/data/data-directory';
 import { IDS_DIRECTORY } from '../ids/id-store';
+import { fileSize } from '../platform/files';
 import { StartupError } from '../platform/startup-error';
 import { snapshotBytes, type BackedUpEntries, type BackupHeader, type BackupSource } from '../raft/backup';
 import { type Configuration, decodeConfiguration, EMPTY_CONFIGURATION } from '../raft/core';
 import { systemClock } from '../platform/environment';
 import type { NodeIdentity } from '../raft/stable';
+import { groupFolder } from '../raft/stable/group-folders';
 import type { Finding, OnFinding } from './finding';
 import { auditLog, listSegments, type SegmentFileInfo } from './log-audit';
 import { OutcomeFileReader } from './outcome-file-reader';
@@ -33,7 +35,7 @@ interface LogSummary {
 export class DirectorySource implements BackupSource {
   private constructor(
     private readonly files: FileSystem,
-    private readonly openNext: () => Promise<DirectorySource | undefined>,
+    readonly next: () => Promise<DirectorySource | undefined>,
     private readonly folder: string,
     private readonly segments: readonly SegmentFileInfo[],
     private readonly latestSnapshot: VerifiedSnapshot | undefined,
@@ -62,7 +64,7 @@ export class DirectorySource implements BackupSource {
     report: OnFinding,
   ): Promise<DirectorySource> {
     const end = ends[group] ?? Infinity;
-    const folder = join(dataDir, 'groups', String(group));
+    const folder = groupFolder(dataDir, group);
     const stable = await auditStable(files, dataDir, group, report);
     const { identity } = stable;
     if (!identity || identity.clusterId === '') {
@@ -80,16 +82,19 @@ export class DirectorySource implements BackupSource {
     const logIsBehindSnapshot = snapshot && snapshot.meta.index > summary.last.index;
     const log = logIsBehindSnapshot ? emptyLogAtSnapshot(snapshot) : summary;
     assertLogIsComplete(dataDir, log, snapshot, end);
-    const header = buildBackupHeader(identity, group, stable, log, snapshot, await snapshotFileSize(files, snapshot));
+    const header = buildBackupHeader(
+      identity,
+      group,
+      stable,
+      log,
+      snapshot,
+      snapshot ? await fileSize(files, snapshot.path) : 0,
+    );
     const openNext = async (): Promise<DirectorySource | undefined> => {
       const next = (await groupsWithLog(files, dataDir, stable.groups)).find((other) => other > group);
       return next === undefined ? undefined : DirectorySource.openGroup(files, dataDir, next, ends, report);
     };
     return new DirectorySource(files, openNext, folder, logIsBehindSnapshot ? [] : segments, snapshot, header);
-  }
-
-  next(): Promise<DirectorySource | undefined> {
-    return this.openNext();
   }
 
   /** The approximate size of this group's backup. */
@@ -187,7 +192,7 @@ async function summarizeLog(
     else if (item.kind === 'batch') {
       const { header } = item;
       if (header.index > end) continue;
-      last = boundaryAt(header);
+      last = boundaryAfter(header);
       commitIndex = Math.max(commitIndex, header.commitIndex);
       if (header.kind === BatchKind.Configuration) configuration = decodeConfiguration(payloadOf(item.bytes));
     } else if (item.kind === 'damage') throw damageError(item);
@@ -195,10 +200,6 @@ async function summarizeLog(
   }
   const beginning = before ?? INITIAL_BOUNDARY;
   return { before: beginning, last: last ?? beginning, commitIndex, configuration };
-}
-
-function boundaryAt({ index, term, baseOffset, count, time, hash }: BatchHeader): LogBoundary {
-  return { index, term, nextOffset: baseOffset + count, time, hash: Buffer.from(hash) };
 }
 
 /**
@@ -224,14 +225,6 @@ function assertLogIsComplete(
   throw new StartupError(what, 1);
 }
 
-async function snapshotFileSize(files: FileSystem, snapshot: VerifiedSnapshot | undefined): Promise<number> {
-  if (!snapshot) return 0;
-  const file = await files.open(snapshot.path, 'read');
-  const size = await file.size();
-  await file.close();
-  return size;
-}
-
 function buildBackupHeader(
   identity: NodeIdentity,
   group: number,
@@ -242,8 +235,9 @@ function buildBackupHeader(
 ): BackupHeader {
   const { clusterId, nodeName, nodeId, partitions } = identity;
   const { before, last } = log;
+  const meta = snapshot?.meta;
   const latestConfiguration =
-    log.configuration ?? snapshot?.meta.configuration ?? firstConfiguration(stable) ?? EMPTY_CONFIGURATION;
+    log.configuration ?? meta?.configuration ?? firstConfiguration(stable) ?? EMPTY_CONFIGURATION;
   return {
     clusterId,
     nodeName,
@@ -254,17 +248,10 @@ function buildBackupHeader(
     before: { ...before },
     lastIndex: last.index,
     nextOffset: last.nextOffset,
-    commitIndex: Math.max(log.commitIndex, snapshot?.meta.index ?? 0),
+    commitIndex: Math.max(log.commitIndex, meta?.index ?? 0),
     configuration: latestConfiguration,
-    snapshot: snapshot && describeSnapshot(snapshot, bytes),
+    snapshot: meta && { index: meta.index, term: meta.term, bytes, attachments: meta.attachments },
   };
-}
-
-function describeSnapshot(
-  { meta: { index, term, attachments } }: VerifiedSnapshot,
-  bytes: number,
-): BackupHeader['snapshot'] {
-  return { index, term, bytes, attachments };
 }
 
 function damageError({ file, position, what }: Finding): StartupError {

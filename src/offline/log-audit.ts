@@ -7,6 +7,7 @@ import { INITIAL_BOUNDARY } from '../log/continuity';
 import { RESET_MARKER_FILE } from '../log/segment-files';
 import { decodeSegmentHeader, firstIndexOf, SEGMENT_HEADER_BYTES, type SegmentHeader } from '../log/segment-header';
 import { recordedLoss } from '../log/lost-entries';
+import { listIfExists, fileSize, readFileStart, readBytes } from '../platform/files';
 import type { Finding } from './finding';
 import { type AuditedBatch, SegmentAudit } from './segment-audit';
 
@@ -35,7 +36,7 @@ interface SegmentListing {
 
 /** Lists the segments of the log, oldest first. */
 export async function listSegments(files: FileSystem, directory: string): Promise<SegmentListing> {
-  const names = (await files.exists(directory)) ? await files.list(directory) : [];
+  const names = await listIfExists(files, directory);
   const findings: Finding[] = [];
   const lost = recordedLoss(names);
   if (lost !== undefined) {
@@ -111,23 +112,13 @@ export async function findCommitIndex({ files, group, segments }: AuditOptions):
 }
 
 async function statSegment(files: FileSystem, path: string, firstIndex: number): Promise<SegmentFileInfo> {
-  const file = await files.open(path, 'read');
-  try {
-    return { path, firstIndex, bytes: await file.size() };
-  } finally {
-    await file.close();
-  }
+  return { path, firstIndex, bytes: await fileSize(files, path) };
 }
 
 /** Reads the first index from the header of a reset segment (one that replaces the log), since its name lacks it. */
 async function readResetSegmentIndex(files: FileSystem, path: string): Promise<number> {
-  const file = await files.open(path, 'read');
-  try {
-    const header = decodeSegmentHeader(await readHeaderBytes(file));
-    return typeof header === 'string' ? 1 : header.before.index + 1;
-  } finally {
-    await file.close();
-  }
+  const header = decodeSegmentHeader(await readFileStart(files, path, SEGMENT_HEADER_BYTES));
+  return typeof header === 'string' ? 1 : header.before.index + 1;
 }
 
 async function auditSegmentHeader(
@@ -135,7 +126,7 @@ async function auditSegmentHeader(
   segment: SegmentFileInfo,
   group: number,
 ): Promise<SegmentHeader | Finding> {
-  const header = decodeSegmentHeader(await readHeaderBytes(file));
+  const header = decodeSegmentHeader(await readBytes(file, 0, SEGMENT_HEADER_BYTES));
   const at = { kind: 'damage', file: segment.path, position: 0 } as const;
   if (header === 'unsupported')
     throw new LogVersionError(`${segment.path} was written by a newer program; use that program.`);
@@ -162,11 +153,6 @@ function checkHashChain(
     return undefined;
   const what = `The segment does not continue the hash chain of the previous segment after entry ${before.index}.`;
   return { kind: 'damage', file: segment.path, position: 0, what };
-}
-
-async function readHeaderBytes(file: RandomAccessFile): Promise<Buffer> {
-  const bytes = Buffer.alloc(SEGMENT_HEADER_BYTES);
-  return bytes.subarray(0, await file.read(bytes, 0));
 }
 
 /** If the header is damaged, the segment's id can still be read from its first flush mark. */

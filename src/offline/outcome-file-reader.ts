@@ -1,4 +1,4 @@
-import { isMissing, type FileSystem, type RandomAccessFile } from '../platform/files';
+import { type FileSystem, type RandomAccessFile, undefinedIfMissing } from '../platform/files';
 import { readExpandedRows } from '../group/storage/plain-outcomes';
 import { readHeader } from '../log/batch';
 import { OUTCOMES_SUFFIX } from '../log/segment-files';
@@ -20,11 +20,7 @@ export class OutcomeFileReader {
     await this.close();
     this.path = path + OUTCOMES_SUFFIX;
     this.firstOffset = firstOffset;
-    try {
-      this.file = await this.files.open(this.path, 'read');
-    } catch (error) {
-      if (!isMissing(error)) throw error;
-    }
+    this.file = await this.files.open(this.path, 'read').catch(undefinedIfMissing);
   }
 
   locate(offset: number): { readonly file: string; readonly position: number } {

@@ -7,6 +7,7 @@ import { copyFile, mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import type { FileSystem } from '../platform/files';
+import { listIfExists, readFileStart } from '../platform/files';
 import type { Configuration, LogPosition } from '../raft/core';
 import {
   LevelStableStore,
@@ -72,7 +73,7 @@ async function auditDatabaseFiles(files: FileSystem, directory: string, report: 
 async function copyStable(files: FileSystem, dataDir: string, copy: string, voteFile: string): Promise<void> {
   const from = join(dataDir, STABLE_DIRECTORY);
   await mkdir(join(copy, STABLE_DIRECTORY));
-  for (const name of (await files.exists(from)) ? await files.list(from) : []) {
+  for (const name of await listIfExists(files, from)) {
     if (name !== LEVEL_LOCK) await copyFile(join(from, name), join(copy, STABLE_DIRECTORY, name));
   }
   const target = join(copy, voteFile.slice(dataDir.length));
@@ -129,17 +130,8 @@ async function auditVote(
 
 async function firstDamagedSlot(files: FileSystem, path: string): Promise<number | undefined> {
   if (!(await files.exists(path))) return undefined;
-  const file = await files.open(path, 'read');
-  try {
-    for (const position of [0, SLOT_BYTES]) {
-      const bytes = Buffer.alloc(SLOT_BYTES);
-      const slot = decodeSlot(bytes.subarray(0, await file.read(bytes, position)));
-      if (slot.kind === 'damaged') return position;
-    }
-    return undefined;
-  } finally {
-    await file.close();
-  }
+  const bytes = await readFileStart(files, path, 2 * SLOT_BYTES);
+  return [0, SLOT_BYTES].find((at) => decodeSlot(bytes.subarray(at, at + SLOT_BYTES)).kind === 'damaged');
 }
 
 /** Returns the cluster's initial configuration, which is not stored in any log entry or snapshot. */

@@ -7,6 +7,8 @@
  * complete, missing or partial, in any order.
  */
 
+import { errorCode } from './error-text';
+
 /** `update` opens an existing file; `create` fails if it exists. */
 export type OpenMode = 'read' | 'update' | 'create';
 
@@ -86,6 +88,47 @@ export async function unlinkIfExists(files: Pick<FileSystem, 'unlink'>, path: st
   } catch (error) {
     if (!isMissing(error)) throw error;
   }
+}
+
+/** Opens a file for the duration of `use`. */
+export async function withFile<T>(
+  files: FileSystem,
+  path: string,
+  mode: OpenMode,
+  use: (file: RandomAccessFile) => Promise<T>,
+): Promise<T> {
+  const file = await files.open(path, mode);
+  try {
+    return await use(file);
+  } finally {
+    await file.close();
+  }
+}
+
+export function fileSize(files: FileSystem, path: string): Promise<number> {
+  return withFile(files, path, 'read', (file) => file.size());
+}
+
+/** Reads `length` bytes, or fewer if the file ends before that. */
+export async function readBytes(file: RandomAccessFile, position: number, length: number): Promise<Buffer> {
+  const bytes = Buffer.alloc(length);
+  return bytes.subarray(0, await file.read(bytes, position));
+}
+
+/** Reads a file from its start, up to `maxBytes`. */
+export function readFileStart(files: FileSystem, path: string, maxBytes: number): Promise<Buffer> {
+  return withFile(files, path, 'read', async (file) => readBytes(file, 0, Math.min(await file.size(), maxBytes)));
+}
+
+/** Lists a folder. A folder that does not exist is empty. */
+export async function listIfExists(files: FileSystem, directory: string): Promise<string[]> {
+  return (await files.exists(directory)) ? files.list(directory) : [];
+}
+
+/** A `catch` handler that turns a missing file into undefined, for errors of a FileSystem and of `node:fs`. */
+export function undefinedIfMissing(error: unknown): undefined {
+  if (errorCode(error) === 'ENOENT') return undefined;
+  throw error;
 }
 
 /** The disk is full, or this user's quota is used up. */

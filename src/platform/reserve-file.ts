@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { allocate, type FileSystem, unlinkIfExists } from './files';
+import { allocate, type FileSystem, unlinkIfExists, withFile } from './files';
 
 /**
  * Name of a file that reserves disk space and is deleted when the disk is full. Without it, a node on a full disk could
@@ -17,12 +17,7 @@ const MIN_STARTUP_FREE_BYTES = 2 * 1024 * 1024;
 export async function ensureReserveFile(files: FileSystem, dataDir: string): Promise<void> {
   const path = join(dataDir, RESERVE_FILE_NAME);
   if (await files.exists(path)) return;
-  const file = await files.open(path, 'create');
-  try {
-    await allocate(file, 0, RESERVE_FILE_BYTES);
-  } finally {
-    await file.close();
-  }
+  await withFile(files, path, 'create', (file) => allocate(file, 0, RESERVE_FILE_BYTES));
 }
 
 /** Deletes the reserve file if the disk is full. Call this before anything else at startup. */

@@ -1,3 +1,4 @@
+import { asError } from '../platform/error-text';
 import { type FetchResult, type ProjectionSource } from './source';
 
 /**
@@ -32,7 +33,7 @@ export class BatchFeed {
         settle();
       },
       (error: unknown) => {
-        this.failed = error instanceof Error ? error : new Error(String(error));
+        this.failed = asError(error);
         settle();
       },
     );

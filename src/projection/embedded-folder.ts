@@ -11,6 +11,7 @@ import {
 } from 'node:fs';
 import { mkdir, readFile, realpath, rm, unlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { undefinedIfMissing } from '../platform/files';
 
 /** Contents of the `clean` marker file. A different layout needs different contents, which forces a rebuild. */
 const CLEAN_MARKER = 'closed cleanly, layout 1\n';
@@ -142,13 +143,8 @@ function processStartTime(pid: number): string {
   }
 }
 
-async function readTextIfExists(path: string): Promise<string | undefined> {
-  try {
-    return await readFile(path, 'utf8');
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
-    throw error;
-  }
+function readTextIfExists(path: string): Promise<string | undefined> {
+  return readFile(path, 'utf8').catch(undefinedIfMissing);
 }
 
 /**

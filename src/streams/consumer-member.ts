@@ -2,6 +2,7 @@ import { type ChangeSignal } from '../group/change-signal';
 import { NodeError } from '../errors/node-error';
 import { type AssignedPartition, type ConsumerMembership } from '../group/node-port';
 import { type PartitionPosition } from '../ledger/commands/commands';
+import { asError } from '../platform/error-text';
 import { type HeartbeatResponse } from './consumer-sessions';
 import { type ConsumerHeartbeat } from './partition-assignor';
 
@@ -187,7 +188,7 @@ export class ConsumerMember implements ConsumerMembership {
   }
 
   private end(error: unknown): void {
-    this.endError = error instanceof Error ? error : new Error(String(error));
+    this.endError = asError(error);
     this.setHeld([]);
     this.changes.notify();
   }

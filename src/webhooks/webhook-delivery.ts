@@ -5,7 +5,7 @@ import { type RecordFilter } from '../service/follow/record-filter';
 import { type AssignedPartition, type ConsumerMembership } from '../group/node-port';
 import { consumerOfWebhook } from '../ledger/metadata/webhook-rules';
 import { type Webhook, WebhookState } from '../ledger/metadata/webhook-table';
-import { errorText } from '../platform/error-text';
+import { asError, errorText } from '../platform/error-text';
 import { backoffMs, retryAfterMs } from './retry-delay';
 import { signedHeaders } from './signature';
 import { eventOf, type WebhookEvent } from './webhook-event';
@@ -113,7 +113,7 @@ export class WebhookDelivery {
     const signal = AbortSignal.any([stop.signal, this.stopAll.signal]);
     const ended = this.send(member, assigned, signal)
       .catch((error: unknown) => {
-        if (!signal.aborted) this.failure = error instanceof Error ? error : new Error(String(error));
+        if (!signal.aborted) this.failure = asError(error);
       })
       .finally(() => {
         this.failingPartitions.delete(assigned.partition);

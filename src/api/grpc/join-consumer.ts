@@ -3,6 +3,7 @@
  * the member. When the caller half-closes, the offsets that it has reported as done are committed before the call ends.
  */
 import { type ServerDuplexStream } from '@grpc/grpc-js';
+import { asError } from '../../platform/error-text';
 import { type JoinConsumerRequest, type JoinConsumerResponseOut } from '../../proto/log-v1';
 import { isConsumerOfWebhook } from '../../ledger/metadata/webhook-rules';
 import { streamObject } from '../../security/permissions/objects';
@@ -229,7 +230,7 @@ class ConsumerCall {
   }
 
   private fail(error: unknown): void {
-    this.failure ??= error instanceof Error ? error : new Error(String(error));
+    this.failure ??= asError(error);
     this.finished.abort();
   }
 }

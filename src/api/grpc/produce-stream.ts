@@ -8,6 +8,7 @@
  */
 import { type ServerDuplexStream } from '@grpc/grpc-js';
 import { type ProducedRecord } from '../../log/produced-record';
+import { asError } from '../../platform/error-text';
 import { type ProduceRequest, type ProduceResponseOut } from '../../proto/log-v1';
 import { streamObject } from '../../security/permissions/objects';
 import { type AppendedRecord } from '../../group/append-once';
@@ -109,7 +110,7 @@ class ProduceSession extends DuplexSession<ProduceRequest, ProduceResponseOut> {
     try {
       chunk.places = await appendRecords(this.api.node, chunk.port, chunk.records, context);
     } catch (error) {
-      chunk.places = error instanceof Error ? error : new Error(String(error));
+      chunk.places = asError(error);
     }
   }
 

@@ -1,3 +1,4 @@
+import { programVersion } from '../../node/version';
 import { addAccountingCommands } from './commands/accounting';
 import { addReportCommands } from './commands/reports';
 import { Command, CommanderError } from 'commander';
@@ -28,7 +29,6 @@ import { addWatchCommand } from './commands/watch';
 import { addWebhookCommands } from './commands/webhooks';
 import { addGlobalOptions, rejectUnsupportedCsv, Session } from './session';
 import { type Terminal } from './terminal';
-import { packageVersion } from './version';
 
 /**
  * Runs `ledger` with the given arguments, which don't include the program name.
@@ -51,7 +51,7 @@ export async function runLedger(args: readonly string[], terminal: Terminal): Pr
 function buildProgram(terminal: Terminal): Command {
   const program = new Command('ledger')
     .description('Command-line client for a replicated ledger. See also: ledger-node --help')
-    .version(packageVersion())
+    .version(programVersion())
     .allowExcessArguments(false)
     .exitOverride()
     .configureOutput({

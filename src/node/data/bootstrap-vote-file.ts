@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { decodeBody, PeerBodyError } from '../../group/peers/peer-calls';
 import type { FileSystem } from '../../platform/files';
+import { readFileStart, withFile } from '../../platform/files';
 import { VOTE_RECORD, type VoteRecord } from '../membership/bootstrap-vote';
 
 /**
@@ -13,17 +14,12 @@ export const BOOTSTRAP_VOTE_FILE = 'founding.json';
 export async function loadVote(files: FileSystem, dataDir: string): Promise<VoteRecord | string | undefined> {
   const path = join(dataDir, BOOTSTRAP_VOTE_FILE);
   if (!(await files.exists(path))) return undefined;
-  const file = await files.open(path, 'read');
   try {
-    const bytes = Buffer.alloc(await file.size());
-    await file.read(bytes, 0);
-    return decodeBody(VOTE_RECORD, bytes);
+return decodeBody(VOTE_RECORD, await readFileStart(files, path, Infinity));
   } catch (error) {
     if ( error instanceof PeerBodyError) return `${path} is damaged: ${error.message}`;
     throw error;
-  } finally {
-    await file.close();
-  }
+}
 }
 
 /** Resolves when the record is durable. */
@@ -31,13 +27,10 @@ export async function saveVote(files: FileSystem, dataDir: string, record: VoteR
   const path = join(dataDir, BOOTSTRAP_VOTE_FILE);
   const temporaryPath = `${path}.new`;
   if (await files.exists(temporaryPath)) await files.unlink(temporaryPath);
-  const file = await files.open(temporaryPath, 'create');
-  try {
-    await file.write([Buffer.from(JSON.stringify(record))], 0);
-    await file.sync();
-  } finally {
-    await file.close();
-  }
+  await withFile(files, temporaryPath, 'create', async (file) => {
+await file.write([Buffer.from(JSON.stringify(record))], 0);
+await file.sync();
+});
   await files.rename(temporaryPath, path);
   await files.syncDirectory(dataDir);
 }

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { DiskSpace } from '../../platform/disk-space';
-import { isMissing, type FileSystem } from '../../platform/files';
+import { type FileSystem, isMissing, withFile } from '../../platform/files';
 import { IncomingSnapshot } from './incoming-snapshot';
 import { asSnapshotError, SnapshotError } from './snapshot-error';
 import type { SnapshotFileMeta, SnapshotOwner } from './snapshot-format';
@@ -127,13 +127,7 @@ export class SnapshotStore {
     const name = nameOf(meta);
     const temporary = this.pathOf(name + TEMPORARY_SUFFIX);
     try {
-      const file = await files.open(temporary, 'create');
-      let bytes: number;
-      try {
-        bytes = await writeSnapshot(file, this.owner, meta, chunks);
-      } finally {
-        await file.close();
-      }
+      const bytes = await withFile(files, temporary, 'create', (file) => writeSnapshot(file, this.owner, meta, chunks));
       await this.publish(temporary, name);
       return this.add({ meta, file: name, bytes });
     } catch (error) {

@@ -11,6 +11,7 @@
 
 import { join } from 'node:path';
 import type { FileSystem } from '../../platform/files';
+import { listIfExists, readFileStart } from '../../platform/files';
 import { crc32c, masked } from './crc32c';
 
 export interface LevelProblem {
@@ -42,13 +43,13 @@ const UNCOMPRESSED = 0;
 const MAX_FILE_BYTES = 64 * 1024 * 1024;
 
 export async function auditLevel(files: FileSystem, directory: string): Promise<LevelProblem[]> {
-  const names = (await files.exists(directory)) ? await files.list(directory) : [];
+  const names = await listIfExists(files, directory);
   const problems: LevelProblem[] = [];
   for (const name of names) {
     const verify = LOG_NAME.test(name) ? checkLogFile : TABLE_NAME.test(name) ? checkTableFile : undefined;
     if (!verify && name !== CURRENT) continue;
     const file = join(directory, name);
-    const bytes = await contentOf(files, file);
+    const bytes = await readFileStart(files, file, MAX_FILE_BYTES);
     const problem = verify ? verify(bytes) : checkCurrentFile(bytes, names);
     if (problem) problems.push({ file, ...problem });
   }
@@ -56,16 +57,6 @@ export async function auditLevel(files: FileSystem, directory: string): Promise<
 }
 
 type FileProblem = Omit<LevelProblem, 'file'>;
-
-async function contentOf(files: FileSystem, path: string): Promise<Buffer> {
-  const file = await files.open(path, 'read');
-  try {
-    const bytes = Buffer.alloc(Math.min(await file.size(), MAX_FILE_BYTES));
-    return bytes.subarray(0, await file.read(bytes, 0));
-  } finally {
-    await file.close();
-  }
-}
 
 function checkCurrentFile(bytes: Buffer, names: readonly string[]): FileProblem | undefined {
   const manifest = /^(MANIFEST-\d+)\n$/.exec(bytes.toString('latin1'))?.[1];

@@ -1,5 +1,5 @@
 import { dirname } from 'node:path';
-import { isMissing, type FileSystem, type RandomAccessFile, rewrite } from '../../platform/files';
+import { type FileSystem, type RandomAccessFile, readBytes, rewrite, undefinedIfMissing } from '../../platform/files';
 import { decodeSlot, encodeSlot, SLOT_BYTES, type Slot, type SlotRecord } from './vote-slot';
 
 const TEMPORARY_SUFFIX = '.tmp';
@@ -35,13 +35,8 @@ export class VoteFile {
     files: FileSystem,
     path: string,
   ): Promise<{ readonly file: VoteFile; readonly slots: Slots } | undefined> {
-    let opened: RandomAccessFile;
-    try {
-      opened = await files.open(path, 'update');
-    } catch (error) {
-      if (isMissing(error)) return undefined;
-      throw error;
-    }
+    const opened = await files.open(path, 'update').catch(undefinedIfMissing);
+    if (!opened) return undefined;
     // After a kill or a failed sync, writes may be readable but not durable, so write and sync them again. Do this one
     // slot at a time, so that the other slot stays intact if this write is torn.
     for (const slot of [0, 1]) await rewrite(opened, slot * SLOT_BYTES, (slot + 1) * SLOT_BYTES);
@@ -66,9 +61,7 @@ function positionOf(sequence: number): number {
 }
 
 async function readSlot(file: RandomAccessFile, slot: number): Promise<Slot> {
-  const bytes = Buffer.alloc(SLOT_BYTES);
-  const read = await file.read(bytes, slot * SLOT_BYTES);
-  const found = decodeSlot(bytes.subarray(0, read));
+  const found = decodeSlot(await readBytes(file, slot * SLOT_BYTES, SLOT_BYTES));
   if (found.kind !== 'valid' || found.record.sequence % 2 === slot) return found;
   return { kind: 'damaged', why: `it holds vote ${found.record.sequence}, which belongs in the other slot` };
 }

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { isMissing, type FileSystem } from '../../platform/files';
+import { type FileSystem, readFileStart, undefinedIfMissing } from '../../platform/files';
 import type { NodeId } from '../core/types';
 import { groupFolder, groupFolders } from './group-folders';
 import { decodeSlot, SLOT_BYTES, type SlotRecord } from './vote-slot';
@@ -34,18 +34,7 @@ export async function ownerFromVoteFiles(files: FileSystem, dataDir: string): Pr
 }
 
 async function recordsIn(files: FileSystem, path: string): Promise<SlotRecord[]> {
-  try {
-    const file = await files.open(path, 'read');
-    try {
-      const bytes = Buffer.alloc(2 * SLOT_BYTES);
-      const read = bytes.subarray(0, await file.read(bytes, 0));
-      const slots = [decodeSlot(read.subarray(0, SLOT_BYTES)), decodeSlot(read.subarray(SLOT_BYTES))];
-      return slots.flatMap((slot) => (slot.kind === 'valid' ? [slot.record] : []));
-    } finally {
-      await file.close();
-    }
-  } catch (error) {
-    if (isMissing(error)) return [];
-    throw error;
-  }
+  const bytes = await readFileStart(files, path, 2 * SLOT_BYTES).catch(undefinedIfMissing);
+  const slots = bytes ? [decodeSlot(bytes.subarray(0, SLOT_BYTES)), decodeSlot(bytes.subarray(SLOT_BYTES))] : [];
+  return slots.flatMap((slot) => (slot.kind === 'valid' ? [slot.record] : []));
 }
