@@ -5,6 +5,7 @@
  * A shape is a function that validates a value and returns the first problem. Shapes are composed of smaller shapes.
  */
 import { types } from 'node:util';
+import { isObject } from '../platform/values';
 import { invalidArgument } from './errors';
 
 /** A validation error and its location within the value. The path is built only for invalid values. */
@@ -162,10 +163,6 @@ export function fieldsOf<T extends object>({ names }: ObjectShape<T>, object: T)
 
 function notAnObjectError(label: string, value: unknown): ValidationError {
   return { path: '', message: `must be an object with the fields of ${label}, not ${describeValue(value)}.` };
-}
-
-function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 /** Also returns true for plain objects from other realms, whose Object.prototype has no prototype either. */

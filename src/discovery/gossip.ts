@@ -1,5 +1,6 @@
 import { EventEmitter } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
+import { compareText } from '../platform/values';
 import { formatAddress } from './address';
 import { ClusterContact, pickAtRandom } from './contact';
 import { wallMs } from '../platform/environment';
@@ -159,7 +160,7 @@ export class Gossip extends EventEmitter<GossipEvents> {
       since: this.startedAt,
     };
     return [self, ...this.table.members()].sort(
-      (a, b) => compare(a.tags.name, b.tags.name) || compare(a.gossipAddr, b.gossipAddr),
+      (a, b) => compareText(a.tags.name, b.tags.name) || compareText(a.gossipAddr, b.gossipAddr),
     );
   }
 
@@ -355,8 +356,4 @@ export class Gossip extends EventEmitter<GossipEvents> {
     for (const host of evicted) this.forget(host);
     return true;
   }
-}
-
-function compare(a: string, b: string): number {
-  return a < b ? -1 : a > b ? 1 : 0;
 }

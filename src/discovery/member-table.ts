@@ -1,5 +1,6 @@
+import { isDeepStrictEqual } from 'node:util';
 import { wallMs, type Clock } from '../platform/environment';
-import { isLive, sameTags, type GossipMember, type MemberState } from './member';
+import { isLive, type GossipMember, type MemberState } from './member';
 import { type MemberRecord } from './messages';
 
 interface Entry {
@@ -37,7 +38,7 @@ export class MemberTable {
       since,
     });
     this.entries.set(gossipAddr, { member, sinceMonotonic });
-    const changed = !sameState || !sameTags(previous.member.tags, tags);
+    const changed = !sameState || !isDeepStrictEqual(previous.member.tags, member.tags);
     if (changed && !this.isSuperseded(member)) onChange(member, previous?.member.state);
   }
 

@@ -65,19 +65,6 @@ export function tagsValidationError(tags: Tags): string | undefined {
   return undefined;
 }
 
-export function sameTags(a: Tags, b: Tags): boolean {
-  return (
-    a.clusterId === b.clusterId &&
-    a.nodeId === b.nodeId &&
-    a.name === b.name &&
-    a.rpcAddr === b.rpcAddr &&
-    a.role === b.role &&
-    a.nonVoter === b.nonVoter &&
-    a.formatVersion === b.formatVersion &&
-    a.partitions === b.partitions
-  );
-}
-
 /** Suspected members count as live, because they may still refute the suspicion. */
 export function isLive(state: MemberState): boolean {
   return state === 'alive' || state === 'suspect';

@@ -213,3 +213,13 @@ function checkLengths(body: Buffer, count: number, chunkAt: number): void {
     throw new ChunkFormatError(chunkAt, `its ${count} records take ${at} bytes, but its body has ${body.length}.`);
   }
 }
+
+/** Like `iterateChunks`, but a malformed payload has no chunks. The ledger refuses such a payload as a whole. */
+export function chunksIfValid(payload: Buffer): readonly Chunk[] {
+  try {
+    return iterateChunks(payload);
+  } catch (error) {
+    if (error instanceof ChunkFormatError) return [];
+    throw error;
+  }
+}

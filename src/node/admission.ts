@@ -1,12 +1,12 @@
 import { systemClock, type EventLog } from '../platform/environment';
-import { maintenanceTimers } from '../platform/maintenance-timers';
+import { repeatWithoutOverlap } from '../platform/maintenance-timers';
 import { StartupError } from '../platform/startup-error';
 import type { ServingState } from './backend/serving-state';
 import { type AccessKeys } from '../security/access-keys';
 import { Admission } from '../security/admission';
 import { Authentication } from '../security/authentication';
 import { type IssuerOptions } from '../security/issuer-options';
-import { type IssuerTokens } from '../security/issuer-tokens';
+import { IssuerTokens } from '../security/issuer-tokens';
 import { IssuedKeys } from '../security/issued-keys';
 import { type AccessState, PolicyFreshness } from '../security/policy-freshness';
 import { withRescueKey } from '../security/rescue-key';
@@ -60,7 +60,7 @@ export async function openNodeAdmission(
     clock: systemClock,
     log: events,
   });
-  return { admission, stop: files ? watch(files) : () => undefined };
+  return { admission, stop: files ? repeatWithoutOverlap(RELOAD_INTERVAL_MS, () => files.refresh()) : () => undefined };
 }
 
 /**
@@ -86,17 +86,6 @@ async function openKeys(
   const keys = await withRescueKey(issued, file);
   events.warn({ file }, 'the key in --rescue-key-file has the admin permission; remove the flag when you are done');
   return keys;
-}
-
-function watch(policy: PolicyFiles): () => void {
-  let isReloading = false;
-  return maintenanceTimers.every(RELOAD_INTERVAL_MS, () => {
-    if (isReloading) return;
-    isReloading = true;
-    void policy.refresh().finally(() => {
-      isReloading = false;
-    });
-  });
 }
 
 async function openTokens(issuer: IssuerOptions, events: EventLog): Promise<IssuerTokens> {

@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import { type EventLog } from '../platform/environment';
-import { maintenanceTimers } from '../platform/maintenance-timers';
+import { repeatWithoutOverlap } from '../platform/maintenance-timers';
 import { insecureKeyMode } from '../security/key-file-mode';
 import { LiveCertificates, type CertificateExpiry } from '../security/live-certificates';
 import type { TlsFiles, TlsUse } from '../security/tls-material';
@@ -35,14 +35,7 @@ export class NodeCertificates {
 
   /** Starts reloading the files when they change. Returns a function that stops watching. */
   watch(): () => void {
-    let isReloading = false;
-    return maintenanceTimers.every(RELOAD_INTERVAL_MS, () => {
-      if (isReloading) return;
-      isReloading = true;
-      void Promise.all(this.all().map((live) => live.refresh())).finally(() => {
-        isReloading = false;
-      });
-    });
+    return repeatWithoutOverlap(RELOAD_INTERVAL_MS, () => Promise.all(this.all().map((live) => live.refresh())));
   }
 
   /** Warns about problems that don't prevent startup but that the operator should fix. */

@@ -1,14 +1,7 @@
-import {
-  BATCH_HEADER_BYTES,
-  BATCH_MAGIC,
-  BatchFormatError,
-  type BatchHeader,
-  readHeader,
-  verifyBatch,
-} from '../log/batch';
+import { BATCH_MAGIC, type BatchHeader } from '../log/batch';
 import type { RandomAccessFile } from '../platform/files';
 import { isAllZero } from '../log/flush-mark';
-import { SegmentWindow } from '../log/segment-window';
+import { intactBatchAt, SegmentWindow } from '../log/segment-window';
 
 const STEP_BYTES = 64 * 1024;
 const ALIGNMENT = 8;
@@ -40,8 +33,10 @@ export class SegmentSearch {
       const bytes = await this.scanWindow.upTo(start, STEP_BYTES);
       for (let at = 0; at + 4 <= bytes.length; at += ALIGNMENT) {
         if (bytes.readUInt32LE(at) !== BATCH_MAGIC) continue;
-        const header = await this.intactBatchAt(start + at);
-        if (header && header.index >= minIndex && header.group === this.group) return { header, position: start + at };
+        const header = await intactBatchAt(this.candidateWindow, start + at);
+        if (!header || header.index < minIndex || header.group !== this.group) continue;
+        const hashes = { hash: Buffer.from(header.hash), previousHash: Buffer.from(header.previousHash) };
+        return { header: { ...header, ...hashes }, position: start + at };
       }
     }
     return undefined;
@@ -56,18 +51,5 @@ export class SegmentSearch {
       return start + bytes.findIndex((byte) => byte !== 0);
     }
     return undefined;
-  }
-
-  private async intactBatchAt(at: number): Promise<BatchHeader | undefined> {
-    try {
-      const head = await this.candidateWindow.view(at, BATCH_HEADER_BYTES);
-      const bytes = head && (await this.candidateWindow.view(at, readHeader(head).length));
-      if (!bytes) return undefined;
-      const header = verifyBatch(bytes);
-      return { ...header, hash: Buffer.from(header.hash), previousHash: Buffer.from(header.previousHash) };
-    } catch (error) {
-      if (error instanceof BatchFormatError) return undefined;
-      throw error;
-    }
   }
 }

@@ -10,7 +10,7 @@
  */
 import { type SeenOffset, readSeenOffsets } from '../ledger/commands/seen-offsets';
 import { BatchKind, payloadOf, readHeader } from '../log/batch';
-import { type Chunk, ChunkFormatError, iterateChunks, RecordType } from '../log/chunk';
+import { chunksIfValid, RecordType } from '../log/chunk';
 
 /** Where the log of a partition ends. */
 export interface PartitionEnd {
@@ -56,19 +56,9 @@ export function consistentCut(logs: readonly PartitionLog[]): readonly Partition
 export function dependentEntry(batch: Buffer): DependentEntry | undefined {
   const { kind, index, baseOffset } = readHeader(batch);
   if (kind !== BatchKind.Records) return undefined;
-  const seen = chunksIn(payloadOf(batch)).flatMap((chunk) =>
+  const seen = chunksIfValid(payloadOf(batch)).flatMap((chunk) =>
     // The sender of several steps lists the dependencies only once, in the first record of the chunk.
     chunk.type === RecordType.Ledger && chunk.width === 0 ? readSeenOffsets(chunk.record(0)) : [],
   );
   return seen.length === 0 ? undefined : { index, baseOffset, seen };
-}
-
-/** Returns no chunks for a malformed payload, because the ledger has refused all of it. */
-function chunksIn(payload: Buffer): readonly Chunk[] {
-  try {
-    return iterateChunks(payload);
-  } catch (error) {
-    if (error instanceof ChunkFormatError) return [];
-    throw error;
-  }
 }

@@ -73,3 +73,11 @@ export const maintenanceTimers = new MaintenanceTimers(
     return () => clearTimeout(timer);
   },
 );
+
+/** Runs an asynchronous task periodically, but never twice at once. The task must not reject. Returns a stop function. */
+export function repeatWithoutOverlap(ms: number, task: () => Promise<unknown>): () => void {
+  let running: Promise<unknown> | undefined;
+  return maintenanceTimers.every(ms, () => {
+    running ??= task().finally(() => (running = undefined));
+  });
+}

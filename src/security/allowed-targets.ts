@@ -15,34 +15,29 @@ export interface TargetRules {
 export const NO_TARGETS: TargetRules = { names: [], networks: [], isPublicAllowed: false };
 
 /** IPv4 networks that are not reached over the internet (RFC 6890), and multicast. */
-const NOT_PUBLIC: readonly (readonly [string, number])[] = [
-  ...([
-    ['0.0.0.0', 8],
-    ['10.0.0.0', 8],
-    ['100.64.0.0', 10],
-    ['127.0.0.0', 8],
-    ['169.254.0.0', 16],
-  ] as const),
-  ...([
-    ['172.16.0.0', 12],
-    ['192.0.0.0', 24],
-    ['192.168.0.0', 16],
-    ['198.18.0.0', 15],
-    ['224.0.0.0', 3],
-  ] as const),
-];
+const notPublic = networkList([
+  '0.0.0.0/8',
+  '10.0.0.0/8',
+  '100.64.0.0/10',
+  '127.0.0.0/8',
+  '169.254.0.0/16',
+  '172.16.0.0/12',
+  '192.0.0.0/24',
+  '192.168.0.0/16',
+  '198.18.0.0/15',
+  '224.0.0.0/3',
+]);
 /** IPv6 networks whose addresses contain an IPv4 address. */
-const TUNNELS: readonly (readonly [string, number])[] = [
-  ['2001::', 32],
-  ['2002::', 16],
-];
+const tunnels = networkList(['2001::/32', '2002::/16']);
+const globalUnicast = networkList(['2000::/3']);
 
-const notPublic = new BlockList();
-for (const [address, prefix] of NOT_PUBLIC) notPublic.addSubnet(address, prefix, 'ipv4');
-const tunnels = new BlockList();
-for (const [address, prefix] of TUNNELS) tunnels.addSubnet(address, prefix, 'ipv6');
-const globalUnicast = new BlockList();
-globalUnicast.addSubnet('2000::', 3, 'ipv6');
+function networkList(networks: readonly string[]): BlockList {
+  const list = new BlockList();
+  for (const [address = '', prefix] of networks.map((network) => network.split('/'))) {
+    list.addSubnet(address, Number(prefix), familyOf(address));
+  }
+  return list;
+}
 
 /**
  * Guards against server-side request forgery: requests to targets that the operator did not allow, such as internal

@@ -1,15 +1,12 @@
 import { X509Certificate } from 'node:crypto';
 import type { EventLog } from '../platform/environment';
-import { checkTlsMaterial, readTlsFiles, type TlsFiles, type TlsMaterial, type TlsUse } from './tls-material';
+import { checkTlsMaterial, readTlsFiles, type TlsExpectations, type TlsMaterial } from './tls-material';
 import { certificatesIn } from './trust-anchors';
 
 const DAY_MS = 86_400_000;
 const WARN_DAYS = 30;
 
-export interface LiveCertificatesOptions {
-  readonly use: TlsUse;
-  readonly files: TlsFiles;
-  readonly nodeName: string;
+export interface LiveCertificatesOptions extends Omit<TlsExpectations, 'now'> {
   readonly events: Pick<EventLog, 'info' | 'warn'>;
   /** Milliseconds since the Unix epoch. */
   readonly now: () => number;

@@ -1,3 +1,4 @@
+import { sleep } from '../platform/waiting';
 import { RecordFilter } from '../service/follow/record-filter';
 import { changeSystem } from '../service/cluster/system-changes';
 import { DEFAULT_LIMITS } from '../group/limits';
@@ -71,12 +72,12 @@ export class WebhookDispatcher {
   private reconcile(): void {
     const { isLeader, node } = this.options;
     const { catalog } = node.ledger.reader;
-    const due = isLeader() ? catalog.webhooks().filter(({ state }) => state !== WebhookState.PAUSED) : [];
-    const wanted = new Map(due.map((webhook) => [webhook.name, webhook]));
+    const active = isLeader() ? catalog.webhooks().filter(({ state }) => state !== WebhookState.PAUSED) : [];
+    const activeByName = new Map(active.map((webhook) => [webhook.name, webhook]));
     for (const [name, { createdAt, stop }] of this.deliveries) {
-      if (wanted.get(name)?.createdAt !== createdAt) stop.abort();
+      if (activeByName.get(name)?.createdAt !== createdAt) stop.abort();
     }
-    for (const [name, webhook] of wanted) {
+    for (const [name, webhook] of activeByName) {
       if (!this.deliveries.has(name)) this.deliveries.set(name, this.startDelivery(webhook));
     }
     for (const name of this.posts.keys()) if (!catalog.webhook(name)) this.posts.delete(name);
@@ -111,10 +112,7 @@ export class WebhookDispatcher {
       if (signal.aborted) return;
       const level = error instanceof NodeError ? 'debug' : 'error';
       events[level]({ err: error, webhook: name }, 'a webhook is interrupted; trying again');
-      await new Promise<void>((resolve) => {
-        const timer = setTimeout(resolve, RESTART_DELAY_MS);
-        signal.addEventListener('abort', () => (clearTimeout(timer), resolve()), { once: true });
-      });
+      await sleep(RESTART_DELAY_MS, signal);
     }
   }
 

@@ -21,19 +21,6 @@ test.each<[Partial<Tags>, RegExp]>([
   expect(tagsValidationError({ ...good, ...change })).toMatch(expected);
 });
 
-test.each<Partial<Tags>>([
-  { clusterId: FOREIGN },
-  { nodeId: '0'.repeat(16) },
-  { name: 'other' },
-  { rpcAddr: 'other:1' },
-  { role: 'joining' },
-  { nonVoter: true },
-  { formatVersion: 2 },
-  { partitions: 3 },
-])('%j produces different tags', (change) => {
-  expect(sameTags(good, { ...good })).toBe(true);
-  expect(sameTags(good, { ...good, ...change })).toBe(false);
-});
 
 test('a node gossips with members of its cluster and with joining nodes', () => {
   expect(mayGossip(CLUSTER, CLUSTER)).toBe(true);

@@ -2,6 +2,7 @@
  * The gRPC server, with the log, ledger, cluster, health and reflection services. It does not listen itself: clients
  * and peers share a port, and the listener on that port hands over the client sockets.
  */
+import { waitAtMost } from '../../platform/waiting';
 import { accountingService } from './accounting-service';
 import { type Socket } from 'node:net';
 import { logVerbosity, type Server, ServerCredentials, type ServerOptions, setLogVerbosity } from '@grpc/grpc-js';
@@ -116,14 +117,4 @@ async function gracefulShutdown(server: Server, sockets: ReadonlySet<Socket>): P
   await new Promise((resolve) => server.tryShutdown(resolve));
   // Since Node.js 24, closing a server marks its sessions as closed, so grpc-js no longer waits for them.
   await Promise.all(Array.from(sockets, (socket) => new Promise((resolve) => socket.once('close', resolve))));
-}
-
-function waitAtMost(work: Promise<void>, ms: number): Promise<void> {
-  return new Promise((resolve) => {
-    const timer = setTimeout(resolve, ms);
-    void work.finally(() => {
-      clearTimeout(timer);
-      resolve();
-    });
-  });
 }

@@ -5,6 +5,7 @@ import { formatMinor, i128FromBytes, u128FromBytes } from '../../ledger/commands
 import { formatUuid } from '../../ledger/commands/identifiers';
 import { resultName } from '../../ledger/commands/result-codes';
 import { RecordType } from '../../log/chunk';
+import { isObject } from '../../platform/values';
 import { publishedPackage } from '../../proto/load';
 import { type LogRecordView } from '../../group/node-port';
 import { type LabelChange, type Labels } from '../../proto/ledger-v1';
@@ -45,7 +46,7 @@ function decode(value: Buffer): WireMessage {
 
 function ledgerJson(value: Buffer, start: Buffer | undefined): object {
   const { outcome, undecodable, ...commands } = decode(value);
-  const [command, fields] = Object.entries(commands).find(([, message]) => isMessage(message)) ?? ['undecodable', {}];
+  const [command, fields] = Object.entries(commands).find(([, message]) => isObject(message)) ?? ['undecodable', {}];
   const bytes = Buffer.isBuffer(undecodable) ? { bytes: undecodable.toString('base64') } : {};
   return {
     command,
@@ -55,7 +56,7 @@ function ledgerJson(value: Buffer, start: Buffer | undefined): object {
       ...labelFields(start ? decode(start)['start_crossing'] : fields),
       ...(command === 'undecodable' && bytes),
     },
-    ...(isMessage(outcome) && { outcome: outcomeJson(outcome) }),
+    ...(isObject(outcome) && { outcome: outcomeJson(outcome) }),
   };
 }
 
@@ -63,22 +64,18 @@ function ledgerJson(value: Buffer, start: Buffer | undefined): object {
  * Returns the fields of the transfer embedded in a cross-partition step, in the same form as for any other transfer.
  */
 function embeddedTransferFields(step: unknown): Record<string, JsonScalar> {
-  return isMessage(step) && isMessage(step['transfer']) ? scalarFields(step['transfer']) : {};
+  return isObject(step) && isObject(step['transfer']) ? scalarFields(step['transfer']) : {};
 }
 
 /** Returns the labels of a transfer or a new account as `labels`, and likewise a change, with null for a deletion. */
 function labelFields(message: unknown): object {
-  if (!isMessage(message)) return {};
-  if (isMessage(message['transfer'])) return labelFields(message['transfer']);
+  if (!isObject(message)) return {};
+  if (isObject(message['transfer'])) return labelFields(message['transfer']);
   const labels = message['labels'] ?? message['change'];
-  if (!isMessage(labels)) return {};
+  if (!isObject(labels)) return {};
   const { own = [], inherited = [], set = [], deleted = [] } = labels as Partial<Labels & LabelChange>;
   const pairs = [...inherited, ...own, ...set].map(({ key, value }) => [key, value] as const);
   return { labels: Object.fromEntries<string | null>([...pairs, ...deleted.map(({ key }) => [key, null] as const)]) };
-}
-
-function isMessage(value: unknown): value is WireMessage {
-  return typeof value === 'object' && value !== null && !Buffer.isBuffer(value) && !Array.isArray(value);
 }
 
 function outcomeJson(outcome: WireMessage): Record<string, JsonScalar> {

@@ -1,6 +1,6 @@
 /** Tells a member of a named consumer when all records that the stream had at the start have been consumed. */
-import { setTimeout as pause } from 'node:timers/promises';
 import { type AssignedPartition, type ConsumedRecord, type StreamDescription } from '../../client';
+import { sleep } from '../../platform/waiting';
 
 const POLL_INTERVAL_MS = 1_000;
 
@@ -49,7 +49,7 @@ export class ConsumerEndWatcher {
    */
   async watch(signal: AbortSignal): Promise<void> {
     for (;;) {
-      await pause(POLL_INTERVAL_MS, undefined, { signal }).catch(() => undefined);
+      await sleep(POLL_INTERVAL_MS, signal);
       if (signal.aborted) return;
       if (this.positions.size === 0 && (await this.isDoneByOthers())) this.reached.abort();
     }

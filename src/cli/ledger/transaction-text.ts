@@ -3,6 +3,7 @@
  * API, or just the transfers, as an array or one per line (NDJSON). Field names are those of docs/api-http.md.
  */
 import { type Condition, type Labels, type TransactionInput, type TransferInput } from '../../client';
+import { isObject, tryParseJson } from '../../platform/values';
 import { parseJsonText } from '../../service/text/json-text';
 import { UsageError } from './terminal';
 import { attributesByName } from '../../ledger/commands/transfer-attributes';
@@ -156,19 +157,6 @@ function malformedDocumentError(text: string): UsageError {
     return new UsageError(`transaction: this is not JSON: ${(error as Error).message}`);
   }
   return new UsageError('transaction: this is not a JSON object or list');
-}
-
-/** Returns undefined if the text is not JSON. */
-function tryParseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
-}
-
-function isObject(value: unknown): value is JsonObject {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 /** Rejects unknown fields, because ignoring one could result in a different transfer than intended. */

@@ -15,7 +15,7 @@ import {
 import { PACKED_ROW_BYTES, PACKED_ROW_WORDS } from '../../ledger/commands/packed-rows';
 import { highWord, lowWord, word, wordsOf } from '../../ledger/commands/words';
 import { BatchKind, payloadOf, readHeader } from '../../log/batch';
-import { type Chunk, ChunkFormatError, iterateChunks, RecordType } from '../../log/chunk';
+import { type Chunk, chunksIfValid, RecordType } from '../../log/chunk';
 
 /**
  * Minimum chunk size for compact storage. For smaller chunks, writing all rows along with the next chunk's is faster
@@ -122,12 +122,7 @@ function packedChunks(batch: Buffer): readonly PackedChunk[] {
 
 /** Returns no chunks for a malformed batch. The error is reported when the records are read. */
 export function chunksOf(batch: Buffer): readonly Chunk[] {
-  try {
-    return iterateChunks(payloadOf(batch));
-  } catch (error) {
-    if (error instanceof ChunkFormatError) return [];
-    throw error;
-  }
+  return chunksIfValid(payloadOf(batch));
 }
 
 /**

@@ -1,5 +1,6 @@
 import type { MemberView, ServerView } from '../../group/node-port';
 import { isLive, type GossipMember } from '../../discovery/member';
+import { compareText } from '../../platform/values';
 import type { Configuration, NodeId } from '../../raft/core';
 import { newestMembers } from './newest-members';
 
@@ -41,21 +42,15 @@ export class ClusterView {
         pageUrl: this.options.pageUrl?.(server.id),
       };
     });
-    const known = new Set(configuration.servers.map((server) => server.id));
+    const memberIds = new Set(configuration.servers.map((server) => server.id));
     for (const member of gossiped.values()) {
       // A live node that is not a member is either about to join or misconfigured.
-      if (known.has(member.tags.nodeId) || !isLive(member.state)) continue;
-      views.push({
-        name: member.tags.name,
-        nodeId: member.tags.nodeId,
-        rpcAddr: member.tags.rpcAddr,
-        gossipAddr: member.gossipAddr,
-        suffrage: 'none',
-        liveness: member.state,
-        isLeader: false,
-      });
+      if (memberIds.has(member.tags.nodeId) || !isLive(member.state)) continue;
+      const { name, nodeId, rpcAddr } = member.tags;
+      const { gossipAddr, state: liveness } = member;
+      views.push({ name, nodeId, rpcAddr, gossipAddr, suffrage: 'none', liveness, isLeader: false });
     }
-    return views.sort((a, b) => (a.name < b.name ? -1 : a.name > b.name ? 1 : 0));
+    return views.sort((a, b) => compareText(a.name, b.name));
   }
 
   /** Ids of the nodes that are alive, according to gossip. */

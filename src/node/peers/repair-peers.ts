@@ -1,4 +1,5 @@
 import type { GossipMember } from '../../discovery/member';
+import { sleep } from '../../platform/waiting';
 import type { NodeId, Server } from '../../raft/core';
 import type { PeerTransport } from '../../raft/transport';
 import type { NodeConfig } from '../config/node-config';
@@ -43,17 +44,7 @@ export function repairPeers(options: RepairPeersOptions): RepairPeers {
   };
 }
 
-function sleepUnlessStopped(ms: number, stopAsked: AbortSignal): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const stopped = (): void => {
-      clearTimeout(timer);
-      reject(new StartupError('stopped while waiting for a peer that can repair the log', 1));
-    };
-    const timer = setTimeout(() => {
-      stopAsked.removeEventListener('abort', stopped);
-      resolve();
-    }, ms);
-    if (stopAsked.aborted) stopped();
-    else stopAsked.addEventListener('abort', stopped, { once: true });
-  });
+async function sleepUnlessStopped(ms: number, stopAsked: AbortSignal): Promise<void> {
+  await sleep(ms, stopAsked);
+  if (stopAsked.aborted) throw new StartupError('stopped while waiting for a peer that can repair the log', 1);
 }

@@ -5,7 +5,7 @@ import { PACKED_ROW_BYTES } from '../../ledger/commands/packed-rows';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { decidedRecord } from '../../ledger/splits/leg-records';
 import { type BatchHeader, BatchKind, payloadOf, readHeader } from '../../log/batch';
-import { type Chunk, ChunkFormatError, iterateChunks, RecordType } from '../../log/chunk';
+import { type Chunk, chunksIfValid, RecordType } from '../../log/chunk';
 import { transferAt } from '../../partitions/packed-rows';
 
 export interface OldRecord {
@@ -55,7 +55,7 @@ export class OldPartition {
       await this.machine.prepare(step.value, this.header);
       const outcomes = this.machine.apply(step.value, this.header);
       const hasRecords = this.header.kind === BatchKind.Records || this.header.kind === BatchKind.System;
-      this.records = hasRecords ? recordsOf(parseChunks(payloadOf(step.value)), outcomes) : [];
+      this.records = hasRecords ? recordsOf(chunksIfValid(payloadOf(step.value)), outcomes) : [];
       this.taken = 0;
     }
   }
@@ -75,14 +75,4 @@ function recordsOf(chunks: readonly Chunk[], outcomes: Buffer): OldRecord[] {
     }
   }
   return records;
-}
-
-/** Returns no chunks if the payload is malformed, because the ledger refused the whole payload in that case. */
-function parseChunks(payload: Buffer): readonly Chunk[] {
-  try {
-    return iterateChunks(payload);
-  } catch (error) {
-    if (error instanceof ChunkFormatError) return [];
-    throw error;
-  }
 }

@@ -1,6 +1,6 @@
 /** Decodes the records of a batch and their outcomes for the comparisons. */
 import { type BatchHeader, BatchKind, payloadOf } from '../../log/batch';
-import { type Chunk, ChunkFormatError, iterateChunks, LEDGER_ROW_BYTES, RecordType } from '../../log/chunk';
+import { type Chunk, chunksIfValid, LEDGER_ROW_BYTES, RecordType } from '../../log/chunk';
 import {
   type Command,
   decodeCommand,
@@ -44,7 +44,7 @@ export interface DecidedRecord extends LogRecord {
 export function recordsOf(batch: Buffer, header: BatchHeader): readonly LogRecord[] {
   if (header.kind !== BatchKind.Records) return [];
   const records: LogRecord[] = [];
-  for (const chunk of parseChunks(payloadOf(batch))) {
+  for (const chunk of chunksIfValid(payloadOf(batch))) {
     for (let i = 0; i < chunk.count && records.length < header.count; i++) records.push(recordOf(chunk, i));
   }
   while (records.length < header.count) records.push({ bytes: EMPTY_BUFFER, command: undefined, subject: '' });
@@ -79,15 +79,6 @@ export function transferOf(record: DecidedRecord): AnyTransfer | 'expiry' | unde
   if (isMalformed(record) || command === undefined) return undefined;
   if (command.kind === 'expire_hold') return outcome.effect === 'released' ? 'expiry' : undefined;
   return command.kind === 'transfer' || command.kind === 'refer' ? command : undefined;
-}
-
-function parseChunks(payload: Buffer): readonly Chunk[] {
-  try {
-    return iterateChunks(payload);
-  } catch (error) {
-    if (error instanceof ChunkFormatError) return [];
-    throw error;
-  }
 }
 
 function recordOf(chunk: Chunk, ordinal: number): LogRecord {

@@ -2,7 +2,7 @@
 import { type Caller } from '../caller';
 import { AccountDecisionCache, MAX_PAGES } from './account-decision-cache';
 import { accountObject, type Action, actionOf, type AccountOperation, ACCOUNT_OPERATIONS } from './objects';
-import { type Policy, ROLE_PREFIX, type SubjectPolicy } from './policy';
+import { type Policy, ROLE_PREFIX, SubjectPolicy } from './policy';
 
 /**
  * Maximum number of subjects whose decisions are cached. At this limit, or at MAX_PAGES, the whole cache is cleared.
@@ -85,7 +85,7 @@ export class Permissions {
     const names = roles.map((role) => ROLE_PREFIX + role).filter((name) => this.current.tokenRoles.has(name));
     // A token, key or certificate must not gain a role's permissions by having the role's name as its subject.
     if (!subject.startsWith(ROLE_PREFIX)) names.push(subject);
-    return new SubjectGrants(this.current.grantsOf(...names), () => this.addPage());
+    return new SubjectGrants(names, this.current, () => this.addPage());
   }
 
   private addPage(): void {
@@ -101,49 +101,21 @@ export class Permissions {
   }
 }
 
-class SubjectGrants implements Grants {
+/** Adds a cache of the decisions about accounts to a subject's policy. */
+class SubjectGrants extends SubjectPolicy implements Grants {
   private readonly accounts: AccountDecisionCache;
 
-  constructor(
-    private readonly policy: SubjectPolicy,
-    onPage: () => void,
-  ) {
+  constructor(names: readonly string[], policy: Policy, onPage: () => void) {
+    super(names, policy);
     this.accounts = new AccountDecisionCache(onPage);
-  }
-
-  allows(action: Action, object: string): boolean {
-    return this.policy.allows(action, object);
-  }
-
-  allowsAll(action: Action): boolean {
-    return this.policy.allowsAll(action);
-  }
-
-  allowsAny(action: Action): boolean {
-    return this.policy.allowsAny(action);
-  }
-
-  allowsPrefix(action: Action, prefix: string): boolean {
-    return this.policy.allowsPrefix(action, prefix);
-  }
-
-  allowsAnyWithPrefix(action: Action, prefix: string): boolean {
-    return this.policy.allowsAnyWithPrefix(action, prefix);
   }
 
   allowsAccount(operation: AccountOperation, account: AccountToAuthorize): boolean {
     const cached = this.cachedDecision(operation, account.handle);
     if (cached !== undefined) return cached;
-    const isAllowed = this.policy.allows(
-      actionOf(operation),
-      accountObject(operation, account.ledger.code, account.name),
-    );
+    const isAllowed = this.allows(actionOf(operation), accountObject(operation, account.ledger.code, account.name));
     this.accounts.set(account.handle, ACCOUNT_OPERATIONS.indexOf(operation), isAllowed);
     return isAllowed;
-  }
-
-  mayOpenByPaying(ledger: string, name: string): boolean {
-    return this.policy.mayOpenByPaying(ledger, name);
   }
 
   cachedDecision(operation: AccountOperation, handle: number): boolean | undefined {

@@ -1,6 +1,7 @@
 import type { GossipMember } from '../../../src/discovery/member';
 import { searchForCluster, type ClusterSearchOptions } from '../../../src/node/membership/cluster-search';
-import { encodeIntroduction, type Introduction } from '../../../src/node/membership/introduction';
+import { encodeJson } from '../../../src/group/peers/peer-calls';
+import { type Introduction } from '../../../src/node/membership/introduction';
 import { Neighbours } from '../../../src/node/membership/neighbours';
 import { recordedEvents } from '../recorded-events';
 import { CLUSTER, gossiped, idOf, nameOf, rpcOf } from './members';
@@ -34,7 +35,7 @@ class FakeNeighbours {
       callAddress: async (address) => {
         const answer = this.answers.get(address);
         if (!answer) throw new Error(`${address} does not answer`);
-        return encodeIntroduction(answer);
+        return encodeJson(answer);
       },
       events: recordedEvents(),
     });

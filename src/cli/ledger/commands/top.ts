@@ -1,7 +1,7 @@
 /** The `top` command: shows the state of the cluster and refreshes it periodically. */
-import { setTimeout as pause } from 'node:timers/promises';
 import { type Command } from 'commander';
 import { type LedgerClient, type ServerStatus } from '../../../client';
+import { sleep } from '../../../platform/waiting';
 import { durationMs, wholeNumber } from '../arguments';
 import { type Cell } from '../output';
 import { type Session } from '../session';
@@ -37,7 +37,7 @@ async function top(session: Session, { interval, count = Infinity }: TopOptions)
   await session.connected(async (client) => {
     let previous: Sample | undefined;
     for (let refreshes = 0; refreshes < count && !signal.aborted; refreshes++) {
-      if (refreshes > 0) await pause(intervalMs, undefined, { signal }).catch(() => undefined);
+      if (refreshes > 0) await sleep(intervalMs, signal);
       if (signal.aborted) return;
       const now = { at: performance.now(), servers: await fetchStatus(client) };
       if (isScreen && session.output.format === 'table') stdout.write(CLEAR);

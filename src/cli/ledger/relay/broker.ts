@@ -1,3 +1,4 @@
+import { definedFields } from '../../../platform/values';
 import { type RelayedMessage } from './relayed-message';
 
 /** A message broker that the relay forwards records to. */
@@ -52,8 +53,7 @@ export function parseBrokerAddress(text: string): BrokerAddress | undefined {
   return {
     kind,
     servers: servers.map((server) => (/:\d+$/.test(server) ? server : `${server}:${DEFAULT_PORTS[kind]}`)),
-    ...(user !== undefined && { user }),
-    ...(password !== undefined && { password }),
+    ...definedFields({ user, password }),
   };
 }
 

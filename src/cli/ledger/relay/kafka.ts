@@ -9,6 +9,7 @@ import {
   type SASLOptions,
 } from 'kafkajs';
 import { errorText } from '../../../platform/error-text';
+import { groupBy, definedFields } from '../../../platform/values';
 import { type Broker, type BrokerSettings, RefusedMessage } from './broker';
 import { type Batch, BatchSizes } from './kafka-batches';
 import { type RelayedMessage } from './relayed-message';
@@ -130,18 +131,11 @@ class KafkaBroker implements Broker {
   private groupByPartition(messages: readonly RelayedMessage[]): Map<number, RelayedMessage[]> {
     const { topic } = this;
     const partitionMetadata = this.metadata.partitions;
-    const queues = new Map<number, RelayedMessage[]>();
-    for (const message of messages) {
-      const { key, value } = message;
-      const partition =
-        key.length === 0
-          ? message.partition % partitionMetadata.length
-          : this.partitionByKey({ topic, partitionMetadata, message: { key, value } });
-      const queue = queues.get(partition);
-      if (queue) queue.push(message);
-      else queues.set(partition, [message]);
-    }
-    return queues;
+    return groupBy(messages, ({ key, value, partition }) =>
+      key.length === 0
+        ? partition % partitionMetadata.length
+        : this.partitionByKey({ topic, partitionMetadata, message: { key, value } }),
+    );
   }
 
   private async openProducer(): Promise<Producer> {
@@ -171,7 +165,7 @@ function kafkaMessages({ partition, messages }: Batch): Message[] {
 }
 
 function tlsOf({ ca, cert, key }: BrokerSettings): object {
-  return { ...(ca !== 'system' && { ca }), ...(cert !== undefined && { cert }), ...(key !== undefined && { key }) };
+  return { ...(ca !== 'system' && { ca }), ...definedFields({ cert, key }) };
 }
 
 function saslOf({ user: username = '', password = '', sasl }: BrokerSettings): SASLOptions {

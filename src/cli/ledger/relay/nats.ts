@@ -7,6 +7,7 @@ import {
 } from '@nats-io/jetstream';
 import { errors, headers as newHeaders, type NatsConnection } from '@nats-io/transport-node';
 import { errorText } from '../../../platform/error-text';
+import { groupBy } from '../../../platform/values';
 import { type Broker, type BrokerSettings, RefusedMessage } from './broker';
 import { causeOf, connectToNats, deniedOperation } from './nats-connection';
 import { storedLegacyIds } from './nats-legacy-ids';
@@ -160,12 +161,5 @@ class NatsBroker implements Broker {
 
 /** Messages without a key are grouped by their partition. */
 function groupByKey(messages: readonly RelayedMessage[]): Iterable<readonly RelayedMessage[]> {
-  const queues = new Map<string, RelayedMessage[]>();
-  for (const message of messages) {
-    const name = `${message.partition}/${message.key.toString('latin1')}`;
-    const queue = queues.get(name);
-    if (queue) queue.push(message);
-    else queues.set(name, [message]);
-  }
-  return queues.values();
+  return groupBy(messages, ({ partition, key }) => `${partition}/${key.toString('latin1')}`).values();
 }

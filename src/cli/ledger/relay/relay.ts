@@ -1,6 +1,6 @@
-import { setTimeout as pause } from 'node:timers/promises';
 import { type ConsumedRecord, LedgerError } from '../../../client';
 import { errorText } from '../../../platform/error-text';
+import { sleep } from '../../../platform/waiting';
 import { type Broker, RefusedMessage } from './broker';
 import { messageOf } from './relayed-message';
 
@@ -72,8 +72,6 @@ class Backoff {
   async wait(): Promise<void> {
     const { signal, delayMs } = this;
     this.delayMs = Math.min(MAX_BACKOFF_MS, 2 * delayMs);
-    await pause(delayMs, undefined, { signal }).catch((error: unknown) => {
-      if (!signal.aborted) throw error;
-    });
+    await sleep(delayMs, signal);
   }
 }

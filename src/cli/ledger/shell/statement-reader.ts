@@ -1,4 +1,5 @@
 /** Splits the input lines of the shell into commands and SQL statements. */
+import { waitAtMost } from '../../../platform/waiting';
 import { splitCommand } from '../command-line';
 import { UsageError } from '../terminal';
 import { beginsSql, continuesSql, splitSql } from './sql-text';
@@ -85,10 +86,7 @@ export class StatementReader {
 
   /** Returns the next line without consuming it, or an empty string if none is available yet. */
   private async peek(): Promise<string> {
-    let timer: NodeJS.Timeout | undefined;
-    const timeout = new Promise<undefined>((resolve) => (timer = setTimeout(() => resolve(undefined), LOOKAHEAD_MS)));
-    const next = await Promise.race([(this.next ??= this.lines.next()), timeout]);
-    clearTimeout(timer);
+    const next = await waitAtMost((this.next ??= this.lines.next()), LOOKAHEAD_MS);
     return next === undefined || next.done === true ? '' : next.value;
   }
 }
