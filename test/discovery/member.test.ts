@@ -21,7 +21,6 @@ test.each<[Partial<Tags>, RegExp]>([
   expect(tagsValidationError({ ...good, ...change })).toMatch(expected);
 });
 
-
 test('a node gossips with members of its cluster and with joining nodes', () => {
   expect(mayGossip(CLUSTER, CLUSTER)).toBe(true);
   expect(mayGossip(CLUSTER, '')).toBe(true);

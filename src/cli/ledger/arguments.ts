@@ -1,5 +1,9 @@
 /** Parsers for command-line values. On invalid input, each throws a UsageError that names the option. */
+import { type Command } from 'commander';
+import { type Labels, type AccountInput } from '../../client/types';
+import { definedFields } from '../../platform/values';
 import { type Point, readPoint, readTime, timeInsteadOfOffset } from '../../text/time-text';
+import { addLabel } from './label-options';
 import { UsageError } from './terminal';
 
 const UNITS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 };
@@ -35,6 +39,11 @@ export function uint64(name: string): (value: string) => bigint {
     if (number >= 0n && number < 2n ** 64n) return number;
     throw new UsageError(`${name}: "${value}" is not a whole number from 0 to 2^64 - 1`);
   };
+}
+
+export interface LimitOptions {
+  readonly minBalance?: string;
+  readonly maxBalance?: string;
 }
 
 /** Converts a balance limit to the client's form, in which null means no limit. The server validates the amount. */
@@ -78,4 +87,35 @@ export function timeMicros(name: string): (value: string) => number {
     if (typeof micros === 'string') throw new UsageError(`${name}: ${micros}`);
     return micros;
   };
+}
+
+/** Parses an option that may be repeated into the list of its values. */
+export function collectRepeated(value: string, earlier: readonly string[] = []): readonly string[] {
+  return [...earlier, value];
+}
+
+/** The options with which accounts and transfers carry the caller's own data. */
+export interface UserDataOptions {
+  readonly userData?: bigint;
+  readonly metadata?: string;
+  readonly label?: Labels;
+}
+
+export function addUserDataOptions(command: Command): Command {
+  return command
+    .option('--user-data <number>', 'any 64-bit number', uint64('--user-data'))
+    .option('--metadata <text>', 'any text of at most 1,024 bytes')
+    .option('--label <key=value>', 'a label to search by; may be repeated', addLabel);
+}
+
+export function userDataInput({
+  userData,
+  metadata,
+  label,
+}: UserDataOptions): Pick<AccountInput, 'userData' | 'metadata' | 'labels'> {
+  return definedFields({
+    userData,
+    metadata: metadata === undefined ? undefined : Buffer.from(metadata),
+    labels: label,
+  });
 }

@@ -4,6 +4,7 @@ import { z } from 'zod';
 import { type ChartInput, type ChartView } from '../../client';
 import { ACCOUNT_TYPES } from '../../ledger/accounting/chart';
 import { reasonOf } from '../../platform/error-text';
+import { definedFields } from '../../platform/values';
 import { UsageError } from './terminal';
 
 const NO_LIMIT = 'none';
@@ -41,9 +42,7 @@ export function parseChart(
   const entries = accounts.map(({ pattern, type, auto_open, min_balance, max_balance }) => ({
     pattern,
     type,
-    ...(auto_open !== undefined && { autoOpen: auto_open }),
-    ...(min_balance !== undefined && { minBalance: min_balance }),
-    ...(max_balance !== undefined && { maxBalance: max_balance }),
+    ...definedFields({ autoOpen: auto_open, minBalance: min_balance, maxBalance: max_balance }),
   }));
   return { ledger, chart: { strict, accounts: entries } };
 }

@@ -2,6 +2,7 @@
 import { type Command } from 'commander';
 import { type ClientSettings, DEFAULT_ADDRESS, settingsWith, VARIABLES } from '../../client/settings';
 import { type Context, type Environment } from '../../client/contexts';
+import { definedFields } from '../../platform/values';
 
 export interface ConnectOptions {
   readonly addr?: string;
@@ -32,14 +33,7 @@ export function addConnectOptions(program: Command): Command {
 
 /** Returns only the settings given as command-line options, ignoring the environment and saved contexts. */
 export function contextFromOptions({ accessToken, accessTokenFile, addr, ca, cert, key }: ConnectOptions): Context {
-  return {
-    ...(addr !== undefined && { addr }),
-    ...(ca !== undefined && { caFile: ca }),
-    ...(cert !== undefined && { certFile: cert }),
-    ...(key !== undefined && { keyFile: key }),
-    ...(accessToken !== undefined && { accessToken }),
-    ...(accessTokenFile !== undefined && { accessTokenFile }),
-  };
+  return definedFields({ addr, caFile: ca, certFile: cert, keyFile: key, accessToken, accessTokenFile });
 }
 
 /** Merges the connection settings. Options override environment variables, which override the context. */

@@ -1,7 +1,7 @@
 /** Runs `--dry-run` requests and prints their results. */
 import { type DryRunInput, type DryRunOutcome } from '../../client';
 import { balanceJson } from './commands/accounts';
-import { type Cell, type Output } from './output';
+import { amountCell, type Output } from './output';
 import { type Session } from './session';
 import { Refused } from './terminal';
 
@@ -18,7 +18,12 @@ export async function runDryRun(session: Session, items: DryRunInput): Promise<v
     session.output.list(
       {},
       ['id', 'would be', 'moved', 'held'],
-      transfers.map(({ id, result, amountMoved, amountHeld }) => [id, result, cell(amountMoved), cell(amountHeld)]),
+      transfers.map(({ id, result, amountMoved, amountHeld }) => [
+        id,
+        result,
+        amountCell(amountMoved),
+        amountCell(amountHeld),
+      ]),
     );
     printBalances(session.output, outcome);
   }
@@ -49,8 +54,4 @@ export function printBalances(
   );
   if (omitted > 0) output.line(`and ${omitted} more accounts; --output json has all of them`);
   output.note(`a dry run${position ? ` on the state at offset ${position.offset}` : ''}: nothing was done`);
-}
-
-function cell(amount: string): Cell {
-  return amount === '' ? undefined : amount;
 }

@@ -116,21 +116,10 @@ export class Output {
   }
 }
 
+/** The names of the border characters in cli-table3. */
 const BORDERS = [
-  'top',
-  'top-mid',
-  'top-left',
-  'top-right',
-  'bottom',
-  'bottom-mid',
-  'bottom-left',
-  'bottom-right',
-  'left',
-  'left-mid',
-  'mid',
-  'mid-mid',
-  'right',
-  'right-mid',
+  ...['top', 'bottom'].flatMap((edge) => [edge, `${edge}-left`, `${edge}-mid`, `${edge}-right`]),
+  ...['left', 'mid', 'right'].flatMap((edge) => [edge, `${edge}-mid`]),
 ];
 
 /**
@@ -151,6 +140,11 @@ function trimmed(table: { toString(): string }): string {
 /** Serializes a value as JSON, with bigints as decimal strings. */
 export function json(value: object): string {
   return JSON.stringify(value, (_, item: unknown) => (typeof item === 'bigint' ? item.toString() : item));
+}
+
+/** The client returns an empty string for an amount that does not apply, which is shown as a missing value. */
+export function amountCell(amount: string): Cell {
+  return amount === '' ? undefined : amount;
 }
 
 function text(cell: Cell): string {

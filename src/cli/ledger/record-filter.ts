@@ -1,6 +1,8 @@
 /** The options with which `ledger consume` and `ledger webhook create` select records. */
 import { type Command } from 'commander';
 import { type RecordFilter } from '../../client';
+import { definedFields } from '../../platform/values';
+import { collectRepeated } from './arguments';
 
 export interface RecordFilterFlags {
   readonly account?: readonly string[];
@@ -18,17 +20,8 @@ export function addFilterOptions(command: Command): Command {
     .option('--command <name>', 'only records with this command, such as transfer; can be repeated', collectRepeated);
 }
 
-function collectRepeated(value: string, earlier: readonly string[] = []): readonly string[] {
-  return [...earlier, value];
-}
-
 export function filterOf({ account, ledger, result, command, type }: RecordFilterFlags): RecordFilter | undefined {
-  if ([account, ledger, result, command, type].every((given) => given === undefined)) return undefined;
-  return {
-    ...(account && { accounts: account }),
-    ...(ledger && { ledgers: ledger }),
-    ...(result && { results: result }),
-    ...(command && { commands: command }),
-    ...(type !== undefined && { types: [type] }),
-  };
+  if ([account, ledger, result, command, type].every((flag) => flag === undefined)) return undefined;
+  const types = type === undefined ? undefined : [type];
+  return definedFields({ accounts: account, ledgers: ledger, results: result, commands: command, types });
 }

@@ -1,14 +1,11 @@
 /** The `account close`, `account reopen`, `account label` and `account limits` commands. */
 import { type Command } from 'commander';
 import { type AccountChange } from '../../../client';
+import { definedFields } from '../../../platform/values';
+import { type LimitOptions, limitOrNone } from '../arguments';
 import { type Session } from '../session';
 import { Refused, UsageError } from '../terminal';
 import { labelChangeOf } from '../label-options';
-
-interface LimitOptions {
-  readonly minBalance?: string;
-  readonly maxBalance?: string;
-}
 
 /** @param account the parent command, `ledger account` */
 export function addAccountChanges(account: Command, session: () => Session): void {
@@ -42,10 +39,11 @@ export function addAccountChanges(account: Command, session: () => Session): voi
       if (minBalance === undefined && maxBalance === undefined) {
         throw new UsageError('account limits: give --min-balance, --max-balance or both');
       }
-      return updateAccounts(session(), names, {
-        ...(minBalance === undefined ? {} : { minBalance: minBalance === 'none' ? null : minBalance }),
-        ...(maxBalance === undefined ? {} : { maxBalance: maxBalance === 'none' ? null : maxBalance }),
-      });
+      return updateAccounts(
+        session(),
+        names,
+        definedFields({ minBalance: limitOrNone(minBalance), maxBalance: limitOrNone(maxBalance) }),
+      );
     });
 }
 

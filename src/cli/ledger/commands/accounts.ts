@@ -9,7 +9,16 @@ import {
   type LedgerInput,
   type ListOptions as AccountQuery,
 } from '../../../client';
-import { limitOrNone, timeMicros, uint64, wholeNumber } from '../arguments';
+import { definedFields } from '../../../platform/values';
+import {
+  addUserDataOptions,
+  type LimitOptions,
+  limitOrNone,
+  timeMicros,
+  userDataInput,
+  type UserDataOptions,
+  wholeNumber,
+} from '../arguments';
 import { addConsistencyOptions, type ConsistencyOptions, consistencyOf } from '../consistency';
 import { accountExportRow, accountListRow } from '../export-rows';
 import { type Cell, timeText } from '../output';
@@ -21,22 +30,15 @@ import { ACCOUNT_EXPORT_COLUMNS, ACCOUNT_LIST_COLUMNS } from '../../../readers/s
 
 const MAX_PAGE_SIZE = 1_000;
 
-interface LedgerOptions {
+interface LedgerOptions extends LimitOptions {
   readonly scale: number;
   readonly autoOpen: boolean;
-  readonly rounding: string;
-  readonly minBalance?: string;
-  readonly maxBalance?: string;
+  readonly rounding: 'reject' | 'half_up';
 }
 
-interface OpenOptions {
+interface OpenOptions extends LimitOptions, UserDataOptions {
   readonly ledger: string;
-  readonly minBalance?: string;
-  readonly maxBalance?: string;
-  readonly userData?: bigint;
-  readonly metadata?: string;
   readonly importedTime?: number;
-  readonly label?: Labels;
 }
 
 interface ListOptions extends ConsistencyOptions {
@@ -64,16 +66,14 @@ export function addAccountCommands(program: Command, session: () => Session): vo
     .option('--max-balance <amount>', 'default maximum balance of its accounts (default: none)')
     .action((code: string, options: LedgerOptions) => createLedger(session(), code, options));
   const account = program.command('account').description('open, show, list and change accounts');
-  account
+  const open = account
     .command('open')
     .description('open accounts')
     .argument('<name...>', 'account names, which must be unique in the cluster')
     .option('--ledger <code>', 'the ledger of the accounts', 'USD')
     .option('--min-balance <amount|none>', "minimum balance (default: the ledger's)")
-    .option('--max-balance <amount>', "maximum balance (default: the ledger's)")
-    .option('--user-data <number>', 'any 64-bit number', uint64('--user-data'))
-    .option('--metadata <text>', 'any text of at most 1,024 bytes')
-    .option('--label <key=value>', 'a label to search by; may be repeated', addLabel)
+    .option('--max-balance <amount>', "maximum balance (default: the ledger's)");
+  addUserDataOptions(open)
     .option(
       '--imported-time <time>',
       'for imported history: when the account was opened in the previous system',
@@ -98,16 +98,9 @@ export function addAccountCommands(program: Command, session: () => Session): vo
 }
 
 async function createLedger(session: Session, code: string, options: LedgerOptions): Promise<void> {
-  const { scale, autoOpen, rounding, maxBalance } = options;
-  const minBalance = limitOrNone(options.minBalance);
-  const ledger: LedgerInput = {
-    code,
-    scale,
-    autoOpen,
-    rounding: rounding === 'half_up' ? 'half_up' : 'reject',
-    ...(minBalance === undefined ? {} : { defaultMinBalance: minBalance }),
-    ...(maxBalance === undefined ? {} : { defaultMaxBalance: maxBalance }),
-  };
+  const { scale, autoOpen, rounding, minBalance, maxBalance } = options;
+  const limits = definedFields({ defaultMinBalance: limitOrNone(minBalance), defaultMaxBalance: maxBalance });
+  const ledger: LedgerInput = { code, scale, autoOpen, rounding, ...limits };
   const outcome = await session.withClient(async (client) => (await client.createLedgers([ledger]))[0]!);
   const { result, message, replayed } = outcome;
   session.output.record({ code, ...outcome }, [
@@ -119,18 +112,9 @@ async function createLedger(session: Session, code: string, options: LedgerOptio
 
 async function openAccounts(session: Session, names: readonly string[], options: OpenOptions): Promise<void> {
   if (names.length > 8190) throw new UsageError('account open: at most 8190 accounts at once');
-  const { ledger, maxBalance, userData, metadata, importedTime } = options;
-  const minBalance = limitOrNone(options.minBalance);
-  const accounts = names.map((name): AccountInput => ({
-    name,
-    ledger,
-    ...(minBalance === undefined ? {} : { minBalance }),
-    ...(maxBalance === undefined ? {} : { maxBalance }),
-    ...(userData === undefined ? {} : { userData }),
-    ...(metadata === undefined ? {} : { metadata: Buffer.from(metadata, 'utf8') }),
-    ...(importedTime === undefined ? {} : { importedTime }),
-    ...(options.label && { labels: options.label }),
-  }));
+  const { ledger, minBalance, maxBalance, importedTime } = options;
+  const settings = definedFields({ minBalance: limitOrNone(minBalance), maxBalance, importedTime });
+  const accounts = names.map((name): AccountInput => ({ name, ledger, ...settings, ...userDataInput(options) }));
   const outcomes = await session.withClient((client) => client.openAccounts(accounts));
   const results = outcomes.map((outcome, i) => ({ name: names[i]!, ...outcome }));
   session.output.list(
@@ -158,15 +142,9 @@ async function getAccount(session: Session, name: string, options: ConsistencyOp
 }
 
 async function listAccounts(session: Session, options: ListOptions): Promise<void> {
-  const { ledger = '', limit, pageToken = '', prefix = '' } = options;
+  const { ledger = '', limit, pageToken = '', prefix = '', label: labels } = options;
   const { output } = session;
-  const query = {
-    consistency: consistencyOf(options),
-    ledger,
-    pageToken,
-    prefix,
-    ...(options.label && { labels: options.label }),
-  };
+  const query = { consistency: consistencyOf(options), ledger, pageToken, prefix, ...(labels && { labels }) };
   const isCsv = output.format === 'csv';
   if (isCsv && limit === undefined) {
     return session.connected((client) => output.longCsv(ACCOUNT_EXPORT_COLUMNS, exportRows(session, client, query)));

@@ -35,11 +35,11 @@ export function addContextCommands(program: Command, session: () => Session): vo
 function add(session: Session, name: string, options: ConnectOptions): void {
   if (!NAME.test(name))
     throw new UsageError(`"${name}" is not a valid name: use 1 to 63 letters, digits, ".", "_" or "-"`);
-  const given = contextFromOptions(options);
-  if (given.addr === undefined)
+  const settings = contextFromOptions(options);
+  if (settings.addr === undefined)
     throw new UsageError(`--addr is missing: give the server addresses for context "${name}"`);
-  parseAddresses('--addr', given.addr);
-  const context = withAbsolutePaths(given);
+  parseAddresses('--addr', settings.addr);
+  const context = withAbsolutePaths(settings);
   // Load the credential files now, so that problems are reported here and not on first use.
   new ClientCredentials(context);
   const { environment } = session.terminal;

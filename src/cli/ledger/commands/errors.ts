@@ -37,10 +37,6 @@ function list(session: Session): void {
 }
 
 function json(explanation: Explanation): object {
-  return {
-    ...explanation,
-    grpc: explanation.grpc ?? null,
-    http: explanation.http ?? null,
-    burnsId: explanation.burnsId ?? null,
-  };
+  const { grpc = null, http = null, burnsId = null } = explanation;
+  return { ...explanation, grpc, http, burnsId };
 }

@@ -9,10 +9,12 @@ import {
   uuidV7,
 } from '../../../client';
 import { TRANSFER_ATTRIBUTES } from '../../../ledger/commands/transfer-attributes';
+import { definedFields } from '../../../platform/values';
+import { collectRepeated } from '../arguments';
 import { addConsistencyOptions, type ConsistencyOptions, consistencyOf } from '../consistency';
 import { printBalances } from '../dry-run';
 import { labelRows } from '../label-options';
-import { type Cell, timeText } from '../output';
+import { amountCell, timeText } from '../output';
 import { type Session } from '../session';
 import { balanceJson } from './accounts';
 import { optionalAmount, timeoutOf } from './kinds-of-transfers';
@@ -33,16 +35,19 @@ const FOLLOW_UPS = {
 } as const;
 
 export function addFlowCommands(program: Command, session: () => Session): void {
-  const repeated = (value: string, earlier: readonly string[] = []): string[] => [...earlier, value];
   const send = program
     .command('send')
     .description('move an amount from several accounts to several others, all or nothing')
     .argument('<amount>', 'a decimal, or "all" for whatever the sources have available')
-    .requiredOption('--from <account[=max]>', 'a source; may be repeated, and they are drained in order', repeated)
+    .requiredOption(
+      '--from <account[=max]>',
+      'a source; may be repeated, and they are drained in order',
+      collectRepeated,
+    )
     .requiredOption(
       '--to <account[=part]>',
       'a destination with 4.90, 85%, 1/3 or remaining; may be repeated',
-      repeated,
+      collectRepeated,
     )
     .option('--hold', 'make holds, to be posted or voided later', false)
     .option('--expires-in <duration>', 'with --hold: release the holds after this time, such as 30m or 7d')
@@ -54,7 +59,7 @@ export function addFlowCommands(program: Command, session: () => Session): void 
       from: from.map(sourceOf),
       to: to.map(destinationOf),
       pending,
-      ...(ledger !== undefined && { ledger }),
+      ...definedFields({ ledger }),
     };
     const input = { ...flowInput(options), ...order, ...timeoutOf(options) };
     return runFlow(session(), input, (client) => client.send(input));
@@ -86,9 +91,9 @@ function addFlowOptions(command: Command): Command {
   );
 }
 
-type Identified = FlowInput & { readonly id: string };
+type FlowRequest = FlowInput & { readonly id: string };
 
-function flowInput(options: CommonOptions): Identified {
+function flowInput(options: CommonOptions): FlowRequest {
   return { ...commonInput(options), id: options.id ?? uuidV7(), dryRun: options.dryRun === true };
 }
 
@@ -111,7 +116,7 @@ function destinationOf(text: string): SendDestination {
 
 async function runFlow(
   session: Session,
-  { id, dryRun }: Identified,
+  { id, dryRun }: FlowRequest,
   call: (client: LedgerClient) => Promise<FlowOutcome>,
 ): Promise<void> {
   const { output } = session;
@@ -120,7 +125,14 @@ async function runFlow(
   output.list(
     { ...outcome, dryRun, balances: balances.map(balanceJson) },
     ['id', 'from', 'to', dryRun ? 'would be' : 'result', 'moved', 'held'],
-    transfers.map((one) => [one.id, one.from, one.to, one.result, cell(one.amountMoved), cell(one.amountHeld)]),
+    transfers.map((one) => [
+      one.id,
+      one.from,
+      one.to,
+      one.result,
+      amountCell(one.amountMoved),
+      amountCell(one.amountHeld),
+    ]),
   );
   if (dryRun && !output.json) printBalances(output, { balances });
   if (result !== 'ok') throw refusalOf(outcome);
@@ -144,9 +156,9 @@ async function lookup(session: Session, id: string, options: ConsistencyOptions)
   output.record({}, [
     ['id', found.id],
     ['result', found.result],
-    ['held', cell(found.held)],
-    ['posted', cell(found.posted)],
-    ['reversed', cell(found.reversed)],
+    ['held', amountCell(found.held)],
+    ['posted', amountCell(found.posted)],
+    ['reversed', amountCell(found.reversed)],
     ...labelRows(found.labels),
     ['time', timeText(found.timestamp)],
   ]);
@@ -158,11 +170,7 @@ async function lookup(session: Session, id: string, options: ConsistencyOptions)
       one.id,
       one.debitAccount,
       one.creditAccount,
-      ...[one.amount, one.held, one.posted, one.reversed].map(cell),
+      ...[one.amount, one.held, one.posted, one.reversed].map(amountCell),
     ]),
   );
-}
-
-function cell(amount: string): Cell {
-  return amount === '' ? undefined : amount;
 }

@@ -7,6 +7,8 @@ import {
   type ListTransfersOptions,
   type TransferPage,
 } from '../../../client';
+import { type TimeBasis } from '../../../client/types';
+import { definedFields } from '../../../platform/values';
 import { csvBalance, csvEntry, csvHeader } from '../../../service/history/statement-csv';
 import { type Point } from '../../../text/time-text';
 import { rangeEnd, rejectTimesParsedAsOffsets, wholeNumber } from '../arguments';
@@ -15,7 +17,7 @@ import { kindOf, transferExportRow, transferListRow } from '../export-rows';
 import { type Cell, timeText } from '../output';
 import { oneOf, type Session } from '../session';
 import { throwIfInterrupted } from '../terminal';
-import { TIME_BASES, basisOf } from './transfers';
+import { TIME_BASES } from './transfers';
 import { addLabel } from '../label-options';
 import { TRANSFER_EXPORT_COLUMNS, TRANSFER_LIST_COLUMNS } from '../../../readers/sources/export-columns';
 
@@ -25,7 +27,7 @@ const SIDES = ['debit', 'credit'] as const;
 interface RangeOptions extends ConsistencyOptions {
   readonly from?: Point;
   readonly to?: Point;
-  readonly by: string;
+  readonly by: TimeBasis;
   readonly newestFirst: boolean;
   readonly label?: Labels;
 }
@@ -91,7 +93,7 @@ function addRangeOptions(command: Command): Command {
 function rangeOf({ from, to, by, newestFirst, label }: RangeOptions): ListTransfersOptions {
   return {
     ...(label && { labels: label }),
-    by: basisOf(by),
+    by,
     newestFirst,
     ...(from && ('offset' in from ? { fromOffset: from.offset } : { fromTime: from.time })),
     ...(to && ('offset' in to ? { toOffset: to.offset } : { toTime: to.time })),
@@ -176,9 +178,9 @@ function printStatement(
   const [first] = pages;
   if (!first) throw new Error('A statement has at least one page.');
   const { opening, closing, position } = first;
-  const entries = pages.flatMap(({ transfers: found }) => found);
+  const entries = pages.flatMap(({ transfers: page }) => page);
   // The first time column is the one the rows are ordered by. The second is shown only if the two times can differ.
-  const byEffectiveTime = basisOf(by) === 'effective';
+  const byEffectiveTime = by === 'effective';
   const showsBothTimes = byEffectiveTime || entries.some(({ effectiveTime }) => effectiveTime !== 0);
   const timesOf = ({ effectiveTime, timestamp }: ListedTransfer): string[] => {
     const times = [timeText(timestamp), timeText(effectiveTime || timestamp)];
@@ -198,15 +200,15 @@ function printStatement(
   ];
   const balanceLines = [balanceRow('opening', opening?.posted), balanceRow('closing', closing?.posted)];
   const [top = [], bottom = []] = newestFirst ? balanceLines.reverse() : balanceLines;
-  const rows = entries.map((each) => [
-    each.offset,
-    ...timesOf(each),
-    each.id,
-    kindOf(each),
-    counterpartyOf(each),
-    each.entry?.change,
-    each.entry?.balance,
-    ...(hasSubjects ? [each.subject] : []),
+  const rows = entries.map((transfer) => [
+    transfer.offset,
+    ...timesOf(transfer),
+    transfer.id,
+    kindOf(transfer),
+    counterpartyOf(transfer),
+    transfer.entry?.change,
+    transfer.entry?.balance,
+    ...(hasSubjects ? [transfer.subject] : []),
   ]);
   output.list(
     {
@@ -239,16 +241,18 @@ function buildTransferQuery(options: ListOptions): ListTransfersOptions {
   return {
     ...rangeOf(options),
     consistency: consistencyOf(options),
-    ...(account !== undefined && { account }),
-    ...(side !== undefined && { side }),
-    ...(ledger !== undefined && { ledger }),
-    ...(id !== undefined && { ids: id }),
-    ...(kinds !== undefined && { kinds }),
-    ...(result !== undefined && { results: result }),
-    ...(codes !== undefined && { codes }),
-    ...(minAmount !== undefined && { minAmount }),
-    ...(maxAmount !== undefined && { maxAmount }),
-    ...(pageToken !== undefined && { pageToken }),
+    ...definedFields({
+      account,
+      side,
+      ledger,
+      ids: id,
+      kinds,
+      results: result,
+      codes,
+      minAmount,
+      maxAmount,
+      pageToken,
+    }),
   };
 }
 

@@ -54,21 +54,11 @@ export function addTransferCommands(program: Command, session: () => Session): v
  * sending them.
  */
 export function addTransferKinds(program: Command, submit: SendTransfer): void {
-  const transfer = program
-    .command('transfer')
-    .description('move money from one account to another')
-    .argument('<from>', 'the account that pays')
-    .argument('<to>', 'the account that is paid')
-    .argument('<amount>', 'a decimal, such as 0.50');
+  const transfer = program.command('transfer').description('move money from one account to another');
   addTransferOptions(transfer).action((from: string, to: string, amount: string, options: TransferOptions) =>
     submit(transferInput(from, to, amount, options), options),
   );
-  const hold = program
-    .command('hold')
-    .description('hold money for another account, to be posted or voided later')
-    .argument('<from>', 'the account that pays')
-    .argument('<to>', 'the account that is paid')
-    .argument('<amount>', 'a decimal, such as 0.50');
+  const hold = program.command('hold').description('hold money for another account, to be posted or voided later');
   addTransferOptions(hold)
     .option('--expires-in <duration>', 'release the hold after this time, such as 30m or 7d (default: never)')
     .action((from: string, to: string, amount: string, options: HoldOptions) => {

@@ -133,8 +133,8 @@ async function proveConsistency(
   newerFile: string | undefined,
   options: ConsistencyOptions,
 ): Promise<void> {
-  const older = refuseOnProofError(() => parseHead(text(olderFile)));
-  const newer = newerFile === undefined ? undefined : refuseOnProofError(() => parseHead(text(newerFile)));
+  const older = refuseOnProofError(() => parseHead(readText(olderFile)));
+  const newer = newerFile === undefined ? undefined : refuseOnProofError(() => parseHead(readText(newerFile)));
   const consistency = consistencyOf(options);
   const proof = await session.withClient((client) => client.consistencyProof(older, newer, { consistency }));
   session.output.document(consistencyJson(proof));
@@ -149,7 +149,7 @@ async function printWitnessRequest(
   file: string,
   { old, partition }: { readonly old: number; readonly partition: number },
 ): Promise<void> {
-  const note = text(file);
+  const note = readText(file);
   const size = refuseOnProofError(() => checkpointSize(note));
   // No proof is needed in these cases: every log is consistent with the empty log and with itself.
   const isTrivial = old === 0 || old === size;
@@ -163,12 +163,12 @@ async function printWitnessRequest(
  */
 async function keys(session: Session, partition: number): Promise<void> {
   const servers = await session.withClient((client) => client.status());
-  const answered = servers.flatMap(({ status }) => (status && status.publicKey !== '' ? [status] : []));
+  const statuses = servers.flatMap(({ status }) => (status && status.publicKey !== '' ? [status] : []));
   const unreachable = servers.filter(({ status }) => status === undefined);
-  if (answered.length === 0) throw new Refused('no_node_key', 'No node returned a public key.');
+  if (statuses.length === 0) throw new Refused('no_node_key', 'No node returned a public key.');
   session.output.document({
-    cluster: answered[0]!.clusterId,
-    keys: answered.map(({ clusterId, nodeId, nodeName, publicKey }) => ({
+    cluster: statuses[0]!.clusterId,
+    keys: statuses.map(({ clusterId, nodeId, nodeName, publicKey }) => ({
       node: nodeId,
       name: nodeName,
       publicKey,
@@ -179,8 +179,8 @@ async function keys(session: Session, partition: number): Promise<void> {
 }
 
 function verify(session: Session, file: string, keysFile: string): void {
-  const proof = text(file);
-  const keys = refuseOnProofError(() => parseKeys(text(keysFile)));
+  const proof = readText(file);
+  const keys = refuseOnProofError(() => parseKeys(readText(keysFile)));
   if (refuseOnProofError(() => isConsistencyProof(proof))) verifyHeads(session, proof, keys);
   else if (isBalanceProof(proof)) verifyBalance(session, proof, keys);
   else verifyTransfer(session, proof, keys);
@@ -212,38 +212,21 @@ function verifyHeads(session: Session, text: string, keys: PublishedKeys): void 
 
 function verifyTransfer(session: Session, proof: string, keys: PublishedKeys): void {
   const proven = refuseOnProofError(() => verifyProof(parseProof(proof), keys));
-  const { kind, id, offset, result, amount, timestamp, debitHandle, creditHandle, entry, size, nodeId, signedAt } =
-    proven;
-  session.output.record(
-    {
-      valid: true,
-      id,
-      offset,
-      result,
-      amount,
-      timestamp,
-      debitHandle,
-      creditHandle,
-      entry,
-      size,
-      node: nodeId,
-      signedAt,
-      kind,
-    },
-    [
-      ['proven', id],
-      ['result', result],
-      ['moved', amount],
-      ['from account', debitHandle],
-      ['to account', creditHandle],
-      ['offset', offset],
-      ['at', timeText(timestamp)],
-      ['entry', `${entry} of ${size}`],
-      ['signed by node', nodeId],
-      ['signed at', timeText(signedAt)],
-      ['kind', kind],
-    ],
-  );
+  const { command: _command, kind, nodeId, signedAt, ...fields } = proven;
+  const { id, offset, result, amount, timestamp, debitHandle, creditHandle, entry, size } = fields;
+  session.output.record({ valid: true, ...fields, node: nodeId, signedAt, kind }, [
+    ['proven', id],
+    ['result', result],
+    ['moved', amount],
+    ['from account', debitHandle],
+    ['to account', creditHandle],
+    ['offset', offset],
+    ['at', timeText(timestamp)],
+    ['entry', `${entry} of ${size}`],
+    ['signed by node', nodeId],
+    ['signed at', timeText(signedAt)],
+    ['kind', kind],
+  ]);
 }
 
 /** Returns the result of `check`. Converts a ProofError into the command's `proof_invalid` refusal. */
@@ -256,7 +239,7 @@ function refuseOnProofError<T>(check: () => T): T {
   }
 }
 
-function text(file: string): string {
+function readText(file: string): string {
   try {
     return decodeJson(readFileSync(file));
   } catch (error) {

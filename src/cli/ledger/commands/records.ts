@@ -5,17 +5,15 @@ import {
   type ConsumeOptions,
   decodeLedgerRecord,
   type LedgerClient,
-  type LogStream,
-  type RecordFilter,
   type RecordView,
   type StreamValue,
   type Value,
 } from '../../../client';
+import { definedFields } from '../../../platform/values';
 import { wholeNumber } from '../arguments';
 import { LEDGER_RECORD, recordJson } from '../../record-json';
 import { ConsumerEndWatcher } from '../consumer-end-watcher';
 import { linesOf } from '../line-splitter';
-import { type Output } from '../output';
 import { type Session } from '../session';
 import { UsageError } from '../terminal';
 import { addFilterOptions, filterOf, type RecordFilterFlags } from '../record-filter';
@@ -88,16 +86,14 @@ export function addRecordCommands(program: Command, session: () => Session): voi
 async function produce(session: Session, value: string | undefined, flags: ProduceFlags): Promise<void> {
   const { output, terminal } = session;
   const { stream: name, partition, id } = flags;
-  if (name === undefined && partition !== undefined) throw missingStreamError();
+  if (name === undefined && partition !== undefined) {
+    throw new UsageError('--partition: name a --stream too; records go only to partition 0 of the default stream');
+  }
   const key = session.takeRecordKey();
   const isSingleValue = value !== undefined && value !== '-';
   if (id !== undefined && !isSingleValue)
     throw new UsageError('--id needs a value argument; with stdin, all lines would get the same id');
-  const placement = {
-    ...(partition !== undefined && { partition }),
-    ...(key !== undefined && { key }),
-    ...(id !== undefined && { idempotencyKey: id }),
-  };
+  const placement = definedFields({ partition, key, idempotencyKey: id });
   let count = 0;
   const print = (at: { readonly offset: number }): void => {
     if (output.json) output.document(at);
@@ -108,17 +104,14 @@ async function produce(session: Session, value: string | undefined, flags: Produ
   await session.connected(async (client) => {
     const stream = name === undefined ? undefined : client.stream(name);
     if (isSingleValue) {
-      const append = () => (stream ? stream.produce(value, placement) : produceOne(client, value, placement));
+      const append = async () =>
+        stream ? stream.produce(value, placement) : { offset: await client.produce(value, placement) };
       return print(await session.waiting('waiting for the response', append));
     }
     const lines = withPlacement(linesOf(terminal.stdin as AsyncIterable<Buffer | string>), placement);
     if (stream) for await (const at of stream.produceAll(lines)) print(at);
     else for await (const offset of client.produceStream(lines)) print({ offset });
   });
-}
-
-async function produceOne(client: LedgerClient, value: string, placement: object): Promise<{ offset: number }> {
-  return { offset: await client.produce(value, placement) };
 }
 
 async function* withPlacement(
@@ -129,28 +122,15 @@ async function* withPlacement(
 }
 
 async function consume(session: Session, options: ConsumeFlags): Promise<void> {
-  const { output, terminal } = session;
   await session.connected(async (client) => {
-    const { from, end: until } = await rangeOf(client, options);
-    const filter = filterOf(options);
-    const progress = progressOptions(session, from, options);
-    const stream = client.consumeStream(from, {
-      signal: terminal.signal,
-      until,
-      ...progress,
-      ...(filter && { filter }),
-    });
-    for await (const record of stream) {
-      session.clearProgressForOutput();
-      print(output, record);
-    }
+    const { from, ...readOptions } = await consumeOptions(session, options, () => client.logRange());
+    for await (const record of client.consumeStream(from, readOptions)) print(session, record);
   });
 }
 
 /** Without --partition, reads the partitions one after another, or concurrently if --follow is given. */
 async function consumeNamed(session: Session, options: ConsumeFlags): Promise<void> {
   const { stream: name, follow } = options;
-  const filter = filterOf(options);
   await session.connected(async (client) => {
     const stream = client.stream(name);
     const partitions = await partitionsOf(client, options);
@@ -159,9 +139,12 @@ async function consumeNamed(session: Session, options: ConsumeFlags): Promise<vo
         `--from: name a --partition too, because each of the ${partitions.length} has its own offsets`,
       );
     }
-    const readers = partitions.map((partition) => () => consumePartition(session, stream, partition, options, filter));
-    if (follow) await Promise.all(readers.map((start) => start()));
-    else for (const start of readers) await start();
+    const read = async (partition: number): Promise<void> => {
+      const readOptions = await consumeOptions(session, options, () => stream.range(partition));
+      for await (const record of stream.consume({ partition, ...readOptions })) print(session, record, partition);
+    };
+    if (follow) await Promise.all(partitions.map(read));
+    else for (const partition of partitions) await read(partition);
   });
 }
 
@@ -173,38 +156,12 @@ async function partitionsOf(
   return (await client.describeStream(stream)).partitions.map((description) => description.partition);
 }
 
-async function consumePartition(
-  session: Session,
-  stream: LogStream,
-  partition: number,
-  options: ConsumeFlags,
-  filter: RecordFilter | undefined,
-): Promise<void> {
-  const {
-    output,
-    terminal: { signal },
-  } = session;
-  const { from, end: until } = await rangeOf({ logRange: () => stream.range(partition) }, options);
-  const progress = progressOptions(session, from, options);
-  for await (const record of stream.consume({
-    partition,
-    from,
-    until,
-    signal,
-    ...progress,
-    ...(filter && { filter }),
-  })) {
-    session.clearProgressForOutput();
-    print(output, record, partition);
-  }
-}
-
 /**
  * Reads as a member of a named consumer. Without --follow, stops at the end offsets that the partitions had at the
  * start.
  */
 async function consumeInGroup(session: Session, group: string, options: ConsumeFlags): Promise<void> {
-  const { output, terminal } = session;
+  const { terminal } = session;
   const { stream: name, follow } = options;
   const conflictingFlag = (['partition', 'from', 'account', 'ledger', 'result', 'command', 'type'] as const).find(
     (flag) => options[flag] !== undefined,
@@ -218,7 +175,7 @@ async function consumeInGroup(session: Session, group: string, options: ConsumeF
     const read = async (): Promise<void> => {
       let count = 0;
       for await (const record of client.stream(name).join(group, { signal, onAssigned })) {
-        print(output, record, record.partition);
+        print(session, record, record.partition);
         session.reportPrinted(++count, 'records');
         end?.onPrinted(record);
       }
@@ -227,45 +184,31 @@ async function consumeInGroup(session: Session, group: string, options: ConsumeF
   });
 }
 
-/** Returns options that report read progress, even while the filter matches no records. */
-function progressOptions(session: Session, from: number, options: ConsumeFlags): Pick<ConsumeOptions, 'onProgress'> {
-  if (options.follow) return {};
-  const isFiltered = filterOf(options) !== undefined;
-  return {
-    onProgress: (next) => {
-      if (isFiltered) session.progress.showText(`${next - from} records read`);
-      else session.reportPrinted(next - from, 'records');
-    },
-  };
-}
-
-function missingStreamError(): UsageError {
-  return new UsageError('--partition: name a --stream too; records go only to partition 0 of the default stream');
-}
-
-/** Returns the range of offsets to read. With --follow, the end is Infinity. */
-async function rangeOf(
-  log: Pick<LedgerClient, 'logRange'>,
-  options: { from?: number; follow: boolean },
-): Promise<{ from: number; end: number }> {
-  if (options.follow && options.from !== undefined) return { from: options.from, end: Infinity };
-  const { firstOffset, nextOffset } = await log.logRange();
-  return { from: options.from ?? firstOffset, end: options.follow ? Infinity : nextOffset };
+/** Returns the options for reading one log. Without --follow, the read ends where the log ends now, and shows progress. */
+async function consumeOptions(
+  session: Session,
+  options: ConsumeFlags,
+  logRange: LedgerClient['logRange'],
+): Promise<ConsumeOptions & { readonly from: number }> {
+  const filter = filterOf(options);
+  const common = { signal: session.terminal.signal, ...(filter && { filter }) };
+  if (options.follow) return { ...common, from: options.from ?? (await logRange()).firstOffset, until: Infinity };
+  const { firstOffset, nextOffset } = await logRange();
+  const { from = firstOffset } = options;
+  // A filter may match no records for a long time, so the progress counts the records that were read.
+  const onProgress = (next: number): void =>
+    filter ? session.progress.showText(`${next - from} records read`) : session.reportPrinted(next - from, 'records');
+  return { ...common, from, until: nextOffset, onProgress };
 }
 
 /** @param partition the record's partition, if it was read from a named stream */
-function print(output: Output, record: RecordView, partition?: number): void {
+function print(session: Session, record: RecordView, partition?: number): void {
+  const { output } = session;
   const { offset, term, timestamp, type, value, subject, key } = record;
+  session.clearProgressForOutput();
   if (output.json) {
-    const placement = { ...(partition !== undefined && { partition }), offset };
-    output.document({
-      ...placement,
-      term,
-      timestamp,
-      type,
-      ...(subject && { subject }),
-      ...recordJson(type, value, key),
-    });
+    const header = { partition, offset, term, timestamp, type, subject: subject || undefined };
+    output.document({ ...header, ...recordJson(type, value, key) });
   } else if (type === LEDGER_RECORD) {
     output.document({ offset, ...decodeLedgerRecord(value) });
   } else {

@@ -1,6 +1,7 @@
 /** The `totals` and `report` commands. */
 import { type Command } from 'commander';
 import { type Accounting, type Report, type ReportOptions, type TimeBasis } from '../../../client';
+import { definedFields } from '../../../platform/values';
 import { type Point } from '../../../text/time-text';
 import { point, timeMicros, wholeNumber } from '../arguments';
 import { addConsistencyOptions, consistencyOf, type ConsistencyOptions } from '../consistency';
@@ -81,11 +82,8 @@ async function totals(session: Session, pattern: string, flags: TotalsFlags): Pr
 }
 
 async function report(session: Session, { method, print }: ReportDefinition, flags: ReportFlags): Promise<void> {
-  const given = (['from', 'to', 'by', 'depth', 'prefix'] as const).filter((name) => flags[name] !== undefined);
-  const options = {
-    ...Object.fromEntries(given.map((name) => [name, flags[name]])),
-    consistency: consistencyOf(flags),
-  };
+  const { from, to, by, depth, prefix } = flags;
+  const options = { ...definedFields({ from, to, by, depth, prefix }), consistency: consistencyOf(flags) };
   const result = await session.withClient(async (client) =>
     client.accounting[method](flags.ledger ?? (await chosenLedger(client, undefined)).code, options),
   );

@@ -8,25 +8,18 @@ import { Refused } from '../terminal';
 
 const MAX_PARTITION = 65_535;
 
-interface SagaCommandOptions {
-  readonly partition: number;
-}
-
 export function addSagaCommands(program: Command, session: () => Session): void {
   const saga = program.command('saga').description('inspect cross-partition transfers');
-  withPartition(
-    saga.command('list').description('list the cross-partition transfers in progress on one partition, oldest first'),
-  ).action(({ partition }: SagaCommandOptions) => list(session(), partition));
+  saga
+    .command('list')
+    .description('list the cross-partition transfers in progress on one partition, oldest first')
+    .option('--partition <number>', 'partition to query', wholeNumber('--partition', 0, MAX_PARTITION), 0)
+    .action(({ partition }: { partition: number }) => list(session(), partition));
   saga
     .command('show')
     .description('show both sides of a cross-partition transfer, even after it has finished')
     .argument('<id>', 'id of the transfer')
     .action((id: string) => show(session(), id));
-}
-
-function withPartition(command: Command): Command {
-  const range = wholeNumber('--partition', 0, MAX_PARTITION);
-  return command.option('--partition <number>', 'partition to query', range, 0);
 }
 
 async function list(session: Session, partition: number): Promise<void> {

@@ -1,6 +1,6 @@
 /** The `sql` command: queries a node's projection. */
 import { type Command } from 'commander';
-import { wholeNumber } from '../arguments';
+import { collectRepeated, wholeNumber } from '../arguments';
 import { csvLines } from '../output';
 import { type Session } from '../session';
 import { Refused, UsageError } from '../terminal';
@@ -27,10 +27,7 @@ export function addSqlCommand(program: Command, session: () => Session): void {
       'maximum number of rows (default: 1000; for CSV 10000)',
       wholeNumber('--max-rows', 1, MAX_ROWS),
     )
-    .option('--param <value>', 'the value of $1; repeat it for $2, …', (value: string, before: string[] = []) => [
-      ...before,
-      value,
-    ])
+    .option('--param <value>', 'the value of $1; repeat it for $2, …', collectRepeated)
     .option('--token <token>', 'wait until the projection has caught up with this consistency token')
     .option('--node <node>', 'name or address of the node (default: the first address in --addr)')
     .action((statement: string | undefined, options: SqlArguments) => sql(session(), statement ?? '-', options));
@@ -50,13 +47,13 @@ async function sql(session: Session, argument: string, options: SqlArguments): P
   };
   // Users end statements with a semicolon, as database shells require, but the node expects a single statement without
   // one.
-  const found = await session.whileWaiting('reading', (client) =>
+  const result = await session.whileWaiting('reading', (client) =>
     client.sql(statement.trim().replace(/;$/, ''), queryOptions),
   );
-  const rows = found.rows.map((row) => row.map((value) => value ?? undefined));
-  if (isCsv) for (const line of csvLines(found.columns, rows)) output.line(line);
-  else output.list(found, found.columns, rows);
-  if (!found.truncated) return;
+  const rows = result.rows.map((row) => row.map((value) => value ?? undefined));
+  if (isCsv) for (const line of csvLines(result.columns, rows)) output.line(line);
+  else output.list(result, result.columns, rows);
+  if (!result.truncated) return;
   if (isCsv && rows.length !== maxRows) {
     const advice = 'read it in parts with ORDER BY, LIMIT and OFFSET, or export it with ledger transfers --output csv';
     throw new Refused('result_too_large', `the CSV has only the first ${rows.length} rows of the result; ${advice}`);

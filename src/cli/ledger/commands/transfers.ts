@@ -3,14 +3,15 @@ import { type Command } from 'commander';
 import {
   type Condition,
   type FollowingInput,
-  type Labels,
   type ItemOutcome,
   type TransferInput,
   type TransferOutcome,
   uuidV7,
 } from '../../../client';
+import { type TimeBasis } from '../../../client/types';
+import { definedFields } from '../../../platform/values';
 import { type Point } from '../../../text/time-text';
-import { point, timeMicros, uint64, wholeNumber } from '../arguments';
+import { addUserDataOptions, point, timeMicros, userDataInput, type UserDataOptions, wholeNumber } from '../arguments';
 import { addConsistencyOptions, type ConsistencyOptions, consistencyOf } from '../consistency';
 import { runDryRun } from '../dry-run';
 import { type Cell, timeText } from '../output';
@@ -22,17 +23,14 @@ import {
   type TransferAttributes,
   withAttributes,
 } from '../../../ledger/commands/transfer-attributes';
-import { addCondition, addLabel } from '../label-options';
+import { addCondition } from '../label-options';
 
 export const TIME_BASES = ['posting', 'effective'] as const;
 
 /** Options shared by all kinds of transfers. */
-export interface CommonOptions extends TransferAttributes {
+export interface CommonOptions extends TransferAttributes, UserDataOptions {
   readonly id?: string;
   readonly code?: number;
-  readonly userData?: bigint;
-  readonly metadata?: string;
-  readonly label?: Labels;
   readonly if?: readonly Condition[];
   readonly keepRest?: boolean;
   readonly dryRun?: boolean;
@@ -46,7 +44,7 @@ export interface TransferOptions extends CommonOptions {
 
 interface BalanceOptions extends ConsistencyOptions {
   readonly at?: Point;
-  readonly by: string;
+  readonly by: TimeBasis;
 }
 
 export function addBalanceCommand(program: Command, session: () => Session): void {
@@ -67,10 +65,6 @@ export function addBalanceCommand(program: Command, session: () => Session): voi
     .action((name: string, options: BalanceOptions) => balance(session(), name, options));
 }
 
-export function basisOf(by: string): (typeof TIME_BASES)[number] {
-  return by === 'effective' ? 'effective' : 'posting';
-}
-
 /** @param attributes the times that the command accepts */
 export function addCommonOptions(command: Command, attributes = TRANSFER_ATTRIBUTES.slice()): Command {
   command
@@ -78,11 +72,12 @@ export function addCommonOptions(command: Command, attributes = TRANSFER_ATTRIBU
       '--id <id>',
       'a UUID, or another text of 1 to 64 bytes; each id moves money only once (default: a new UUID)',
     )
-    .option('--code <number>', 'any 32-bit number', wholeNumber('--code', 0, 2 ** 32 - 1))
-    .option('--user-data <number>', 'any 64-bit number', uint64('--user-data'))
-    .option('--metadata <text>', 'any text of at most 1,024 bytes')
-    .option('--label <key=value>', 'a label to search by; may be repeated', addLabel)
-    .option('--if <condition>', 'such as "Alice version=7" or "Alice available>=10"; may be repeated', addCondition);
+    .option('--code <number>', 'any 32-bit number', wholeNumber('--code', 0, 2 ** 32 - 1));
+  addUserDataOptions(command).option(
+    '--if <condition>',
+    'such as "Alice version=7" or "Alice available>=10"; may be repeated',
+    addCondition,
+  );
   for (const { name, help } of attributes) {
     const option = `--${name.replaceAll('_', '-')}`;
     command.option(`${option} <time>`, help, timeMicros(option));
@@ -90,23 +85,19 @@ export function addCommonOptions(command: Command, attributes = TRANSFER_ATTRIBU
   return command.option('--dry-run', 'show the result and the resulting balances without changing anything', false);
 }
 
+/** Adds the arguments and options of `transfer` and `hold`. */
 export function addTransferOptions(command: Command): Command {
   return addCommonOptions(command)
+    .argument('<from>', 'the account that pays')
+    .argument('<to>', 'the account that is paid')
+    .argument('<amount>', 'a decimal, such as 0.50')
     .option('--ledger <code>', 'ledger of the transfer; required if it opens an account automatically')
     .option('--balancing', 'move as much as the payer has available, up to the amount', false);
 }
 
 export function commonInput(options: CommonOptions): FollowingInput {
-  const { id, code, userData, metadata } = options;
-  const input = {
-    ...(id === undefined ? {} : { id }),
-    ...(code === undefined ? {} : { code }),
-    ...(userData === undefined ? {} : { userData }),
-    ...(metadata === undefined ? {} : { metadata: Buffer.from(metadata, 'utf8') }),
-    ...(options.label && { labels: options.label }),
-    ...(options.if && { if: options.if }),
-    ...(options.keepRest && { keepRest: true }),
-  };
+  const { id, code, keepRest } = options;
+  const input = { ...definedFields({ id, code, if: options.if, keepRest }), ...userDataInput(options) };
   return withAttributes(input, ({ key }) => options[key]);
 }
 
@@ -118,7 +109,7 @@ export function transferInput(from: string, to: string, amount: string, options:
     creditAccount: to,
     amount,
     balancing,
-    ...(ledger === undefined ? {} : { ledger }),
+    ...definedFields({ ledger }),
   };
 }
 
@@ -134,7 +125,7 @@ export async function send(session: Session, transfer: TransferInput, { dryRun }
       'result',
       replayed ? `${result} (${result === 'ok' ? 'a repeat; nothing moved again' : 'refused before'})` : result,
     ],
-    ['moved', amountMoved === '' ? undefined : amountMoved],
+    ['moved', amountMoved || undefined],
     ...(amountHeld === '' ? [] : [['held', amountHeld] as const]),
     ['offset', offset < 0 ? undefined : offset],
     ['time', timestamp === 0 ? undefined : timeText(timestamp)],
@@ -165,14 +156,14 @@ async function balance(session: Session, name: string, options: BalanceOptions):
   requireTimeForEffectiveBasis(options);
   const consistency = consistencyOf(options);
   const { at } = options;
-  const pointInTime = at === undefined ? {} : { at: 'offset' in at ? at : { ...at, by: basisOf(options.by) } };
+  const pointInTime = at === undefined ? {} : { at: 'offset' in at ? at : { ...at, by: options.by } };
   const { position, ...view } = await session.withClient((client) =>
     client.balance(name, { consistency, ...pointInTime }),
   );
   session.output.record({ ...balanceJson(view), ...position }, [
     ['account', view.account],
     ['ledger', view.ledger],
-    ...balanceRows(view, at === undefined ? 'now' : basisOf(options.by)),
+    ...balanceRows(view, at === undefined ? 'now' : options.by),
     ['as of offset', position.offset],
     ['token', position.token],
   ]);
@@ -183,7 +174,7 @@ async function balance(session: Session, name: string, options: BalanceOptions):
  * effective time in the future, so the option would have no effect.
  */
 function requireTimeForEffectiveBasis({ at, by }: BalanceOptions): void {
-  if (basisOf(by) === 'posting' || (at !== undefined && 'time' in at)) return;
+  if (by === 'posting' || (at !== undefined && 'time' in at)) return;
   const hint = at === undefined ? '' : '; an offset has no effective time';
   throw new UsageError(`balance: --by effective needs the --at <time> option, such as 2024-05-31${hint}`);
 }

@@ -1,6 +1,7 @@
 /** The `webhook` subcommands: create, list, describe, pause, resume, rotate-secret and delete. */
 import { type Command } from 'commander';
 import { type WebhookView } from '../../../client';
+import { definedFields } from '../../../platform/values';
 import { durationMs, wholeNumber } from '../arguments';
 import { timeText } from '../output';
 import { type Session } from '../session';
@@ -58,9 +59,7 @@ export function addWebhookCommands(program: Command, session: () => Session): vo
 }
 
 async function create(session: Session, name: string, url: string, flags: CreateFlags): Promise<void> {
-  const { from } = flags;
-  const filter = filterOf(flags);
-  const options = { ...(filter && { filter }), ...(from !== undefined && { from }) };
+  const options = definedFields({ filter: filterOf(flags), from: flags.from });
   const secret = await session.withClient((client) => client.createWebhook(name, url, options));
   printSecret(session, name, secret);
 }
@@ -70,8 +69,8 @@ function parseOverlap(value: string): number {
 }
 
 async function rotate(session: Session, name: string, overlapMs: number | undefined): Promise<void> {
-  const options = overlapMs === undefined ? {} : { overlapMs };
-  printSecret(session, name, await session.withClient((client) => client.rotateWebhookSecret(name, options)));
+  const secret = await session.withClient((client) => client.rotateWebhookSecret(name, definedFields({ overlapMs })));
+  printSecret(session, name, secret);
 }
 
 function printSecret(session: Session, name: string, secret: string): void {
@@ -96,28 +95,22 @@ async function describe(session: Session, name: string, { fullUrls }: ShowFlags)
   if (!webhook) throw new Refused('webhook_not_found', `There is no webhook "${name}".`);
   const { url, state, reason, since, nextOffsets, lag, createdAt, createdBy } = webhook;
   session.output.record(webhook, [
-    ...([
-      ['name', name],
-      ['url', url],
-      ['records', filterText(webhook)],
-      ['state', state],
-    ] as const),
-    ...([
-      ['reason', reason || undefined],
-      ['since', timeText(since)],
-      ['next offset', nextOffsets.join(', ')],
-      ['lag', lag],
-    ] as const),
-    ...([
-      ['created', timeText(createdAt)],
-      ['by', createdBy || undefined],
-    ] as const),
+    ['name', name],
+    ['url', url],
+    ['records', filterText(webhook)],
+    ['state', state],
+    ['reason', reason || undefined],
+    ['since', timeText(since)],
+    ['next offset', nextOffsets.join(', ')],
+    ['lag', lag],
+    ['created', timeText(createdAt)],
+    ['by', createdBy || undefined],
   ]);
 }
 
 function filterText({ filter }: WebhookView): string {
-  const given = Object.entries(filter ?? {}).filter(([, list]) => (list as readonly unknown[]).length > 0);
-  return given.length === 0 ? 'all' : given.map(([name, list]) => `${name}: ${String(list)}`).join('; ');
+  const criteria = Object.entries(filter ?? {}).filter(([, list]) => (list as readonly unknown[]).length > 0);
+  return criteria.length === 0 ? 'all' : criteria.map(([name, list]) => `${name}: ${String(list)}`).join('; ');
 }
 
 async function change(session: Session, action: 'paused' | 'resumed' | 'deleted', name: string): Promise<void> {
