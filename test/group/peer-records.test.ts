@@ -167,7 +167,9 @@ describe('PeerRecords', () => {
     test.each([{}, { fromIndex: 1.5, maxBytes: 1 }, { fromIndex: 1, maxBytes: 'all' }])(
       'a request with %j is malformed',
       async (body) => {
-        await expect(history().serveBatches(new Holder(1, 1).feed, encodeJson(body))).rejects.toThrow('whole number');
+        await expect(history().serveBatches(new Holder(1, 1).feed, encodeJson(body))).rejects.toThrow(
+          'A peer sent a JSON body',
+        );
       },
     );
 
