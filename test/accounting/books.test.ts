@@ -298,34 +298,47 @@ describe.each([
       { name: 'till', ledger: 'EUR', minBalance: null },
       { name: 'float', ledger: 'EUR' },
     ]);
-    const rows = Array.from({ length: 1200 }, (_, i) => `02.05.2024;Sale ${i};1,00`);
+    const rows = Array.from({ length: 1010 }, (_, i) => `02.05.2024;Sale ${i};${i % 2 ? '1,00' : '１，００'}`);
     const statement = gzipSync(['Tag;Text;Betrag', ...rows].join('\n'));
     const options = JSON.stringify({
       dates: 'dmy',
       map: { effective_time: 'Tag', metadata_text: 'Text', amount: 'Betrag' },
     });
     const path = `till/reconcile?apply=true&book=float&money_in=credit&options=${encodeURIComponent(options)}`;
-    await client.transfer({ debitAccount: 'costs', creditAccount: 'float', amount: '1198' });
+    await client.transfer({ debitAccount: 'costs', creditAccount: 'float', amount: '1008' });
     const first = await upload(path, statement);
     expect(first).toMatchObject({
       status: 200,
-      applied: { labelled: 0, booked: 1198 },
+      applied: { labelled: 0, booked: 1008 },
       refused: [{ result: 'insufficient_funds' }, { result: 'insufficient_funds' }],
       only_at_bank: [{ date: '2024-05-02', amount: '1.00' }, {}],
       only_in_ledger: [],
     });
-    expect(first.matched).toHaveLength(1198);
+    expect(first.matched).toHaveLength(1008);
     await client.transfer({ debitAccount: 'costs', creditAccount: 'float', amount: '10' });
     expect(await upload(path, statement)).toMatchObject({
       applied: { booked: 2 },
       refused: [],
-      balances: { ledger: '1200.00' },
+      balances: { ledger: '1010.00' },
     });
   });
 
   if (partitions === 1) {
+    test('a caller runs two jobs at once, and a job that is abandoned frees its place', async () => {
+      const abandoned = new AbortController();
+      const slow = `Date,Amount\n${'2024-05-01,1\n'.repeat(190_000)}`;
+      const url = `http://${cluster.node(0).addresses.http}/api/v1/accounts/till/reconcile`;
+      const uploads = [1, 2, 3].map(() => fetch(url, { method: 'POST', body: slow, signal: abandoned.signal }));
+      expect(await (await Promise.race(uploads)).json()).toMatchObject({ code: 'accounting_busy' });
+      abandoned.abort();
+      await Promise.allSettled(uploads);
+      const small = 'Date,Amount\n2024-05-02,1\n';
+      await cluster.node(0).until('a free place', 120_000, async () => (await upload('till/reconcile', small)).status === 200);
+    });
+
     test.each([
       ['no bytes', '', () => '', 400, 'statement_unreadable'],
+      ['only a header', '', () => 'Date,Amount\n', 400, 'statement_unreadable'],
       ['broken gzip', '', () => gzipSync('Date,Amount\n').subarray(0, 15), 400, 'statement_unreadable'],
       ['broken zip', '', () => 'PK\x03\x04', 400, 'statement_unreadable'],
       ['a path as its profile', `?profile=${__filename}`, () => 'Date,Amount\n', 400, 'statement_unreadable'],

@@ -48,15 +48,15 @@ const GOSSIP_ADDR = '127.0.0.1:8301';
 const NODE_ID = '00000000000000a1';
 
 /** Puts the real ledger of one partition on top of an in-memory node. */
-export function backendOf(port: SingleNodePort): Backend {
+export function backendOf(port: SingleNodePort, otherPartitions: readonly SingleNodePort[] = []): Backend {
   const noProjection = (): Promise<never> =>
     Promise.reject(new NodeError('NO_PROJECTION', 'This node keeps no history; ask another one.'));
   const ledger = new PartitionedLedger({
     source: {
-      partitionCount: 1,
+      partitionCount: 1 + otherPartitions.length,
       clusterId: port.info.clusterId,
-      port: (number) => (number === 0 ? port : port.group(number)),
-      reader: () => port.reader,
+      port: (number) => (number === 0 ? port : (otherPartitions[number - 1] ?? port.group(number))),
+      reader: (number) => (otherPartitions[number - 1] ?? port).reader,
     },
     history: noProjection,
     readRows: noProjection,
@@ -112,8 +112,12 @@ export class SingleNodePort implements GroupPort, Streams, Cluster {
   private index = 1;
   private time = FIRST_TIME;
 
-  constructor() {
-    this.state.switchRules(RULES_VERSIONS.length);
+  constructor(rulesVersion = RULES_VERSIONS.length) {
+    this.switchRules(rulesVersion);
+  }
+
+  switchRules(version: number): void {
+    this.state.switchRules(version);
   }
 
   group(number: number): SingleNodePort {

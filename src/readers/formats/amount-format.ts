@@ -36,6 +36,11 @@ interface Signed {
   readonly text: string;
 }
 
+/** East Asian input methods type digits and signs in full width. Normalising all text would also turn ² into a digit. */
+function withNarrowForms(text: string): string {
+  return text.replace(/[\uff01-\uff5e\uffe5]+/g, (wide) => wide.normalize('NFKC'));
+}
+
 const EXPONENT = /(\d)([.,])(\d+)E\+?(\d{1,2})$/i;
 
 /**
@@ -51,7 +56,7 @@ function withoutExponent(input: string): string {
 
 /** Separates the sign from an amount. Supports `-5`, `5-`, `(5)`, `$-5` and `+5`. */
 export function splitSign(input: string): Signed {
-  const text = withoutExponent(input.trim()).replace(SIGN_AFTER_CURRENCY, '$2$1');
+  const text = withoutExponent(withNarrowForms(input).trim()).replace(SIGN_AFTER_CURRENCY, '$2$1');
   const inner = /^\((.+)\)$/.exec(text)?.[1];
   if (inner !== undefined) return { isNegative: true, text: inner.trim() };
   if (MINUS.test(text)) return { isNegative: true, text: text.replace(MINUS, '').trim() };

@@ -2,11 +2,13 @@
 import { type AccountingCommand } from '../../ledger/accounting/accounting-commands';
 import { type OutcomeRow } from '../../ledger/commands/outcome-row';
 import { ResultCode, resultInfo } from '../../ledger/commands/result-codes';
+import { ACCOUNTING_VERSION } from '../../ledger/tables/tables';
 import { type Backend } from '../backend';
 import { type CallContext } from '../call-context';
 import { withTimeout } from '../deadline';
 import { errorForResult } from '../errors';
 import { requireAccounting } from '../ledger/require-rules';
+import { knownState } from '../ledger/submit-items';
 
 /** Resolves when every partition has the change, and this node has applied it. Rejects if it is refused. */
 export async function writeAccounting(
@@ -14,6 +16,8 @@ export async function writeAccounting(
   command: AccountingCommand,
   { budget, caller }: Pick<CallContext, 'budget' | 'caller'>,
 ): Promise<OutcomeRow> {
+  // This node may not have applied the switch to the newer rules yet.
+  if (node.ledger.reader.rulesVersion() < ACCOUNTING_VERSION) await knownState(node.ledger, budget).catchUp();
   requireAccounting(node.ledger);
   const submitted = node.ledger.submit([command], { subject: caller.subject, deadlineMs: budget.workMs });
   const { outcomes, token } = await withTimeout(submitted, budget.timeoutMs, 'write');

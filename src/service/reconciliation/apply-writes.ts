@@ -1,6 +1,9 @@
 /** Stores the result of a reconciliation. Every write is idempotent, so a run that was interrupted can be repeated. */
 import { formatMinor } from '../../ledger/commands/amounts';
-import { burnsId } from '../../ledger/commands/result-codes';
+import { type TransferId } from '../../ledger/commands/identifiers';
+import { type OutcomeRow } from '../../ledger/commands/outcome-row';
+import { ResultCode } from '../../ledger/commands/result-codes';
+import { type LedgerReader } from '../../ledger/reader';
 import { type Transfer, TransferKind } from '../../proto/ledger-v1';
 import { scopedId } from '../../readers/statement/statement-ids';
 import { RefusedError } from '../../security/refused';
@@ -9,6 +12,7 @@ import { labelTransfer } from '../flows/label-transfer';
 import { type FlowServices, isOk } from '../flows/run-flow';
 import { type Job, type JobContext } from '../jobs/job';
 import { infoOf, ItemError } from '../ledger/item-error';
+import { atLeast, readAt } from '../ledger/reads';
 import { transferCommand } from '../ledger/transfer-item';
 import { reconciledLabel } from './reconciled-label';
 import { type Reconciler } from './reconciler';
@@ -73,8 +77,8 @@ function concernsOneTransfer(error: unknown): error is ApiError | RefusedError {
 }
 
 /**
- * A refusal such as `insufficient_funds` uses up the id, so a later run takes the next id of a fixed sequence. It does so
- * only after the ledger has replayed that refusal, which is why concurrent runs cannot book a line twice.
+ * An id may have been used up by a refusal such as `insufficient_funds`, or by the statement of another account. The line
+ * then gets the next id of a fixed sequence. Neither condition can change, so concurrent runs cannot book a line twice.
  */
 async function bookLines(
   { ledger, transfers }: FlowServices,
@@ -87,18 +91,28 @@ async function bookLines(
     const items = await ledger.lookUp(context.budget.workMs, (reader) =>
       lines.map((line) => transferCommand(transferOf(line, attempt, target), reader)),
     );
-    const { outcomes } = await transfers.submit(items, 'book', context);
+    const { outcomes, position } = await transfers.submit(items, 'book', context);
+    const { value: isUsedUp } = await readAt(ledger, atLeast(position.token), context.budget, (reader) =>
+      items.map((item, i) => !(item instanceof ItemError) && isIdUsedUp(reader, item.id, outcomes[i]!, target.account.name)),
+    );
     lines = lines.filter(({ line }, i) => {
+      if (isUsedUp[i] && attempt < MAX_ATTEMPTS) return true;
       const outcome = outcomes[i]!;
-      const wasRefusedEarlier =
-        !(outcome instanceof ItemError) && !isOk(outcome) && outcome.replayed && burnsId(outcome.result);
-      if (wasRefusedEarlier && attempt < MAX_ATTEMPTS) return true;
       const { name, message } = infoOf(outcome);
       if (isOk(outcome)) applied.booked++;
       else applied.refused.push({ line, result: name, message });
       return false;
     });
   }
+}
+
+/** A refusal of this very attempt does not count, so that it is reported and the next run tries again. */
+function isIdUsedUp(reader: LedgerReader, id: TransferId, outcome: OutcomeRow | ItemError, account: string): boolean {
+  if (isOk(outcome)) return false;
+  const isReplayed = !(outcome instanceof ItemError) && outcome.replayed;
+  const other = isReplayed || infoOf(outcome).name.startsWith('exists') ? reader.transferById(id) : undefined;
+  if (other === undefined || other.result === ResultCode.TRANSFER_UNDER_WAY) return false;
+  return other.result !== ResultCode.OK || (other.debitAccount !== account && other.creditAccount !== account);
 }
 
 function transferOf(
@@ -108,7 +122,8 @@ function transferOf(
 ): Transfer {
   const isDebit = amount > 0n === (moneyIn === 'debit');
   return {
-    id: attempt === 0 ? id : scopedId(account.name, `${id}\n${attempt}`),
+    // The second id is the one that `ledger import` takes if another account has the first.
+    id: attempt === 0 ? id : scopedId(account.name, id + '\n'.repeat(attempt - 1)),
     debit_account: isDebit ? account.name : book,
     credit_account: isDebit ? book : account.name,
     amount: formatMinor(amount < 0n ? -amount : amount, account.scale),

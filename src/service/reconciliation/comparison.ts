@@ -59,7 +59,7 @@ export function compare(
 
 /** Whole days in UTC. A statement with a line without a date covers all time. */
 export function rangeOf(lines: readonly BankLine[]): { start: number; end: number } {
-  if (lines.length === 0 || lines.some(({ time }) => time === undefined)) return { start: -Infinity, end: Infinity };
+  if (lines.some(({ time }) => time === undefined)) return { start: -Infinity, end: Infinity };
   const days = lines.map(({ time = 0 }) => Math.floor(time / DAY_MICROS));
   const [first, last] = [days.reduce((a, b) => Math.min(a, b)), days.reduce((a, b) => Math.max(a, b))];
   return { start: first * DAY_MICROS, end: (last + 1) * DAY_MICROS };

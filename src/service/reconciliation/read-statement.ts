@@ -185,7 +185,8 @@ async function linesOf(pages: AsyncIterable<readonly ImportRow[]>, account: Reco
       }
     }
   }
-  if (lines.length === 0 && ids.size > 0) throw new UsageError(`no row of the file names ${account.name}`);
+  // Without a line there is no date either, so every transfer would be reported as missing at the bank.
+  if (lines.length === 0) throw new UsageError(`no row of the file is a payment of ${account.name}`);
   return lines;
 }
 

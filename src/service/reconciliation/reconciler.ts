@@ -121,7 +121,7 @@ export class Reconciler {
       line: line.line,
       date: line.time === undefined ? null : dateOf(line.time),
       amount: amountOf(line),
-      text: line.text,
+      text: line.text.trim(),
     });
     for (const part of partsOf([...matches].sort(([a], [b]) => a.line - b.line))) {
       yield {

@@ -55,14 +55,14 @@ export class TenantCluster {
   }
 
   /** Starts another node without waiting for it. */
-  async launch(): Promise<NodeProcess> {
+  async launch(ownDatabaseUrl = 'off'): Promise<NodeProcess> {
     const { partitions, databaseUrl = 'off', fault } = this.options;
     const [rpc, gossip, http] = (await freePorts(3)).map((port) => `127.0.0.1:${port}`) as [string, string, string];
     const isFirst = this.nodes.length === 0;
     const first = isFirst ? ['--bootstrap'] : ['--start-join-addrs', this.leader.addresses.gossip];
     const flags = ['--cluster-name', this.name];
     if (isFirst) flags.push('--partitions', String(partitions), '--database-url', databaseUrl);
-    else flags.push('--non-voter', '--database-url', 'off');
+    else flags.push('--non-voter', '--database-url', ownDatabaseUrl);
     const joining = { first, again: isFirst ? [] : first };
     const node = new NodeProcess(`node-${this.nodes.length + 1}`, { rpc, gossip, http }, this.folder, flags, joining);
     this.nodes.push(node);
