@@ -333,7 +333,9 @@ describe.each([
       abandoned.abort();
       await Promise.allSettled(uploads);
       const small = 'Date,Amount\n2024-05-02,1\n';
-      await cluster.node(0).until('a free place', 120_000, async () => (await upload('till/reconcile', small)).status === 200);
+      await cluster
+        .node(0)
+        .until('a free place', 120_000, async () => (await upload('till/reconcile', small)).status === 200);
     });
 
     test.each([

@@ -97,7 +97,10 @@ afterAll(async () => {
 describe('a follower that lags', () => {
   test('sends between accounts, and refunds and labels a transaction, that it does not have yet', async () => {
     const openAll = () => Promise.all(Object.values(a).map((name) => open(name)));
-    expect(moved(await lagging(openAll, 'a', 'POST transactions', order('a-1', a.cash, a.seller, a.fees)))).toEqual(['9.00', '1.00']);
+    expect(moved(await lagging(openAll, 'a', 'POST transactions', order('a-1', a.cash, a.seller, a.fees)))).toEqual([
+      '9.00',
+      '1.00',
+    ]);
     const pay = (id: string) => () => atLeader('POST transactions', order(id, a.cash, a.seller, a.fees));
     const refund = { request_id: 'a-refund', amount: '5.00' };
     expect(moved(await lagging(pay('a-2'), 'a', 'POST transactions/a-2/reverse', refund))).toEqual(['4.50', '0.50']);
@@ -112,7 +115,14 @@ describe('a follower that lags', () => {
     const accounts = [{ pattern: 'e:*', type: 'asset', min_balance: 'none', auto_open: true }];
     expect(await lagging(create, 'root', 'POST ledgers/EUR/chart', { accounts })).toMatchObject({ status: 200 });
     const pay = (id: string) => () =>
-      atLeader('POST transfers', { request_id: randomUUID(), from: 'e:1', to: `e:${id}`, amount: '2', ledger: 'EUR', effective_time: 1.7e15 });
+      atLeader('POST transfers', {
+        request_id: randomUUID(),
+        from: 'e:1',
+        to: `e:${id}`,
+        amount: '2',
+        ledger: 'EUR',
+        effective_time: 1.7e15,
+      });
     expect(await lagging(pay('x'), 'root', 'GET totals?ledger=EUR&pattern=e:x')).toMatchObject({ posted: '2.00' });
     const journal = await lagging(pay('y'), 'root', 'GET ledgers/EUR/journal?format=hledger');
     expect(journal.text).toContain('e:1  0.00 EUR = 4.00 EUR');
@@ -128,21 +138,27 @@ describe('a tenant', () => {
     expect(await ask('b', 'POST transactions', mixed)).toMatchObject({ status: 403 });
     for (const id of ['a-1', 'absent']) {
       expect(await ask('b', `GET transactions/${id}`)).toMatchObject({ status: 404 });
-      expect(await ask('b', `POST transactions/${id}/reverse`, { request_id: 'b-refund' })).toMatchObject({ status: 404 });
+      expect(await ask('b', `POST transactions/${id}/reverse`, { request_id: 'b-refund' })).toMatchObject({
+        status: 404,
+      });
     }
     expect(await ask('b', `PATCH transfers/${SINGLE}`, { labels: { order: 'mine' } })).toMatchObject({ status: 404 });
     expect((await ask('b', 'GET transfers?label.order=a-1')).transfers).toEqual([]);
   });
 
   test('cannot take back what it paid to another tenant, which sees only its own leg', async () => {
-    expect(moved(await ask('b', 'POST transactions', order('b-2', b.cash, a.seller, b.fees)))).toEqual(['9.00', '1.00']);
+    expect(moved(await ask('b', 'POST transactions', order('b-2', b.cash, a.seller, b.fees)))).toEqual([
+      '9.00',
+      '1.00',
+    ]);
     expect(await ask('b', 'POST transactions/b-2/reverse', { request_id: 'b-refund' })).toMatchObject({ status: 403 });
     expect(moved(await ask('a', 'GET transactions/b-2'))).toEqual(['9.00']);
   });
 
   test('reconciles only its own account, even if both banks use the same ids', async () => {
     const statement = 'id,date,amount\nbank-1,2026-01-05,7.00\nbank-2,2026-01-06,-0.25\n';
-    const call = ({ bank }: typeof a, book: string) => `POST accounts/${bank}/reconcile?apply=true&money_in=credit&book=${book}`;
+    const call = ({ bank }: typeof a, book: string) =>
+      `POST accounts/${bank}/reconcile?apply=true&money_in=credit&book=${book}`;
     expect(await ask('b', `POST accounts/${a.bank}/reconcile`, statement)).toMatchObject({ status: 403 });
     expect(await ask('b', call(b, a.fees), statement)).toMatchObject({ status: 403 });
     for (const tenant of TENANTS) {
@@ -151,7 +167,14 @@ describe('a tenant', () => {
       expect(result).toMatchObject({ applied: { booked: 2 }, refused: [], balances: { ledger: '6.75' } });
     }
     const foreign = () =>
-      atLeader('POST transfers', { request_id: randomUUID(), labels: { invoice: 'bank-3' }, from: a.cash, to: b.bank, amount: '3', effective_time: Date.UTC(2026, 0, 7) * 1000 });
+      atLeader('POST transfers', {
+        request_id: randomUUID(),
+        labels: { invoice: 'bank-3' },
+        from: a.cash,
+        to: b.bank,
+        amount: '3',
+        effective_time: Date.UTC(2026, 0, 7) * 1000,
+      });
     expect(await lagging(foreign, 'b', call(b, b.fees), `${statement}bank-3,2026-01-07,3.00\n`)).toMatchObject({
       applied: { labelled: 0, booked: 0 },
       matched: [{ by: 'earlier' }, { by: 'earlier' }, { by: 'reference' }],

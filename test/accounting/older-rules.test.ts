@@ -36,11 +36,21 @@ async function attempt(versions: number[], path: string, body: object, onRead?: 
 
 describe.each(REQUESTS)('%s', (_, path, body) => {
   test('is refused until all nodes are upgraded', async () => {
-    expect(await attempt([3], path, body)).toEqual({ status: 422, code: 'rules_too_old', retry: false, hasWritten: false });
+    expect(await attempt([3], path, body)).toEqual({
+      status: 422,
+      code: 'rules_too_old',
+      retry: false,
+      hasWritten: false,
+    });
   });
 
   test('can be retried while another partition has yet to switch', async () => {
-    expect(await attempt([4, 3], path, body)).toEqual({ status: 503, code: 'not_ready', retry: true, hasWritten: false });
+    expect(await attempt([4, 3], path, body)).toEqual({
+      status: 503,
+      code: 'not_ready',
+      retry: true,
+      hasWritten: false,
+    });
   });
 
   test('is not refused by a node that has only not applied the switch yet', async () => {

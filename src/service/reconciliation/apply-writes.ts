@@ -93,7 +93,9 @@ async function bookLines(
     );
     const { outcomes, position } = await transfers.submit(items, 'book', context);
     const { value: isUsedUp } = await readAt(ledger, atLeast(position.token), context.budget, (reader) =>
-      items.map((item, i) => !(item instanceof ItemError) && isIdUsedUp(reader, item.id, outcomes[i]!, target.account.name)),
+      items.map(
+        (item, i) => !(item instanceof ItemError) && isIdUsedUp(reader, item.id, outcomes[i]!, target.account.name),
+      ),
     );
     lines = lines.filter(({ line }, i) => {
       if (isUsedUp[i] && attempt < MAX_ATTEMPTS) return true;
