@@ -166,15 +166,19 @@ function addArchiveCommand(program: Command, actionFor: ActionFactory): void {
 }
 
 function addAccountingCommand(program: Command, actionFor: ActionFactory): void {
-  type Flags = Record<'rounds' | 'transfers' | 'wallets' | 'statement', string> & { readonly postgres?: string };
+  type Flags = Record<'rounds' | 'transfers' | 'wallets' | 'statement', string> &
+    Partial<Record<'postgres' | 'keep', string>>;
   const run = (flags: Flags, signal: AbortSignal): Promise<string> =>
     measureAccounting({
+      keep: flags.keep,
       postgres: flags.postgres,
       rounds: parseInteger('--rounds', flags.rounds, 0, 100),
       seconds: LARGE_STATE_ROUNDS.seconds,
-      transfers: parseInteger('--transfers', flags.transfers, 0, 100_000_000),
-      accounts: parseInteger('--wallets', flags.wallets, 2, 10_000_000),
-      lines: parseInteger('--statement', flags.statement, 1, 100_000),
+      sizes: {
+        transfers: parseInteger('--transfers', flags.transfers, 1, 100_000_000),
+        accounts: parseInteger('--wallets', flags.wallets, 2, 10_000_000),
+        statements: [1, 10].map((factor) => factor * parseInteger('--statement', flags.statement, 1, 100_000)),
+      },
       signal,
       onStep,
     });
@@ -182,6 +186,7 @@ function addAccountingCommand(program: Command, actionFor: ActionFactory): void 
     .command('accounting')
     .description('rate of sends, and time of a label search, of reports and of reconciliation')
     .option('--postgres <url>', 'an empty database (default: the embedded Postgres)')
+    .option('--keep <folder>', 'keep the history there, or measure the one that is there')
     .option('--rounds <n>', 'rounds of sends and transactions; 0 skips them', '5')
     .option('--transfers <n>', 'number of transfers', '1000000')
     .option('--wallets <n>', 'number of accounts', '100000')

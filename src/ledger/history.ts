@@ -100,7 +100,7 @@ export interface SumsQuery {
   readonly depth?: number;
   /** The patterns of the chart. */
   readonly chart?: readonly string[];
-  /** Maximum number of rows. */
+  /** Maximum number of rows. If there are more, the result has one row too many, and its sums may be incomplete. */
   readonly limit: number;
 }
 

@@ -6,6 +6,7 @@ import { ArchivedLog } from '../archive/archived-log';
 import type { LogBoundary } from '../log/log-store';
 import type { FileSystem } from '../platform/files';
 import { compareCheckpoint } from '../projection/compare/checkpoint';
+import { compareNameGroups } from '../projection/compare/name-groups';
 import { compareDatedTotals } from '../projection/compare/dated-totals';
 import { LogComparison } from '../projection/compare/log';
 import { compareState, type Comparison, summaryOf, expectedTransferRowCount } from '../projection/compare/rows';
@@ -185,6 +186,7 @@ async function compareWithLog(
   await compareState(queries, group, reader, differences, (handle) => log.lastChangeOf(handle), partitions);
   await compareDatedTotals(queries, reader, differences);
   const { accounts } = reader.counts();
+  await compareNameGroups(queries, group, accounts, differences);
   return { index, comparedFrom, accounts, transfers: expectedTransferRowCount(reader), ...summaryOf(differences) };
 }
 

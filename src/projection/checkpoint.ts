@@ -152,7 +152,8 @@ export async function advanceCheckpoint(
 ): Promise<void> {
   const { affected } = await transaction.query(
     `UPDATE ledger.checkpoint
-        SET raft_index = $1::text::bigint, log_offset = $2::text::bigint, batch_hash = decode($3::text, 'hex'),
+        SET raft_index = $1::text::bigint, log_offset = $2::text::bigint, grouped_offset = $2::text::bigint,
+            batch_hash = decode($3::text, 'hex'),
             batch_time = timestamptz 'epoch' + $4::text::bigint * interval '1 microsecond', updated_at = clock_timestamp()
       WHERE partition = $5::text::integer AND epoch = $6::text::bigint AND raft_index = $7::text::bigint`,
     [to.index, to.offset, to.hash.toString('hex'), to.batchTime, group, epoch, from.index].map(String),

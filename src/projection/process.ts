@@ -48,11 +48,6 @@ const MAX_STDERR_CHARACTERS = 4_096;
 const CONTROL_PIPE_FD = 4;
 /** Limit on the child's JavaScript heap, per partition. Buffers and WebAssembly memory are limited elsewhere. */
 const HEAP_LIMIT_MIB = 256;
-/**
- * A backlog in which nearly every transfer has other accounts needs more heap. The same records would exhaust it again
- * after each restart, so the limit is doubled up to this size.
- */
-const MAX_HEAP_LIMIT_MIB = 2_048;
 
 /** On a busy node, a few more entries are committed while a fetch is being read. */
 const END_OF_LOG_SLACK = 16;
@@ -85,7 +80,6 @@ export class ProjectionProcess {
   private lastMessageAt = 0;
   private isPlannedRestart = false;
   private stderrTail = '';
-  private heapLimitMib = HEAP_LIMIT_MIB;
   private readonly reads = new PendingReads((number) => this.controlPipe?.write(`${number}\n`));
   private readonly statusWaiters = new Set<() => void>();
   private readonly backoff = new Backoff(MIN_RESTART_DELAY_MS, MAX_RESTART_DELAY_MS);
@@ -222,7 +216,7 @@ export class ProjectionProcess {
     this.setStateOfAll('starting', 'its process is being started');
     const child = fork(this.options.entry ?? join(__dirname, 'main.js'), [String(CONTROL_PIPE_FD)], {
       serialization: 'advanced',
-      execArgv: [`--max-old-space-size=${this.heapLimitMib * this.statuses.size}`],
+      execArgv: [`--max-old-space-size=${HEAP_LIMIT_MIB * this.statuses.size}`],
       stdio: ['ignore', 'ignore', 'pipe', 'ipc', 'pipe'],
     });
     this.child = child;
@@ -262,8 +256,6 @@ export class ProjectionProcess {
     if (!this.shouldRun) return;
     const wait = this.isPlannedRestart ? 0 : this.backoff.next();
     const stderrTail = this.stderrTail.trim();
-    if (stderrTail.includes('heap out of memory'))
-      this.heapLimitMib = Math.min(2 * this.heapLimitMib, MAX_HEAP_LIMIT_MIB);
     if (this.isPlannedRestart) this.setStateOfAll('starting', 'its process is being started');
     else {
       if (stderrTail) this.options.onCrash?.(stderrTail);

@@ -24,9 +24,6 @@ interface ProjectorOptions {
 
 /** Size limit of one fetch. The node copies the batches on its main thread, which takes about a millisecond. */
 const FETCH_BYTES = 1024 * 1024;
-/** A change set is closed when it reaches one of these sizes, or when no more records are waiting. */
-const TRANSACTION_RECORDS = 65_536;
-const TRANSACTION_BYTES = 8 * 1024 * 1024;
 /** Time to wait for more records that are known to be committed. */
 const BATCHING_WAIT_MS = 20;
 /** The longer wait during a backlog, when more records are certain to arrive and should join the open transaction. */
@@ -133,7 +130,7 @@ export class Projector {
         // Request the next batches now, so that the node responds while the database is writing.
         feed.request(changeSet.lastIndex + 1);
         const more: boolean = changeSet.lastIndex < fetched.commitIndex && fetched.batches.length > 0;
-        fetched = more && !isFull(session, changeSet) ? await feed.take(signal, BATCHING_WAIT_MS) : undefined;
+        fetched = more && !session.isFull(changeSet) ? await feed.take(signal, BATCHING_WAIT_MS) : undefined;
       }
       return changeSet;
     };
@@ -196,10 +193,4 @@ export class Projector {
     this.windowRows = 0;
     return { rowsPerSecond };
   }
-}
-
-function isFull(session: ProjectionSession, changeSet: ChangeSet): boolean {
-  return (
-    changeSet.records >= TRANSACTION_RECORDS || changeSet.bytes >= TRANSACTION_BYTES || session.needsPart(changeSet)
-  );
 }

@@ -45,9 +45,6 @@ const SHADOW = '_rebuild';
 /** Suffix of an old schema between the swap and its removal. */
 const REPLACED = '_replaced';
 const FETCH_BYTES = 1024 * 1024;
-/** Size limits of one change set. The next change set is built while the database writes the previous one. */
-const TRANSACTION_RECORDS = 65_536;
-const TRANSACTION_BYTES = 32 * 1024 * 1024;
 
 /**
  * @throws RebuildRefusedError if a node is projecting into the database, the existing projection belongs to another
@@ -167,11 +164,7 @@ async function fill(
   let records = 0;
   const next = async (): Promise<ChangeSet | undefined> => {
     const changeSet = session.begin();
-    while (
-      changeSet.records < TRANSACTION_RECORDS &&
-      changeSet.bytes < TRANSACTION_BYTES &&
-      !session.needsPart(changeSet)
-    ) {
+    while (!session.isFull(changeSet)) {
       const { batches } = await source.fetch(changeSet.lastIndex + 1, FETCH_BYTES, group);
       if (batches.length === 0) break;
       await session.add(changeSet, batches);

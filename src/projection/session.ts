@@ -14,6 +14,7 @@ import { type Database, type Queries, type Transaction } from './database';
 import { AccountCache } from './rows/account-cache';
 import { assertCount, spendIds, updateBalances, writeChangeSet } from './rows/write-change-set';
 import { loadCrossTransfers } from './rows/cross-transfer-cache';
+import { catchUpGroups } from './rows/group-catch-up';
 import { loadLedgers } from './rows/ledger-cache';
 import { migrate } from './schema/migrate';
 import { PartIndexer } from './rows/part-indexer';
@@ -137,7 +138,11 @@ export class ProjectionSession {
       await migrate(database);
       await onMigration?.after();
       if (source) await adoptRows(database, identity, source);
-      const claim = await database.transaction((t) => claimCheckpoint(t, identity));
+      const claim = await database.transaction(async (transaction) => {
+        const claimed = await claimCheckpoint(transaction, identity);
+        await catchUpGroups(transaction, identity.group);
+        return claimed;
+      });
       const crossTransfers = await loadCrossTransfers(database);
       const caches = { ledgers: await loadLedgers(database), accounts: new AccountCache(), crossTransfers };
       const parts = await TransferParts.load(database, partOffsets);
@@ -169,7 +174,12 @@ export class ProjectionSession {
     }
   }
 
-  /** Whether the last transfers in a change set need a table part that doesn't exist yet. If so, it should be ended. */
+  /** Whether a change set should be ended before further batches are added. */
+  isFull(changeSet: ChangeSet): boolean {
+    return changeSet.isFull || this.needsPart(changeSet);
+  }
+
+  /** Whether the last transfers in a change set need a table part that doesn't exist yet. */
   needsPart(changeSet: ChangeSet): boolean {
     return changeSet.transfers > 0 && this.parts.needsNewPart(changeSet.lastOffset);
   }

@@ -1,96 +1,70 @@
-/** The program of `./scripts/console-speed`: fills a node with transfers, and measures every page of the console on it. */
+/** The program of `./scripts/console-speed`: measures every page of the console on a node with a large history. */
 import { parseArgs } from 'node:util';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { freePorts } from '../../src/bench/free-ports';
-import { NodeProcess } from '../../src/bench/node-process';
-import { Workload } from '../../src/bench/load/workload';
+import { type LargeHistory, withLargeHistory } from '../../bench/large-history/large-history';
+import { buyer, FEES } from '../../bench/large-history/marketplace';
 import { start as startPostgres } from '../support/postgres';
-import { openBrowser } from './browser';
+import { openBrowser, untilLoaded } from './browser';
 
-const ROWS_PER_BATCH = 8_190;
-const STEP_SECONDS = 5;
-const PATIENCE = 1_800_000;
-
-const { values } = parseArgs({
-  options: {
-    accounts: { type: 'string', default: '1000000' },
-    transfers: { type: 'string', default: '10000000' },
-    rounds: { type: 'string', default: '15' },
-  },
-});
-const TRANSFERS = Number(values.transfers);
-const ROUNDS = Number(values.rounds);
-const say = (text) => process.stderr.write(`${text}\n`);
-
-async function fill(node, signal) {
-  const workload = await Workload.prepare({
-    addresses: [node.addresses.rpc],
-    accounts: Number(values.accounts),
-    signal,
-    timeoutMs: PATIENCE,
-  });
-  try {
-    for (let done = 0; done < TRANSFERS;) {
-      const load = { rowsPerBatch: ROWS_PER_BATCH, streams: 1, inFlight: 4, seconds: STEP_SECONDS };
-      done += (await workload.packedRows(load)).items;
-      say(`${done} transfers`);
-    }
-  } finally {
-    await workload.close();
-  }
-}
-
-async function ask(node, path) {
-  return (await fetch(`http://${node.addresses.http}${path}`)).json();
-}
-
-async function untilRowsAreThere(node) {
-  let said = 0;
-  await node.until('the rows in Postgres', PATIENCE, async () => {
-    const { projection } = await ask(node, '/api/v1/cluster');
-    if (Date.now() - said > STEP_SECONDS * 1_000) {
-      said = Date.now();
-      say(`${projection.lag_records} records are not yet in Postgres`);
-    }
-    return projection.state === 'running' && projection.lag_records === 0;
-  });
-}
+const DAY_MS = 86_400_000;
+const OPTIONS = {
+  accounts: { type: 'string', default: '1000000' },
+  transfers: { type: 'string', default: '10000000' },
+  rounds: { type: 'string', default: '7' },
+  keep: { type: 'string' },
+  postgres: { type: 'string' },
+} as const;
 
 /**
- * Returns the pages to measure, each with its title, its route after `#/`, and a selector for the content to wait for.
+ * Returns the pages to measure, each with its title, its route after `#/`, a selector for the content to wait for, and
+ * the text to search for, if any.
  */
-async function pagesOf(node) {
-  const { accounts } = await ask(node, '/api/v1/accounts?page_size=1');
-  const { transfers } = await ask(node, '/api/v1/transfers?newest_first=true&page_size=1');
+function pagesOf({ order, to }: LargeHistory) {
+  const day = (daysBefore: number) => new Date(to / 1_000 - daysBefore * DAY_MS).toISOString().slice(0, 10);
+  const rows = 'main tbody tr';
   return [
-    ['home', '', 'tbody tr:nth-child(5)'],
-    ['home, with totals and volume', '', '.stats ~ .columns canvas'],
-    ['account tree', 'accounts', 'tbody tr'],
-    ['account list', 'accounts?view=list', 'tbody tr:nth-child(100)'],
-    ['account', `accounts/${encodeURIComponent(accounts[0].name)}`, 'tbody tr'],
-    ['transactions', 'transactions', 'tbody tr:nth-child(100)'],
-    ['transfer', `transfers/${transfers[0].request_id}`, 'dl'],
-    ['proof', `transfers/${transfers[0].request_id}/proof`, 'dl'],
-    ['trial balance', 'books/trial-balance', 'tbody tr'],
-    ['log', 'log', 'tbody tr:nth-child(10)'],
-    ['cluster', 'cluster', 'table'],
+    ['home, latest transactions', '', `${rows}:nth-child(5)`],
+    ['home, totals and volume', '', 'main .stats ~ .columns canvas'],
+    ['search for an id', 'nothing', '#matches li', order],
+    ['search for part of a name', 'nothing', '#matches li', '777:pay'],
+    ['account tree', 'accounts', rows],
+    ['account list', 'accounts?view=list', `${rows}:nth-child(100)`],
+    ['account of a buyer', `accounts/${encodeURIComponent(buyer(1))}`, rows],
+    ['account with a third of all transfers', `accounts/${encodeURIComponent(FEES)}`, rows],
+    ['transactions', 'transactions', `${rows}:nth-child(100)`],
+    ['transactions that were refused', 'transactions?result=refused', rows],
+    ['transactions that are holds', 'transactions?kind=pending', rows],
+    ['transactions with a rare label', `transactions?label=order%3D${order}`, rows],
+    ['transactions with a common label', 'transactions?label=channel%3Dweb', rows],
+    ['transactions of an earlier month', `transactions?from=${day(60)}&to=${day(30)}`, rows],
+    ['transactions above an amount', 'transactions?min=400', rows],
+    ['transfer', `transfers/${order}`, 'main dl'],
+    ['proof', `transfers/${order}/proof`, 'main dl'],
+    ['trial balance', 'books/trial-balance', rows],
+    ['trial balance of the last 30 days', `books/trial-balance?from=${day(30)}&to=${day(0)}`, rows],
+    ['balance sheet of a month ago', `books/balance-sheet?to=${day(30)}`, rows],
+    ['income statement', 'books/income', rows],
+    ['log', 'log', `${rows}:nth-child(10)`],
+    ['cluster', 'cluster', 'main table'],
   ];
 }
 
 /** Runs in the browser. Resolves to the milliseconds until the page is drawn. */
-function timePage([place, content]) {
+function timePage([place, content, search]) {
   return new Promise((resolve, reject) => {
     const startedAt = performance.now();
     const look = () => {
       const took = performance.now() - startedAt;
-      if (document.querySelector(`main ${content}`) !== null) resolve(took);
+      if (document.querySelector(content) !== null) resolve(took);
       else if (took > 20_000)
         reject(new Error(`${place} was not drawn within 20 s: ${document.querySelector('main').textContent}`));
       else requestAnimationFrame(look);
     };
     location.hash = `#/${place}`;
+    if (search !== undefined) {
+      const input = document.querySelector<HTMLInputElement>('[role=search] input')!;
+      input.value = search;
+      input.dispatchEvent(new Event('input'));
+    }
     // The page is re-rendered only after this turn of the event loop.
     requestAnimationFrame(look);
   });
@@ -107,20 +81,21 @@ function median(numbers) {
   return [...numbers].sort((a, b) => a - b)[Math.floor(numbers.length / 2)] ?? Number.NaN;
 }
 
-async function measure(node, page) {
+async function measure(history: LargeHistory, page, rounds: number) {
   const table = [];
-  for (const [title, place, content] of await pagesOf(node)) {
+  for (const [title, ...target] of pagesOf(history)) {
     const drawn = [];
     const requests = new Map();
-    for (let round = 0; round < ROUNDS; round++) {
+    for (let round = 0; round < rounds; round++) {
       // Visit a page without tables, figures or lists first, so that old content cannot match the selector.
       await page.evaluate(() => (location.hash = '#/nothing'));
       await page.getByText('There is no such page').waitFor();
       await page.evaluate(requestsSince);
-      drawn.push(await page.evaluate(timePage, [place, content]));
-      await page.waitForLoadState('networkidle');
+      drawn.push(await page.evaluate(timePage, target));
+      await untilLoaded(page);
+      if (target[2] !== undefined) await page.getByRole('combobox', { name: 'Search' }).fill('');
       for (const [url, duration] of await page.evaluate(requestsSince)) {
-        const path = decodeURIComponent(new URL(url).pathname).replace(/\/(bench:|[0-9a-f-]{36})[^/]*/, '/…');
+        const path = new URL(url).pathname.replace('/api/v1', '').replace(/^(\/(?:accounts|transfers))\/[^/]+/, '$1/…');
         requests.set(path, [...(requests.get(path) ?? []), duration]);
       }
     }
@@ -137,37 +112,31 @@ function print(table) {
   }
 }
 
-export async function main() {
-  const folder = mkdtempSync(join(tmpdir(), 'ledger-console-speed-'));
-  const postgres = await startPostgres();
-  const [rpc, gossip, http] = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
-  const nodeWith = (database) =>
-    new NodeProcess('node-1', { rpc, gossip, http }, folder, ['--database-url', database], {
-      first: ['--bootstrap'],
-      again: [],
-    });
-  // Fill the ledger without a database first, because the projection catches up much faster in bulk.
-  const filling = nodeWith('off');
-  const node = nodeWith(postgres.url);
-  let browser;
+export async function main(args: string[]) {
+  const { values } = parseArgs({ args, options: OPTIONS });
+  if (values.keep !== undefined && values.postgres === undefined) throw new Error('--keep needs --postgres.');
+  const server = values.postgres === undefined ? await startPostgres() : undefined;
+  const options = {
+    keep: values.keep,
+    postgres: values.postgres ?? server?.url,
+    sizes: { transfers: Number(values.transfers), accounts: Number(values.accounts), statements: [] },
+    signal: new AbortController().signal,
+    onStep: (name: string) => process.stderr.write(`${name}\n`),
+  };
   try {
-    filling.start();
-    await filling.untilReady(PATIENCE);
-    await fill(filling, new AbortController().signal);
-    await filling.stop();
-    node.start();
-    await node.untilReady(PATIENCE);
-    await untilRowsAreThere(node);
-    browser = await openBrowser();
-    const page = await browser.newPage();
-    await page.goto(`http://${node.addresses.http}/`);
-    await page.getByText(/ led by /).waitFor();
-    print(await measure(node, page));
+    await withLargeHistory(options, async (history) => {
+      const browser = await openBrowser();
+      try {
+        const page = await browser.newPage();
+        await page.goto(`http://${history.node.addresses.http}/`);
+        await untilLoaded(page);
+        print(await measure(history, page, Number(values.rounds)));
+      } finally {
+        await browser.close();
+      }
+    });
     return 0;
   } finally {
-    await browser?.close();
-    await Promise.all([filling.kill9(), node.kill9()]);
-    await postgres.stop();
-    rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
+    await server?.stop();
   }
 }

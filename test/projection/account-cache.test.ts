@@ -1,6 +1,6 @@
 import { minus, toQuantity, plus } from '../../src/projection/rows/exact-sum';
 import { CachedAccount } from '../../src/projection/rows/cached-account';
-import { AccountCache } from '../../src/projection/rows/account-cache';
+import { ACCOUNT_BYTES, AccountCache } from '../../src/projection/rows/account-cache';
 
 const USD = {
   number: 1,
@@ -14,7 +14,7 @@ const USD = {
 const account = (handle: number) => new CachedAccount(handle, USD, { min: undefined, max: undefined, closed: false });
 
 test('eviction keeps recently used accounts, and happens only on request', () => {
-  const known = new AccountCache(4);
+  const known = new AccountCache(4 * ACCOUNT_BYTES);
   for (let handle = 1; handle <= 6; handle++) known.add(account(handle));
   expect(known.find(1)).toBeDefined();
   known.evictUnused();

@@ -3,6 +3,7 @@ import { type Command, type UpdateAccountCommand } from '../../src/ledger/comman
 import { compareCheckpoint } from '../../src/projection/compare/checkpoint';
 import { compareDatedTotals } from '../../src/projection/compare/dated-totals';
 import { LogComparison } from '../../src/projection/compare/log';
+import { compareNameGroups } from '../../src/projection/compare/name-groups';
 import { compareState } from '../../src/projection/compare/rows';
 import { COMPARISON_SETUP_SQL, OUTPUT_SETTINGS_SQL } from '../../src/projection/compare/text';
 import { type Database, type Transaction } from '../../src/projection/database';
@@ -78,10 +79,25 @@ const TABLES: readonly Table[] = [
     at: () => 'The dated totals',
   },
   {
+    name: 'group_totals',
+    key: 'name_group',
+    leftOut: ['span', 'hour', 'name_group', 'is_dated'],
+    at: (key) => `The totals of name group ${key} `,
+  },
+  {
     name: 'checkpoint',
     key: 'partition',
     at: () => 'The checkpoint at entry ',
-    leftOut: ['partition', 'cluster_id', 'raft_index', 'epoch', 'projector', 'updated_at'],
+    leftOut: [
+      'partition',
+      'cluster_id',
+      'raft_index',
+      'epoch',
+      'projector',
+      'updated_at',
+      'grouped_cluster',
+      'grouped_offset',
+    ],
   },
 ];
 
@@ -194,7 +210,7 @@ describe.each(KINDS)(`rows in %s against the log (${REPEAT})`, (kind) => {
     MINUTES,
   );
 
-  const PLAIN = TABLES.filter(({ name }) => !['accounts', 'ledgers', 'checkpoint'].includes(name));
+  const PLAIN = TABLES.filter(({ name }) => !['accounts', 'ledgers', 'group_totals', 'checkpoint'].includes(name));
   test.each(PLAIN)(
     'a missing or extra row of $name is reported',
     async (table) => {
@@ -338,6 +354,7 @@ async function compared(queries: Transaction, history: DatedHistory, begin = 0):
   await compareCheckpoint(queries, 0, await log.end(), differences);
   await compareState(queries, 0, state.reader, differences, (handle) => log.lastChangeOf(handle));
   await compareDatedTotals(queries, state.reader, differences);
+  await compareNameGroups(queries, 0, state.reader.counts().accounts, differences);
   return differences.list();
 }
 

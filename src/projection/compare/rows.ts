@@ -7,6 +7,7 @@ import { ResultCode, resultName } from '../../ledger/commands/result-codes';
 import { compareAccounts, compareLedgers, type LastChangeOf } from './accounts';
 import { compareDatedTotals } from './dated-totals';
 import { compareHolds } from './holds';
+import { compareNameGroups } from './name-groups';
 import { compareRunningTotals } from './running-totals';
 import { COMPARISON_SETUP_SQL } from './text';
 import { type Database, type Queries } from '../database';
@@ -55,6 +56,7 @@ export async function compareRows(
       onRows: (done) => onTransfers(Math.min(done, transfers), transfers),
     });
     await compareDatedTotals(queries, reader, differences);
+    await compareNameGroups(queries, 0, reader.counts().accounts, differences);
   });
   return { accounts: reader.counts().accounts, transfers, ...summaryOf(differences) };
 }

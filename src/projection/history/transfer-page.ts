@@ -154,11 +154,20 @@ class Page {
   }
 }
 
-function planScans({ account, by, ids, labels, newestFirst = false, side }: PastTransfersQuery): IndexScan[] {
+function planScans(query: PastTransfersQuery): IndexScan[] {
+  const { account, by, ids, labels, newestFirst = false, side } = query;
   const sides = (['debit', 'credit'] as const).filter((name) => side === undefined || side === name);
   const indexes: IndexScan['index'][] = ids ? ['ids'] : labels ? ['labels'] : account === undefined ? ['all'] : sides;
   const orders = by === 'posting' ? [false] : [false, true];
-  return indexes.flatMap((name) => orders.map((dated) => ({ index: name, dated, newestFirst })));
+  return indexes.flatMap((name) =>
+    orders.map((dated) => ({ index: name === 'all' && !dated ? narrowestIndex(query) : name, dated, newestFirst })),
+  );
+}
+
+/** Returns the smallest index in offset order that has every transfer which can pass the filters. */
+function narrowestIndex({ results, kinds }: PastTransfersQuery): IndexScan['index'] {
+  if (results && !results.includes('ok')) return 'refused';
+  return kinds && !kinds.includes('plain') ? 'notPlain' : 'all';
 }
 
 /** Returns the scan that must read further before the next row is known, because its next row might sort first. */

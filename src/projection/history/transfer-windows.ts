@@ -5,6 +5,7 @@
  */
 import { type ListCursor, type PastTransfersQuery } from '../../ledger/history';
 import { type TextRow } from '../database';
+import { IS_NOT_PLAIN, IS_REFUSED } from '../rows/transfer-parts';
 import { parseSafeInteger } from './number-parsing';
 import { type HistoryDatabase, type HistoryStatement } from './history-database';
 import { microsSql, timestampSql } from './sql-fragments';
@@ -15,7 +16,7 @@ import { COLUMNS, JOINS, KIND } from './transfer-row';
  * that order. Otherwise it is in offset order.
  */
 export interface IndexScan {
-  readonly index: 'all' | 'debit' | 'credit' | 'ids' | 'labels';
+  readonly index: 'all' | 'debit' | 'credit' | 'ids' | 'labels' | 'refused' | 'notPlain';
   readonly dated: boolean;
   readonly newestFirst: boolean;
 }
@@ -26,6 +27,8 @@ const INDEX_CONDITIONS: Record<IndexScan['index'], string> = {
   credit: 't.credit_account = $2::text::bigint',
   ids: 't.id = ANY (ARRAY(SELECT jsonb_array_elements_text($2::text::jsonb)))',
   labels: 't.log_offset = ANY (ARRAY(SELECT ledger.offsets_with_labels($2::text::jsonb)))',
+  refused: `$2::text IS NULL AND t.${IS_REFUSED}`,
+  notPlain: `$2::text IS NULL AND t.${IS_NOT_PLAIN}`,
 };
 
 /**
@@ -93,7 +96,7 @@ SELECT e.seen::text, ${microsSql(`z.${dated ? 'effective_time' : 'time'}`)} AS s
 }
 
 const STATEMENTS = new Map<string, HistoryStatement>();
-for (const index of ['all', 'debit', 'credit', 'ids', 'labels'] as const) {
+for (const index of ['all', 'debit', 'credit', 'ids', 'labels', 'refused', 'notPlain'] as const) {
   for (const dated of [false, true]) {
     for (const newestFirst of [false, true]) {
       const scan = { index, dated, newestFirst };
@@ -140,6 +143,8 @@ export async function readWindow(
   const number = (value: number | undefined): string | null => (value === undefined ? null : String(value));
   const keys = {
     all: null,
+    refused: null,
+    notPlain: null,
     ids: json(query.ids),
     labels: json(query.labels),
     debit: number(account),

@@ -4,14 +4,16 @@ import { toQuantity, type Quantity } from './exact-sum';
 import { CachedAccount } from './cached-account';
 import { type LedgerCache, minorUnits } from './ledger-cache';
 
-/** Number of accounts that are cached between transactions. Each takes about 300 bytes. */
-const DEFAULT_CAPACITY = 200_000;
+/** The approximate heap that a cached account takes, including its slots. */
+export const ACCOUNT_BYTES = 320;
+/** The cache exceeds this size only by the accounts of the change sets in progress. */
+const MAX_BYTES = 64 * 1024 * 1024;
 
 /** A cache of recently used accounts. When it is full, the accounts not used since the last eviction are evicted. */
 export class AccountCache {
   private slots = new AccountSlots();
 
-  constructor(private readonly capacity = DEFAULT_CAPACITY) {}
+  constructor(private readonly maxBytes = MAX_BYTES) {}
 
   find(handle: number): CachedAccount | undefined {
     return this.slots.find(handle);
@@ -40,7 +42,7 @@ export class AccountCache {
 
   /** Whether it is time to evict unused accounts. */
   get needsEviction(): boolean {
-    return this.slots.accessedCount >= this.capacity / 2;
+    return this.slots.accessedCount * ACCOUNT_BYTES >= this.maxBytes / 2;
   }
 
   /** Evicts the accounts not used since the last eviction. Call this only once the database has their balances. */
@@ -56,7 +58,7 @@ export class AccountCache {
     if (missing.length === 0) return;
     const { rows } = await database.query(
       `SELECT a.handle, a.ledger, a.min_balance, a.max_balance, a.closed::text, b.debits_posted, b.credits_posted,
-              b.debits_pending, b.credits_pending, b.version, b.as_of_offset
+              b.debits_pending, b.credits_pending, b.version, b.as_of_offset, b.name_group
          FROM unnest($1::text::bigint[]) AS wanted (handle)
          JOIN ledger.accounts a ON a.handle = wanted.handle
          JOIN ledger.balances b ON b.account = wanted.handle`,
@@ -70,11 +72,12 @@ function accountOf(row: TextRow, ledgers: LedgerCache): CachedAccount {
   const code = row['ledger'] ?? '';
   const ledger = ledgers.find(code);
   if (!ledger) throw new Error(`The database has account ${row['handle']} of ledger "${code}", but no such ledger.`);
-  const account = new CachedAccount(Number(row['handle']), ledger, {
+  const settings = {
     min: minorUnits(row['min_balance']),
     max: minorUnits(row['max_balance']),
     closed: row['closed'] === 'true',
-  });
+  };
+  const account = new CachedAccount(Number(row['handle']), ledger, settings, Number(row['name_group']));
   account.debits = quantity(row['debits_posted']);
   account.credits = quantity(row['credits_posted']);
   account.debitsPending = quantity(row['debits_pending']);

@@ -11,6 +11,8 @@ import { isLedgerCode } from '../../ledger/commands/identifiers';
 import { type OutcomeRow } from '../../ledger/commands/outcome-row';
 import { ResultCode, resultName } from '../../ledger/commands/result-codes';
 import { type ChangedAccounts } from './changed-accounts';
+import { type GroupTotals } from './group-totals';
+import { type NameGroup } from './name-groups';
 import { type CopyRows } from './copy-rows';
 import { type AccountSettings, CachedAccount } from './cached-account';
 import { type AccountCache } from './account-cache';
@@ -34,6 +36,7 @@ export class AccountRows {
     private readonly ledgers: LedgerCache,
     private readonly accounts: AccountCache,
     private readonly changed: ChangedAccounts,
+    private readonly groups: GroupTotals,
   ) {}
 
   /** Adds the row for a ledger that the record created. */
@@ -125,15 +128,26 @@ export class AccountRows {
     settings(changes, account?.settings, account?.ledger);
   }
 
+  private addNameGroup({ number, ledger, pattern }: NameGroup): void {
+    const { nameGroups } = this.rows;
+    nameGroups.row();
+    nameGroups.int4(number);
+    nameGroups.ascii(ledger);
+    nameGroups.text(pattern);
+  }
+
   private add(
     handle: number,
     name: string,
     ledger: CachedLedger,
     settings: AccountSettings,
     extras: AccountExtras,
-    { offset, time }: RecordContext,
+    context: RecordContext,
   ): void {
-    const account = new CachedAccount(handle, ledger, settings);
+    const { offset, time } = context;
+    const nameGroup = this.ledgers.nameGroups.groupOf(ledger.code, name, (group) => this.addNameGroup(group));
+    const account = new CachedAccount(handle, ledger, settings, nameGroup);
+    this.groups.addOpened(account, context);
     this.accounts.add(account);
     this.changed.open(account);
     const { accounts } = this.rows;

@@ -13,6 +13,7 @@ export interface ChangedBalance {
   readonly debitsPending: Quantity;
   readonly creditsPending: Quantity;
   readonly lastOffset: number;
+  readonly firstEffective: number;
 }
 
 /** The balances that a database transaction changes. Each row is updated once, however many change sets touch it. */
@@ -37,22 +38,22 @@ export class BalanceUpdates {
 
   /**
    * Returns one Postgres array literal per column, sorted by handle. The columns are handle, previous version, debits,
-   * credits, pending debits, pending credits, version, and offset of the last change.
+   * credits, pending debits, pending credits, version, offset of the last change, and earliest effective time.
    */
   arrays(): string[] {
     const sorted = [...this.changed.values()].sort((a, b) => a.handle - b.handle);
-    const columns: (string | number)[][] = [[], [], [], [], [], [], [], []];
-    for (const { scale, ...balance } of sorted) {
-      const text = (quantity: Quantity): string => formatMinor(BigInt(quantity), scale);
-      columns[0]?.push(balance.handle);
-      columns[1]?.push(balance.versionBefore);
-      columns[2]?.push(text(balance.debits));
-      columns[3]?.push(text(balance.credits));
-      columns[4]?.push(text(balance.debitsPending));
-      columns[5]?.push(text(balance.creditsPending));
-      columns[6]?.push(balance.version);
-      columns[7]?.push(balance.lastOffset);
-    }
-    return columns.map((column) => `{${column.join(',')}}`);
+    const array = (valueOf: (balance: ChangedBalance) => string | number): string => `{${sorted.map(valueOf).join()}}`;
+    const text = (quantity: Quantity, scale: number): string => formatMinor(BigInt(quantity), scale);
+    return [
+      array(({ handle }) => handle),
+      array(({ versionBefore }) => versionBefore),
+      array(({ debits, scale }) => text(debits, scale)),
+      array(({ credits, scale }) => text(credits, scale)),
+      array(({ debitsPending, scale }) => text(debitsPending, scale)),
+      array(({ creditsPending, scale }) => text(creditsPending, scale)),
+      array(({ version }) => version),
+      array(({ lastOffset }) => lastOffset),
+      array(({ firstEffective }) => (Number.isSafeInteger(firstEffective) ? firstEffective : 'NULL')),
+    ];
   }
 }

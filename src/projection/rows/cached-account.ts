@@ -1,6 +1,7 @@
 import { formatMinor } from '../../ledger/commands/amounts';
 import { minus, plus, type Quantity } from './exact-sum';
 import { type CachedLedger } from './ledger-cache';
+import { NO_GROUP } from './name-groups';
 
 /** The properties of an account, other than its balance, that can change. */
 export interface AccountSettings {
@@ -27,16 +28,22 @@ export class CachedAccount {
   lastOffset = -1;
   /** The version stored in the database while a change set is modifying the account. */
   versionBefore = 0;
-  /** The change set that last modified the account. */
-  changedIn: object | undefined;
+  /** The earliest effective time among the postings since the account was cached, in microseconds. */
+  firstEffective = Infinity;
+  /**
+   * The number of the change set that last modified the account. A reference would keep that change set in memory, with
+   * all of its other accounts.
+   */
+  changedIn = 0;
   /** The change set that opened the account. The database has no row for it until that change set is committed. */
-  openedIn: object | undefined;
-  settingsChangedIn: object | undefined;
+  openedIn = 0;
+  settingsChangedIn = 0;
 
   constructor(
     readonly handle: number,
     readonly ledger: CachedLedger,
     public settings: AccountSettings,
+    readonly nameGroup = NO_GROUP,
   ) {}
 
   /** Debits the account in the common case, where no hold is involved. */

@@ -18,6 +18,7 @@ import { CrossTransferRows } from './cross-transfer-rows';
 import { type Checkpoint } from '../checkpoint';
 import { type Queries } from '../database';
 import { DatedTotals } from './dated-totals';
+import { GroupTotals } from './group-totals';
 import { type AccountCache } from './account-cache';
 import { type CrossTransferCache } from './cross-transfer-cache';
 import { type LedgerCache } from './ledger-cache';
@@ -29,6 +30,13 @@ import { decidedRecord } from '../../ledger/splits/leg-records';
 import { ChangedLabels } from './changed-labels';
 
 const EMPTY_BUFFER = Buffer.alloc(0);
+
+/** A change set is full when it reaches one of these sizes. New rows are kept in buffers, outside the heap. */
+const MAX_RECORDS = 65_536;
+const MAX_LOG_BYTES = 8 * 1024 * 1024;
+const MAX_HEAP_BYTES = 16 * 1024 * 1024;
+/** The approximate heap that one changed account or one total takes until it is written, including its text for SQL. */
+const HEAP_BYTES_PER_UPDATE = 400;
 
 /** The checkpoint after a transaction, and the time of its last batch in microseconds. */
 export type TransactionEnd = Checkpoint & { readonly batchTime: number };
@@ -49,6 +57,7 @@ export class ChangeSet {
   readonly holds: ChangedHolds;
   readonly crossTransfers = new ChangedCrossTransfers();
   readonly dated = new DatedTotals();
+  readonly groups = new GroupTotals();
   readonly labels = new ChangedLabels();
   /** Number of records added, not counting system records, which have no offset. */
   records = 0;
@@ -74,7 +83,7 @@ export class ChangeSet {
     this.position = { ...from, batchTime: 0 };
     this.firstOffset = from.offset + 1;
     this.holds = new ChangedHolds(group);
-    this.accountRows = new AccountRows(this.rows, ledgers, accounts, this.accounts);
+    this.accountRows = new AccountRows(this.rows, ledgers, accounts, this.accounts, this.groups);
     this.transferRows = new TransferRows({
       rows: this.rows,
       ledgers,
@@ -82,6 +91,7 @@ export class ChangeSet {
       changed: this.accounts,
       holds: this.holds,
       dated: this.dated,
+      groups: this.groups,
       labels: this.labels,
       accountRows: this.accountRows,
     });
@@ -102,6 +112,11 @@ export class ChangeSet {
 
   get lastOffset(): number {
     return this.position.offset;
+  }
+
+  get isFull(): boolean {
+    const heapBytes = (this.accounts.size + this.dated.size + this.groups.size) * HEAP_BYTES_PER_UPDATE;
+    return this.records >= MAX_RECORDS || this.bytes >= MAX_LOG_BYTES || heapBytes >= MAX_HEAP_BYTES;
   }
 
   /** Number of new rows for `ledger.transfers`. */

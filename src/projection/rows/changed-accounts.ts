@@ -3,12 +3,19 @@ import { type ChangedBalance } from './balance-updates';
 import { type CachedAccount } from './cached-account';
 import { type CopyRows } from './copy-rows';
 
+let lastNumber = 0;
+
 /** The accounts that one change set modifies. Each row is updated once, however many records touch it. */
 export class ChangedAccounts {
+  private readonly number = ++lastNumber;
   private readonly accounts: CachedAccount[] = [];
   private readonly withChangedSettings: CachedAccount[] = [];
   private changed: ChangedBalance[] = [];
   private settings: string[] = [];
+
+  get size(): number {
+    return this.accounts.length;
+  }
 
   get settingsUpdateCount(): number {
     return this.withChangedSettings.length;
@@ -16,8 +23,8 @@ export class ChangedAccounts {
 
   /** Must be called before the account is changed. */
   touch(account: CachedAccount): void {
-    if (account.changedIn === this) return;
-    account.changedIn = this;
+    if (account.changedIn === this.number) return;
+    account.changedIn = this.number;
     account.versionBefore = account.version;
     this.accounts.push(account);
   }
@@ -25,12 +32,12 @@ export class ChangedAccounts {
   /** Registers a new account, which has no row yet. */
   open(account: CachedAccount): void {
     this.touch(account);
-    account.openedIn = this;
+    account.openedIn = this.number;
   }
 
   markSettingsChanged(account: CachedAccount): void {
-    if (account.settingsChangedIn === this) return;
-    account.settingsChangedIn = this;
+    if (account.settingsChangedIn === this.number) return;
+    account.settingsChangedIn = this.number;
     this.withChangedSettings.push(account);
   }
 
@@ -40,7 +47,7 @@ export class ChangedAccounts {
    */
   end(balances: CopyRows): void {
     this.copyOpened(balances);
-    this.changed = this.accounts.filter((account) => account.openedIn !== this).map(balanceOf);
+    this.changed = this.accounts.filter((account) => account.openedIn !== this.number).map(balanceOf);
     this.settings = this.buildSettingsArrays();
   }
 
@@ -56,7 +63,7 @@ export class ChangedAccounts {
 
   private copyOpened(balances: CopyRows): void {
     for (const account of this.accounts) {
-      if (account.openedIn !== this) continue;
+      if (account.openedIn !== this.number) continue;
       const { scale } = account.ledger;
       balances.row();
       balances.int8(account.handle);
@@ -66,6 +73,9 @@ export class ChangedAccounts {
       balances.numeric(account.creditsPending, scale);
       balances.int8(account.version);
       balances.int8(account.lastOffset);
+      balances.int4(account.nameGroup);
+      if (Number.isSafeInteger(account.firstEffective)) balances.timestamptz(account.firstEffective);
+      else balances.null();
     }
   }
 
@@ -82,10 +92,18 @@ export class ChangedAccounts {
 }
 
 function balanceOf(account: CachedAccount): ChangedBalance {
-  const { credits, creditsPending, debits, debitsPending, handle, lastOffset, ledger, version, versionBefore } =
-    account;
-  const totals = { debits, credits, debitsPending, creditsPending };
-  return { handle, scale: ledger.scale, versionBefore, version, ...totals, lastOffset };
+  return {
+    handle: account.handle,
+    scale: account.ledger.scale,
+    versionBefore: account.versionBefore,
+    version: account.version,
+    debits: account.debits,
+    credits: account.credits,
+    debitsPending: account.debitsPending,
+    creditsPending: account.creditsPending,
+    lastOffset: account.lastOffset,
+    firstEffective: account.firstEffective,
+  };
 }
 
 function limitText(limit: bigint | undefined, scale: number): string | undefined {

@@ -2,6 +2,7 @@ import { decodeSetChart } from '../../ledger/accounting/accounting-codec';
 import { type SetChartCommand } from '../../ledger/accounting/accounting-commands';
 import { Chart, withChartDefaults } from '../../ledger/accounting/chart';
 import { type Database } from '../database';
+import { NameGroups } from './name-groups';
 
 /** The ledger properties needed to write transfer and account rows. Limits are in minor units; undefined means none. */
 export interface CachedLedger {
@@ -15,6 +16,7 @@ export interface CachedLedger {
 
 /** Caches all ledgers, since there are few of them and they never change. */
 export class LedgerCache {
+  readonly nameGroups = new NameGroups();
   private readonly byNumber = new Map<number, CachedLedger>();
   private readonly byCode = new Map<string, CachedLedger>();
 
@@ -77,6 +79,7 @@ export async function loadLedgers(database: Database): Promise<LedgerCache> {
     if (!command) throw new Error('A row of ledger.charts is corrupt. Rebuild the projection.');
     ledgers.setChart(command);
   }
+  await ledgers.nameGroups.load(database);
   return ledgers;
 }
 

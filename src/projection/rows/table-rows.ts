@@ -69,7 +69,10 @@ const COLUMNS = {
     'credits_pending',
     'version',
     'as_of_offset',
+    'name_group',
+    'first_effective',
   ],
+  name_groups: ['number', 'ledger', 'pattern'],
   transfers: [
     'partition',
     'log_offset',
@@ -193,6 +196,7 @@ export class NewRows {
   readonly ledgers = rowsOf('ledgers');
   readonly accounts = rowsOf('accounts');
   readonly balances = rowsOf('balances');
+  readonly nameGroups = rowsOf('name_groups');
   readonly transfers = new NewTransfers();
   readonly transfersPastBoundary = new NewTransfers();
   readonly holds = rowsOf('holds');
@@ -219,6 +223,7 @@ export class NewRows {
       tableOf('ledgers', this.ledgers),
       tableOf('accounts', this.accounts),
       tableOf('balances', this.balances),
+      tableOf('name_groups', this.nameGroups),
       ...this.transfers.tables(false),
       ...this.transfersPastBoundary.tables(true),
       tableOf('holds', this.holds),

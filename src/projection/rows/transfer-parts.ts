@@ -18,15 +18,20 @@ CREATE INDEX %_refers_to ON ledger.% (refers_to, log_offset) WHERE refers_to IS 
 CREATE INDEX %_group ON ledger.% (group_id, log_offset) WHERE group_id IS NOT NULL;
 ${LABEL_INDEX}
 `;
+/** The conditions of two partial indexes, which let a list find rare transfers without reading the others. */
+export const IS_REFUSED = `result <> 'ok'`;
+export const IS_NOT_PLAIN = `kind NOT IN ('plain', 'arrival_plain', 'crossing')`;
 /**
- * The indexes that cover every row, keyed by name suffix. The account indexes also serve balance lookups: the balance
- * at an offset is stored in the account's last row up to that offset.
+ * The indexes that are built after a bulk load, or later if a part lacks them, keyed by name suffix. The account indexes
+ * also serve balance lookups: the balance at an offset is stored in the account's last row up to that offset.
  */
 const LARGE_INDEXES = {
   id: '(id)',
   debit: '(debit_account, log_offset)',
   credit: '(credit_account, log_offset)',
   time: 'USING brin (time)',
+  refused: `(partition, log_offset) WHERE ${IS_REFUSED}`,
+  not_plain: `(partition, log_offset) WHERE ${IS_NOT_PLAIN}`,
 } as const;
 const LARGE_INDEX_ENTRIES = Object.entries(LARGE_INDEXES);
 

@@ -14,6 +14,7 @@ import { type ChangedAccounts } from './changed-accounts';
 import { type ChangedHolds, type HoldEnd } from './changed-holds';
 import { type CopyRows } from './copy-rows';
 import { type DatedTotals } from './dated-totals';
+import { type GroupTotals } from './group-totals';
 import { toQuantity } from './exact-sum';
 import { type Effect, type CachedAccount } from './cached-account';
 import { type AccountCache } from './account-cache';
@@ -59,6 +60,7 @@ interface TransferRowsDependencies {
   readonly changed: ChangedAccounts;
   readonly holds: ChangedHolds;
   readonly dated: DatedTotals;
+  readonly groups: GroupTotals;
   readonly labels: ChangedLabels;
   readonly accountRows: AccountRows;
 }
@@ -165,12 +167,13 @@ export class TransferRows {
     const amountHigh = readUint32(outcomes, at + 36);
     if (readUint32(outcomes, at) !== PLAIN_OK_WORD || readUint32(source, from + 60) !== 0) return false;
     if ((readUint32(outcomes, at + 40) | readUint32(outcomes, at + 44)) !== 0 || amountHigh >= SAFE_HIGH) return false;
-    const { accounts, changed } = this.dependencies;
+    const { accounts, changed, groups } = this.dependencies;
     const amount = amountHigh * TWO_TO_32 + readUint32(outcomes, at + 32);
     const payer = accounts.get(readUint32(outcomes, at + 12) * TWO_TO_32 + readUint32(outcomes, at + 8));
     const payee = accounts.get(readUint32(outcomes, at + 20) * TWO_TO_32 + readUint32(outcomes, at + 16));
     changed.touch(payer);
     changed.touch(payee);
+    groups.addTransfer(payer, payee, amount, context);
     payer.pay(amount, context.offset);
     payee.receive(amount, context.offset);
     const userData = userDataOf(source, from);
@@ -269,14 +272,16 @@ export class TransferRows {
     effect: Effect,
     payer: CachedAccount | undefined,
     payee: CachedAccount | undefined,
-    { offset, time }: RecordContext,
+    context: RecordContext,
     effectiveTime?: number,
   ): void {
+    const { offset, time } = context;
     if (!payer || !payee)
       throw new Error(`The record at offset ${offset} succeeded, but its outcome lacks one of the two accounts.`);
-    const { changed } = this.dependencies;
+    const { changed, groups } = this.dependencies;
     changed.touch(payer);
     changed.touch(payee);
+    groups.addTransfer(payer, payee, effect.moved, context, effectiveTime);
     payer.applyDebit(effect, offset);
     payee.applyCredit(effect, offset);
     if (effectiveTime === undefined || effect.moved === 0) return;

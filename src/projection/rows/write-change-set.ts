@@ -40,6 +40,7 @@ export async function writeChangeSet(
     assertCount('ledger.crossings', await endCrossTransfers(transaction, crossTransfers), crossTransfers.updates);
   }
   if (dated.size > 0) assertCount('ledger.dated_totals', await addDatedTotals(transaction, dated), dated.size);
+  await changeSet.groups.write(transaction);
   await changeSet.labels.write(transaction, group, loadingPart && `ledger.${loadingPart.name}`);
 }
 
@@ -55,10 +56,11 @@ export async function updateBalances(transaction: Transaction, balances: Balance
   const { affected } = await transaction.query(
     `UPDATE ledger.balances b
         SET debits_posted = d.debits, credits_posted = d.credits, debits_pending = d.debits_pending,
-            credits_pending = d.credits_pending, version = d.version, as_of_offset = d.last_offset
+            credits_pending = d.credits_pending, version = d.version, as_of_offset = d.last_offset,
+            first_effective = least(b.first_effective, timestamptz 'epoch' + d.micros * interval '1 microsecond')
        FROM unnest($1::text::bigint[], $2::text::bigint[], $3::text::numeric[], $4::text::numeric[],
-                   $5::text::numeric[], $6::text::numeric[], $7::text::bigint[], $8::text::bigint[])
-            AS d (account, before, debits, credits, debits_pending, credits_pending, version, last_offset)
+                   $5::text::numeric[], $6::text::numeric[], $7::text::bigint[], $8::text::bigint[], $9::text::bigint[])
+            AS d (account, before, debits, credits, debits_pending, credits_pending, version, last_offset, micros)
       WHERE b.account = d.account AND b.version = d.before`,
     balances.arrays(),
   );

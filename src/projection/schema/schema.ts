@@ -12,6 +12,7 @@ import { TRANSFER_KIND_VIEWS } from './transfer-kind-views';
 import { TRANSFER_PARTS } from './transfer-parts-tables';
 import { VIEWS } from './views';
 import { LABELS } from './labels';
+import { NAME_GROUPS } from './name-groups';
 
 interface SchemaStep {
   readonly name: string;
@@ -168,6 +169,7 @@ export function schemaSteps(persistence: Database['persistence']): readonly Sche
     { name: 'transfers between partitions, and tokens of several', sql: CROSS_TRANSFERS },
     { name: 'labels', sql: LABELS },
     { name: 'charts of accounts', sql: CHARTS },
+    { name: 'totals of name groups', sql: NAME_GROUPS },
   ];
   if (persistence === 'LOGGED') return steps;
   return steps.map(({ name, sql }) => ({ name, sql: sql.replaceAll(TABLE_WITH_ROWS, 'CREATE UNLOGGED TABLE') }));

@@ -1,0 +1,108 @@
+/** Sums accounts one by one, for those that a query cannot take as part of a whole name group. */
+import { SEPARATOR } from '../../ledger/accounting/name-pattern';
+import { type SumsQuery } from '../../ledger/history';
+import { postingsSql } from '../schema/name-groups';
+import { type GroupSelection } from './group-selection';
+import { type RangeEnd, type RangeEnds } from './range-ends';
+import { COLONS, type Parameters } from './sql-parameters';
+
+/**
+ * How past balances are found. `lookup` costs a few index lookups for each account. `scan` reads all later transfers
+ * once and takes them back, which is faster for very many accounts.
+ */
+export type PastBalances = 'lookup' | 'scan';
+
+/**
+ * Returns SQL for the accounts that the query selects, with their current totals.
+ * @param groups undefined if the groups are not used
+ */
+export function selectedAccountsSql(
+  query: SumsQuery,
+  groups: GroupSelection | undefined,
+  { end }: RangeEnds,
+  values: Parameters,
+): string {
+  const { ledger, pattern, prefix, name, afterName, onlyOpen } = query;
+  const conditions = [`ledger = ${values.text(ledger)}`];
+  if (pattern !== undefined) conditions.push(values.nameMatches(pattern));
+  if (prefix) conditions.push(values.nameBeginsWith(prefix));
+  if (pattern !== undefined || prefix) conditions.push(`NOT ${isInTransitSql(query, values)}`);
+  if (name !== undefined) conditions.push(`name = ${values.text(name)}`);
+  if (afterName !== undefined) conditions.push(`name > ${values.text(afterName)}`);
+  if (onlyOpen && end) conditions.push(`opened_offset <= ${end.offset}`);
+  if (groups) {
+    conditions.push(
+      `(name_group = ANY (${values.integers(groups.mixed)}) OR name_group > ${values.integer(groups.lastKnown)})`,
+    );
+  }
+  return `SELECT handle, name, debits_posted, credits_posted, as_of_offset
+            FROM ledger.accounts JOIN ledger.balances ON account = handle WHERE ${conditions.join(' AND ')}`;
+}
+
+/** Returns SQL for the columns node, entry, accounts, opening, debits and credits of each row of the relation `selected`. */
+export function accountSumsSql(
+  query: SumsQuery,
+  { start, end }: RangeEnds,
+  method: PastBalances,
+  values: Parameters,
+): string {
+  const { depth, chart = [] } = query;
+  const isInTransit = isInTransitSql(query, values);
+  const cases = chart.map((pattern, i) => `WHEN ${values.nameMatches(pattern)} THEN ${i}`);
+  const segments = Array.from({ length: depth ?? 0 }, (_, i) => `split_part(name, '${SEPARATOR}', ${i + 1})`);
+  const prefix =
+    depth === 0 ? `''` : `CASE WHEN ${COLONS} < ${depth} THEN name ELSE ${segments.join(` || ':' || `)} END`;
+  const totalsBefore = method === 'lookup' ? lookedUpTotals : scannedTotals;
+  const first = start ? totalsBefore(start, 's') : { debits: '0', credits: '0', join: '' };
+  const last = end ? totalsBefore(end, 'e') : { debits: 'a.debits_posted', credits: 'a.credits_posted', join: '' };
+  return `
+    SELECT (CASE WHEN ${isInTransit} THEN name ELSE ${depth === undefined ? 'name' : prefix} END) COLLATE "C" AS node,
+           CASE WHEN ${isInTransit} THEN -1 ${cases.join(' ')} ELSE -1 END AS entry, 1 AS accounts,
+           ${first.credits} - ${first.debits} AS opening,
+           ${last.debits} - ${first.debits} AS debits, ${last.credits} - ${first.credits} AS credits
+      FROM selected a ${first.join} ${last.join}
+     ${query.withPostings ? `WHERE ${last.debits} + ${last.credits} > 0` : ''}`;
+}
+
+function isInTransitSql({ inTransitPrefix }: SumsQuery, values: Parameters): string {
+  return inTransitPrefix ? values.nameBeginsWith(inTransitPrefix) : 'false';
+}
+
+/** SQL for the totals of the account `a` before one end of the range, and for the joins that they need. */
+interface PastTotals {
+  readonly debits: string;
+  readonly credits: string;
+  readonly join: string;
+}
+
+/** By effective time, dated transfers are taken out by their posting time and put back by their effective time. */
+function lookedUpTotals({ offset, effective }: RangeEnd, alias: string): PastTotals {
+  const total = (side: string): string =>
+    `(CASE WHEN a.as_of_offset <= ${offset} THEN a.${side}_posted ELSE coalesce(${alias}.${side}_posted, 0) END` +
+    `${effective === undefined ? '' : ` + coalesce(${alias}_dated.${side}, 0)`})`;
+  const dated = (byEffective: boolean): string =>
+    `ledger.dated_totals_until(a.handle, ${byEffective}, ${effective} - interval '1 microsecond')`;
+  // OFFSET 0 keeps each condition in its subquery, where it is tested before the functions are called.
+  const posted = `LEFT JOIN LATERAL (
+    SELECT * FROM ledger.balance_at_offset(a.handle, ${offset}) WHERE a.as_of_offset > ${offset} OFFSET 0) ${alias} ON true`;
+  const moved = `LEFT JOIN LATERAL (
+    SELECT counted.debits - recorded.debits AS debits, counted.credits - recorded.credits AS credits
+      FROM ${dated(true)} counted, ${dated(false)} recorded
+     WHERE (SELECT true FROM ledger.dated_totals d WHERE d.account = a.handle LIMIT 1) OFFSET 0) ${alias}_dated ON true`;
+  return {
+    debits: total('debits'),
+    credits: total('credits'),
+    join: effective === undefined ? posted : `${posted} ${moved}`,
+  };
+}
+
+function scannedTotals({ offset, effective }: RangeEnd, alias: string): PastTotals {
+  const isLater =
+    effective === undefined
+      ? `t.log_offset > ${offset}`
+      : `(t.effective_time IS NULL AND t.log_offset > ${offset} OR t.effective_time >= (SELECT ${effective}))`;
+  const total = (side: string): string => `(a.${side}_posted - coalesce(${alias}.${side}, 0))`;
+  const join = `LEFT JOIN (SELECT account, sum(debits) AS debits, sum(credits) AS credits
+                             FROM (${postingsSql(isLater)}) p GROUP BY 1) ${alias} ON ${alias}.account = a.handle`;
+  return { debits: total('debits'), credits: total('credits'), join };
+}

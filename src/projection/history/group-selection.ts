@@ -1,0 +1,75 @@
+/** Decides which name groups a query for sums can take as a whole, and in which it has to look at each account. */
+import { SEPARATOR, WILDCARD } from '../../ledger/accounting/name-pattern';
+import { type SumsQuery } from '../../ledger/history';
+import { type NameGroup, NO_GROUP } from '../rows/name-groups';
+
+/** A group whose accounts all belong to the same row of the result. */
+export interface WholeGroup {
+  readonly number: number;
+  readonly node: string;
+  readonly entry: number;
+}
+
+export interface GroupSelection {
+  readonly whole: readonly WholeGroup[];
+  /** The groups whose accounts may belong to different rows, or to none. */
+  readonly mixed: readonly number[];
+  /** Groups with a higher number were created after the selection, so they count as mixed. */
+  readonly lastKnown: number;
+}
+
+/** How many of the names that a group can contain meet a condition. */
+type Share = 'all' | 'some' | 'none';
+
+export function selectGroups(groups: readonly Omit<NameGroup, 'ledger'>[], query: SumsQuery): GroupSelection {
+  const { pattern, prefix, inTransitPrefix, depth } = query;
+  const chart = (query.chart ?? []).map((entry) => entry.split(SEPARATOR));
+  const whole: WholeGroup[] = [];
+  const mixed = [NO_GROUP];
+  for (const { number, pattern: own } of groups) {
+    const segments = own.split(SEPARATOR);
+    const filters = [
+      pattern === undefined ? 'all' : shareMatching(segments, pattern.split(SEPARATOR)),
+      prefix ? shareBeginningWith(segments, prefix) : 'all',
+    ];
+    if (filters.includes('none')) continue;
+    const node = segments.slice(0, depth);
+    const shares = chart.map((entry) => shareMatching(segments, entry));
+    const entry = shares.findIndex((share) => share !== 'none');
+    const mayBeInTransit = inTransitPrefix !== undefined && shareBeginningWith(segments, inTransitPrefix) !== 'none';
+    const isMixed = filters.includes('some') || node.includes(WILDCARD) || shares[entry] === 'some' || mayBeInTransit;
+    if (isMixed) mixed.push(number);
+    else whole.push({ number, node: node.join(SEPARATOR), entry });
+  }
+  return { whole, mixed, lastKnown: Math.max(NO_GROUP, ...groups.map(({ number }) => number)) };
+}
+
+function shareMatching(group: readonly string[], pattern: readonly string[]): Share {
+  if (group.length !== pattern.length) return 'none';
+  return shareOfSegments(group, pattern, (own, wanted) => wanted === WILDCARD || (own !== WILDCARD && own === wanted));
+}
+
+function shareBeginningWith(group: readonly string[], prefix: string): Share {
+  const parts = prefix.split(SEPARATOR);
+  if (group.length < parts.length) return 'none';
+  return shareOfSegments(group, parts, (own, wanted, i) => {
+    if (i < parts.length - 1) return own !== WILDCARD && own === wanted;
+    return wanted === '' || (own !== WILDCARD && own.startsWith(wanted));
+  });
+}
+
+/** @param isCertain whether every name of the group has the wanted segment */
+function shareOfSegments(
+  group: readonly string[],
+  wanted: readonly string[],
+  isCertain: (own: string, wanted: string, index: number) => boolean,
+): Share {
+  let share: Share = 'all';
+  for (const [i, segment] of wanted.entries()) {
+    const own = group[i] as string;
+    if (isCertain(own, segment, i)) continue;
+    if (own !== WILDCARD) return 'none';
+    share = 'some';
+  }
+  return share;
+}

@@ -1,0 +1,72 @@
+/** Sums whole name groups. Only the transfers in the span and the hour at each end of the range are read one by one. */
+import { type SumsQuery } from '../../ledger/history';
+import { postingsSql, SPAN_OFFSETS } from '../schema/name-groups';
+import { type WholeGroup } from './group-selection';
+import { type RangeEnd, type RangeEnds } from './range-ends';
+import { type Parameters } from './sql-parameters';
+
+/** Returns SQL for the columns node, entry, accounts, opening, debits and credits. */
+export function groupSumsSql(
+  groups: readonly WholeGroup[],
+  query: SumsQuery,
+  partition: number,
+  { start, end }: RangeEnds,
+  values: Parameters,
+): string {
+  const numbers = values.integers(groups.map(({ number }) => number));
+  const before = (limit: RangeEnd | undefined): string => totalsBeforeSql(limit, numbers, partition);
+  const counts = countsSql(query, end, numbers);
+  const parts = [
+    `SELECT name_group, ${counts === undefined ? 'first_postings' : '0'} AS accounts, 0 AS opening, debits, credits
+       FROM (${before(end)}) e`,
+    ...(start ? [`SELECT name_group, 0, credits - debits, -debits, -credits FROM (${before(start)}) s`] : []),
+    ...(counts ?? []).map((count) => `SELECT *, 0, 0, 0 FROM (${count} GROUP BY 1) n`),
+  ];
+  return `
+    SELECT g.node COLLATE "C", g.entry, p.accounts, p.opening, p.debits, p.credits
+      FROM (${parts.join(' UNION ALL ')}) p
+      JOIN jsonb_to_recordset(${values.text(JSON.stringify(groups))}::jsonb) AS g (number integer, node text, entry integer)
+        ON g.number = p.name_group`;
+}
+
+/** Returns queries whose counts add up to the accounts of each group, or undefined if the first postings count them. */
+function countsSql(query: SumsQuery, end: RangeEnd | undefined, numbers: string): string[] | undefined {
+  const balances = `FROM ledger.balances WHERE name_group = ANY (${numbers})`;
+  if (query.withPostings) {
+    // A back-dated transfer can precede an account's first posting, so only the account's own row can tell.
+    if (end?.effective === undefined) return undefined;
+    return [`SELECT name_group, count(*) ${balances} AND first_effective < (SELECT ${end.effective})`];
+  }
+  const opened = `SELECT name_group, sum(opened) FROM ledger.group_totals WHERE name_group = ANY (${numbers})`;
+  if (!query.onlyOpen || !end) return [opened];
+  const span = `(${end.offset} + 1) / ${SPAN_OFFSETS}`;
+  return [
+    `${opened} AND span < ${span}`,
+    `SELECT ${groupOf('handle')}, count(*) FROM ledger.accounts
+      WHERE opened_offset BETWEEN ${span} * ${SPAN_OFFSETS} AND ${end.offset}`,
+  ];
+}
+
+/** A subquery, unlike a join, keeps the planner from reading all balances. */
+function groupOf(account: string): string {
+  return `(SELECT b.name_group FROM ledger.balances b WHERE b.account = ${account})`;
+}
+
+/** Returns SQL for the first postings, debits and credits of each group before one end of the range. */
+function totalsBeforeSql(end: RangeEnd | undefined, numbers: string, partition: number): string {
+  const sums = 'sum(first_postings) AS first_postings, sum(debits) AS debits, sum(credits) AS credits';
+  const stored = (condition: string): string =>
+    `SELECT name_group, ${sums} FROM ledger.group_totals WHERE name_group = ANY (${numbers}) AND ${condition} GROUP BY 1`;
+  if (!end) return stored('true');
+  const single = (condition: string): string =>
+    `SELECT ${groupOf('p.account')}, ${sums} FROM (${postingsSql(condition)}) p GROUP BY account`;
+  const span = `(${end.offset} + 1) / ${SPAN_OFFSETS}`;
+  const isInSpan = `t.partition = ${partition} AND t.log_offset BETWEEN ${span} * ${SPAN_OFFSETS} AND ${end.offset}`;
+  if (end.effective === undefined) return `${stored(`span < ${span}`)} UNION ALL ${single(isInSpan)}`;
+  const hour = `(SELECT date_trunc('hour', ${end.effective}, 'UTC'))`;
+  return [
+    stored(`CASE WHEN is_dated THEN hour < ${hour} ELSE span < ${span} END`),
+    single(`${isInSpan} AND t.effective_time IS NULL`),
+    single(`t.effective_time >= ${hour} AND t.effective_time < (SELECT ${end.effective})`),
+  ].join(' UNION ALL ');
+}

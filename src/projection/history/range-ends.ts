@@ -1,0 +1,28 @@
+/** The two ends of the range of a query for sums, as SQL expressions. */
+import { type SumsQuery } from '../../ledger/history';
+import { offsetBefore } from './sql-fragments';
+import { type Parameters } from './sql-parameters';
+
+export interface RangeEnd {
+  /** The last offset before this end. By effective time, it only applies to transfers without an explicit one. */
+  readonly offset: string;
+  /** The exclusive limit for explicit effective times; undefined for a query by posting time. */
+  readonly effective: string | undefined;
+}
+
+/** An end is undefined if the range is open on that side. */
+export interface RangeEnds {
+  readonly start: RangeEnd | undefined;
+  readonly end: RangeEnd | undefined;
+}
+
+export function rangeEnds({ from, to, lastOffset, by }: SumsQuery, partition: number, values: Parameters): RangeEnds {
+  const at = (micros: number | undefined): RangeEnd | undefined => {
+    if (micros === undefined) return undefined;
+    const moment = values.time(micros);
+    const offset = `(SELECT ${offsetBefore(moment, String(partition))})`;
+    return { offset, effective: by === 'effective' ? moment : undefined };
+  };
+  const end = lastOffset === undefined ? at(to) : { offset: values.integer(lastOffset), effective: undefined };
+  return { start: at(from), end };
+}

@@ -1,0 +1,72 @@
+/**
+ * Puts accounts with similar names into groups, such as `sellers:*:payable`. A segment becomes `*` once the names before
+ * it have many different continuations. The choice only affects how fast reports are: any group is correct as long as
+ * the name matches its pattern.
+ */
+import { SEPARATOR, WILDCARD } from '../../ledger/accounting/name-pattern';
+import { type Queries } from '../database';
+
+/** The group of accounts that fit no other. Reports read such accounts one by one. */
+export const NO_GROUP = 0;
+export const MAX_NAME_GROUPS = 10_000;
+const MAX_SEGMENTS = 12;
+/** The number of different segments that are kept after the same beginning. A segment with a digit is usually an id. */
+const MAX_BRANCHES = { words: 64, ids: 8 };
+
+export interface NameGroup {
+  readonly number: number;
+  readonly ledger: string;
+  readonly pattern: string;
+}
+
+class Branch {
+  readonly children = new Map<string, Branch>();
+  group = NO_GROUP;
+
+  child(segment: string): Branch {
+    const child = this.children.get(segment) ?? new Branch();
+    this.children.set(segment, child);
+    return child;
+  }
+}
+
+export class NameGroups {
+  /** The first level has the ledgers' codes, and each further level has one segment of the patterns. */
+  private readonly root = new Branch();
+  private count = 0;
+
+  /** Groups must be added in the order of their numbers. */
+  add({ number, ledger, pattern }: NameGroup): void {
+    pattern.split(SEPARATOR).reduce((branch, segment) => branch.child(segment), this.root.child(ledger)).group = number;
+    this.count = number;
+  }
+
+  /** @param onNewGroup called if the account is the first of its group */
+  groupOf(ledger: string, name: string, onNewGroup: (group: NameGroup) => void): number {
+    const segments = name.split(SEPARATOR);
+    // A wildcard does not match an empty segment.
+    if (segments.length > MAX_SEGMENTS || segments.includes('')) return NO_GROUP;
+    const isFull = this.count >= MAX_NAME_GROUPS;
+    let branch = this.root.children.get(ledger);
+    const kept = segments.map((segment, i) => {
+      const limit = i > 0 && /\d/.test(segment) ? MAX_BRANCHES.ids : MAX_BRANCHES.words;
+      const isKept = branch?.children.has(segment) === true || (!isFull && (branch?.children.size ?? 0) < limit);
+      branch = branch?.children.get(isKept ? segment : WILDCARD);
+      return isKept ? segment : WILDCARD;
+    });
+    const existing = branch?.group ?? NO_GROUP;
+    if (existing !== NO_GROUP || isFull) return existing;
+    const group = { number: this.count + 1, ledger, pattern: kept.join(SEPARATOR) };
+    this.add(group);
+    onNewGroup(group);
+    return group.number;
+  }
+
+  /** Adds the groups that the database has. */
+  async load(queries: Queries): Promise<void> {
+    const { rows } = await queries.query('SELECT number, ledger, pattern FROM ledger.name_groups ORDER BY number');
+    for (const { number, ledger, pattern } of rows) {
+      this.add({ number: Number(number), ledger: ledger ?? '', pattern: pattern ?? '' });
+    }
+  }
+}

@@ -1,0 +1,71 @@
+/** Schema migration 14: sums for groups of accounts, so that a report reads neither every account nor every transfer. */
+
+/** The number of offsets that a row of `ledger.group_totals` covers. A report reads at most this many transfers for each end. */
+export const SPAN_OFFSETS = 16_384;
+
+export const NAME_GROUPS = `
+CREATE TABLE ledger.name_groups (
+  number integer PRIMARY KEY,
+  ledger text COLLATE "C" NOT NULL,
+  pattern text COLLATE "C" NOT NULL
+);
+COMMENT ON TABLE ledger.name_groups IS 'Groups of accounts with similar names, such as sellers:*:payable. Each name matches the pattern of its group.';
+
+CREATE TABLE ledger.group_totals (
+  span bigint NOT NULL,
+  hour timestamptz NOT NULL,
+  name_group integer NOT NULL,
+  is_dated boolean NOT NULL,
+  opened integer NOT NULL,
+  first_postings integer NOT NULL,
+  debits numeric NOT NULL,
+  credits numeric NOT NULL,
+  PRIMARY KEY (span, hour, name_group, is_dated)
+) WITH (fillfactor = 80);
+COMMENT ON TABLE ledger.group_totals IS 'What was posted to each group of accounts.';
+COMMENT ON COLUMN ledger.group_totals.span IS 'The offset of the records, divided by ${SPAN_OFFSETS}.';
+COMMENT ON COLUMN ledger.group_totals.hour IS 'The hour (UTC) of the explicit effective time if is_dated is true, and otherwise of the posting time.';
+COMMENT ON COLUMN ledger.group_totals.opened IS 'The number of accounts that were opened.';
+COMMENT ON COLUMN ledger.group_totals.first_postings IS 'The number of accounts that got their first posting.';
+
+ALTER TABLE ledger.balances ADD COLUMN name_group integer, ADD COLUMN first_effective timestamptz;
+COMMENT ON COLUMN ledger.balances.name_group IS 'See ledger.name_groups; 0 if the account is in no group.';
+COMMENT ON COLUMN ledger.balances.first_effective IS 'The earliest effective time of a posting. Null if there is none.';
+CREATE INDEX balances_name_group ON ledger.balances (name_group);
+
+ALTER TABLE ledger.checkpoint ADD COLUMN grouped_cluster text, ADD COLUMN grouped_offset bigint NOT NULL DEFAULT -1;
+COMMENT ON COLUMN ledger.checkpoint.grouped_offset IS 'The last record in group_totals. It lags while an older release writes the rows.';
+
+CREATE INDEX accounts_opened ON ledger.accounts (opened_offset);
+CREATE INDEX label_changes_key ON ledger.label_changes (kind, key, log_offset);
+CREATE INDEX holds_open ON ledger.holds (log_offset) WHERE status = 'pending';
+`;
+
+/** A condition on the checkpoint `c`: whether the groups reflect exactly the rows. */
+export const GROUPS_ARE_CURRENT = `coalesce(c.grouped_cluster = c.cluster_id AND c.grouped_offset = c.log_offset, false)`;
+
+/**
+ * Returns SQL for the two postings of each transfer `t` that moved money and meets a condition. An account's running
+ * totals equal the amount only after its first posting.
+ */
+export function postingsSql(condition: string): string {
+  return `SELECT t.log_offset, t.time, t.effective_time, side.* FROM ledger.transfers t
+    CROSS JOIN LATERAL (VALUES (t.debit_account, t.amount_moved, 0, (t.payer_debits + t.payer_credits = t.amount_moved)::integer),
+                               (t.credit_account, 0, t.amount_moved, (t.payee_debits + t.payee_credits = t.amount_moved)::integer))
+          side (account, debits, credits, first_postings)
+    WHERE t.result = 'ok' AND t.amount_moved > 0 AND ${condition}`;
+}
+
+/** Returns SQL for what the records from `first` to `last` contribute to `ledger.group_totals`, in the order of its columns. */
+export function groupTotalsSql(partition: number, first: number, last: number): string {
+  return `
+    SELECT log_offset / ${SPAN_OFFSETS} AS span, date_trunc('hour', coalesce(effective_time, time), 'UTC') AS hour, b.name_group,
+           effective_time IS NOT NULL AS is_dated, sum(opened) AS opened, sum(first_postings) AS first_postings,
+           sum(debits) AS debits, sum(credits) AS credits
+      FROM (SELECT p.*, 0 AS opened FROM (${postingsSql(`t.partition = ${partition} AND t.log_offset BETWEEN ${first} AND ${last}`)}) p
+            UNION ALL
+            SELECT opened_offset, opened_at, NULL, handle, 0, 0, 0, 1 FROM ledger.accounts
+             WHERE opened_offset BETWEEN ${first} AND ${last}) e
+      JOIN ledger.balances b ON b.account = e.account
+     GROUP BY 1, 2, 3, 4`;
+}
