@@ -101,6 +101,15 @@ export function encodeValues(type: number, values: readonly Buffer[]): Buffer {
   return chunk;
 }
 
+/** Like `encodeValues`, for `count` records that are preceded by their lengths already. */
+export function encodeRecords(type: number, parts: readonly Buffer[], count: number): Buffer {
+  const bodyLength = parts.reduce((sum, part) => sum + part.length, 0);
+  const chunk = allocateChunk(type, count, bodyLength, 0);
+  let at = CHUNK_HEADER_BYTES;
+  for (const part of parts) at += copyInto(chunk, at, part);
+  return chunk;
+}
+
 /** Encodes a chunk of at least one packed row of the ledger. */
 export function encodeRows(rows: Buffer): Buffer {
   if (rows.length === 0 || rows.length % LEDGER_ROW_BYTES !== 0) {

@@ -11,7 +11,14 @@ import { type Command } from '../ledger/commands/commands';
 import { type LedgerReader } from '../ledger/reader';
 import { AccountsPort } from './reads/accounts-port';
 import { type CrossTransferClock, systemCrossTransferClock } from './cross/cross-transfer-clock';
-import { type CommandResults, type Ledger, type Outcome, type PackedResult, type WriteOptions } from './ledger';
+import {
+  type CommandResults,
+  type Ledger,
+  type Outcome,
+  type PackedResult,
+  type RecordResults,
+  type WriteOptions,
+} from './ledger';
 import { checkRemoteDryRun } from './reads/remote-dry-run';
 import { dryRunCommands, type DryRunPartition } from './ledger-dry-run';
 import { LedgerWrite } from './ledger-write';
@@ -95,6 +102,10 @@ export class PartitionedLedger implements Ledger {
 
   submit(commands: readonly Command[], options: WriteOptions): Promise<CommandResults> {
     return new LedgerWrite(this.partitions, this.claims, options).submit(commands);
+  }
+
+  submitRecords(records: readonly Buffer[], count: number, options: WriteOptions): Promise<RecordResults> {
+    return new LedgerWrite(this.partitions, this.claims, options).submitRecords(records, count);
   }
 
   submitRows(rows: Buffer, options: WriteOptions): Promise<PackedResult> {

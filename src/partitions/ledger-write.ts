@@ -6,13 +6,13 @@ import { type Command } from '../ledger/commands/commands';
 import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../ledger/commands/outcome-row';
 import { PACKED_ROW_BYTES } from '../ledger/commands/packed-rows';
 import { ResultCode, resultCodeByName, resultInfo } from '../ledger/commands/result-codes';
-import { encodeRows, encodeValues, RecordType } from '../log/chunk';
+import { encodeRecords, encodeRows, encodeValues, RecordType } from '../log/chunk';
 import { directRoutes, idKey, nextRound, type RoutedUnit, type Unit, unitsOf } from './call-rounds';
 import { pause } from './cross/cross-transfer-clock';
 import { findReplayedTransactions, refusalsOf } from './cross/transaction-replays';
 import { type IdClaims, type WantedId } from './id-claims';
 import { homeOfId } from './id-placement';
-import { type CommandResults, type Outcome, type PackedResult, type WriteOptions } from './ledger';
+import { type CommandResults, type Outcome, type PackedResult, type RecordResults, type WriteOptions } from './ledger';
 import { isRoute, LedgerRoutes, type Route, type Routed } from './ledger-routes';
 import { copyLedgers, isCopiedToPartitions, missingSetup } from './ledger-setup';
 import { placeOutcomes, rowId, rowsOf, splitRows, transferAt, writeOutcome } from './packed-rows';
@@ -57,6 +57,16 @@ export class LedgerWrite {
       this.partitions.count === 1 ? this.writeUnrouted(commands) : this.writeInRounds(commands, false),
     );
     return { outcomes, offset: this.last.offset, ...this.summary() };
+  }
+
+  async submitRecords(records: readonly Buffer[], count: number): Promise<RecordResults> {
+    if (this.partitions.count > 1) throw new Error('Encoded records cannot be routed to partitions.');
+    const chunk = encodeRecords(RecordType.Ledger, records, count);
+    this.options.checkSize?.(chunk.length);
+    const committed = await this.commit(0, chunk, count);
+    const outcomes: OutcomeRow[] = [];
+    for (let i = 0; i < count; i++) outcomes.push(decodeOutcomeRow(committed.outcomes, i * OUTCOME_ROW_BYTES));
+    return { outcomes, ...this.summary() };
   }
 
   async submitRows(rows: Buffer): Promise<PackedResult> {

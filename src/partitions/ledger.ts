@@ -45,6 +45,11 @@ export interface CommandResults {
   readonly time: number;
 }
 
+/** Result of submitting encoded records. */
+export interface RecordResults extends Pick<CommandResults, 'token' | 'baseOffset' | 'time'> {
+  readonly outcomes: readonly OutcomeRow[];
+}
+
 /** Result of submitting packed rows. */
 export interface PackedResult extends Pick<CommandResults, 'token' | 'baseOffset' | 'time'> {
   /** One outcome row per submitted row, in the same order. */
@@ -93,6 +98,11 @@ export interface Ledger extends ReadPort, Pick<GroupPort, 'reader' | 'barrier' |
 
   /** Commits each command in its partition. Commands whose payers are in the same partition are applied in order. */
   submit(commands: readonly Command[], options: WriteOptions): Promise<CommandResults>;
+  /**
+   * Like `submit`, for commands that are already encoded. Only a ledger with one partition accepts them.
+   * @param records parts of a chunk's body, with `count` records in all
+   */
+  submitRecords(records: readonly Buffer[], count: number, options: WriteOptions): Promise<RecordResults>;
   /** Like `submit`, for packed rows whose format has already been validated. */
   submitRows(rows: Buffer, options: WriteOptions): Promise<PackedResult>;
 

@@ -75,8 +75,16 @@ test('concurrent transactions and sends share a chunk, and each is applied or re
     { result: 'exists_with_different_transfers' },
     { result: 'ok' },
   ]);
-  expect(server.writes - writes).toBe(1);
+  expect(server.writes - writes).toBeLessThan(outcomes.length);
   expect(cluster.shared.posted('B')).toBe('18.00');
+});
+
+test('transactions keep their order, whether or not they have only plain transfers', async () => {
+  const labelled = { ...pay, labels: { order: '7' } };
+  const kinds = [pay, pay, labelled, pay, labelled, labelled, pay];
+  const before = lastOffset();
+  const outcomes = await Promise.all(kinds.map((transfer) => client.transaction({ transfers: [transfer, transfer] })));
+  expect(outcomes.map(({ offset }) => offset - before)).toEqual([2, 4, 6, 8, 10, 12, 14]);
 });
 
 test('a call that waits neither delays the others nor shares its timeout with them', async () => {

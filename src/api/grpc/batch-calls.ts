@@ -2,7 +2,7 @@
  * `ledger.v1.Ledger.BatchCalls`: many unary calls on one stream, without the cost of an HTTP/2 stream for each. A call
  * runs the handler of its method with its own permissions, quotas, deadline and result. Results are sent as soon as they
  * are ready, so a slow call does not delay the others. Similar calls that follow each other may form a group; see
- * calls/call-group.ts.
+ * groups/call-group.ts.
  */
 import { type ServerDuplexStream } from '@grpc/grpc-js';
 import {
@@ -13,13 +13,14 @@ import {
 } from '../../proto/ledger-v1';
 import { serverDefinition } from '../../proto/load';
 import { Malformed } from '../../proto/malformed';
+import { type Access } from '../../security/access';
 import { type CallContext } from '../../service/call-context';
 import { canShareDeadline } from '../../service/deadline';
 import { traced } from '../../service/call-trace';
 import { ApiError } from '../../service/errors';
 import { type Lease, SMALL_MESSAGE_BYTES } from '../../service/limits/lease';
 import { truncateEcho } from '../../service/text/echoed-text';
-import { FailedCall, type GroupHandler } from './calls/call-group';
+import { FailedCall, type GroupHandler, MAX_GROUP_CALLS, MAX_GROUPED_REQUEST_BYTES } from './groups/call-group';
 import { DuplexSession } from './calls/duplex-session';
 import { heapBytesOf } from './calls/request-reader';
 import { type ServedMethod, servedMethod } from './calls/served-method';
@@ -35,9 +36,6 @@ const BATCHED_METHODS = {
 const MAX_RESPONSE_BYTES = 256 * 1024;
 /** Estimated heap size of a result, beyond the bytes of its response. */
 const RESULT_BYTES = 256;
-/** Limits of a group, which keep its records within one chunk and its work within a short turn of the event loop. */
-const MAX_GROUP_CALLS = 256;
-const MAX_GROUPED_REQUEST_BYTES = 1024;
 const EMPTY = Buffer.alloc(0);
 
 type Call = ServerDuplexStream<BatchCallsRequest, BatchCallsResponseOut>;
@@ -55,6 +53,8 @@ interface OpenCall {
   readonly method: BatchedMethod;
   /** Cleared once the handler has it, so that the handler decides how long it stays in memory. */
   request: unknown;
+  /** Whether the method's group handler has decoded the request. */
+  readonly isForGroup: boolean;
   readonly lease: Lease | undefined;
 }
 
@@ -96,7 +96,7 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
     calls.forEach((call, i) => {
       if (call.method !== '') path = call.method;
       // The message has been counted against the request rate, which covers its first call.
-      const opened = this.open(call, path, i === 0);
+      const opened = this.open(call, path, shared.access, i === 0);
       if (opened === undefined) return;
       if (group.length > 0 && !this.canJoin(group, opened)) {
         void this.runCalls(group, shared);
@@ -132,15 +132,16 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
   }
 
   /** Returns undefined if the call has failed already. */
-  private open(call: BatchedCall, path: string, isCounted: boolean): OpenCall | undefined {
+  private open(call: BatchedCall, path: string, access: Access, isCounted: boolean): OpenCall | undefined {
     const method = this.methods.get(path);
     let lease: Lease | undefined;
     try {
       if (!method) throw notBatched(path);
       lease = this.lease?.openCall(isCounted);
-      const request = method.decode(call.request);
+      const special = mayBeGrouped(call) ? this.groupHandlerOf(method)?.decode?.(call.request, access) : undefined;
+      const request = special ?? method.decode(call.request);
       lease?.claim(call.request.length + heapBytesOf(request));
-      return { call, method, request, lease };
+      return { call, method, request, isForGroup: special !== undefined, lease };
     } catch (error) {
       lease?.close();
       this.addFailure(call, error, method?.shortName ?? 'BatchCalls');
@@ -154,8 +155,8 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
     const handler = this.groupHandlerOf(first.method);
     return (
       handler !== undefined &&
-      mayBeGrouped(first) &&
-      mayBeGrouped(next) &&
+      isGroupable(first) &&
+      isGroupable(next) &&
       canShareDeadline(first.call.timeout_ms, next.call.timeout_ms) &&
       handler.canJoin(first.request, next.request)
     );
@@ -172,8 +173,8 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
     this.running++;
     try {
       const context = this.contextOf(first.call, first.method, shared);
-      responses =
-        calls.length === 1 ? [await this.handleAlone(first, context)] : await this.handleGroup(calls, context);
+      const isAlone = calls.length === 1 && !first.isForGroup;
+      responses = isAlone ? [await this.handleAlone(first, context)] : await this.handleGroup(calls, context);
       if (responses.some((response) => !(response instanceof FailedCall))) await context.access.checkBeforeResponse();
     } catch (error) {
       responses = calls.map(() => new FailedCall(error));
@@ -239,8 +240,12 @@ function takeRequest(opened: OpenCall): unknown {
   return request;
 }
 
-function mayBeGrouped({ call, request }: OpenCall): boolean {
-  return call.traceparent === '' && call.request.length <= MAX_GROUPED_REQUEST_BYTES && !(request instanceof Malformed);
+function mayBeGrouped({ traceparent, request }: BatchedCall): boolean {
+  return traceparent === '' && request.length <= MAX_GROUPED_REQUEST_BYTES;
+}
+
+function isGroupable({ call, request }: OpenCall): boolean {
+  return mayBeGrouped(call) && !(request instanceof Malformed);
 }
 
 function sizeOf({ response, status }: BatchedResult): number {

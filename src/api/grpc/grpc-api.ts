@@ -24,7 +24,7 @@ import { Partitions } from '../../service/streams/partitions';
 import { quotaOwner, RefusalQuota } from '../../service/ledger/refusal-quota';
 import { TransferCoalescer } from '../../service/ledger/transfer-coalescer';
 import { TransferWrites } from '../../service/ledger/transfer-writes';
-import { type GroupHandler } from './calls/call-group';
+import { type GroupHandler } from './groups/call-group';
 import { InFlightCalls } from './calls/in-flight-calls';
 import { ResponsePacer } from './calls/response-pacer';
 import { undecodedRequestError } from './calls/undecoded-request';
@@ -64,7 +64,7 @@ export class GrpcApi {
   /** The handlers of the unary methods, by name, for calls that arrive through BatchCalls. */
   private readonly handlers = new Map<string, UnaryHandler<never, unknown>>();
   /** The handlers that answer several of these calls at once, by name. Few methods have one. */
-  readonly groupHandlers = new Map<string, GroupHandler<never, unknown>>();
+  readonly groupHandlers = new Map<string, GroupHandler<unknown, unknown>>();
 
   constructor(
     readonly node: Backend,

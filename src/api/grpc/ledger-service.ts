@@ -41,7 +41,8 @@ import { portOfAccount, readAt } from '../../service/ledger/reads';
 import { sagasOf } from '../../service/ledger/sagas';
 import { checkCount, submitItems } from '../../service/ledger/submit-items';
 import { type TransferBatch, transferBatch } from '../../service/ledger/transfer-batch';
-import { balanceGroup } from './balance-group';
+import { balanceGroup } from './groups/balance-group';
+import { TransferGroup } from './groups/transfer-group';
 import { batchCalls } from './batch-calls';
 import { type GrpcApi } from './grpc-api';
 import { dryRunOut } from './dry-run-codec';
@@ -65,6 +66,7 @@ import { labelFilterOf } from '../../service/ledger/label-items';
 import { flowCalls } from './flow-calls';
 
 export function ledgerService(api: GrpcApi): UntypedServiceImplementation {
+  api.groupHandlers.set('CreateTransfers', new TransferGroup(api));
   api.groupHandlers.set('GetBalance', balanceGroup(api.node.ledger));
   return {
     CreateLedgers: api.unary('CreateLedgers', (r: CreateLedgersRequest, context) => createLedgers(api, r, context)),

@@ -19,6 +19,7 @@ import { ConnectionCallers } from './calls/connection-callers';
 import { GrpcApi } from './grpc-api';
 import { withDryRunsAsBytes } from './dry-run-codec';
 import { Health } from './health';
+import { withPlainBatches } from './submit-batches';
 import { ledgerService } from './ledger-service';
 import { logService } from './log-service';
 import { addReflection } from './reflection';
@@ -70,7 +71,7 @@ export function createGrpcServer(node: Backend, options: GrpcServerOptions): Grp
   const { server } = services;
   const health = new Health(api);
   services.add(serverDefinition('log.v1.Log'), logService(api));
-  services.add(withDryRunsAsBytes(serverDefinition('ledger.v1.Ledger')), ledgerService(api));
+  services.add(withPlainBatches(withDryRunsAsBytes(serverDefinition('ledger.v1.Ledger'))), ledgerService(api));
   services.add(serverDefinition('ledger.v1.Accounting'), accountingService(api));
   services.add(serverDefinition('cluster.v1.Cluster'), clusterService(api));
   health.addTo(services);

@@ -2,7 +2,7 @@
  * `ledger.v1.Ledger.SubmitBatches`, the bulk path: several batches in flight, answered in order. Packed rows go into the log as
  * the bytes that were received. A failed batch gets an error response, and the stream goes on.
  */
-import { type ServerDuplexStream } from '@grpc/grpc-js';
+import { type ServerDuplexStream, type ServiceDefinition } from '@grpc/grpc-js';
 import { PLAIN_OK_WORD, OUTCOME_ROW_BYTES, OUTCOME_ROW_WORDS, OutcomeFlag } from '../../ledger/commands/outcome-row';
 import { PACKED_ROW_BYTES, findRowWithoutTimestamp, validateRows } from '../../ledger/commands/packed-rows';
 import { wordsOf } from '../../ledger/commands/words';
@@ -13,11 +13,13 @@ import {
   type SubmitBatchRequest,
   type SubmitBatchResponse,
 } from '../../proto/ledger-v1';
+import { clientDefinition } from '../../proto/load';
 import { type Int64 } from '../../proto/log-v1';
 import { type Oversized } from '../../proto/oversized';
 import { type CallContext } from '../../service/call-context';
 import { type CallTrace, type CallTracer, traced } from '../../service/call-trace';
 import { type ApiError, errorForResult, invalid, refusalInfo } from '../../service/errors';
+import { PlainTransferReader, PlainTransfers } from '../../service/ledger/plain-transfers';
 import { checkBytes } from '../../service/ledger/submit-items';
 import { transferBatch } from '../../service/ledger/transfer-batch';
 import { type GrpcApi } from './grpc-api';
@@ -29,17 +31,58 @@ import { undecodedRequestError } from './calls/undecoded-request';
 const FLAGS_AT = 60;
 
 type Response = SubmitBatchResponse<Int64>;
-type Call = ServerDuplexStream<SubmitBatchRequest, Response>;
+type Request = SubmitBatchRequest | PlainTransfers;
+type Call = ServerDuplexStream<Request, Response>;
+
+const decodeBatch = clientDefinition('ledger.v1.Ledger').SubmitBatches.requestDeserialize;
+
+/** Returns a copy of the ledger's service definition that decodes a batch of plain transfers as PlainTransfers. */
+export function withPlainBatches(definition: ServiceDefinition): ServiceDefinition {
+  const { SubmitBatches } = definition;
+  if (!SubmitBatches) throw new Error('The .proto files define no SubmitBatches.');
+  const reader = new PlainTransferReader({ transfers: 3, sequence: 1 });
+  const requestDeserialize = (bytes: Buffer): unknown => {
+    const plain = reader.read(bytes);
+    return plain?.transaction === '' ? plain : SubmitBatches.requestDeserialize(bytes);
+  };
+  return { ...definition, SubmitBatches: { ...SubmitBatches, requestDeserialize } };
+}
 
 export function submitBatches(api: GrpcApi): (call: Call) => void {
   return (call) => new BatchSession(api, call, 'SubmitBatches').serve();
 }
 
-class BatchSession extends DuplexSession<SubmitBatchRequest, Response> {
+class BatchSession extends DuplexSession<Request, Response> {
   /** Responses to the batches in flight, in request order. These promises never reject. */
   private readonly responses: Promise<Response>[] = [];
 
-  protected enqueue(request: SubmitBatchRequest): void {
+  protected enqueue(request: Request): void {
+    if (request instanceof PlainTransfers) this.enqueuePlain(request);
+    else this.enqueueDecoded(request);
+  }
+
+  private enqueuePlain(plain: PlainTransfers): void {
+    const { api, call } = this;
+    const { count, request, sequence } = plain;
+    const isSuitable =
+      count <= api.limits.batchItems && api.batches.mayTransferAll(api.accessOf(call)) && api.batches.isValid(plain);
+    if (!isSuitable) {
+      this.enqueueDecoded(decodeBatch(request) as SubmitBatchRequest);
+      return;
+    }
+    const submitted = api.batches.submitPlain([plain], api.contextOf(call, api.stepBudget(call)));
+    this.responses.push(
+      submitted.then(
+        ({ outcomes, token, baseOffset, time }) => {
+          const results = outcomes.map(transferResult);
+          return { ...EMPTY, sequence, count, base_offset: baseOffset, timestamp: time, results, token };
+        },
+        (error: unknown) => ({ ...EMPTY, sequence, count, error: batchError(api.apiError(error, 'SubmitBatches')) }),
+      ),
+    );
+  }
+
+  private enqueueDecoded(request: SubmitBatchRequest): void {
     const trace = this.api.tracer && this.traceOf(this.api.tracer, request);
     const context = this.api.contextOf(this.call, this.api.stepBudget(this.call), trace);
     const submitted = trace
@@ -149,14 +192,12 @@ const EMPTY: Response = {
 };
 
 function errorResponse(request: SubmitBatchRequest, failure: ApiError): Response {
-  const error = {
-    code: failure.grpcStatus,
-    reason: failure.reason,
-    message: failure.message,
-    retry_after_ms: failure.retryAfterMs ?? 0,
-  };
   const count = request.transfers.length + Math.floor(request.rows.length / PACKED_ROW_BYTES);
-  return { ...EMPTY, sequence: request.sequence, count, error };
+  return { ...EMPTY, sequence: request.sequence, count, error: batchError(failure) };
+}
+
+function batchError({ grpcStatus, reason, message, retryAfterMs = 0 }: ApiError): Response['error'] {
+  return { code: grpcStatus, reason, message, retry_after_ms: retryAfterMs };
 }
 
 function tooManyItemsMessage(count: number, limit: number): string {

@@ -49,6 +49,15 @@ export class DecimalBytes {
     return this.fractionEnd - this.fractionStart;
   }
 
+  /** The range of the text without insignificant zeros, which is what `normaliseAmount` returns. */
+  get normalisedStart(): number {
+    return Math.min(this.wholeStart, this.wholeEnd - 1);
+  }
+
+  get normalisedEnd(): number {
+    return this.fractionDigits > 0 ? this.fractionEnd : this.wholeEnd;
+  }
+
   /** Runs the checks of an amount that do not depend on the ledger's scale. */
   checkAtAnyScale(): ResultCode {
     const wholeDigits = this.wholeEnd - this.wholeStart;

@@ -61,6 +61,18 @@ function parseHyphenatedUuid(text: string): Buffer | undefined {
   return bytes;
 }
 
+/** Parses the usual form of a UUID from ASCII bytes into `target`. Returns false for anything else, or a reserved UUID. */
+export function readUuidBytes(source: Uint8Array, start: number, length: number, target: Uint8Array): boolean {
+  if (length !== 36) return false;
+  for (let i = 0, at = start; i < 16; i++, at += 2) {
+    if (isAfterHyphen(i) && source[at++] !== HYPHEN) return false;
+    const byte = ((HEX_VALUES[source[at] as number] ?? -1) << 4) | (HEX_VALUES[source[at + 1] as number] ?? -1);
+    if (byte < 0) return false;
+    target[i] = byte;
+  }
+  return !isReservedUuid(target);
+}
+
 /** The value of a character that is known to be one of 0-9, a-f and A-F. */
 function hexDigit(code: number): number {
   return code <= 0x39 ? code - 0x30 : (code | 0x20) - 0x57;

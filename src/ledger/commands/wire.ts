@@ -154,10 +154,18 @@ export class WireWriter {
 
   /** Writes a message in place. `write` adds its fields to this writer. */
   nested<T>(field: number, write: (out: WireWriter, value: T) => void, value: T): void {
-    this.tag(field, WireType.BYTES);
-    const start = this.used;
-    this.varint(0);
+    const start = this.beginNested(field);
     write(this, value);
+    this.endNested(start);
+  }
+
+  /** Starts a message field. Pass the returned value to `endNested`, which fills in the length. */
+  beginNested(field: number): number {
+    this.beginBytes(field, 0);
+    return this.used - 1;
+  }
+
+  endNested(start: number): void {
     const length = this.used - start - 1;
     if (length < ONE_BYTE_LENGTHS) {
       this.buffer[start] = length;

@@ -3,7 +3,7 @@
  * happen once for all of them. Each call has been authorized by itself, and the calls of one subject keep their order.
  */
 import { type Command } from '../../ledger/commands/commands';
-import { type CommandResults, type Ledger, type WriteOptions } from '../../partitions/ledger';
+import { type CommandResults, type Ledger, type RecordResults, type WriteOptions } from '../../partitions/ledger';
 import { canShareDeadline } from '../deadline';
 import { ApiError } from '../errors';
 
@@ -29,7 +29,7 @@ export class TransferCoalescer {
 
   /** @param defer runs a task at the end of the event loop iteration */
   constructor(
-    private readonly ledger: Pick<Ledger, 'submit' | 'partitionCount'>,
+    private readonly ledger: Pick<Ledger, 'submit' | 'submitRecords' | 'partitionCount'>,
     private readonly defer: (task: () => void) => void = setImmediate,
   ) {}
 
@@ -42,6 +42,13 @@ export class TransferCoalescer {
     const chunk = this.chunks.get(options.subject) ?? this.open(options);
     for (const command of commands) chunk.commands.push(command);
     return new Promise((resolve, reject) => chunk.calls.push({ commands, options, resolve, reject }));
+  }
+
+  /** Submits the records as a chunk of their own, after the calls that are waiting. */
+  submitRecords(records: readonly Buffer[], count: number, options: WriteOptions): Promise<RecordResults> {
+    const open = this.chunks.get(options.subject);
+    if (open) this.flush(open);
+    return this.ledger.submitRecords(records, count, options);
   }
 
   private open(options: WriteOptions): OpenChunk {

@@ -7,18 +7,25 @@ import { withTimeout } from '../deadline';
 import { concealOutcomes, concealRows } from './foreign-results';
 import { type ItemError } from './item-error';
 import { type Limits } from '../../group/limits';
-import { authorizeRows } from '../../security/permissions/write-authorization';
+import { type Access } from '../../security/access';
+import { RefusedError } from '../../security/refused';
+import { type PlainTransfers } from './plain-transfers';
+import { authorizeRows, authorizeWrites } from '../../security/permissions/write-authorization';
 import { countIdConsumingRefusals, type RefusalQuota } from './refusal-quota';
-import { knownState, type SubmittedItems, submitItems, writeOptions } from './submit-items';
-import { type PackedResult, type Ledger } from '../../partitions/ledger';
+import { checkBytes, knownState, type SubmittedItems, submitItems, writeOptions } from './submit-items';
+import { type PackedResult, type RecordResults, type Ledger } from '../../partitions/ledger';
 
 /** Submits transfers for every API, within the caller's refusal quota. */
 export class TransferWrites {
+  /** The smallest scale among the ledgers that have been seen so far. Ledgers never change. */
+  private minScale = Infinity;
+  private ledgersSeen = 0;
+
   constructor(
     private readonly ledger: Ledger,
     private readonly limits: Limits,
     private readonly quota: RefusalQuota,
-    private readonly writer: Pick<Ledger, 'submit'> = ledger,
+    private readonly writer: Pick<Ledger, 'submit' | 'submitRecords'> = ledger,
   ) {}
 
   async submit(items: readonly (Command | ItemError)[], field: string, context: CallContext): Promise<SubmittedItems> {
@@ -28,6 +35,41 @@ export class TransferWrites {
     this.quota.charge(context.quotaOwner, countIdConsumingRefusals(submitted.outcomes));
     const concealing = concealOutcomes(this.ledger, items, submitted.outcomes, submitted.position.token, context);
     return concealing ? { ...submitted, outcomes: await concealing } : submitted;
+  }
+
+  /** Whether the caller may use `submitPlain`, which neither routes transfers nor looks at their accounts. */
+  mayTransferAll(access: Access): boolean {
+    return this.ledger.partitionCount === 1 && access.grants.allowsAll('transfer');
+  }
+
+  /** Whether the transfers pass the checks that depend on the ledger's settings, whichever ledger they are in. */
+  isValid({ places }: PlainTransfers): boolean {
+    const { reader } = this.ledger;
+    for (let next; (next = reader.ledgerByNumber(this.ledgersSeen + 1)); this.ledgersSeen++) {
+      this.minScale = Math.min(this.minScale, next.scale);
+    }
+    return places <= this.minScale && reader.dedupAgeMs() === 0;
+  }
+
+  /** Submits the transfers of several requests as one chunk. `mayTransferAll` and `isValid` must have returned true. */
+  async submitPlain(requests: readonly PlainTransfers[], context: CallContext): Promise<RecordResults> {
+    const { access, budget } = context;
+    // Other transfers wait for a lookup and for their authorization. These do the same, so that they overtake none.
+    await this.ledger.lookUp(budget.workMs, () => undefined);
+    this.quota.admit(context.quotaOwner);
+    const confirming = access.confirm(budget.workMs);
+    if (confirming) await confirming;
+    await authorizeWrites(access, { commands: [], lookedUp: [] }, knownState(this.ledger, budget));
+    if (!this.mayTransferAll(access)) {
+      throw new RefusedError('POLICY_CHANGED', 'The policy changed during the call. Ask again.');
+    }
+    const records = requests.map((request) => request.records);
+    const count = requests.reduce((sum, request) => sum + request.count, 0);
+    const options = writeOptions(context, (bytes) => checkBytes(bytes, this.limits, 'transfers'));
+    const results = await withTimeout(this.writer.submitRecords(records, count, options), budget.timeoutMs, 'write');
+    requests.forEach(() => this.recordLatency(context));
+    this.quota.charge(context.quotaOwner, countIdConsumingRefusals(results.outcomes));
+    return results;
   }
 
   /** @param rows packed rows that have already been validated */

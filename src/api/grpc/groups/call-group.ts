@@ -2,7 +2,12 @@
  * Consecutive calls of a BatchCalls message that one handler answers together. They share one check of the caller's
  * permission for the method, one timer, and one wait for the leader. Each call still has its own result.
  */
+import { type Access } from '../../../security/access';
 import { type CallContext } from '../../../service/call-context';
+
+/** Limits of a group, which keep its records within one chunk and its work within a short turn of the event loop. */
+export const MAX_GROUP_CALLS = 256;
+export const MAX_GROUPED_REQUEST_BYTES = 1024;
 
 /** The error of one call in a group. */
 export class FailedCall {
@@ -10,6 +15,12 @@ export class FailedCall {
 }
 
 export interface GroupHandler<Request, Response> {
+  /**
+   * Decodes a request into a form that only `handle` accepts, even if the call stays alone. Returns undefined to have it
+   * decoded as usual.
+   * @param access the permissions of the stream
+   */
+  decode?(bytes: Buffer, access: Access): Request | undefined;
   /** Whether `next` may be in the group that begins with `first`. */
   canJoin(first: Request, next: Request): boolean;
   /** Resolves to one result for each request. If it rejects, all calls fail with that error. */

@@ -1,12 +1,12 @@
 /** Handles Produce calls, alone or in a group whose records go to one partition. */
-import { type ProducedRecord } from '../../log/produced-record';
-import { type ProduceRequest, type ProduceResponseOut } from '../../proto/log-v1';
-import { streamObject } from '../../security/permissions/objects';
-import { type CallContext } from '../../service/call-context';
-import { AppendCombiner } from '../../service/streams/append-combiner';
-import { FailedCall, type GroupHandler, mapCalls } from './calls/call-group';
-import { type GrpcApi } from './grpc-api';
-import { destinationOf, producedRecord, produceResponse } from './record-codec';
+import { type ProducedRecord } from '../../../log/produced-record';
+import { type ProduceRequest, type ProduceResponseOut } from '../../../proto/log-v1';
+import { streamObject } from '../../../security/permissions/objects';
+import { type CallContext } from '../../../service/call-context';
+import { AppendCombiner } from '../../../service/streams/append-combiner';
+import { FailedCall, type GroupHandler, mapCalls } from './call-group';
+import { type GrpcApi } from '../grpc-api';
+import { destinationOf, producedRecord, produceResponse } from '../record-codec';
 
 export class ProduceGroup implements GroupHandler<ProduceRequest, ProduceResponseOut> {
   private readonly appends: AppendCombiner;

@@ -1,10 +1,10 @@
 /** Answers concurrent GetBalance calls from one state of the ledger. */
-import { type Consistency, type GetBalanceRequest, type GetBalanceResponseOut } from '../../proto/ledger-v1';
-import { type Ledger } from '../../partitions/ledger';
-import { readableAccount } from '../../service/ledger/readable';
-import { readAt } from '../../service/ledger/reads';
-import { FailedCall, type GroupHandler, mapCalls } from './calls/call-group';
-import { balanceOut, decodeConsistency } from './ledger-codec';
+import { type Consistency, type GetBalanceRequest, type GetBalanceResponseOut } from '../../../proto/ledger-v1';
+import { type Ledger } from '../../../partitions/ledger';
+import { readableAccount } from '../../../service/ledger/readable';
+import { readAt } from '../../../service/ledger/reads';
+import { FailedCall, type GroupHandler, mapCalls } from './call-group';
+import { balanceOut, decodeConsistency } from '../ledger-codec';
 
 export function balanceGroup(ledger: Ledger): GroupHandler<GetBalanceRequest, GetBalanceResponseOut> {
   return {

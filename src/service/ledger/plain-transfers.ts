@@ -1,0 +1,189 @@
+/**
+ * Rewrites the most common transfers directly from the bytes of a request into log records, without creating a message
+ * and a command for each. Anything unusual or invalid makes it decline the whole request, which `transferBatch` then
+ * handles. A test with random requests checks that both produce the same records.
+ */
+import { MAX_DIGITS, MAX_SCALE } from '../../ledger/commands/amounts';
+import { LogRecordField } from '../../ledger/commands/command-codec';
+import { DecimalBytes } from '../../ledger/commands/decimal-bytes';
+import { formatUuid, isLedgerCode, NAME_MAX_BYTES, readUuidBytes } from '../../ledger/commands/identifiers';
+import { textOf } from '../../ledger/commands/message-fields';
+import { ResultCode } from '../../ledger/commands/result-codes';
+import { Field } from '../../ledger/commands/transfer-codec';
+import { WireReader, WireType, WireWriter } from '../../ledger/commands/wire';
+import { toBigInt64 } from '../../ledger/commands/words';
+import { METADATA_MAX_BYTES } from '../../ledger/rules/account-rules';
+import { sameBytes } from '../../ledger/tables/byte-arena';
+import { MAX_LIST_ITEMS } from '../../proto/field-limits';
+
+/** The numbers of the fields of `ledger.v1.Transfer` that a plain transfer may have. */
+const Request = { ID: 1, DEBIT: 2, CREDIT: 3, AMOUNT: 4, LEDGER: 5, CODE: 6, USER_DATA: 7, METADATA: 8, GROUP: 18 };
+const REQUIRED = (1 << Request.ID) | (1 << Request.DEBIT) | (1 << Request.CREDIT) | (1 << Request.AMOUNT);
+/** A shorter text cannot be a UUID in any spelling. */
+const MIN_UUID_LENGTH = 32;
+/** The length, tags and transaction fields that a record has beyond the transfer's message. */
+const RECORD_OVERHEAD_BYTES = 16;
+const NO_RECORDS: Buffer = Buffer.alloc(0);
+
+/** The transfers of one request, which all belong to one transaction or all to none. */
+export class PlainTransfers {
+  count = 0;
+  /** The log records, each preceded by its length. */
+  records = NO_RECORDS;
+  /** The largest number of decimal places of an amount. */
+  places = 0;
+  /** The id of the transaction in canonical form, or empty. */
+  transaction = '';
+  /** The request's field `sequence`, if it has one. */
+  sequence = 0;
+
+  /** @param request the bytes of the request, for a caller that has to decode it after all */
+  constructor(readonly request: Buffer) {}
+}
+
+/** The field numbers in a request. `sequence` is 0 if the request has no such field. */
+export interface RequestLayout {
+  readonly transfers: number;
+  readonly sequence: number;
+}
+
+export class PlainTransferReader {
+  private readonly outer = new WireReader();
+  private readonly reader = new WireReader();
+  private readonly decimal = new DecimalBytes();
+  private readonly uuid = Buffer.alloc(16);
+  /** Where the payer's name of the current transfer is, and the transaction's id of the first one. */
+  private readonly debit = { start: 0, length: 0 };
+  private readonly group = { start: 0, length: 0 };
+
+  constructor(private readonly layout: RequestLayout) {}
+
+  /** Returns undefined unless the request is valid and has only plain transfers. */
+  read(request: Buffer): PlainTransfers | undefined {
+    const { outer } = this;
+    const plain = new PlainTransfers(request);
+    if (!this.readEnvelope(plain)) return undefined;
+    const out = new WireWriter(request.length + plain.count * RECORD_OVERHEAD_BYTES);
+    outer.reset(request, 0, request.length);
+    for (let index = 0; outer.next();) {
+      if (outer.field !== this.layout.transfers) continue;
+      const record = out.beginRecord();
+      const command = out.beginNested(LogRecordField.TRANSFER);
+      if (!this.writeTransfer(out, plain, index++)) return undefined;
+      out.endNested(command);
+      out.endRecord(record);
+    }
+    plain.records = out.finish();
+    return plain;
+  }
+
+  private readEnvelope(plain: PlainTransfers): boolean {
+    const { layout, outer } = this;
+    outer.reset(plain.request, 0, plain.request.length);
+    while (outer.next()) {
+      if (outer.field === layout.transfers && outer.type === WireType.BYTES) plain.count++;
+      else if (outer.field === layout.sequence && outer.type === WireType.VARINT) plain.sequence = outer.value;
+      else return false;
+    }
+    return !outer.malformed && plain.count > 0 && plain.count <= MAX_LIST_ITEMS && Number.isSafeInteger(plain.sequence);
+  }
+
+  private writeTransfer(out: WireWriter, plain: PlainTransfers, index: number): boolean {
+    const { outer, reader } = this;
+    reader.reset(plain.request, outer.start, outer.start + outer.length);
+    let present = 0;
+    // The fields must be in ascending order, as libraries write them, so that they are in the order of the record too.
+    for (let previous = 0; reader.next(); previous = reader.field) {
+      if (reader.field <= previous) return false;
+      const isWritten = reader.type === WireType.BYTES ? this.writeBytes(out, plain, index) : this.writeNumber(out);
+      if (!isWritten) return false;
+      present |= 1 << reader.field;
+    }
+    const isMember = (present & (1 << Request.GROUP)) !== 0;
+    return !reader.malformed && (present & REQUIRED) === REQUIRED && isMember === (plain.transaction !== '');
+  }
+
+  private writeNumber(out: WireWriter): boolean {
+    const { field, type, low, high } = this.reader;
+    if (type !== WireType.VARINT) return false;
+    if (field === Request.USER_DATA) out.uint(Field.USER_DATA, toBigInt64(low, high));
+    else if (field === Request.CODE && high === 0) out.uint(Field.CODE, low);
+    else return false;
+    return true;
+  }
+
+  private writeBytes(out: WireWriter, plain: PlainTransfers, index: number): boolean {
+    const { debit } = this;
+    const { bytes, field, start, length } = this.reader;
+    switch (field) {
+      case Request.ID:
+        return this.writeId(out, Field.ID, Field.TEXT_ID);
+      case Request.DEBIT:
+        debit.start = start;
+        debit.length = length;
+        return this.writeText(out, Field.DEBIT_ACCOUNT, NAME_MAX_BYTES);
+      case Request.CREDIT:
+        return !this.equals(debit) && this.writeText(out, Field.CREDIT_ACCOUNT, NAME_MAX_BYTES);
+      case Request.AMOUNT:
+        return this.writeAmount(out, plain);
+      case Request.LEDGER:
+        return this.writeText(out, Field.LEDGER, NAME_MAX_BYTES) && isLedgerCode(textOf(bytes, start, start + length));
+      case Request.METADATA:
+        out.range(Field.METADATA, bytes, start, length);
+        return length <= METADATA_MAX_BYTES;
+      default:
+        return field === Request.GROUP && this.writeMembership(out, plain, index);
+    }
+  }
+
+  private writeId(out: WireWriter, uuidField: number, textField: number): boolean {
+    const { bytes, start, length } = this.reader;
+    if (length < MIN_UUID_LENGTH) return this.writeText(out, textField, MIN_UUID_LENGTH);
+    if (!readUuidBytes(bytes, start, length, this.uuid)) return false;
+    out.bytes(uuidField, this.uuid);
+    return true;
+  }
+
+  /** Accepts only ASCII without blanks or control characters, which normalising leaves as it is. */
+  private writeText(out: WireWriter, field: number, maxBytes: number): boolean {
+    const { bytes, start, length } = this.reader;
+    if (length === 0 || length > maxBytes) return false;
+    for (let at = start; at < start + length; at++) if (bytes[at]! <= 0x20 || bytes[at]! >= 0x7f) return false;
+    out.range(field, bytes, start, length);
+    return true;
+  }
+
+  /** Accepts only amounts that are not too large at any scale. */
+  private writeAmount(out: WireWriter, plain: PlainTransfers): boolean {
+    const { decimal } = this;
+    const { bytes, start, length } = this.reader;
+    const isValid =
+      length <= MAX_DIGITS - MAX_SCALE &&
+      decimal.scan(bytes, start, length) &&
+      decimal.checkAtAnyScale() === ResultCode.OK;
+    if (!isValid) return false;
+    plain.places = Math.max(plain.places, decimal.fractionDigits);
+    out.range(Field.AMOUNT, bytes, decimal.normalisedStart, decimal.normalisedEnd - decimal.normalisedStart);
+    return true;
+  }
+
+  private writeMembership(out: WireWriter, plain: PlainTransfers, index: number): boolean {
+    const { group } = this;
+    const { bytes, start, length } = this.reader;
+    if (index > 0 && (plain.transaction === '' || !this.equals(group))) return false;
+    if (!this.writeId(out, Field.GROUP_ID, Field.GROUP_TEXT_ID)) return false;
+    out.uint(Field.GROUP_INDEX, index);
+    out.uint(Field.GROUP_SIZE, plain.count);
+    if (index > 0) return true;
+    group.start = start;
+    group.length = length;
+    plain.transaction = length < MIN_UUID_LENGTH ? textOf(bytes, start, start + length) : formatUuid(this.uuid);
+    return true;
+  }
+
+  /** Whether the current field has the same bytes as an earlier one. */
+  private equals(other: { readonly start: number; readonly length: number }): boolean {
+    const { bytes, start, length } = this.reader;
+    return length === other.length && sameBytes(bytes, start, bytes, other.start, length);
+  }
+}
