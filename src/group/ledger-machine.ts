@@ -55,6 +55,10 @@ export class LedgerMachine implements StateMachine {
     return this.state.reader;
   }
 
+  get transfersByResult(): ArrayLike<number> {
+    return this.state.transfersByResult;
+  }
+
   /** Don't cache the tree: a snapshot may replace it. */
   get logTree(): LogTree {
     return this.entries;

@@ -5,7 +5,7 @@
 import { type Books } from './accounting/accounting-table';
 import { formatMinor, type Rounding } from './commands/amounts';
 import { formatUuid, type TransferId } from './commands/identifiers';
-import { ResultCode } from './commands/result-codes';
+import { RESULT_CODE_COUNT, ResultCode } from './commands/result-codes';
 import {
   type IncomingTransferView,
   incomingTransferView,
@@ -169,7 +169,7 @@ export interface LedgerCounts {
   readonly transfers: number;
   /** Number of retried commands that received their original outcome. */
   readonly replayed: number;
-  /** Number of transfers by ResultCode, not counting retries, for the metric ledger_transfers_total. */
+  /** Number of transfers by ResultCode, not counting retries, for the codes below RESULT_CODE_COUNT. */
   readonly transfersByResult: readonly number[];
 }
 
@@ -449,7 +449,7 @@ export class StateReader implements LedgerReader {
       accounts: accounts.count,
       transfers: transfers.count,
       replayed,
-      transfersByResult: Array.from(transfersByResult),
+      transfersByResult: Array.from(transfersByResult.subarray(0, RESULT_CODE_COUNT)),
     };
   }
 

@@ -131,6 +131,11 @@ export class LedgerState {
     return this.tables.rulesVersion;
   }
 
+  /** For metrics only: unlike the reader's counts, these include numbers that can differ between nodes. */
+  get transfersByResult(): ArrayLike<number> {
+    return this.tables.transfersByResult;
+  }
+
   /** Switches to newer rules from the next batch on; see Tables.switchRules. */
   switchRules(version: number): void {
     this.tables.switchRules(version);

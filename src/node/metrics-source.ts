@@ -1,4 +1,4 @@
-import { RESULT_CODE_COUNT, resultName } from '../ledger/commands/result-codes';
+import { ResultCode, resultName } from '../ledger/commands/result-codes';
 import type { Gossip } from '../discovery/gossip';
 import type { GroupRuntime } from '../group/group-runtime';
 import { consumerLags, partitionOf } from './consumer-lag';
@@ -28,16 +28,7 @@ export function metricsSource(parts: MeasuredParts): MetricsSource {
       const first = group();
       return first ? [first, ...(others()?.all() ?? [])].map(groupMetricsOf) : [];
     },
-    transferResults: () => {
-      const counts = group()?.machine.reader.counts().transfersByResult ?? [];
-      const byName = new Map<string, number>();
-      for (let code = 0; code < RESULT_CODE_COUNT; code += 1) {
-        const count = counts[code] ?? 0;
-        // `ok` is always included, so that its rate is defined from the first scrape on.
-        if (count > 0 || code === 0) byName.set(resultName(code), count);
-      }
-      return byName;
-    },
+    transferResults: () => transferResultsOf([group(), ...(others()?.all() ?? [])].filter((one) => one !== undefined)),
     consumerLags: () => {
       const first = group();
       if (!first) return [];
@@ -75,4 +66,16 @@ function groupMetricsOf(runtime: GroupRuntime): GroupMetrics {
     idsInMemory: machine.rowsInMemory,
     extrasInMemory: machine.extrasInMemory,
   };
+}
+
+/** Sums the counts of the partitions that this node holds. */
+function transferResultsOf(groups: readonly GroupRuntime[]): Map<string, number> {
+  const byName = new Map<string, number>();
+  for (const code of Object.values(ResultCode)) {
+    if (typeof code === 'string') continue;
+    const count = groups.reduce((sum, { machine }) => sum + (machine.transfersByResult[code] ?? 0), 0);
+    // `ok` is always included, so that its rate is defined from the first scrape on.
+    if (count > 0 || code === ResultCode.OK) byName.set(resultName(code), count);
+  }
+  return byName;
 }

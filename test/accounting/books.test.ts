@@ -92,12 +92,17 @@ describe.each([
   test('the command sets a chart from YAML, and names what is wrong with one', async () => {
     const shown = await run('chart', 'show', '--ledger', 'EUR');
     expect(
-      await run('chart', 'set', file('chart.yaml', `\ufeff${shown.stdout.replaceAll('\n', '\r\n')}`)),
+      await run(
+        'chart',
+        'set',
+        file('chart.yaml', `\ufeff${shown.stdout.replace('\n', '\r').replaceAll('\n', '\r\n')}`),
+      ),
     ).toMatchObject({ exitCode: 0 });
     expect((await run('chart', 'show', '--ledger', 'EUR')).stdout).toBe(shown.stdout);
     for (const [entries, message] of [
       ['{pattern: a, type: assets}', 'accounts[0].type'],
       ['{pattern: a, type: asset, min: 0}', '"min"'],
+      ['{pattern:\u00a0"a", type: asset', 'no-break spaces'],
       ['{pattern: a*, type: asset}', 'accounts[0].pattern'],
       ['{pattern: a, type: asset, max_balance: 0.001}', 'accounts[0].max_balance'],
       ['{pattern: "a:*", type: asset}, {pattern: "a:b", type: income}', 'would never apply'],

@@ -183,6 +183,20 @@ describe('a tenant', () => {
   });
 });
 
+test('the metrics count the newer results of every partition', async () => {
+  const late = { from: 'e:1', to: 'e:x', amount: '1', effective_time: 1.7e15 };
+  const unmet = { from: a.cash, to: a.seller, amount: '1', if: [{ account: a.cash, version: 1000 }] };
+  for (const transfer of [late, unmet]) await ask('root', 'POST transfers', { request_id: randomUUID(), ...transfer });
+  const { text } = await cluster.root.http('GET', '/metrics');
+  expect(text).toContain('ledger_transfers_total{result="period_closed"} 1\n');
+  expect(text).toContain('ledger_transfers_total{result="condition_failed"} 1\n');
+});
+
+test('a refund without an id names the missing field', async () => {
+  const refusal = await ask('a', 'POST transactions/a-1/reverse', { amount: '1' });
+  expect(refusal).toMatchObject({ code: 'id_invalid', message: expect.stringMatching(/^request_id: /) });
+});
+
 test('a node that is starting asks for a retry or gives the right answer', async () => {
   await follower.stop();
   await atLeader('POST transactions', order('a-5', a.cash, a.seller, a.fees));

@@ -31,6 +31,7 @@ export function parseChart(
   file: string,
   text: string,
 ): { readonly ledger: string | undefined; readonly chart: ChartInput } {
+  if (text.trim() === '') throw new UsageError(`${file}: the file is empty`);
   const parsed = CHART.safeParse(parseYaml(file, text));
   if (!parsed.success) {
     const problems = parsed.error.issues.map(
@@ -50,11 +51,13 @@ export function parseChart(
 /** The failsafe schema reads every value as text, so that a limit never passes through a floating-point number. */
 function parseYaml(file: string, text: string): unknown {
   try {
-    return parse(text, { schema: 'failsafe' });
+    // YAML allows a lone carriage return as a line break, but the library does not.
+    return parse(text.replaceAll(/\r(?!\n)/g, '\n'), { schema: 'failsafe' });
   } catch (error) {
     const isAlias = error instanceof ReferenceError;
-    const reason = error instanceof YAMLError || isAlias ? error.message.split('\n')[0] : reasonOf(error);
-    throw new UsageError(`${file}: ${reason}${isAlias ? '; put a pattern that begins with * in quotes' : ''}`);
+    const reason = error instanceof YAMLError || isAlias ? error.message.split(/:?\n/)[0] : reasonOf(error);
+    const spaces = text.includes('\u00a0') ? '; replace the no-break spaces in the file with ordinary ones' : '';
+    throw new UsageError(`${file}: ${reason}${isAlias ? '; put a pattern that begins with * in quotes' : spaces}`);
   }
 }
 

@@ -155,7 +155,7 @@ export enum ResultCode {
 
 /**
  * The state counts transfers per result for all codes below this number. The number is part of the state hash, so it
- * must not change. Higher codes are not counted.
+ * must not change. Higher codes are counted in memory only.
  */
 export const RESULT_CODE_COUNT = 50;
 

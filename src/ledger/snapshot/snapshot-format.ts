@@ -139,7 +139,9 @@ export function encodeHead(tables: Tables, archived = 0): Buffer {
   head.writeUInt32LE(tables.reversals.count, 64);
   head.writeUInt32LE(tables.transactions.count, 68);
   writeInteger(head, tables.dedupAge, 72);
-  tables.transfersByResult.forEach((count, result) => writeInteger(head, count, bytes + 8 * result));
+  tables.transfersByResult
+    .subarray(0, RESULT_CODE_COUNT)
+    .forEach((count, result) => writeInteger(head, count, bytes + 8 * result));
   return head;
 }
 

@@ -14,7 +14,7 @@ import { LimitTable } from './limit-table';
 import { PositionTable } from '../metadata/position-table';
 import { ProducerTable } from '../metadata/producer-table';
 import { ReversalTable } from './reversal-table';
-import { RESULT_CODE_COUNT, type ResultCode } from '../commands/result-codes';
+import { type ResultCode } from '../commands/result-codes';
 import { type RowArchive } from './row-archive';
 import { SubjectTable } from './subject-table';
 import { TransferTable } from './transfer-table';
@@ -60,6 +60,9 @@ interface Savepoint {
   readonly journalPosition: number;
 }
 
+/** A result is stored in one byte. */
+const RESULT_BYTE_VALUES = 256;
+
 /** The whole state of the ledger. This class only stores data; the rules are in src/ledger/rules. */
 export class Tables {
   readonly arena = new ByteArena();
@@ -81,8 +84,11 @@ export class Tables {
   readonly producers = new ProducerTable();
   readonly subjects = new SubjectTable();
   readonly crossTransfers: CrossTransferTable;
-  /** Number of transfers by result, not counting retries. */
-  readonly transfersByResult: Float64Array = new Float64Array(RESULT_CODE_COUNT);
+  /**
+   * Number of transfers by result, not counting retries. Only the first RESULT_CODE_COUNT numbers are part of the state,
+   * and the others begin at zero whenever a snapshot is loaded.
+   */
+  readonly transfersByResult: Float64Array = new Float64Array(RESULT_BYTE_VALUES);
   replayed = 0;
   /** Offset of the next record. */
   nextOffset = 0;
@@ -113,7 +119,6 @@ export class Tables {
   }
 
   count(result: ResultCode): void {
-    if (Number(result) >= RESULT_CODE_COUNT) return;
     this.transfersByResult[result] = (this.transfersByResult[result] as number) + 1;
   }
 

@@ -35,6 +35,8 @@ import {
   type TransactionReply,
 } from '../transaction-json';
 import { ListedTransfer, parseTransfers, STORED_TRANSFER, TRANSFER_RESULT } from '../transfer-json';
+import { normaliseId } from '../../../ledger/commands/identifiers';
+import { fieldError } from '../../../service/flows/split-request';
 
 const FIELDS = {
   id: field.unboundedText().default('').describe('A UUID in any spelling, or another text of 1 to 64 bytes.'),
@@ -181,6 +183,8 @@ function followUpRoute(action: FollowUp['action'], summary: string): Route {
     responses: { ...TRANSACTION_RESPONSES, 404: 'There is no such transaction.' },
     async handle(request, { node: { ledger }, transfers }) {
       const { request_id: id, amount, keep_rest, dry_run } = request.body;
+      // The service calls this field `id`, which here is the parameter of the path.
+      if (normaliseId(id) === undefined) throw fieldError('id_invalid', 'request_id');
       const order = {
         ...flowFieldsOf(request.body),
         id,
