@@ -40,10 +40,21 @@ const HEAD = z.object({
   completeUntil: COUNT,
   /** The offsets in other partitions that the archived entries depend on. */
   needed: SEEN_OFFSETS,
+  /** The index of the newest archived snapshot. This and `streams` make it possible to notice that objects are gone. */
+  snapshotIndex: COUNT.default(0),
+  /** The streams in the catalog, which only group 0 has. The groups of a stream have consecutive numbers. */
+  streams: z.array(z.object({ firstGroup: COUNT, partitions: COUNT, createdAt: COUNT })).default([]),
 });
 
 /** Says how far a group's log is archived. It is the only object that is ever replaced with other content. */
 export type Head = z.output<typeof HEAD>;
+
+/** Returns the groups of the streams that a head lists, and that were created before a log time. */
+export function streamGroupsOf({ streams }: Head, before = Infinity): number[] {
+  return streams
+    .filter(({ createdAt }) => createdAt < before)
+    .flatMap(({ firstGroup, partitions }) => Array.from({ length: partitions }, (_, i) => firstGroup + i));
+}
 
 /**
  * The log of one group of one cluster in the archive. Objects may overlap, because a former leader may still upload.
@@ -103,7 +114,8 @@ export class ArchivedLog {
     return found;
   }
 
-  async objectWith(index: number): Promise<LogObjectName> {
+  /** @param lastIndex the last archived entry, if it is known. It names the last object if that one is missing. */
+  async objectWith(index: number, lastIndex?: number): Promise<LogObjectName> {
     let next: LogObjectName | undefined;
     let seen = 0;
     // Among overlapping objects, a later one may begin earlier.
@@ -112,7 +124,7 @@ export class ArchivedLog {
       next ??= name;
       if (++seen === LIST_PAGE_SIZE) break;
     }
-    throw this.missing(index, next && next.firstIndex - 1);
+    throw this.missing(index, next ? next.firstIndex - 1 : lastIndex);
   }
 
   async load(name: LogObjectName): Promise<LogObject> {

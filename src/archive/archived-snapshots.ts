@@ -1,13 +1,23 @@
 import { z } from 'zod';
 import { type Attachment } from '../raft/snapshot';
+import { ArchiveError } from './archive-error';
 import { type ArchivedLog, BOUNDARY } from './archived-log';
 import { COUNT, paddedIndex } from './log-object';
 
 const FILE = z.object({ name: z.string().regex(/^[0-9a-z][0-9a-z.-]{0,199}$/), bytes: COUNT });
-const MANIFEST = z.object({ last: BOUNDARY, file: FILE, attachments: z.array(FILE) });
+const MANIFEST = z.object({
+  last: BOUNDARY,
+  file: FILE,
+  attachments: z.array(FILE),
+  /** The index of the snapshot that was archived before this one, so that the loss of its manifest is noticed. */
+  previous: COUNT.default(0),
+});
 
 /** Lists the files of a snapshot. It is written after them, so a snapshot with a manifest is complete. */
 export type SnapshotManifest = z.output<typeof MANIFEST>;
+
+/** Reads `length` bytes of a file into the given buffer, and returns them. */
+export type ReadPart = (position: number, length: number, into: Buffer) => Promise<Buffer>;
 
 const PART_BYTES = 4 << 20;
 
@@ -35,6 +45,31 @@ export class ArchivedSnapshots {
     return newest === undefined ? undefined : this.manifest(newest);
   }
 
+  /**
+   * Names the snapshot that a restore up to `lastIndex` should start from, if its manifest is lost.
+   * @param found the index of the newest snapshot up to `lastIndex` that has a manifest
+   * @param newest the index of the newest snapshot, according to the head
+   */
+  async lostAfter(found: number, lastIndex: number, newest: number): Promise<string | undefined> {
+    let expected = newest;
+    try {
+      for await (const index of this.indexes()) {
+        if (index <= lastIndex) continue;
+        expected = (await this.manifest(index)).previous;
+        break;
+      }
+    } catch (error) {
+      // The restore does not need the later snapshot.
+      if (error instanceof ArchiveError) return error.message;
+      throw error;
+    }
+    return expected > found && expected <= lastIndex ? this.missing(expected).message : undefined;
+  }
+
+  missing(index: number): ArchiveError {
+    return this.log.archive.error(this.manifestKey(index), 'is missing');
+  }
+
   async manifest(index: number): Promise<SnapshotManifest> {
     const { archive } = this.log;
     const key = this.manifestKey(index);
@@ -57,12 +92,12 @@ export class ArchivedSnapshots {
   }
 
   /** Yields the size of each part after it was stored. */
-  async *writeFile(
-    { name, bytes }: Attachment,
-    read: (position: number, length: number) => Promise<Buffer>,
-  ): AsyncGenerator<number, void, undefined> {
+  async *writeFile({ name, bytes }: Attachment, read: ReadPart): AsyncGenerator<number, void, undefined> {
+    const buffer = Buffer.allocUnsafe(Math.min(PART_BYTES, bytes));
     for (let at = 0; at < bytes; at += PART_BYTES) {
-      yield await this.log.archive.write(this.partKey(name, at), [await read(at, Math.min(PART_BYTES, bytes - at))]);
+      yield await this.log.archive.write(this.partKey(name, at), [
+        await read(at, Math.min(PART_BYTES, bytes - at), buffer),
+      ]);
     }
   }
 

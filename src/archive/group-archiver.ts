@@ -37,7 +37,14 @@ export class GroupArchiver {
     const { snapshots, attachments } = group;
     const read = (fromIndex: number, maxBytes: number) => group.storedEntries(fromIndex, maxBytes);
     const firstAvailableIndex = (): Promise<number> => group.firstAvailableIndex();
-    this.uploader = new GroupUploader(log, { firstAvailableIndex, read, snapshots, attachments }, options.uploader);
+    const streams = (): Head['streams'] =>
+      group.machine.reader.catalog.streams().map(({ partitions, createdAt }) => ({
+        firstGroup: partitions[0]?.group ?? 0,
+        partitions: partitions.length,
+        createdAt,
+      }));
+    const source = { firstAvailableIndex, read, streams, snapshots, attachments };
+    this.uploader = new GroupUploader(log, source, options.uploader);
     this.currentAt = options.now();
   }
 

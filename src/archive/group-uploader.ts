@@ -5,7 +5,7 @@ import { boundaryAfter, continuityViolation } from '../log/continuity';
 import { dependentEntry } from '../partitions/consistent-cut';
 import { type Attachment, type AttachmentStore, type SnapshotStore } from '../raft/snapshot';
 import { type ArchivedLog, type Head } from './archived-log';
-import { ArchivedSnapshots } from './archived-snapshots';
+import { ArchivedSnapshots, type ReadPart } from './archived-snapshots';
 import { encodeEntry, encodeLogObjectStart } from './log-object';
 
 /** What an uploader reads from a group on this node. */
@@ -14,8 +14,10 @@ export interface UploadSource {
   firstAvailableIndex(): Promise<number>;
   /** Reads one or more applied entries. Rejects if they are nowhere to be found. */
   read(fromIndex: number, maxBytes: number): Promise<readonly StoredEntry[]>;
+  /** The streams in the applied state. */
+  streams(): Head['streams'];
   readonly snapshots: Pick<SnapshotStore, 'newest' | 'newestValid' | 'read'>;
-  readonly attachments: Pick<AttachmentStore, 'check' | 'read'>;
+  readonly attachments: Pick<AttachmentStore, 'checkChecksums' | 'read'>;
 }
 
 export interface Uploader extends Pick<Head, 'clusterName' | 'nodeName' | 'partitions'> {
@@ -62,6 +64,7 @@ export class GroupUploader {
     completeUntil: number,
   ): AsyncGenerator<number, void, undefined> {
     let head = archived;
+    const streams = this.source.streams();
     if (head) await this.assertSameHistory(head, lastIndex);
     else this.forgetSnapshots();
     let next = head ? head.last.index + 1 : await this.source.firstAvailableIndex();
@@ -71,7 +74,8 @@ export class GroupUploader {
       if (!head) return;
       next = head.last.index + 1;
       const until = Math.max(head.completeUntil, head.last.time, next > lastIndex ? completeUntil : 0);
-      head = { ...head, completeUntil: until };
+      const snapshotIndex = Math.max(head.snapshotIndex, this.snapshotIndex);
+      head = { ...head, completeUntil: until, snapshotIndex, ...(next > lastIndex && { streams }) };
       this.uploader.onStored(await this.log.writeHead(head));
       yield head.last.index;
     } while (next <= lastIndex);
@@ -89,15 +93,17 @@ export class GroupUploader {
     try {
       const { index, term, nextOffset, time, hash, attachments: needed = [] } = reader.meta;
       for (const attachment of needed.filter(({ name }) => !this.archivedAttachments.has(name))) {
-        await attachments.check(attachment.name);
-        await this.uploadFile(attachment, (at, length) => attachments.read(attachment.name, at, length));
+        // All later snapshots share this upload, so it must not be damaged.
+        await attachments.checkChecksums(attachment.name);
+        await this.uploadFile(attachment, (...part) => attachments.read(attachment.name, ...part));
         this.archivedAttachments.add(attachment.name);
       }
       // The name has the node's id, so that parts of two nodes' files for the same index are never mixed.
       const file = { name: `${index}-${this.uploader.nodeId}.snap`, bytes: reader.bytes };
-      await this.uploadFile(file, (at, length) => reader.read(at, length));
+      await this.uploadFile(file, (...part) => reader.read(...part));
       const last = { index, term, nextOffset, time, hash };
-      this.uploader.onStored(await this.snapshots.writeManifest({ last, file, attachments: [...needed] }));
+      const manifest = { last, file, attachments: [...needed], previous: this.snapshotIndex };
+      this.uploader.onStored(await this.snapshots.writeManifest(manifest));
       this.snapshotIndex = index;
     } finally {
       await reader.close();
@@ -149,10 +155,11 @@ export class GroupUploader {
     const key = this.log.keyOf({ firstIndex, lastIndex: last.index, nextOffset: last.nextOffset, lastTime: last.time });
     this.uploader.onStored(await this.log.archive.write(key, parts));
     const { clusterName, nodeName, partitions } = this.uploader;
-    return { clusterName, nodeName, partitions, first, last, needed, completeUntil: head?.completeUntil ?? 0 };
+    const { completeUntil = 0, snapshotIndex = 0, streams = [] } = head ?? {};
+    return { clusterName, nodeName, partitions, first, last, needed, completeUntil, snapshotIndex, streams };
   }
 
-  private async uploadFile(file: Attachment, read: (at: number, length: number) => Promise<Buffer>): Promise<void> {
+  private async uploadFile(file: Attachment, read: ReadPart): Promise<void> {
     for await (const bytes of this.snapshots.writeFile(file, read)) {
       this.uploader.onStored(bytes);
       this.uploader.signal.throwIfAborted();

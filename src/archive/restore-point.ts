@@ -66,7 +66,7 @@ async function firstEntry(
   satisfies: (header: BatchHeader) => boolean,
 ): Promise<BatchHeader> {
   let name = await log.firstObject(head.last.index, isInOrBefore);
-  name ??= await log.objectWith(head.last.index);
+  name ??= await log.objectWith(head.last.index, head.last.index);
   for (;;) {
     const { entries } = await log.load(name);
     const header = entries.find((entry) => satisfies(entry.header))?.header;
@@ -102,7 +102,7 @@ async function lastDependents(
 ): Promise<PartitionLog> {
   const end = ends[partition] as PartitionEnd;
   if (end.lastIndex < head.first.index) return { ...end, dependents: [] };
-  const { entries, neededBefore } = await log.load(await log.objectWith(end.lastIndex));
+  const { entries, neededBefore } = await log.load(await log.objectWith(end.lastIndex, head.last.index));
   const isKept = (seen: SeenOffset): boolean => seen.nextOffset <= (ends[seen.partition]?.nextOffset ?? 0);
   if (neededBefore.every(isKept))
     return { ...end, dependents: entries.flatMap(({ batch }) => dependentEntry(batch) ?? []) };

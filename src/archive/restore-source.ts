@@ -7,7 +7,7 @@ import { type BackedUpEntries, type BackupHeader, type BackupSource } from '../r
 import { EMPTY_CONFIGURATION } from '../raft/core';
 import { type Archive } from './archive';
 import { ArchiveError } from './archive-error';
-import { ArchivedLog } from './archived-log';
+import { ArchivedLog, streamGroupsOf } from './archived-log';
 import { ArchivedSnapshots, type SnapshotManifest } from './archived-snapshots';
 import { withOutcomes } from './log-object';
 import { type ArchivedGroup, consistentEnds, endBefore, timeLimit, timeText, type Until } from './restore-point';
@@ -17,6 +17,8 @@ export interface GroupPlan extends ArchivedGroup {
   readonly end: PartitionEnd;
   /** Undefined if the log is replayed from its first entry. */
   readonly snapshot: SnapshotManifest | undefined;
+  /** Names a lost or damaged snapshot that the restore can do without. */
+  readonly warning: string | undefined;
 }
 
 export type RestorePlan = readonly [GroupPlan, ...GroupPlan[]];
@@ -49,8 +51,16 @@ export async function requireHead(log: ArchivedLog): Promise<ArchivedGroup> {
   return { log, head };
 }
 
-/** Chooses the end and the snapshot of each group. Rejects with ArchiveError. */
-export async function planRestore(archive: Archive, clusterId: string, until: Until | undefined): Promise<RestorePlan> {
+/**
+ * Chooses the end and the snapshot of each group. Rejects with ArchiveError.
+ * @param givenUp the groups of streams that the operator wants to be left out
+ */
+export async function planRestore(
+  archive: Archive,
+  clusterId: string,
+  until: Until | undefined,
+  givenUp: readonly number[] = [],
+): Promise<RestorePlan> {
   const open = (group: number): Promise<ArchivedGroup> => requireHead(new ArchivedLog(archive, clusterId, group));
   const first = await open(0);
   const partitions = [first];
@@ -61,20 +71,48 @@ export async function planRestore(archive: Archive, clusterId: string, until: Un
   const ends = await consistentEnds(partitions, latest);
   const plan: [GroupPlan, ...GroupPlan[]] = [await planGroup(first, ends[0] as PartitionEnd)];
   for (const partition of partitions.slice(1)) plan.push(await planGroup(partition, ends[plan.length] as PartitionEnd));
-  for (const group of await archive.groups(clusterId)) {
-    if (group < FIRST_STREAM_GROUP) continue;
+  const known = new Set(streamGroupsOf(first.head, limit));
+  const lost: number[] = [];
+  for (const group of new Set([...known, ...(await archive.groups(clusterId))])) {
+    if (group < FIRST_STREAM_GROUP || givenUp.includes(group)) continue;
     const log = new ArchivedLog(archive, clusterId, group);
     const head = await log.head();
-    // The catalog in partition 0 does not know a later stream. A known one without a head is reported as lost.
-    if (!head || head.first.time >= Math.min(limit, first.head.completeUntil)) continue;
-    plan.push(await planGroup({ log, head }, await endBefore({ log, head }, limit)));
+    if (!head && known.has(group)) lost.push(group);
+    // Any other stream was created after the restore point, or has been deleted. Only the replay shows whether it
+    // existed at that point, so `assertNoStreamIsLost` is called again after it.
+    if (head && (known.has(group) || head.first.time < Math.min(limit, first.head.completeUntil))) {
+      plan.push(await planGroup({ log, head }, await endBefore({ log, head }, limit)));
+    }
   }
+  assertNoStreamIsLost(first.log, lost, givenUp);
   return plan;
 }
 
+/**
+ * Throws ArchiveError unless the operator has accepted the loss of all these groups.
+ * @param log any log of the cluster
+ */
+export function assertNoStreamIsLost(log: ArchivedLog, lost: readonly number[], givenUp: readonly number[]): void {
+  const [first, ...others] = lost.filter((group) => !givenUp.includes(group));
+  if (first === undefined) return;
+  const { archive, headKey } = new ArchivedLog(log.archive, log.clusterId, first);
+  const more = others.length === 0 ? '' : `, nor can ${others.length} more`;
+  throw archive.error(
+    headKey,
+    `is missing or begins after the restore point, so this partition of a stream cannot be restored${more}. ` +
+      `To restore everything else, add --accept-loss ${[...givenUp, first, ...others].join(',')}`,
+  );
+}
+
 async function planGroup({ log, head }: ArchivedGroup, end: PartitionEnd): Promise<GroupPlan> {
-  const snapshot = await new ArchivedSnapshots(log).newest(end.lastIndex);
-  if (end.lastIndex > 0 && (snapshot?.last.index ?? 0) + 1 >= head.first.index) return { log, head, end, snapshot };
+  const snapshots = new ArchivedSnapshots(log);
+  const snapshot = await snapshots.newest(end.lastIndex);
+  const snapshotIndex = snapshot?.last.index ?? 0;
+  const warning = await snapshots.lostAfter(snapshotIndex, end.lastIndex, head.snapshotIndex);
+  // A stream that was created just before the restore point may have no entry yet.
+  const hasState = end.lastIndex > 0 || log.group >= FIRST_STREAM_GROUP;
+  if (hasState && snapshotIndex + 1 >= head.first.index) return { log, head, end, snapshot, warning };
+  if (warning !== undefined) throw new ArchiveError(warning);
   const advice = head.first.index === 1 ? '' : ', or the --cluster that this one was restored from';
   throw log.archive.error(
     log.folder,

@@ -4,7 +4,7 @@ import { boundaryAfter, continuityViolation } from '../log/continuity';
 import { type LogBoundary } from '../log/log-store';
 import { type Archive } from './archive';
 import { ArchiveError } from './archive-error';
-import { ArchivedLog, type Head } from './archived-log';
+import { ArchivedLog, type Head, streamGroupsOf } from './archived-log';
 import { ArchivedSnapshots } from './archived-snapshots';
 import { type LogObjectName } from './log-object';
 import { requireHead } from './restore-source';
@@ -38,6 +38,7 @@ export async function verifyArchive(
     reports.push(await verifier.run());
     // A partition whose whole folder is gone must be noticed too.
     for (let partition = 0; partition < (verifier.head?.partitions ?? 0); partition++) groups.add(partition);
+    for (const stream of verifier.head ? streamGroupsOf(verifier.head) : []) groups.add(stream);
   }
   return reports.sort((a, b) => a.group - b.group);
 }
@@ -84,9 +85,13 @@ class GroupVerifier {
 
   private async verifySnapshots(): Promise<void> {
     const checked = new Set<string>();
+    const listed = new Set([0]);
+    const expected = new Set([this.head?.snapshotIndex ?? 0]);
     for await (const index of this.snapshots.indexes()) {
+      listed.add(index);
       await this.check(async () => {
-        const { last, file, attachments } = await this.snapshots.manifest(index);
+        const { last, file, attachments, previous } = await this.snapshots.manifest(index);
+        expected.add(previous);
         this.snapshotEnds.set(index, last);
         for (const next of [file, ...attachments].filter(({ name }) => !checked.has(name))) {
           checked.add(next.name);
@@ -96,6 +101,7 @@ class GroupVerifier {
         }
       });
     }
+    for (const index of expected) if (!listed.has(index)) this.report(this.snapshots.missing(index));
   }
 
   /** @returns the number of log objects */

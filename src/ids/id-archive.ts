@@ -124,6 +124,10 @@ export class IdArchive implements RowArchive {
     return this.reportingDamage(() => this.readExtrasSync(row));
   }
 
+  *scan(): Generator<Uint32Array, void, undefined> {
+    for (const run of this.runs) yield* run.scanSync();
+  }
+
   findRows(words: Uint32Array, at: number): readonly number[] {
     return this.reportingDamage(() => {
       const id = words.subarray(at, at + ID_WORDS);

@@ -31,10 +31,17 @@ export interface IdIndex {
   close(): Promise<void>;
 }
 
-/** Builds an index in memory only, for offline tools, which must not write to disk. */
-export function indexInMemory(name: RunName, hashes: IdHashes): IdIndex {
+/**
+ * Builds an index in memory only, for offline tools, which must not write to disk.
+ * @param rows the position in the run of each hashed id, if only some of its rows are indexed
+ */
+export function indexInMemory(name: RunName, hashes: IdHashes, rows?: Uint32Array): IdIndex {
   const builder = new FilterBuilder(hashes);
-  const rowOf = (entry: number): number => name.first + (builder.entries[2 * entry + 1] as number);
+  const { entries } = builder;
+  const rowOf = (entry: number): number => {
+    const position = entries[2 * entry + 1] as number;
+    return name.first + (rows?.[position] ?? position);
+  };
   return {
     name,
     filter: builder.filter(),

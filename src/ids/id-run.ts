@@ -105,8 +105,24 @@ export class IdRun {
   /** Like `hashes`, but also verifies the whole run. */
   async verifiedHashes(seed: number): Promise<IdHashes> {
     const hashes = new IdHashes(this.name.count, seed);
-    await verifyRun(this.file, this.name, (unit) => addAll(hashes, unit));
+    await this.verify((unit) => addAll(hashes, unit));
     return hashes;
+  }
+
+  /** Verifies the whole run, and passes its rows to `onUnit` as `verifyRun` does. */
+  async verify(onUnit: (unit: Uint32Array) => void): Promise<void> {
+    await verifyRun(this.file, this.name, onUnit);
+  }
+
+  /** Yields the words of all rows, one block at a time. They are valid only until the next block is read. */
+  *scanSync(): Generator<Uint32Array, void, undefined> {
+    const read = Buffer.allocUnsafeSlow(READ_BLOCKS * BLOCK_BYTES);
+    for (let inRun = 0; inRun < this.name.count; inRun += READ_ROWS) {
+      const filled = read.subarray(0, this.readIntoSync(read, blockPosition(inRun)));
+      for (const { buffer, byteOffset } of checkedBlocks(this.file.path, this.name, inRun, filled)) {
+        yield new Uint32Array(buffer, byteOffset, BLOCK_ROWS * TRANSFER_WORDS);
+      }
+    }
   }
 
   async close(): Promise<void> {
@@ -160,6 +176,20 @@ export async function verifyRun(
   throw new IdFileDamageError(file.path, RUN_HEADER_BYTES, 'the hash of its rows does not match its name');
 }
 
+/** Verifies all checksums of a run, but not the hash of its rows. Rejects with IdFileDamageError. */
+export async function verifyChecksums(file: RandomAccessFile, name: RunName): Promise<void> {
+  const { lengthsFrom } = await checkedHeader(file, name);
+  const read = Buffer.allocUnsafe(READ_BLOCKS * BLOCK_BYTES);
+  for (let inRun = 0; inRun < name.count; inRun += READ_ROWS) {
+    const filled = read.subarray(0, await file.read(read, blockPosition(inRun)));
+    for (const [i, block] of checkedBlocks(file.path, name, inRun, filled).entries()) {
+      const first = name.first + inRun + i * BLOCK_ROWS;
+      const bytes = name.extras === 0 ? 0 : extrasBefore(block, BLOCK_ROWS, first, lengthsFrom);
+      if (bytes > 0) await extrasIn(file, { first, position: extrasPosition(name) + extrasAt(block), bytes });
+    }
+  }
+}
+
 async function extrasIn(file: RandomAccessFile, location: ExtrasLocation): Promise<Buffer> {
   const read = Buffer.alloc(location.bytes + EXTRAS_CRC_BYTES);
   return checkedExtras(file.path, location, read.subarray(0, await file.read(read, location.position)));
@@ -192,6 +222,21 @@ function addAll(hashes: IdHashes, unit: Uint32Array): void {
 
 /** Blocks per read. */
 const READ_BLOCKS = 64;
+const READ_ROWS = READ_BLOCKS * BLOCK_ROWS;
+
+/**
+ * Splits the bytes of one read into blocks, and verifies them. Throws IdFileDamageError.
+ * @param inRun the number of the first row within the run
+ */
+function checkedBlocks(path: string, name: RunName, inRun: number, read: Buffer): Buffer[] {
+  const blocks: Buffer[] = [];
+  for (let row = inRun, at = 0; row < Math.min(name.count, inRun + READ_ROWS); row += BLOCK_ROWS, at += BLOCK_BYTES) {
+    const block = read.subarray(at, at + BLOCK_BYTES);
+    checkBlock(path, blockPosition(row), block, name.first + row);
+    blocks.push(block);
+  }
+  return blocks;
+}
 
 interface ReadUnit {
   /** The words of CHAIN_ROWS rows. Valid only until the next unit is read. */
@@ -205,12 +250,9 @@ async function* readUnits(file: RandomAccessFile, name: RunName): AsyncGenerator
   const read = Buffer.alloc(READ_BLOCKS * BLOCK_BYTES);
   const words = new Uint32Array(CHAIN_ROWS * TRANSFER_WORDS);
   const bytes = new Uint8Array(words.buffer);
-  for (let inRun = 0; inRun < name.count; inRun += READ_BLOCKS * BLOCK_ROWS) {
-    const position = blockPosition(inRun);
-    const filled = await file.read(read, position);
-    for (let at = 0; at < READ_BLOCKS && inRun + at * BLOCK_ROWS < name.count; at++) {
-      const block = read.subarray(at * BLOCK_BYTES, Math.min(filled, (at + 1) * BLOCK_BYTES));
-      checkBlock(file.path, position + at * BLOCK_BYTES, block, name.first + inRun + at * BLOCK_ROWS);
+  for (let inRun = 0; inRun < name.count; inRun += READ_ROWS) {
+    const filled = read.subarray(0, await file.read(read, blockPosition(inRun)));
+    for (const block of checkedBlocks(file.path, name, inRun, filled)) {
       bytes.set(block.subarray(0, BLOCK_ROWS * ROW_BYTES));
       yield { words, at: extrasAt(block) };
     }

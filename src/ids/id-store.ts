@@ -15,6 +15,7 @@ import { IdFileDamageError, newerRunFormatError, runBytes, runFile, parseRunFile
 import { type RunMaker, InThreadRunMaker } from './run-maker';
 import { DAMAGED_SUFFIX, RunReceiver } from './run-receiver';
 import { TEMPORARY_SUFFIX, type RunFolder, type RunSource, type RunUnit } from './run-writer';
+import type { WantedIds } from './wanted-ids';
 import { TRANSFER_WORDS } from '../ledger/tables/transfer-row';
 
 /** Name of the folder that holds a group's runs. */
@@ -42,6 +43,8 @@ export interface IdStoreOptions extends RunFolder {
   readonly keptExtras?: number | undefined;
   /** Creates the object that writes runs and indexes. By default, they are written in the calling thread. */
   readonly maker?: ((folder: RunFolder) => RunMaker) | undefined;
+  /** For offline tools: the only ids that will be looked up in the runs of a snapshot. */
+  readonly wanted?: WantedIds | undefined;
 }
 
 /** Writes runs in the background and drops their rows from memory. Consensus never waits for it. */
@@ -51,7 +54,8 @@ export class IdStore {
   private repairing: Promise<void> | undefined;
   private retryAt = 0;
   private stopped = false;
-  private isReadOnly = false;
+  /** An offline store neither uses nor changes the indexes on disk, and quarantines nothing. */
+  private isOffline = false;
   private mayMerge = false;
   private readonly indexes: IndexManager;
   private readonly maker: RunMaker;
@@ -80,13 +84,20 @@ export class IdStore {
     return new IdStore(options);
   }
 
-  /** Opens the store for offline tools. It writes nothing and verifies every run that it opens. */
-  static readOnly(options: Omit<IdStoreOptions, 'fatal'>): IdStore {
+  /** Opens the store for offline tools. It verifies every run of a snapshot, and writes new runs as a node does. */
+  static offline(options: Omit<IdStoreOptions, 'fatal'>): IdStore {
     const fatal = (error: unknown): never => {
       throw error;
     };
     const store = new IdStore({ ...options, fatal });
-    store.stopped = store.isReadOnly = true;
+    store.isOffline = true;
+    return store;
+  }
+
+  /** Like `offline`, but the store writes nothing, so all new rows stay in memory. */
+  static readOnly(options: Omit<IdStoreOptions, 'fatal'>): IdStore {
+    const store = IdStore.offline(options);
+    store.stopped = true;
     return store;
   }
 
@@ -108,14 +119,16 @@ export class IdStore {
     const runs: IdRun[] = [];
     try {
       for (const { name } of attachments) runs.push(await this.openNext(name, runs.at(-1)));
-      const indexes = await (this.isReadOnly ? this.indexes.openInMemory(runs) : this.indexes.open(runs));
+      const indexes = await (this.isOffline
+        ? this.indexes.openInMemory(runs, this.options.wanted)
+        : this.indexes.open(runs));
       this.archived = this.archiveOf(runs, indexes);
       this.plan.begin(this.archived.rows);
     } catch (error) {
       for (const run of runs) await run.close();
       const isDamage = error instanceof IdFileDamageError;
       if (!isDamage && !(error instanceof FileSystemError && isMissing(error))) throw error;
-      if (isDamage && !this.isReadOnly) await this.quarantine(error);
+      if (isDamage && !this.isOffline) await this.quarantine(error);
       throw new SnapshotError('DAMAGED', `Rows that the snapshot needs cannot be read: ${error.message}`, {
         cause: error,
       });
@@ -185,7 +198,7 @@ export class IdStore {
 
   /** Starts a repair in the background, and returns the error for the synchronous read that found the damage. */
   private onDamage(error: IdFileDamageError): Error {
-    if (this.isReadOnly) return error;
+    if (this.isOffline) return error;
     // Many reads may hit the same corruption before it is repaired, so start only one repair.
     if (!this.repairing) this.repair(error).catch(this.options.fatal);
     return this.queryError(error);
@@ -255,7 +268,7 @@ export class IdStore {
    * Starts a merge pass. It is needed because received runs and runs with rebuilt indexes each have their own index.
    */
   private mergeInBackground(archived: IdArchive): void {
-    if (this.isReadOnly || this.writing) return;
+    if (this.isOffline || this.writing) return;
     this.writing = this.indexes
       .mergeAll(archived, () => this.stopped)
       .catch((error: unknown) => {

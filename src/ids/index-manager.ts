@@ -10,6 +10,7 @@ import { writeIndex } from './index-writer';
 import { IdFileDamageError, type RunName } from './run-format';
 import type { WrittenIndex, RunMaker } from './run-maker';
 import type { RunFolder } from './run-writer';
+import type { WantedIds } from './wanted-ids';
 
 /** Opens, merges and repairs indexes. They are derived data, so a damaged one is rebuilt from the rows. */
 export class IndexManager {
@@ -40,10 +41,17 @@ export class IndexManager {
     }
   }
 
-  /** Builds the indexes in memory and verifies every run. For offline tools, which must not write to disk. */
-  async openInMemory(runs: readonly IdRun[]): Promise<IdIndex[]> {
+  /**
+   * Builds the indexes in memory and verifies every run. For offline tools, which must not write to disk.
+   * @param wanted the only ids that will be looked up, if they are known
+   */
+  async openInMemory(runs: readonly IdRun[], wanted?: WantedIds): Promise<IdIndex[]> {
     const indexes: IdIndex[] = [];
-    for (const run of runs) indexes.push(indexInMemory(run.name, await run.verifiedHashes(this.folder.seed)));
+    for (const run of runs) {
+      indexes.push(
+        wanted ? await wanted.indexOf(run) : indexInMemory(run.name, await run.verifiedHashes(this.folder.seed)),
+      );
+    }
     return indexes;
   }
 

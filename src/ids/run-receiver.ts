@@ -1,10 +1,12 @@
 import { join } from 'node:path';
-import { type FileSystem, unlinkIfExists } from '../platform/files';
+import { type FileSystem, type RandomAccessFile, unlinkIfExists } from '../platform/files';
 import { IncomingSnapshot } from '../raft/snapshot/incoming-snapshot';
 import { asSnapshotError } from '../raft/snapshot/snapshot-error';
 import { type Attachment, type AttachmentStore, SnapshotError } from '../raft/snapshot';
-import { verifyRun } from './id-run';
+import { verifyChecksums, verifyRun } from './id-run';
 import { IdFileDamageError, runBytes, parseRunFileName, type RunName } from './run-format';
+
+type RunVerifier = (file: RandomAccessFile, name: RunName) => Promise<unknown>;
 
 const PARTIAL_SUFFIX = '.part';
 /** Suffix that is added to the name of a corrupt file to quarantine it. */
@@ -48,12 +50,12 @@ export class RunReceiver implements AttachmentStore {
     }
   }
 
-  async read(name: string, position: number, length: number): Promise<Buffer> {
+  async read(name: string, position: number, length: number, into?: Buffer): Promise<Buffer> {
     if (!parseRunFileName(name)) throw new SnapshotError('MISSING', `There is no attachment ${name}.`);
     try {
       const file = await this.files.open(this.pathOf(name), 'read');
       try {
-        const bytes = Buffer.allocUnsafe(length);
+        const bytes = into?.subarray(0, length) ?? Buffer.allocUnsafe(length);
         return bytes.subarray(0, await file.read(bytes, position));
       } finally {
         await file.close();
@@ -63,11 +65,19 @@ export class RunReceiver implements AttachmentStore {
     }
   }
 
-  async check(name: string): Promise<void> {
+  check(name: string): Promise<void> {
+    return this.checkWith(verifyRun, name);
+  }
+
+  checkChecksums(name: string): Promise<void> {
+    return this.checkWith(verifyChecksums, name);
+  }
+
+  private async checkWith(verifier: RunVerifier, name: string): Promise<void> {
     const run = parseRunFileName(name);
     if (!run) throw new SnapshotError('MISSING', `There is no attachment ${name}.`);
     try {
-      await this.verify(this.pathOf(name), run);
+      await this.verify(this.pathOf(name), run, verifier);
     } catch (error) {
       throw asSnapshotError(error);
     }
@@ -131,10 +141,10 @@ export class RunReceiver implements AttachmentStore {
     if (this.existingBytes === 0) throw new SnapshotError('GAP', 'Cannot finish an attachment that was not begun.');
   }
 
-  private async verify(path: string, run: RunName): Promise<void> {
+  private async verify(path: string, run: RunName, verifier: RunVerifier = verifyRun): Promise<void> {
     const file = await this.files.open(path, 'read');
     try {
-      await verifyRun(file, run);
+      await verifier(file, run);
     } catch (error) {
       if (!(error instanceof IdFileDamageError)) throw error;
       throw new SnapshotError('DAMAGED', error.message, { cause: error });

@@ -9,6 +9,7 @@ import { isAllZero } from '../log/flush-mark';
 import type { FileSystem } from '../platform/files';
 import { InvariantViolation } from '../ledger/invariant';
 import { OUTCOME_ROW_BYTES, isOutcomeRowSet } from '../ledger/commands/outcome-row';
+import type { BoundedState } from './bounded-state';
 import type { OnFinding } from './finding';
 import type { OutcomeFileReader } from './outcome-file-reader';
 import { scratchMachine } from './scratch-machine';
@@ -22,6 +23,8 @@ interface ReplayOptions {
   readonly directory: string;
   /** Sorted by index, ascending. */
   readonly snapshots: readonly VerifiedSnapshot[];
+  /** The state to start from. By default, the replay loads one, and keeps all later transfers in memory. */
+  readonly start?: BoundedState | undefined;
   /** The commit index. Later entries are not applied, since they may never have been committed. */
   readonly committed: number;
   readonly outcomes: OutcomeFileReader;
@@ -50,7 +53,10 @@ export class Replay {
   private started = false;
   private file = '';
 
-  constructor(private readonly options: ReplayOptions) {}
+  constructor(private readonly options: ReplayOptions) {
+    this.machine = options.start?.machine;
+    this.at = options.start?.index ?? 0;
+  }
 
   /**
    * Starts a new segment.
@@ -73,6 +79,7 @@ export class Replay {
     this.at = header.index;
     await this.compareOutcomes(item, rows);
     this.compareState(header.index);
+    await this.options.start?.afterBatch();
   }
 
   /** Checks the invariants and returns the result. Call this after the last batch. */
@@ -102,11 +109,13 @@ export class Replay {
     const gap = this.started && index > this.previousIndex;
     if (this.started && !gap) return;
     if (gap && this.machine && this.at >= index) return;
-    const hadState = this.machine !== undefined;
-    await this.machine?.close();
-    this.machine = undefined;
+    const hadState = this.started && this.machine !== undefined;
+    if (this.started) {
+      await this.machine?.close();
+      this.machine = undefined;
+    }
     const { files, directory, group } = this.options;
-    if (!this.started && index === 0) this.machine = scratchMachine(files, directory, group);
+    if (!this.started && index === 0) this.machine ??= scratchMachine(files, directory, group);
     const snapshot = this.machine ? undefined : this.options.snapshots.find(({ meta }) => meta.index >= index);
     if (snapshot) {
       this.machine = await restoreMachine(this.options.files, snapshot);

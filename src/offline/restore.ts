@@ -16,6 +16,8 @@ export interface RestoreOptions {
   readonly onProgress: OnProgress;
   /** The approximate size of the source; 0 if unknown. */
   readonly expectedBytes: number;
+  /** Throws to refuse the result, which is then removed. */
+  readonly check?: (verified: VerifyReport) => void;
 }
 
 export interface Restored extends NewDirectory {
@@ -61,6 +63,7 @@ export async function createVerifiedDirectory(options: RestoreOptions, directory
       },
     });
     const verified = await verifyOrThrow(directory, files, onProgress);
+    options.check?.(verified);
     return { ...created, nodeName, verified };
   } catch (error) {
     await rm(directory, { recursive: true, force: true });
@@ -73,6 +76,7 @@ async function verifyOrThrow(dataDir: string, files: FileSystem, onProgress: OnP
   const report = await verifyDirectory({
     dataDir,
     files,
+    mayWrite: true,
     onFinding: (finding) => {
       if (finding.kind === 'damage') damage.push(finding);
     },

@@ -1,7 +1,8 @@
 import { randomInt } from 'node:crypto';
 import { dirname, join } from 'node:path';
 import type { FileSystem } from '../platform/files';
-import { IDS_DIRECTORY, IdStore } from '../ids/id-store';
+import { IDS_DIRECTORY, IdStore, type IdStoreOptions } from '../ids/id-store';
+import { WantedIds } from '../ids/wanted-ids';
 import { firstRulesOf, LedgerMachine } from '../group/ledger-machine';
 
 const SEED_RANGE = 2 ** 32;
@@ -14,9 +15,22 @@ const SILENT_LOGGER = { debug: () => undefined, info: () => undefined, warn: () 
  * @param group determines the rules version with which the log starts
  */
 export function scratchMachine(files: FileSystem, snapshots: string, group = 0): LedgerMachine {
-  const discardingSink = { write: () => undefined, sync: () => Promise.resolve() };
-  const seed = randomInt(SEED_RANGE);
+  const options = idStoreOptions(files, snapshots);
+  return machineWith(IdStore.readOnly(options), options.seed, group);
+}
+
+/** Like `scratchMachine`, for a state that is only read. No id can be looked up in its runs, which saves their indexes. */
+export function inspectionMachine(files: FileSystem, snapshots: string): LedgerMachine {
+  const options = idStoreOptions(files, snapshots);
+  return machineWith(IdStore.readOnly({ ...options, wanted: new WantedIds(options.seed) }), options.seed, 0);
+}
+
+export function idStoreOptions(files: FileSystem, snapshots: string): Omit<IdStoreOptions, 'fatal'> {
   const directory = join(dirname(snapshots), IDS_DIRECTORY);
-  const ids = IdStore.readOnly({ files, directory, seed, events: SILENT_LOGGER });
+  return { files, directory, seed: randomInt(SEED_RANGE), events: SILENT_LOGGER };
+}
+
+export function machineWith(ids: IdStore, seed: number, group: number): LedgerMachine {
+  const discardingSink = { write: () => undefined, sync: () => Promise.resolve() };
   return new LedgerMachine(discardingSink, seed, undefined, ids, firstRulesOf(group));
 }

@@ -5,8 +5,9 @@ import { CHUNK_HEADER_BYTES } from '../raft/snapshot/snapshot-format';
 import { InvariantViolation } from '../ledger/invariant';
 import { SnapshotFormatError } from '../ledger/snapshot/snapshot-format';
 import { IdFileDamageError } from '../ids/run-format';
+import type { LedgerMachine } from '../group/ledger-machine';
 import type { Finding, OnFinding } from './finding';
-import { scratchMachine } from './scratch-machine';
+import { inspectionMachine, scratchMachine } from './scratch-machine';
 
 const SNAPSHOT_FILE_NAME = /^([0-9]+)-([0-9]+)\.snap$/;
 
@@ -49,6 +50,7 @@ export async function listSnapshotFiles(files: FileSystem, directory: string): P
 
 /**
  * Verifies a whole snapshot and the state in it.
+ * @param into an empty machine that is to keep the state. The caller then checks its invariants, and closes it.
  * @returns undefined, after reporting a finding, if the snapshot is damaged or belongs to another group or cluster
  */
 export async function auditSnapshot(
@@ -56,10 +58,11 @@ export async function auditSnapshot(
   { path }: SnapshotFileInfo,
   owner: SnapshotOwnerId,
   report: OnFinding,
+  into?: LedgerMachine,
 ): Promise<VerifiedSnapshot | undefined> {
   const verifier = new SnapshotVerifier(files, path);
   try {
-    return { path, ...(await verifier.verify(owner)) };
+    return { path, ...(await verifier.verify(owner, into)) };
   } catch (error) {
     const finding = verifier.findingFor(error);
     if (!finding) throw error;
@@ -77,18 +80,18 @@ class SnapshotVerifier {
     private readonly path: string,
   ) {}
 
-  async verify(owner: SnapshotOwnerId): Promise<Omit<VerifiedSnapshot, 'path'>> {
+  async verify(owner: SnapshotOwnerId, into: LedgerMachine | undefined): Promise<Omit<VerifiedSnapshot, 'path'>> {
     const reader = await SnapshotReader.open(this.files, this.path);
     try {
       const { meta } = reader;
       this.assertBelongs(reader, owner);
-      const machine = scratchMachine(this.files, dirname(this.path));
+      const machine = into ?? inspectionMachine(this.files, dirname(this.path));
       try {
         await machine.restore(this.trackedChunks(reader), meta);
-        machine.assertInvariants();
+        if (!into) machine.assertInvariants();
         return { meta, stateHash: machine.hash(), logTreeRoot: machine.logTreeRoot };
       } finally {
-        await machine.close();
+        if (!into) await machine.close();
       }
     } finally {
       await reader.close();

@@ -2,6 +2,7 @@ import { SealAudit } from './seal-audit';
 import { join } from 'node:path';
 import type { FileSystem } from '../platform/files';
 import { FIRST_GROUP } from '../node/data/data-directory';
+import { BoundedState } from './bounded-state';
 import type { Finding, FindingKind, OnFinding, OnProgress } from './finding';
 import { auditLog, findCommitIndex, listSegments, type SegmentFileInfo } from './log-audit';
 import { OutcomeFileReader } from './outcome-file-reader';
@@ -14,6 +15,8 @@ interface VerifyOptions {
   /** The caller must hold the lock on this directory: see withDirectoryLock. */
   readonly dataDir: string;
   readonly files: FileSystem;
+  /** Allows temporary files in the directory, with which the memory of the replay does not grow with the log. */
+  readonly mayWrite?: boolean;
   readonly onFinding: OnFinding;
   readonly onProgress: OnProgress;
 }
@@ -65,7 +68,7 @@ export async function verifyDirectory(options: VerifyOptions): Promise<VerifyRep
   const files = new ReadOnlyFiles(options.files);
   const seals = new SealAudit();
   const verify = (group: number): Promise<GroupResult> =>
-    new GroupVerifier({ ...options, files, onFinding: report }, group, seals).run();
+    new GroupVerifier({ ...options, onFinding: report }, group, seals).run();
   const first = await verify(FIRST_GROUP);
   const groups: GroupReport[] = [];
   for (const group of await groupsWithLog(files, dataDir, first.stable.groups)) {
@@ -100,6 +103,7 @@ interface GroupResult {
 /** Checks one group. */
 class GroupVerifier {
   private readonly files: FileSystem;
+  private start: BoundedState | undefined;
   private batches = 0;
   private records = 0;
   private firstIndex = 0;
@@ -112,7 +116,7 @@ class GroupVerifier {
     private readonly group: number,
     private readonly seals: SealAudit,
   ) {
-    this.files = options.files;
+    this.files = new ReadOnlyFiles(options.files);
   }
 
   async run(): Promise<GroupResult> {
@@ -124,12 +128,16 @@ class GroupVerifier {
     const { segments, findings } = await listSegments(this.files, join(folder, 'log'));
     for (const finding of findings) this.report(finding);
     this.totalBytes = [...snapshotFiles, ...segments].reduce((sum, { bytes }) => sum + bytes, 0);
+    const { files, mayWrite = false } = this.options;
+    const bounded = mayWrite ? await BoundedState.open({ files, folder, group, segments, snapshotFiles }) : undefined;
+    this.start = bounded;
     const snapshots = await this.snapshots(snapshotFiles, stable);
     this.checkPointer(stable, snapshotFiles, join(folder, 'snapshots'));
     if (segments.length === 0 && stable.groups.includes(group)) this.reportNoLog(join(folder, 'log'), stable);
     const logCommitIndex = await findCommitIndex({ files: this.files, group, segments });
     const committed = Math.max(snapshots.at(-1)?.meta.index ?? 0, logCommitIndex);
     const { catalog, ...replayed } = await this.verifyLog(segments, snapshots, committed);
+    await bounded?.removeTemporaryFiles();
     this.checkBeginning(snapshots, segments);
     this.checkEnd(join(folder, 'log'), stable, snapshots);
     const { batches, records, firstIndex, lastIndex } = this;
@@ -153,8 +161,13 @@ class GroupVerifier {
     const verified: VerifiedSnapshot[] = [];
     const owner = { clusterId: identity?.clusterId, group: this.group };
     for (const place of snapshotFiles) {
-      const snapshot = await auditSnapshot(this.files, place, owner, (finding) => this.report(finding));
+      const into = place.index === this.start?.index ? this.start.machine : undefined;
+      const snapshot = await auditSnapshot(this.files, place, owner, (finding) => this.report(finding), into);
       if (snapshot) verified.push(snapshot);
+      else if (into) {
+        await into.close();
+        this.start = undefined;
+      }
       this.reportProgress(place.bytes, 'snapshots');
     }
     return verified;
@@ -185,9 +198,9 @@ class GroupVerifier {
     const { files } = this;
     const outcomes = new OutcomeFileReader(files);
     const report: OnFinding = (finding) => this.report(finding);
-    const { group } = this;
+    const { group, start, seals } = this;
     const directory = join(this.options.dataDir, 'groups', String(group), 'snapshots');
-    const replay = new Replay({ files, group, directory, snapshots, committed, outcomes, report, seals: this.seals });
+    const replay = new Replay({ files, group, directory, snapshots, start, committed, outcomes, report, seals });
     try {
       for await (const item of auditLog({ files, group, segments })) {
         if (item.kind === 'segment') {

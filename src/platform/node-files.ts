@@ -286,7 +286,7 @@ class NodeFile implements RandomAccessFile {
 }
 
 /** The first `bytes` bytes of `parts`. */
-function takeBytes(parts: readonly Buffer[], bytes: number): readonly Buffer[] {
+export function takeBytes(parts: readonly Buffer[], bytes: number): readonly Buffer[] {
   const first: Buffer[] = [];
   let remaining = bytes;
   for (let i = 0; remaining > 0; i++) {
@@ -298,7 +298,7 @@ function takeBytes(parts: readonly Buffer[], bytes: number): readonly Buffer[] {
 }
 
 /** The rest of `parts` after `written` bytes, since the kernel may write less than requested. */
-function dropBytes(parts: readonly Buffer[], written: number): readonly Buffer[] {
+export function dropBytes(parts: readonly Buffer[], written: number): readonly Buffer[] {
   let skip = written;
   let i = 0;
   while (i < parts.length && skip >= parts[i]!.length) skip -= parts[i++]!.length;

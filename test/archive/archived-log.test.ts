@@ -55,7 +55,8 @@ async function upload(log: ArchivedLog, history: RandomHistory, lastIndex: numbe
           runs: rowsToStore(batch, outcomes),
         })),
       snapshots: { newest: undefined, newestValid: unused, read: unused },
-      attachments: { check: unused, read: unused },
+      attachments: { checkChecksums: unused, read: unused },
+      streams: () => [],
     },
     {
       clusterName: '',

@@ -1,14 +1,4 @@
-import {
-  cpSync,
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  truncateSync,
-  writeFileSync,
-} from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type LedgerClient } from '../../src/client';
@@ -144,57 +134,21 @@ test(
   3 * TIMEOUT_MS,
 );
 
-describe('damage is named, and nothing is restored', () => {
-  const last = (group: string, below: string): string => join(below, readdirSync(join(group, below)).sort().at(-1)!);
-  const newestSnapshotPart = (group: string): string => {
-    const index = Number(last(group, 'snapshots').slice('snapshots/'.length));
-    return join(
-      'files',
-      readdirSync(join(group, 'files')).find((name) => name.startsWith(`${index}-`))!,
-    );
-  };
-  const flip = (path: string): void => {
-    const bytes = readFileSync(path);
-    bytes[bytes.length >> 1]! ^= 1;
-    writeFileSync(path, bytes);
-  };
-
-  test.each([
-    ['a missing log object', (group: string) => last(group, 'log'), rmSync],
-    ['a truncated log object', (group: string) => last(group, 'log'), (path: string) => truncateSync(path, 100)],
-    ['an altered part of a snapshot', newestSnapshotPart, flip],
-    ['a missing head', () => 'head', rmSync],
-  ])(
-    '%s',
-    async (name, choose, damage) => {
-      const url = join(folder, name);
-      cpSync(original, url, { recursive: true });
-      const group = join(url, clusterId, '0');
-      const object = choose(group);
-      damage(join(group, object));
-      // Of a missing log object, only the beginning of the name is known.
-      const named = expect.stringContaining(join(group, object.replace(/^(log\/\d+)-.*/, '$1'))) as string;
-      const dataDir = join(folder, 'never');
-      expect(await runCommand(['verify', '--from', url])).toMatchObject({ code: 1, stdout: named });
-      expect(await runCommand(['restore', '--from', url, '--data-dir', dataDir])).toMatchObject({
-        code: 1,
-        stderr: named,
-      });
-      expect(existsSync(dataDir)).toBe(false);
-    },
-    TIMEOUT_MS,
-  );
-});
-
 test(
-  'a restore needs no log before its snapshot, but verify misses it',
+  'the commands fail and name a missing object; restore-source.test.ts has the other kinds of damage',
   async () => {
-    const url = join(folder, 'headless');
+    const url = join(folder, 'damaged');
     cpSync(original, url, { recursive: true });
-    const log = join(url, clusterId, '0', 'log');
-    rmSync(join(log, readdirSync(log).sort()[0]!));
-    await restoreInto(folder, 'short', ['--from', url]);
-    expect((await runCommand(['verify', '--from', url])).stdout).toContain('is missing: no object has entries 1 to');
+    const head = join(url, clusterId, '65536', 'head');
+    rmSync(head);
+    const named = expect.stringContaining(head) as string;
+    const restore = ['restore', '--from', url, '--data-dir', join(folder, 'partly')];
+    expect(await runCommand(['verify', '--from', url])).toMatchObject({ code: 1, stdout: named });
+    expect(await runCommand(restore)).toMatchObject({ code: 1, stderr: named });
+    expect(await runCommand([...restore, '--accept-loss', '65536'])).toMatchObject({
+      code: 0,
+      stdout: expect.stringMatching(/^LOST: .* 65536$/m) as string,
+    });
   },
   TIMEOUT_MS,
 );

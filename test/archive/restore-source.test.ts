@@ -1,11 +1,25 @@
 /** Restores from archives that nodes in this process have written, with settings that the command line does not have. */
-import { cpSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Writable } from 'node:stream';
 import { Archive } from '../../src/archive/archive';
 import { ArchivedLog } from '../../src/archive/archived-log';
 import { planRestore, type RestorePlan, RestoreSource } from '../../src/archive/restore-source';
 import { type Until } from '../../src/archive/restore-point';
+import { type ArchiveRestoreOptions, restoreFromArchive } from '../../src/cli/offline/archive-restore';
+import { printArchiveCheck } from '../../src/cli/offline/archive-verify';
+import { Printer } from '../../src/cli/offline/printer';
 import { type LedgerClient, partitionOfKey } from '../../src/client';
 import { Rules } from '../../src/ledger/rules-versions';
 import { restore } from '../../src/offline/restore';
@@ -23,6 +37,8 @@ const open = (path: string): Promise<Archive> =>
   Archive.open({ location: { kind: 'folder', path }, keyFile: undefined }, {});
 let clusterId: string;
 let stoppedAt: number;
+let beforeDeletion: number;
+let streamCreatedAt: number;
 
 async function pay(client: LedgerClient, round: number): Promise<boolean[]> {
   const payment = (_: unknown, i: number) => ({
@@ -58,6 +74,10 @@ beforeAll(async () => {
       await client.createStream(name);
       await client.stream(name).produce(name);
     }
+    await untilArchived();
+    streamCreatedAt = (await new ArchivedLog(archive, clusterId, 0).head())!.streams[0]!.createdAt;
+    await client.takeSnapshot();
+    await eventually('a snapshot', async () => (await planRestore(archive, clusterId, undefined))[0].snapshot);
     await pay(client, 1);
     await eventually('a run of ids in the archive', async () => {
       await client.produce('so that there is something new to take a snapshot of');
@@ -65,6 +85,7 @@ beforeAll(async () => {
       await untilArchived();
       return (await planRestore(archive, clusterId, undefined))[0].snapshot!.attachments.length > 0;
     });
+    beforeDeletion = Date.now() * 1_000;
     await client.deleteStream('deleted');
     await untilArchived();
     const lagsBehind = join(clusterId, '0');
@@ -73,6 +94,8 @@ beforeAll(async () => {
       await pay(client, round);
       await untilArchived();
     }
+    // The replay after the snapshot has to find these ids in its runs.
+    expect(await pay(client, 1)).toEqual([true]);
     stoppedAt = Date.now() * 1_000;
     await nodes.stop('a');
     cpSync(live, lagging, { recursive: true });
@@ -126,3 +149,109 @@ test("credits are left out if the payer's partition was not archived that far", 
     'Partition 0 is archived only until',
   );
 }, 600_000);
+
+test('a stream that was created just before the restore point is restored empty', async () => {
+  await withRestored(live, { time: streamCreatedAt + 1 }, async (client) => {
+    expect(await client.stream('kept').produce('first')).toMatchObject({ offset: 0 });
+  });
+}, 600_000);
+
+const STREAM = '65536';
+const DAMAGE: Record<string, (path: string) => void> = {
+  missing: (path) => rmSync(path),
+  truncated: (path) => truncateSync(path, statSync(path).size - 1),
+  altered: (path) => {
+    const bytes = readFileSync(path);
+    bytes[bytes.length >> 1]! ^= 1;
+    writeFileSync(path, bytes);
+  },
+};
+
+/** Runs `verify` and `restore` on a copy of the archive, after `damage` has changed the cluster's folder in it. */
+async function afterDamage(damage: (cluster: string) => void, options: Partial<ArchiveRestoreOptions> = {}) {
+  const from = mkdtempSync(join(folder, 'damaged-'));
+  cpSync(live, from, { recursive: true });
+  damage(join(from, clusterId));
+  const printed = { verify: '', restore: '' };
+  const printer = (command: keyof typeof printed): Printer => {
+    const write = (text: Buffer, _: unknown, done: () => void): void => ((printed[command] += String(text)), done());
+    return new Printer({ json: false, quiet: true }, new Writable({ write }));
+  };
+  const isClean = await printArchiveCheck(from, {}, printer('verify'));
+  const dataDir = `${from}-restored`;
+  const restored = await restoreFromArchive({ from, dataDir, ...options }, printer('restore')).then(
+    ({ groups }) => groups.map(({ group, lastIndex }) => [group, lastIndex]),
+    (error: Error) => void (printed.restore += error.message),
+  );
+  expect([existsSync(dataDir), existsSync(`${dataDir}.restoring`)]).toEqual([restored !== undefined, false]);
+  return { isClean, restored, ...printed };
+}
+
+describe('damage to each kind of object', () => {
+  const namesIn = (below: string): string[] => readdirSync(join(live, clusterId, below)).sort();
+  const object = (below: string, at: number) => () => join(below, namesIn(below).at(at)!);
+  const part = (pattern: () => string) => () =>
+    join(
+      '0/files',
+      namesIn('0/files').find((name) => new RegExp(pattern()).test(name))!,
+    );
+  const snapshotPart = (at: number) => part(() => `^${Number(namesIn('0/snapshots').at(at))}-.*snap`);
+  let intact: unknown;
+
+  beforeAll(async () => {
+    const { isClean, restored, restore } = await afterDamage(() => undefined);
+    expect([isClean, restored?.length, restore]).toEqual([true, 4, '']);
+    intact = restored;
+  }, 600_000);
+
+  /** The last column lists the damage with which a restore still succeeds, because it does not need the object. */
+  describe.each([
+    ['the head of partition 0', () => '0/head', []],
+    ['the head of another partition', () => '1/head', []],
+    ['the head of a stream', () => `${STREAM}/head`, []],
+    ['the last log object', object('0/log', -1), []],
+    ['a log object in the middle', object('0/log', -2), []],
+    ['a log object of another partition', object('1/log', -1), []],
+    ['a log object of a stream', object(`${STREAM}/log`, 0), []],
+    ['a part of the newest snapshot', snapshotPart(-1), []],
+    ['a part of a run of ids', part(() => '^0-.*rows'), []],
+    ['the newest manifest', object('0/snapshots', -1), ['missing']],
+    ['an older manifest', object('0/snapshots', 0), Object.keys(DAMAGE)],
+    ['a part of an older snapshot', snapshotPart(0), Object.keys(DAMAGE)],
+    ['a log object before the snapshot', object('0/log', 0), Object.keys(DAMAGE)],
+  ])('%s', (_, choose, survived: string[]) => {
+    test.each(Object.keys(DAMAGE))(
+      '%s',
+      async (kind) => {
+        const key = choose();
+        const found = await afterDamage((cluster) => DAMAGE[kind]!(join(cluster, key)));
+        // Of a missing log object, only the beginning of the name is known.
+        const named: unknown = expect.stringContaining(join(clusterId, key.replace(/(log\/\d+)-.*/, '$1')));
+        expect(found).toEqual({
+          isClean: false,
+          verify: named,
+          restored: survived.includes(kind) ? intact : undefined,
+          restore: survived.length === Object.keys(DAMAGE).length ? '' : named,
+        });
+      },
+      600_000,
+    );
+  });
+
+  test.each(['0', '1', STREAM])('the whole folder of group %s', async (group) => {
+    const named: unknown = expect.stringContaining(`${clusterId}/${group}/head is missing`);
+    const found = await afterDamage((cluster) => rmSync(join(cluster, group), { recursive: true }));
+    expect(found).toEqual({ isClean: false, verify: named, restored: undefined, restore: named });
+  });
+
+  test('a lost stream is left out only if the operator names its group', async () => {
+    const lose = (group: string) => (cluster: string) => rmSync(join(cluster, group, 'head'));
+    expect((await afterDamage(lose(STREAM))).restore).toContain(`add --accept-loss ${STREAM}`);
+    const { restored } = await afterDamage(lose(STREAM), { acceptLoss: STREAM });
+    expect(restored?.map(([group]) => group)).toEqual([0, 1, 65537]);
+    await expect(async () => afterDamage(lose('1'), { acceptLoss: '1' })).rejects.toThrow('cannot be left out');
+    // The head no longer lists the stream that was deleted after this point, so only the replay misses it.
+    const until = String(beforeDeletion);
+    expect((await afterDamage(lose('65537'), { until })).restore).toContain('65537/head is missing');
+  }, 600_000);
+});

@@ -1,9 +1,11 @@
 import { randomBytes } from 'node:crypto';
-import { type Dirent } from 'node:fs';
+import { constants, type Dirent } from 'node:fs';
 import { mkdir, open, readdir, readFile, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { reasonOf } from '../../platform/error-text';
-import { NodeFiles } from '../../platform/node-files';
+import { FileSystemError } from '../../platform/files';
+import { dropBytes, NodeFiles, takeBytes } from '../../platform/node-files';
+import { DirectWrites } from '../../platform/tuning/direct-writes';
 import { ArchiveError } from '../archive-error';
 import { LIST_PAGE_SIZE, type ObjectStore } from './object-store';
 
@@ -15,6 +17,7 @@ const TEMPORARY_SUFFIX = '.tmp';
  */
 export class FolderStore implements ObjectStore {
   private readonly files = new NodeFiles();
+  private readonly directWrites = new DirectWrites();
   private queue: Promise<unknown> = Promise.resolve();
 
   /** @param root must exist. It is not created, so that a missing mount does not go unnoticed. */
@@ -26,7 +29,7 @@ export class FolderStore implements ObjectStore {
       await this.makeFolder(dirname(key));
       const temporary = `${path}.${randomBytes(4).toString('hex')}${TEMPORARY_SUFFIX}`;
       try {
-        await writeDurably(temporary, parts);
+        await this.writeDurably(temporary, parts);
         await rename(temporary, path);
       } catch (error) {
         await rm(temporary, { force: true });
@@ -54,6 +57,41 @@ export class FolderStore implements ObjectStore {
 
   /** File operations cannot be aborted, and no file stays open. */
   close(): void {}
+
+  /** NodeFiles is not used for this, because it makes some calls synchronously, and a mount that hangs would block them. */
+  private async writeDurably(path: string, parts: readonly Buffer[]): Promise<void> {
+    const file = await open(path, 'wx', 0o600);
+    try {
+      const position = await this.writeWholeBlocks(path, parts);
+      const rest = dropBytes(parts, position);
+      const { bytesWritten } = await file.writev(rest, position);
+      // A write that fails half way is reported as a short one.
+      if (bytesWritten < rest.reduce((sum, { length }) => sum + length, 0))
+        throw new Error('the disk is full or failing');
+      await file.sync();
+    } finally {
+      await file.close();
+    }
+  }
+
+  /** Writes as much of an object as possible without the page cache, and returns the number of bytes. */
+  private async writeWholeBlocks(path: string, parts: readonly Buffer[]): Promise<number> {
+    const blocks = this.directWrites.blocksIn(0, parts);
+    if (!blocks) return 0;
+    const file = await open(path, constants.O_WRONLY | constants.O_DIRECT).catch((error: NodeJS.ErrnoException) => {
+      // This file system does not support direct I/O.
+      if (error.code !== 'EINVAL') throw error;
+    });
+    if (!file) return 0;
+    const write = (bytes: Buffer, position: number): Promise<number> =>
+      file.write(bytes, 0, bytes.length, position).then(
+        ({ bytesWritten }) => bytesWritten,
+        (cause: NodeJS.ErrnoException) => {
+          throw new FileSystemError('write', path, cause.code ?? cause.message, { cause });
+        },
+      );
+    return this.directWrites.writeBlocks(takeBytes(parts, blocks.to), 0, write).finally(() => file.close());
+  }
 
   private async entries(folder: string): Promise<Dirent[]> {
     const read = () => this.unlessMissing(readdir(join(this.root, folder), { withFileTypes: true }));
@@ -88,18 +126,5 @@ export class FolderStore implements ObjectStore {
     });
     this.queue = Promise.allSettled([result]).then(() => undefined);
     return result;
-  }
-}
-
-async function writeDurably(path: string, parts: readonly Buffer[]): Promise<void> {
-  const file = await open(path, 'wx', 0o600);
-  try {
-    const { bytesWritten } = await file.writev(parts);
-    // A write that fails half way is reported as a short one.
-    if (bytesWritten < parts.reduce((sum, { length }) => sum + length, 0))
-      throw new Error('the disk is full or failing');
-    await file.sync();
-  } finally {
-    await file.close();
   }
 }

@@ -1,6 +1,6 @@
 /** A flat store of small objects whose keys are paths. All methods reject with ArchiveError. */
 export interface ObjectStore {
-  /** Stores an object atomically and durably, replacing any with the same key. */
+  /** Stores an object atomically and durably, replacing any with the same key. The caller may reuse `parts` afterwards. */
   put(key: string, parts: readonly Buffer[]): Promise<void>;
   /** Resolves to undefined if there is no such object. */
   get(key: string): Promise<Buffer | undefined>;

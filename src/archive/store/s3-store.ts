@@ -1,6 +1,7 @@
 /** This module is loaded on demand, because the SDK takes time and memory that most nodes do not need to spend. */
 import { GetObjectCommand, ListObjectsV2Command, NoSuchKey, PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
 import { errorText } from '../../platform/error-text';
+import { copyInto } from '../../platform/tuning/rarely-counted-memory';
 import { ArchiveError } from '../archive-error';
 import { type BucketLocation, describeLocation } from './archive-url';
 import { LIST_PAGE_SIZE, type ObjectStore } from './object-store';
@@ -15,11 +16,14 @@ export interface BucketAccess {
 /** Covers a request with its retries and its body. An object has a few MiB. */
 const REQUEST_TIMEOUT_MS = 60_000;
 const CONNECT_TIMEOUT_MS = 5_000;
+/** Bodies of these sizes are put together in reused buffers, because allocating them causes garbage collections. */
+const REUSED_BODY_BYTES = { min: 256 << 10, max: 6 << 20 };
 
 /** Objects in an S3-compatible bucket. */
 export class S3Store implements ObjectStore {
   private readonly client: S3Client;
   private readonly requests = new Set<AbortController>();
+  private readonly freeBuffers: Buffer[] = [];
 
   constructor(
     private readonly location: BucketLocation,
@@ -44,9 +48,15 @@ export class S3Store implements ObjectStore {
 
   put(key: string, parts: readonly Buffer[]): Promise<void> {
     return this.request(key, 'written', async (abortSignal) => {
-      await this.client.send(new PutObjectCommand({ ...this.objectAt(key), Body: Buffer.concat(parts) }), {
-        abortSignal,
-      });
+      const bytes = parts.reduce((sum, { length }) => sum + length, 0);
+      const { min, max } = REUSED_BODY_BYTES;
+      const isReused = bytes >= min && bytes <= max;
+      const buffer = isReused ? (this.freeBuffers.pop() ?? Buffer.allocUnsafe(max)) : Buffer.allocUnsafe(bytes);
+      parts.reduce((at, part) => at + copyInto(buffer, at, part), 0);
+      const command = new PutObjectCommand({ ...this.objectAt(key), Body: buffer.subarray(0, bytes) });
+      await this.client.send(command, { abortSignal });
+      // After a failure, a socket may still be sending from the buffer.
+      if (isReused) this.freeBuffers.push(buffer);
     });
   }
 

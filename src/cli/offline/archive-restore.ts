@@ -1,5 +1,11 @@
 import { timeText, type Until } from '../../archive/restore-point';
-import { chooseCluster, type GroupPlan, planRestore, RestoreSource } from '../../archive/restore-source';
+import {
+  assertNoStreamIsLost,
+  chooseCluster,
+  type GroupPlan,
+  planRestore,
+  RestoreSource,
+} from '../../archive/restore-source';
 import { FIRST_STREAM_GROUP } from '../../ledger/metadata/catalog-table';
 import { OptionError } from '../../node/config/units';
 import { restore, type Restored } from '../../offline/restore';
@@ -13,6 +19,7 @@ export interface ArchiveRestoreOptions extends ArchiveOptions {
   readonly dataDir: string;
   readonly nodeName?: string;
   readonly until?: string;
+  readonly acceptLoss?: string;
 }
 
 interface RestoredGroup {
@@ -37,9 +44,13 @@ export interface ArchiveRestore {
 
 export function restoreFromArchive(options: ArchiveRestoreOptions, printer: Printer): Promise<ArchiveRestore> {
   const until = options.until === undefined ? undefined : parseUntil(options.until);
+  const givenUp = options.acceptLoss?.split(',').map(parseStreamGroup) ?? [];
   return withArchive('--from', options.from, options, async (archive) => {
     const oldClusterId = await chooseCluster(archive, options.cluster);
-    const plan = await planRestore(archive, oldClusterId, until);
+    const plan = await planRestore(archive, oldClusterId, until, givenUp);
+    for (const { warning: what } of plan) {
+      if (what !== undefined) printer.print({ type: 'note', what }, `note: ${what} The restore does without it.`);
+    }
     const source = new RestoreSource(plan);
     const restored = await restore({
       source,
@@ -48,11 +59,20 @@ export function restoreFromArchive(options: ArchiveRestoreOptions, printer: Prin
       files: new NodeFiles(),
       nodeName: options.nodeName ?? source.header.nodeName,
       onProgress: (done, total, label) => printer.progress(done, total, label),
+      check: ({ elsewhere = [] }) => assertNoStreamIsLost(plan[0].log, elsewhere, givenUp),
     });
     const groups = plan.map(restoredGroup);
     const lines = [`restored cluster ${oldClusterId} from ${archive.url}`, ...groups.map(groupLine)];
     return { restored, oldClusterId, groups, lines };
   });
+}
+
+function parseStreamGroup(text: string): number {
+  if (/^\d{1,10}$/.test(text) && Number(text) >= FIRST_STREAM_GROUP) return Number(text);
+  throw new OptionError(
+    `--accept-loss: "${text}" is not the group of a stream, which is a number from ${FIRST_STREAM_GROUP} on. ` +
+      'A partition of the ledger cannot be left out',
+  );
 }
 
 function parseUntil(text: string): Until {

@@ -19,7 +19,8 @@ export function addRestoreCommand(program: Command): void {
     .requiredOption('--from <FILE>', 'backup file, - for stdin, or the folder or URL of an archive')
     .requiredOption('--data-dir <DIR>', 'a new or empty directory')
     .option('--node-name <NAME>', 'name of the node (default: as in the backup)')
-    .option('--until <TIME|OFFSET>', 'from an archive: restore what is before this time, offset or PARTITION:OFFSET');
+    .option('--until <TIME|OFFSET>', 'from an archive: restore what is before this time, offset or PARTITION:OFFSET')
+    .option('--accept-loss <GROUPS>', 'from an archive: leave out these lost or damaged groups of streams');
   addOutputOptions(addArchiveOptions(command)).action(async (options: RestoreOptions) =>
     options.from !== STDIO_PATH && (await isArchive(options.from)) ? restoreArchive(options) : restoreBackup(options),
   );
@@ -39,9 +40,9 @@ async function restoreArchive(options: RestoreOptions): Promise<void> {
 async function restoreBackup({ from, dataDir, nodeName, ...options }: RestoreOptions): Promise<void> {
   const printer = new Printer(options);
   const expectedBytes = await sizeOf(from);
-  if ((options.until ?? options.cluster ?? options.archiveKeyFile) !== undefined) {
+  if ((options.until ?? options.acceptLoss ?? options.cluster ?? options.archiveKeyFile) !== undefined) {
     throw new OptionError(
-      'restore: --until, --cluster and --archive-key-file need an archive; a backup is restored whole',
+      'restore: --until, --accept-loss, --cluster and --archive-key-file need an archive; a backup is restored whole',
     );
   }
   try {
@@ -82,7 +83,7 @@ export function newClusterLines({ nodeName, clusterId, verified }: Restored, dat
 /** Lists the groups that are missing from the backup. In a larger cluster, each node holds only some of the groups. */
 function lostLines(groups: readonly number[]): string[] {
   if (groups.length === 0) return [];
-  return [`LOST: ${groups.length} partitions of streams, which the source does not have: groups ${groups.join(', ')}`];
+  return [`LOST: ${groups.length} partitions of streams, which were not restored: groups ${groups.join(', ')}`];
 }
 
 /** Returns the size of the backup file, or 0 for stdin, whose size is unknown. */

@@ -70,12 +70,11 @@ function assertPosted(tables: Tables): void {
   const { accounts, holds, transfers } = tables;
   const sums = [0, 1, 2, 3].map(() => new Array<bigint>(accounts.count + 1).fill(0n));
   const [debits, credits, debitsHeld, creditsHeld] = sums as [bigint[], bigint[], bigint[], bigint[]];
-  for (let row = 0; row < transfers.count; row++) {
-    const moved = transfers.moved(row);
-    if (moved === 0n) continue;
-    addTo(debits, transfers.debit(row), moved);
-    addTo(credits, transfers.credit(row), moved);
-  }
+  transfers.forEachMovement((debit, credit, moved) => {
+    if (moved === 0n) return;
+    addTo(debits, debit, moved);
+    addTo(credits, credit, moved);
+  });
   for (let hold = 1; hold <= holds.count; hold++) {
     const row = holds.transfer(hold);
     invariant(transfers.hold(row) === hold, `Hold ${hold} is not the hold of the transfer that created it.`);

@@ -17,6 +17,8 @@ export interface RowArchive {
   readExtras(row: number): Uint8Array;
   /** Returns the rows whose id equals the four words at `at`. */
   findRows(words: Uint32Array, at: number): readonly number[];
+  /** Yields the words of all rows in order, several rows at a time. This is much faster than `readRow` for each. */
+  scan?(): Iterable<Uint32Array>;
 }
 
 /** A row that was found in the archive. */

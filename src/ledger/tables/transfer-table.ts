@@ -29,6 +29,11 @@ import { highWord, joinSigned, joinWords, lowWord, toBigInt128, word } from '../
 const INDEX_BLOCK = 64;
 /** No transfer has the id, but another row has the same hash, which may be a claim of the id; see claim-rows.ts. */
 export const MAY_BE_CLAIMED = -2;
+/** The bits of Row.OFFSET_HIGH_RESULT_FLAGS of which none is set if a transfer moved exactly its amount. */
+const NOT_PLAIN_BITS =
+  (0xff << 16) |
+  ((TransferFlag.PENDING | TransferFlag.VOID | TransferFlag.ADJUST | TransferFlag.BALANCING) <<
+    (24 + ROW_TRANSFER_FLAGS_SHIFT));
 const NO_ROWS: readonly number[] = [];
 
 /**
@@ -242,6 +247,19 @@ export class TransferTable {
       return 0n;
     if ((flags & TransferFlag.BALANCING) === 0) return this.amount(row);
     return this.readExtras(row, this.scratch).moved;
+  }
+
+  /** Calls `visit` with the accounts and the result of `moved` for every row, including those in the archive. */
+  forEachMovement(visit: (debit: number, credit: number, moved: bigint) => void): void {
+    let row = 0;
+    for (const words of this.archive?.scan?.() ?? []) {
+      for (let at = 0; at < words.length; at += TRANSFER_WORDS, row++) {
+        const isPlain = (word(words, at + Row.OFFSET_HIGH_RESULT_FLAGS) & NOT_PLAIN_BITS) === 0;
+        const moved = isPlain ? toBigInt128(words, at + Row.AMOUNT) : this.moved(row);
+        visit(word(words, at + Row.DEBIT), word(words, at + Row.CREDIT), moved);
+      }
+    }
+    for (; row < this.count; row++) visit(this.debit(row), this.credit(row), this.moved(row));
   }
 
   /** Number of the hold that the transfer created, posted or voided; 0 if there is none. */

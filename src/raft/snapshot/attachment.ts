@@ -31,13 +31,18 @@ export interface AttachmentStore {
   has(name: string): Promise<boolean>;
   /** Verifies the whole file. Rejects with DAMAGED or MISSING. */
   check(name: string): Promise<void>;
+  /** Like `check`, but verifies only the checksums. That finds damage on the disk in a fraction of the time. */
+  checkChecksums(name: string): Promise<void>;
   /**
    * Verifies an attachment that a peer reported as corrupt. If the local file is corrupt, it is renamed, and the
    * promise rejects with an error that terminates the process. The next start recovers without the file.
    */
   recheck(name: string): Promise<void>;
-  /** Reads raw bytes; fewer than `length` only at the end of the file. Rejects with MISSING. */
-  read(name: string, position: number, length: number): Promise<Buffer>;
+  /**
+   * Reads raw bytes; fewer than `length` only at the end of the file. Rejects with MISSING.
+   * @param into a buffer to reuse, of at least that length
+   */
+  read(name: string, position: number, length: number, into?: Buffer): Promise<Buffer>;
 }
 
 const LENGTH_BYTES = 4;

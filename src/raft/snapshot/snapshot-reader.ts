@@ -95,10 +95,13 @@ export class SnapshotReader {
     while (!(await chunks.next()).done);
   }
 
-  /** Reads raw bytes to send them; fewer than `length` only at the end of the file. */
-  async read(position: number, length: number): Promise<Buffer> {
+  /**
+   * Reads raw bytes to send them; fewer than `length` only at the end of the file.
+   * @param into a buffer to reuse, of at least that length
+   */
+  async read(position: number, length: number, into?: Buffer): Promise<Buffer> {
     try {
-      return await readUpTo(this.file, position, length);
+      return await readUpTo(this.file, position, length, into);
     } catch (error) {
       throw asSnapshotError(error);
     }
@@ -109,7 +112,11 @@ export class SnapshotReader {
   }
 }
 
-async function readUpTo(file: RandomAccessFile, position: number, length: number): Promise<Buffer> {
-  const into = Buffer.allocUnsafe(length);
-  return into.subarray(0, await file.read(into, position));
+async function readUpTo(
+  file: RandomAccessFile,
+  position: number,
+  length: number,
+  into: Buffer = Buffer.allocUnsafe(length),
+): Promise<Buffer> {
+  return into.subarray(0, await file.read(into.subarray(0, length), position));
 }

@@ -1,0 +1,61 @@
+import { TRANSFER_WORDS } from '../ledger/tables/transfer-row';
+import { FilterBuilder, type IdFilter } from './id-filter';
+import { IdHashes } from './id-hashes';
+import { type IdIndex, indexInMemory } from './id-index';
+import type { IdRun } from './id-run';
+import { BLOCK_ROWS } from './run-format';
+
+const ID_WORDS = 4;
+const IDS_PER_FILTER = 1 << 19;
+
+/**
+ * The ids that an offline replay is going to look up. Only rows with these ids are indexed, so the memory of the replay
+ * does not grow with the number of older ids.
+ */
+export class WantedIds {
+  private readonly filters: IdFilter[] = [];
+  /** The ids that are not in a filter yet. */
+  private added: IdHashes | undefined;
+
+  constructor(private readonly seed: number) {}
+
+  /** @param ids four words each */
+  add(ids: Uint32Array): void {
+    for (let at = 0; at < ids.length; at += ID_WORDS) {
+      this.added ??= new IdHashes(IDS_PER_FILTER, this.seed);
+      this.added.add(ids, at);
+      if (this.added.count === IDS_PER_FILTER) this.buildFilter();
+    }
+  }
+
+  /** Verifies a run, and returns an index of its rows that may be wanted. Rejects with IdFileDamageError. */
+  async indexOf(run: IdRun): Promise<IdIndex> {
+    this.buildFilter();
+    this.added = undefined;
+    const hashes = new IdHashes(BLOCK_ROWS, this.seed);
+    const isWanted = new Uint8Array(BLOCK_ROWS);
+    const mark = (row: number): void => void (isWanted[row] = 1);
+    const rows: number[] = [];
+    const ids: number[] = [];
+    let first = 0;
+    await run.verify((unit) => {
+      if (this.filters.length === 0) return;
+      hashes.reset(BLOCK_ROWS);
+      for (let i = 0; i < BLOCK_ROWS; i++) hashes.add(unit, i * TRANSFER_WORDS);
+      isWanted.fill(0);
+      for (const filter of this.filters) filter.probe(hashes, mark);
+      for (let i = isWanted.indexOf(1); i >= 0; i = isWanted.indexOf(1, i + 1)) {
+        rows.push(first + i);
+        ids.push(...unit.subarray(i * TRANSFER_WORDS, i * TRANSFER_WORDS + ID_WORDS));
+      }
+      first += BLOCK_ROWS;
+    });
+    return indexInMemory(run.name, hashes.reset(rows.length).addAll(Uint32Array.from(ids)), Uint32Array.from(rows));
+  }
+
+  private buildFilter(): void {
+    if (!this.added?.count) return;
+    this.filters.push(new FilterBuilder(this.added).filter());
+    this.added.reset(IDS_PER_FILTER);
+  }
+}

@@ -1,0 +1,86 @@
+import { join } from 'node:path';
+import type { LedgerMachine } from '../group/ledger-machine';
+import { IdStore, type IdStoreOptions } from '../ids/id-store';
+import { WantedIds } from '../ids/wanted-ids';
+import { IdCollector } from '../ledger/commands/id-collector';
+import { chunksOf } from '../group/storage/plain-outcomes';
+import { BatchKind } from '../log/batch';
+import type { FileSystem } from '../platform/files';
+import { collectGarbage } from '../platform/tuning/collect-garbage';
+import { auditLog, type SegmentFileInfo } from './log-audit';
+import { idStoreOptions, machineWith } from './scratch-machine';
+import type { SnapshotFileInfo } from './snapshot-audit';
+
+/** The replay writes a run, and drops its rows from memory, after this many rows or bytes of extras. */
+const RUN_SIZE = { runRows: 1 << 18, runExtras: 16 << 20, keptRows: 0, keptExtras: 0 };
+
+interface GroupFiles {
+  readonly files: FileSystem;
+  /** The group's folder. */
+  readonly folder: string;
+  readonly group: number;
+  readonly segments: readonly SegmentFileInfo[];
+  readonly snapshotFiles: readonly SnapshotFileInfo[];
+}
+
+/**
+ * The state for a replay that may write temporary files. It moves transfers to runs on disk as a node does, but keeps
+ * fewer of them in memory. Of the ids in the snapshot's runs, it indexes only those that the log refers to.
+ */
+export class BoundedState {
+  readonly machine: LedgerMachine;
+  private readonly ids: IdStore;
+  private rowsInMemory = 0;
+
+  private constructor(
+    private readonly options: Omit<IdStoreOptions, 'fatal'>,
+    group: number,
+    /** The index of the snapshot that the caller must load into `machine`, or 0 if the replay starts without one. */
+    readonly index: number,
+    private readonly permanentFiles: ReadonlySet<string>,
+  ) {
+    this.ids = IdStore.offline(options);
+    this.machine = machineWith(this.ids, options.seed, group);
+  }
+
+  /** Resolves to undefined if the group has no state from which its log can be replayed. */
+  static async open(source: GroupFiles): Promise<BoundedState | undefined> {
+    const { files, folder, group, segments, snapshotFiles } = source;
+    const before = (segments[0]?.firstIndex ?? Infinity) - 1;
+    const index = before === 0 ? 0 : snapshotFiles.find((snapshot) => snapshot.index >= before)?.index;
+    if (index === undefined) return undefined;
+    const options = idStoreOptions(files, join(folder, 'snapshots'));
+    await files.makeDirectory(options.directory);
+    const runs = new Set(await files.list(options.directory));
+    const wanted = new WantedIds(options.seed);
+    if (index > 0 && runs.size > 0) await addIdsAfter(index, source, wanted);
+    return new BoundedState({ ...options, ...RUN_SIZE, wanted }, group, index, runs);
+  }
+
+  /** Waits for the run that is being written, so that the replay cannot get ahead of the disk. */
+  async afterBatch(): Promise<void> {
+    await this.ids.idle();
+    const { rowsInMemory } = this.machine;
+    if (rowsInMemory < this.rowsInMemory) collectGarbage();
+    this.rowsInMemory = rowsInMemory;
+  }
+
+  /** Removes the runs that the replay has written. Call this after the machine was closed. */
+  async removeTemporaryFiles(): Promise<void> {
+    const { files, directory } = this.options;
+    for (const file of await files.list(directory)) {
+      if (!this.permanentFiles.has(file)) await files.unlink(join(directory, file));
+    }
+  }
+}
+
+/** Damage is ignored here, because the replay reads the same log and reports it. */
+async function addIdsAfter(index: number, source: GroupFiles, wanted: WantedIds): Promise<void> {
+  const collector = new IdCollector();
+  for await (const item of auditLog(source)) {
+    if (item.kind !== 'batch' || item.header.index <= index) continue;
+    const { kind } = item.header;
+    if (kind === BatchKind.Records || kind === BatchKind.System) wanted.add(collector.collect(chunksOf(item.bytes)));
+  }
+  collectGarbage();
+}
