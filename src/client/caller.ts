@@ -1,6 +1,7 @@
 /** Makes unary calls: chooses a server and retries until the call times out. */
 import { CallBatcher, MAX_BATCH_CALLS, type Method } from './batching/call-batcher';
 import { CallWindow } from './batching/call-window';
+import { type UnaryMethod } from './connection';
 import { type Directory } from './directory';
 import { sleep, type ServerConnection, type Timers, unlessAborted } from './environment';
 import {
@@ -49,7 +50,7 @@ export interface CallLimits {
   readonly signal?: AbortSignal | undefined;
 }
 
-interface CallPlan extends CallLimits {
+export interface CallPlan extends CallLimits {
   readonly target: Target;
   /** An `idempotent` write is safe to retry. A `once` write is not retried if it may have been applied. */
   readonly kind: 'read' | 'idempotent' | 'once';
@@ -96,6 +97,15 @@ export class Caller {
   /** Resolves to the first successful response, or rejects with a LedgerError. */
   call<T>(plan: CallPlan, attempt: Attempt<T>): Promise<T> {
     return this.callUntil(this.options.now() + plan.timeoutMs, plan, attempt);
+  }
+
+  /** Like `call`, for a unary method whose request is the same in every attempt. */
+  unary<Request, Response>(
+    plan: CallPlan,
+    method: UnaryMethod<Request, Response>,
+    request: Request,
+  ): Promise<Response> {
+    return this.call(plan, (server, timeoutMs) => server.unary(method, request, timeoutMs));
   }
 
   /**

@@ -6,6 +6,7 @@ import {
   Metadata,
   type MethodDefinition,
 } from '@grpc/grpc-js';
+import { waitAtMost } from '../platform/waiting';
 import { clientDefinition } from '../proto/load';
 import { inSpan, startSpan } from './call-spans';
 import { ClientCredentials } from './credentials';
@@ -36,7 +37,7 @@ const CHANNEL_OPTIONS = {
   'grpc-node.flow_control_window': 4 * 1024 * 1024,
 };
 
-type UnaryMethod<Request, Response> = Pick<
+export type UnaryMethod<Request, Response> = Pick<
   MethodDefinition<Request, Response>,
   'path' | 'requestSerialize' | 'responseDeserialize'
 >;
@@ -154,17 +155,10 @@ export class Connection {
       this.link = new Link(this.address, this.credentials);
     }
     const { link } = this;
-    let timer: NodeJS.Timeout | undefined;
-    const timeout = new Promise<never>((_, reject) => {
-      const onTimeout = (): void => reject(this.notConnected(`no connection within ${Math.ceil(timeoutMs)} ms.`));
-      if (timeoutMs < HANDSHAKE_TIMEOUT_MS) timer = setTimeout(onTimeout, timeoutMs);
-    });
-    try {
-      await Promise.race([link.handshake, timeout]);
-      return link;
-    } finally {
-      clearTimeout(timer);
-    }
+    const connected = link.handshake.then(() => link);
+    // The handshake has its own deadline, so only a shorter timeout needs a timer.
+    if (timeoutMs >= HANDSHAKE_TIMEOUT_MS || (await waitAtMost(connected, timeoutMs))) return connected;
+    throw this.notConnected(`no connection within ${Math.ceil(timeoutMs)} ms.`);
   }
 
   /** A server may leave the cluster after it was chosen and before it is called. */

@@ -15,7 +15,14 @@ export interface Context extends CredentialOptions {
   readonly addr?: string;
 }
 
-const KEYS: readonly (keyof Context)[] = ['addr', 'caFile', 'certFile', 'keyFile', 'accessToken', 'accessTokenFile'];
+export const CONTEXT_KEYS: readonly (keyof Context)[] = [
+  'addr',
+  'caFile',
+  'certFile',
+  'keyFile',
+  'accessToken',
+  'accessTokenFile',
+];
 
 export function contextsFile(environment: Environment): string {
   const { APPDATA, HOME, XDG_CONFIG_HOME } = environment;
@@ -46,8 +53,8 @@ export function readContexts(environment: Environment): ReadonlyMap<string, Cont
 function parseContext(fields: Record<string, unknown>): Context {
   for (const [key, value] of Object.entries(fields)) {
     if (typeof value !== 'string') throw new Error(`"${key}" is not text`);
-    if (!KEYS.includes(key as keyof Context))
-      throw new Error(`"${key}" is not known; the valid keys are ${KEYS.join(', ')}`);
+    if (!CONTEXT_KEYS.includes(key as keyof Context))
+      throw new Error(`"${key}" is not known; the valid keys are ${CONTEXT_KEYS.join(', ')}`);
   }
   return fields;
 }

@@ -229,12 +229,8 @@ export function transferListError(results: readonly PromiseSettledResult<Transfe
   const options = { address, details, retryAfterMs, outcomes, cause: first, ids: outcomes.map(({ id }) => id ?? '') };
   const answered = outcomes.length - failures.length;
   if (answered + inDoubt.length === 0) {
-    return new LedgerError(
-      code,
-      reason,
-      `None of the ${outcomes.length} transfers was done. ${first.message}`,
-      options,
-    );
+    const message = `None of the ${outcomes.length} transfers was done. ${first.message}`;
+    return new LedgerError(code, reason, message, options);
   }
   const message =
     `Of ${outcomes.length} transfers ${answered} were answered, ${inDoubt.length} may have been done, and ` +

@@ -1,5 +1,6 @@
 /** Reads a client's addresses and credentials from environment variables and named contexts. */
-import { type Context, contextsFile, type Environment, readContexts } from './contexts';
+import { definedFields } from '../platform/values';
+import { type Context, CONTEXT_KEYS, contextsFile, type Environment, readContexts } from './contexts';
 import { type CredentialOptions } from './types';
 import { invalidArgument } from './errors';
 
@@ -37,15 +38,15 @@ export function clientSettings(options: SettingsOptions = {}): ClientSettings {
   return settingsWith({}, options);
 }
 
-/** Like `clientSettings`, for a CLI command. The command's flags, in `given`, take precedence. */
+/** Like `clientSettings`, for a CLI command. The command's flags, in `flags`, take precedence. */
 export function settingsWith(
-  given: Context,
+  flags: Context,
   { context: name, environment = process.env }: SettingsOptions,
 ): ClientSettings {
   const context = contextNamed(name ?? valueOf(environment, 'context'), environment);
   const layers: readonly (readonly [sources: Readonly<Record<string, string>>, values: Context])[] = [
-    [{ addr: '--addr' }, given],
-    [VARIABLES, readVariables(environment)],
+    [{ addr: '--addr' }, flags],
+    [VARIABLES, Object.fromEntries(CONTEXT_KEYS.map((key) => [key, valueOf(environment, key)]))],
     [{ addr: 'the context' }, context],
   ];
   const [sources, { addr }] = layers.find(([, values]) => values.addr !== undefined) ?? [{}, { addr: DEFAULT_ADDRESS }];
@@ -54,16 +55,11 @@ export function settingsWith(
   const withToken = values.find(
     ({ accessToken, accessTokenFile }) => accessToken !== undefined || accessTokenFile !== undefined,
   );
-  return {
-    addresses: parseAddresses(sources['addr'] ?? '', addr ?? ''),
-    ...pickDefined(values.find(({ caFile }) => caFile !== undefined) ?? {}, ['caFile']),
-    ...pickDefined(withCertificate ?? {}, ['certFile', 'keyFile']),
-    ...pickDefined(withToken ?? {}, ['accessToken', 'accessTokenFile']),
-  };
-}
-
-function pickDefined(values: Context, keys: readonly (keyof CredentialOptions)[]): CredentialOptions {
-  return Object.fromEntries(keys.flatMap((key) => (values[key] === undefined ? [] : [[key, values[key]]])));
+  const { caFile } = values.find((layer) => layer.caFile !== undefined) ?? {};
+  const { certFile, keyFile } = withCertificate ?? {};
+  const { accessToken, accessTokenFile } = withToken ?? {};
+  const credentials = definedFields({ caFile, certFile, keyFile, accessToken, accessTokenFile });
+  return { addresses: parseAddresses(sources['addr'] ?? '', addr ?? ''), ...credentials };
 }
 
 /** An empty variable counts as not set. */
@@ -71,24 +67,14 @@ function valueOf(environment: Environment, name: keyof typeof VARIABLES): string
   return environment[VARIABLES[name]]?.trim() || undefined;
 }
 
-function readVariables(environment: Environment): Context {
-  const names = Object.keys(VARIABLES).filter((name) => name !== 'context') as (keyof Context)[];
-  return Object.fromEntries(
-    names.flatMap((name) => {
-      const value = valueOf(environment, name);
-      return value === undefined ? [] : [[name, value]];
-    }),
-  );
-}
-
 function contextNamed(name: string | undefined, environment: Environment): Context {
   if (name === undefined) return {};
   const contexts = readContexts(environment);
   const found = contexts.get(name);
   if (found) return found;
-  const known = contexts.size > 0 ? `There are ${[...contexts.keys()].join(', ')}.` : 'There is none yet.';
+  const existing = contexts.size > 0 ? `There are ${[...contexts.keys()].join(', ')}.` : 'There is none yet.';
   throw invalidArgument(
-    `No context is named "${name}" in ${contextsFile(environment)}. ${known} Make it with: ledger context add ${name} --addr …`,
+    `No context is named "${name}" in ${contextsFile(environment)}. ${existing} Make it with: ledger context add ${name} --addr …`,
   );
 }
 
