@@ -151,10 +151,10 @@ export class NodeArchiver {
   private startDueJobs(): void {
     for (const group of [...this.groups.values()]) {
       const { archiver, jobs } = group;
-      const due = archiver.dueJobs();
+      const dueJobs = archiver.dueJobs();
       // The failure of a job that is no longer this node's task must not stay in the status.
       for (const job of archiver.isLeader ? [jobs.head] : [jobs.log, jobs.snapshot]) job.failure = undefined;
-      for (const kind of due) {
+      for (const kind of dueJobs) {
         const job = jobs[kind];
         if (job.running || job.retryAt > this.options.now() || this.running[kind] >= MAX_RUNNING[kind]) continue;
         this.groups.delete(archiver.group.id);

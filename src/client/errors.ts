@@ -227,13 +227,13 @@ export function transferListError(results: readonly PromiseSettledResult<Transfe
   const first = inDoubt[0] ?? failures[0]!;
   const { address, code, details, reason, retryAfterMs } = first;
   const options = { address, details, retryAfterMs, outcomes, cause: first, ids: outcomes.map(({ id }) => id ?? '') };
-  const answered = outcomes.length - failures.length;
-  if (answered + inDoubt.length === 0) {
+  const successCount = outcomes.length - failures.length;
+  if (successCount + inDoubt.length === 0) {
     const message = `None of the ${outcomes.length} transfers was done. ${first.message}`;
     return new LedgerError(code, reason, message, options);
   }
   const message =
-    `Of ${outcomes.length} transfers ${answered} were answered, ${inDoubt.length} may have been done, and ` +
+    `Of ${outcomes.length} transfers ${successCount} were answered, ${inDoubt.length} may have been done, and ` +
     `${failures.length - inDoubt.length} were not done; \`outcomes\` has each of them. Send the list again with the same ` +
     `ids: nothing is done twice. The first without an answer: ${first.message}`;
   return new LedgerError('UNAVAILABLE', ClientReason.OUTCOME_UNKNOWN, message, options);

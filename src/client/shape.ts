@@ -192,13 +192,13 @@ interface Advice {
 
 function adviceFor(
   name: string,
-  known: readonly string[],
+  allowedKeys: readonly string[],
   hints: Readonly<Record<string, string>>,
 ): Advice | undefined {
   const normalized = normalizeName(name);
   const hint = Object.hasOwn(hints, normalized) ? hints[normalized] : undefined;
-  if (hint !== undefined && !known.includes(hint)) return { message: ` ${hint}`, field: undefined };
-  const field = hint ?? known.find((candidate) => isMisspelling(normalized, normalizeName(candidate)));
+  if (hint !== undefined && !allowedKeys.includes(hint)) return { message: ` ${hint}`, field: undefined };
+  const field = hint ?? allowedKeys.find((candidate) => isMisspelling(normalized, normalizeName(candidate)));
   return field === undefined ? undefined : { message: ` Did you mean ${field}?`, field };
 }
 

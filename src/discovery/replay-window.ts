@@ -70,13 +70,17 @@ export class SenderSessions {
 
   /** @param now milliseconds on the monotonic clock */
   accept(sender: string, session: Session, number: number, now: number): SessionVerdict {
-    const known = this.senderState.get(sender);
-    if (known?.session.id === session.id) {
-      if (!known.window.accept(number)) return 'repeated';
-      this.remember(sender, known, now);
+    const senderEntry = this.senderState.get(sender);
+    if (senderEntry?.session.id === session.id) {
+      if (!senderEntry.window.accept(number)) return 'repeated';
+      this.remember(sender, senderEntry, now);
       return 'accepted';
     }
-    if (known && session.startedAt <= known.session.startedAt && now - known.lastSeenAt < TAKEOVER_SILENCE_MS) {
+    if (
+      senderEntry &&
+      session.startedAt <= senderEntry.session.startedAt &&
+      now - senderEntry.lastSeenAt < TAKEOVER_SILENCE_MS
+    ) {
       return 'old_session';
     }
     const fresh: SenderState = { session, window: new ReplayWindow(), lastSeenAt: now };

@@ -63,10 +63,10 @@ export class MemberChanges {
   /** Resolves when the change is committed. Rejects with NodeError. */
   async make(change: MemberChange, name: string, deadlineMs: number): Promise<void> {
     const { now, pause } = this.options;
-    const until = now() + deadlineMs;
+    const deadline = now() + deadlineMs;
     let last: Pending = { why: 'no leader is known', began: false };
-    while (now() < until) {
-      const outcome = await this.attempt({ change, name, began: last.began }, until - now());
+    while (now() < deadline) {
+      const outcome = await this.attempt({ change, name, began: last.began }, deadline - now());
       if (outcome === 'done') return;
       last = { why: outcome.why, began: last.began || outcome.began };
       await pause(POLL_MS);
@@ -118,9 +118,9 @@ export class MemberChanges {
   private async liveVoters(name: string): Promise<NodeId[]> {
     const { replica, call } = this.options;
     const { id: self, configuration } = replica.status();
-    const named = serverNamed(configuration, name)?.id;
-    if (named === undefined) return [];
-    const probed = configuration.voters.filter((id) => id !== named);
+    const namedId = serverNamed(configuration, name)?.id;
+    if (namedId === undefined) return [];
+    const probed = configuration.voters.filter((id) => id !== namedId);
     const responded = await Promise.all(
       probed.map(async (id) => {
         if (id === self) return true;

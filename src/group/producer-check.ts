@@ -104,11 +104,11 @@ export class ProducerCheck implements AppendCheck {
   private checkSequence({ id, epoch, sequence }: ProducerSequence, next: UnappliedChanges): RecordDecision {
     const newest = [...this.unapplied, next].findLast(({ producers }) => producers.has(id))?.producers.get(id);
     const applied = this.machine.reader.producers.find(id);
-    const known = newest ? { epoch: newest.epoch, next: newest.sequence + 1 } : applied;
-    if (known && epoch < known.epoch) return producerFenced(epoch, known.epoch);
-    if (!known && this.machine.reader.producers.count >= MAX_PRODUCERS) return tooManyProducers();
-    const expected = known?.epoch === epoch ? known.next : 0;
-    if (sequence > expected) return known ? sequenceGap(sequence, expected) : unknownProducer(sequence);
+    const producerState = newest ? { epoch: newest.epoch, next: newest.sequence + 1 } : applied;
+    if (producerState && epoch < producerState.epoch) return producerFenced(epoch, producerState.epoch);
+    if (!producerState && this.machine.reader.producers.count >= MAX_PRODUCERS) return tooManyProducers();
+    const expected = producerState?.epoch === epoch ? producerState.next : 0;
+    if (sequence > expected) return producerState ? sequenceGap(sequence, expected) : unknownProducer(sequence);
     if (sequence === expected) {
       next.producers.set(id, { epoch, sequence });
       return 'new';

@@ -29,8 +29,8 @@ export class ProjectionFeed implements ProjectionSource {
 
   async fetch(fromIndex: number, maxBytes: number): Promise<FetchResult> {
     const { appliedIndex, signal } = this.options;
-    const until = performance.now() + LONG_POLL_MS;
-    while (appliedIndex() < fromIndex && performance.now() < until) await signal.next(until - performance.now());
+    const deadline = performance.now() + LONG_POLL_MS;
+    while (appliedIndex() < fromIndex && performance.now() < deadline) await signal.next(deadline - performance.now());
     const batches = appliedIndex() < fromIndex ? [] : await this.load(fromIndex, maxBytes);
     return { batches, commitIndex: appliedIndex(), nextOffset: this.options.nextOffset() };
   }

@@ -149,14 +149,14 @@ export class WriteForwarding {
     const { trace } = request;
     const body = encodeSubmit(request);
     if (trace === undefined) return call(leader, PEER_CALLS.submit, body, remaining);
-    const until = now() + remaining;
+    const deadline = now() + remaining;
     try {
       return await call(leader, PEER_CALLS.submitTraced, encodeTraced(trace.parents, body), remaining);
     } catch (error) {
       // METHOD_UNKNOWN means that the leader runs an older version and has not executed the write. Resend it without
       // traces.
       if (!(error instanceof CallError) || error.reason !== 'METHOD_UNKNOWN') throw error;
-      return call(leader, PEER_CALLS.submit, body, Math.max(1, until - now()));
+      return call(leader, PEER_CALLS.submit, body, Math.max(1, deadline - now()));
     }
   }
 }

@@ -132,11 +132,11 @@ export function withSubject(chunk: Buffer, subject: string): Buffer {
     throw new RangeError(`A subject has at most ${SUBJECT_MAX_BYTES} bytes, but ${name.length} were given.`);
   }
   const end = CHUNK_HEADER_BYTES + chunk.readUInt32LE(8);
-  const named = Buffer.alloc(paddedLength(end - CHUNK_HEADER_BYTES + name.length));
-  chunk.copy(named, 0, 0, end);
-  named.writeUInt16LE(name.length, 2);
-  name.copy(named, end);
-  return named;
+  const chunkWithName = Buffer.alloc(paddedLength(end - CHUNK_HEADER_BYTES + name.length));
+  chunk.copy(chunkWithName, 0, 0, end);
+  chunkWithName.writeUInt16LE(name.length, 2);
+  name.copy(chunkWithName, end);
+  return chunkWithName;
 }
 
 /**

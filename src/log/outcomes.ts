@@ -290,8 +290,8 @@ export class OutcomeStore {
   }
 
   private async fileToRead(segment: Segment): Promise<OpenedOutcomes | undefined> {
-    const known = this.opened.get(segment);
-    if (known) return known;
+    const cached = this.opened.get(segment);
+    if (cached) return cached;
     try {
       return await this.registerFile(segment, await this.options.files.open(segment.path + OUTCOMES_SUFFIX, 'update'));
     } catch (error) {

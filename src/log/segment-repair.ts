@@ -96,7 +96,7 @@ class SegmentRepair {
   private readonly readWindow: SegmentWindow;
   /** Positions of the good batches in the damaged file, by index. */
   private readonly intactPositions = new Map<number, number>();
-  private readonly given = new Map<number, Buffer>();
+  private readonly receivedChunks = new Map<number, Buffer>();
   /** According to the flush marks: the last entry that was certainly durable, and the last one that may have been. */
   private flushMarkBounds = { durable: 0, possible: 0 };
 
@@ -108,7 +108,7 @@ class SegmentRepair {
   ) {
     this.scanWindow = new SegmentWindow(source, size, false);
     this.readWindow = new SegmentWindow(source, size, true);
-    for (const batch of options.batches) this.given.set(verifyBatch(batch).index, batch);
+    for (const batch of options.batches) this.receivedChunks.set(verifyBatch(batch).index, batch);
   }
 
   async run(): Promise<void> {
@@ -241,7 +241,10 @@ class SegmentRepair {
    * committed.
    */
   private async checkEnd(before: LogBoundary, end: LogBoundary): Promise<void> {
-    const lastOwnIndex = Math.max(0, ...[...this.intactPositions.keys()].filter((index) => !this.given.has(index)));
+    const lastOwnIndex = Math.max(
+      0,
+      ...[...this.intactPositions.keys()].filter((index) => !this.receivedChunks.has(index)),
+    );
     if (lastOwnIndex >= end.index || end.index === before.index) return;
     const next = await this.boundaryOfNext(before);
     if (next?.index === end.index && next.hash.equals(end.hash)) return;
@@ -272,8 +275,8 @@ class SegmentRepair {
   }
 
   private async batch(index: number): Promise<Buffer | undefined> {
-    const given = this.given.get(index);
-    if (given) return given;
+    const receivedChunks = this.receivedChunks.get(index);
+    if (receivedChunks) return receivedChunks;
     const at = this.intactPositions.get(index);
     if (at === undefined) return undefined;
     const head = await this.readWindow.view(at, BATCH_HEADER_BYTES);

@@ -369,7 +369,7 @@ export class SegmentedLog implements LogStore {
    * Clears {@link LogRecovery.lostAcknowledged} once Raft no longer has to take it into account, so that it is not
    * reported the next time the log is opened.
    */
-  async settleLoss(): Promise<void> {
+  async clearRecordedLoss(): Promise<void> {
     this.assertOpen('to settle a loss');
     await this.writer.change(() => clearRecordedLoss(this.files), KEEPS_ALL);
   }

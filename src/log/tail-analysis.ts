@@ -56,8 +56,8 @@ export function adjustForShortFile(
   if (size >= header.fileBytes || analysis.verdict === 'damaged') return analysis;
   const from = scan.endPosition;
   const possible = scan.end.index + Math.ceil((header.fileBytes - from) / BATCH_HEADER_BYTES);
-  const known = analysis.verdict === 'cut' ? (analysis.lostAcknowledged ?? 0) : 0;
-  return { verdict: 'cut', from, to: Math.max(from, size), lostAcknowledged: Math.max(possible, known) };
+  const lostIndex = analysis.verdict === 'cut' ? (analysis.lostAcknowledged ?? 0) : 0;
+  return { verdict: 'cut', from, to: Math.max(from, size), lostAcknowledged: Math.max(possible, lostIndex) };
 }
 
 class TailAnalyzer {
@@ -83,8 +83,8 @@ class TailAnalyzer {
     if (dirtyEnd === endPosition && (problem === undefined || endPosition === this.size)) return { verdict: 'clean' };
     const laterMark = await this.findMark(nextMarkPosition(endPosition), dirtyEnd);
     if (laterMark) {
-      const good = await this.findBatch(endPosition, laterMark.position);
-      return this.damaged(good?.index ?? laterMark.firstIndex);
+      const validBatch = await this.findBatch(endPosition, laterMark.position);
+      return this.damaged(validBatch?.index ?? laterMark.firstIndex);
     }
     if (problem !== undefined && lastMark) return this.analyzeFlush(lastMark, dirtyEnd);
     return this.analyzeWithoutMark(nextMarkPosition(endPosition), dirtyEnd);
@@ -97,8 +97,8 @@ class TailAnalyzer {
     const { endPosition } = this.scan;
     const neverWritten = end > this.size || (await this.isZero(endPosition, endPosition + BATCH_HEADER_BYTES));
     if (neverWritten || (await this.zeroSectors(start, end)) > mark.zeroSectors) return this.cut(dirtyEnd);
-    const good = await this.findBatch(endPosition + BATCH_ALIGNMENT, end);
-    if (good) return this.damaged(good.index);
+    const validBatch = await this.findBatch(endPosition + BATCH_ALIGNMENT, end);
+    if (validBatch) return this.damaged(validBatch.index);
     return this.cut(dirtyEnd, Math.max(this.expected, mark.firstIndex + mark.batches - 1));
   }
 
@@ -106,8 +106,8 @@ class TailAnalyzer {
   private async analyzeWithoutMark(markAt: number, dirtyEnd: number): Promise<TailAnalysis> {
     // A mark lies within one sector, so it is written atomically. If it is missing, the flush never completed.
     if (await this.isZero(markAt, markAt + FLUSH_MARK_BYTES)) return this.cut(dirtyEnd);
-    const good = await this.findBatch(markAt + FLUSH_MARK_BYTES, dirtyEnd);
-    if (good) return this.damaged(good.index);
+    const validBatch = await this.findBatch(markAt + FLUSH_MARK_BYTES, dirtyEnd);
+    if (validBatch) return this.damaged(validBatch.index);
     const mark = await this.window.view(markAt, FLUSH_MARK_BYTES);
     const batch = await this.window.view(markAt + FLUSH_MARK_BYTES, BATCH_HEADER_BYTES);
     const wasFlush = mark?.readUInt32LE(0) === FLUSH_MARK_MAGIC || batch?.readUInt32LE(0) === BATCH_MAGIC;

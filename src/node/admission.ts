@@ -38,9 +38,9 @@ export async function openNodeAdmission(
   const files = config.policyFiles && (await PolicyFiles.open(config.policyFiles, events));
   const policy = files ?? new ClusterPolicy(() => node.reader(FIRST_GROUP).accessPolicy(), events);
   const tokens = config.issuer && (await openTokens(config.issuer, events));
-  const knowsCallers = server?.material.ca !== undefined || tokens !== undefined;
+  const authenticatesCallers = server?.material.ca !== undefined || tokens !== undefined;
   const isRequired = (): boolean =>
-    knowsCallers || files !== undefined || node.reader(FIRST_GROUP).accessPolicy() !== '';
+    authenticatesCallers || files !== undefined || node.reader(FIRST_GROUP).accessPolicy() !== '';
   const freshness = new PolicyFreshness(accessState(node, isRequired), () => systemClock.monotonicMs());
   const authentication = new Authentication({
     tls: server !== undefined,
@@ -56,7 +56,7 @@ export async function openNodeAdmission(
       confirm: (timeoutMs) => freshness.confirm(timeoutMs),
     },
     policyFile: config.policyFiles?.policy,
-    hasExternalAuth: knowsCallers,
+    hasExternalAuth: authenticatesCallers,
     clock: systemClock,
     log: events,
   });

@@ -77,7 +77,7 @@ interface ProjectionParts {
   /** Returns a ledger partition, or undefined while it is not open on this node. */
   readonly group: (partition: number) => ProjectedGroup | undefined;
   /** Returns a ledger partition that this node reads from other nodes. */
-  readonly elsewhere?: (partition: number) => Pick<RemotePartition, 'fetch' | 'position'> | undefined;
+  readonly remotePartition?: (partition: number) => Pick<RemotePartition, 'fetch' | 'position'> | undefined;
   readonly events: EventLog;
 }
 
@@ -182,13 +182,16 @@ class LedgerProjection implements NodeProjection {
 
   /** Returns the number of records that the projection does not reflect yet. */
   private lagRecords(partition: number): number {
-    const { group, elsewhere } = this.parts;
-    const last = elsewhere?.(partition)?.position().offset ?? (group(partition)?.machine.nextOffset ?? 0) - 1;
+    const { group, remotePartition } = this.parts;
+    const last = remotePartition?.(partition)?.position().offset ?? (group(partition)?.machine.nextOffset ?? 0) - 1;
     return Math.max(0, last - this.statusOf(partition).checkpointOffset);
   }
 
   private fetch(fromIndex: number, maxBytes: number, partition: number): Promise<FetchResult> {
-    return (this.parts.elsewhere?.(partition) ?? this.follow(partition).projectionFeed).fetch(fromIndex, maxBytes);
+    return (this.parts.remotePartition?.(partition) ?? this.follow(partition).projectionFeed).fetch(
+      fromIndex,
+      maxBytes,
+    );
   }
 
   /** Returns the partition's group, and makes it retain the entries that have not been projected yet. */

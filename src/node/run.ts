@@ -16,9 +16,11 @@ type FillDemo = (address: string) => Promise<void>;
  * Runs a node until a signal stops it. The node stays a member of its cluster.
  * @returns the exit status
  */
-export async function runNode(given: NodeConfig, fillDemo?: FillDemo): Promise<number> {
+export async function runNode(initialConfig: NodeConfig, fillDemo?: FillDemo): Promise<number> {
   letHeapGrow();
-  const config = given.dev ? { ...given, dataDir: await mkdtemp(join(tmpdir(), 'ledger-node-dev-')) } : given;
+  const config = initialConfig.dev
+    ? { ...initialConfig, dataDir: await mkdtemp(join(tmpdir(), 'ledger-node-dev-')) }
+    : initialConfig;
   const log = nodeLogger(config);
   const fatal = (error: unknown): void => {
     log.fatal(

@@ -82,8 +82,8 @@ class Dump {
     const { segments, findings } = await listSegments(this.files, join(folder, 'log'));
     yield* findings;
     try {
-      const wanted = await this.segmentsFrom(segments);
-      for await (const item of auditLog({ files: this.files, group: this.group, segments: wanted })) {
+      const selectedSegments = await this.segmentsFrom(segments);
+      for await (const item of auditLog({ files: this.files, group: this.group, segments: selectedSegments })) {
         if (item.kind === 'segment') {
           this.file = item.path;
           await this.outcomes.openSegment(item.path, item.before?.nextOffset);

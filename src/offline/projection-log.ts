@@ -109,11 +109,11 @@ export class ProjectionLog implements ProjectionSource {
     if (count === 0) return Buffer.alloc(0);
     const rows = (await this.outcomes.read(batch)) ?? Buffer.alloc(count * OUTCOME_ROW_BYTES);
     const firstDamaged = firstCorruptOutcome(rows, baseOffset);
-    const bad = firstDamaged >= 0 ? firstDamaged : firstMissingOutcome(batch, rows);
-    if (bad < 0) return rows;
-    const { file, position } = this.outcomes.locate(baseOffset + bad);
+    const firstInvalid = firstDamaged >= 0 ? firstDamaged : firstMissingOutcome(batch, rows);
+    if (firstInvalid < 0) return rows;
+    const { file, position } = this.outcomes.locate(baseOffset + firstInvalid);
     throw new StartupError(
-      `${file}: the outcome of the record at offset ${baseOffset + bad} (byte ${position}) is missing or damaged. Start the node and stop it again, which restores it`,
+      `${file}: the outcome of the record at offset ${baseOffset + firstInvalid} (byte ${position}) is missing or damaged. Start the node and stop it again, which restores it`,
       1,
     );
   }

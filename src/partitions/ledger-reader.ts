@@ -211,11 +211,11 @@ export class PartitionedReader implements LedgerReader {
   }
 
   countExpiredHolds(time: number, limit: number): number {
-    const due = this.partitions().reduce(
+    const expiredCount = this.partitions().reduce(
       (sum, partition) => sum + this.at(partition).countExpiredHolds(time, limit),
       0,
     );
-    return Math.min(due, limit);
+    return Math.min(expiredCount, limit);
   }
 
   dedupAgeMs(): number {

@@ -7,9 +7,9 @@ import { decodePositions, encodePositions } from '../group/consistency-token';
  */
 export function mergedToken(one: string, other: string): string | undefined {
   const cluster = clusterIn(one);
-  const both = [one, other].map((token) => decodePositions(cluster, token));
+  const tokenPositions = [one, other].map((token) => decodePositions(cluster, token));
   const newest = new Map<number, GroupPosition>();
-  for (const positions of both) {
+  for (const positions of tokenPositions) {
     if (typeof positions === 'string') return undefined;
     for (const position of positions) {
       if (position.index >= (newest.get(position.group)?.index ?? 0)) newest.set(position.group, position);

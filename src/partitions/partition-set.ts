@@ -88,7 +88,7 @@ export class PartitionSet {
   async lookUp<T>(deadlineMs: number, read: () => T): Promise<T> {
     if (this.holdsAll) return read();
     const { time, recentAccounts } = this;
-    const until = time.now() + deadlineMs;
+    const deadline = time.now() + deadlineMs;
     const attempts = new QueryAttempts(this.source, recentAccounts);
     const hasOnlyClaimedIds = this.source.reader(0).replication()?.isFromStart === true;
     recentAccounts.expire(time.now());
@@ -97,7 +97,7 @@ export class PartitionSet {
       const attempt = this.attempt(attempts, read);
       this.reliesOnClaims = false;
       if (attempt) return resultOf(attempt);
-      await attempts.fetch(attempts.incomplete, until - time.now());
+      await attempts.fetch(attempts.incomplete, deadline - time.now());
     }
   }
 

@@ -48,11 +48,11 @@ export class MaintenanceTimers implements Pick<Scheduler, 'every'> {
 
   private run(): void {
     this.wakesAt = Infinity;
-    const due = this.now() + EARLY_RUN_MS;
+    const dueAt = this.now() + EARLY_RUN_MS;
     try {
       for (const job of this.jobs) {
-        if (job.dueAt > due) continue;
-        job.dueAt = nextMultiple(due, job.ms);
+        if (job.dueAt > dueAt) continue;
+        job.dueAt = nextMultiple(dueAt, job.ms);
         job.task();
       }
     } finally {

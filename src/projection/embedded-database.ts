@@ -66,16 +66,16 @@ export class EmbeddedDatabase implements Database {
   }
 
   async query(sql: string, parameters: readonly (string | null)[] = []): Promise<QueryResult> {
-    return resultOf(await this.guarded(() => this.pglite.query<TextRow>(sql, [...parameters])));
+    return resultOf(await this.runStatement(() => this.pglite.query<TextRow>(sql, [...parameters])));
   }
 
   async table(sql: string, parameters: readonly (string | null)[] = []): Promise<TableResult> {
     const options = await this.arrayRowOptions(this.pglite);
-    return tableOf(await this.guarded(() => this.pglite.query<(string | null)[]>(sql, [...parameters], options)));
+    return tableOf(await this.runStatement(() => this.pglite.query<(string | null)[]>(sql, [...parameters], options)));
   }
 
   async script(sql: string): Promise<void> {
-    await this.guarded(() => this.pglite.exec(sql));
+    await this.runStatement(() => this.pglite.exec(sql));
   }
 
   async transaction<T>(work: (transaction: Transaction) => Promise<T>): Promise<T> {
@@ -85,7 +85,7 @@ export class EmbeddedDatabase implements Database {
   /** Returns options for array rows with every type as text, since a statement may return types outside the schema. */
   private async arrayRowOptions(queries: Pick<PGlite, 'query'>): Promise<{ rowMode: 'array'; parsers: typeof asText }> {
     if (!this.allTypeParsers) {
-      const { rows } = await this.guarded(() => queries.query<{ oid: string }>('SELECT oid FROM pg_type'));
+      const { rows } = await this.runStatement(() => queries.query<{ oid: string }>('SELECT oid FROM pg_type'));
       this.allTypeParsers = Object.fromEntries(rows.map(({ oid }) => [oid, (value: string) => value]));
     }
     return { rowMode: 'array', parsers: this.allTypeParsers };
@@ -107,19 +107,19 @@ export class EmbeddedDatabase implements Database {
   private wrapTransaction(inner: PGliteTransaction): Transaction {
     return {
       query: async (sql, parameters = []) =>
-        resultOf(await this.guarded(() => inner.query<TextRow>(sql, [...parameters]))),
+        resultOf(await this.runStatement(() => inner.query<TextRow>(sql, [...parameters]))),
       table: async (sql, parameters = []) => {
         const options = await this.arrayRowOptions(inner);
-        return tableOf(await this.guarded(() => inner.query<(string | null)[]>(sql, [...parameters], options)));
+        return tableOf(await this.runStatement(() => inner.query<(string | null)[]>(sql, [...parameters], options)));
       },
       script: async (sql) => {
-        await this.guarded(() => inner.exec(sql));
+        await this.runStatement(() => inner.exec(sql));
       },
       copy: async (table, columns, rows) => {
         const sql = copyStatement(table, columns, `'/dev/blob'`);
-        return resultOf(await this.guarded(() => inner.query(sql, [], { blob: new Blob([...rows]) }))).affected;
+        return resultOf(await this.runStatement(() => inner.query(sql, [], { blob: new Blob([...rows]) }))).affected;
       },
-      queryBounded: (statement) => this.guarded(() => this.bounded(statement)),
+      queryBounded: (statement) => this.runStatement(() => this.bounded(statement)),
     };
   }
 
@@ -133,7 +133,7 @@ export class EmbeddedDatabase implements Database {
   /**
    * Marks the database as broken on an error without an SQLSTATE, which means that the WebAssembly runtime has failed.
    */
-  private async guarded<T>(statement: () => Promise<T>): Promise<T> {
+  private async runStatement<T>(statement: () => Promise<T>): Promise<T> {
     if (this.broken) throw this.broken;
     try {
       return await statement();

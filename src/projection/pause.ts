@@ -73,7 +73,7 @@ export class FetchPacer {
   }
 
   /** Ends all pauses, because a caller is waiting for the projection. */
-  hurry(): void {
+  suspendPacing(): void {
     this.unpacedUntil = this.now() + UNPACED_PERIOD_MS;
     if (this.pausedUntil.size === 0) return;
     this.pausedUntil.clear();

@@ -244,8 +244,8 @@ function sslModeOf(value: ParameterLookup, ssl: string | undefined): SslMode | u
     if (ssl === '0' || ssl === 'false') return 'disable';
     return ssl !== undefined || value('sslrootcert') || value('sslcert') ? 'verify-full' : undefined;
   }
-  const known = SSL_MODES.find((each) => each === mode);
-  if (known) return known;
+  const sslMode = SSL_MODES.find((each) => each === mode);
+  if (sslMode) return sslMode;
   throw new PostgresUrlError(
     `sslmode=${mode.slice(0, MAX_QUOTED_LENGTH)} does not exist: write one of ${SSL_MODES.join(', ')}`,
   );

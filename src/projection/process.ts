@@ -113,7 +113,7 @@ export class ProjectionProcess {
     if (!child || !this.shouldRun) {
       return Promise.reject(new ReadRefusedError('unavailable', `The projection is not running: ${this.status().why}`));
     }
-    this.pacer.hurry();
+    this.pacer.suspendPacing();
     const timeoutMs = Math.min(request.timeoutMs, MAX_READ_MS[this.options.config.target.kind]);
     return this.reads.add(timeoutMs, signal, (number) =>
       this.send(child, { type: 'read', number, ...request, timeoutMs }),
@@ -122,10 +122,10 @@ export class ProjectionProcess {
 
   /** Resolves when the batch at `index` has been projected. Rejects with {@link ReadRefusedError} after `timeoutMs`. */
   async waitForIndex(index: number, timeoutMs: number, partition = this.options.config.group): Promise<void> {
-    const until = performance.now() + timeoutMs;
-    this.pacer.hurry();
+    const deadline = performance.now() + timeoutMs;
+    this.pacer.suspendPacing();
     while (this.status(partition).checkpointIndex < index) {
-      const remainingMs = until - performance.now();
+      const remainingMs = deadline - performance.now();
       if (remainingMs <= 0) throw this.behindError(index, timeoutMs, partition);
       const isStandingBy = this.status(partition).why === STANDING_BY;
       if (isStandingBy && (await this.indexInDatabase(remainingMs)) >= index) return;
@@ -152,7 +152,7 @@ export class ProjectionProcess {
       // During a planned restart there is no child. The query is then sent to the new one when it starts.
       if (child) this.send(child, message);
     };
-    this.pacer.hurry();
+    this.pacer.suspendPacing();
     return this.historyQueries.submit(question, needs, deadlineMs, send, partition);
   }
 
@@ -166,7 +166,7 @@ export class ProjectionProcess {
   async stop(): Promise<void> {
     this.shouldRun = false;
     clearTimeout(this.restartTimer);
-    this.pacer.hurry();
+    this.pacer.suspendPacing();
     const { child } = this;
     if (child) {
       // A running statement would keep the embedded database from closing in time.

@@ -50,8 +50,8 @@ export async function scanFile(first: FilePasses, context: ScanContext): Promise
 
 function rejectStatementOptions({ profile, statementFlags }: ScanContext): void {
   const { credits, direction, status, order } = profile;
-  const given = { credits, direction, status, order, ...statementFlags };
-  const [flag] = Object.entries(given).find(([, value]) => value !== undefined) ?? [];
+  const statementOptions = { credits, direction, status, order, ...statementFlags };
+  const [flag] = Object.entries(statementOptions).find(([, value]) => value !== undefined) ?? [];
   if (flag === undefined) return;
   throw new UsageError(
     `import: --${flag} is for statements; add --own-account NAME, the account that the statement belongs to`,

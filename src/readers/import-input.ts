@@ -36,7 +36,7 @@ export interface ImportFile {
 
 export interface GivenProfile {
   /** The profile named by `--profile`. */
-  readonly named: ImportProfile;
+  readonly baseProfile: ImportProfile;
   readonly flags: ImportProfile;
 }
 
@@ -50,9 +50,13 @@ export interface DetectOptions {
   readonly signal: AbortSignal;
 }
 
-export async function detectFileFormat(path: string, given: GivenProfile, form: DetectOptions): Promise<ImportFile> {
+export async function detectFileFormat(
+  path: string,
+  overrides: GivenProfile,
+  form: DetectOptions,
+): Promise<ImportFile> {
   const { isSheet } = form;
-  const profile = withFlags(given.named, given.flags);
+  const profile = withFlags(overrides.baseProfile, overrides.flags);
   const bytes = sizeOf(path);
   const encoding = await detectEncoding(path, profile.encoding);
   const head = isSheet ? withRowsAsLines(await headOf(path, encoding)) : await headOf(path, encoding);
@@ -60,7 +64,7 @@ export async function detectFileFormat(path: string, given: GivenProfile, form: 
   const text = hasMacLines ? head.replaceAll('\r', '\n') : head;
   const open = (): ImportInput => ({ stream: openAsUtf8(path, encoding, hasMacLines), bytes });
   const bankFormat = form.format === undefined ? bankFormatOf(text) : undefined;
-  if (bankFormat !== undefined) return bankFile(bankFormat, open, given, form);
+  if (bankFormat !== undefined) return bankFile(bankFormat, open, overrides, form);
   const exported = exportColumnsOf(text);
   // If any parsing options are given, an export is treated like any other table.
   if (exported && Object.keys(profile).every((key) => EXPORT_COMPATIBLE_OPTIONS.includes(key)))
@@ -73,7 +77,7 @@ export async function detectFileFormat(path: string, given: GivenProfile, form: 
   const isRefusedBankRows =
     /^\ufeff?line,result,message,/.test(text) && text.split('\n', 1)[0]?.includes(BANK_TABLE_HEADER);
   const table = isRefusedBankRows
-    ? tableOptions(text, profileForBankFile(BANK_TABLE_PROFILE, given.named, given.flags), true)
+    ? tableOptions(text, profileForBankFile(BANK_TABLE_PROFILE, overrides.baseProfile, overrides.flags), true)
     : tableOptions(text, profile, false);
   return { format, records: isSheet ? 'sheet' : 'lines', table, open };
 }
@@ -96,17 +100,19 @@ async function exportFile(
 async function bankFile(
   format: BankFormat,
   open: () => ImportInput,
-  { named, flags }: GivenProfile,
+  { baseProfile, flags }: GivenProfile,
   { folder, signal }: DetectOptions,
 ): Promise<ImportFile> {
-  const profile = profileForBankFile(BANK_TABLE_PROFILE, named, flags);
+  const profile = profileForBankFile(BANK_TABLE_PROFILE, baseProfile, flags);
   const table = tableOptions(BANK_TABLE_HEADER, profile, true);
   if (!table.statement) {
     const advice = 'add --own-account NAME, the account that it belongs to, and --set counter_account=NAME';
     throw new UsageError(`import: the file is a statement in ${format}; ${advice}`);
   }
   const path = join(folder, 'statement');
-  const isDirectionDecided = [flags.map, flags.set, named.set].some((fields) => fields?.['direction'] !== undefined);
+  const isDirectionDecided = [flags.map, flags.set, baseProfile.set].some(
+    (fields) => fields?.['direction'] !== undefined,
+  );
   const checksSums = profile['ignore-balances'] !== true;
   await writeBankTable(format, open().stream, path, { checksSums, isDirectionDecided, signal });
   const bytes = sizeOf(path);

@@ -63,8 +63,8 @@ function kind(value: unknown): string {
 }
 
 function limit(value: unknown): string | null {
-  const given = text(value).trim();
-  return given.toLowerCase() === 'none' ? null : given;
+  const cellText = text(value).trim();
+  return cellText.toLowerCase() === 'none' ? null : cellText;
 }
 
 /** Accepts an object, or the JSON text of one. */

@@ -111,8 +111,8 @@ export class Access {
    * or revocation. Returns undefined if there is nothing to wait for. Throws or rejects if the caller is refused now.
    */
   confirm(timeoutMs: number): Promise<void> | undefined {
-    const confirming = this.options.confirm(timeoutMs);
-    if (confirming) return confirming.then(() => this.revalidate());
+    const confirmation = this.options.confirm(timeoutMs);
+    if (confirmation) return confirmation.then(() => this.revalidate());
     this.revalidate();
     return undefined;
   }

@@ -55,8 +55,8 @@ export class CertificateFolder {
     const folder = join(this.path, 'nodes', name);
     await mkdir(folder, { recursive: true, mode: 0o700 });
     const file = (fileName: string): string => join(folder, fileName);
-    const known = hosts.length > 0 ? hosts : await hostsOf(file('server.crt'));
-    const names = [...new Set([name, ...LOOPBACK, ...known])];
+    const certificateHosts = hosts.length > 0 ? hosts : await hostsOf(file('server.crt'));
+    const names = [...new Set([name, ...LOOPBACK, ...certificateHosts])];
     const server = await this.clients.issue({ commonName: name, uses: ['serverAuth'], hosts: names, days });
     const peer = await this.peers.issue({ commonName: name, uses: ['serverAuth', 'clientAuth'], hosts: [name], days });
     await savePair(file('server'), server);

@@ -21,7 +21,7 @@ interface Verified {
 interface CachedToken {
   readonly holder: TokenHolder;
   readonly keys: KeySet;
-  readonly until: number;
+  readonly validUntil: number;
 }
 
 /** Only asymmetric algorithms are allowed, so that the key that verifies a token cannot be used to forge one. */
@@ -73,7 +73,7 @@ export class IssuerTokens {
   /** Returns the cached result of verifying this token, if that result is still valid. */
   findCached(token: string): TokenHolder | undefined {
     const known = this.known.get(digestOf(token));
-    return known && known.until > Date.now() && known.keys === this.keys.cached ? known.holder : undefined;
+    return known && known.validUntil > Date.now() && known.keys === this.keys.cached ? known.holder : undefined;
   }
 
   /** Verifies a token and caches the result. Rejects with a RefusedError. */
@@ -83,7 +83,11 @@ export class IssuerTokens {
     });
     const holder = { caller: this.callerOf(payload), expiresAt: ((payload.exp ?? 0) + CLOCK_TOLERANCE_SECONDS) * 1000 };
     if (this.known.size >= MAX_CACHED_TOKENS) this.known.clear();
-    this.known.set(digestOf(token), { holder, keys, until: Math.min(holder.expiresAt, Date.now() + CACHE_TTL_MS) });
+    this.known.set(digestOf(token), {
+      holder,
+      keys,
+      validUntil: Math.min(holder.expiresAt, Date.now() + CACHE_TTL_MS),
+    });
     return holder;
   }
 

@@ -39,5 +39,8 @@ export async function withRescueKey(keys: AccessKeys, file: string): Promise<Acc
   const key = bytes.toString(bytes[0] === 0xff && bytes[1] === 0xfe ? 'utf16le' : 'utf8').trim();
   if (!KEY.test(key)) refuse('the file must hold one key of 32 to 256 letters and digits');
   const hash = accessKeyHash(key);
-  return { find: (given) => (timingSafeEqual(accessKeyHash(given), hash) ? RESCUE_CALLER : keys.find(given)) };
+  return {
+    find: (presentedKey) =>
+      timingSafeEqual(accessKeyHash(presentedKey), hash) ? RESCUE_CALLER : keys.find(presentedKey),
+  };
 }

@@ -58,13 +58,13 @@ export class ConsumerMember implements ConsumerMembership {
   /** Rejects with a NodeError if the cluster does not accept the member before the deadline. */
   static async join(options: ConsumerMemberOptions, deadlineMs: number): Promise<ConsumerMember> {
     const member = new ConsumerMember(options);
-    const until = options.now() + deadlineMs;
+    const deadline = options.now() + deadlineMs;
     for (;;) {
       try {
-        await member.heartbeat(Math.min(HEARTBEAT_DEADLINE_MS, until - options.now()));
+        await member.heartbeat(Math.min(HEARTBEAT_DEADLINE_MS, deadline - options.now()));
         break;
       } catch (error) {
-        if (isNonRetryable(error) || options.now() + RETRY_DELAY_MS >= until) throw error;
+        if (isNonRetryable(error) || options.now() + RETRY_DELAY_MS >= deadline) throw error;
         await member.leaving.next(RETRY_DELAY_MS);
       }
     }
@@ -94,10 +94,10 @@ export class ConsumerMember implements ConsumerMembership {
   }
 
   async assigned(
-    known: readonly AssignedPartition[] | undefined,
+    currentAssignment: readonly AssignedPartition[] | undefined,
     signal: AbortSignal,
   ): Promise<readonly AssignedPartition[]> {
-    while (this.held === known) {
+    while (this.held === currentAssignment) {
       signal.throwIfAborted();
       if (this.endError !== undefined) throw this.endError;
       await this.changes.next(WAIT_SLICE_MS, signal);

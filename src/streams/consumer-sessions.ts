@@ -168,9 +168,11 @@ export class ConsumerSessions {
 
   private sessionOf(name: ConsumerName): Session {
     const { createdAt, epochs } = this.stored(name);
-    const known = this.sessions.get(keyOf(name));
+    const existing = this.sessions.get(keyOf(name));
     const session =
-      known?.createdAt === createdAt ? known : { createdAt, term: this.term, assignor: this.createAssignor(epochs) };
+      existing?.createdAt === createdAt
+        ? existing
+        : { createdAt, term: this.term, assignor: this.createAssignor(epochs) };
     this.sessions.set(keyOf(name), session);
     return session;
   }
@@ -215,10 +217,10 @@ export class ConsumerSessions {
       stream === '' ? { createdAt: 0, partitions: Array(ledgerPartitions).fill(0) } : catalog.stream(stream);
     if (!found || (createdAt !== 0 && createdAt !== found.createdAt)) throw streamNotFound(stream);
     const zeros = found.partitions.map(() => 0);
-    const known = catalog.consumer(consumer, stream);
+    const existing = catalog.consumer(consumer, stream);
     // The state lists only the ledger partitions that the consumer has started reading, so pad the rest with zeros.
     const padded = (values: Iterable<number> = []): readonly number[] => Object.assign([...zeros], [...values]);
-    return { createdAt: found.createdAt, epochs: padded(known?.epochs), offsets: padded(known?.offsets) };
+    return { createdAt: found.createdAt, epochs: padded(existing?.epochs), offsets: padded(existing?.offsets) };
   }
 
   private buildResponse(heartbeat: ConsumerHeartbeat, assignor: PartitionAssignor): HeartbeatResponse {

@@ -57,9 +57,9 @@ function zoneOffsetMs(text: string): number | undefined {
 
 /** Parses the time of a transfer or account. Returns microseconds since the Unix epoch, or the error message. */
 export function readTime(text: string): number | string {
-  const given = text.trim();
-  if (DIGITS.test(given)) return readMicros(given);
-  const micros = calendarMicros(given);
+  const trimmed = text.trim();
+  if (DIGITS.test(trimmed)) return readMicros(trimmed);
+  const micros = calendarMicros(trimmed);
   if (micros === undefined) {
     return `${JSON.stringify(text)} is not a valid time: write 2024-05-31, 2024-05-31T12:00:00Z, or microseconds since 1970`;
   }
@@ -132,13 +132,13 @@ export type Point = { readonly offset: number } | { readonly time: number };
  * @param end which end of a range this is: it decides how a time early in 1970 is rounded
  */
 export function readPoint(text: string, end: 'from' | 'to'): Point | string {
-  const given = text.trim();
-  if (OFFSET.test(given)) return { offset: Number(given) };
-  if (DIGITS.test(given)) {
-    const time = readMicros(given);
+  const trimmed = text.trim();
+  if (OFFSET.test(trimmed)) return { offset: Number(trimmed) };
+  if (DIGITS.test(trimmed)) {
+    const time = readMicros(trimmed);
     return typeof time === 'string' ? time : { time };
   }
-  const micros = INFINITE_TIMES.get(given.toLowerCase()) ?? calendarMicros(given);
+  const micros = INFINITE_TIMES.get(trimmed.toLowerCase()) ?? calendarMicros(trimmed);
   if (micros === undefined) {
     const forms = 'an offset (digits), a day (2024-05-31) or a time (2024-05-31T12:00:00Z)';
     return `${JSON.stringify(text)} is not a valid time or offset: write ${forms}`;

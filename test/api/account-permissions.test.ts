@@ -62,8 +62,8 @@ beforeEach(async () => {
 
 afterEach(async () => {
   await Promise.all([grpc.close(), http.close()]);
-  expect(grpc.unforeseen.errors).toEqual([]);
-  expect(http.unforeseen.errors).toEqual([]);
+  expect(grpc.unexpectedErrors.errors).toEqual([]);
+  expect(http.unexpectedErrors.errors).toEqual([]);
 });
 
 /** A client that sends a key with every call. */

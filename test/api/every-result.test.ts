@@ -159,7 +159,7 @@ const described = (name: string): [number, unknown] => {
 async function stop(): Promise<void> {
   await grpc.close();
   await http.close();
-  expect([...grpc.unforeseen.errors, ...http.unforeseen.errors]).toEqual([]);
+  expect([...grpc.unexpectedErrors.errors, ...http.unexpectedErrors.errors]).toEqual([]);
 }
 
 test('these tests cover every ledger result', () => {

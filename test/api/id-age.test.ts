@@ -32,7 +32,7 @@ beforeEach(async () => {
 
 afterEach(async () => {
   await grpc.close();
-  expect(grpc.unforeseen.errors).toEqual([]);
+  expect(grpc.unexpectedErrors.errors).toEqual([]);
 });
 
 function madeAt(ms: number): string {

@@ -101,7 +101,7 @@ describe('in the APIs', () => {
   afterEach(async () => {
     await grpc.close();
     await http.close();
-    expect([...grpc.unforeseen.errors, ...http.unforeseen.errors]).toEqual([]);
+    expect([...grpc.unexpectedErrors.errors, ...http.unexpectedErrors.errors]).toEqual([]);
   });
 
   const poor = (id: string): object => ({ id, debit_account: 'Alice', credit_account: 'Bob', amount: '1' });

@@ -33,7 +33,7 @@ beforeEach(async () => {
 afterEach(async () => {
   await http.close();
   await cluster.close();
-  expect([...cluster.unforeseen, ...http.unforeseen.errors]).toEqual([]);
+  expect([...cluster.unexpectedErrors, ...http.unexpectedErrors.errors]).toEqual([]);
 });
 
 async function submit(subject: string, ...commands: Command[]): Promise<void> {

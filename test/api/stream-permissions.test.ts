@@ -50,8 +50,8 @@ beforeEach(async () => {
 
 afterEach(async () => {
   await Promise.all([grpc.close(), http.close()]);
-  expect(grpc.unforeseen.errors).toEqual([]);
-  expect(http.unforeseen.errors).toEqual([]);
+  expect(grpc.unexpectedErrors.errors).toEqual([]);
+  expect(http.unexpectedErrors.errors).toEqual([]);
 });
 
 const of = (who: Subject): Client => clients.get(who)!;

@@ -82,7 +82,7 @@ describe('the suite', () => {
     expect(done.every((step) => step.result.items > 0)).toBe(true);
     expect(done.map((step) => step.counters)).toEqual(STEP_NAMES.map(() => counted));
     await cluster.close();
-    expect(cluster.unforeseen).toEqual([]);
+    expect(cluster.unexpectedErrors).toEqual([]);
   });
 
   test('fails if no server responds', async () => {

@@ -20,7 +20,7 @@ afterEach(async () => {
   jest.restoreAllMocks();
   await client.close();
   await cluster.close();
-  expect(cluster.unforeseen).toEqual([]);
+  expect(cluster.unexpectedErrors).toEqual([]);
 });
 
 const unaryMethods = (): string[] =>
@@ -58,7 +58,7 @@ test('concurrent calls of all kinds get their own results and errors, without a 
 });
 
 test('concurrent transactions and sends share a chunk, and each is applied or refused by itself', async () => {
-  const server = cluster.door(0);
+  const server = cluster.api(0);
   const writes = server.writes;
   const twelve = { id: 'twelve', transfers: times(12, () => pay) };
   const outcomes = await Promise.all([
@@ -89,7 +89,7 @@ test('transactions keep their order, whether or not they have only plain transfe
 
 test('a call that waits neither delays the others nor shares its timeout with them', async () => {
   const { opened, open } = gate();
-  cluster.door(0).beforeWrite = () => opened;
+  cluster.api(0).beforeWrite = () => opened;
   const patient = client.produce('patient');
   const hasty = reasonOf(client.produce('hasty', { timeoutMs: 100 }));
   expect((await client.balance('B')).posted).toBe('1.00');
@@ -100,7 +100,7 @@ test('a call that waits neither delays the others nor shares its timeout with th
 
 test('more calls than the window holds wait in the client, and are appended in order', async () => {
   const { opened, open } = gate();
-  cluster.door(0).beforeAnswer = () => opened;
+  cluster.api(0).beforeAnswer = () => opened;
   const before = lastOffset();
   const offsets = times(2100, (i) => client.produce(String(i)));
   const late = reasonOf(client.produce('late', { timeoutMs: 50 }));
@@ -114,7 +114,7 @@ test('more calls than the window holds wait in the client, and are appended in o
 });
 
 test('concurrent records share a chunk, except one that may be refused as a duplicate', async () => {
-  const server = cluster.door(0);
+  const server = cluster.api(0);
   const [writes, before] = [server.writes, lastOffset()];
   const options = [{}, {}, { idempotencyKey: 'k' }, { key: 'a' }, { key: 'b' }, { timeoutMs: 30_000, key: 'c' }];
   const offsets = await Promise.all(options.map((option, i) => client.produce(String(i), option)));
@@ -124,7 +124,7 @@ test('concurrent records share a chunk, except one that may be refused as a dupl
 });
 
 test('after a lost connection, a transaction is resent and a produce is not', async () => {
-  const server = cluster.door(0);
+  const server = cluster.api(0);
   const { opened } = gate();
   let written = 0;
   server.beforeAnswer = () => (++written <= 2 ? opened : undefined);
@@ -140,7 +140,7 @@ test('after a lost connection, a transaction is resent and a produce is not', as
 });
 
 test('a server that stops answers the calls that it has started, and the others are retried', async () => {
-  const server = cluster.door(0);
+  const server = cluster.api(0);
   const { opened, open } = gate();
   const before = lastOffset();
   server.beforeAnswer = () => opened;
@@ -175,7 +175,7 @@ test('a large value is sent as a unary call', async () => {
 
 test('calls in flight get their results after the client is closed', async () => {
   const { opened, open } = gate();
-  const server = cluster.door(0);
+  const server = cluster.api(0);
   const before = server.writes;
   server.beforeWrite = () => opened;
   const produced = reasonOf(client.produce('last'));

@@ -21,7 +21,7 @@ beforeEach(async () => {
 afterEach(async () => {
   await client.close();
   await cluster.close();
-  expect(cluster.unforeseen).toEqual([]);
+  expect(cluster.unexpectedErrors).toEqual([]);
 });
 
 async function produce(...values: string[]): Promise<void> {
@@ -85,7 +85,7 @@ test("another server takes over when a member's server fails", async () => {
     () => cluster.shared.ledger.catalog.consumer('billing', 'orders')?.offsets[0] === 1,
   );
   // Members prefer to connect to followers.
-  await cluster.door(1).die();
+  await cluster.api(1).die();
   cluster.shared.ahead += SESSION;
   await produce('b');
   await eventually('the second record', () => one.records.some(({ value }) => String(value) === 'b'));

@@ -15,7 +15,7 @@ beforeEach(async () => {
 afterEach(async () => {
   await client.close();
   await cluster.close();
-  expect(cluster.unforeseen).toEqual([]);
+  expect(cluster.unexpectedErrors).toEqual([]);
 });
 
 function promiseWithKey(): { promise: Promise<void>; open: () => void } {
@@ -27,11 +27,11 @@ function promiseWithKey(): { promise: Promise<void>; open: () => void } {
 describe('a transfer whose leader dies', () => {
   test('after the commit but before the response is applied once and reported as replayed', async () => {
     let died = false;
-    cluster.door(0).beforeAnswer = async () => {
+    cluster.api(0).beforeAnswer = async () => {
       if (died) return;
       died = true;
       cluster.leader = 'node-2';
-      await cluster.door(0).die();
+      await cluster.api(0).die();
     };
     const outcome = await client.transfer(TRANSFER);
     expect(outcome).toMatchObject({ result: 'ok', replayed: true, offset: 0 });
@@ -40,10 +40,10 @@ describe('a transfer whose leader dies', () => {
 
   test('with many in flight: each is applied exactly once', async () => {
     let batches = 0;
-    cluster.door(0).beforeAnswer = async () => {
+    cluster.api(0).beforeAnswer = async () => {
       if (++batches !== 3) return;
       cluster.leader = 'node-2';
-      await cluster.door(0).die();
+      await cluster.api(0).die();
     };
     const worker = async (): Promise<string[]> => {
       const results: string[] = [];
@@ -62,24 +62,24 @@ describe('a change of the leader', () => {
     cluster.leader = 'node-3';
     await eventually('the client to hear of the new leader', () => client.servers()[2]!.isLeader);
     await client.transfer(TRANSFER);
-    expect(cluster.door(2).writes).toBe(1);
+    expect(cluster.api(2).writes).toBe(1);
   });
 
   test('that the old leader does not notice is detected by its silence', async () => {
     const stuck = promiseWithKey();
-    cluster.door(0).beforeWrite = () => stuck.promise;
+    cluster.api(0).beforeWrite = () => stuck.promise;
     const answer = client.transfer(TRANSFER);
-    await eventually('the transfer to arrive', () => cluster.door(0).writes === 1);
+    await eventually('the transfer to arrive', () => cluster.api(0).writes === 1);
     cluster.leader = 'node-2';
     expect(await answer).toMatchObject({ result: 'ok' });
-    expect(cluster.door(1).writes).toBe(1);
+    expect(cluster.api(1).writes).toBe(1);
     stuck.open();
   });
 
   test('by election causes refused writes to be resent', async () => {
     let refusals = 0;
     cluster.leader = undefined;
-    for (const api of cluster.doors) {
+    for (const api of cluster.apis) {
       api.beforeWrite = () => {
         if (++refusals > 5) cluster.leader = 'node-2';
         if (cluster.leader !== api.name) throw noLeader();
@@ -92,7 +92,7 @@ describe('a change of the leader', () => {
 describe('an overloaded leader', () => {
   test('is retried after the delay that it asked for', async () => {
     let refusals = 0;
-    cluster.door(0).beforeWrite = () => {
+    cluster.api(0).beforeWrite = () => {
       if (++refusals > 2) return;
       throw new NodeError('OVERLOADED', 'Too much waits.', { retryAfterMs: 20 });
     };
@@ -104,7 +104,7 @@ describe('an overloaded leader', () => {
 describe('the deadline', () => {
   test('of a transfer that no server accepts reports the last refusal, and nothing is applied', async () => {
     const refusal = { code: 'RESOURCE_EXHAUSTED', reason: 'OVERLOADED' } as const;
-    for (const api of cluster.doors) {
+    for (const api of cluster.apis) {
       api.beforeWrite = () => {
         // The retry delay exceeds the caller's timeout, so the call times out between attempts rather than during one.
         throw new NodeError(refusal.reason, 'Too much waits.', { retryAfterMs: 60_000 });
@@ -116,7 +116,7 @@ describe('the deadline', () => {
 
   test('of a transfer that was sent but not answered reports an unknown outcome', async () => {
     const stuck = promiseWithKey();
-    for (const api of cluster.doors) api.beforeWrite = () => stuck.promise;
+    for (const api of cluster.apis) api.beforeWrite = () => stuck.promise;
     const answer = client.transfer(TRANSFER, { timeoutMs: 1_000 });
     await expect(answer).rejects.toMatchObject({ reason: 'OUTCOME_UNKNOWN', outcomeUnknown: true });
     stuck.open();
@@ -124,7 +124,7 @@ describe('the deadline', () => {
 
   test('of one transfer in a batch does not affect the others', async () => {
     const stuck = promiseWithKey();
-    cluster.door(0).beforeWrite = () => stuck.promise;
+    cluster.api(0).beforeWrite = () => stuck.promise;
     const impatient = client.transfer(TRANSFER, { timeoutMs: 1_000 });
     const patient = client.transfer(TRANSFER, { timeoutMs: 60_000 });
     await expect(impatient).rejects.toMatchObject({ reason: 'OUTCOME_UNKNOWN' });
@@ -134,7 +134,7 @@ describe('the deadline', () => {
 
   test('of a read expires if no server responds', async () => {
     const stuck = promiseWithKey();
-    for (const api of cluster.doors) api.beforeRead = () => stuck.promise;
+    for (const api of cluster.apis) api.beforeRead = () => stuck.promise;
     const read = client.balance('A', { timeoutMs: 200 });
     // The server's "not available yet" error races with the timeout, so either code is correct.
     await expect(read.catch((error: LedgerError) => error.code)).resolves.toMatch(/^(UNAVAILABLE|DEADLINE_EXCEEDED)$/);
@@ -144,15 +144,15 @@ describe('the deadline', () => {
 
 describe('an unreachable cluster', () => {
   test('cannot be connected to', async () => {
-    await Promise.all(cluster.doors.map((api) => api.die()));
+    await Promise.all(cluster.apis.map((api) => api.die()));
     const connecting = cluster.connect({ timeoutMs: 100 });
     await expect(connecting).rejects.toMatchObject({ code: 'UNAVAILABLE', reason: 'NO_CLUSTER' });
   });
 
   test('is found again when it returns, and in-flight transfers complete', async () => {
-    await Promise.all(cluster.doors.map((api) => api.die()));
+    await Promise.all(cluster.apis.map((api) => api.die()));
     const answer = client.transfer(TRANSFER, { timeoutMs: 60_000 });
-    await Promise.all(cluster.doors.map((api) => api.listen()));
+    await Promise.all(cluster.apis.map((api) => api.listen()));
     expect(await answer).toMatchObject({ result: 'ok' });
     expect(cluster.shared.posted('B')).toBe('1.00');
   });
@@ -164,9 +164,9 @@ describe('a clean stop of the leader', () => {
       for (let i = 0; i < 30; i++) expect(await client.transfer(TRANSFER)).toMatchObject({ result: 'ok' });
     };
     const work = Promise.all(Array.from({ length: 8 }, worker));
-    await eventually('transfers to be under way', () => cluster.door(0).writes > 2);
+    await eventually('transfers to be under way', () => cluster.api(0).writes > 2);
     cluster.leader = 'node-2';
-    await cluster.door(0).stop();
+    await cluster.api(0).stop();
     await work;
     expect(cluster.shared.posted('B')).toBe('240.00');
   });

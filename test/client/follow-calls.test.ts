@@ -12,7 +12,7 @@ beforeEach(async () => {
 afterEach(async () => {
   await client.close();
   await cluster.close();
-  expect(cluster.unforeseen).toEqual([]);
+  expect(cluster.unexpectedErrors).toEqual([]);
 });
 
 const pay = (debitAccount: string, creditAccount: string, amount: string) =>
@@ -52,8 +52,8 @@ describe('watchBalances', () => {
     })();
     await eventually('the first answer', () => seen.length === 2);
     for (const i of [1, 2]) {
-      await cluster.door(i).die();
-      await cluster.door(i).listen();
+      await cluster.api(i).die();
+      await cluster.api(i).listen();
       await eventually('a watch somewhere', () => cluster.shared.waiters === 1);
     }
     await pay('Alice', 'Bob', '2');
@@ -102,7 +102,7 @@ describe('consumeStream with a filter', () => {
       if (i % 2 === 0) expected.push((await pay('Alice', 'Bob', '1')).offset);
       else await client.produce('noise');
       if (i % 10 !== 5) continue;
-      const api = cluster.door(1 + (i % 20 === 5 ? 0 : 1));
+      const api = cluster.api(1 + (i % 20 === 5 ? 0 : 1));
       await api.die();
       await api.listen();
     }

@@ -11,7 +11,7 @@ import { InMemoryCluster } from './in-memory-cluster';
 export type Subject = 'root' | 'leaver' | 'nobody';
 
 export interface GuardedCluster {
-  readonly doors: InMemoryCluster;
+  readonly apiCluster: InMemoryCluster;
   /** Access keys. */
   readonly keys: Readonly<Record<Subject, string>>;
 }
@@ -21,7 +21,7 @@ export interface GuardedCluster {
  */
 export async function guardedCluster(moreLines: readonly string[] = []): Promise<GuardedCluster> {
   const policy: { rights?: Permissions } = {};
-  const doors = await InMemoryCluster.start(1, (shared) => {
+  const apiCluster = await InMemoryCluster.start(1, (shared) => {
     const keys = new IssuedKeys(() => shared.ledger);
     return new Admission({
       authentication: new Authentication({ tls: false, isRequired: () => policy.rights !== undefined, keys }),
@@ -31,7 +31,7 @@ export async function guardedCluster(moreLines: readonly string[] = []): Promise
       log: { warn: () => undefined },
     });
   });
-  const client = await doors.connect();
+  const client = await apiCluster.connect();
   const keys = {
     root: await client.createAccessKey('root'),
     leaver: await client.createAccessKey('leaver'),
@@ -40,5 +40,5 @@ export async function guardedCluster(moreLines: readonly string[] = []): Promise
   await client.close();
   const lines = ['root', 'leaver'].flatMap((name) => ACTIONS.map((action) => `p, ${name}, *, ${action}`));
   policy.rights = new Permissions(await Policy.read([...lines, ...moreLines].join('\n')));
-  return { doors, keys };
+  return { apiCluster, keys };
 }

@@ -37,7 +37,7 @@ export class InMemoryServer {
   async listen(): Promise<void> {
     this.grpc = createGrpcServer(backendOf(this.port()), {
       admission: this.cluster.admission,
-      onUnexpectedError: (error) => this.cluster.unforeseen.push(error),
+      onUnexpectedError: (error) => this.cluster.unexpectedErrors.push(error),
     });
     const listener = createServer((socket) => {
       this.sockets.add(socket);
@@ -113,8 +113,8 @@ export class InMemoryServer {
 
 export class InMemoryCluster {
   readonly shared = new SingleNodePort();
-  readonly doors: InMemoryServer[] = [];
-  readonly unforeseen: unknown[] = [];
+  readonly apis: InMemoryServer[] = [];
+  readonly unexpectedErrors: unknown[] = [];
   leader: string | undefined = 'node-1';
   /**
    * The address that the cluster advertises for a server, if it differs from the address that the server listens on.
@@ -131,19 +131,19 @@ export class InMemoryCluster {
     if (admissionTo) cluster.admission = admissionTo(cluster.shared);
     cluster.shared.createUsd({ autoOpen: true, noMinimum: true });
     for (let i = 1; i <= count; i++) {
-      const door = new InMemoryServer(`node-${i}`, cluster);
-      cluster.doors.push(door);
-      await door.listen();
+      const api = new InMemoryServer(`node-${i}`, cluster);
+      cluster.apis.push(api);
+      await api.listen();
     }
     return cluster;
   }
 
   get addresses(): string[] {
-    return this.doors.map((door) => door.address);
+    return this.apis.map((api) => api.address);
   }
 
-  door(i: number): InMemoryServer {
-    return this.doors[i]!;
+  api(i: number): InMemoryServer {
+    return this.apis[i]!;
   }
 
   /** Connects a client to all servers. The default timeouts are generous enough for a slow machine. */
@@ -152,17 +152,17 @@ export class InMemoryCluster {
   }
 
   servers(): ServerView[] {
-    return this.doors
-      .filter((door) => !this.hidden.has(door.name))
-      .map((door) => ({
-        id: door.name,
-        rpcAddr: this.advertised.get(door.name) ?? door.address,
-        isLeader: door.name === this.leader,
+    return this.apis
+      .filter((api) => !this.hidden.has(api.name))
+      .map((api) => ({
+        id: api.name,
+        rpcAddr: this.advertised.get(api.name) ?? api.address,
+        isLeader: api.name === this.leader,
       }));
   }
 
   async close(): Promise<void> {
-    await Promise.all(this.doors.map((door) => door.die()));
+    await Promise.all(this.apis.map((api) => api.die()));
   }
 }
 

@@ -18,7 +18,7 @@ beforeEach(async () => {
 afterEach(async () => {
   await client.close();
   await cluster.close();
-  expect(cluster.unforeseen).toEqual([]);
+  expect(cluster.unexpectedErrors).toEqual([]);
 });
 
 const pay = { debitAccount: 'Alice', creditAccount: 'Bob' };
@@ -80,7 +80,7 @@ describe('a transaction', () => {
   });
 
   test('is sent again with the same ids when the answer is lost', async () => {
-    const leader = cluster.door(0);
+    const leader = cluster.api(0);
     leader.beforeAnswer = () => {
       leader.beforeAnswer = () => undefined;
       throw noLeader();

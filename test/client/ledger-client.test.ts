@@ -12,7 +12,7 @@ beforeEach(async () => {
 afterEach(async () => {
   await client.close();
   await cluster.close();
-  expect(cluster.unforeseen).toEqual([]);
+  expect(cluster.unexpectedErrors).toEqual([]);
 });
 
 describe('a transfer', () => {
@@ -32,7 +32,7 @@ describe('a transfer', () => {
 
   test('goes to the leader, wherever the client first asked', async () => {
     await client.transfer({ debitAccount: 'Alice', creditAccount: 'Bob', amount: '1', ledger: 'USD' });
-    expect(cluster.doors.map((api) => api.writes)).toEqual([1, 0, 0]);
+    expect(cluster.apis.map((api) => api.writes)).toEqual([1, 0, 0]);
   });
 
   test('that is retried gets the original result', async () => {
@@ -92,7 +92,7 @@ describe('many transfers', () => {
     );
     expect(new Set(outcomes.map((outcome) => outcome.offset)).size).toBe(count);
     expect(outcomes.map((outcome) => outcome.id)).toEqual(Array.from({ length: count }, (_, i) => `t${i}`));
-    expect(cluster.door(0).writes).toBeLessThan(20);
+    expect(cluster.api(0).writes).toBeLessThan(20);
     expect(cluster.shared.posted('B')).toBe('20.00');
   });
 

@@ -13,7 +13,7 @@ beforeEach(async () => {
 afterEach(async () => {
   await client.close();
   await cluster.close();
-  expect(cluster.unforeseen).toEqual([]);
+  expect(cluster.unexpectedErrors).toEqual([]);
 });
 
 async function take(stream: AsyncIterable<RecordView>, count: number): Promise<RecordView[]> {
@@ -49,15 +49,15 @@ describe('produce', () => {
   });
 
   test('is not resent if its outcome is unknown', async () => {
-    cluster.door(0).beforeAnswer = () => cluster.door(0).die();
+    cluster.api(0).beforeAnswer = () => cluster.api(0).die();
     await expect(client.produce('once')).rejects.toMatchObject({ reason: 'OUTCOME_UNKNOWN', outcomeUnknown: true });
-    expect(cluster.doors.map((api) => api.writes)).toEqual([1, 0, 0]);
+    expect(cluster.apis.map((api) => api.writes)).toEqual([1, 0, 0]);
   });
 
   test('is resent if at-least-once delivery was requested', async () => {
-    cluster.door(0).beforeAnswer = () => {
+    cluster.api(0).beforeAnswer = () => {
       cluster.leader = 'node-2';
-      return cluster.door(0).die();
+      return cluster.api(0).die();
     };
     expect(await client.produce('twice', { atLeastOnce: true })).toBe(1);
     expect((await client.consume(0)).value.toString()).toBe('twice');
@@ -65,14 +65,14 @@ describe('produce', () => {
 
   test('is resent if it certainly was not applied', async () => {
     let refusals = 0;
-    cluster.door(0).beforeWrite = () => {
+    cluster.api(0).beforeWrite = () => {
       if (++refusals < 3) throw noLeader();
     };
     expect(await client.produce('late')).toBe(0);
   });
 
   test('goes to another server where the leader is gone before anything was sent', async () => {
-    await cluster.door(0).die();
+    await cluster.api(0).die();
     cluster.leader = 'node-2';
     // Let the client notice the lost connection first. Until it does, anything written to the connection has an unknown
     // outcome.
@@ -96,7 +96,7 @@ describe('produceStream', () => {
       async function* values(): AsyncGenerator<string> {
         yield 'a';
         await eventually('the first answer', () => offsets.length === 1);
-        cluster.door(0).beforeWrite = () => {
+        cluster.api(0).beforeWrite = () => {
           throw new NodeError('NO_LEADER', 'No leader is known.');
         };
         yield 'b';
@@ -146,7 +146,7 @@ describe('consumeStream', () => {
     for (let i = 0; i < count; i++) {
       await client.produce(`v${i}`);
       if (i % 60 === 30) {
-        const api = cluster.door(1 + (i % 120 === 30 ? 0 : 1));
+        const api = cluster.api(1 + (i % 120 === 30 ? 0 : 1));
         await api.die();
         await api.listen();
       }
@@ -172,7 +172,7 @@ describe('consumeStream', () => {
     await client.produce('b');
     cluster.shared.firstOffset = 1;
     await expect(take(client.consumeStream(0), 1)).rejects.toMatchObject({ code: 'OUT_OF_RANGE' });
-    await Promise.all(cluster.doors.map((api) => api.die()));
+    await Promise.all(cluster.apis.map((api) => api.die()));
     await expect(take(client.consumeStream(1, { timeoutMs: 100 }), 1)).rejects.toMatchObject({ code: 'UNAVAILABLE' });
   });
 

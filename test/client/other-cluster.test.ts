@@ -13,8 +13,8 @@ beforeEach(async () => {
   home = await InMemoryCluster.start(3);
   other = await InMemoryCluster.start(1);
   other.shared.info.clusterId = 'f'.repeat(32);
-  await other.door(0).die();
-  await other.door(0).listen();
+  await other.api(0).die();
+  await other.api(0).listen();
 });
 
 afterEach(async () => {
@@ -45,32 +45,32 @@ test('a client that is connected writes nothing to a cluster that takes over an 
   });
   await eventually('some transfers', () => done > 100);
   home.leader = 'node-2';
-  await replace(home.door(0));
+  await replace(home.api(0));
   await eventually('the client to notice', () => warned.mock.calls.length > 0);
   const before = done;
   await eventually('more transfers', () => done > before + 100);
   stop = true;
   await Promise.all(writers);
   expect(home.shared.posted('B')).toBe(`${done}.00`);
-  expect([other.door(0).writes, other.door(0).reads]).toEqual([0, 0]);
+  expect([other.api(0).writes, other.api(0).reads]).toEqual([0, 0]);
   // The client warns once, and status() reports the problem for as long as it lasts.
-  const said = expect.stringContaining(`${home.door(0).address} belongs to cluster ffff`);
+  const said = expect.stringContaining(`${home.api(0).address} belongs to cluster ffff`);
   expect(warned.mock.calls).toEqual([[said, { type: 'LedgerClientWarning', code: 'OTHER_CLUSTER' }]]);
-  const shown = (await client.status()).find(({ address }) => address === home.door(0).address);
+  const shown = (await client.status()).find(({ address }) => address === home.api(0).address);
   expect(shown).toMatchObject({ error: { reason: 'OTHER_CLUSTER', message: expect.stringContaining('ffff') } });
   await client.close();
 });
 
 test('without any server of its own cluster a write fails, and certainly did not happen', async () => {
   const client = await home.connect({ refreshIntervalMs: 20 });
-  await Promise.all([home.door(1).die(), home.door(2).die()]);
-  await replace(home.door(0));
+  await Promise.all([home.api(1).die(), home.api(2).die()]);
+  await replace(home.api(0));
   // Let the client notice the lost connection first. Until it does, anything written to the connection has an unknown
   // outcome.
   await eventually('the client to notice', () => warned.mock.calls.length > 0);
   const refusal = await client.transfer(pay, { timeoutMs: 1_000 }).catch((error) => error);
   expect(refusal).toMatchObject({ code: 'UNAVAILABLE', outcomeUnknown: false });
-  expect(other.door(0).writes).toBe(0);
+  expect(other.api(0).writes).toBe(0);
   await client.close();
 });
 
@@ -82,6 +82,6 @@ test('addresses of two clusters are refused unless the cluster is specified', as
   const client = await LedgerClient.connect({ addresses, clusterId: home.shared.info.clusterId });
   expect(await client.transfer(pay)).toMatchObject({ result: 'ok' });
   expect(home.shared.posted('B')).toBe('1.00');
-  expect(other.door(0).writes).toBe(0);
+  expect(other.api(0).writes).toBe(0);
   await client.close();
 });

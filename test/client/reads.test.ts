@@ -15,10 +15,10 @@ beforeEach(async () => {
 afterEach(async () => {
   await client.close();
   await cluster.close();
-  expect(cluster.unforeseen).toEqual([]);
+  expect(cluster.unexpectedErrors).toEqual([]);
 });
 
-const readsOf = (): number[] => cluster.doors.map((api) => api.reads);
+const readsOf = (): number[] => cluster.apis.map((api) => api.reads);
 
 describe('reads', () => {
   test('go to the followers in turn', async () => {
@@ -27,32 +27,32 @@ describe('reads', () => {
   });
 
   test('go to the leader where no follower answers', async () => {
-    await Promise.all([cluster.door(1).die(), cluster.door(2).die()]);
+    await Promise.all([cluster.api(1).die(), cluster.api(2).die()]);
     expect(await client.balance('Bob')).toMatchObject({ posted: '5.00' });
-    expect(cluster.door(0).reads).toBe(1);
+    expect(cluster.api(0).reads).toBe(1);
   });
 
   test('go elsewhere at once where a follower refuses', async () => {
-    cluster.door(1).beforeRead = () => {
+    cluster.api(1).beforeRead = () => {
       throw noLeader();
     };
     for (let i = 0; i < 6; i++) expect(await client.balance('Bob')).toMatchObject({ posted: '5.00' });
-    expect(cluster.door(2).reads).toBeGreaterThanOrEqual(5);
+    expect(cluster.api(2).reads).toBeGreaterThanOrEqual(5);
   });
 
   test('come back to a follower that was away, at the same address', async () => {
-    await cluster.door(1).die();
+    await cluster.api(1).die();
     for (let i = 0; i < 4; i++) await client.balance('Bob');
-    const before = cluster.door(1).reads;
-    await cluster.door(1).listen();
+    const before = cluster.api(1).reads;
+    await cluster.api(1).listen();
     await eventually('a read on the follower that came back', () => {
       void client.balance('Bob').catch(() => undefined);
-      return cluster.door(1).reads > before;
+      return cluster.api(1).reads > before;
     });
   });
 
   test('and writes use the given addresses if the advertised ones are unreachable', async () => {
-    for (const api of cluster.doors) cluster.advertised.set(api.name, `127.0.0.1:${cluster.doors.indexOf(api) + 1}`);
+    for (const api of cluster.apis) cluster.advertised.set(api.name, `127.0.0.1:${cluster.apis.indexOf(api) + 1}`);
     const outside = await cluster.connect({ refreshIntervalMs: 50 });
     const transfer = { debitAccount: 'Alice', creditAccount: 'Bob', amount: '1', ledger: 'USD' };
     for (let i = 0; i < 5; i++) expect(await outside.transfer(transfer)).toMatchObject({ result: 'ok' });
@@ -66,7 +66,7 @@ describe('reads', () => {
     cluster.hidden.clear();
     await eventually('the client to hear of it', () => client.servers().length === 3);
     for (let i = 0; i < 4; i++) await client.balance('Bob');
-    expect(cluster.door(1).reads).toBeGreaterThan(0);
+    expect(cluster.api(1).reads).toBeGreaterThan(0);
   });
 });
 
@@ -94,7 +94,7 @@ describe('consistency', () => {
   });
 
   test('that no server can meet is refused after each server was tried once', async () => {
-    for (const api of cluster.doors) {
+    for (const api of cluster.apis) {
       api.beforeRead = () => {
         throw new NodeError('STALE_READ', 'Behind.');
       };
@@ -156,7 +156,7 @@ describe('read results', () => {
   });
 
   test('the status of an unreachable server is its error', async () => {
-    await cluster.door(2).die();
+    await cluster.api(2).die();
     const status = await client.status();
     expect(status.map((one) => one.error?.code)).toEqual([undefined, undefined, 'UNAVAILABLE']);
   });

@@ -14,11 +14,12 @@ beforeEach(async () => {
 });
 
 afterEach(async () => {
-  await cluster.doors.close();
-  expect(cluster.doors.unforeseen).toEqual([]);
+  await cluster.apiCluster.close();
+  expect(cluster.apiCluster.unexpectedErrors).toEqual([]);
 });
 
-const connect = (accessToken?: string) => cluster.doors.connect({ ...(accessToken !== undefined && { accessToken }) });
+const connect = (accessToken?: string) =>
+  cluster.apiCluster.connect({ ...(accessToken !== undefined && { accessToken }) });
 
 test('a client without credentials, or with unknown ones, does not connect', async () => {
   await expect(connect()).rejects.toMatchObject({ code: 'UNAUTHENTICATED', reason: 'CREDENTIALS_REQUIRED' });
@@ -48,7 +49,7 @@ test('revoking a key stops a connected client, and its acknowledged writes remai
 });
 
 test('each batched call is authorized by its own method and objects', async () => {
-  await cluster.doors.close();
+  await cluster.apiCluster.close();
   cluster = await guardedCluster(['p, nobody, account/USD/Alice, read']);
   const [root, reader] = [await connect(cluster.keys.root), await connect(cluster.keys.nobody)];
   await root.transfer(PAYMENT);
@@ -69,7 +70,7 @@ test('a client with TLS is told that the server has none', async () => {
   const caFile = join(folder, 'ca.crt');
   writeFileSync(caFile, (await Authority.create('clients', 1)).pair.cert);
   await expect(
-    LedgerClient.connect({ addresses: cluster.doors.addresses, caFile, timeoutMs: 3_000 }),
+    LedgerClient.connect({ addresses: cluster.apiCluster.addresses, caFile, timeoutMs: 3_000 }),
   ).rejects.toMatchObject({ reason: 'NO_CLUSTER', message: expect.stringContaining('The server does not use TLS.') });
   rmSync(folder, { recursive: true });
 });

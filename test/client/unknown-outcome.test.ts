@@ -33,11 +33,11 @@ const errorOf = (call) =>
  * The leader applies the write and crashes before responding. The next leader rejects the retry with a permanent error.
  */
 function loseAnswerAndRefuse() {
-  cluster.door(0).beforeAnswer = () => {
+  cluster.api(0).beforeAnswer = () => {
     cluster.leader = 'node-2';
-    return cluster.door(0).die();
+    return cluster.api(0).die();
   };
-  cluster.door(1).beforeWrite = () => {
+  cluster.api(1).beforeWrite = () => {
     throw new NodeError('RULES_TOO_OLD', 'Refused.');
   };
 }
@@ -58,7 +58,7 @@ describe('a write with an unknown first attempt and a refused second attempt sta
     const error = await errorOf(client.transaction({ transfers: [pay, { ...pay, id: 'mine' }] }));
     expect(error).toMatchObject({ ...inDoubt, ids: [expect.stringMatching(/^[0-9a-f-]{36}$/), 'mine'] });
     expect(cluster.shared.posted('B')).toBe('2.00');
-    cluster.door(1).beforeWrite = () => undefined;
+    cluster.api(1).beforeWrite = () => undefined;
     const again = await client.transaction({ id: error.id, transfers: [pay, { ...pay, id: 'mine' }] });
     expect(again).toMatchObject({ result: 'ok', replayed: true, transfers: error.ids.map((id) => ({ id })) });
     expect(cluster.shared.posted('B')).toBe('2.00');
@@ -81,7 +81,7 @@ describe('a write with an unknown first attempt and a refused second attempt sta
 });
 
 test('a server error in the middle of a write leaves the outcome unknown', async () => {
-  cluster.door(0).beforeAnswer = () => {
+  cluster.api(0).beforeAnswer = () => {
     throw new Error('out of luck');
   };
   expect(await errorOf(client.transfer(pay))).toMatchObject({ outcomeUnknown: true });
@@ -105,7 +105,7 @@ describe('a list', () => {
   test('that is partly unanswered reports each item, and can be resent unchanged', async () => {
     const small = await cluster.connect({ transferBatchesInFlight: 1 });
     let batches = 0;
-    cluster.door(0).beforeWrite = () => {
+    cluster.api(0).beforeWrite = () => {
       // Reject the second batch and all later ones.
       if (++batches > 1) throw new NodeError('RULES_TOO_OLD', 'Refused.');
     };
@@ -119,7 +119,7 @@ describe('a list', () => {
       outcomeUnknown: false,
       id: error.ids[9_999],
     });
-    cluster.door(0).beforeWrite = () => undefined;
+    cluster.api(0).beforeWrite = () => undefined;
     const again = await small.transfers(list.map((transfer, i) => ({ ...transfer, id: error.ids[i] })));
     expect(again.filter(({ replayed }) => replayed)).toHaveLength(8_190);
     expect(cluster.shared.posted('B')).toBe('10000.00');
@@ -127,7 +127,7 @@ describe('a list', () => {
   });
 
   test('that was not applied at all says so', async () => {
-    cluster.door(0).beforeWrite = () => {
+    cluster.api(0).beforeWrite = () => {
       throw new NodeError('RULES_TOO_OLD', 'Refused.');
     };
     const error = await errorOf(client.transfers([pay, pay]));
@@ -143,7 +143,7 @@ describe('a signal', () => {
   function holdUp() {
     let release;
     const released = new Promise((resolve) => (release = resolve));
-    cluster.door(0).beforeWrite = () => released;
+    cluster.api(0).beforeWrite = () => released;
     return release;
   }
 
@@ -165,7 +165,7 @@ describe('a signal', () => {
     const abort = new AbortController();
     const { signal } = abort;
     const calls = [client.transfers([pay, pay], { signal }), client.transaction({ transfers: [pay] }, { signal })];
-    await eventually('both to arrive', () => cluster.door(0).writes === 2);
+    await eventually('both to arrive', () => cluster.api(0).writes === 2);
     abort.abort();
     for (const call of calls) expect(await errorOf(call)).toMatchObject({ outcomeUnknown: true });
     release();
@@ -175,7 +175,7 @@ describe('a signal', () => {
     const small = await cluster.connect({ transferBatchesInFlight: 1, maxQueuedTransfers: 1 });
     const release = holdUp();
     const first = small.transfer(pay);
-    await eventually('the first to arrive', () => cluster.door(0).writes === 1);
+    await eventually('the first to arrive', () => cluster.api(0).writes === 1);
     const second = small.transfer(pay);
     const abort = new AbortController();
     const third = small.transfer({ ...pay, id: 'third' }, { signal: abort.signal });
@@ -200,7 +200,7 @@ test('a queued transfer is not affected by later changes to its argument', async
 });
 
 test('a full disk is DISK_FULL for a list and a transaction, because nothing was applied', async () => {
-  cluster.door(0).beforeWrite = () => {
+  cluster.api(0).beforeWrite = () => {
     throw new NodeError('DISK_FULL', 'The disk is full.', { retryAfterMs: 60_000 });
   };
   const options = { timeoutMs: 60_000 };

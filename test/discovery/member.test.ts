@@ -1,4 +1,4 @@
-import { mayGossip, sameTags, tagsValidationError, type Tags } from '../../src/discovery/member';
+import { mayGossip, tagsValidationError, type Tags } from '../../src/discovery/member';
 import { tagsOf } from './nodes';
 
 const CLUSTER = 'c1'.repeat(16);

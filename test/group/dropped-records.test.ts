@@ -43,15 +43,15 @@ async function nodeThatDrops() {
     askedPeers.push(fromIndex);
     return [];
   };
-  const keeper = new OutcomeManager({ log, outcomes, fromPeers: batchesFromPeers, events });
+  const manager = new OutcomeManager({ log, outcomes, fromPeers: batchesFromPeers, events });
   const shared = {
     log,
     readOutcomes: async (offset: number, count: number, batches: readonly Buffer[]) => {
       await log.truncatePrefix(log.lastIndex);
-      return keeper.read(offset, count, batches);
+      return manager.read(offset, count, batches);
     },
-    repairOutcomes: (damage: OutcomeDamageError) => keeper.repair(damage),
-    damageAt: (offset: number) => keeper.damageAt(offset),
+    repairOutcomes: (damage: OutcomeDamageError) => manager.repair(damage),
+    damageAt: (offset: number) => manager.damageAt(offset),
     appliedIndex: () => log.lastIndex,
     nextOffset: () => log.nextOffset,
   };
@@ -62,7 +62,7 @@ async function nodeThatDrops() {
     fromPeers: async () => undefined,
   });
   const feed = new ProjectionFeed({ ...shared, signal: new ChangeSignal(), fromPeers: batchesFromPeers });
-  return { log, keeper, records, feed, events, askedPeers };
+  return { log, keeper: manager, records, feed, events, askedPeers };
 }
 
 test('records that are dropped while they are read are answered like those that were dropped earlier', async () => {
@@ -91,14 +91,14 @@ test('batches that are dropped while they are read are fetched from peers', asyn
 });
 
 test('damage that was found before its record was dropped needs no repair', async () => {
-  const { log, keeper, events } = await nodeThatDrops();
-  const damage = keeper.damageAt(1);
+  const { log, keeper: manager, events } = await nodeThatDrops();
+  const damage = manager.damageAt(1);
   const read = jest.spyOn(log, 'indexOfOffset').mockImplementationOnce(async (offset) => {
     const index = await SegmentedLog.prototype.indexOfOffset.call(log, offset);
     await log.truncatePrefix(log.lastIndex);
     return index;
   });
-  expect(await keeper.repair(damage)).toBe(false);
+  expect(await manager.repair(damage)).toBe(false);
   expect(read).toHaveBeenCalledTimes(1);
   expect(events.errors()).toEqual([]);
 });

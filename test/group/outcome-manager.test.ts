@@ -47,7 +47,7 @@ class Node {
     return new Node(files, log, outcomes, batch, rows);
   }
 
-  readonly keeper = new OutcomeManager({
+  readonly manager = new OutcomeManager({
     log: {
       firstOffset: 0,
       indexOfOffset: (offset) => this.log.indexOfOffset(offset),
@@ -74,7 +74,7 @@ class Node {
   }
 
   async damage(): Promise<OutcomeDamageError> {
-    const error: unknown = await this.keeper.read(0, RECORDS, [this.batch]).catch((thrown: unknown) => thrown);
+    const error: unknown = await this.manager.read(0, RECORDS, [this.batch]).catch((thrown: unknown) => thrown);
     if (error instanceof OutcomeDamageError) return error;
     throw new Error('The damage was not found.');
   }
@@ -83,8 +83,8 @@ class Node {
 describe('OutcomeManager', () => {
   test('returns the outcomes that apply produced', async () => {
     const node = await Node.make();
-    expect(await node.keeper.read(0, RECORDS, [node.batch])).toEqual(node.rows);
-    expect(await node.keeper.read(2, 3, [node.batch])).toEqual(node.rows.subarray(128, 320));
+    expect(await node.manager.read(0, RECORDS, [node.batch])).toEqual(node.rows);
+    expect(await node.manager.read(2, 3, [node.batch])).toEqual(node.rows.subarray(128, 320));
     expect(firstMissingOutcome(node.batch, node.rows)).toBe(-1);
   });
 
@@ -97,7 +97,7 @@ describe('OutcomeManager', () => {
       expect(damage.message).toContain(`.log.outcomes from byte ${3 * OUTCOME_ROW_BYTES} on`);
       node.rot(3, byte);
     }
-    expect(await node.keeper.read(0, RECORDS, [node.batch])).toEqual(node.rows);
+    expect(await node.manager.read(0, RECORDS, [node.batch])).toEqual(node.rows);
   });
 
   test('never returns a misplaced row, and reports a lost row as missing', async () => {
@@ -107,38 +107,38 @@ describe('OutcomeManager', () => {
     node.inode.truncate(130);
     node.inode.write(node.rows.subarray(64, 128), 64);
     node.inode.write(Buffer.alloc(2), 128);
-    expect(firstMissingOutcome(node.batch, await node.keeper.read(0, RECORDS, [node.batch]))).toBe(2);
+    expect(firstMissingOutcome(node.batch, await node.manager.read(0, RECORDS, [node.batch]))).toBe(2);
   });
 
   test('reports without failing that it cannot repair outcomes if the log is damaged there too', async () => {
     const node = await Node.make();
     node.fromPeers = [{ batch: node.batch, outcomes: node.rows }];
     node.rot(2, 8);
-    const damage = await node.keeper.read(0, RECORDS, [node.batch]).catch((error: unknown) => error);
+    const damage = await node.manager.read(0, RECORDS, [node.batch]).catch((error: unknown) => error);
     expect(damage).toBeInstanceOf(OutcomeDamageError);
     const where = { file: '/log/1.log', position: 512, fromIndex: 1, toIndex: 1 };
     const broken = new LogDamageError(where, 'A batch does not have the CRC that its header states.');
     const search = jest.spyOn(node.log, 'indexOfOffset').mockRejectedValue(broken);
-    expect(await node.keeper.repair(damage as OutcomeDamageError)).toBe(false);
+    expect(await node.manager.repair(damage as OutcomeDamageError)).toBe(false);
     expect(node.events.of('warn')).toMatchObject([{ fields: { offset: 2, err: broken } }]);
     search.mockRestore();
-    expect(await node.keeper.repair(damage as OutcomeDamageError)).toBe(true);
+    expect(await node.manager.repair(damage as OutcomeDamageError)).toBe(true);
   });
 
   test("rewrites one batch's outcomes from a peer's, but only if they are valid", async () => {
     const node = await Node.make();
     node.rot(3, 40);
     const damage = await node.damage();
-    expect(await node.keeper.repair(damage)).toBe(false);
+    expect(await node.manager.repair(damage)).toBe(false);
     const bad = Buffer.from(node.rows);
     bad[10] = bad[10]! ^ 1;
     node.fromPeers = [{ batch: node.batch, outcomes: bad }];
-    expect(await node.keeper.repair(damage)).toBe(false);
+    expect(await node.manager.repair(damage)).toBe(false);
     node.fromPeers = [{ batch: new BatchChain().next({ count: RECORDS }), outcomes: node.rows }];
-    expect(await node.keeper.repair(damage)).toBe(false);
+    expect(await node.manager.repair(damage)).toBe(false);
     node.fromPeers = [{ batch: node.batch, outcomes: node.rows }];
-    expect(await Promise.all([node.keeper.repair(damage), node.keeper.repair(damage)])).toEqual([true, true]);
-    expect(await node.keeper.read(0, RECORDS, [node.batch])).toEqual(node.rows);
+    expect(await Promise.all([node.manager.repair(damage), node.manager.repair(damage)])).toEqual([true, true]);
+    expect(await node.manager.read(0, RECORDS, [node.batch])).toEqual(node.rows);
     await node.outcomes.sync();
     expect(node.inode.bytes.subarray(0, node.rows.length)).toEqual(node.rows);
   });

@@ -36,7 +36,7 @@ class Clock {
 interface Kept {
   readonly kit: StorageKit;
   readonly clock: Clock;
-  readonly upkeep: StorageMaintenance;
+  readonly maintenance: StorageMaintenance;
   /** Commits this many records at the clock's current time. */
   write(records: number): Promise<void>;
 }
@@ -45,7 +45,7 @@ async function keep(flags: StorageFlags): Promise<Kept> {
   const clock = new Clock();
   const kit = await StorageKit.open(await formatted(), { segmentBytes: 1 << 20, ...flags });
   const { log, snapshots, snapshotter, unread } = kit.storage;
-  const upkeep = new StorageMaintenance({
+  const maintenance = new StorageMaintenance({
     log,
     snapshots,
     snapshotter,
@@ -56,17 +56,17 @@ async function keep(flags: StorageFlags): Promise<Kept> {
     appliedIndex: () => kit.applied,
     retentionAge: flags.retentionAge,
   });
-  upkeep.start();
+  maintenance.start();
   const write = async (records: number): Promise<void> => {
     for (let n = 0; n < records; n++) kit.append({ ...RECORD, time: clock.wallMicros() + n });
     await kit.commit();
   };
-  return { kit, clock, upkeep, write };
+  return { kit, clock, maintenance, write };
 }
 
 describe('retention by age', () => {
   test('drops old entries, keeps newer ones, and takes the required snapshot', async () => {
-    const { kit, clock, upkeep, write } = await keep({ retentionAge: HOUR });
+    const { kit, clock, maintenance, write } = await keep({ retentionAge: HOUR });
     const { log, snapshots } = kit.storage;
     const written: number[] = [];
     for (let n = 0; n < 12; n++) {
@@ -82,7 +82,7 @@ describe('retention by age', () => {
     expect(log.firstIndex).toBeGreaterThan(2 * times);
     expect(log.firstIndex).toBeLessThanOrEqual(2 * written.filter((time) => time < clock.now - HOUR).length + 1);
     expect(snapshots.newest?.meta.index).toBeGreaterThanOrEqual(log.firstIndex - 1);
-    await upkeep.stop();
+    await maintenance.stop();
     await kit.close();
     const again = await StorageKit.open(kit.files.afterPowerLoss('nothing'), { segmentBytes: 1 << 20 });
     expect(again.applied).toBe(24);
@@ -90,7 +90,7 @@ describe('retention by age', () => {
   });
 
   test('an idle log also expires, and its state is preserved', async () => {
-    const { kit, clock, upkeep, write } = await keep({ retentionAge: HOUR });
+    const { kit, clock, maintenance, write } = await keep({ retentionAge: HOUR });
     await write(5);
     const { machine, log, snapshots } = kit.storage;
     const hash = machine.hash();
@@ -104,7 +104,7 @@ describe('retention by age', () => {
     });
     expect(snapshots.list().map(({ meta }) => meta.index)).toEqual([5]);
     await write(1);
-    await upkeep.stop();
+    await maintenance.stop();
     await kit.close();
     const again = await StorageKit.open(kit.files.afterPowerLoss('nothing'), { segmentBytes: 1 << 20 });
     expect(again.applied).toBe(6);
@@ -113,7 +113,7 @@ describe('retention by age', () => {
   });
 
   test('nothing is dropped before it is applied, or if its snapshot is unreadable', async () => {
-    const { kit, clock, upkeep, write } = await keep({ retentionAge: HOUR });
+    const { kit, clock, maintenance, write } = await keep({ retentionAge: HOUR });
     await write(3);
     const { log, snapshotter, snapshots } = kit.storage;
     const { applied } = kit;
@@ -133,7 +133,7 @@ describe('retention by age', () => {
       first: 7,
       valid: 6,
     });
-    await upkeep.stop();
+    await maintenance.stop();
     await kit.close();
     const again = await StorageKit.open(kit.files.afterPowerLoss('nothing'), { segmentBytes: 1 << 20 });
     expect(again.applied).toBe(6);
@@ -158,7 +158,7 @@ describe('retention by age', () => {
   });
 
   test('nothing is dropped while a reader pins the log, and everything due is dropped afterwards', async () => {
-    const { kit, clock, upkeep, write } = await keep({ retentionAge: HOUR });
+    const { kit, clock, maintenance, write } = await keep({ retentionAge: HOUR });
     const { log, snapshotter } = kit.storage;
     await write(5);
     const release = snapshotter.holdLog();
@@ -167,12 +167,12 @@ describe('retention by age', () => {
     release();
     await clock.pass(MINUTE);
     expect(log.firstIndex).toBe(6);
-    await upkeep.stop();
+    await maintenance.stop();
     await kit.close();
   });
 
   test('unread entries are kept for four times the retention age, but no longer', async () => {
-    const { kit, clock, upkeep, write } = await keep({ retentionAge: HOUR });
+    const { kit, clock, maintenance, write } = await keep({ retentionAge: HOUR });
     const { log, unread } = kit.storage;
     await write(4);
     unread.setReader('projection', () => 5);
@@ -184,12 +184,12 @@ describe('retention by age', () => {
     expect(log.firstIndex).toBe(5);
     await clock.pass(2 * HOUR);
     expect(log.firstIndex).toBe(9);
-    await upkeep.stop();
+    await maintenance.stop();
     await kit.close();
   });
 
   test('without an age limit, a segment is still closed after a week', async () => {
-    const { kit, clock, upkeep, write } = await keep({});
+    const { kit, clock, maintenance, write } = await keep({});
     await write(3);
     await clock.pass(6 * 24 * HOUR);
     await write(1);
@@ -198,23 +198,23 @@ describe('retention by age', () => {
     await write(1);
     expect(kit.storage.log.segmentViews()).toHaveLength(2);
     expect(kit.storage.log.firstIndex).toBe(1);
-    await upkeep.stop();
+    await maintenance.stop();
     await kit.close();
   });
 
   test('without an age nothing is dropped, and no segment is closed', async () => {
-    const { kit, clock, upkeep, write } = await keep({});
+    const { kit, clock, maintenance, write } = await keep({});
     await write(3);
     await clock.pass(1_000 * HOUR);
     expect(kit.storage.log.segmentViews()).toHaveLength(1);
-    await upkeep.stop();
+    await maintenance.stop();
     await kit.close();
   });
 });
 
 describe('the scrub of a node', () => {
   test('reports damage once, with the file, the byte and advice', async () => {
-    const { kit, clock, upkeep, write } = await keep({ segmentBytes: 4_096 });
+    const { kit, clock, maintenance, write } = await keep({ segmentBytes: 4_096 });
     for (let n = 0; n < 8; n++) {
       await write(3);
       await clock.pass(1, 1);
@@ -224,7 +224,7 @@ describe('the scrub of a node', () => {
     await clock.pass(MINUTE, 120);
     expect(kit.events.of('error')).toMatchObject([{ fields: { file: path } }]);
     expect(kit.storage.log.damage.count).toBe(1);
-    await upkeep.stop();
+    await maintenance.stop();
     await clock.pass(MINUTE);
     await kit.close();
     expect(kit.files.openFiles).toBe(0);

@@ -123,7 +123,7 @@ describe('corruption at the very end is truncated, and the possible loss is repo
     for (let i = 0; i < 2; i++) {
       const log = await reopened(files);
       expect(log.recovery.lostAcknowledged).toBe(3);
-      if (i === 1) await log.settleLoss();
+      if (i === 1) await log.clearRecordedLoss();
       await log.close();
     }
     const log = await reopened(files);

@@ -15,7 +15,7 @@ const members = (...numbers: number[]): Configuration => ({
 const view = (configuration: Configuration, wanted: string[], more: Partial<MembersView> = {}): MembersView => ({
   self: id(1),
   configuration,
-  wanted,
+  targetMembers: wanted,
   servers,
   caughtUp: () => true,
   mayVote: () => true,

@@ -17,7 +17,7 @@ test('a partition that has caught up waits until a query arrives, and the others
   pacer.caughtUp(1);
   const paused = pacer.wait(1);
   expect([await isPending(pacer.wait(0)), await isPending(paused)]).toEqual([false, true]);
-  pacer.hurry();
+  pacer.suspendPacing();
   expect(await isPending(paused)).toBe(false);
 });
 
@@ -28,11 +28,11 @@ test('the pause ends after its interval', async () => {
 });
 
 test('there are no pauses shortly after a query, and there are again later', async () => {
-  pacer.hurry();
+  pacer.suspendPacing();
   pacer.caughtUp(0);
   expect(await isPending(pacer.wait(0))).toBe(false);
   now = HOUR_MS;
   pacer.caughtUp(0);
   expect(await isPending(pacer.wait(0))).toBe(true);
-  pacer.hurry();
+  pacer.suspendPacing();
 });

@@ -30,7 +30,7 @@ export class UnexpectedErrors {
 }
 
 export class GrpcTestServer {
-  readonly unforeseen = new UnexpectedErrors();
+  readonly unexpectedErrors = new UnexpectedErrors();
   readonly grpc: GrpcServer;
   private readonly listener: NetServer;
   private readonly sockets = new Set<Socket>();
@@ -40,7 +40,7 @@ export class GrpcTestServer {
   constructor(node: SingleNodePort, options: Partial<GrpcServerOptions> = {}) {
     this.grpc = createGrpcServer(node.backend, {
       admission: withoutAccessControl(),
-      onUnexpectedError: this.unforeseen.note,
+      onUnexpectedError: this.unexpectedErrors.note,
       ...options,
     });
     this.listener = createServer((socket) => {
@@ -152,7 +152,7 @@ export function describeFailure(
 }
 
 export class HttpTestServer {
-  readonly unforeseen = new UnexpectedErrors();
+  readonly unexpectedErrors = new UnexpectedErrors();
   readonly http: HttpServer;
   port = 0;
 
@@ -161,7 +161,7 @@ export class HttpTestServer {
       host: '127.0.0.1',
       port: 0,
       admission: withoutAccessControl(),
-      onUnexpectedError: this.unforeseen.note,
+      onUnexpectedError: this.unexpectedErrors.note,
       ...options,
     });
   }

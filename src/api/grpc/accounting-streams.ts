@@ -19,13 +19,18 @@ export function accountingStreams(api: GrpcApi): UntypedServiceImplementation {
     Reconcile: finiteStream(api, 'Reconcile', async function* (request: wire.ReconcileRequest, context) {
       const { money_in: side, days = DEFAULT_DAYS, profile, options, format, sheet, derive_ids: deriveIds } = request;
       if (!(side in SIDES)) throw invalid('money_in', 'FILTER_INVALID', `There is no side ${side}.`);
-      const asked = { ...request, days, moneyIn: SIDES[side], reading: { profile, options, format, sheet, deriveIds } };
-      for await (const part of reconcile(api, asked, context)) yield partOut(part);
+      const query = {
+        ...request,
+        days,
+        moneyIn: SIDES[side],
+        reading: { profile, options, format, sheet, deriveIds },
+      };
+      for await (const part of reconcile(api, query, context)) yield partOut(part);
     }),
     ExportJournal: finiteStream(api, 'ExportJournal', async function* (request: wire.ExportJournalRequest, context) {
       const range = { from: parseTimestamp(request.from, 'from'), to: parseTimestamp(request.to, 'to') };
-      const asked = { ...request, ...range, consistency: decodeConsistency(request.consistency) };
-      for await (const text of exportJournal(api.node, asked, context)) {
+      const query = { ...request, ...range, consistency: decodeConsistency(request.consistency) };
+      for await (const text of exportJournal(api.node, query, context)) {
         const bytes = Buffer.from(text);
         for (let at = 0; at < bytes.length; at += CHUNK_BYTES) yield { data: bytes.subarray(at, at + CHUNK_BYTES) };
       }

@@ -67,11 +67,11 @@ export function transactionResult(
   outcomes: readonly (OutcomeRow | ItemError)[],
 ): GroupResult<Int64> {
   const { id, first, count } = group;
-  const deciding = decidingMember(group, outcomes);
-  const outcome = outcomes[deciding];
+  const decidingIndex = decidingMember(group, outcomes);
+  const outcome = outcomes[decidingIndex];
   if (outcome === undefined) throw new Error('A transaction has no outcomes.');
   const isDone = !(outcome instanceof ItemError) && outcome.result === ResultCode.OK;
-  return { group: id, result: itemResult(outcome), first, count, failed: isDone ? -1 : deciding };
+  return { group: id, result: itemResult(outcome), first, count, failed: isDone ? -1 : decidingIndex };
 }
 
 function amountMoved(outcome: OutcomeRow | ItemError): string {

@@ -40,7 +40,7 @@ interface Chunk {
   readonly records: ProducedRecord[];
   /** The positions of the committed records, or the error that prevented the commit. */
   places: readonly AppendedRecord[] | Error;
-  answered: number;
+  answeredCount: number;
 }
 
 class ProduceSession extends DuplexSession<ProduceRequest, ProduceResponseOut> {
@@ -92,7 +92,7 @@ class ProduceSession extends DuplexSession<ProduceRequest, ProduceResponseOut> {
     const chunks = new Map<number, Chunk>();
     const chunkOf = chosen.map(({ group, port, partition }, i) => {
       let chunk = chunks.get(group);
-      if (!chunk) chunks.set(group, (chunk = { port, partition, records: [], places: [], answered: 0 }));
+      if (!chunk) chunks.set(group, (chunk = { port, partition, records: [], places: [], answeredCount: 0 }));
       chunk.records.push(waiting[i]!.record);
       return chunk;
     });
@@ -102,7 +102,7 @@ class ProduceSession extends DuplexSession<ProduceRequest, ProduceResponseOut> {
         this.othersMayBeCommitted = [...chunks.values()].some((other) => other !== chunk && mayBeCommitted(other));
         throw chunk.places;
       }
-      await this.answer(chunk.places[chunk.answered++]!, chunk.partition);
+      await this.answer(chunk.places[chunk.answeredCount++]!, chunk.partition);
     }
   }
 
@@ -128,8 +128,8 @@ class ProduceSession extends DuplexSession<ProduceRequest, ProduceResponseOut> {
         ? 'nothing of this stream is committed'
         : `the first ${this.committed} of this stream are committed, the last at offset ${this.lastOffset}`;
     const { othersMayBeCommitted } = this;
-    const isUnknown = apiError.reason === 'OUTCOME_UNKNOWN' || othersMayBeCommitted;
-    const unknown = isUnknown ? '; the outcome of later records is unknown' : '';
+    const isOutcomeUnknown = apiError.reason === 'OUTCOME_UNKNOWN' || othersMayBeCommitted;
+    const unknown = isOutcomeUnknown ? '; the outcome of later records is unknown' : '';
     const [code, reason] = othersMayBeCommitted
       ? (['UNAVAILABLE', 'OUTCOME_UNKNOWN'] as const)
       : [apiError.code, apiError.reason];
@@ -143,8 +143,8 @@ class ProduceSession extends DuplexSession<ProduceRequest, ProduceResponseOut> {
 }
 
 /** Whether unacknowledged records of the chunk may be in the log. */
-function mayBeCommitted({ places, answered, records }: Chunk): boolean {
-  if (!(places instanceof Error)) return answered < records.length;
+function mayBeCommitted({ places, answeredCount, records }: Chunk): boolean {
+  if (!(places instanceof Error)) return answeredCount < records.length;
   return places instanceof NodeError && places.reason === 'OUTCOME_UNKNOWN';
 }
 

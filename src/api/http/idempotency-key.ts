@@ -31,11 +31,11 @@ export function withIdempotencyKey(
   key: string | undefined,
 ): JsonObject {
   if (key === undefined) return body;
-  const given = body[field] ?? '';
+  const bodyValue = body[field] ?? '';
   // The validation of the body reports a field of the wrong type.
-  if (typeof given !== 'string') return body;
-  if (given === '') return { ...body, [field]: key };
-  if (given === key || (field !== 'idempotency_key' && canonicalId(given) === canonicalId(key))) return body;
+  if (typeof bodyValue !== 'string') return body;
+  if (bodyValue === '') return { ...body, [field]: key };
+  if (bodyValue === key || (field !== 'idempotency_key' && canonicalId(bodyValue) === canonicalId(key))) return body;
   throw invalidIdempotencyKey(`${HEADER} and ${field} differ. Give only one of them, or the same value in both.`);
 }
 

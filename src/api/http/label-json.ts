@@ -28,7 +28,7 @@ export const labelsField = labelObject<string>(
   'string',
 )
   .optional()
-  .describe('Up to 32 pairs of text, with keys of up to 64 bytes and 2 KiB in all.');
+  .describe('Up to 32 key-value pairs of strings, with keys of up to 64 bytes and 2 KiB in all.');
 
 export const labelChangeField = labelObject<string | null>(
   (value) => typeof value === 'string' || value === null,

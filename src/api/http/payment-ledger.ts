@@ -28,8 +28,8 @@ export async function ledgerOfAccounts(node: Backend, item: Transfer, context: C
     if (ledgers.includes(undefined)) return undefined;
     return ledgers[0] === ledgers[1] ? ledgers[0] : DEFAULT_LEDGER;
   };
-  const known = await node.ledger.lookUp(budget.workMs, decide);
-  if (known !== undefined) return known;
+  const foundLedger = await node.ledger.lookUp(budget.workMs, decide);
+  if (foundLedger !== undefined) return foundLedger;
   await withTimeout(node.ledger.barrier({ level: 'LINEARIZABLE' }, budget.workMs), budget.timeoutMs, 'read');
   return (await node.ledger.lookUp(budget.workMs, decide)) ?? DEFAULT_LEDGER;
 }

@@ -57,8 +57,8 @@ export function refuseUnknownParameters(query: URLSearchParams, { once, lists }:
   for (const name of query.keys()) {
     if (lists.includes(name)) continue;
     if (!once.includes(name.startsWith(LABEL_PREFIX) ? LABEL_PARAMETER : name)) {
-      const known = [...once, ...lists];
-      const hint = known.length === 0 ? '; this call takes none' : `, only ${known.join(', ')}`;
+      const allowedNames = [...once, ...lists];
+      const hint = allowedNames.length === 0 ? '; this call takes none' : `, only ${allowedNames.join(', ')}`;
       throw invalid(name, 'QUERY_INVALID', `There is no parameter ${quoted(name)} here${hint}.`);
     }
     if (query.getAll(name).length > 1) throw invalid(name, 'QUERY_INVALID', `${name} is given more than once.`);

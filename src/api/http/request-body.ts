@@ -47,16 +47,16 @@ export function requestBody<Shape extends Record<string, z.ZodType>>(
   options: BodyOptions<NoInfer<keyof Shape & string>> = {},
 ): RequestBody<z.output<z.ZodObject<Shape>>> {
   const { description, required, errorOrder = [], only = Object.keys(shape) } = options;
-  const known = new Set(only);
+  const allowedFields = new Set(only);
   const order = [...errorOrder, ...Object.keys(shape), UNKNOWN_FIELDS];
   const validator = z.object(shape);
   const schema = z
-    .strictObject(Object.fromEntries(Object.entries(shape).filter(([field]) => known.has(field))))
+    .strictObject(Object.fromEntries(Object.entries(shape).filter(([field]) => allowedFields.has(field))))
     .meta({ ...(description !== undefined && { description }), ...(required && { required }) });
   const parse = (value: unknown, where = 'here'): z.output<typeof validator> => {
     const object = asObject(value);
     const result = validator.safeParse(withoutNulls(object, shape));
-    const unknown = Object.keys(object).find((field) => !known.has(field));
+    const unknown = Object.keys(object).find((field) => !allowedFields.has(field));
     if (result.success && unknown === undefined) return result.data;
     for (const field of order) {
       if (field === UNKNOWN_FIELDS && unknown !== undefined) throw unknownField(unknown, only, where);
@@ -79,8 +79,8 @@ function isNullable(schema: unknown): boolean {
   return schema instanceof z.ZodOptional ? isNullable(schema.unwrap()) : schema instanceof z.ZodNullable;
 }
 
-function unknownField(name: string, known: readonly string[], where: string): ApiError {
-  const others = known.length === 0 ? 'and no other one' : `only ${known.join(', ')}`;
+function unknownField(name: string, allowedFields: readonly string[], where: string): ApiError {
+  const others = allowedFields.length === 0 ? 'and no other one' : `only ${allowedFields.join(', ')}`;
   return invalid(name, 'FIELD_UNKNOWN', `There is no field ${quoted(name)} ${where}, ${others}.`);
 }
 

@@ -38,12 +38,12 @@ export async function runClosedLoop(loop: ClosedLoop): Promise<LoadResult> {
       now = after;
     }
   };
-  const guarded = (): Promise<void> =>
+  const callOrFail = (): Promise<void> =>
     caller().catch((error: unknown) => {
       failed = true;
       throw error;
     });
-  await Promise.all(Array.from({ length: loop.inFlight }, guarded));
+  await Promise.all(Array.from({ length: loop.inFlight }, callOrFail));
   const seconds = (performance.now() - start) / 1000;
   return {
     items,

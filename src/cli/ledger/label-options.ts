@@ -15,8 +15,8 @@ export function addLabel(text: string, earlier: Labels = {}): Labels {
 export function labelChangeOf(pairs: readonly string[], deleted: readonly string[] = []): LabelChange {
   if (pairs.length + deleted.length === 0) throw new UsageError('give at least one key=value or --delete <key>');
   const labels = pairs.reduce<Labels>((earlier, pair) => addLabel(pair, earlier), {});
-  const both = deleted.find((key) => Object.hasOwn(labels, key));
-  if (both !== undefined) throw new UsageError(`the label "${both}" is both set and deleted`);
+  const conflictingKey = deleted.find((key) => Object.hasOwn(labels, key));
+  if (conflictingKey !== undefined) throw new UsageError(`the label "${conflictingKey}" is both set and deleted`);
   return { ...labels, ...Object.fromEntries(deleted.map((key) => [key, null])) };
 }
 

@@ -8,10 +8,10 @@ export async function chosenLedger(client: LedgerClient, code: string | undefine
   const ledgers = await client.accounting.ledgers();
   const chosen = ledgers.find((ledger) => (code === undefined ? ledgers.length === 1 : ledger.code === code));
   if (chosen) return chosen;
-  const known = ledgers
+  const ledgerCodes = ledgers
     .slice(0, 20)
     .map((ledger) => ledger.code)
     .join(', ');
-  if (code === undefined) throw new UsageError(`choose a ledger with --ledger: ${known}`);
-  throw new Refused('ledger_not_found', `there is no ledger ${code} that you may read; the ledgers are ${known}`);
+  if (code === undefined) throw new UsageError(`choose a ledger with --ledger: ${ledgerCodes}`);
+  throw new Refused('ledger_not_found', `there is no ledger ${code} that you may read; the ledgers are ${ledgerCodes}`);
 }

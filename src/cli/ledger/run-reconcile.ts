@@ -13,12 +13,15 @@ export type ReconcileFlags = ImportOptions & Omit<ReconcileOptions, 'profile'> &
 export async function runReconcile(session: Session, file: string, flags: ReconcileFlags): Promise<void> {
   const { account, days, moneyIn, apply, book, format, sheet, deriveIds } = flags;
   if (book !== undefined && !apply) throw new UsageError('reconcile: --book writes transfers, so it needs --apply');
-  const { named, flags: fileOptions } = profileFromOptions(flags);
+  const { baseProfile: named, flags: fileOptions } = profileFromOptions(flags);
   const { terminal } = session;
   const statement = await readBytes(terminal, 'reconcile', file, MAX_STATEMENT_BYTES);
   const profile = flags.profile === undefined ? undefined : named;
-  const given = Object.entries({ days, moneyIn, apply, book, format, sheet, deriveIds, profile, fileOptions });
-  const options = { ...Object.fromEntries(given.filter(([, value]) => value !== undefined)), signal: terminal.signal };
+  const optionEntries = Object.entries({ days, moneyIn, apply, book, format, sheet, deriveIds, profile, fileOptions });
+  const options = {
+    ...Object.fromEntries(optionEntries.filter(([, value]) => value !== undefined)),
+    signal: terminal.signal,
+  };
   const result = await session.whileWaiting('reconciling', (client) =>
     client.accounting.reconcile(account, statement, options),
   );

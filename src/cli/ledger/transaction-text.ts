@@ -91,8 +91,8 @@ export interface ParsedTransaction extends TransactionInput {
 export function readTransaction(text: string, id: string | undefined): ParsedTransaction {
   const root = tryParseJson(text) ?? linesOf(text);
   if (isObject(root) && Array.isArray(root['transfers'])) return documentOf(root, root['transfers'], id);
-  const given: readonly unknown[] = Array.isArray(root) ? root : [root];
-  const transfers = given.map((transfer, i) => transferOf(transfer, `transfer ${i + 1}`));
+  const rawItems: readonly unknown[] = Array.isArray(root) ? root : [root];
+  const transfers = rawItems.map((transfer, i) => transferOf(transfer, `transfer ${i + 1}`));
   if (transfers.length === 0) throw new UsageError('transaction: it has no transfers');
   return { ...(id === undefined ? {} : { id }), transfers, dryRun: false };
 }

@@ -34,15 +34,18 @@ export function addRepartitionCommand(program: Command): void {
 
 async function run({
   from,
-  partitions: given,
+  partitions: partitionsOption,
   dataDir,
   nodeName,
   placementKeys,
   ...output
 }: RepartitionOptions): Promise<void> {
-  const partitions = Number(given);
-  if (!/^\d+$/.test(given) || partitions < 1 || partitions > MAX_TOKEN_POSITIONS) {
-    throw new StartupError(`--partitions ${given}: expected a whole number from 1 to ${MAX_TOKEN_POSITIONS}`, 2);
+  const partitions = Number(partitionsOption);
+  if (!/^\d+$/.test(partitionsOption) || partitions < 1 || partitions > MAX_TOKEN_POSITIONS) {
+    throw new StartupError(
+      `--partitions ${partitionsOption}: expected a whole number from 1 to ${MAX_TOKEN_POSITIONS}`,
+      2,
+    );
   }
   const printer = new Printer(output);
   const expectedBytes = await sizeOf(from);

@@ -51,9 +51,9 @@ export class Accounting {
    * for (const { code, scale } of await client.accounting.ledgers()) console.log(code, scale);
    */
   async ledgers(options: ReadOptions = {}): Promise<LedgerInfo[]> {
-    const given = this.host.timed(args.callOptions, options);
-    const request = { consistency: this.consistency(given) };
-    const { ledgers } = await this.call('read', given, (server, time) =>
+    const resolved = this.host.timed(args.callOptions, options);
+    const request = { consistency: this.consistency(resolved) };
+    const { ledgers } = await this.call('read', resolved, (server, time) =>
       server.unary(ACCOUNTING.ListLedgers, request, time),
     );
     return ledgers.map((ledger) => ({
@@ -86,9 +86,9 @@ export class Accounting {
       ...(maxBalance !== undefined && { max_balance: maxBalance ?? NO_LIMIT }),
     }));
     const request = { ledger: checked(args.name, ledger, 'ledger'), strict, accounts: entries };
-    const given = this.host.timed(args.callOptions, options);
+    const resolved = this.host.timed(args.callOptions, options);
     return chartView(
-      await this.call('idempotent', given, (server, time) => server.unary(ACCOUNTING.SetChart, request, time)),
+      await this.call('idempotent', resolved, (server, time) => server.unary(ACCOUNTING.SetChart, request, time)),
     );
   }
 
@@ -99,10 +99,10 @@ export class Accounting {
    * const { strict, accounts } = await client.accounting.chart('EUR');
    */
   async chart(ledger: string, options: ReadOptions = {}): Promise<ChartView> {
-    const given = this.host.timed(args.callOptions, options);
-    const request = { ledger: checked(args.name, ledger, 'ledger'), consistency: this.consistency(given) };
+    const resolved = this.host.timed(args.callOptions, options);
+    const request = { ledger: checked(args.name, ledger, 'ledger'), consistency: this.consistency(resolved) };
     return chartView(
-      await this.call('read', given, (server, time) => server.unary(ACCOUNTING.GetChart, request, time)),
+      await this.call('read', resolved, (server, time) => server.unary(ACCOUNTING.GetChart, request, time)),
     );
   }
 
@@ -113,14 +113,16 @@ export class Accounting {
    * const { posted, accounts } = await client.accounting.totals('EUR', 'sellers:*:payable');
    */
   async totals(ledger: string, pattern: string, options: TotalsOptions = {}): Promise<Totals> {
-    const given = this.host.timed(shapes.totalsOptions, options);
+    const resolved = this.host.timed(shapes.totalsOptions, options);
     const request = {
       ledger: checked(args.name, ledger, 'ledger'),
       pattern: checked(args.name, pattern, 'pattern'),
-      consistency: this.consistency(given),
-      ...(given.at && { at: pointOut(given.at) }),
+      consistency: this.consistency(resolved),
+      ...(resolved.at && { at: pointOut(resolved.at) }),
     };
-    const totals = await this.call('read', given, (server, time) => server.unary(ACCOUNTING.GetTotals, request, time));
+    const totals = await this.call('read', resolved, (server, time) =>
+      server.unary(ACCOUNTING.GetTotals, request, time),
+    );
     const { accounts, debits_posted: debitsPosted, credits_posted: creditsPosted, posted } = totals;
     return { accounts: Number(accounts), debitsPosted, creditsPosted, posted };
   }
@@ -165,8 +167,8 @@ export class Accounting {
    */
   async closePeriod(ledger: string, before: number, options: CallOptions = {}): Promise<ClosedPeriod> {
     const request = { ledger: checked(args.name, ledger, 'ledger'), before: checked(args.time, before, 'before') };
-    const given = this.host.timed(args.callOptions, options);
-    const { period } = await this.call('idempotent', given, (server, time) =>
+    const resolved = this.host.timed(args.callOptions, options);
+    const { period } = await this.call('idempotent', resolved, (server, time) =>
       server.unary(ACCOUNTING.ClosePeriod, request, time),
     );
     return closedPeriod(present(period));
@@ -179,9 +181,9 @@ export class Accounting {
    * const newest = (await client.accounting.closedPeriods('EUR')).at(-1);
    */
   async closedPeriods(ledger: string, options: ReadOptions = {}): Promise<ClosedPeriod[]> {
-    const given = this.host.timed(args.callOptions, options);
-    const request = { ledger: checked(args.name, ledger, 'ledger'), consistency: this.consistency(given) };
-    const { periods } = await this.call('read', given, (server, time) =>
+    const resolved = this.host.timed(args.callOptions, options);
+    const request = { ledger: checked(args.name, ledger, 'ledger'), consistency: this.consistency(resolved) };
+    const { periods } = await this.call('read', resolved, (server, time) =>
       server.unary(ACCOUNTING.ListClosedPeriods, request, time),
     );
     return periods.map(closedPeriod);
@@ -195,9 +197,9 @@ export class Accounting {
    * const { balance } = verifyBalanceProof(proof, parseKeys(readFileSync('keys.json', 'utf8')));
    */
   async balanceProof(account: string, options: BalanceProofOptions = {}): Promise<BalanceProof> {
-    const { before, ...given } = this.host.timed(shapes.balanceProofOptions, options);
+    const { before, ...resolved } = this.host.timed(shapes.balanceProofOptions, options);
     const request = { account: checked(args.name, account, 'account'), ...(before !== undefined && { before }) };
-    const proof = await this.call('read', given, (server, time) =>
+    const proof = await this.call('read', resolved, (server, time) =>
       server.unary(ACCOUNTING.GetBalanceProof, request, time),
     );
     return { ...proof, index: Number(proof.index), seal: signedSeal(present(proof.seal)) };
@@ -213,14 +215,14 @@ export class Accounting {
    * const { matched, onlyAtBank, balances } = await client.accounting.reconcile('bank:eur', statement);
    */
   async reconcile(account: string, file: string | Uint8Array, options: ReconcileOptions = {}): Promise<Reconciliation> {
-    const given = this.host.timed(shapes.reconcileOptions, options);
+    const resolved = this.host.timed(shapes.reconcileOptions, options);
     const request = await reconcileRequest(
       checked(args.name, account, 'account'),
       checked(args.value, file, 'file'),
-      given,
+      resolved,
     );
-    const { signal, timeoutMs } = given;
-    const plan = { target: 'follower', kind: given.apply ? 'idempotent' : 'read', signal, timeoutMs } as const;
+    const { signal, timeoutMs } = resolved;
+    const plan = { target: 'follower', kind: resolved.apply ? 'idempotent' : 'read', signal, timeoutMs } as const;
     const parts = await this.host.caller.call(plan, async (server, connectMs) => {
       const received: wire.ReconcileResponse[] = [];
       for await (const part of finiteStream(server, ACCOUNTING.Reconcile, request, { connectMs, signal }))
@@ -244,12 +246,12 @@ export class Accounting {
     format: 'hledger' | 'beancount',
     options: JournalOptions = {},
   ): AsyncGenerator<string, void, undefined> {
-    const given = this.host.timed(shapes.journalOptions, options);
-    const { from, to, signal, timeoutMs } = given;
+    const resolved = this.host.timed(shapes.journalOptions, options);
+    const { from, to, signal, timeoutMs } = resolved;
     const request = {
       ledger: checked(args.name, ledger, 'ledger'),
       format: checked(shapes.journalFormat, format, 'format'),
-      consistency: this.consistency(given),
+      consistency: this.consistency(resolved),
       ...(from !== undefined && { from }),
       ...(to !== undefined && { to }),
     };
@@ -267,19 +269,21 @@ export class Accounting {
   }
 
   private async report(kind: number, ledger: string, options: ReportOptions): Promise<Report> {
-    const given = this.host.timed(shapes.reportOptions, options);
-    const { from, to, by = 'effective', depth = 0, prefix = '' } = given;
+    const resolved = this.host.timed(shapes.reportOptions, options);
+    const { from, to, by = 'effective', depth = 0, prefix = '' } = resolved;
     const request = {
       ledger: checked(args.name, ledger, 'ledger'),
       kind,
       by: by === 'posting' ? wire.TimeBasis.BY_POSTING : wire.TimeBasis.BY_EFFECT,
       depth,
       prefix,
-      consistency: this.consistency(given),
+      consistency: this.consistency(resolved),
       ...(from !== undefined && { from }),
       ...(to !== undefined && { to }),
     };
-    const report = await this.call('read', given, (server, time) => server.unary(ACCOUNTING.GetReport, request, time));
+    const report = await this.call('read', resolved, (server, time) =>
+      server.unary(ACCOUNTING.GetReport, request, time),
+    );
     const { rows, types, total, net_income: netIncome, closed } = report;
     return {
       rows: rows.map(reportRow),

@@ -15,11 +15,11 @@ export type PartitionName = Pick<ConsumeRequestOut, 'stream' | 'partition'>;
 export async function* recordStream(
   from: number,
   follow: ResumeOptions,
-  { filter, until = Infinity, onProgress }: Pick<ConsumeOptions, 'filter' | 'until' | 'onProgress'>,
+  { filter, until: deadline = Infinity, onProgress }: Pick<ConsumeOptions, 'filter' | 'until' | 'onProgress'>,
   log: PartitionName = {},
 ): AsyncGenerator<RecordView, void, undefined> {
   let next = from;
-  if (next >= until) return;
+  if (next >= deadline) return;
   const request = { ...log, max_records: RECORDS_PER_RESPONSE, ...(filter && { filter: filterOut(filter) }) };
   for await (const response of resumableStream(follow, (open) =>
     open(LOG.ConsumeStream, { ...request, offset: next }),
@@ -29,7 +29,7 @@ export async function* recordStream(
     for (const record of records) {
       const view = recordView(record);
       if (view.offset < next || (!filter && view.offset !== next)) throw unexpectedOffsetError(view.offset, next);
-      if (view.offset >= until || follow.signal.aborted) return;
+      if (view.offset >= deadline || follow.signal.aborted) return;
       // A server that is too old to support filters sends every record and does not report its progress.
       if (filter && reported <= view.offset) throw filterUnsupportedError();
       yield view;
@@ -40,7 +40,7 @@ export async function* recordStream(
       next = reported;
       onProgress?.(next);
     }
-    if (next >= until) return;
+    if (next >= deadline) return;
   }
 }
 

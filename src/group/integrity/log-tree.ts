@@ -84,9 +84,9 @@ export class LogTreeReader {
   take(chunk: Buffer): Buffer {
     let rest = chunk;
     if (this.entries === undefined) {
-      const wanted = HEAD_BYTES - this.head.length;
-      this.head = Buffer.concat([this.head, rest.subarray(0, wanted)]);
-      rest = rest.subarray(wanted);
+      const missingBytes = HEAD_BYTES - this.head.length;
+      this.head = Buffer.concat([this.head, rest.subarray(0, missingBytes)]);
+      rest = rest.subarray(missingBytes);
       if (this.head.length < HEAD_BYTES) return rest;
       this.entries = readEntryCount(this.head);
       this.missingBytes = MerkleTree.capturedHashCount(this.entries) * HASH_BYTES;

@@ -134,18 +134,18 @@ export class RemoteGroup implements GroupPort {
   }
 
   async readRecords(from: number, maxBytes: number, deadlineMs: number): Promise<RecordPage> {
-    const until = this.now() + deadlineMs;
+    const deadline = this.now() + deadlineMs;
     if (from >= this.known.nextOffset) await this.queryWithRetries({}, deadlineMs);
     const { firstOffset, nextOffset } = this.known;
     if (from >= nextOffset) return { records: [], firstOffset, nextOffset };
-    const remainingMs = Math.max(1, until - this.now());
+    const remainingMs = Math.max(1, deadline - this.now());
     const local = this.options.local();
     const page = local
       ? await local.records.page(from, maxBytes, remainingMs)
       : await this.records.records(from, maxBytes, remainingMs);
     if (page) return page;
     // Refresh the first offset, because another member may have retained more of its log.
-    await this.queryWithRetries({}, Math.max(1, until - this.now()));
+    await this.queryWithRetries({}, Math.max(1, deadline - this.now()));
     if (from < this.known.firstOffset) return { records: [], firstOffset: this.known.firstOffset, nextOffset };
     throw new NodeError(
       'NOT_READY',
@@ -221,13 +221,13 @@ export class RemoteGroup implements GroupPort {
   }
 
   protected async withRetries<T>(deadlineMs: number, attempt: (remainingMs: number) => Promise<T>): Promise<T> {
-    const until = this.now() + deadlineMs;
+    const deadline = this.now() + deadlineMs;
     for (;;) {
       this.options.assertRunning();
       try {
-        return await attempt(Math.max(1, until - this.now()));
+        return await attempt(Math.max(1, deadline - this.now()));
       } catch (error) {
-        if (!isRetryable(error) || this.now() + RETRY_DELAY_MS >= until) throw error;
+        if (!isRetryable(error) || this.now() + RETRY_DELAY_MS >= deadline) throw error;
         await this.positionChanged.next(RETRY_DELAY_MS);
       }
     }
@@ -264,11 +264,11 @@ export class RemoteGroup implements GroupPort {
     attempt: (member: NodeId, deadlineMs: number) => Promise<T>,
   ): Promise<T> {
     const { group, members } = this.options;
-    const until = this.now() + deadlineMs;
+    const deadline = this.now() + deadlineMs;
     const rank = (id: NodeId): number => (id === this.failedMember ? 1 : id === this.known.leader ? -1 : 0);
     let lastError: NodeError | undefined;
     for (const member of [...members()].sort((a, b) => rank(a) - rank(b))) {
-      const remainingMs = until - this.now();
+      const remainingMs = deadline - this.now();
       if (remainingMs <= 0) break;
       const shareMs = Math.max(QUERY_TIMEOUT_MS, remainingMs * ATTEMPT_FRACTION);
       try {

@@ -111,7 +111,7 @@ export class GroupRecovery {
     const mark = higher(higher(marked, cut), stable.logEnd(group));
     if (!mark || isAtLeastAsUpToDate({ index: log.lastIndex, term: log.lastTerm }, mark)) {
       if (marked) await stable.saveLossMark(group, undefined);
-      if (lostAcknowledged !== undefined) await log.settleLoss();
+      if (lostAcknowledged !== undefined) await log.clearRecordedLoss();
       return undefined;
     }
     if (mark !== marked) await stable.saveLossMark(group, mark);

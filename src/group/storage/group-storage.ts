@@ -151,7 +151,7 @@ export class GroupStorage {
    */
   async settleLoss(): Promise<void> {
     const { group, data } = this.options;
-    await this.log.settleLoss();
+    await this.log.clearRecordedLoss();
     await retryOnFullDisk(this.space, () => data.stable.saveLossMark(group, undefined));
   }
 

@@ -50,10 +50,10 @@ export class LogRepair {
   async run(damage: LogDamage): Promise<'repaired' | 'unavailable'> {
     const { peers, events } = this.options;
     let pause = BACKOFF_MS.min;
-    for (let answered = 0; answered < MAX_ANSWERED_ROUNDS;) {
-      const asked = peers.peers();
+    for (let responseCount = 0; responseCount < MAX_ANSWERED_ROUNDS;) {
+      const peerIds = peers.peers();
       let hasAnswer = false;
-      for (const peer of asked) {
+      for (const peer of peerIds) {
         const outcome = await this.repairFrom(peer, damage);
         if (outcome === 'repaired') {
           events.warn({ ...damage, peer }, 'a damaged segment was repaired with entries of a peer');
@@ -61,8 +61,11 @@ export class LogRepair {
         }
         hasAnswer ||= outcome === 'answered';
       }
-      if (hasAnswer) answered += 1;
-      events.warn({ ...damage, asked, answered }, 'the log is damaged; waiting for a peer that has the entries');
+      if (hasAnswer) responseCount += 1;
+      events.warn(
+        { ...damage, asked: peerIds, answered: responseCount },
+        'the log is damaged; waiting for a peer that has the entries',
+      );
       await peers.pause(pause);
       pause = Math.min(2 * pause, BACKOFF_MS.max);
     }

@@ -9,15 +9,15 @@ const KEEP_INTERVAL_MS = 15_000;
 export async function prepareRemoteBackup(call: CallReplica, deadlineMs: number): Promise<PreparedBackup> {
   const expectedBytes = await call('backupBytes', [], deadlineMs);
   const number = await call('prepareBackup', [], deadlineMs);
-  const tell = (name: 'keepBackup' | 'endBackup'): Promise<void> =>
+  const notifyLeader = (name: 'keepBackup' | 'endBackup'): Promise<void> =>
     call(name, [number], CALL_TIMEOUT_MS).catch((error: unknown) => {
       // The replica ends a backup that it does not hear of, and the next read of it then fails.
       if (!(error instanceof NodeError)) throw error;
     });
-  const keeping = setInterval(() => void tell('keepBackup'), KEEP_INTERVAL_MS).unref();
+  const keeping = setInterval(() => void notifyLeader('keepBackup'), KEEP_INTERVAL_MS).unref();
   const close = (): Promise<void> => {
     clearInterval(keeping);
-    return tell('endBackup');
+    return notifyLeader('endBackup');
   };
   async function* entries(from: number, to: number): AsyncGenerator<readonly Buffer[]> {
     for (let next = from; next <= to;) {

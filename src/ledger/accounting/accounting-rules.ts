@@ -44,10 +44,10 @@ export class AccountingRules {
     if (chart && (isCopy ? command.revision <= chart.revision : isSameChart(command, chart))) return 'replayed';
     // Rows of the limit table are never freed, so entries share the rows that the ledger or its last chart has.
     const rows = new Set([ledger.defaultLimits, ...(chart?.limitRows ?? [])]);
-    const known = new Map([...rows].map((row) => [`${limits.minimum(row)} ${limits.maximum(row)}`, row]));
+    const distinctLimits = new Map([...rows].map((row) => [`${limits.minimum(row)} ${limits.maximum(row)}`, row]));
     const limitRows = command.entries.map(({ defaultMinBalance: min, defaultMaxBalance: max }) => {
-      const row = known.get(`${min} ${max}`) ?? limits.add(min, max);
-      known.set(`${min} ${max}`, row);
+      const row = distinctLimits.get(`${min} ${max}`) ?? limits.add(min, max);
+      distinctLimits.set(`${min} ${max}`, row);
       return row;
     });
     const revision = isCopy ? command.revision : Math.max(time, (chart?.revision ?? 0) + 1);

@@ -25,7 +25,9 @@ export class PatternList {
     return this.patterns.findIndex(
       (pattern) =>
         pattern.length === segments.length &&
-        pattern.every((wanted, i) => (wanted === WILDCARD ? segments[i] !== '' : wanted === segments[i])),
+        pattern.every((patternSegment, i) =>
+          patternSegment === WILDCARD ? segments[i] !== '' : patternSegment === segments[i],
+        ),
     );
   }
 }

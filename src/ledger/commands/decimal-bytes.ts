@@ -18,7 +18,7 @@ export class DecimalBytes {
   private bytes: Uint8Array = new Uint8Array(0);
   /** The digits before the point, without leading zeros. */
   private wholeStart = 0;
-  private wholeEnd = 0;
+  private integerEnd = 0;
   /** The digits after the point, without trailing zeros. */
   private fractionStart = 0;
   private fractionEnd = 0;
@@ -32,8 +32,8 @@ export class DecimalBytes {
     if (at === start) return false;
     this.bytes = bytes;
     this.wholeStart = start;
-    this.wholeEnd = at;
-    while (this.wholeStart < this.wholeEnd && bytes[this.wholeStart] === ZERO) this.wholeStart++;
+    this.integerEnd = at;
+    while (this.wholeStart < this.integerEnd && bytes[this.wholeStart] === ZERO) this.wholeStart++;
     this.fractionStart = this.fractionEnd = at;
     if (at === end) return true;
     if (bytes[at] !== POINT || at + 1 === end) return false;
@@ -51,16 +51,16 @@ export class DecimalBytes {
 
   /** The range of the text without insignificant zeros, which is what `normaliseAmount` returns. */
   get normalisedStart(): number {
-    return Math.min(this.wholeStart, this.wholeEnd - 1);
+    return Math.min(this.wholeStart, this.integerEnd - 1);
   }
 
   get normalisedEnd(): number {
-    return this.fractionDigits > 0 ? this.fractionEnd : this.wholeEnd;
+    return this.fractionDigits > 0 ? this.fractionEnd : this.integerEnd;
   }
 
   /** Runs the checks of an amount that do not depend on the ledger's scale. */
   checkAtAnyScale(): ResultCode {
-    const wholeDigits = this.wholeEnd - this.wholeStart;
+    const wholeDigits = this.integerEnd - this.wholeStart;
     if (wholeDigits === 0 && this.fractionDigits === 0) return ResultCode.AMOUNT_MUST_NOT_BE_ZERO;
     if (wholeDigits > MAX_DIGITS) return ResultCode.AMOUNT_TOO_LARGE;
     return wholeDigits + this.fractionDigits > MAX_DIGITS ? ResultCode.AMOUNT_PRECISION : ResultCode.OK;
@@ -72,7 +72,7 @@ export class DecimalBytes {
    */
   readCoefficient(target: Uint32Array, at: number): void {
     target.fill(0, at, at + 4);
-    this.appendDigits(target, at, this.wholeStart, this.wholeEnd);
+    this.appendDigits(target, at, this.wholeStart, this.integerEnd);
     this.appendDigits(target, at, this.fractionStart, this.fractionEnd);
   }
 
@@ -81,10 +81,10 @@ export class DecimalBytes {
    */
   readMinor(scale: number, halfUp: boolean, target: Uint32Array, at: number): ResultCode {
     const dropped = this.fractionDigits - scale;
-    if (this.wholeEnd - this.wholeStart > MAX_DIGITS - scale) return ResultCode.AMOUNT_TOO_LARGE;
+    if (this.integerEnd - this.wholeStart > MAX_DIGITS - scale) return ResultCode.AMOUNT_TOO_LARGE;
     if (dropped > 0 && !halfUp) return ResultCode.AMOUNT_PRECISION;
     target.fill(0, at, at + 4);
-    this.appendDigits(target, at, this.wholeStart, this.wholeEnd);
+    this.appendDigits(target, at, this.wholeStart, this.integerEnd);
     this.appendDigits(target, at, this.fractionStart, dropped > 0 ? this.fractionStart + scale : this.fractionEnd);
     for (let missing = -dropped; missing > 0; missing -= 6) {
       multiplyAdd128(target, at, 10 ** Math.min(missing, 6), 0);

@@ -61,9 +61,9 @@ export function inheritedFrom(referenced: Labels, own: Labels): Labels {
   return Object.fromEntries(Object.entries(referenced).filter(([key]) => !Object.hasOwn(own, key)));
 }
 
-/** Whether `labels` contains every pair of `wanted`. */
-export function includesLabels(labels: Labels | undefined, wanted: Labels): boolean {
-  return Object.entries(wanted).every(([key, value]) => labels?.[key] === value);
+/** Whether `labels` contains every pair of `requiredLabels`. */
+export function includesLabels(labels: Labels | undefined, requiredLabels: Labels): boolean {
+  return Object.entries(requiredLabels).every(([key, value]) => labels?.[key] === value);
 }
 
 /** The keys are sorted, so that equal labels have equal bytes. */

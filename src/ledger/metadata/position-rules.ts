@@ -33,13 +33,13 @@ export class PositionRules {
     const isValid = ({ partition, epoch, nextOffset }: PartitionPosition): boolean =>
       partition < partitions && epoch <= MAX_EPOCH && Number.isSafeInteger(nextOffset);
     if (!positions.every(isValid)) return context.writeResult(MetadataResult.MALFORMED);
-    const known = this.table.find(consumer, stream);
-    const addedPartitions = partitions - (known?.epochs.length ?? 0);
+    const existing = this.table.find(consumer, stream);
+    const addedPartitions = partitions - (existing?.epochs.length ?? 0);
     if (addedPartitions > 0 && this.table.partitions + addedPartitions > MAX_POSITIONS) {
       return context.writeResult(MetadataResult.TOO_MANY);
     }
-    const { epochs, offsets } = known
-      ? this.table.extend(known, partitions)
+    const { epochs, offsets } = existing
+      ? this.table.extend(existing, partitions)
       : this.table.add(consumer, stream, partitions);
     let result: ResultCode = MetadataResult.OK;
     for (const { partition, epoch, nextOffset } of positions) {

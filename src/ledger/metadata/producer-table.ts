@@ -50,10 +50,11 @@ export class ProducerTable {
 
   /** Registers a record that is now in the log. The leader has already checked it, so there is nothing to decide. */
   append({ id, epoch, sequence }: ProducerSequence, offset: number, time: number): void {
-    const known = this.byId.get(id);
-    const isStale = known !== undefined && (epoch < known.epoch || (epoch === known.epoch && sequence < known.next));
+    const existing = this.byId.get(id);
+    const isStale =
+      existing !== undefined && (epoch < existing.epoch || (epoch === existing.epoch && sequence < existing.next));
     if (isStale || !Number.isSafeInteger(sequence)) return;
-    const state = known?.epoch === epoch ? known : { epoch, next: sequence, time, runs: [] };
+    const state = existing?.epoch === epoch ? existing : { epoch, next: sequence, time, runs: [] };
     const last = state.runs.at(-1);
     if (last && last.sequence + last.count === sequence && last.offset + last.count === offset) last.count++;
     else state.runs.push({ sequence, offset, count: 1 });

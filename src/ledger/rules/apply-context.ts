@@ -84,10 +84,10 @@ export class ApplyContext {
     this.rows[this.at + 5] = number << (16 + CONDITION_SHIFT);
   }
 
-  /** Marks the row of an earlier record, `back` records ago, as one of the `size` legs of a split. */
-  markLeg(back: number, choice: number, size: number, amount: bigint): void {
+  /** Marks the row of an earlier record, `recordsAgo` records back, as one of the `size` legs of a split. */
+  markLeg(recordsAgo: number, choice: number, size: number, amount: bigint): void {
     const { rows } = this;
-    const at = this.at - back * OUTCOME_ROW_WORDS;
+    const at = this.at - recordsAgo * OUTCOME_ROW_WORDS;
     const hasAmount = !isZero128(rows, at + 8);
     if (!hasAmount) fromBigInt128(rows, at + 8, amount);
     rows[at] = word(rows, at) | ((OutcomeFlag.LEG | (hasAmount ? 0 : OutcomeFlag.AMOUNT_IS_REQUESTED)) << 16);

@@ -39,13 +39,13 @@ export class ClaimRules {
     // Nodes forget old rows at different times, so the result must not depend on them.
     const ageResult = this.rules.checkAge(source, id, time);
     if (ageResult !== ResultCode.OK) return ageResult;
-    const known = findClaim(tables.transfers, id, isTransaction);
-    if (known?.isElsewhere === true && known.generation > command.generation) return known;
+    const existingClaim = findClaim(tables.transfers, id, isTransaction);
+    if (existingClaim?.isElsewhere === true && existingClaim.generation > command.generation) return existingClaim;
     // This partition has the id. It may have given the id away earlier, and be receiving it back now.
-    const generation = Math.max(command.generation, known?.generation ?? 0);
+    const generation = Math.max(command.generation, existingClaim?.generation ?? 0);
     if (to === from) {
       const claim = { generation, owner: to, isElsewhere: false };
-      if (known?.isElsewhere === true) storeClaim(tables.transfers, id, isTransaction, claim, time);
+      if (existingClaim?.isElsewhere === true) storeClaim(tables.transfers, id, isTransaction, claim, time);
       return claim;
     }
     if (reader.isUsed(command.id, isTransaction)) return ResultCode.EXISTS;

@@ -179,8 +179,8 @@ export class RepeatRules {
   private isSameLedger(row: number, fields: TransferFields): boolean {
     if (fields.ledgerLength === 0) return true;
     const requestedLedger = this.tables.ledgers.findBytes(fields.source, fields.ledgerStart, fields.ledgerLength);
-    const known = this.ledgerOf(row);
-    if (known !== undefined) return requestedLedger === known;
+    const storedLedger = this.ledgerOf(row);
+    if (storedLedger !== undefined) return requestedLedger === storedLedger;
     const { page, ledgerStart, ledgerLength } = this.original;
     if (ledgerLength === 0) return true;
     return (

@@ -79,10 +79,10 @@ export class TransactionIdRules {
     digest: () => Buffer | undefined,
     context: ApplyContext,
   ): void {
-    const known = burnsId(result) && this.appliesTo(fields) ? digest() : undefined;
-    if (known === undefined) return;
+    const requestDigest = burnsId(result) && this.appliesTo(fields) ? digest() : undefined;
+    if (requestDigest === undefined) return;
     const note = Buffer.alloc(Refusal.BYTES);
-    known.copy(note);
+    requestDigest.copy(note);
     note.writeUInt16LE(fields.groupIndex, Refusal.INDEX);
     note.writeUInt8(result, Refusal.RESULT);
     note.writeDoubleLE(context.offset, Refusal.OFFSET);

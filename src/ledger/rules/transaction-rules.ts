@@ -52,12 +52,15 @@ export class TransactionRules {
     const digest = this.content.digest();
     const fields = this.member(body, 0);
     const ageResult = rules.checkAge(fields.source, fields.group, context.time);
-    const known = tables.transactions.find(fields.source, fields.group);
+    const existing = tables.transactions.find(fields.source, fields.group);
     if (ageResult !== ResultCode.OK) this.refuseAll(size, ageResult, context);
-    else if (known < 0) this.executeIfIdIsFree(body, size, digest, context);
-    else if (!tables.transactions.hasDigest(known, digest) && !this.isSameTransaction(body, known, size, context)) {
+    else if (existing < 0) this.executeIfIdIsFree(body, size, digest, context);
+    else if (
+      !tables.transactions.hasDigest(existing, digest) &&
+      !this.isSameTransaction(body, existing, size, context)
+    ) {
       this.refuseAll(size, ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS, context);
-    } else if (this.hasSameLabels(body, known)) this.replayOutcomes(known, context);
+    } else if (this.hasSameLabels(body, existing)) this.replayOutcomes(existing, context);
     else this.refuseAll(size, ResultCode.EXISTS_WITH_DIFFERENT_LABELS, context);
     return size;
   }

@@ -53,8 +53,8 @@ export class SnapshotReader {
 
   push(chunk: Buffer): void {
     for (let at = 0; at < chunk.length;) {
-      const wanted = this.filled < FRAME_HEADER_BYTES ? FRAME_HEADER_BYTES : this.frameBytes();
-      const copied = chunk.copy(this.frame, this.filled, at, at + wanted - this.filled);
+      const neededBytes = this.filled < FRAME_HEADER_BYTES ? FRAME_HEADER_BYTES : this.frameBytes();
+      const copied = chunk.copy(this.frame, this.filled, at, at + neededBytes - this.filled);
       at += copied;
       this.filled += copied;
       if (this.filled < FRAME_HEADER_BYTES || this.filled < this.frameBytes()) continue;

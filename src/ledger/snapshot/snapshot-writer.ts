@@ -94,7 +94,7 @@ function accessFrames({ access }: Tables): readonly Buffer[] {
  * is closed before it starts would skip its `finally` block.
  */
 export function withCleanup(pieces: Generator<Buffer>, cleanup: () => void): Iterable<Buffer> {
-  function* guarded(): Generator<Buffer> {
+  function* piecesWithCleanup(): Generator<Buffer> {
     try {
       yield NO_BYTES;
       yield* pieces;
@@ -102,7 +102,7 @@ export function withCleanup(pieces: Generator<Buffer>, cleanup: () => void): Ite
       cleanup();
     }
   }
-  const started = guarded();
+  const started = piecesWithCleanup();
   started.next();
   return started;
 }

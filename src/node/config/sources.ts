@@ -45,11 +45,14 @@ function readEnvironment(environment: Readonly<Record<string, string | undefined
     requireSupportedOption(option.name, variable);
     found[option.name] = option.kind === 'switch' ? toBoolean(text, variable) : text;
   }
-  const known = new Set([...OPTIONS.map((option) => environmentName(option.name)), environmentName('config-file')]);
+  const validNames = new Set([
+    ...OPTIONS.map((option) => environmentName(option.name)),
+    environmentName('config-file'),
+  ]);
   for (const variable of Object.keys(environment)) {
     if (
       variable.startsWith('LEDGER_NODE_') &&
-      !known.has(variable) &&
+      !validNames.has(variable) &&
       !isServiceLink(variable, environment[variable])
     ) {
       throw new OptionError(`${variable}: unknown option in the environment; see ledger-node --help`);

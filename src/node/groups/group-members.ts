@@ -5,7 +5,7 @@ export interface MembersView {
   readonly self: NodeId;
   readonly configuration: Configuration;
   /** The members that the group should have. */
-  readonly wanted: readonly NodeId[];
+  readonly targetMembers: readonly NodeId[];
   /** The members of the cluster, with their addresses. */
   readonly servers: readonly Server[];
   /** Whether a learner has nearly all committed entries. */
@@ -24,16 +24,16 @@ export type MemberChange = Extract<
  * that the number of replicas never drops. The leader is removed last, and another member then takes over.
  */
 export function nextMemberChange(view: MembersView): MemberChange | undefined {
-  const { self, configuration, wanted, servers, caughtUp, mayVote } = view;
+  const { self, configuration, targetMembers, servers, caughtUp, mayVote } = view;
   const { voters, learners } = configuration;
-  if (configuration.votersOutgoing.length > 0 || wanted.length === 0) return undefined;
-  const joining = wanted.find((id) => !voters.includes(id) && (mayVote(id) || !learners.includes(id)));
+  if (configuration.votersOutgoing.length > 0 || targetMembers.length === 0) return undefined;
+  const joining = targetMembers.find((id) => !voters.includes(id) && (mayVote(id) || !learners.includes(id)));
   if (joining !== undefined) {
     if (learners.includes(joining)) return caughtUp(joining) ? { type: 'promote', id: joining } : undefined;
     const server = servers.find(({ id }) => id === joining);
     return server && { type: 'addLearner', server };
   }
-  const leaving = [...learners, ...voters].filter((id) => !wanted.includes(id));
+  const leaving = [...learners, ...voters].filter((id) => !targetMembers.includes(id));
   const next = leaving.find((id) => id !== self) ?? leaving[0];
   return next === undefined ? nextDemotion(view) : { type: 'remove', id: next };
 }

@@ -99,16 +99,16 @@ function thinningMove(
   nodes: readonly NodeId[],
   alive: ReadonlySet<NodeId>,
 ): Placement | undefined {
-  const crowded = groups.find(({ members }) => members.length > REPLICAS);
-  if (!crowded) return undefined;
+  const overReplicated = groups.find(({ members }) => members.length > REPLICAS);
+  if (!overReplicated) return undefined;
   const counts = groupsPerNode(
     groups.filter(({ members }) => members.length <= REPLICAS),
     nodes,
   );
-  const order = [...crowded.members].sort(
+  const order = [...overReplicated.members].sort(
     (a, b) => Number(alive.has(b)) - Number(alive.has(a)) || loadOf(counts, a) - loadOf(counts, b) || (a < b ? -1 : 1),
   );
-  return placementOf(crowded.group, order.slice(0, REPLICAS));
+  return placementOf(overReplicated.group, order.slice(0, REPLICAS));
 }
 
 /**

@@ -148,10 +148,10 @@ export class GroupPlacer {
 
   /** Returns true if the group's actual members match the catalog. */
   private async isSettled(group: number): Promise<boolean> {
-    const wanted = this.options.catalog().group(group)?.members;
-    if (!wanted) return true;
+    const targetMembers = this.options.catalog().group(group)?.members;
+    if (!targetMembers) return true;
     const members = await this.options.membersOf(group);
-    return members?.length === wanted.length && wanted.every((id) => members.includes(id));
+    return members?.length === targetMembers.length && targetMembers.every((id) => members.includes(id));
   }
 
   private async place(placements: readonly Placement[]): Promise<void> {

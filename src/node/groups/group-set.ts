@@ -193,8 +193,8 @@ export class GroupSet {
    */
   private firstConfiguration({ members, isBootstrap }: CatalogPartition): Configuration {
     if (!isBootstrap) return EMPTY_CONFIGURATION;
-    const known = new Map(this.options.servers().map((server) => [server.id, server]));
-    const serverOf = (id: NodeId): Server => known.get(id) ?? { id, name: id, rpcAddr: '' };
+    const serversById = new Map(this.options.servers().map((server) => [server.id, server]));
+    const serverOf = (id: NodeId): Server => serversById.get(id) ?? { id, name: id, rpcAddr: '' };
     return { voters: members, votersOutgoing: [], learners: [], servers: members.map(serverOf) };
   }
 }

@@ -92,8 +92,8 @@ export class LedGroups {
   private nameOf({ replica }: GroupRuntime, change: MemberChange): string | undefined {
     if (change.type === 'setVoters') return undefined;
     const id = change.type === 'addLearner' ? change.server.id : change.id;
-    const known = [...this.options.configuration().servers, ...replica.status().configuration.servers];
-    return known.find((server) => server.id === id)?.name;
+    const knownServers = [...this.options.configuration().servers, ...replica.status().configuration.servers];
+    return knownServers.find((server) => server.id === id)?.name;
   }
 
   private nextChange({ id: group, replica }: GroupRuntime): MemberChange | undefined {
@@ -103,11 +103,11 @@ export class LedGroups {
     return nextMemberChange({
       self,
       configuration,
-      wanted: catalog().group(group)?.members ?? [],
+      targetMembers: catalog().group(group)?.members ?? [],
       servers,
       mayVote: (id) => this.mayVote(group, id),
       caughtUp: (id) => {
-        const peer = peers.find((known) => known.id === id);
+        const peer = peers.find((knownServers) => knownServers.id === id);
         return peer?.recentActive === true && peer.state === 'replicate' && peer.lag <= CAUGHT_UP_LAG;
       },
     });
@@ -167,7 +167,7 @@ export class LedGroups {
  */
 function canLead({ replica }: GroupRuntime, id: NodeId): boolean {
   const { configuration, peers } = replica.status();
-  const peer = peers.find((known) => known.id === id);
+  const peer = peers.find((knownServers) => knownServers.id === id);
   return configuration.voters.includes(id) && peer?.recentActive === true && peer.lag <= CAUGHT_UP_LAG;
 }
 

@@ -70,7 +70,7 @@ function placedStreams({ machine }: BackedUpNode['ledger'][0]): readonly number[
  * only just been created or may be moving to another node. Resolves to undefined if the stream has been deleted.
  */
 async function streamBackup(
-  { ledger, get, elsewhere }: BackedUpNode,
+  { ledger, get, elsewhere: remoteBackup }: BackedUpNode,
   group: number,
   deadlineMs: number,
 ): Promise<RunningBackup | undefined> {
@@ -78,7 +78,7 @@ async function streamBackup(
   while (ledger[0].machine.reader.catalog.group(group) !== undefined) {
     const remainingMs = Math.max(1, deadline - performance.now());
     try {
-      return await (get(group)?.backup.begin(remainingMs) ?? elsewhere(group, remainingMs));
+      return await (get(group)?.backup.begin(remainingMs) ?? remoteBackup(group, remainingMs));
     } catch (error) {
       const hasTimedOut = performance.now() + RETRY_DELAY_MS >= deadline;
       if (!(error instanceof NodeError) || error.reason === 'BACKUP_UNDER_WAY' || hasTimedOut) throw error;

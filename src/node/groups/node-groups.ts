@@ -60,18 +60,18 @@ export class NodeGroups {
   private readonly watch: CatalogWatch;
   private readonly environment: GroupEnvironment;
   private readonly timers: IntervalTimers;
-  private readonly upkeep: IntervalTimers;
+  private readonly maintenanceTimers: IntervalTimers;
   private readonly notifier: GroupNotifier<GroupRuntime>;
   private readonly budgets: GroupBudgets;
   private members: readonly Server[] = [];
   private readonly ports = new Map<number, RemoteGroup>();
 
   constructor(private readonly options: NodeGroupsOptions) {
-    const { first, data, alive, mayHold, events, environment = systemEnvironment } = options;
-    const { scheduler, maintenance: upkeep } = environment;
+    const { first, data, alive, mayHold: canHostStreams, events, environment = systemEnvironment } = options;
+    const { scheduler, maintenance: maintenanceTimers } = environment;
     this.environment = environment;
     this.timers = new IntervalTimers(scheduler);
-    this.upkeep = new IntervalTimers({ ...scheduler, every: (...job) => upkeep.every(...job) });
+    this.maintenanceTimers = new IntervalTimers({ ...scheduler, every: (...job) => maintenanceTimers.every(...job) });
     this.notifier = new GroupNotifier(() => this.set.all(), scheduler);
     const catalog = (): CatalogReader => first.machine.reader.catalog;
     this.budgets = new GroupBudgets(options.retentionBytes);
@@ -92,7 +92,7 @@ export class NodeGroups {
       replica: first.replica,
       catalog,
       members: () => servers().map(({ id }) => id),
-      nodes: () => servers().flatMap((server) => (mayHold(server) ? [server.id] : [])),
+      nodes: () => servers().flatMap((server) => (canHostStreams(server) ? [server.id] : [])),
       alive,
       isSpread: () => this.isSpread,
       membersOf: (group) => this.membersOf(group),
@@ -245,8 +245,8 @@ export class NodeGroups {
     const isHealthy = (other: NodeId): boolean => alive().has(other) && servers.some((server) => server.id === other);
     for (let partition = 1; partition < data.partitions; partition++) {
       const members = await this.membersOf(partition);
-      const known = members ?? first.machine.reader.catalog.group(partition)?.members ?? [];
-      if (known.includes(id) && !members?.every(isHealthy)) return partition;
+      const memberIds = members ?? first.machine.reader.catalog.group(partition)?.members ?? [];
+      if (memberIds.includes(id) && !members?.every(isHealthy)) return partition;
     }
     return undefined;
   }
@@ -362,7 +362,7 @@ export class NodeGroups {
       events: eventsOf(group, options.events),
       disk: this.options.first.space,
       scheduler: this.timers,
-      maintenance: this.upkeep,
+      maintenance: this.maintenanceTimers,
     });
     this.partitions.onOpen(opened);
     this.options.onOpen(opened);

@@ -83,13 +83,13 @@ export class ClusterEntry {
 
   /** Resolves when this node belongs to a cluster. Rejects with StartupError if it can neither begin nor join one. */
   async enter(): Promise<void> {
-    const { joinService, stopAsked, events } = this.options;
+    const { joinService, stopAsked: stopSignal, events } = this.options;
     const entered = new AbortController();
-    const signal = AbortSignal.any([stopAsked, entered.signal]);
-    const adoption = joinService.waitForAdoption((clusterId) => this.objection(clusterId));
+    const signal = AbortSignal.any([stopSignal, entered.signal]);
+    const adoption = joinService.waitForAdoption((clusterId) => this.joinRefusal(clusterId));
     const stopLogging = this.logWhileWaiting();
     // After a stop, the wait below never ends, so clear the timer or it would keep the process alive.
-    stopAsked.addEventListener('abort', stopLogging, { once: true });
+    stopSignal.addEventListener('abort', stopLogging, { once: true });
     try {
       const { clusterId } = await Promise.race([adoption, this.bootstrapOrSearch(signal).then(() => adoption)]);
       if (!this.hasBootstrapped) events.info({ cluster: clusterId }, 'the cluster has taken this node in');
@@ -136,9 +136,9 @@ export class ClusterEntry {
     for (const { member, introduction } of this.neighbours.all()) {
       const { begins, name: other = '', nodeId = '' } = introduction ?? {};
       if (begins === undefined || (begins === 'alone' && (other === name ? nodeId > id : other > name))) continue;
-      const how = begins === 'alone' ? '--bootstrap' : `--bootstrap-expect ${begins}`;
+      const bootstrapFlag = begins === 'alone' ? '--bootstrap' : `--bootstrap-expect ${begins}`;
       throw new StartupError(
-        `--bootstrap refused: "${other}" at ${member.gossipAddr} was started with ${how}, and only one cluster may begin. ` +
+        `--bootstrap refused: "${other}" at ${member.gossipAddr} was started with ${bootstrapFlag}, and only one cluster may begin. ` +
           'Start this node without --bootstrap to join that cluster, or start all nodes with the same --bootstrap-expect ' +
           'and --start-join-addrs to begin one together',
         2,
@@ -226,7 +226,7 @@ export class ClusterEntry {
    * Returns the reason why this node must not join the cluster, or undefined if it may. Unrelated clusters may also try
    * to add this node if one of their former members had its address.
    */
-  private async objection(clusterId: string): Promise<string | undefined> {
+  private async joinRefusal(clusterId: string): Promise<string | undefined> {
     const { config, now } = this.options;
     const mayBootstrap = config.bootstrap || config.bootstrapExpect !== undefined;
     if (mayBootstrap && this.neighbours.acquaintance(clusterId) === 'knows') return undefined;
@@ -244,12 +244,12 @@ export class ClusterEntry {
   private explainRefusal(clusterId: string): string {
     const { events, config } = this.options;
     const addresses = config.startJoinAddrs.join(', ');
-    const objection = `cluster ${clusterId} is not at ${addresses}, where this node was told to join`;
+    const joinRefusal = `cluster ${clusterId} is not at ${addresses}, where this node was told to join`;
     if (!this.refusedClusters.has(clusterId)) {
       if (this.refusedClusters.size < MAX_REFUSED) this.refusedClusters.add(clusterId);
-      events.warn({ cluster: clusterId }, `refused to join another cluster: ${objection}`);
+      events.warn({ cluster: clusterId }, `refused to join another cluster: ${joinRefusal}`);
     }
-    return objection;
+    return joinRefusal;
   }
 
   /**

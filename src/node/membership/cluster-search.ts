@@ -48,7 +48,7 @@ export async function searchForCluster(options: ClusterSearchOptions): Promise<S
   let lastRoundAt = now();
   for (let round = 0; roundsLeft > 0; round += 1) {
     if (round % ROUNDS_BETWEEN_PINGS === 0) gossip.askJoinAddresses();
-    neighbours.ask();
+    neighbours.requestIntroductions();
     await pause(ROUND_INTERVAL_MS, undefined, { signal });
     if (now() - lastRoundAt > MAX_PAUSE_MS) roundsLeft = Math.max(roundsLeft, ROUNDS_AFTER_PAUSE);
     lastRoundAt = now();
@@ -64,10 +64,10 @@ export async function searchForCluster(options: ClusterSearchOptions): Promise<S
 
 /** Returns true if some node has not responded yet. It may know this node, or may be bootstrapping a cluster itself. */
 function isAwaitingResponses(options: ClusterSearchOptions): boolean {
-  const isUnknown = options.neighbours
+  const hasSilentNeighbour = options.neighbours
     .all()
     .some(({ member, introduction }) => !introduction && member.tags.clusterId === '');
-  return isUnknown || unconfirmedClusters(options).length > 0;
+  return hasSilentNeighbour || unconfirmedClusters(options).length > 0;
 }
 
 function unconfirmedClusters(options: ClusterSearchOptions): string[] {
@@ -81,8 +81,8 @@ function contactedClusters({ gossip, callers }: ClusterSearchOptions): string[] 
 
 function decisiveResult(options: ClusterSearchOptions): SearchResult | undefined {
   const { neighbours, gossip } = options;
-  const known = contactedClusters(options).find((clusterId) => neighbours.acquaintance(clusterId) === 'knows');
-  if (known !== undefined) return { kind: 'former_cluster', clusterId: known };
+  const knownClusterId = contactedClusters(options).find((clusterId) => neighbours.acquaintance(clusterId) === 'knows');
+  if (knownClusterId !== undefined) return { kind: 'former_cluster', clusterId: knownClusterId };
   const answer = gossip.joinAddresses().find(({ clusterId }) => neighbours.acquaintance(clusterId) === 'stranger');
   return answer && { kind: 'cluster_at_address', answer };
 }

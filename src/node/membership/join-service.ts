@@ -35,7 +35,7 @@ const ADOPTION = ADDRESSEE.extend({ clusterId: z.string(), partitions: z.int() }
 const REFUSAL = ADDRESSEE.extend({ reason: z.string(), requiredRules: z.int().optional() });
 
 interface PendingJoin {
-  readonly objection: Objection;
+  readonly joinRefusal: Objection;
   readonly resolve: (adoption: Adoption) => void;
   readonly reject: (error: unknown) => void;
 }
@@ -73,9 +73,9 @@ export class JoinService {
    * Resolves when this node belongs to a cluster, because a leader adopted it or `enter` was called. Rejects with StartupError if
    * the cluster refuses this node.
    */
-  waitForAdoption(objection: Objection = () => Promise.resolve(undefined)): Promise<Adoption> {
+  waitForAdoption(joinRefusal: Objection = () => Promise.resolve(undefined)): Promise<Adoption> {
     return new Promise((resolve, reject) => {
-      this.waiting = { objection, resolve, reject };
+      this.waiting = { joinRefusal, resolve, reject };
     });
   }
 
@@ -143,11 +143,11 @@ export class JoinService {
   private async checkClusterAllowed(clusterId: string): Promise<void> {
     if (!this.waiting) throw this.notJoiningError();
     const { waiting } = this;
-    const objection = await waiting.objection(clusterId).catch((error: unknown) => {
+    const joinRefusal = await waiting.joinRefusal(clusterId).catch((error: unknown) => {
       waiting.reject(error);
       throw error;
     });
-    if (objection !== undefined) throw refusal('NOT_TOLD_TO_JOIN', objection);
+    if (joinRefusal !== undefined) throw refusal('NOT_TOLD_TO_JOIN', joinRefusal);
   }
 
   /** Checks that the call is meant for this node, and not for another node that had this address before. */
@@ -164,9 +164,9 @@ export class JoinService {
   }
 }
 
-function rulesTooOld(required: number, known: number): string {
+function rulesTooOld(required: number, supported: number): string {
   return (
-    `it requires version ${required} of the rules of money, and this program knows them up to version ${known}. ` +
+    `it requires version ${required} of the rules of money, and this program knows them up to version ${supported}. ` +
     `Install a release that knows version ${required}, such as the one that the other nodes run`
   );
 }

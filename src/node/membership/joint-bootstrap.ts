@@ -90,7 +90,7 @@ export class JointBootstrap {
   private async poll(): Promise<void> {
     const { gossip, neighbours, expected, self } = this.options;
     gossip.askJoinAddresses();
-    neighbours.ask();
+    neighbours.requestIntroductions();
     if (neighbours.isKnownToCluster || gossip.joinAddresses().some(({ clusterId }) => clusterId !== ''))
       return this.enterExistingCluster();
     const others = this.others();
@@ -199,16 +199,16 @@ export class JointBootstrap {
 
   private report(others: readonly Server[]): void {
     const { self, expected, events, gossip, neighbours } = this.options;
-    const here = [self, ...others].map(({ name }) => name).sort();
+    const visibleNames = [self, ...others].map(({ name }) => name).sort();
     const mismatched = neighbours
       .all()
       .find(({ introduction }) => introduction?.begins !== undefined && introduction.begins !== expected);
-    const report = `${here.join()} ${mismatched?.member.tags.name ?? ''}`;
+    const report = `${visibleNames.join()} ${mismatched?.member.tags.name ?? ''}`;
     if (report === this.lastReport) return;
     this.lastReport = report;
     events.info(
-      { here, expected, answering: gossip.joinAddresses().map(({ address }) => address) },
-      `${here.length} of ${expected} nodes are ready to begin a cluster`,
+      { here: visibleNames, expected, answering: gossip.joinAddresses().map(({ address }) => address) },
+      `${visibleNames.length} of ${expected} nodes are ready to begin a cluster`,
     );
     if (mismatched) {
       const { name } = mismatched.member.tags;

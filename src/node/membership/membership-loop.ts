@@ -66,8 +66,8 @@ export class MembershipLoop {
     const { data, group, addresses, gossip, otherServers } = this.options;
     const { servers } = group.replica.status().configuration;
     // Group 0's configuration comes last so that it takes precedence, because it has the newest addresses.
-    const known = otherServers ? [...otherServers(), ...servers] : servers;
-    addresses.follow(known, gossip.members(), data.clusterId);
+    const knownServers = otherServers ? [...otherServers(), ...servers] : servers;
+    addresses.follow(knownServers, gossip.members(), data.clusterId);
     this.rememberPeers();
     void this.manager.step();
     if (this.steps++ % STEPS_PER_RULES_CHECK === 0) void group.rulesUpgrade.step();

@@ -73,7 +73,7 @@ export class MembershipManager {
       candidates: newestMembers(members())
         .map(candidateOf)
         .filter((candidate) => !this.retryAt.has(candidate.nodeId)),
-      heardLately: (id) => peer(id)?.recentActive === true,
+      respondedRecently: (id) => peer(id)?.recentActive === true,
       caughtUp: (id) => {
         const known = peer(id);
         return known !== undefined && known.recentActive && known.state === 'replicate' && known.lag <= CAUGHT_UP_LAG;
@@ -99,7 +99,7 @@ export class MembershipManager {
       case 'add':
         return this.add(action.candidate, action.replaces);
       case 'refuse':
-        return this.refuseDuplicateName(action.candidate, action.namesake, action.reason);
+        return this.refuseDuplicateName(action.candidate, action.nameOwner, action.reason);
       case 'tell_removed':
         return this.tellRemoved(action.candidate);
       case 'promote':
@@ -174,9 +174,9 @@ export class MembershipManager {
    * because it briefly lists a killed member as alive. The existing member is therefore called directly. If it does not
    * respond, the new node keeps waiting.
    */
-  private async refuseDuplicateName(candidate: Candidate, namesake: Server, reason: string): Promise<void> {
-    if (namesake.id !== this.options.replica.id && (await this.identify(namesake.rpcAddr)).nodeId !== namesake.id) {
-      throw new Error(`Node "${namesake.name}" (${namesake.id}) is not at ${namesake.rpcAddr} any more.`);
+  private async refuseDuplicateName(candidate: Candidate, nameOwner: Server, reason: string): Promise<void> {
+    if (nameOwner.id !== this.options.replica.id && (await this.identify(nameOwner.rpcAddr)).nodeId !== nameOwner.id) {
+      throw new Error(`Node "${nameOwner.name}" (${nameOwner.id}) is not at ${nameOwner.rpcAddr} any more.`);
     }
     return this.refuse(candidate, reason);
   }

@@ -22,7 +22,7 @@ export interface MembershipView {
   /** Returns true if a learner has responded recently and has nearly all committed entries. */
   readonly caughtUp: (id: NodeId) => boolean;
   /** Returns true if a member has recently responded to this leader, regardless of what gossip reports. */
-  readonly heardLately: (id: NodeId) => boolean;
+  readonly respondedRecently: (id: NodeId) => boolean;
 }
 
 export type MembershipAction =
@@ -32,8 +32,13 @@ export type MembershipAction =
   | { readonly kind: 'update_address'; readonly id: NodeId; readonly rpcAddr: string }
   /** Tell a removed node that it was removed, in case it does not know. */
   | { readonly kind: 'tell_removed'; readonly candidate: Candidate }
-  /** Tell the node that its name is taken, provided that `namesake`, the member with that name, responds. */
-  | { readonly kind: 'refuse'; readonly candidate: Candidate; readonly namesake: Server; readonly reason: string };
+  /** Tell the node that its name is taken, provided that `nameOwner`, the member with that name, responds. */
+  | {
+      readonly kind: 'refuse';
+      readonly candidate: Candidate;
+      readonly nameOwner: Server;
+      readonly reason: string;
+    };
 
 /**
  * Returns the leader's next membership change. Only one change is made at a time. Members that fail or leave remain
@@ -61,19 +66,19 @@ function actionForNewNode(view: MembershipView, candidate: Candidate): Membershi
   // The node belongs to another cluster. Gossip should already have dropped it.
   if (candidate.clusterId !== '' && candidate.clusterId !== view.clusterId) return undefined;
   if (view.configuration.removed?.some(({ id }) => id === candidate.nodeId)) return { kind: 'tell_removed', candidate };
-  const namesake = view.configuration.servers.find((known) => known.name === candidate.name);
-  if (!namesake) return { kind: 'add', candidate, replaces: undefined };
-  const gossiped = view.candidates.find((other) => other.nodeId === namesake.id);
-  if (namesake.id === view.self || gossiped?.alive === true) {
-    const rpcAddr = gossiped?.rpcAddr ?? namesake.rpcAddr;
+  const nameOwner = view.configuration.servers.find((known) => known.name === candidate.name);
+  if (!nameOwner) return { kind: 'add', candidate, replaces: undefined };
+  const gossiped = view.candidates.find((other) => other.nodeId === nameOwner.id);
+  if (nameOwner.id === view.self || gossiped?.alive === true) {
+    const rpcAddr = gossiped?.rpcAddr ?? nameOwner.rpcAddr;
     const reason =
       `a node named "${candidate.name}" is alive in this cluster at ${rpcAddr}; ` +
       'names are unique: choose another --node-name, or stop the other node first';
-    return { kind: 'refuse', candidate, namesake: { ...namesake, rpcAddr }, reason };
+    return { kind: 'refuse', candidate, nameOwner: { ...nameOwner, rpcAddr }, reason };
   }
   // The member may still be alive. It must not lose its vote only because gossip cannot reach it.
-  if (gossiped?.suspect === true || view.heardLately(namesake.id)) return undefined;
-  return { kind: 'add', candidate, replaces: namesake.id };
+  if (gossiped?.suspect === true || view.respondedRecently(nameOwner.id)) return undefined;
+  return { kind: 'add', candidate, replaces: nameOwner.id };
 }
 
 function nextPromotion(view: MembershipView): MembershipAction | undefined {

@@ -33,7 +33,7 @@ export class Neighbours {
   constructor(private readonly options: NeighboursOptions) {}
 
   /** Requests an introduction from every node whose introduction is missing or incomplete. */
-  ask(): void {
+  requestIntroductions(): void {
     for (const { member, introduction } of this.all()) {
       if (introduction !== undefined && (introduction.clusterId === '' || introduction.knowsAsker !== undefined))
         continue;

@@ -29,7 +29,7 @@ interface KnownUrl {
  * drop gossip with unknown fields. The URL of a node running an older version stays unknown.
  */
 export class PageUrls {
-  private readonly known = new Map<NodeId, KnownUrl>();
+  private readonly urlsByNode = new Map<NodeId, KnownUrl>();
   private readonly inFlight = new Set<NodeId>();
 
   constructor(private readonly options: PageUrlsOptions) {}
@@ -39,7 +39,7 @@ export class PageUrls {
    * be open in a browser.
    */
   of(id: NodeId): string | undefined {
-    return id === this.options.self ? this.options.own : this.known.get(id)?.url;
+    return id === this.options.self ? this.options.own : this.urlsByNode.get(id)?.url;
   }
 
   /** Requests the URL of every node that is new or has restarted. */
@@ -47,7 +47,7 @@ export class PageUrls {
     const { self, clusterId, members } = this.options;
     const present = newestMembers(members()).filter(({ tags }) => tags.clusterId === clusterId && tags.nodeId !== self);
     for (const member of present) {
-      const { incarnation } = this.known.get(member.tags.nodeId) ?? {};
+      const { incarnation } = this.urlsByNode.get(member.tags.nodeId) ?? {};
       if (isLive(member.state) && member.incarnation !== incarnation) void this.requestUrl(member);
     }
   }
@@ -58,7 +58,7 @@ export class PageUrls {
     try {
       const response = decodeJson(await this.options.callAddress(tags.rpcAddr, PEER_CALLS.identify, encodeJson({})));
       if (response['nodeId'] === tags.nodeId)
-        this.known.set(tags.nodeId, { incarnation, url: parseOrigin(response['pageUrl']) });
+        this.urlsByNode.set(tags.nodeId, { incarnation, url: parseOrigin(response['pageUrl']) });
     } catch (error) {
       // The node is paused, busy or gone. The next step retries.
       this.options.events.debug({ node: tags.name, err: error }, 'a node did not report the URL of its console');

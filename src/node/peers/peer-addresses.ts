@@ -12,7 +12,7 @@ import { newestMembers } from '../membership/newest-members';
  * close the working one.
  */
 export class PeerAddresses {
-  private readonly known = new Map<NodeId, string>();
+  private readonly addressesByNode = new Map<NodeId, string>();
 
   constructor(
     private readonly self: NodeId,
@@ -21,13 +21,13 @@ export class PeerAddresses {
 
   /** Sets an address from the log, unless one is already known from gossip. */
   named(server: Server): void {
-    if (!this.known.has(server.id)) this.set(server.id, server.rpcAddr);
+    if (!this.addressesByNode.has(server.id)) this.set(server.id, server.rpcAddr);
   }
 
   set(id: NodeId, address: string): void {
-    if (id === this.self || this.known.get(id) === address) return;
+    if (id === this.self || this.addressesByNode.get(id) === address) return;
     this.transport.setAddress(id, address);
-    this.known.set(id, address);
+    this.addressesByNode.set(id, address);
   }
 
   /** Updates all addresses from the members in the log and from this cluster's gossip. */
@@ -40,10 +40,10 @@ export class PeerAddresses {
       if ((claimed.get(rpcAddr) ?? id) === id) current.set(id, rpcAddr);
     }
     for (const { tags } of alive) current.set(tags.nodeId, tags.rpcAddr);
-    for (const id of this.known.keys()) {
+    for (const id of this.addressesByNode.keys()) {
       if (current.has(id)) continue;
       this.transport.removePeer(id);
-      this.known.delete(id);
+      this.addressesByNode.delete(id);
     }
     for (const [id, address] of current) this.set(id, address);
   }

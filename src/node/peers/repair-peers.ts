@@ -20,7 +20,7 @@ export interface RepairPeersOptions {
 
 /** Returns the peers that a node knows before it has opened its log, from the stored configuration and from gossip. */
 export function repairPeers(options: RepairPeersOptions): RepairPeers {
-  const { group, config, data, gossip, addresses, transport, stopAsked } = options;
+  const { group, config, data, gossip, addresses, transport, stopAsked: stopSignal } = options;
   const stored = (): readonly Server[] =>
     (data.stable.snapshot(group)?.configuration.servers ?? []).filter(({ id }) => id !== data.nodeId);
   const alive = (): NodeId[] =>
@@ -40,11 +40,11 @@ export function repairPeers(options: RepairPeersOptions): RepairPeers {
       data.knownPeers.length === 0 &&
       config.startJoinAddrs.length === 0,
     call: (to, method, body, deadlineMs) => transport.call(to, group, method, body, { deadlineMs }),
-    pause: (ms) => sleepUnlessStopped(ms, stopAsked),
+    pause: (ms) => sleepUnlessStopped(ms, stopSignal),
   };
 }
 
-async function sleepUnlessStopped(ms: number, stopAsked: AbortSignal): Promise<void> {
-  await sleep(ms, stopAsked);
-  if (stopAsked.aborted) throw new StartupError('stopped while waiting for a peer that can repair the log', 1);
+async function sleepUnlessStopped(ms: number, stopSignal: AbortSignal): Promise<void> {
+  await sleep(ms, stopSignal);
+  if (stopSignal.aborted) throw new StartupError('stopped while waiting for a peer that can repair the log', 1);
 }

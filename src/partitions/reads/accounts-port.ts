@@ -33,16 +33,16 @@ export class AccountsPort implements WatchPort {
     read: (reader: LedgerReader) => T,
   ): Promise<ReadResult<T>> {
     const { set, partitions } = this;
-    const until = set.time.now() + deadlineMs;
-    const remainingMs = (): number => Math.max(1, until - set.time.now());
+    const deadline = set.time.now() + deadlineMs;
+    const remainingMs = (): number => Math.max(1, deadline - set.time.now());
     // The policy that decides who may read these accounts is in partition 0.
     const needsPolicy =
       consistency.level === 'LINEARIZABLE' && partitions[0] !== 0 && set.reader(0).accessPolicy() !== '';
     await set.barrier(needsPolicy ? [0, ...partitions] : partitions, consistency, deadlineMs);
     if (set.count === 1) return { position: this.position(), value: read(set.reader(0)) };
     if (!set.holdsAll) return this.readRemotely(consistency, remainingMs, read);
-    const deciding = this.involved().filter((partition) => !partitions.includes(partition));
-    if (deciding.length > 0) await set.barrier(deciding, consistency, remainingMs());
+    const involvedPartitions = this.involved().filter((partition) => !partitions.includes(partition));
+    if (involvedPartitions.length > 0) await set.barrier(involvedPartitions, consistency, remainingMs());
     /** Dependencies up to these offsets were already waited for. */
     const awaited = new Map<number, number>();
     for (let pauseMs = MIN_LOOKUP_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, MAX_LOOKUP_PAUSE_MS)) {
@@ -54,7 +54,7 @@ export class AccountsPort implements WatchPort {
         if (result) return result;
         if (remainingMs() <= pauseMs) throw stillInFlight();
         await pause(set.time, pauseMs);
-      } else if (set.time.now() >= until) throw stillLagging();
+      } else if (set.time.now() >= deadline) throw stillLagging();
       else await this.catchUp(lagging, awaited, consistency, remainingMs());
     }
   }

@@ -82,9 +82,9 @@ export class CommittedView extends PartitionedReader {
         if (!correction) continue;
         for (const local of [hold.debit, hold.credit]) {
           const handle = globalHandle(transfer.to, local);
-          const known = corrections.get(handle) ?? [];
-          known.push(correction);
-          corrections.set(handle, known);
+          const existing = corrections.get(handle) ?? [];
+          existing.push(correction);
+          corrections.set(handle, existing);
         }
       }
     }

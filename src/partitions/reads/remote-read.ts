@@ -32,9 +32,9 @@ export class RemoteRead {
   /** The position of the state that was read. The partitions that were not read report their current one. */
   position(partition: number): NodePosition {
     const port = this.options.set.port(partition);
-    const known = this.versions().get(partition);
-    if (!known) return port.position();
-    const { appliedIndex, nextOffset } = known;
+    const cachedVersion = this.versions().get(partition);
+    if (!cachedVersion) return port.position();
+    const { appliedIndex, nextOffset } = cachedVersion;
     return { appliedIndex, offset: nextOffset - 1, token: port.tokenFor(appliedIndex) };
   }
 
@@ -91,6 +91,10 @@ export class RemoteRead {
   }
 
   private versions(): ReadonlyMap<number, StateVersion> {
-    return new Map(this.attempts.answered.flatMap(({ partition, known }) => (known ? [[partition, known]] : [])));
+    return new Map(
+      this.attempts.answered.flatMap(({ partition, known: cachedVersion }) =>
+        cachedVersion ? [[partition, cachedVersion]] : [],
+      ),
+    );
   }
 }

@@ -90,13 +90,13 @@ function checkRunningTotals(
   // The rows of a cross-partition transfer hide its temporary hold, so their pending totals cannot be derived.
   const isCrossTransfer =
     row['other_account'] !== null && row['debit_account'] !== null && row['credit_account'] !== null;
-  const wrong = TOTALS.find(
+  const mismatchedTotal = TOTALS.find(
     (total) => found[total] !== expected[total] && !(isCrossTransfer && total === `${side}s_pending`),
   );
-  if (wrong === undefined) return;
+  if (mismatchedTotal === undefined) return;
   differences.add(
-    `The transfer at offset ${row['log_offset']} has ${party}_${wrong} ${row[`${party}_${wrong}`] ?? 'null'} ` +
-      `of account "${account.name}"; what was moved and held up to it comes to ${formatUnits(expected[wrong], account.ledger.scale)}.`,
+    `The transfer at offset ${row['log_offset']} has ${party}_${mismatchedTotal} ${row[`${party}_${mismatchedTotal}`] ?? 'null'} ` +
+      `of account "${account.name}"; what was moved and held up to it comes to ${formatUnits(expected[mismatchedTotal], account.ledger.scale)}.`,
   );
 }
 
@@ -113,8 +113,9 @@ function compareWithState(sums: ReadonlyMap<number, Totals>, reader: LedgerReade
       credits_pending: units(balance.creditsPending),
     };
     const found = sums.get(handle) ?? ZERO_TOTALS;
-    const wrong = TOTALS.find((total) => found[total] !== state[total]);
-    if (wrong !== undefined) differences.add(describeMismatch(account, wrong, found[wrong], state[wrong]));
+    const mismatchedTotal = TOTALS.find((total) => found[total] !== state[total]);
+    if (mismatchedTotal !== undefined)
+      differences.add(describeMismatch(account, mismatchedTotal, found[mismatchedTotal], state[mismatchedTotal]));
   }
 }
 

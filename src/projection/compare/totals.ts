@@ -30,21 +30,21 @@ export function releasedAmount({ amount, effect, hold }: OutcomeRow, reader: Led
 }
 
 export class BackwardTotals {
-  private readonly known = new Map<number, SideTotals>();
+  private readonly cachedTotals = new Map<number, SideTotals>();
 
   /** @param reader the ledger state after the batch */
   constructor(private readonly reader: LedgerReader) {}
 
   /** Returns an account's totals after the current record, or undefined if there is no such account. */
   of(handle: number): SideTotals | undefined {
-    const known = this.known.get(handle);
-    if (known) return known;
+    const cachedTotals = this.cachedTotals.get(handle);
+    if (cachedTotals) return cachedTotals;
     const account = this.reader.accountByHandle(handle);
     const balance = this.reader.balance(handle);
     if (account === undefined || balance === undefined) return undefined;
     const { creditsPending, creditsPosted: credits, debitsPending, debitsPosted: debits } = balance;
     const totals = { scale: account.ledger.scale, debits, credits, debitsPending, creditsPending };
-    this.known.set(handle, totals);
+    this.cachedTotals.set(handle, totals);
     return totals;
   }
 
@@ -55,7 +55,7 @@ export class BackwardTotals {
     const payer = this.of(debitHandle);
     if (payer) {
       const { debits, debitsPending } = payer;
-      this.known.set(debitHandle, {
+      this.cachedTotals.set(debitHandle, {
         ...payer,
         debits: debits - amountMoved,
         debitsPending: debitsPending - pending,
@@ -64,7 +64,7 @@ export class BackwardTotals {
     const payee = this.of(creditHandle);
     if (payee) {
       const { credits, creditsPending } = payee;
-      this.known.set(creditHandle, {
+      this.cachedTotals.set(creditHandle, {
         ...payee,
         credits: credits - amountMoved,
         creditsPending: creditsPending - pending,

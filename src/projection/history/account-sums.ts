@@ -80,14 +80,14 @@ function lookedUpTotals({ offset, effective }: RangeEnd, alias: string): PastTot
   const total = (side: string): string =>
     `(CASE WHEN a.as_of_offset <= ${offset} THEN a.${side}_posted ELSE coalesce(${alias}.${side}_posted, 0) END` +
     `${effective === undefined ? '' : ` + coalesce(${alias}_dated.${side}, 0)`})`;
-  const dated = (byEffective: boolean): string =>
+  const datedTotalsSql = (byEffective: boolean): string =>
     `ledger.dated_totals_until(a.handle, ${byEffective}, ${effective} - interval '1 microsecond')`;
   // OFFSET 0 keeps each condition in its subquery, where it is tested before the functions are called.
   const posted = `LEFT JOIN LATERAL (
     SELECT * FROM ledger.balance_at_offset(a.handle, ${offset}) WHERE a.as_of_offset > ${offset} OFFSET 0) ${alias} ON true`;
   const moved = `LEFT JOIN LATERAL (
     SELECT counted.debits - recorded.debits AS debits, counted.credits - recorded.credits AS credits
-      FROM ${dated(true)} counted, ${dated(false)} recorded
+      FROM ${datedTotalsSql(true)} counted, ${datedTotalsSql(false)} recorded
      WHERE (SELECT true FROM ledger.dated_totals d WHERE d.account = a.handle LIMIT 1) OFFSET 0) ${alias}_dated ON true`;
   return {
     debits: total('debits'),

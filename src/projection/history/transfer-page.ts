@@ -38,14 +38,14 @@ class ScanCursor {
     const { after, by, fromTime, newestFirst = false, toTime } = query;
     if (newestFirst) {
       const end = toTime === undefined ? { time: INFINITE_TIME, offset: MAX_OFFSET } : { time: toTime, offset: -1 };
-      this.scannedTo = scan.dated
+      this.scannedTo = scan.hasEffectiveTime
         ? (after?.place ?? end)
         : { time: by === 'posting' ? 0 : INFINITE_TIME, offset: undated };
-      this.bounds = { until: scan.dated ? fromTime : start, visible: visible.offset };
+      this.bounds = { until: scan.hasEffectiveTime ? fromTime : start, visible: visible.offset };
     } else {
       const begin = { time: fromTime ?? 0, offset: -1 };
-      this.scannedTo = scan.dated ? (after?.place ?? begin) : { time: 0, offset: undated };
-      this.bounds = { until: scan.dated ? toTime : until, visible: visible.offset };
+      this.scannedTo = scan.hasEffectiveTime ? (after?.place ?? begin) : { time: 0, offset: undated };
+      this.bounds = { until: scan.hasEffectiveTime ? toTime : until, visible: visible.offset };
     }
   }
 
@@ -160,7 +160,11 @@ function planScans(query: PastTransfersQuery): IndexScan[] {
   const indexes: IndexScan['index'][] = ids ? ['ids'] : labels ? ['labels'] : account === undefined ? ['all'] : sides;
   const orders = by === 'posting' ? [false] : [false, true];
   return indexes.flatMap((name) =>
-    orders.map((dated) => ({ index: name === 'all' && !dated ? narrowestIndex(query) : name, dated, newestFirst })),
+    orders.map((hasEffectiveTime) => ({
+      index: name === 'all' && !hasEffectiveTime ? narrowestIndex(query) : name,
+      hasEffectiveTime: hasEffectiveTime,
+      newestFirst,
+    })),
   );
 }
 

@@ -12,12 +12,12 @@ import { microsSql, timestampSql } from './sql-fragments';
 import { COLUMNS, JOINS, KIND } from './transfer-row';
 
 /**
- * Selects the index to scan. If `dated` is true, the scan covers only transfers with an explicit effective time, in
+ * Selects the index to scan. If `hasEffectiveTime` is true, the scan covers only transfers with an explicit effective time, in
  * that order. Otherwise it is in offset order.
  */
 export interface IndexScan {
   readonly index: 'all' | 'debit' | 'credit' | 'ids' | 'labels' | 'refused' | 'notPlain';
-  readonly dated: boolean;
+  readonly hasEffectiveTime: boolean;
   readonly newestFirst: boolean;
 }
 
@@ -54,8 +54,8 @@ function amount(): string {
 }
 
 /** Returns the condition for rows after the position ($3, $4), up to $5. */
-function ascendingRange(dated: boolean): string {
-  return dated
+function ascendingRange(hasEffectiveTime: boolean): string {
+  return hasEffectiveTime
     ? `t.effective_time IS NOT NULL AND (t.effective_time, t.log_offset) > (${timestampSql('$3')}, $4::text::bigint)
        AND (t.effective_time, t.log_offset) < (coalesce(${timestampSql('$5')}, timestamptz 'infinity'),
                                                CASE WHEN $5::text IS NULL THEN ${2n ** 63n - 1n} ELSE -1 END)
@@ -65,27 +65,27 @@ function ascendingRange(dated: boolean): string {
 }
 
 /** Returns the condition for rows before the position ($3, $4), down to $5. */
-function descendingRange(dated: boolean): string {
-  return dated
+function descendingRange(hasEffectiveTime: boolean): string {
+  return hasEffectiveTime
     ? `t.effective_time IS NOT NULL AND (t.effective_time, t.log_offset) < (${timestampSql('$3')}, $4::text::bigint)
        AND t.effective_time >= coalesce(${timestampSql('$5')}, timestamptz '-infinity') AND t.log_offset <= $6::text::bigint`
     : `$3::text IS NOT NULL AND t.log_offset < $4::text::bigint
        AND t.log_offset > $5::text::bigint AND t.log_offset <= $6::text::bigint`;
 }
 
-function statementOf({ index, dated, newestFirst }: IndexScan): HistoryStatement {
-  const range = newestFirst ? descendingRange(dated) : ascendingRange(dated);
-  const columns = dated ? ['effective_time', 'log_offset'] : ['log_offset'];
+function statementOf({ index, hasEffectiveTime, newestFirst }: IndexScan): HistoryStatement {
+  const range = newestFirst ? descendingRange(hasEffectiveTime) : ascendingRange(hasEffectiveTime);
+  const columns = hasEffectiveTime ? ['effective_time', 'log_offset'] : ['log_offset'];
   const order = (alias: string, backwards: boolean): string =>
     columns.map((column) => `${alias}.${column}${backwards ? ' DESC' : ''}`).join(', ');
   return {
-    name: `history transfers ${index}${dated ? ' dated' : ''}${newestFirst ? ' newest first' : ''}`,
+    name: `history transfers ${index}${hasEffectiveTime ? ' dated' : ''}${newestFirst ? ' newest first' : ''}`,
     sql: `
 WITH w AS MATERIALIZED (
   SELECT t.* FROM ledger.transfers t
    WHERE t.partition = $1::text::integer AND ${INDEX_CONDITIONS[index]} AND ${range}
    ORDER BY ${order('t', newestFirst)} LIMIT $7::text::bigint)
-SELECT e.seen::text, ${microsSql(`z.${dated ? 'effective_time' : 'time'}`)} AS seen_time, z.log_offset::text AS seen_offset, f.*
+SELECT e.seen::text, ${microsSql(`z.${hasEffectiveTime ? 'effective_time' : 'time'}`)} AS seen_time, z.log_offset::text AS seen_offset, f.*
   FROM (SELECT count(*) AS seen FROM w) e
   LEFT JOIN LATERAL (SELECT w.* FROM w ORDER BY ${order('w', !newestFirst)} LIMIT 1) z ON true
   LEFT JOIN LATERAL (
@@ -97,16 +97,16 @@ SELECT e.seen::text, ${microsSql(`z.${dated ? 'effective_time' : 'time'}`)} AS s
 
 const STATEMENTS = new Map<string, HistoryStatement>();
 for (const index of ['all', 'debit', 'credit', 'ids', 'labels', 'refused', 'notPlain'] as const) {
-  for (const dated of [false, true]) {
+  for (const hasEffectiveTime of [false, true]) {
     for (const newestFirst of [false, true]) {
-      const scan = { index, dated, newestFirst };
+      const scan = { index, hasEffectiveTime: hasEffectiveTime, newestFirst };
       STATEMENTS.set(keyOf(scan), statementOf(scan));
     }
   }
 }
 
-function keyOf({ index, dated, newestFirst }: IndexScan): string {
-  return `${index} ${dated} ${newestFirst}`;
+function keyOf({ index, hasEffectiveTime, newestFirst }: IndexScan): string {
+  return `${index} ${hasEffectiveTime} ${newestFirst}`;
 }
 
 /** The bounds of a scan, which starts after `after` and ends at `until`. */
@@ -167,7 +167,7 @@ export async function readWindow(
     json(codes?.map(String)),
     minAmount ?? null,
     maxAmount ?? null,
-    by === 'posting' || scan.dated ? 'all' : 'undated',
+    by === 'posting' || scan.hasEffectiveTime ? 'all' : 'undated',
     keys.labels,
   ]);
   const first = found[0];

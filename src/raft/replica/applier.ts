@@ -175,7 +175,7 @@ export class Applier {
   }
 
   private slice(): void {
-    const until = this.clock.monotonicMs() + SLICE_MS;
+    const deadline = this.clock.monotonicMs() + SLICE_MS;
     while (this.appliedTo < this.commit && !this.stopped && !this.paused) {
       const backlog = this.machine.backlog?.();
       if (backlog) return this.continueAfter(backlog);
@@ -184,7 +184,7 @@ export class Applier {
         this.loadThenContinue();
         return;
       }
-      const preparation = this.applyAll(batches, until);
+      const preparation = this.applyAll(batches, deadline);
       if (preparation === true) continue;
       if (preparation) return this.continueAfter(preparation);
       this.scheduler.defer(() => this.continueSlice());
@@ -216,7 +216,7 @@ export class Applier {
   }
 
   /** Returns false if the slice has used up its time, or a promise if the next batch has to be prepared first. */
-  private applyAll(batches: readonly Buffer[], until: number): boolean | Promise<void> {
+  private applyAll(batches: readonly Buffer[], deadline: number): boolean | Promise<void> {
     for (const [i, batch] of batches.entries()) {
       if (this.appliedTo >= this.commit || this.stopped || this.paused) return true;
       const header = readHeader(batch);
@@ -235,7 +235,7 @@ export class Applier {
       this.appliedTo = header.index;
       this.events.applied(header, outcomes, batch);
       this.resolveWaiters();
-      if (this.clock.monotonicMs() >= until && this.appliedTo < this.commit) return false;
+      if (this.clock.monotonicMs() >= deadline && this.appliedTo < this.commit) return false;
     }
     return true;
   }

@@ -99,7 +99,7 @@ export class Proposer {
   /** Returns false if the core refused the proposals. */
   private propose(proposals: readonly Proposal[]): boolean {
     let taken = false;
-    this.loop.guarded(() => {
+    this.loop.runOrStop(() => {
       let count = 0;
       for (const proposal of proposals) count += proposal.count;
       const kind = (proposals[0] as Proposal).kind;

@@ -70,7 +70,7 @@ export class ReadyLoop {
   ) {
     const { clock, scheduler, limits } = options;
     this.throttle = new CatchUpThrottle(clock, scheduler, limits.catchUpBytes);
-    this.announcer = new CommitAnnouncer(core, scheduler, () => this.guarded(() => this.drain()));
+    this.announcer = new CommitAnnouncer(core, scheduler, () => this.runOrStop(() => this.drain()));
   }
 
   /** Passes a peer's message to the core. An invalid message is logged and dropped. */
@@ -82,7 +82,7 @@ export class ReadyLoop {
       this.options.events.warn({ peer: message.from, err: error }, 'dropped damaged entries from a peer');
       return;
     }
-    this.guarded(() => {
+    this.runOrStop(() => {
       try {
         this.core.step(message);
       } catch (error) {
@@ -94,7 +94,7 @@ export class ReadyLoop {
   }
 
   /** Runs `work` on the core. Any exception means that an invariant is broken, and terminates the process. */
-  guarded(work: () => void): void {
+  runOrStop(work: () => void): void {
     try {
       work();
     } catch (error) {
@@ -164,7 +164,7 @@ export class ReadyLoop {
     }
     if (entries.length === 1 && entries[0]!.data.length <= SMALL_ENTRY_BYTES && this.handlers.coalesce(to)) return;
     this.options.scheduler.defer(() => {
-      if (!this.stopped) this.guarded(() => this.handlers.committed(to));
+      if (!this.stopped) this.runOrStop(() => this.handlers.committed(to));
     });
   }
 
@@ -181,7 +181,7 @@ export class ReadyLoop {
       this.persisted.then(() => {
         this.waitingResponses -= messagesAfterSync.length;
         if (this.stopped) return;
-        this.guarded(() => {
+        this.runOrStop(() => {
           for (const message of messagesAfterSync) this.send(message);
           if (ack) this.core.appended(ack);
           this.drain();
@@ -206,7 +206,7 @@ export class ReadyLoop {
     if (this.stopped) return;
     this.background(
       this.options.log.read(from, this.options.limits.messageBytes).then(
-        (batches) => this.guarded(() => this.loaded(peer, batches)),
+        (batches) => this.runOrStop(() => this.loaded(peer, batches)),
         (error: unknown) => this.loadFailed(peer, from, error),
       ),
     );
@@ -245,7 +245,7 @@ export class ReadyLoop {
     this.background(
       this.options.snapshots.send(to, term).then((index) => {
         this.sendingSnapshots.delete(to);
-        this.guarded(() => {
+        this.runOrStop(() => {
           this.core.snapshotStatus(to, index !== undefined, index);
           this.drain();
         });
@@ -259,7 +259,7 @@ export class ReadyLoop {
       this.persisted
         .then(() => this.options.snapshots.install(meta))
         .then(() =>
-          this.guarded(() => {
+          this.runOrStop(() => {
             this.core.snapshotInstalled(meta);
             this.handlers.configurationMayHaveChanged();
             this.drain();

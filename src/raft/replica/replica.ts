@@ -93,7 +93,7 @@ export class Replica {
     this.rounds = new ReadRounds(
       randomReadContext(options.random),
       (context) =>
-        this.loop.guarded(() => {
+        this.loop.runOrStop(() => {
           this.core.readIndex(context);
           this.loop.drain();
         }),
@@ -108,7 +108,7 @@ export class Replica {
   start(): void {
     this.keepTicking();
     this.refreshConfiguration();
-    this.loop.guarded(() => this.loop.drain());
+    this.loop.runOrStop(() => this.loop.drain());
   }
 
   /** Whether the group is idle and has stopped its ticks and heartbeats; see core/quiescence.ts. */
@@ -121,7 +121,7 @@ export class Replica {
    */
   wake(): void {
     if (!this.core.isQuiescent) return;
-    this.loop.guarded(() => {
+    this.loop.runOrStop(() => {
       this.core.wake();
       this.loop.drain();
     });
@@ -130,7 +130,7 @@ export class Replica {
   /** Reports that the connection to this peer was lost or re-established. */
   linkChanged(peer: NodeId): void {
     if (this.stopped) return;
-    this.loop.guarded(() => {
+    this.loop.runOrStop(() => {
       this.core.linkChanged(peer);
       this.loop.drain();
     });
@@ -183,7 +183,7 @@ export class Replica {
   /** Proposes a membership change. Returns the reason if it cannot be made now. */
   changeConfiguration(change: ConfigurationChange): ConfigurationRefusal | undefined {
     let refusal: ConfigurationRefusal | undefined;
-    this.loop.guarded(() => {
+    this.loop.runOrStop(() => {
       const answer = this.core.proposeConfiguration(change);
       refusal = typeof answer === 'string' ? answer : undefined;
       this.loop.drain();
@@ -194,7 +194,7 @@ export class Replica {
   /** Starts a leadership transfer, whose outcome shows in `leaderId`. Returns the reason if it cannot start. */
   transferLeadership(to: NodeId): string | undefined {
     let refusal: string | undefined;
-    this.loop.guarded(() => {
+    this.loop.runOrStop(() => {
       refusal = this.core.transferLeadership(to);
       this.loop.drain();
     });
@@ -203,7 +203,7 @@ export class Replica {
 
   unreachable(peer: NodeId): void {
     if (this.stopped) return;
-    this.loop.guarded(() => {
+    this.loop.runOrStop(() => {
       this.core.unreachable(peer);
       this.loop.drain();
     });
@@ -212,7 +212,7 @@ export class Replica {
   /** Reports that the peer's process has exited; see RaftCore.peerGone. */
   peerGone(peer: NodeId): void {
     if (this.stopped) return;
-    this.loop.guarded(() => {
+    this.loop.runOrStop(() => {
       this.core.peerGone(peer);
       this.loop.drain();
     });
@@ -299,7 +299,7 @@ export class Replica {
   }
 
   private tick(): void {
-    this.loop.guarded(() => this.loop.tick());
+    this.loop.runOrStop(() => this.loop.tick());
     this.logTime.setLastEntryTime(this.options.log.lastTime);
     this.rounds.tick();
     const now = this.options.clock.monotonicMs();

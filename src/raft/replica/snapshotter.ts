@@ -172,19 +172,19 @@ export class Snapshotter {
     this.disabledReason = reason;
   }
 
-  /** Replaces state and log with the snapshot that `wanted` describes, which has been received completely. */
-  async install(wanted: SnapshotMeta): Promise<void> {
+  /** Replaces state and log with the snapshot that `targetMeta` describes, which has been received completely. */
+  async install(targetMeta: SnapshotMeta): Promise<void> {
     await this.taking?.catch(() => undefined);
-    this.installing = this.replaceAll(wanted).finally(() => {
+    this.installing = this.replaceAll(targetMeta).finally(() => {
       this.installing = undefined;
     });
     return this.installing;
   }
 
-  private async replaceAll(wanted: SnapshotMeta): Promise<void> {
+  private async replaceAll(targetMeta: SnapshotMeta): Promise<void> {
     const { store, log, events } = this.options;
-    const stored = store.list().find(({ meta }) => meta.index === wanted.index && meta.term === wanted.term);
-    if (!stored) throw new Error(`Cannot install the snapshot at index ${wanted.index}: it is not in the store.`);
+    const stored = store.list().find(({ meta }) => meta.index === targetMeta.index && meta.term === targetMeta.term);
+    if (!stored) throw new Error(`Cannot install the snapshot at index ${targetMeta.index}: it is not in the store.`);
     this.attached.pauseApplying();
     await this.restoreFrom(stored.meta);
     // The pointer is written last, because resetting the log may free the space that it needs. Until then, a restart

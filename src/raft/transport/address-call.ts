@@ -41,7 +41,7 @@ export async function callAddress(
   try {
     connection.send(FrameType.request, options.group ?? 0, [encodeRequestPrefix(1, method, remainingMs), body]);
     const answer = await awaitResponse(connection, address);
-    const { lane: _lane, ...identity } = peer;
+    const { channel: _lane, ...identity } = peer;
     return { peer: identity, body: answer };
   } finally {
     cancel();

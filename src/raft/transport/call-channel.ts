@@ -37,7 +37,7 @@ export class CallChannel {
     private readonly environment: TransportEnvironment,
     private readonly limits: TransportLimits,
   ) {
-    this.link = new PeerLink({ peerId, address, lane: 'bulk', keepConnected: false }, environment, limits, {
+    this.link = new PeerLink({ peerId, address, channel: 'bulk', keepConnected: false }, environment, limits, {
       onConnected: (connection) => this.pump(connection),
       onDrain: () => this.pump(this.link.connection),
       onFrame: (frame) => this.onFrame(frame),

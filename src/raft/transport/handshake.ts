@@ -19,12 +19,12 @@ export class RefusedError extends Error {
 
 /** Returns the reason why this node must not communicate with the peer, or undefined if it may. */
 function refusalReason(environment: TransportEnvironment, peer: Hello, role: Role, stream: Duplex): string | undefined {
-  const mine = environment.identity();
-  const mismatch = clusterConflict(mine, peer);
+  const self = environment.identity();
+  const mismatch = clusterConflict(self, peer);
   if (mismatch === 'name')
-    return nameConflictText(`node "${mine.nodeName}"`, mine.clusterName, `node "${peer.nodeName}"`, peer.clusterName);
+    return nameConflictText(`node "${self.nodeName}"`, self.clusterName, `node "${peer.nodeName}"`, peer.clusterName);
   if (mismatch === 'id') {
-    return `node "${peer.nodeName}" belongs to cluster ${peer.clusterId}, this node "${mine.nodeName}" to cluster ${mine.clusterId}`;
+    return `node "${peer.nodeName}" belongs to cluster ${peer.clusterId}, this node "${self.nodeName}" to cluster ${self.clusterId}`;
   }
   const admission = environment.admit(peer, role, stream);
   return admission.ok ? undefined : admission.reason;
@@ -80,7 +80,7 @@ function nextFrame(connection: FrameConnection): Promise<Frame> {
  */
 export async function dialPeer(
   address: string,
-  lane: Channel,
+  channel: Channel,
   environment: TransportEnvironment,
   limits: TransportLimits,
   signal?: AbortSignal,
@@ -99,7 +99,7 @@ export async function dialPeer(
     socket.write(Buffer.of(PEER_PREFACE));
     stream = await environment.secure(socket, 'dialer');
     const connection = new FrameConnection(stream, environment, limits);
-    connection.send(FrameType.hello, 0, [encodeHello({ ...environment.identity(), lane })]);
+    connection.send(FrameType.hello, 0, [encodeHello({ ...environment.identity(), channel })]);
     const peer = readHelloResponse(await nextFrame(connection));
     const reason = refusalReason(environment, peer, 'dialer', stream);
     if (reason !== undefined) throw new RefusedError(reason);
@@ -145,7 +145,7 @@ export async function acceptPeer(
     const reason = refusalReason(environment, peer, 'acceptor', stream);
     if (reason !== undefined) throw refuse(connection, reason);
     connection.establish('acceptor');
-    connection.send(FrameType.helloOk, 0, [encodeHello({ ...environment.identity(), lane: peer.lane })]);
+    connection.send(FrameType.helloOk, 0, [encodeHello({ ...environment.identity(), channel: peer.channel })]);
     return { connection, peer };
   };
   return withTimeout(environment, limits.handshakeMs, undefined, work(), () => {

@@ -8,8 +8,8 @@ import { truncateText, WireWriter } from './wire-writer';
 const PROTOCOL_VERSION = 1;
 
 /**
- * Raft messages and calls use separate connections (channels), so that heartbeats never wait behind bulk data. In
- * fields and logs, the channel is called `lane`.
+ * Raft messages and calls use separate connections (channels), so that heartbeats never wait behind bulk data.  In
+ * logs, the channel is called `lane`.
  */
 export type Channel = 'raft' | 'bulk';
 
@@ -20,7 +20,7 @@ export interface Identity extends ClusterIdentity {
 }
 
 export interface Hello extends Identity {
-  readonly lane: Channel;
+  readonly channel: Channel;
 }
 
 const MAGIC = 0x31504e4c; // "LNP1"
@@ -69,7 +69,7 @@ export function encodeHello(hello: Hello): Buffer {
   return new WireWriter()
     .u32(MAGIC)
     .u16(PROTOCOL_VERSION)
-    .u16(CHANNELS.indexOf(hello.lane))
+    .u16(CHANNELS.indexOf(hello.channel))
     .text(hello.clusterId, MAX_CLUSTER_ID_BYTES, 'The cluster id')
     .text(hello.nodeId, 16, 'The node id')
     .text(nameOnWire(hello), MAX_NODE_NAME_BYTES, 'The node name')
@@ -90,10 +90,10 @@ export function decodeHello(body: Buffer): Hello {
       `the peer speaks version ${version} of the protocol, this node version ${PROTOCOL_VERSION}`,
     );
   }
-  const lane = CHANNELS[reader.u16('lane')];
-  if (lane === undefined) throw new WireFormatError('malformed', 'the lane is unknown');
+  const channel = CHANNELS[reader.u16('lane')];
+  if (channel === undefined) throw new WireFormatError('malformed', 'the channel is unknown');
   const hello: Hello = {
-    lane,
+    channel,
     clusterId: reader.text(MAX_CLUSTER_ID_BYTES, 'cluster id'),
     nodeId: reader.text(16, 'node id'),
     ...namesOf(reader.text(MAX_NODE_NAME_BYTES, 'node name')),

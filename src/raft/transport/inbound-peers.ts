@@ -97,18 +97,18 @@ export class InboundPeers {
   }
 
   private serve({ connection, peer }: EstablishedConnection, sequence: number, remote: string): void {
-    if (this.closed || (peer.lane === 'raft' && !this.supersedes(peer.nodeId, sequence))) {
+    if (this.closed || (peer.channel === 'raft' && !this.supersedes(peer.nodeId, sequence))) {
       connection.close();
       return;
     }
     this.established.set(connection, { peer, sequence });
     this.onConnection(peer.nodeId);
     connection.start({
-      onFrame: peer.lane === 'raft' ? this.messageSession(peer) : this.calls.session(connection, peer),
+      onFrame: peer.channel === 'raft' ? this.messageSession(peer) : this.calls.session(connection, peer),
       onClosed: (cause) => {
         this.established.delete(connection);
         this.onConnection(peer.nodeId);
-        const fields = { peer: peer.nodeId, peerName: peer.nodeName, lane: peer.lane, remote };
+        const fields = { peer: peer.nodeId, peerName: peer.nodeName, lane: peer.channel, remote };
         if (cause instanceof WireFormatError) {
           this.warnings.warn({ ...fields, fault: cause.fault }, `closed the connection of a peer: ${cause.message}`);
         } else {
@@ -136,18 +136,18 @@ export class InboundPeers {
     nodeId: NodeId,
   ): { readonly connection: FrameConnection; readonly sequence: number } | undefined {
     for (const [connection, { peer, sequence }] of this.established) {
-      if (peer.nodeId === nodeId && peer.lane === 'raft') return { connection, sequence };
+      if (peer.nodeId === nodeId && peer.channel === 'raft') return { connection, sequence };
     }
     return undefined;
   }
 
   private messageSession(peer: Hello): (frame: Frame) => void {
-    const me = this.environment.identity().nodeId;
+    const ownId = this.environment.identity().nodeId;
     return (frame) => {
       if (frame.type !== FrameType.message) {
         throw new WireFormatError('unexpected', `a frame of type ${frame.type} where messages were expected`);
       }
-      this.onMessage(frame.group, peer.nodeId, decodeMessage(frame, peer.nodeId, me));
+      this.onMessage(frame.group, peer.nodeId, decodeMessage(frame, peer.nodeId, ownId));
     };
   }
 }

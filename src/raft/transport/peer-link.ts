@@ -19,7 +19,7 @@ export interface LinkOwner {
 
 export interface LinkOptions {
   readonly peerId: string;
-  readonly lane: Channel;
+  readonly channel: Channel;
   readonly address: string;
   /**
    * Whether to reconnect automatically after a lost connection. Otherwise the link reconnects when there is something
@@ -94,7 +94,7 @@ export class PeerLink {
     const { attempt } = this;
     const abort = new AbortController();
     this.state = { kind: 'connecting', abort, isSlow: false };
-    const dialed = dialPeer(this.address, this.options.lane, this.environment, this.limits, abort.signal);
+    const dialed = dialPeer(this.address, this.options.channel, this.environment, this.limits, abort.signal);
     const cancel = this.environment.timers.after(this.limits.connectMs, () => this.markSlow());
     dialed.then(
       (established) => {
@@ -162,8 +162,8 @@ export class PeerLink {
   private logOnce(key: string, message: string): void {
     if (key === this.lastFailure) return;
     this.lastFailure = key;
-    const { peerId, lane } = this.options;
-    const fields = { peer: peerId, lane, address: this.address };
+    const { peerId, channel } = this.options;
+    const fields = { peer: peerId, lane: channel, address: this.address };
     if (key === 'connected') this.environment.log.info(fields, message);
     else this.environment.log.warn(fields, message);
   }

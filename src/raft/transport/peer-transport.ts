@@ -173,8 +173,8 @@ export class PeerTransport {
   }
 
   statistics(id: NodeId): PeerStatistics | undefined {
-    const lane = this.peers.get(id)?.messages;
-    return lane && { connected: lane.isConnected, queuedBytes: lane.queuedBytes, dropped: lane.dropped };
+    const channel = this.peers.get(id)?.messages;
+    return channel && { connected: channel.isConnected, queuedBytes: channel.queuedBytes, dropped: channel.dropped };
   }
 
   /** Whether the peer's process has exited and there has been no connection to or from the peer since. */

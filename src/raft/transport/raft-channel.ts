@@ -41,7 +41,7 @@ export class RaftChannel {
     private readonly limits: TransportLimits,
     private readonly owner: RaftChannelOwner,
   ) {
-    this.link = new PeerLink({ peerId, address, lane: 'raft', keepConnected: true }, environment, limits, {
+    this.link = new PeerLink({ peerId, address, channel: 'raft', keepConnected: true }, environment, limits, {
       onConnected: (connection) => {
         this.flush(connection);
         this.owner.onConnection();

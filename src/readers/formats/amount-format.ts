@@ -131,8 +131,8 @@ export class AmountFormat {
     if (this.mark !== undefined) return;
     const advice = 'add --decimal point or --decimal comma';
     if (point && comma) {
-      const both = `line ${point.line} has ${point.text}, line ${comma.line} has ${comma.text}`;
-      throw new UsageError(`import: amounts are written in two ways: ${both}; ${advice}`);
+      const examples = `line ${point.line} has ${point.text}, line ${comma.line} has ${comma.text}`;
+      throw new UsageError(`import: amounts are written in two ways: ${examples}; ${advice}`);
     }
     if (ambiguous && !point && !comma) {
       const digits = ambiguous.text.replace(/[.,]/, '');

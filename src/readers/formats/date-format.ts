@@ -71,8 +71,8 @@ export class DateFormat {
     if (this.order !== undefined) return;
     const advice = 'add --dates dmy (day first) or --dates mdy (month first)';
     if (dayFirst && monthFirst) {
-      const both = `line ${dayFirst.line} has ${dayFirst.text}, line ${monthFirst.line} has ${monthFirst.text}`;
-      throw new UsageError(`import: dates are written in two ways: ${both}; ${advice}`);
+      const examples = `line ${dayFirst.line} has ${dayFirst.text}, line ${monthFirst.line} has ${monthFirst.text}`;
+      throw new UsageError(`import: dates are written in two ways: ${examples}; ${advice}`);
     }
     if (ambiguous && !dayFirst && !monthFirst) {
       throw new UsageError(`import: line ${ambiguous.line}: ${ambiguous.text} is an ambiguous date; ${advice}`);

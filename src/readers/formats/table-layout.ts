@@ -30,14 +30,16 @@ export function formatLine({ amounts, dates }: TableOptions): string {
 
 /** @param head the start of the file */
 export function tableOptions(head: string, profile: ImportProfile, isBankFile: boolean): TableOptions {
-  const given = mappingOf(profile);
+  const explicitMapping = mappingOf(profile);
   const [, decimal, dates] = FORMAT_LINE.exec(head.replace(/^\ufeff/, '')) ?? [];
   const zone = profile['time-zone'];
-  const layout = layoutOf(head, namedColumns(given), profile.columns);
+  const layout = layoutOf(head, namedColumns(explicitMapping), profile.columns);
   // Columns that have only a number and no name cannot be recognized, so unmapped ones are ignored.
   const isNumbered = layout.names !== undefined && profile.columns === undefined;
   const mapping =
-    isNumbered || /^\ufeff?(?:.*\n)?line.result.message.1.2\b/.test(head) ? { ...given, ignoresColumns: true } : given;
+    isNumbered || /^\ufeff?(?:.*\n)?line.result.message.1.2\b/.test(head)
+      ? { ...explicitMapping, ignoresColumns: true }
+      : explicitMapping;
   const isStatement = mapping.map.has('own_account') || mapping.set.has('own_account');
   const amounts = new AmountFormat(profile.decimal ?? (decimal as DecimalMark | undefined));
   return {
@@ -64,10 +66,10 @@ function statementRules(format: AmountFormat, profile: ImportProfile, isBankFile
 
 /**
  * @param head the start of the file
- * @param named the columns that the mapping refers to
+ * @param mappedNames the columns that the mapping refers to
  * @param columns the value of `--columns`
  */
-function layoutOf(head: string, named: ReadonlySet<string>, columns: string | undefined): TableLayout {
+function layoutOf(head: string, mappedNames: ReadonlySet<string>, columns: string | undefined): TableLayout {
   const lines = head.replace(/^\ufeff/, '').split(/\r?\n/, MAX_TITLE_ROWS);
   const first = lines.findIndex((line) => line.trim() !== '');
   if (first < 0) throw new UsageError('import: the file is empty');
@@ -75,12 +77,12 @@ function layoutOf(head: string, named: ReadonlySet<string>, columns: string | un
   if (refused >= 0) return { separator: lines[refused]?.[4] ?? ',', headerLine: refused + 1 };
   const hint = /^"?sep=(.)"?$/i.exec(lines[0] ?? '')?.[1];
   const separators = hint === undefined ? SEPARATORS : [hint];
-  const header = headerIn(lines, separators, named);
-  const hasNumbers = [...named].some((name) => /^\d+$/.test(name));
+  const header = headerIn(lines, separators, mappedNames);
+  const hasNumbers = [...mappedNames].some((name) => /^\d+$/.test(name));
   if (columns !== undefined || (hasNumbers && (!header || header.looksLikeData))) {
     return headerlessLayout(lines, hint === undefined ? first : 1, separators, columns?.split(','));
   }
-  if (header && !(header.looksLikeData && header.known === 1)) return header;
+  if (header && !(header.looksLikeData && header.knownColumnCount === 1)) return header;
   const firstLinePreview = JSON.stringify((lines[first] ?? '').slice(0, 100));
   const advice = 'If the file has none, name its columns, as with --columns Date,Description,Amount';
   const other = `Columns of transfers: ${[...TRANSFER_COLUMNS.keys()].join(', ')}. --map from=Sender renames one`;
@@ -89,7 +91,7 @@ function layoutOf(head: string, named: ReadonlySet<string>, columns: string | un
 
 interface Header extends TableLayout {
   /** Number of column names in the line that the import recognizes. */
-  readonly known: number;
+  readonly knownColumnCount: number;
   /**
    * Whether the line contains a date or an amount. If so, a word such as "Credit" in it may be a value and not a column
    * name.
@@ -100,18 +102,18 @@ interface Header extends TableLayout {
 function headerIn(
   lines: readonly string[],
   separators: readonly string[],
-  named: ReadonlySet<string>,
+  mappedNames: ReadonlySet<string>,
 ): Header | undefined {
   const isKnown = (name: string): boolean =>
-    KNOWN_COLUMNS.has(name) || named.has(name) || named.has(splitCurrency(name)?.name ?? '');
+    KNOWN_COLUMNS.has(name) || mappedNames.has(name) || mappedNames.has(splitCurrency(name)?.name ?? '');
   let best: Header | undefined;
   for (const [i, line] of lines.entries()) {
     for (const separator of separators) {
       const fields = csvFields(line, separator);
       if (typeof fields === 'string') continue;
-      const known = fields.map(columnName).filter(isKnown).length;
-      if (known > (best?.known ?? 0))
-        best = { separator, headerLine: i + 1, known, looksLikeData: fields.some(isFigure) };
+      const knownColumnCount = fields.map(columnName).filter(isKnown).length;
+      if (knownColumnCount > (best?.knownColumnCount ?? 0))
+        best = { separator, headerLine: i + 1, knownColumnCount, looksLikeData: fields.some(isFigure) };
     }
   }
   return best;

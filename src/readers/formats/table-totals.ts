@@ -44,8 +44,12 @@ export class TableTotals {
   ) {}
 
   row({ transfer, account }: ImportRow): void {
-    const figures = { amount: transfer?.amount, min_balance: account?.minBalance, max_balance: account?.maxBalance };
-    for (const [field, text] of Object.entries(figures)) {
+    const moneyValues = {
+      amount: transfer?.amount,
+      min_balance: account?.minBalance,
+      max_balance: account?.maxBalance,
+    };
+    for (const [field, text] of Object.entries(moneyValues)) {
       const figure = parseExact(text ?? '');
       if (!figure) continue;
       for (const sums of [this.whole, this.section]) sums.set(field, figure.plus(sums.get(field) ?? 0));

@@ -261,10 +261,10 @@ export class HeaderMapping {
         }
         this.sources.push({ field: name, column });
       } else if (!used.has(column) && !ignoresColumns) {
-        const known = [...this.implicit.keys()].join(', ');
+        const columnNames = [...this.implicit.keys()].join(', ');
         const problem = `import: ${JSON.stringify(this.given[column])} in the header is not a known column`;
         throw new UsageError(
-          `${problem}; the known columns are ${known}. Use --map from=COLUMN to map a column to a field, or --ignore-columns to skip unknown columns`,
+          `${problem}; the known columns are ${columnNames}. Use --map from=COLUMN to map a column to a field, or --ignore-columns to skip unknown columns`,
         );
       }
     }
@@ -275,8 +275,8 @@ export class HeaderMapping {
    * position.
    */
   private indexOf(name: string): number {
-    const named = this.names.indexOf(name, this.firstColumn);
-    if (named >= 0 || !/^#?[1-9]\d*$/.test(name)) return named;
+    const namedIndex = this.names.indexOf(name, this.firstColumn);
+    if (namedIndex >= 0 || !/^#?[1-9]\d*$/.test(name)) return namedIndex;
     const index = this.firstColumn + Number(name.replace('#', '')) - 1;
     return index < this.width ? index : -1;
   }

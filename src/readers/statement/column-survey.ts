@@ -19,7 +19,7 @@ const DIRECTION_NAME = new RegExp(
 const TYPE_NAME = /\btype\b|typ$|\btipo\b|art$|soort$|^(?:transaction|kind|nature|operation)$/;
 const FEE_NAME =
   /\b(?:fees?|charges?|commissions?|commission[ei]|comision(?:es)?|frais|kosten|spesen|withholding)\b|gebuhr|entgelt/;
-const FLAG_NAME =
+const STATUS_FLAG_COLUMN =
   /^(?:is )?(?:pending|void(?:ed)?|cancell?ed|reversed|reversal|deleted|failed|declined|storno|storniert)\??$/;
 const POSTED_NAME = /^(?:is )?(?:posted|booked|completed|settled|gebucht)\??$/;
 const STATUS_NAME = /status|^(?:state|info|result|etat)$/;
@@ -163,7 +163,7 @@ export class ColumnSurvey {
     const { name, title, words } = column;
     const entries = [...words];
     let found = column.isFreeText ? undefined : this.findUnbookedStatus(column);
-    if (FLAG_NAME.test(name)) found = entries.find(([text]) => !FALSE_VALUE.test(foldText(text)));
+    if (STATUS_FLAG_COLUMN.test(name)) found = entries.find(([text]) => !FALSE_VALUE.test(foldText(text)));
     else if (POSTED_NAME.test(name)) found = entries.find(([text]) => FALSE_VALUE.test(foldText(text)));
     if (!found) return undefined;
     const [text, { lines }] = found;

@@ -69,8 +69,8 @@ export function balanceIn(
   amounts: StatementAmounts,
   directions: Vocabulary<Direction>,
 ): Decimal | undefined {
-  const stated = amounts.number(texts.get('balance')) ?? amounts.number(texts.get('owed'))?.negated();
-  if (stated) return stated;
+  const statedBalance = amounts.number(texts.get('balance')) ?? amounts.number(texts.get('owed'))?.negated();
+  if (statedBalance) return statedBalance;
   if (!isFull) return amounts.number(soleFigure(cells));
   const amount = amounts.number(texts.get('amount'));
   if (amount) return directions.meaningOf(texts.get('direction') ?? '') === 'out' ? amount.abs().negated() : amount;

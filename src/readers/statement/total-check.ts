@@ -88,12 +88,12 @@ export class TotalCheck {
   }
 
   private mismatch({ kind, totals }: SummaryRow, sums: Sums): string | undefined {
-    const figures = Object.entries(totals) as [MoneyField, Decimal][];
-    for (const [field, figure] of figures) {
-      const expected = this.expected(kind, field, sums, figures.length === 1);
+    const statedTotals = Object.entries(totals) as [MoneyField, Decimal][];
+    for (const [field, figure] of statedTotals) {
+      const expected = this.expected(kind, field, sums, statedTotals.length === 1);
       const isSigned = kind === 'total' && !this.isUnsigned && (field === 'amount' || field === 'net');
       if (expected.some((sum) => (isSigned ? sum.equals(figure) : sum.abs().equals(figure.abs())))) continue;
-      if (kind !== 'total' && figure.isZero() && figures.length > 1) continue;
+      if (kind !== 'total' && figure.isZero() && statedTotals.length > 1) continue;
       return `the total is ${formatDecimal(figure)}, but the rows add up to ${formatDecimal(expected[0] ?? ZERO)}`;
     }
     return undefined;

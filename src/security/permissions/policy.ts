@@ -134,9 +134,9 @@ export class Policy {
     if (!conditions) return this.lines;
     const roles = this.enforcer.getRoleManager() as ReturnType<Enforcer['getRoleManager']> | undefined;
     return this.lines.filter((line) => {
-      const named = line[0] ?? '';
-      if (conditions.has('r_sub==p_sub') && named !== subject) return false;
-      if (conditions.has('g(r_sub,p_sub)') && roles?.syncedHasLink?.(subject, named) === false) return false;
+      const policyType = line[0] ?? '';
+      if (conditions.has('r_sub==p_sub') && policyType !== subject) return false;
+      if (conditions.has('g(r_sub,p_sub)') && roles?.syncedHasLink?.(subject, policyType) === false) return false;
       return !conditions.has('r_act==p_act') || line[2] === action;
     });
   }
@@ -295,9 +295,9 @@ function readLines(text: string, model: Model, isBuiltInModel: boolean): void {
       throw new PolicyError(`${where}, must begin with ${kinds.map(([name]) => name).join(' or ')}.`);
     }
     const fields = assertion.policy.at(-1) ?? [];
-    const wanted = kind.startsWith('g') ? assertion.value.split(',').length : assertion.tokens.length;
-    if (fields.length !== wanted || fields.includes('')) {
-      throw new PolicyError(`${where}, must have ${wanted} fields after "${kind}", none of them empty.`);
+    const expectedFields = kind.startsWith('g') ? assertion.value.split(',').length : assertion.tokens.length;
+    if (fields.length !== expectedFields || fields.includes('')) {
+      throw new PolicyError(`${where}, must have ${expectedFields} fields after "${kind}", none of them empty.`);
     }
     if (isBuiltInModel && kind === 'p') checkPermissionLine(fields, where);
   }

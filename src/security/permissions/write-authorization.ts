@@ -350,9 +350,12 @@ class WriteAuthorizer {
     if (account && access.mayRead(account)) {
       return access.refusal(action, accountObject(operation, account.ledger.code, account.name));
     }
-    const named = accountObject(operation, ledger, ref.name);
-    const isNamedRefused = ledger !== '' && !grants.allows(action, named);
-    return access.refusal(action, isNamedRefused ? named : objectInAnyLedger(operation, reader.ledgers(), ref.name));
+    const accountResource = accountObject(operation, ledger, ref.name);
+    const isNamedRefused = ledger !== '' && !grants.allows(action, accountResource);
+    return access.refusal(
+      action,
+      isNamedRefused ? accountResource : objectInAnyLedger(operation, reader.ledgers(), ref.name),
+    );
   }
 
   /**

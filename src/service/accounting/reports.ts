@@ -121,14 +121,14 @@ function typedSums(ledger: Ledger, sums: readonly NamedSums[], chart: Chart | un
   );
   // Every cross-partition transfer passes through two in-transit accounts, so only their net amounts mean anything.
   const { opening, debits, credits } = sums.filter(({ name }) => isInTransit(ledger, name)).reduce(addSums, NO_SUMS);
-  const both = debits < credits ? debits : credits;
+  const smallerSide = debits < credits ? debits : credits;
   const inTransit = {
     name: IN_TRANSIT_ROW,
     type: undefined,
     accounts: 0,
     opening,
-    debits: debits - both,
-    credits: credits - both,
+    debits: debits - smallerSide,
+    credits: credits - smallerSide,
   };
   if (opening !== 0n || debits !== credits) rows.push(inTransit);
   return rows.sort((a, b) => compareNames(a.name, b.name) || typeOrder(a) - typeOrder(b));

@@ -22,12 +22,12 @@ export async function send(services: FlowServices, request: SendRequest, context
   if (request.ledger !== '' && !isLedgerCode(request.ledger)) throw fieldError('ledger_code_invalid', 'ledger');
   const findLedger = (): Promise<LedgerView | undefined> =>
     services.ledger.lookUp(context.budget.workMs, (state) => ledgerOf(request, state, context.access));
-  const known = await findLedger();
-  const checked = orderOf(request, known);
+  const foundLedger = await findLedger();
+  const checked = orderOf(request, foundLedger);
   // This node may not have applied the opening of the accounts yet.
-  if (known === undefined) await knownState(services.ledger, context.budget).catchUp();
-  const ledger = known ?? (await findLedger());
-  const { order, amount } = ledger === known ? checked : orderOf(request, ledger);
+  if (foundLedger === undefined) await knownState(services.ledger, context.budget).catchUp();
+  const ledger = foundLedger ?? (await findLedger());
+  const { order, amount } = ledger === foundLedger ? checked : orderOf(request, ledger);
   const split = Object.assign(shared, { order, amount, ledger: ledger?.code ?? request.ledger });
   return runSplit(services, split, request.dry_run, context);
 }

@@ -103,14 +103,14 @@ function filtersOf(request: TransferListRequest, limits: Limits): Filters {
   if (codes.length > limits.pageItems) throw filterError('codes', `At most ${limits.pageItems} codes can be named.`);
   const minAmount = parseAmount(request.minAmount, 'min_amount');
   const maxAmount = parseAmount(request.maxAmount, 'max_amount');
-  const wanted = parseResults(results);
+  const resultFilter = parseResults(results);
   const labels = labelFilterOf(request.labels);
   return {
     ...(side !== '' && { side: side as 'debit' | 'credit' }),
     ...(ids.length > 0 && { ids: ids.map(parseId) }),
     ...(ledger !== '' && { ledger }),
     ...(kinds.length > 0 && { kinds: [...kinds] }),
-    ...(wanted && { results: wanted }),
+    ...(resultFilter && { results: resultFilter }),
     ...(codes.length > 0 && { codes: [...codes] }),
     ...(minAmount !== undefined && { minAmount }),
     ...(maxAmount !== undefined && { maxAmount }),

@@ -153,11 +153,11 @@ function requiredPosition(
 ): AsOf {
   if (question.kind === 'transfers' && question.after) return question.after.asOf;
   const { appliedIndex, offset } = log.position();
-  const wanted = question.kind === 'balance' && 'offset' in question.at ? question.at.offset : -1;
-  if (wanted > offset) {
-    const message = `There is no record at offset ${wanted} yet; the last one is at ${offset}.`;
+  const requestedOffset = question.kind === 'balance' && 'offset' in question.at ? question.at.offset : -1;
+  if (requestedOffset > offset) {
+    const message = `There is no record at offset ${requestedOffset} yet; the last one is at ${offset}.`;
     throw new ApiError('OFFSET_NOT_REACHED', message, { details: { next_offset: String(offset + 1) } });
   }
   const acceptsAnyState = consistency.level === 'STALE' && consistency.maxStalenessMs === 0;
-  return { index: acceptsAnyState ? ANY_POSITION.index : appliedIndex, offset: wanted };
+  return { index: acceptsAnyState ? ANY_POSITION.index : appliedIndex, offset: requestedOffset };
 }

@@ -22,10 +22,10 @@ export interface Matches {
   readonly transfers: readonly TransferView[];
 }
 
-export async function search(ledger: Ledger, given: string, context: CallContext): Promise<Matches> {
+export async function search(ledger: Ledger, searchText: string, context: CallContext): Promise<Matches> {
   const { access, budget } = context;
   const limit = access.grants.allowsAll('read') ? CANDIDATES.everything : CANDIDATES.some;
-  const text = given.normalize('NFC').trim();
+  const text = searchText.normalize('NFC').trim();
   if (text === '' || Buffer.byteLength(text) > NAME_MAX_BYTES || /\p{Cc}/u.test(text)) {
     throw invalid(
       'q',

@@ -41,11 +41,11 @@ export class BeancountFormat implements JournalFormat {
 
   declare(account: string, date: string): string {
     const type = this.ledger.typeOf(account);
-    const wanted = [type ? ROOTS[type] : ROOT_WITHOUT_TYPE, ...account.split(':').map(component)].join(':');
-    const count = (this.uses.get(wanted) ?? 0) + 1;
-    this.uses.set(wanted, count);
+    const segments = [type ? ROOTS[type] : ROOT_WITHOUT_TYPE, ...account.split(':').map(component)].join(':');
+    const count = (this.uses.get(segments) ?? 0) + 1;
+    this.uses.set(segments, count);
     // No component has two dashes in a row, so a numbered name is never another account's name.
-    const name = count === 1 ? wanted : `${wanted.replace(/-?$/, (dash) => `${dash}--`)}${count}`;
+    const name = count === 1 ? segments : `${segments.replace(/-?$/, (dash) => `${dash}--`)}${count}`;
     this.names.set(account, name);
     return `${date} open ${name} ${this.currency}\n  name: ${quoted(account)}\n`;
   }

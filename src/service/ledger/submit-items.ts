@@ -43,8 +43,8 @@ export async function submitItems(
 ): Promise<SubmittedItems> {
   checkCount(items.length, limits, field);
   const writes = writesIn(items);
-  const confirming = writes.commands.length > 0 ? context.access.confirm(context.budget.workMs) : undefined;
-  if (confirming) await confirming;
+  const confirmation = writes.commands.length > 0 ? context.access.confirm(context.budget.workMs) : undefined;
+  if (confirmation) await confirmation;
   const commands = await authorizeWrites(context.access, writes, knownState(ledger, context.budget));
   if (commands.length === 0) {
     return { outcomes: items as readonly ItemError[], committed: undefined, position: ledger.position() };

@@ -57,8 +57,8 @@ export class TransferWrites {
     // Other transfers wait for a lookup and for their authorization. These do the same, so that they overtake none.
     await this.ledger.lookUp(budget.workMs, () => undefined);
     this.quota.admit(context.quotaOwner);
-    const confirming = access.confirm(budget.workMs);
-    if (confirming) await confirming;
+    const confirmation = access.confirm(budget.workMs);
+    if (confirmation) await confirmation;
     await authorizeWrites(access, { commands: [], lookedUp: [] }, knownState(this.ledger, budget));
     if (!this.mayTransferAll(access)) {
       throw new RefusedError('POLICY_CHANGED', 'The policy changed during the call. Ask again.');
@@ -75,8 +75,8 @@ export class TransferWrites {
   /** @param rows packed rows that have already been validated */
   async submitRows(rows: Buffer, context: CallContext): Promise<PackedResult> {
     this.quota.admit(context.quotaOwner);
-    const confirming = context.access.confirm(context.budget.workMs);
-    if (confirming) await confirming;
+    const confirmation = context.access.confirm(context.budget.workMs);
+    if (confirmation) await confirmation;
     await authorizeRows(context.access, rows, knownState(this.ledger, context.budget));
     const submitted = this.ledger.submitRows(rows, writeOptions(context));
     const answer = await withTimeout(submitted, context.budget.timeoutMs, 'write');

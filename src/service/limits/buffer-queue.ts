@@ -125,13 +125,13 @@ export class BufferQueue {
    */
   private abortStalled(): boolean {
     const { leases, abort } = this.options;
-    const wanted = new Map<Usage, number>();
+    const requestedBytes = new Map<Usage, number>();
     for (const { lease, share } of this.waiters) {
       const full = lease.fullBuffer(share);
-      if (full) wanted.set(full, Math.min(share, wanted.get(full) ?? share));
+      if (full) requestedBytes.set(full, Math.min(share, requestedBytes.get(full) ?? share));
     }
     const isShort = (usage: Usage): boolean =>
-      usage.bufferBytes >= usage.quota.bufferBytes * (wanted.get(usage) ?? BufferShare.WORK);
+      usage.bufferBytes >= usage.quota.bufferBytes * (requestedBytes.get(usage) ?? BufferShare.WORK);
     const holders = [...leases].filter((lease) => lease.bytes > SMALL_MESSAGE_BYTES && lease.usages.some(isShort));
     const stalled = holders.filter((lease) => this.isStalled(lease));
     for (const lease of stalled.sort((a, b) => b.bytes - a.bytes)) {

@@ -116,10 +116,10 @@ function byReference<T extends Item>(items: readonly T[], needsSameAmount: boole
 /** A line without a date is a candidate at any time. */
 function byAmount<T extends Item>(items: readonly T[], windowMicros: number): Finder<T> {
   const sorted = items.filter(({ time }) => time !== undefined).sort((a, b) => (a.time as number) - (b.time as number));
-  const dated = grouped(sorted, ({ amount }) => [amount]);
+  const datedByAmount = grouped(sorted, ({ amount }) => [amount]);
   const undated = grouped(items, ({ amount, time }) => (time === undefined ? [amount] : []));
   return ({ amount, time }) => {
-    const group = dated.get(amount) ?? [];
+    const group = datedByAmount.get(amount) ?? [];
     const [from, to] = time === undefined ? [-Infinity, Infinity] : [time - windowMicros, time + windowMicros];
     const first = firstFrom(group, from);
     const near = group.slice(first, first + 2).filter((one) => (one.time as number) <= to);

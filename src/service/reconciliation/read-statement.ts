@@ -62,7 +62,7 @@ export async function readStatement(upload: Upload, folder: string): Promise<Sta
     });
     if (statSync(path).size > MAX_STATEMENT_BYTES) throw tooLarge(`${MAX_STATEMENT_BYTES} bytes when it is unpacked`);
     const form = { isSheet: sheet !== undefined, format: upload.reading.format || undefined, folder, signal };
-    return await firstThatFits(profilesToTry(upload), (given) => readWith(given, { ...upload, path }, form));
+    return await firstThatFits(profilesToTry(upload), (overrides) => readWith(overrides, { ...upload, path }, form));
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
     const message = error.message
@@ -98,13 +98,13 @@ async function unpacked(path: string, folder: string): Promise<string> {
 }
 
 function profilesToTry({ account, reading }: Upload): GivenProfile[] {
-  const named = profileOf(reading.profile);
+  const baseProfile = profileOf(reading.profile);
   const flags = reading.options === '' ? {} : parseProfile(reading.options, 'options');
   const set = { counter_account: PLACEHOLDER, fee_account: PLACEHOLDER, ...flags.set };
   const asStatement = { ...flags, 'own-account': account.name, set };
-  const withBankProfile = reading.profile === '' ? [{ named: profileOf('bank'), flags: asStatement }] : [];
+  const withBankProfile = reading.profile === '' ? [{ baseProfile: profileOf('bank'), flags: asStatement }] : [];
   // A file that names both accounts of each row is not a statement, so it is tried last.
-  return [{ named, flags: asStatement }, ...withBankProfile, { named, flags }];
+  return [{ baseProfile, flags: asStatement }, ...withBankProfile, { baseProfile, flags }];
 }
 
 /** The text is never taken for a path, because callers must not read the node's files. */
@@ -118,12 +118,12 @@ function profileOf(text: string): ImportProfile {
 /** A UsageError means that the options do not fit the file. If none fit, the error of the last statement reading is reported. */
 async function firstThatFits(
   profiles: readonly GivenProfile[],
-  read: (given: GivenProfile) => Promise<Statement>,
+  read: (overrides: GivenProfile) => Promise<Statement>,
 ): Promise<Statement> {
   const errors: UsageError[] = [];
-  for (const given of profiles) {
+  for (const overrides of profiles) {
     try {
-      return await read(given);
+      return await read(overrides);
     } catch (error) {
       if (!(error instanceof UsageError)) throw error;
       errors.push(error);
@@ -133,12 +133,12 @@ async function firstThatFits(
 }
 
 async function readWith(
-  given: GivenProfile,
+  overrides: GivenProfile,
   { path, account, reading }: Upload,
   form: DetectOptions,
 ): Promise<Statement> {
   const namespace = reading.deriveIds || `reconcile:${account.name}`;
-  const file = await detectFileFormat(path, given, form);
+  const file = await detectFileFormat(path, overrides, form);
   const first = new FilePasses({ signal }, file, { kind: 'transfers', ledger: account.ledger, namespace });
   let rows = 0;
   for await (const records of first.records()) {
@@ -150,7 +150,7 @@ async function readWith(
     errors,
     figures = [],
   } = await scanFile(first, {
-    profile: withFlags(given.named, given.flags),
+    profile: withFlags(overrides.baseProfile, overrides.flags),
     folder: form.folder,
     haveThreeDecimals: () => Promise.resolve(account.scale >= 3),
   });

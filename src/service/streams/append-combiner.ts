@@ -36,8 +36,8 @@ export class AppendCombiner {
     records: readonly ProducedRecord[],
     context: CallContext,
   ): Promise<readonly AppendedRecord[]> {
-    const confirming = confirmAppend(this.node, records, context);
-    if (confirming) await confirming;
+    const confirmation = confirmAppend(this.node, records, context);
+    if (confirmation) await confirmation;
     const first = records[0]!;
     const bytes = records.reduce((sum, { value, key }) => sum + value.length + key.length, 0);
     let chunk = this.chunks.get(to.group);

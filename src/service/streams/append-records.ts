@@ -48,8 +48,8 @@ export async function appendRecords(
   context: Pick<CallContext, 'access' | 'caller' | 'budget' | 'trace'>,
 ): Promise<readonly AppendedRecord[]> {
   const startedAt = performance.now();
-  const confirming = confirmAppend(node, records, context);
-  if (confirming) await confirming;
+  const confirmation = confirmAppend(node, records, context);
+  if (confirmation) await confirmation;
   return commitRecords(to, records, context, startedAt);
 }
 

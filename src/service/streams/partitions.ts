@@ -65,11 +65,11 @@ export class Partitions {
       if (stream !== '' && !streams.has(stream)) streams.set(stream, await this.stream(stream, budget));
     }
     const roundRobin = new Map<string, number>();
-    return destinations.map(({ stream: name, partition: wanted, key }) => {
+    return destinations.map(({ stream: name, partition: requestedPartition, key }) => {
       const stream = streams.get(name);
-      if (!stream && (wanted ?? 0) === 0) return this.defaultPartition;
+      if (!stream && (requestedPartition ?? 0) === 0) return this.defaultPartition;
       const partition =
-        wanted ??
+        requestedPartition ??
         (key.length > 0 ? partitionOfKey(key, countOf(stream)) : this.nextRoundRobinPartition(stream, roundRobin));
       return { partition, group: stream?.partitions[partition]?.group ?? 0, port: this.portOf(stream, partition) };
     });

@@ -18,7 +18,7 @@ beforeEach(async () => {
 
 afterEach(async () => {
   await api.close();
-  expect(api.unforeseen.errors).toEqual([]);
+  expect(api.unexpectedErrors.errors).toEqual([]);
 });
 
 describe('operator calls', () => {

@@ -21,7 +21,7 @@ beforeEach(async () => {
 
 afterEach(async () => {
   await api.close();
-  expect(api.unforeseen.errors).toEqual([]);
+  expect(api.unexpectedErrors.errors).toEqual([]);
 });
 
 async function produce(...values: (string | Buffer)[]): Promise<void> {

@@ -83,6 +83,6 @@ describe('a node that does not answer', () => {
     const failure = await failureOf(call(log, Produce, VALUE));
     expect(failure).toMatchObject({ code: status.INTERNAL, reason: 'INTERNAL' });
     expect(failure.message).not.toContain('a bug');
-    expect(api.unforeseen.errors).toEqual([{ error: problem, where: 'Produce' }]);
+    expect(api.unexpectedErrors.errors).toEqual([{ error: problem, where: 'Produce' }]);
   });
 });

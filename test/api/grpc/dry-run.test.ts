@@ -32,7 +32,7 @@ beforeEach(async () => {
 
 afterEach(async () => {
   await api.close();
-  expect(api.unforeseen.errors).toEqual([]);
+  expect(api.unexpectedErrors.errors).toEqual([]);
 });
 
 const seed = { id: 'seed', debit_account: 'funds', credit_account: 'Alice', amount: '10' };

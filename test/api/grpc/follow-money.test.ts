@@ -32,7 +32,7 @@ beforeEach(async () => {
 
 afterEach(async () => {
   await api.close();
-  expect(api.unforeseen.errors).toEqual([]);
+  expect(api.unexpectedErrors.errors).toEqual([]);
 });
 
 async function pay(debit: string, credit: string, amount: string, id: string): Promise<void> {

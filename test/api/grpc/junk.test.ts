@@ -33,7 +33,7 @@ afterEach(async () => {
   expect(Number(response.offset)).toBeGreaterThanOrEqual(0);
   session.destroy();
   await api.close();
-  expect(api.unforeseen.errors).toEqual([]);
+  expect(api.unexpectedErrors.errors).toEqual([]);
 });
 
 /** Adds the gRPC length prefix to a message (gRPC over HTTP/2, Length-Prefixed-Message). */
@@ -202,7 +202,7 @@ describe('connections that do not speak HTTP/2', () => {
   afterEach(async () => {
     while (!(await serves(strict)));
     await strict.close();
-    expect(strict.unforeseen.errors).toEqual([]);
+    expect(strict.unexpectedErrors.errors).toEqual([]);
   });
 
   /** Returns false if a slow machine missed a ping, in which case the caller must retry. */

@@ -33,7 +33,7 @@ beforeEach(async () => {
 
 afterEach(async () => {
   await api.close();
-  expect(api.unforeseen.errors).toEqual([]);
+  expect(api.unexpectedErrors.errors).toEqual([]);
 });
 
 const pay = { debit_account: 'Alice', credit_account: 'Bob' };

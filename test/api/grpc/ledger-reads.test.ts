@@ -46,7 +46,7 @@ beforeEach(() => {
 
 afterAll(async () => {
   await api.close();
-  expect(api.unforeseen.errors).toEqual([]);
+  expect(api.unexpectedErrors.errors).toEqual([]);
 });
 
 const BALANCE = {

@@ -20,7 +20,7 @@ beforeEach(async () => {
 
 afterEach(async () => {
   await api.close();
-  expect(api.unforeseen.errors).toEqual([]);
+  expect(api.unexpectedErrors.errors).toEqual([]);
 });
 
 const pay: TransferOut = { id: UUID, debit_account: 'funds', credit_account: 'Alice', amount: '10' };

@@ -40,7 +40,7 @@ beforeEach(async () => {
 
 afterEach(async () => {
   await api.close();
-  expect(api.unforeseen.errors).toEqual([]);
+  expect(api.unexpectedErrors.errors).toEqual([]);
 });
 
 function watch(service: string): StreamUnderTest<{ service: string }, HealthResponse> {

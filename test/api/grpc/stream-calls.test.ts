@@ -22,7 +22,7 @@ beforeEach(async () => {
 
 afterEach(async () => {
   await api.close();
-  expect(api.unforeseen.errors).toEqual([]);
+  expect(api.unexpectedErrors.errors).toEqual([]);
 });
 
 const create = async (name: string, partitions = 1) =>

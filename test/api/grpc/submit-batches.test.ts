@@ -33,7 +33,7 @@ beforeEach(async () => {
 
 afterEach(async () => {
   await api.close();
-  expect(api.unforeseen.errors).toEqual([]);
+  expect(api.unexpectedErrors.errors).toEqual([]);
 });
 
 function row(id: number, fields: Partial<PackedTransfer> = {}): PackedTransfer {

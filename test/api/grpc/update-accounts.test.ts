@@ -26,7 +26,7 @@ beforeEach(async () => {
 
 afterEach(async () => {
   await api.close();
-  expect(api.unforeseen.errors).toEqual([]);
+  expect(api.unexpectedErrors.errors).toEqual([]);
 });
 
 async function pay(id: string, from: string, to: string, amount: string): Promise<string> {

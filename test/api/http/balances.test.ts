@@ -12,7 +12,7 @@ beforeEach(async () => {
 
 afterEach(async () => {
   await server.close();
-  expect(server.unforeseen.errors).toEqual([]);
+  expect(server.unexpectedErrors.errors).toEqual([]);
 });
 
 type Json = Record<string, unknown>;

@@ -14,7 +14,7 @@ beforeEach(async () => {
 
 afterEach(async () => {
   await server.close();
-  expect(server.unforeseen.errors).toEqual([]);
+  expect(server.unexpectedErrors.errors).toEqual([]);
 });
 
 interface Answer {

@@ -21,7 +21,7 @@ beforeEach(async () => {
 afterEach(async () => {
   for (const reader of readers.splice(0)) reader.leave();
   await server.close();
-  expect(server.unforeseen.errors).toEqual([]);
+  expect(server.unexpectedErrors.errors).toEqual([]);
 });
 
 interface ServerSentEvent {

@@ -18,7 +18,7 @@ beforeEach(async () => {
 
 afterEach(async () => {
   await server.close();
-  expect(server.unforeseen.errors).toEqual([]);
+  expect(server.unexpectedErrors.errors).toEqual([]);
 });
 
 type Json = Readonly<Record<string, unknown>>;

@@ -15,8 +15,8 @@ let isLagging = false;
 
 beforeAll(async () => {
   guarded = await guardedCluster(POLICY);
-  const { admission, shared } = guarded.doors;
-  client = await guarded.doors.connect({ accessToken: guarded.keys.root });
+  const { admission, shared } = guarded.apiCluster;
+  client = await guarded.apiCluster.connect({ accessToken: guarded.keys.root });
   await client.createLedgers([{ code: 'BTC', scale: 8, defaultMinBalance: null }]);
   const names = ['shop:1', 'customer:José', 'secret'];
   await client.openAccounts([...names.map((name) => ({ name, ledger: 'BTC' })), { name: 'dollars', ledger: 'USD' }]);
@@ -36,8 +36,8 @@ beforeAll(async () => {
 afterAll(async () => {
   await client.close();
   await server.close();
-  await guarded.doors.close();
-  expect(server.unforeseen.errors).toEqual([]);
+  await guarded.apiCluster.close();
+  expect(server.unexpectedErrors.errors).toEqual([]);
 });
 
 async function pay(

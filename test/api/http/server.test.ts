@@ -19,7 +19,7 @@ async function start(options: ConstructorParameters<typeof HttpTestServer>[1] = 
 
 afterEach(async () => {
   await server.close();
-  expect(server.unforeseen.errors).toEqual([]);
+  expect(server.unexpectedErrors.errors).toEqual([]);
 });
 
 describe('who may use this server', () => {

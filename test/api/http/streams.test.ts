@@ -12,7 +12,7 @@ beforeEach(async () => {
 
 afterEach(async () => {
   await server.close();
-  expect(server.unforeseen.errors).toEqual([]);
+  expect(server.unexpectedErrors.errors).toEqual([]);
 });
 
 async function ask(method: string, path: string, body?: object): Promise<[number, unknown]> {

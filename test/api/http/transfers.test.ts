@@ -16,7 +16,7 @@ async function start(usd: Parameters<SingleNodePort['createUsd']>[0]): Promise<v
 
 afterEach(async () => {
   await server.close();
-  expect(server.unforeseen.errors).toEqual([]);
+  expect(server.unexpectedErrors.errors).toEqual([]);
 });
 
 interface Answer {

@@ -118,7 +118,7 @@ export class LimitedNode {
       [node.connections, node.calls, node.streams, node.bufferBytes, node.waiting].every((used) => used === 0),
     );
     await Promise.all([this.grpc.close(), this.http.close()]);
-    expect([...this.grpc.unforeseen.errors, ...this.http.unforeseen.errors]).toEqual([]);
+    expect([...this.grpc.unexpectedErrors.errors, ...this.http.unexpectedErrors.errors]).toEqual([]);
   }
 }
 

@@ -132,16 +132,16 @@ beforeAll(async () => {
 });
 
 afterAll(async () => {
-  await cluster.doors.close();
+  await cluster.apiCluster.close();
   rmSync(folder, { recursive: true });
   broker.close();
-  expect(cluster.doors.unforeseen).toEqual([]);
+  expect(cluster.apiCluster.unexpectedErrors).toEqual([]);
 });
 
 async function run(who: Subject | undefined, ...args: string[]): Promise<CommandResult> {
   const token = who === undefined ? undefined : cluster.keys[who];
   const ended = new AbortController();
-  return ledger(['--addr', cluster.doors.addresses.join(','), ...args], {
+  return ledger(['--addr', cluster.apiCluster.addresses.join(','), ...args], {
     environment: token === undefined ? {} : { LEDGER_ACCESS_TOKEN: token },
     signal: ended.signal,
     // Abort after the first output, because streaming commands would otherwise never end.

@@ -11,7 +11,7 @@ beforeEach(async () => {
 
 afterEach(async () => {
   await cluster.close();
-  expect(cluster.unforeseen).toEqual([]);
+  expect(cluster.unexpectedErrors).toEqual([]);
 });
 
 const run = (args: string, options?: CommandOptions): Promise<CommandResult> =>
@@ -74,17 +74,17 @@ describe('transfer and balance', () => {
 
   test('explain how to retry safely if there is no response', async () => {
     await run('transfer A B 1 --ledger USD');
-    for (const api of cluster.doors) api.beforeAnswer = () => new Promise(() => undefined);
+    for (const api of cluster.apis) api.beforeAnswer = () => new Promise(() => undefined);
     for (const command of ['transfer A B 1', 'transaction -']) {
       const stdin = '{"from": "A", "to": "B", "amount": "1"}';
       const lost = await run(`--timeout 5s ${command}`, { stdin });
       expect(lost).toMatchObject({ exitCode: 3, stdout: '', stderr: matching(/^ledger: outcome_unknown: /) });
       const id = /run the same command with --id (\S+)\n/.exec(lost.stderr)?.[1];
-      for (const api of cluster.doors) api.beforeAnswer = () => undefined;
+      for (const api of cluster.apis) api.beforeAnswer = () => undefined;
       const before = cluster.shared.posted('B');
       expect((await runJson(`${command} --id ${id}`, { stdin })).json()).toMatchObject([{ id, replayed: true }]);
       expect(cluster.shared.posted('B')).toBe(before);
-      for (const api of cluster.doors) api.beforeAnswer = () => new Promise(() => undefined);
+      for (const api of cluster.apis) api.beforeAnswer = () => new Promise(() => undefined);
     }
   });
 
@@ -115,7 +115,7 @@ describe('transfer and balance', () => {
 
   test('wait for the response after Ctrl-C, and explain how to retry', async () => {
     const interrupt = new AbortController();
-    cluster.door(0).beforeAnswer = () => {
+    cluster.api(0).beforeAnswer = () => {
       interrupt.abort();
       return new Promise((resolve) => setImmediate(resolve));
     };
@@ -248,7 +248,7 @@ describe('the cluster', () => {
   });
 
   test('gives exit status 3 if it has no leader', async () => {
-    for (const api of cluster.doors) {
+    for (const api of cluster.apis) {
       api.beforeWrite = () => {
         throw noLeader();
       };

@@ -18,7 +18,7 @@ beforeEach(async () => {
 afterEach(async () => {
   await cluster.close();
   rmSync(folder, { recursive: true });
-  expect(cluster.unforeseen).toEqual([]);
+  expect(cluster.unexpectedErrors).toEqual([]);
 });
 
 const run = (args: string, options?: CommandOptions): Promise<CommandResult> =>

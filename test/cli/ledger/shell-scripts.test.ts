@@ -23,7 +23,7 @@ afterAll(async () => {
   await client.close();
   await cluster.close();
   rmSync(home, { recursive: true });
-  expect(cluster.unforeseen).toEqual([]);
+  expect(cluster.unexpectedErrors).toEqual([]);
 });
 
 /** Runs the script with `@` replaced by a new account. The address option is passed after the word `shell`. */

@@ -11,7 +11,7 @@ beforeEach(async () => {
 
 afterEach(async () => {
   await cluster.close();
-  expect(cluster.unforeseen).toEqual([]);
+  expect(cluster.unexpectedErrors).toEqual([]);
 });
 
 const run = (args: string, options?: CommandOptions): Promise<CommandResult> =>

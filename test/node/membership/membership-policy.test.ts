@@ -24,7 +24,7 @@ const view = (rest: Partial<MembershipView> = {}): MembershipView => ({
   configuration: configurationOf([1, 2, 3]),
   candidates: [candidate(1), candidate(2), candidate(3)],
   caughtUp: () => true,
-  heardLately: () => false,
+  respondedRecently: () => false,
   ...rest,
 });
 
@@ -95,7 +95,7 @@ describe('nextMembershipAction', () => {
       const suspect = candidate(2, { alive: false, suspect: true });
       expect(nextMembershipAction(view({ candidates: [suspect, newcomer] }))).toBeUndefined();
       const heardLately = (id: string): boolean => id === idOf(2);
-      expect(nextMembershipAction(view({ candidates: [newcomer], heardLately }))).toBeUndefined();
+      expect(nextMembershipAction(view({ candidates: [newcomer], respondedRecently: heardLately }))).toBeUndefined();
     });
 
     test('while one newcomer waits, others get their turn', () => {

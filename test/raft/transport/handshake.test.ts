@@ -34,7 +34,7 @@ function dialRaw(to: TestNode, ...bytes: Buffer[]): { socket: Socket; received: 
 }
 
 const PREFACE = Buffer.of(1);
-const HELLO: Hello = { clusterId: CLUSTER, nodeId: nodeId(7), nodeName: 'seven', lane: 'raft' };
+const HELLO: Hello = { clusterId: CLUSTER, nodeId: nodeId(7), nodeName: 'seven', channel: 'raft' };
 
 function hello(change: Partial<Hello> = {}): Buffer {
   return Buffer.concat(encodeFrame(FrameType.hello, 0, [encodeHello({ ...HELLO, ...change })], 1));

@@ -46,7 +46,7 @@ function spoiltMessage(random: (below: number) => number, to: string): Buffer {
 
 function conversation(random: (below: number) => number, to: string): Buffer[] {
   const lane = random(2) === 0 ? 'raft' : 'bulk';
-  const hello = encodeHello({ clusterId: CLUSTER, nodeId: nodeId(7), nodeName: 'seven', lane });
+  const hello = encodeHello({ clusterId: CLUSTER, nodeId: nodeId(7), nodeName: 'seven', channel: lane });
   const opening = [Buffer.of(1), Buffer.concat(encodeFrame(FrameType.hello, 0, [hello], 1))];
   switch (random(5)) {
     case 0:

@@ -61,8 +61,8 @@ export const MEMBERSHIP_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'src/raft/core/membership/configuration-change.ts',
-        original: `return withLearners({ ...from, voters: wanted, votersOutgoing: from.voters });`,
-        replacement: `return withLearners({ ...from, voters: wanted, votersOutgoing: [] });`,
+        original: `return withLearners({ ...from, voters: targetVoters, votersOutgoing: from.voters });`,
+        replacement: `return withLearners({ ...from, voters: targetVoters, votersOutgoing: [] });`,
       },
     ],
   },

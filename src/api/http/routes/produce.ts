@@ -79,15 +79,15 @@ async function produce(
   request: HttpRequest<BodyOf<typeof PRODUCE.body>>,
   { node, limits, partitions }: Services,
 ): Promise<Reply<Json<typeof Produced>>> {
-  const given = request.body.records;
-  if (given.length === 0) throw invalid('records', 'RECORD_REQUIRED', 'Give at least one record.');
-  if (request.idempotencyKey !== undefined && given.length > 1) {
+  const rawRecords = request.body.records;
+  if (rawRecords.length === 0) throw invalid('records', 'RECORD_REQUIRED', 'Give at least one record.');
+  if (request.idempotencyKey !== undefined && rawRecords.length > 1) {
     throw invalidIdempotencyKey(
       'Idempotency-Key applies to a single record. With several records, give each its own idempotency_key.',
     );
   }
   const places: RecordDestination[] = [];
-  const records = given.map((item: unknown, i) => {
+  const records = rawRecords.map((item: unknown, i) => {
     const json = withIdempotencyKey(asObject(item), 'idempotency_key', request.idempotencyKey);
     const fields = NewRecord.parse(json, `in records[${i}]`);
     const record = recordOf(fields);

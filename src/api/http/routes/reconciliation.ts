@@ -47,11 +47,11 @@ export const Reconciliation = named(
     .describe('Amounts are positive for money that the bank received.'),
 );
 
-function choice<T extends string>(query: URLSearchParams, name: string, choices: readonly T[]): T | undefined {
-  const given = query.get(name);
-  const chosen = choices.find((one) => one === given);
-  if (given === null || chosen !== undefined) return chosen;
-  throw invalid(name, 'QUERY_INVALID', `${name} must be ${choices.join(' or ')}, not ${quoted(given)}.`);
+function enumParameter<T extends string>(query: URLSearchParams, name: string, choices: readonly T[]): T | undefined {
+  const text = query.get(name);
+  const chosen = choices.find((one) => one === text);
+  if (text === null || chosen !== undefined) return chosen;
+  throw invalid(name, 'QUERY_INVALID', `${name} must be ${choices.join(' or ')}, not ${quoted(text)}.`);
 }
 
 /** Writes the parts as one JSON object. */
@@ -106,8 +106,8 @@ export const RECONCILIATION_ROUTES = [
           deriveIds: text('derive_ids'),
         },
         days: query.has('days') ? wholeNumber(query, 'days') : DEFAULT_DAYS,
-        moneyIn: choice(query, 'money_in', SIDES),
-        apply: choice(query, 'apply', ['true', 'false']) === 'true',
+        moneyIn: enumParameter(query, 'money_in', SIDES),
+        apply: enumParameter(query, 'apply', ['true', 'false']) === 'true',
         book: text('book'),
       };
       return {

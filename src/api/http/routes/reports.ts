@@ -104,10 +104,10 @@ export const REPORT_ROUTES = [
     responses: { 200: ['The totals.', Totals], 404: 'There is no such ledger.' },
     async handle(request, { node }) {
       const { query } = request;
-      const asked = { ledger: query.get('ledger') ?? '', pattern: query.get('pattern') ?? '' };
+      const selection = { ledger: query.get('ledger') ?? '', pattern: query.get('pattern') ?? '' };
       const at = parseMoment(query);
-      const { value, position } = await readTotals(node.ledger, { ...asked, at }, consistencyOf(query), request);
-      return ok({ ...asked, ...value, ...position });
+      const { value, position } = await readTotals(node.ledger, { ...selection, at }, consistencyOf(query), request);
+      return ok({ ...selection, ...value, ...position });
     },
   }),
   reportRoute('trial-balance', 'getTrialBalance', 'Get opening balances, debits, credits and closing balances'),

@@ -234,8 +234,8 @@ async function readPayment(node: Backend, id: TransferId, item: Transfer, budget
 
 /** Ledgers never change, so we ask the leader only for those that this node doesn't know. */
 async function findLedger(node: Backend, code: string, budget: Budget): Promise<LedgerView | undefined> {
-  const known = node.ledger.reader.ledger(code);
-  if (known !== undefined) return known;
+  const existingLedger = node.ledger.reader.ledger(code);
+  if (existingLedger !== undefined) return existingLedger;
   await withTimeout(node.ledger.barrier({ level: 'LINEARIZABLE' }, budget.workMs), budget.timeoutMs, 'read');
   return node.ledger.reader.ledger(code);
 }

@@ -119,12 +119,12 @@ async function listLedgers(session: Session): Promise<void> {
 
 async function setChart(session: Session, file: string, flag: string | undefined): Promise<void> {
   const { parseChart } = await import('../chart-file.js');
-  const { ledger: named, chart } = parseChart(file, await readDocument(session.terminal, 'chart set', file));
-  if (flag !== undefined && named !== undefined && flag !== named) {
-    throw new UsageError(`chart set: the file is for the ledger ${named}, but --ledger says ${flag}`);
+  const { ledger: ledgerOption, chart } = parseChart(file, await readDocument(session.terminal, 'chart set', file));
+  if (flag !== undefined && ledgerOption !== undefined && flag !== ledgerOption) {
+    throw new UsageError(`chart set: the file is for the ledger ${ledgerOption}, but --ledger says ${flag}`);
   }
   const [ledger, stored] = await session.withClient(async (client) => {
-    const code = flag ?? named ?? (await chosenLedger(client, undefined)).code;
+    const code = flag ?? ledgerOption ?? (await chosenLedger(client, undefined)).code;
     return [code, await client.accounting.setChart(code, chart)] as const;
   });
   session.output.record({ ledger, ...stored }, [

@@ -27,8 +27,8 @@ export async function checkFile(first: FilePasses, context: CheckContext): Promi
     statementFlags: { 'opening-balance': options.openingBalance, 'check-balance': options.checkBalance || undefined },
     haveThreeDecimals: (owners) => session.connected((client) => haveThreeDecimals(client, owners)),
   });
-  const { passes, skipped, check, errors, notes, figures } = scanned;
-  if (figures) return new CheckedStatement(scanned, figures, context);
+  const { passes, skipped, check, errors, notes, figures: accountFigures } = scanned;
+  if (accountFigures) return new CheckedStatement(scanned, accountFigures, context);
   return {
     passes,
     skipped,

@@ -8,13 +8,13 @@ import { loadProfile } from './profile-files';
  * name.
  */
 export function profileFromOptions(options: ImportOptions): GivenProfile {
-  const given = options as unknown as Readonly<Record<string, unknown>>;
+  const optionValues = options as unknown as Readonly<Record<string, unknown>>;
   const flags = Object.keys(PROFILE_SCHEMA.shape).map((flag) => [
     flag,
-    given[flag.replace(/-(.)/g, (_, letter: string) => letter.toUpperCase())],
+    optionValues[flag.replace(/-(.)/g, (_, letter: string) => letter.toUpperCase())],
   ]);
   return {
-    named: options.profile === undefined ? {} : loadProfile(options.profile),
+    baseProfile: options.profile === undefined ? {} : loadProfile(options.profile),
     flags: Object.fromEntries(flags.filter(([, value]) => value !== undefined)) as ImportProfile,
   };
 }

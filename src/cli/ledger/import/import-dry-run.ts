@@ -134,8 +134,8 @@ async function printTables(
   if (position) printBalances(output, { balances, position }, accounts - balances.length);
 }
 
-export function printTally(session: Session, { results, repeats, rows, skipped }: ImportTally): void {
+export function printTally(session: Session, { results, repeats: duplicateCount, rows, skipped }: ImportTally): void {
   session.output.list({}, ['result', 'rows'], [...Object.entries(results), ['all', rows]]);
-  if (repeats > 0) session.output.note(`${repeats} of them had already been processed`);
+  if (duplicateCount > 0) session.output.note(`${duplicateCount} of them had already been processed`);
   if (skipped > 0) session.output.note(`${skipped} more rows were skipped or move no money`);
 }

@@ -26,9 +26,10 @@ const BULK_OPTIONS = { isBulk: true };
 
 export async function runImport(session: Session, file: string | undefined, options: ImportOptions): Promise<void> {
   if (options.listProfiles) return listProfiles(session);
-  const given = profileFromOptions(options);
-  if (options.saveProfile !== undefined) saveProfile(options.saveProfile, withFlags(given.named, given.flags));
-  if (file !== undefined) return importFile(session, file, options, given);
+  const overrides = profileFromOptions(options);
+  if (options.saveProfile !== undefined)
+    saveProfile(options.saveProfile, withFlags(overrides.baseProfile, overrides.flags));
+  if (file !== undefined) return importFile(session, file, options, overrides);
   if (options.saveProfile === undefined) throw new UsageError('import: name the file to import, or - for stdin');
 }
 
@@ -37,15 +38,20 @@ function listProfiles({ output }: Session): void {
   output.list({ profiles: rows.map(([name, description]) => ({ name, description })) }, ['profile', 'reads'], rows);
 }
 
-async function importFile(session: Session, file: string, options: ImportOptions, given: GivenProfile): Promise<void> {
+async function importFile(
+  session: Session,
+  file: string,
+  options: ImportOptions,
+  overrides: GivenProfile,
+): Promise<void> {
   if (options.dryRun) rejectResumeOptions(options);
-  const profile = withFlags(given.named, given.flags);
+  const profile = withFlags(overrides.baseProfile, overrides.flags);
   const { terminal } = session;
   const refusedPath = options.refused ?? (options.dryRun ? undefined : siblingPath(file, 'refused', '--refused'));
   await withInput(terminal, file, options.sheet, async (path, sheet, folder) => {
     if (sheet) describeSheet(session, sheet, options.sheet !== undefined);
     const form = { isSheet: sheet !== undefined, format: options.format, folder, signal: terminal.signal };
-    const input = await detectFileFormat(path, given, form);
+    const input = await detectFileFormat(path, overrides, form);
     const defaults = { kind: profile.kind, ledger: profile.ledger, namespace: options.deriveIds };
     const passes = new FilePasses({ signal: terminal.signal, progress: session.progress }, input, defaults);
     const checked = await checkFile(passes, { session, options, profile, folder });

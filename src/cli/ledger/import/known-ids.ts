@@ -21,7 +21,7 @@ export async function knownIds(
   client: LedgerClient,
   all: readonly NamedTransfer[],
 ): Promise<ReadonlyMap<string, IdState>> {
-  const known = new Map<string, IdState>();
+  const statesById = new Map<string, IdState>();
   const sendable = all.filter((transfer) => whyUnsendable(transfer) === undefined);
   const counts = new Map<string, number>();
   for (const { id } of sendable) counts.set(id, (counts.get(id) ?? 0) + 1);
@@ -31,11 +31,11 @@ export async function knownIds(
     const outcome = await client.dryRun({ transfers });
     for (const [i, { result, replayed }] of outcome.transfers.entries()) {
       const { id } = transfers[i] as NamedTransfer;
-      if (result.startsWith('exists') || (replayed && counts.get(id) !== 1)) known.set(id, 'different');
-      else if (replayed) known.set(id, result === 'ok' ? 'done' : 'refused');
+      if (result.startsWith('exists') || (replayed && counts.get(id) !== 1)) statesById.set(id, 'different');
+      else if (replayed) statesById.set(id, result === 'ok' ? 'done' : 'refused');
     }
   }
-  return known;
+  return statesById;
 }
 
 function* requestsOf(transfers: readonly NamedTransfer[]): Generator<NamedTransfer[]> {

@@ -33,16 +33,17 @@ export class PackableRows {
   }
 
   private async fetchHandles(transfers: readonly TransferInput[]): Promise<void> {
-    const wanted = new Set<string>();
+    const missingNames = new Set<string>();
     for (const { debitAccount = '', creditAccount = '' } of transfers) {
-      if (!this.handles.has(debitAccount)) wanted.add(debitAccount);
-      if (!this.handles.has(creditAccount)) wanted.add(creditAccount);
+      if (!this.handles.has(debitAccount)) missingNames.add(debitAccount);
+      if (!this.handles.has(creditAccount)) missingNames.add(creditAccount);
     }
-    if (this.handles.size + wanted.size > MAX_NAMES) {
+    if (this.handles.size + missingNames.size > MAX_NAMES) {
       this.handles.clear();
-      for (const { debitAccount = '', creditAccount = '' } of transfers) wanted.add(debitAccount).add(creditAccount);
+      for (const { debitAccount = '', creditAccount = '' } of transfers)
+        missingNames.add(debitAccount).add(creditAccount);
     }
-    const names = [...wanted];
+    const names = [...missingNames];
     for (let i = 0; i < names.length; i += NAMES_PER_CALL) {
       // A recently opened account may not be visible yet. Its transfers are then sent as messages.
       const found = await this.client.accountHandles(names.slice(i, i + NAMES_PER_CALL), { consistency: 'at-least' });

@@ -11,8 +11,8 @@ export function loadProfile(name: string): ImportProfile {
   const builtIn = BUILT_IN_PROFILES.get(name);
   if (builtIn) return builtIn;
   if (!existsSync(name)) {
-    const known = [...BUILT_IN_PROFILES.keys()].join(', ');
-    throw new UsageError(`--profile: there is no file ${name}, and the built-in profiles are ${known}`);
+    const builtInNames = [...BUILT_IN_PROFILES.keys()].join(', ');
+    throw new UsageError(`--profile: there is no file ${name}, and the built-in profiles are ${builtInNames}`);
   }
   return parseProfile(readFileSync(name, 'utf8'), `--profile: ${name}`);
 }

@@ -44,6 +44,8 @@ export function collectWordMeanings(
     const at = pair.lastIndexOf('=');
     const meaning = pair.slice(at + 1);
     if (at >= 0 && choices.includes(meaning)) return { ...before, [pair.slice(0, at)]: meaning };
-    throw new UsageError(`${option}: "${pair}" is not ${choices.map((choice) => `WORD=${choice}`).join(' or ')}`);
+    throw new UsageError(
+      `${option}: "${pair}" is not ${choices.map((meaningName) => `WORD=${meaningName}`).join(' or ')}`,
+    );
   };
 }

@@ -20,10 +20,11 @@ export class VerbatimRows implements RowSink {
     const probes = rows.flatMap(({ transfer, verbatim }) =>
       transfer && verbatim?.id !== undefined ? [{ ...transfer, id: verbatim.id }] : [],
     );
-    const known = new Set((await knownIds(this.client, probes)).keys());
+    const existingIds = new Set((await knownIds(this.client, probes)).keys());
     const references = [...new Set(rows.flatMap(({ verbatim }) => verbatim?.pendingId ?? verbatim?.reverses ?? []))];
-    for (const [i, view] of (await lookUp(this.client, references)).entries()) if (view) known.add(references[i] ?? '');
-    const respelled = units.map((unit) => ({ ...unit, rows: unit.rows.map((row) => withKnownIds(row, known)) }));
+    for (const [i, view] of (await lookUp(this.client, references)).entries())
+      if (view) existingIds.add(references[i] ?? '');
+    const respelled = units.map((unit) => ({ ...unit, rows: unit.rows.map((row) => withKnownIds(row, existingIds)) }));
     return this.next.submit(await this.withKnownTransactions(respelled), isWholeInput);
   }
 
@@ -45,8 +46,8 @@ export class VerbatimRows implements RowSink {
   }
 }
 
-function withKnownIds(row: ImportRow, known: ReadonlySet<string>): ImportRow {
+function withKnownIds(row: ImportRow, existingIds: ReadonlySet<string>): ImportRow {
   if (!row.transfer || !row.verbatim) return row;
-  const kept = Object.entries(row.verbatim).filter(([field, id]) => field !== 'transaction' && known.has(id));
+  const kept = Object.entries(row.verbatim).filter(([field, id]) => field !== 'transaction' && existingIds.has(id));
   return { ...row, transfer: { ...row.transfer, ...(Object.fromEntries(kept) as Partial<NamedTransfer>) } };
 }

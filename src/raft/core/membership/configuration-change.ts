@@ -108,17 +108,17 @@ function withReadmission(from: Configuration, name: string): Configuration | Inv
 }
 
 function withServer(from: Configuration, server: Server): Configuration | InvalidChange {
-  const known = from.servers.find((other) => other.id === server.id);
-  if (!known) return 'not_a_member';
-  if (known.name === server.name && known.rpcAddr === server.rpcAddr) return 'unchanged';
+  const existing = from.servers.find((other) => other.id === server.id);
+  if (!existing) return 'not_a_member';
+  if (existing.name === server.name && existing.rpcAddr === server.rpcAddr) return 'unchanged';
   return { ...from, servers: from.servers.map((other) => (other.id === server.id ? server : other)) };
 }
 
 function enterJoint(from: Configuration, voters: readonly NodeId[]): Configuration | InvalidChange {
-  const wanted = [...new Set(voters)];
-  if (wanted.some((id) => !isMember(from, id))) return 'not_a_member';
-  if (wanted.length === from.voters.length && wanted.every((id) => isVoter(from, id))) return 'unchanged';
-  return withLearners({ ...from, voters: wanted, votersOutgoing: from.voters });
+  const targetVoters = [...new Set(voters)];
+  if (targetVoters.some((id) => !isMember(from, id))) return 'not_a_member';
+  if (targetVoters.length === from.voters.length && targetVoters.every((id) => isVoter(from, id))) return 'unchanged';
+  return withLearners({ ...from, voters: targetVoters, votersOutgoing: from.voters });
 }
 
 /** Recomputes the learners: every server that is not a voter in either half of the configuration. */

@@ -118,14 +118,14 @@ export function configurationProblem(configuration: Configuration): string | und
     return 'The configuration has members but no voter, so nothing could ever be committed.';
   }
   const voting = new Set([...voters, ...votersOutgoing]);
-  const both = learners.find((id) => voting.has(id));
-  if (both !== undefined) return `Server ${both} is both a voter and a learner.`;
-  const named = new Set(servers.map((server) => server.id));
+  const duplicateId = learners.find((id) => voting.has(id));
+  if (duplicateId !== undefined) return `Server ${duplicateId} is both a voter and a learner.`;
+  const serverIds = new Set(servers.map((server) => server.id));
   const members = memberIds(configuration);
-  const nameless = members.find((id) => !named.has(id));
+  const nameless = members.find((id) => !serverIds.has(id));
   if (nameless !== undefined) return `Server ${nameless} is a member but has no name and address.`;
-  if (named.size !== members.length) return 'The configuration names a server that is not a member.';
-  const readmitted = configuration.removed?.find(({ id }) => named.has(id));
+  if (serverIds.size !== members.length) return 'The configuration names a server that is not a member.';
+  const readmitted = configuration.removed?.find(({ id }) => serverIds.has(id));
   if (readmitted) return `Server ${readmitted.id} is both a member and removed.`;
   if ((configuration.removed?.length ?? 0) > MAX_REMOVED) {
     return `The configuration has ${configuration.removed?.length} removed servers; at most ${MAX_REMOVED} are allowed.`;

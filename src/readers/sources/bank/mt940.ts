@@ -44,9 +44,9 @@ class Mt940Reader {
   private entry: { readonly field: Field; details: string } | undefined;
   private hasStatement = false;
 
-  line(given: string, line: number): void {
+  line(rawText: string, line: number): void {
     // Messages may be framed by control characters, or by the blocks of the SWIFT network.
-    const text = given.replace(/^[\p{Cc}\ufeff]+|\p{Cc}+$/gu, '').replace(/^.*\{4:(?=:|$)/, '');
+    const text = rawText.replace(/^[\p{Cc}\ufeff]+|\p{Cc}+$/gu, '').replace(/^.*\{4:(?=:|$)/, '');
     const [prefix = '', tag] = TAG.exec(text) ?? [];
     const { field } = this;
     if (tag === undefined || (this.opening && field?.tag === '86' && LIKE_A_TIME.test(tag))) {
@@ -87,10 +87,10 @@ class Mt940Reader {
   }
 
   private balance({ line, text }: Field, type: 'opening' | 'closing'): BankRow {
-    const given = firstLine(text).replace(/-\}?.*$/, '');
-    const [, mark, currency = this.opening?.currency, amount] = BALANCE.exec(given) ?? [];
+    const rawText = firstLine(text).replace(/-\}?.*$/, '');
+    const [, mark, currency = this.opening?.currency, amount] = BALANCE.exec(rawText) ?? [];
     if (amount === undefined || currency === undefined) {
-      throw new BankFileError(line, `${JSON.stringify(given)} is not a balance such as C250131EUR1234,56`);
+      throw new BankFileError(line, `${JSON.stringify(rawText)} is not a balance such as C250131EUR1234,56`);
     }
     if (this.opening && currency !== this.opening.currency) {
       throw new BankFileError(line, `the closing balance is in ${currency}, the opening in ${this.opening.currency}`);

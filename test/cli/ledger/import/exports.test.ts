@@ -15,7 +15,7 @@ beforeEach(async () => {
 afterEach(async () => {
   await cluster.close();
   rmSync(folder, { recursive: true });
-  expect(cluster.unforeseen).toEqual([]);
+  expect(cluster.unexpectedErrors).toEqual([]);
 });
 
 const at = (name: string): string => join(folder, name);

@@ -17,7 +17,7 @@ beforeAll(async () => {
 afterAll(async () => {
   await cluster.close();
   rmSync(folder, { recursive: true });
-  expect(cluster.unforeseen).toEqual([]);
+  expect(cluster.unexpectedErrors).toEqual([]);
 });
 
 const run = (args: string): Promise<CommandResult> =>

@@ -18,7 +18,7 @@ beforeEach(async () => {
 afterEach(async () => {
   await cluster.close();
   rmSync(folder, { recursive: true });
-  expect(cluster.unforeseen).toEqual([]);
+  expect(cluster.unexpectedErrors).toEqual([]);
 });
 
 const run = (args: string, options?: CommandOptions): Promise<CommandResult> =>
@@ -41,11 +41,11 @@ describe('a dry run', () => {
     });
     const path = file('l.csv', 'id,from,to,amount,ledger', ...rows);
     const before = hash();
-    const { reads, writes } = cluster.door(0);
+    const { reads, writes } = cluster.api(0);
     const said = await run(`import ${path} --row-by-row --dry-run --refused ${at('dry')}`);
     expect(hash()).toBe(before);
-    expect(cluster.door(0).writes).toBe(writes);
-    expect(cluster.door(0).reads).toBe(reads);
+    expect(cluster.api(0).writes).toBe(writes);
+    expect(cluster.api(0).reads).toBe(reads);
     const shown = said.stdout.split('\n');
     expect(shown.filter((line) => /^line \d+: /.test(line))).toHaveLength(100);
     expect(said.stdout).toMatch(/\nand \d+ more; --refused FILE writes all of them\n/);

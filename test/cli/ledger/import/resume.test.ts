@@ -18,7 +18,7 @@ beforeEach(async () => {
 afterEach(async () => {
   await cluster.close();
   rmSync(folder, { recursive: true });
-  expect(cluster.unforeseen).toEqual([]);
+  expect(cluster.unexpectedErrors).toEqual([]);
 });
 
 const run = (args: string, options?: CommandOptions): Promise<CommandResult> =>
@@ -46,13 +46,13 @@ describe('an import that stops', () => {
   test('resumes with the same totals and refused rows as an uninterrupted import', async () => {
     const path = big();
     // On a busy machine a write may be sent twice, so count what was applied and not how many requests were sent.
-    cluster.door(0).beforeAnswer = () => {
+    cluster.api(0).beforeAnswer = () => {
       if (Number(cluster.shared.posted('Bob')) > 81.9) throw new Error('the answer to the second part is lost');
     };
     const stopped = await run(`import ${path} --row-by-row`);
     expect(stopped.exitCode).not.toBe(0);
-    cluster.unforeseen.splice(0);
-    cluster.door(0).beforeAnswer = () => undefined;
+    cluster.unexpectedErrors.splice(0);
+    cluster.api(0).beforeAnswer = () => undefined;
     const state = JSON.parse(readFileSync(`${path}.import-state`, 'utf8')) as { results: Record<string, number> };
     expect(state.results).toEqual({ ok: 8190 });
     // Without --resume, the import refuses to start while the state file exists.
@@ -79,7 +79,7 @@ describe('an import that stops', () => {
     const path = big();
     const stop = new AbortController();
     let writes = 0;
-    cluster.door(0).beforeWrite = () => {
+    cluster.api(0).beforeWrite = () => {
       if (++writes === 2) stop.abort();
     };
     const stopped = await run(`import ${path} --row-by-row`, { signal: stop.signal });
@@ -99,9 +99,9 @@ describe('an import that stops', () => {
   test('does not resume with a different input, interpretation or cluster', async () => {
     const path = big();
     const stop = new AbortController();
-    cluster.door(0).beforeWrite = () => stop.abort();
+    cluster.api(0).beforeWrite = () => stop.abort();
     await run(`import ${path} --row-by-row`, { signal: stop.signal });
-    cluster.door(0).beforeWrite = () => undefined;
+    cluster.api(0).beforeWrite = () => undefined;
     const text = readFileSync(path, 'utf8');
     writeFileSync(path, text.replace('0.01', '0.02'));
     const before = hash();

@@ -22,7 +22,7 @@ export class StatementNode {
       await this.client.close();
       await this.cluster.close();
       rmSync(this.folder, { recursive: true });
-      expect(this.cluster.unforeseen).toEqual([]);
+      expect(this.cluster.unexpectedErrors).toEqual([]);
     });
   }
 

@@ -108,7 +108,7 @@ describe('an import', () => {
   });
   afterAll(async () => {
     await cluster.close();
-    expect(cluster.unforeseen).toEqual([]);
+    expect(cluster.unexpectedErrors).toEqual([]);
   });
   const run = (args: string, stdin?: Buffer): ReturnType<typeof ledger> =>
     ledger(['--addr', cluster.addresses.join(','), ...args.split(' ')], stdin && { stdin: stdin as never });

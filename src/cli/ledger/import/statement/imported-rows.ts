@@ -37,8 +37,8 @@ export class ImportedRows implements RowSink {
         isPaid: scopedStates.get(other) === 'paid',
       };
     });
-    const unpaid = planned.filter(({ isPaid }) => !isPaid).map(({ unit }) => unit);
-    const results = await this.next.submit(unpaid, isWholeInput);
+    const pendingUnits = planned.filter(({ isPaid }) => !isPaid).map(({ unit }) => unit);
+    const results = await this.next.submit(pendingUnits, isWholeInput);
     let next = 0;
     return planned.flatMap(({ unit, isPaid }) =>
       isPaid
@@ -48,12 +48,12 @@ export class ImportedRows implements RowSink {
   }
 
   private async states(rows: readonly ImportRow[]): Promise<ReadonlyMap<ImportRow, RowState>> {
-    const known = await this.known(rows.flatMap(transfersOf));
-    const differing = [...known].filter(([, state]) => state === 'different').map(([id]) => id);
+    const existingIds = await this.existingIds(rows.flatMap(transfersOf));
+    const differing = [...existingIds].filter(([, state]) => state === 'different').map(([id]) => id);
     const found = await lookUp(this.client, differing);
     const views = new Map(differing.map((id, i) => [id, found[i]]));
     const isPaid = (transfer: NamedTransfer): boolean =>
-      known.get(transfer.id) === 'done' || isSamePayment(views.get(transfer.id), transfer);
+      existingIds.get(transfer.id) === 'done' || isSamePayment(views.get(transfer.id), transfer);
     const stateOf = (row: ImportRow): RowState => {
       if (transfersOf(row).every(isPaid)) return 'paid';
       const { transfer, origin } = row;
@@ -63,7 +63,7 @@ export class ImportedRows implements RowSink {
     return new Map(rows.map((row) => [row, stateOf(row)]));
   }
 
-  private async known(transfers: readonly NamedTransfer[]): ReturnType<typeof knownIds> {
+  private async existingIds(transfers: readonly NamedTransfer[]): ReturnType<typeof knownIds> {
     try {
       return await knownIds(this.client, transfers);
     } catch (error) {
