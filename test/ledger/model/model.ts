@@ -56,7 +56,10 @@ export class Model {
       this.offset = base + outcomes.length;
       this.time = time;
       const group = 'group' in command ? command.group : undefined;
-      if (this.rulesVersion < 4 && needsVersion4(command)) outcomes.push(this.answer('malformed_record'));
+      const first = outcomes.length - (group?.index ?? 0);
+      const members = group ? commands.slice(first, first + group.size) : [command];
+      // Older rules cannot decode labels, and a transaction is malformed as a whole if one of its transfers is.
+      if (this.rulesVersion < 4 && members.some(needsVersion4)) outcomes.push(this.answer('malformed_record'));
       else if (command.kind === 'split')
         outcomes.push(...this.split(commands.slice(outcomes.length, outcomes.length + command.size) as SplitCommand[]));
       else if (group === undefined) outcomes.push(this.apply(command));
