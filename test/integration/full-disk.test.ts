@@ -35,7 +35,12 @@ async function saysFull(name: string): Promise<boolean> {
 function fill({ path }: SmallDisk, left: number): () => void {
   const { bavail, bsize } = statfsSync(path);
   const filler = join(path, 'filler');
-  writeFileSync(filler, Buffer.alloc(Math.max(0, bavail * bsize - left), 1));
+  try {
+    writeFileSync(filler, Buffer.alloc(Math.max(0, bavail * bsize - left), 1));
+  } catch (error) {
+    // The running node may take some of the free space first, which fills the disk just as well.
+    if (left > 0 || (error as NodeJS.ErrnoException).code !== 'ENOSPC') throw error;
+  }
   return () => unlinkSync(filler);
 }
 

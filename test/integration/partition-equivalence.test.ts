@@ -6,6 +6,7 @@ import { ClusterProcess } from '../support/cluster-process';
 import { start, type TestPostgres } from '../support/postgres';
 
 const PARTITIONS = 3;
+const START_TIMEOUT_MS = 480_000;
 
 /** Returns the first name of this form that maps to the partition. */
 function nameIn(partition: number, kind: string): string {
@@ -103,6 +104,10 @@ describe('a ledger of several partitions answers like one of a single partition'
       ClusterProcess.start({ nodes: 1, database: 'embedded', flags: ['--partitions', String(PARTITIONS)] }),
     ]);
     [one, several] = (await Promise.all(clusters.map((cluster) => Ledger.on(cluster)))) as [Ledger, Ledger];
+    // The embedded Postgres has a low priority, so on a busy machine its start can outlast the client's timeout.
+    await clusters[1]!.node(0).until('the embedded Postgres', START_TIMEOUT_MS, async () => {
+      return (await several.client.status())[0]?.status?.projection === 'running';
+    });
   });
 
   afterAll(async () => {
