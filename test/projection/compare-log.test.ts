@@ -40,12 +40,14 @@ const NO_TIMES = 'DROP INDEX ledger.batches_time;';
 const NO_LEDGER_KEY = 'ALTER TABLE ledger.accounts DROP CONSTRAINT accounts_ledger_fkey;';
 const NO_ACCOUNT_KEY = 'ALTER TABLE ledger.balances DROP CONSTRAINT balances_account_fkey;';
 const TABLES: readonly Table[] = [
-  // The labels of a transfer can change later, so the record that made the row does not determine them.
+  { name: 'transfers', ...OFFSET, at: (key) => `The transfer at offset ${key} ` },
+  { name: 'charts', ...OFFSET, at: (key) => `The chart at offset ${key} ` },
+  // A restore is all that reads the labels before a later change.
   {
-    name: 'transfers',
+    name: 'label_changes',
     ...OFFSET,
-    leftOut: [...OFFSET.leftOut, 'labels'],
-    at: (key) => `The transfer at offset ${key} `,
+    leftOut: ['log_offset', 'labels_before'],
+    at: (key) => `The change of labels at offset ${key} `,
   },
   { name: 'account_changes', ...OFFSET, at: (key) => `The change of an account at offset ${key} ` },
   { name: 'malformed_records', ...OFFSET, at: (key) => `The malformed record at offset ${key} ` },
@@ -125,6 +127,7 @@ describe.each(KINDS)(`rows in %s against the log (${REPEAT})`, (kind) => {
     openAndChange(history);
     while (!isEnough(history)) history.grow(1);
     history.switchRules();
+    addLabelsAndChart(history);
     history.appendSigned(
       ['shop', [account('by the shop', 'USD', 'given')]],
       ['', [account('by nobody', 'USD', 'given')]],
@@ -152,12 +155,15 @@ describe.each(KINDS)(`rows in %s against the log (${REPEAT})`, (kind) => {
   };
 
   /** Applies a change, returns the differences that a comparison reports, and rolls the change back. */
-  const differencesAfter = async (change: (queries: Transaction) => Promise<unknown>): Promise<readonly string[]> => {
+  const differencesAfter = async (
+    change: (queries: Transaction) => Promise<unknown>,
+    begin = 0,
+  ): Promise<readonly string[]> => {
     const taken: string[] = [];
     const done = database.transaction(async (queries) => {
       await change(queries);
       await queries.script(OUTPUT_SETTINGS_SQL);
-      taken.push(...(await compared(queries, history)));
+      taken.push(...(await compared(queries, history, begin)));
       throw new TakenBack();
     });
     await expect(done).rejects.toThrow(TakenBack);
@@ -234,6 +240,32 @@ describe.each(KINDS)(`rows in %s against the log (${REPEAT})`, (kind) => {
         );
       });
       expect(tooMuch.some((text) => /^The rows have a .*9000000/.test(text))).toBe(true);
+    },
+    MINUTES,
+  );
+
+  test.each([
+    ['as it was sent', `id = 'as-sent'`],
+    ['that were changed', `id = 'changed'`],
+    ['that were inherited', `id = 'refund'`],
+  ])(
+    'a transfer that has lost the labels %s is reported',
+    async (_, condition) => {
+      const found = await differencesAfter((queries) =>
+        queries.query(`UPDATE ledger.transfers SET labels = NULL WHERE labels IS NOT NULL AND ${condition}`),
+      );
+      expect(found).toEqual([
+        expect.stringMatching(/^The transfer at offset \d+ has labels null in the rows; the \w+ has \{"/),
+      ]);
+    },
+    MINUTES,
+  );
+
+  test(
+    'a missing chart is reported even if the comparison begins after its record',
+    async () => {
+      const found = await differencesAfter((queries) => queries.query('DELETE FROM ledger.charts'), history.lastIndex);
+      expect(found).toEqual(['Ledger "USD" has another chart in the rows than in the state.']);
     },
     MINUTES,
   );
@@ -333,6 +365,51 @@ function openAndChange(history: DatedHistory): void {
   for (const name of ['opened here', 'opened by paying', 'opened by being paid']) {
     expect(history.state.reader.account(name)).toMatchObject({ closed: name === 'opened by being paid' });
   }
+}
+
+function addLabelsAndChart(history: DatedHistory): void {
+  const fields = { ledger: '', code: 0, userData: 0n, metadata: Buffer.alloc(0) };
+  const idOf = (text: string) => ({ kind: 'text', text }) as const;
+  const accounts = { debit: { name: 'labelled payer' }, credit: { name: 'labelled payee' } };
+  const labels = { order: '1234', é: 'a "quoted"\tvalue', 10: 'x', z: '' };
+  const payment = (id: string): Command => ({
+    kind: 'transfer',
+    id: idOf(id),
+    amount: { minor: 3n },
+    flags: 0,
+    labels,
+    ...accounts,
+    ...fields,
+  });
+  const entry = {
+    pattern: 'fees:*',
+    type: 'income',
+    autoOpen: true,
+    defaultMinBalance: 0n,
+    defaultMaxBalance: undefined,
+  } as const;
+  history.appendCommands(
+    { kind: 'set_chart', ledger: 'USD', strict: false, entries: [entry], revision: 0 },
+    ...Object.values(accounts).map(({ name }) => account(name, 'USD', 'none')),
+    payment('as-sent'),
+    payment('changed'),
+  );
+  const { offset } = history.state.reader.transferById(idOf('changed'))!;
+  history.appendCommands(
+    { kind: 'label_transfer', id: idOf('changed'), offset, change: { order: null, checked: 'yes' } },
+    {
+      kind: 'refer',
+      action: 'reverse',
+      id: idOf('refund'),
+      to: idOf('changed'),
+      amount: undefined,
+      debit: undefined,
+      credit: undefined,
+      ...fields,
+    },
+    { kind: 'label_transfer', id: idOf('changed'), offset, change: { checked: 'twice' } },
+  );
+  expect(history.state.reader.transferById(idOf('refund'))?.labels).toMatchObject({ checked: 'yes' });
 }
 
 /** One test needs more than 100 transfers, and another a malformed record. */

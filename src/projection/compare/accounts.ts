@@ -1,7 +1,7 @@
 /** Compares ledgers, accounts and balances with the state, column by column. */
 import { formatMinor } from '../../ledger/commands/amounts';
 import { type LedgerReader, type LedgerView } from '../../ledger/reader';
-import { bytesText, type Expected, minorOrNull, timeOrNull, timeText } from './text';
+import { bytesText, type Expected, labelsText, minorOrNull, timeOrNull, timeText } from './text';
 import { type Queries } from '../database';
 import { type Differences } from './differences';
 
@@ -75,19 +75,12 @@ function compare(
     return;
   }
   for (const [i, [column, value]] of columns.entries()) {
-    const text = found[i] ?? null;
-    const actual = column === 'labels' && text !== null ? labelsText(JSON.parse(text) as object | null) : text;
+    const actual = found[i] ?? null;
     if (value === undefined || actual === value) continue;
     differences.add(
       `${what} has ${column} ${actual ?? 'null'} in the rows; the state has ${column} ${value ?? 'null'}.`,
     );
   }
-}
-
-/** Postgres has its own order of keys, so both sides are sorted. */
-function labelsText(labels: object | null | undefined): string | null {
-  const pairs = Object.entries(labels ?? {}).map((pair) => JSON.stringify(pair));
-  return pairs.length === 0 ? null : pairs.sort().join();
 }
 
 /** Returns the expected columns of a ledger. The code must come first, because the caller uses it as the key. */

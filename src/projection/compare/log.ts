@@ -1,10 +1,13 @@
 /**
  * Compares every row that has an offset with the log, batch by batch during a replay: transfers, account changes,
- * batches, callers, the sides of cross-partition transfers and malformed records. It finds wrong columns, missing rows and rows that are not in the log.
+ * batches, callers, charts, changes of labels, the sides of cross-partition transfers and malformed records. It finds
+ * wrong columns, missing rows and rows that are not in the log.
  */
 import { type BatchHeader } from '../../log/batch';
 import { type LedgerReader } from '../../ledger/reader';
 import { AccountChanges, CHANGE_TABLE } from './account-changes';
+import { CHART_TABLE, chartRows } from './charts';
+import { LABEL_CHANGE_TABLE, labelChangeRows } from './labels';
 import { CrossTransferSteps, ENDED_SIDE_TABLE, type Step } from './cross-transfers';
 import { decidedRecords, type DecidedRecord, isMalformed, type LogRecord, recordsOf, transferOf } from './records';
 import { type ComparedTable, type ExpectedRow, TableComparison } from './table';
@@ -71,6 +74,8 @@ export class LogComparison {
     private readonly malformed: TableComparison,
     private readonly callers: TableComparison,
     private readonly endedSides: TableComparison,
+    private readonly charts: TableComparison,
+    private readonly labelChanges: TableComparison,
     private readonly steps: CrossTransferSteps,
   ) {}
 
@@ -96,6 +101,8 @@ export class LogComparison {
       await open(MALFORMED_TABLE),
       await open(CALLER_TABLE),
       await open(ENDED_SIDE_TABLE),
+      await open(CHART_TABLE),
+      await open(LABEL_CHANGE_TABLE),
       new CrossTransferSteps(group, initial),
     );
   }
@@ -125,14 +132,18 @@ export class LogComparison {
     const callers = [...this.callerRows(records, baseOffset), ...this.stepCallerRows(events, steps)];
     await this.callers.expect(callers.sort((a, b) => a.offset - b.offset));
     await this.endedSides.expect(steps.flatMap(({ ended }) => ended ?? []));
+    await this.charts.expect(chartRows(events));
+    await this.labelChanges.expect(labelChangeRows(events));
     const malformed = events.filter(isMalformed);
     await this.malformed.expect(malformed.map(({ bytes, offset }) => ({ offset, values: [...at, bytesText(bytes)] })));
   }
 
   /** @returns undefined if there was no batch */
   async end(): Promise<LastBatch | undefined> {
-    for (const table of [this.transfers, this.changes, this.batches, this.malformed, this.callers, this.endedSides])
+    const { transfers, changes, batches, malformed, callers, endedSides, charts, labelChanges } = this;
+    for (const table of [transfers, changes, batches, malformed, callers, endedSides, charts, labelChanges]) {
       await table.end();
+    }
     return this.last;
   }
 

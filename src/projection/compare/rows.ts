@@ -5,8 +5,10 @@
 import { type LedgerReader } from '../../ledger/reader';
 import { ResultCode, resultName } from '../../ledger/commands/result-codes';
 import { compareAccounts, compareLedgers, type LastChangeOf } from './accounts';
+import { compareCurrentCharts } from './charts';
 import { compareDatedTotals } from './dated-totals';
 import { compareHolds } from './holds';
+import { compareCurrentLabels } from './labels';
 import { compareNameGroups } from './name-groups';
 import { compareRunningTotals } from './running-totals';
 import { COMPARISON_SETUP_SQL } from './text';
@@ -75,6 +77,8 @@ export async function compareState(
   await compareLedgers(queries, reader, differences);
   await compareAccounts(queries, reader, differences, lastChangeOf);
   await compareHolds(queries, reader, differences);
+  await compareCurrentLabels(queries, group, reader, differences);
+  await compareCurrentCharts(queries, reader, differences);
 }
 
 /**

@@ -15,8 +15,8 @@ export interface ComparedTable {
   readonly columns: readonly string[];
   /** A SELECT statement that returns the offset followed by `columns`. It must have no WHERE or ORDER BY clause. */
   readonly select: string;
-  /** The SQL names of the partition column and the offset column. */
-  readonly partition: string;
+  /** The SQL names of the partition column, if the table has one, and of the offset column. */
+  readonly partition?: string;
   readonly offset: string;
 }
 
@@ -55,7 +55,7 @@ export class TableComparison {
     const { name, offset, partition, select } = table;
     await queries.query(
       `DECLARE ${name} NO SCROLL CURSOR FOR ${select}
-        WHERE ${partition} = ${group} AND ${offset} >= ${from} ORDER BY ${offset}`,
+        WHERE ${partition ?? group} = ${group} AND ${offset} >= ${from} ORDER BY ${offset}`,
     );
     return new TableComparison(queries, table, differences);
   }

@@ -1,5 +1,6 @@
 /** Formats expected column values as Postgres prints them: times in UTC with ISO dates, bytes in hexadecimal. */
 import { formatMinor } from '../../ledger/commands/amounts';
+import { type Labels } from '../../ledger/labels/labels';
 
 /** An expected column value. Null means that the column must be NULL; undefined means that it is not compared. */
 export type Expected = string | null | undefined;
@@ -50,4 +51,13 @@ export function amountOrNull(minor: bigint, scale: number): string | null {
 /** Formats a handle or another number that starts at 1, where 0 means none. */
 export function numberOrNull(number: number): string | null {
   return number === 0 ? null : String(number);
+}
+
+/** Formats labels as `jsonb`, which orders keys by length and then by their bytes. Returns null if there are none. */
+export function labelsText(labels: Labels | undefined): string | null {
+  if (labels === undefined) return null;
+  const pairs = Object.entries(labels)
+    .map(([key, value]) => ({ key: Buffer.from(key), text: `${JSON.stringify(key)}: ${JSON.stringify(value)}` }))
+    .sort((a, b) => a.key.length - b.key.length || a.key.compare(b.key));
+  return pairs.length === 0 ? null : `{${pairs.map(({ text }) => text).join(', ')}}`;
 }

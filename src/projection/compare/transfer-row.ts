@@ -13,7 +13,7 @@ import { TransferFlag } from '../../ledger/commands/transfer-fields';
 import { type StepRow } from './cross-transfers';
 import { type AnyTransfer, type DecidedRecord } from './records';
 import { type ComparedTable } from './table';
-import { amountOrNull, bytesText, type Expected, numberOrNull, timeOrNull } from './text';
+import { amountOrNull, bytesText, type Expected, labelsText, numberOrNull, timeOrNull } from './text';
 import { releasedAmount, type SideTotals } from './totals';
 
 const TRANSFER_COLUMNS = [
@@ -57,11 +57,16 @@ const TRANSFER_COLUMNS = [
 /** Columns of the hold that the transfer created or ended. */
 const HOLD_COLUMNS = ['log_offset', 'debit_account', 'credit_account', 'ended_offset'];
 
+/** The labels that the row `t` had before they were first changed. */
+const FIRST_LABELS = `nullif(coalesce((SELECT coalesce(c.labels_before, '{}') FROM ledger.label_changes c
+  WHERE c.kind = 'transfer' AND c.key = t.log_offset ORDER BY c.log_offset LIMIT 1), t.labels), '{}')`;
+
 export const TRANSFER_TABLE: ComparedTable = {
   rowNoun: 'transfer',
   name: 'compared_transfers',
-  columns: [...TRANSFER_COLUMNS, ...HOLD_COLUMNS.map((column) => `holds.${column}`)],
-  select: `SELECT t.log_offset, ${TRANSFER_COLUMNS.map((column) => `t.${column}`).join(', ')}, ${HOLD_COLUMNS.map((column) => `h.${column}`).join(', ')}
+  columns: [...TRANSFER_COLUMNS, ...HOLD_COLUMNS.map((column) => `holds.${column}`), 'labels'],
+  select: `SELECT t.log_offset, ${TRANSFER_COLUMNS.map((column) => `t.${column}`).join(', ')}, ${HOLD_COLUMNS.map((column) => `h.${column}`).join(', ')},
+                  ${FIRST_LABELS}
              FROM ledger.transfers t LEFT JOIN ledger.holds h ON h.partition = t.partition AND h.number = t.hold`,
   partition: 't.partition',
   offset: 't.log_offset',
@@ -111,7 +116,13 @@ export function transferColumns(
     ...totalsColumns(totals[0]),
     ...totalsColumns(totals[1]),
     ...holdRowColumns(shown, String(offset), debit, credit),
+    transfer === 'expiry' ? null : firstLabels(transfer, outcome),
   ];
+}
+
+/** Labels that were taken from another transfer of this partition are not in the record, so labels.ts compares them. */
+function firstLabels({ labels, inheritedLabels }: AnyTransfer, { inheritsLabels }: OutcomeRow): Expected {
+  return inheritsLabels ? undefined : labelsText(inheritedLabels ? { ...inheritedLabels, ...labels } : labels);
 }
 
 /**

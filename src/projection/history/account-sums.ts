@@ -4,6 +4,7 @@ import { type SumsQuery } from '../../ledger/history';
 import { postingsSql } from '../schema/name-groups';
 import { type GroupSelection } from './group-selection';
 import { type RangeEnd, type RangeEnds } from './range-ends';
+import { integersSql } from './sql-fragments';
 import { COLONS, type Parameters } from './sql-parameters';
 
 /**
@@ -32,7 +33,7 @@ export function selectedAccountsSql(
   if (onlyOpen && end) conditions.push(`opened_offset <= ${end.offset}`);
   if (groups) {
     conditions.push(
-      `(name_group = ANY (${values.integers(groups.mixed)}) OR name_group > ${values.integer(groups.lastKnown)})`,
+      `(name_group = ANY (${integersSql(groups.mixed)}) OR name_group > ${values.integer(groups.lastKnown)})`,
     );
   }
   return `SELECT handle, name, debits_posted, credits_posted, as_of_offset

@@ -3,6 +3,7 @@ import { type SumsQuery } from '../../ledger/history';
 import { postingsSql, SPAN_OFFSETS } from '../schema/name-groups';
 import { type WholeGroup } from './group-selection';
 import { type RangeEnd, type RangeEnds } from './range-ends';
+import { integersSql } from './sql-fragments';
 import { type Parameters } from './sql-parameters';
 
 /** Returns SQL for the columns node, entry, accounts, opening, debits and credits. */
@@ -13,7 +14,7 @@ export function groupSumsSql(
   { start, end }: RangeEnds,
   values: Parameters,
 ): string {
-  const numbers = values.integers(groups.map(({ number }) => number));
+  const numbers = integersSql(groups.map(({ number }) => number));
   const before = (limit: RangeEnd | undefined): string => totalsBeforeSql(limit, numbers, partition);
   const counts = countsSql(query, end, numbers);
   const parts = [

@@ -4,6 +4,8 @@ import { type HistoryDatabase } from './history-database';
 
 /** No index finds the middle of a text, so only this many of the newest records are searched that way. */
 const MAX_SEARCHED_RECORDS = 50_000;
+const SAMPLED_TRANSFERS = 1_000;
+const MAX_SAMPLED_KEYS = 32;
 
 const GROUP = '$1::text::integer';
 const LIMIT = 'LIMIT $3::text::bigint';
@@ -12,6 +14,17 @@ const contains = (column: string): string => `strpos(lower(${column} COLLATE "C"
 const beginsWith = (column: string): string => `${column} >= $2::text AND ${column} < ($2::text || chr(1114111))`;
 const HAS_LABEL = `labels IS NOT NULL AND EXISTS (
   SELECT FROM jsonb_each_text(labels) l WHERE ${contains('l.value')} OR l.key || '=' || l.value = $2::text)`;
+
+const IS_RECENT = `partition = ${GROUP}
+  AND log_offset > (SELECT log_offset - ${MAX_SEARCHED_RECORDS} FROM ledger.checkpoint WHERE partition = ${GROUP})`;
+
+/** The label index finds a whole value in a transfer of any age, but it needs the key. The newest transfers show the keys in use. */
+const WHOLE_LABELS = `
+  SELECT jsonb_build_object(split_part($2::text, '=', 1), substr($2::text, strpos($2::text, '=') + 1)) AS labels
+  UNION
+  (SELECT DISTINCT jsonb_build_object(jsonb_object_keys(labels), $2::text)
+     FROM (SELECT labels FROM ledger.transfers WHERE ${IS_RECENT} AND labels IS NOT NULL
+            ORDER BY log_offset DESC LIMIT ${SAMPLED_TRANSFERS}) sample LIMIT ${MAX_SAMPLED_KEYS})`;
 
 const SQL = `
 (SELECT 'account' AS kind, name AS found FROM ledger.accounts WHERE ${contains('name')} OR ${HAS_LABEL} ${LIMIT})
@@ -22,9 +35,11 @@ UNION ALL
    (SELECT id, group_id, log_offset FROM ledger.transfers WHERE ${beginsWith('group_id')} ORDER BY group_id ${LIMIT})
    UNION
    (SELECT id, group_id, log_offset FROM ledger.transfers
-     WHERE partition = ${GROUP} AND id IS NOT NULL
-       AND log_offset > (SELECT log_offset - ${MAX_SEARCHED_RECORDS} FROM ledger.checkpoint WHERE partition = ${GROUP})
-       AND (${contains('coalesce(group_id, id)')} OR ${HAS_LABEL})
+     WHERE partition = ${GROUP} AND id IS NOT NULL AND log_offset = ANY (ARRAY(
+       SELECT t.log_offset FROM (${WHOLE_LABELS}) w, ledger.transfers_with_labels(w.labels, $3::text::bigint) t ${LIMIT})))
+   UNION
+   (SELECT id, group_id, log_offset FROM ledger.transfers
+     WHERE ${IS_RECENT} AND id IS NOT NULL AND (${contains('coalesce(group_id, id)')} OR ${HAS_LABEL})
      ORDER BY log_offset DESC ${LIMIT})) matches
   ORDER BY length(coalesce(group_id, id)), log_offset DESC ${LIMIT})`;
 

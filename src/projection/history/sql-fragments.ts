@@ -36,3 +36,8 @@ export function offsetBefore(moment: string, group: string): string {
     `ELSE ${offsetAt(`${moment} - interval '1 microsecond'`, group)} END)`
   );
 }
+
+/** Returns an array literal. A parameter that is cast from text would be parsed again for each row. */
+export function integersSql(values: readonly number[]): string {
+  return `'{${values.join()}}'::integer[]`;
+}

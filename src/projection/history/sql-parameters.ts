@@ -4,7 +4,7 @@ import { timestampSql } from './sql-fragments';
 /** The number of separators in the column `name`. */
 export const COLONS = `octet_length(name) - octet_length(replace(name, '${SEPARATOR}', ''))`;
 
-/** Collects the parameters of a statement whose text depends on the query. No value ever becomes part of the text. */
+/** Collects the parameters of a statement whose text depends on the query. No caller's value becomes part of the text. */
 export class Parameters {
   readonly values: string[] = [];
 
@@ -14,10 +14,6 @@ export class Parameters {
 
   integer(value: number): string {
     return `${this.text(String(value))}::bigint`;
-  }
-
-  integers(values: readonly number[]): string {
-    return `${this.text(`{${values.join()}}`)}::integer[]`;
   }
 
   /** @param micros microseconds since the Unix epoch */
@@ -37,6 +33,6 @@ export class Parameters {
   }
 }
 
-export function likeLiteral(text: string): string {
+function likeLiteral(text: string): string {
   return text.replaceAll(/[\\%_]/g, '\\$&');
 }

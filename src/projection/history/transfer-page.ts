@@ -11,7 +11,7 @@ import { type QueryRange, resolveQueryRange } from './query-range';
 import { type HistoryDatabase } from './history-database';
 import { INFINITE_TIME } from './sql-fragments';
 import { effectOn, entryOf, transferOf } from './transfer-row';
-import { listPositionOf, type IndexScan, readWindow } from './transfer-windows';
+import { areLabelsCommon, listPositionOf, type IndexScan, readWindow } from './transfer-windows';
 
 /** Number of rows that a scan reads per statement. It starts small and grows if most rows fail the filters. */
 const INITIAL_WINDOW_ROWS = 64;
@@ -19,6 +19,8 @@ const MAX_WINDOW_ROWS = 4_096;
 /** Approximate size limit of a page, so that pages of transfers with long metadata have fewer rows. */
 const PAGE_BYTES = 1024 * 1024;
 const ROW_BYTES = 400;
+/** The number of windows in which a list looks for a common label before it turns to the label index. */
+const MAX_WINDOWS_FOR_LABELS = 10;
 
 /** The state of one index scan: the matching rows that it has buffered, and how far it has read. */
 class ScanCursor {
@@ -89,7 +91,25 @@ export async function queryTransfers(
 ): Promise<PastTransfersResult | undefined> {
   const range = await resolveQueryRange(database, group, query);
   if (!range) return undefined;
-  const sources = planScans(query).map((scan) => new ScanCursor(database, group, scan, query, range));
+  const { labels, ...withoutLabels } = query;
+  if (labels && !query.ids && (await areLabelsCommon(database, labels))) {
+    let windows = 0;
+    const isOver = (): boolean => ++windows > MAX_WINDOWS_FOR_LABELS || isLate();
+    const page = await readPage(database, group, query, range, planScans(withoutLabels), isOver);
+    if (windows <= MAX_WINDOWS_FOR_LABELS) return page;
+  }
+  return readPage(database, group, query, range, planScans(query), isLate);
+}
+
+async function readPage(
+  database: HistoryDatabase,
+  group: number,
+  query: PastTransfersQuery,
+  range: QueryRange,
+  scans: readonly IndexScan[],
+  isLate: () => boolean,
+): Promise<PastTransfersResult> {
+  const sources = scans.map((scan) => new ScanCursor(database, group, scan, query, range));
   const rangeBalances = await readRangeBalances(database, group, query, range);
   const page = new Page(query, rangeBalances?.runningBalance);
   for (;;) {
@@ -162,7 +182,7 @@ function planScans(query: PastTransfersQuery): IndexScan[] {
   return indexes.flatMap((name) =>
     orders.map((hasEffectiveTime) => ({
       index: name === 'all' && !hasEffectiveTime ? narrowestIndex(query) : name,
-      hasEffectiveTime: hasEffectiveTime,
+      hasEffectiveTime,
       newestFirst,
     })),
   );

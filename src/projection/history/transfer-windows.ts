@@ -21,12 +21,11 @@ export interface IndexScan {
   readonly newestFirst: boolean;
 }
 
-const INDEX_CONDITIONS: Record<IndexScan['index'], string> = {
+const INDEX_CONDITIONS: Record<Exclude<IndexScan['index'], 'labels'>, string> = {
   all: '$2::text IS NULL',
   debit: 't.debit_account = $2::text::bigint',
   credit: 't.credit_account = $2::text::bigint',
   ids: 't.id = ANY (ARRAY(SELECT jsonb_array_elements_text($2::text::jsonb)))',
-  labels: 't.log_offset = ANY (ARRAY(SELECT ledger.offsets_with_labels($2::text::jsonb)))',
   refused: `$2::text IS NULL AND t.${IS_REFUSED}`,
   notPlain: `$2::text IS NULL AND t.${IS_NOT_PLAIN}`,
 };
@@ -78,13 +77,17 @@ function statementOf({ index, hasEffectiveTime, newestFirst }: IndexScan): Histo
   const columns = hasEffectiveTime ? ['effective_time', 'log_offset'] : ['log_offset'];
   const order = (alias: string, backwards: boolean): string =>
     columns.map((column) => `${alias}.${column}${backwards ? ' DESC' : ''}`).join(', ');
+  const window = `${range} ORDER BY ${order('t', newestFirst)} LIMIT $7::text::bigint`;
+  const condition =
+    index === 'labels'
+      ? `t.log_offset = ANY (ARRAY(SELECT t.log_offset FROM ledger.transfers_with_labels($2::text::jsonb, NULL) t WHERE ${window}))`
+      : `${INDEX_CONDITIONS[index]} AND ${window}`;
   return {
     name: `history transfers ${index}${hasEffectiveTime ? ' dated' : ''}${newestFirst ? ' newest first' : ''}`,
     sql: `
 WITH w AS MATERIALIZED (
   SELECT t.* FROM ledger.transfers t
-   WHERE t.partition = $1::text::integer AND ${INDEX_CONDITIONS[index]} AND ${range}
-   ORDER BY ${order('t', newestFirst)} LIMIT $7::text::bigint)
+   WHERE t.partition = $1::text::integer AND ${condition})
 SELECT e.seen::text, ${microsSql(`z.${hasEffectiveTime ? 'effective_time' : 'time'}`)} AS seen_time, z.log_offset::text AS seen_offset, f.*
   FROM (SELECT count(*) AS seen FROM w) e
   LEFT JOIN LATERAL (SELECT w.* FROM w ORDER BY ${order('w', !newestFirst)} LIMIT 1) z ON true
@@ -99,7 +102,7 @@ const STATEMENTS = new Map<string, HistoryStatement>();
 for (const index of ['all', 'debit', 'credit', 'ids', 'labels', 'refused', 'notPlain'] as const) {
   for (const hasEffectiveTime of [false, true]) {
     for (const newestFirst of [false, true]) {
-      const scan = { index, hasEffectiveTime: hasEffectiveTime, newestFirst };
+      const scan = { index, hasEffectiveTime, newestFirst };
       STATEMENTS.set(keyOf(scan), statementOf(scan));
     }
   }
@@ -107,6 +110,18 @@ for (const index of ['all', 'debit', 'credit', 'ids', 'labels', 'refused', 'notP
 
 function keyOf({ index, hasEffectiveTime, newestFirst }: IndexScan): string {
   return `${index} ${hasEffectiveTime} ${newestFirst}`;
+}
+
+/** The label index returns all of its matches for every window, which is slow if they are more than this many. */
+const COMMON_LABEL_ROWS = 2_000;
+const COUNT_LABELS: HistoryStatement = {
+  name: 'history label count',
+  sql: `SELECT count(*)::text AS count FROM ledger.transfers_with_labels($1::text::jsonb, ${COMMON_LABEL_ROWS})`,
+};
+
+export async function areLabelsCommon(database: HistoryDatabase, labels: object): Promise<boolean> {
+  const [row] = await database.rows(COUNT_LABELS, [JSON.stringify(labels)]);
+  return parseSafeInteger(row?.['count']) >= COMMON_LABEL_ROWS;
 }
 
 /** The bounds of a scan, which starts after `after` and ends at `until`. */

@@ -50,10 +50,13 @@ $parts$;
 ${HISTORY_WITH_LABELS}
 ${STATEMENT_WITH_LABELS}
 ${BALANCES_WITH_LABELS}
+`;
 
--- History queries run with bitmap scans disabled, but a GIN index can only be read that way.
-CREATE FUNCTION ledger.offsets_with_labels(wanted jsonb) RETURNS SETOF bigint
+/** History queries run with bitmap scans disabled, but a GIN index can only be read that way. A null limit gives all rows. */
+export const TRANSFERS_WITH_LABELS = `
+CREATE FUNCTION ledger.transfers_with_labels(wanted jsonb, max_rows bigint)
+RETURNS TABLE (log_offset bigint, effective_time timestamptz)
 LANGUAGE sql STABLE PARALLEL SAFE SET enable_bitmapscan = on SET enable_indexscan = off SET enable_seqscan = off AS $function$
-  SELECT log_offset FROM ledger.transfers WHERE labels @> wanted
+  SELECT t.log_offset, t.effective_time FROM ledger.transfers t WHERE t.labels @> wanted LIMIT max_rows
 $function$;
 `;

@@ -1,4 +1,8 @@
-/** Schema migration 14: sums for groups of accounts, so that a report reads neither every account nor every transfer. */
+/**
+ * Schema migration 14: sums for groups of accounts, so that a report reads neither every account nor every transfer. It
+ * also adds what other queries need in a large ledger.
+ */
+import { TRANSFERS_WITH_LABELS } from './labels';
 
 /** The number of offsets that a row of `ledger.group_totals` covers. A report reads at most this many transfers for each end. */
 export const SPAN_OFFSETS = 16_384;
@@ -39,7 +43,7 @@ COMMENT ON COLUMN ledger.checkpoint.grouped_offset IS 'The last record in group_
 CREATE INDEX accounts_opened ON ledger.accounts (opened_offset);
 CREATE INDEX label_changes_key ON ledger.label_changes (kind, key, log_offset);
 CREATE INDEX holds_open ON ledger.holds (log_offset) WHERE status = 'pending';
-`;
+${TRANSFERS_WITH_LABELS}`;
 
 /** A condition on the checkpoint `c`: whether the groups reflect exactly the rows. */
 export const GROUPS_ARE_CURRENT = `coalesce(c.grouped_cluster = c.cluster_id AND c.grouped_offset = c.log_offset, false)`;

@@ -1,0 +1,49 @@
+/** Compares `ledger.charts`: each row with the log, and the newest chart of each ledger with the state. */
+import { decodeSetChart, encodeAccountingCommand } from '../../ledger/accounting/accounting-codec';
+import { type ChartDefinition } from '../../ledger/accounting/chart';
+import { ResultCode } from '../../ledger/commands/result-codes';
+import { type LedgerReader } from '../../ledger/reader';
+import { type Queries } from '../database';
+import { type Differences } from './differences';
+import { type DecidedRecord } from './records';
+import { type ComparedTable, type ExpectedRow } from './table';
+import { bytesText } from './text';
+
+export const CHART_TABLE: ComparedTable = {
+  rowNoun: 'chart',
+  name: 'compared_charts',
+  columns: ['ledger', 'command'],
+  select: 'SELECT log_offset, ledger, command FROM ledger.charts',
+  offset: 'log_offset',
+};
+
+export function chartRows(records: readonly DecidedRecord[]): ExpectedRow[] {
+  return records.flatMap(({ command, offset, outcome }) =>
+    command?.kind === 'set_chart' && outcome.result === ResultCode.OK
+      ? [{ offset, values: [command.ledger, bytesText(encodeAccountingCommand(command))] }]
+      : [],
+  );
+}
+
+/** This also covers a chart that was set before the oldest record of a trimmed log. */
+export async function compareCurrentCharts(
+  queries: Queries,
+  reader: LedgerReader,
+  differences: Differences,
+): Promise<void> {
+  const { rows } = await queries.table(
+    `SELECT DISTINCT ON (ledger) ledger, encode(command, 'hex') FROM ledger.charts ORDER BY ledger, log_offset DESC`,
+  );
+  const found = new Map(rows.map(([ledger, command]) => [ledger, decodeSetChart(Buffer.from(command ?? '', 'hex'))]));
+  for (const { code } of reader.ledgers()) {
+    if (definitionText(found.get(code)) === definitionText(reader.books(code).chart)) continue;
+    differences.add(`Ledger "${code}" has another chart in the rows than in the state.`);
+  }
+}
+
+/** The revision is left out, because the state assigns it after the record was written. */
+function definitionText(chart: ChartDefinition | undefined): string | undefined {
+  if (chart === undefined) return undefined;
+  const { strict, entries } = chart;
+  return bytesText(encodeAccountingCommand({ kind: 'set_chart', ledger: '', strict, entries, revision: 0 }));
+}
