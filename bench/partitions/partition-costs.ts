@@ -5,7 +5,7 @@ import { type Mix, type MixResult, PartitionedCluster } from './partitioned-clus
 
 export interface PartitionCostOptions extends Rounds {
   readonly partitions: number;
-  /** Size of the larger cluster, which has as many partitions as nodes. With 0, it is left out. */
+  /** Size of the larger cluster, which has as many partitions as nodes, each on three of them. With 0, it is left out. */
   readonly wideNodes: number;
 }
 
@@ -57,7 +57,7 @@ export function measurePartitionCosts(options: PartitionCostOptions): Promise<st
       sayResult([...MEASURED_HEADER, ...measured].join('\n'));
       onStep(wideName);
       const [wide = []] = await PartitionedCluster.use(
-        { nodes: wideNodes, partitions: wideNodes, accounts: ACCOUNTS },
+        { nodes: wideNodes, partitions: wideNodes, accounts: ACCOUNTS, isSpread: true },
         (cluster) => alternate([[cluster, FEW_CROSS]], options),
       );
       measured.push(measuredRow(wideName, wide));

@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { ClusterProcess } from '../../src/bench/cluster-process';
 import { type LoadResult, runClosedLoop } from '../../src/bench/load/closed-loop';
+import { untilSpread } from '../../src/bench/spread-cluster';
 import { LedgerClient, partitionOfKey } from '../../src/client';
 import { expectOk } from '../load/client-calls';
 import { bytesWrittenBy, cpuSecondsOf } from '../process-usage';
@@ -10,6 +11,8 @@ export interface ClusterShape {
   readonly nodes: number;
   readonly partitions: number;
   readonly accounts: number;
+  /** Whether each partition is on three nodes. Partition 0 then has no accounts. */
+  readonly isSpread?: boolean;
 }
 
 export interface Mix {
@@ -25,6 +28,7 @@ export interface MixResult extends LoadResult {
   readonly busiestDiskBytes: number;
 }
 
+const SPREAD_TIMEOUT_MS = 600_000;
 const OPEN_BATCH_SIZE = 1_000;
 const MICROS_PER_SECOND = 1_000_000;
 
@@ -39,10 +43,12 @@ export class PartitionedCluster {
   /** Starts a cluster, passes it to `measure`, and stops it. */
   static async use<T>(shape: ClusterShape, measure: (cluster: PartitionedCluster) => Promise<T>): Promise<T> {
     const flags = ['--log-level', 'warn', '--partitions', String(shape.partitions)];
+    if (shape.isSpread) flags.push('--partition-replicas', '3');
     const cluster = await ClusterProcess.start({ nodes: shape.nodes, database: 'off', flags });
     let client: LedgerClient | undefined;
     try {
       client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
+      if (shape.isSpread) await untilSpread(client, shape.nodes, SPREAD_TIMEOUT_MS);
       return await measure(new PartitionedCluster(cluster, client, await openAccounts(client, shape)));
     } catch (error) {
       throw new Error(`The measurement of ${shape.partitions} partitions failed.\n${cluster.logs()}`, { cause: error });
@@ -97,8 +103,10 @@ export function accountsOfCall(
   return [nameIn(from, round), nameIn(to, round + 1)];
 }
 
-/** @returns the names of the accounts in each partition, at least two per partition */
-async function openAccounts(client: LedgerClient, { accounts, partitions }: ClusterShape): Promise<string[][]> {
+/** @returns the names of the accounts in each partition that has accounts, at least two per partition */
+async function openAccounts(client: LedgerClient, shape: ClusterShape): Promise<string[][]> {
+  const { accounts } = shape;
+  const partitions = shape.partitions - (shape.isSpread ? 1 : 0);
   const byPartition = Array.from({ length: partitions }, (): string[] => []);
   const perPartition = Math.max(2, Math.ceil(accounts / partitions));
   for (let i = 0; byPartition.some(({ length }) => length < perPartition); i++) {

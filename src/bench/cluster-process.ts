@@ -22,6 +22,10 @@ const REMOVE_RETRY_DELAY_MS = 200;
 export interface ClusterOptions {
   /** Number of nodes. The first one bootstraps, and the others join it. */
   readonly nodes: number;
+  /** How many of the last nodes get --non-voter. */
+  readonly nonVoters?: number;
+  /** How many of the last nodes are not started yet. */
+  readonly spares?: number;
   /** Flags for every node, such as `['--snapshot-bytes', '1MiB']`. */
   readonly flags?: readonly string[];
   /** Value of --database-url; `off` by default. `embedded` leaves out the flag. */
@@ -62,9 +66,10 @@ export class ClusterProcess {
       // retry.
       nodes[0]!.start();
       await nodes[0]!.untilReady(cluster.startTimeoutMs);
-      for (const node of nodes.slice(1)) node.start();
-      await Promise.all(nodes.map((node) => node.untilReady(cluster.startTimeoutMs)));
-      await cluster.untilVoters(Math.min(nodes.length, MAX_VOTERS));
+      const started = nodes.slice(0, nodes.length - (options.spares ?? 0));
+      for (const node of started.slice(1)) node.start();
+      await Promise.all(started.map((node) => node.untilReady(cluster.startTimeoutMs)));
+      await cluster.untilVoters(Math.min(started.length, nodes.length - (options.nonVoters ?? 0), MAX_VOTERS));
       return cluster;
     } catch (error) {
       await cluster.close();
@@ -190,6 +195,7 @@ async function createNodes(
   return addresses.map((own, i) => {
     const url = options.databases?.[i] ?? database;
     const flags = [...(url === 'embedded' ? [] : ['--database-url', url]), ...(options.flags ?? [])];
+    if (i >= options.nodes - (options.nonVoters ?? 0)) flags.push('--non-voter');
     for (const [name, file] of Object.entries(tls[i]?.flags ?? {})) flags.push(`--${name}`, file);
     const others = addresses.filter((candidate) => candidate !== own).map((candidate) => candidate.gossip);
     const join = ['--start-join-addrs', others.join(',')];

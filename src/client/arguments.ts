@@ -463,3 +463,5 @@ export const rows = plain<Uint8Array>('the bytes returned by packTransfers()', t
 export function whyUnsendable(input: TransferInput & { readonly id: string }): string | undefined {
   return validationMessage(transfer, input, 'transfer');
 }
+
+export const partitionReplicas = plain<3 | 'all'>("3 or 'all'", (value) => value === 3 || value === 'all');

@@ -115,6 +115,44 @@ export async function removeMember(caller: Caller, name: string, limits: CallLim
   );
 }
 
+/** A partition of the ledger and the nodes that hold it. */
+export interface LedgerPartitionView {
+  readonly partition: number;
+  /** Name of the leader; empty if unknown. */
+  readonly leader: string;
+  readonly nodes: readonly string[];
+  /** True while nodes are being added to the partition or removed from it. */
+  readonly moving: boolean;
+}
+
+/** The number of nodes that hold each partition of the ledger other than 0. */
+export type PartitionReplicas = 3 | 'all';
+
+export interface PartitionList {
+  readonly replicas: PartitionReplicas;
+  readonly partitions: readonly LedgerPartitionView[];
+}
+
+export async function listPartitions(caller: Caller, limits: CallLimits): Promise<PartitionList> {
+  const { replicas, partitions } = await caller.call({ ...limits, target: 'leader', kind: 'read' }, (server, time) =>
+    server.unary(CLUSTER.ListPartitions, {}, time),
+  );
+  return {
+    replicas: replicas === 0 ? 'all' : 3,
+    partitions: partitions.map(({ partition, leader, nodes, moving }) => ({ partition, leader, nodes, moving })),
+  };
+}
+
+export async function setPartitionReplicas(
+  caller: Caller,
+  replicas: PartitionReplicas,
+  limits: CallLimits,
+): Promise<void> {
+  await caller.call({ ...limits, target: 'leader', kind: 'idempotent' }, (server, time) =>
+    server.unary(CLUSTER.SetPartitionReplicas, { replicas: replicas === 'all' ? 0 : replicas }, time),
+  );
+}
+
 export interface AccessKeyView {
   /** The name to which the access policy grants permissions. */
   readonly name: string;

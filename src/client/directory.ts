@@ -43,6 +43,13 @@ interface Entry {
   avoidUntil: number;
 }
 
+/** One server's view of the cluster. */
+interface ServerList {
+  readonly servers: readonly ServerView[];
+  /** The names of the partitions' leaders. */
+  readonly partitionLeaders: readonly string[];
+}
+
 interface DirectoryOptions {
   readonly addresses: readonly string[];
   /** Default: the cluster that answers first. */
@@ -63,6 +70,8 @@ export class Directory {
   private roundRobinCounter = 0;
   private closed = false;
   private leaderAddress: string | undefined;
+  /** The address of each ledger partition's leader. It is empty if every server holds every partition. */
+  private partitionLeaders: readonly (string | undefined)[] = [];
   private refreshedAt = -Infinity;
   /** The id of the client's cluster. Unless the caller supplied it, it is undefined until the first response. */
   private ownClusterId: string | undefined;
@@ -144,8 +153,8 @@ export class Directory {
   /**
    * Chooses a server for a write: the leader or, if the leader is unknown, any server, which then forwards the write.
    */
-  forWrite(): ServerConnection {
-    return this.leader() ?? this.pick((entry) => entry.listed !== undefined);
+  forWrite(partition = 0): ServerConnection {
+    return this.leader(partition) ?? this.leader() ?? this.pick((entry) => entry.listed !== undefined);
   }
 
   /** Chooses a server for a read: the followers in round-robin order, or the leader if no follower is healthy. */
@@ -153,9 +162,18 @@ export class Directory {
     return this.pick((entry) => entry.listed !== undefined && entry.connection.address !== this.leaderAddress);
   }
 
-  /** Returns the connection to the leader, or undefined if the leader is unknown or has recently failed. */
-  leader(): ServerConnection | undefined {
-    const leader = this.leaderAddress === undefined ? undefined : this.entries.get(this.leaderAddress);
+  /** Whether the partitions of the ledger are on different servers, so that it matters which one gets a transfer. */
+  get hasPartitionLeaders(): boolean {
+    return this.partitionLeaders.length > 0;
+  }
+
+  /**
+   * Returns the connection to the leader of the cluster or of a ledger partition, or undefined if the leader is unknown or
+   * has recently failed.
+   */
+  leader(partition = 0): ServerConnection | undefined {
+    const address = partition === 0 ? this.leaderAddress : this.partitionLeaders[partition];
+    const leader = address === undefined ? undefined : this.entries.get(address);
     return leader && this.isHealthy(leader) ? leader.connection : undefined;
   }
 
@@ -253,17 +271,22 @@ export class Directory {
     if (!this.closed) this.updateServers(answer);
   }
 
-  private async fetchServersFrom(entry: Entry): Promise<ServerView[]> {
+  private async fetchServersFrom(entry: Entry): Promise<ServerList> {
     try {
       const response: GetServersResponse = await entry.connection.unary(GET_SERVERS, {}, DISCOVERY_TIMEOUT_MS);
       this.answered(entry.connection);
       if (response.ledger_partitions > 1)
-        this.placement = { partitions: response.ledger_partitions, hasKeys: response.placement_keys };
-      return response.servers.slice(0, MAX_SERVERS).map((server) => ({
+        this.placement = {
+          partitions: response.ledger_partitions,
+          hasKeys: response.placement_keys,
+          skipsFirst: response.first_partition_empty,
+        };
+      const servers = response.servers.slice(0, MAX_SERVERS).map((server) => ({
         id: server.id,
         address: server.rpc_addr,
         isLeader: server.is_leader,
       }));
+      return { servers, partitionLeaders: response.partition_leaders };
     } catch (error) {
       this.failed(entry.connection);
       throw error;
@@ -281,7 +304,7 @@ export class Directory {
     return entry === undefined || this.isHealthy(entry);
   }
 
-  private updateServers(servers: readonly ServerView[]): void {
+  private updateServers({ servers, partitionLeaders }: ServerList): void {
     for (const entry of this.entries.values()) entry.listed = undefined;
     for (const server of servers) {
       const entry = this.entries.get(server.address) ?? this.add(server.address, false);
@@ -294,6 +317,7 @@ export class Directory {
       this.foreignClusterIds.delete(address);
     }
     this.leaderAddress = servers.find((server) => server.isLeader)?.address ?? this.leaderAddress;
+    this.partitionLeaders = partitionLeaders.map((name) => servers.find(({ id }) => id === name)?.address);
     this.refreshedAt = this.options.environment.now();
     this.options.onRefresh();
   }
@@ -303,14 +327,14 @@ export class Directory {
  * Returns the first server list that satisfies `isGood`, or else the first non-empty one. Rejects if there is neither.
  */
 async function bestServerList(
-  requests: readonly Promise<ServerView[]>[],
-  isGood: (servers: ServerView[]) => boolean,
-): Promise<ServerView[]> {
-  const firstMatching = (wanted: (servers: ServerView[]) => boolean): Promise<ServerView[]> =>
+  requests: readonly Promise<ServerList>[],
+  isGood: (servers: readonly ServerView[]) => boolean,
+): Promise<ServerList> {
+  const firstMatching = (wanted: (servers: readonly ServerView[]) => boolean): Promise<ServerList> =>
     Promise.any(
       requests.map(async (item) => {
-        const servers = await item;
-        if (wanted(servers)) return servers;
+        const list = await item;
+        if (wanted(list.servers)) return list;
         throw new Error('The response lists no usable server.');
       }),
     );

@@ -217,3 +217,27 @@ export function dryRunOutcomes(
     })),
   };
 }
+
+/**
+ * Runs a whole dry run as one part of a stream.
+ * @param refusal why a single call was not possible. It is thrown if the caller may not use a stream
+ */
+export async function dryRunOnCopy(
+  stream: DryRunStream,
+  items: DryRunInput,
+  refusal: LedgerError,
+): Promise<DryRunOutcome> {
+  try {
+    const outcomes = await stream.send(items);
+    const balances: BalanceView[] = [];
+    for await (const page of stream.balances()) balances.push(...page);
+    const { position } = stream;
+    if (!position)
+      throw new LedgerError('INTERNAL', 'MALFORMED_ANSWER', 'The response of the dry run has no position.');
+    return { ...outcomes, balances, position };
+  } catch (error) {
+    throw error instanceof LedgerError && error.code === 'PERMISSION_DENIED' ? refusal : error;
+  } finally {
+    stream.cancel();
+  }
+}

@@ -32,7 +32,17 @@ export { decodeLedgerRecord, type LedgerRecord } from './streams/ledger-record';
 export { resultName } from '../ledger/commands/result-codes';
 export { whyUnsendable } from './arguments';
 export type { DryRunStream } from './dry-run';
-export type { AccessKeyView, GroupStatus, MemberView, NodeStatus, ServerStatus, SqlRows } from './cluster-calls';
+export type {
+  AccessKeyView,
+  GroupStatus,
+  MemberView,
+  NodeStatus,
+  PartitionList,
+  PartitionReplicas,
+  LedgerPartitionView,
+  ServerStatus,
+  SqlRows,
+} from './cluster-calls';
 export type { ListWebhooksOptions, RotateSecretOptions, WebhookOptions, WebhookView } from './streams/webhook-calls';
 export type { ResetConsumerOptions } from './streams/log-stream';
 export { type ClientSettings, clientSettings, type SettingsOptions } from './settings';

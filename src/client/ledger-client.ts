@@ -16,6 +16,10 @@ import {
   type MemberView,
   readRows,
   removeMember,
+  listPartitions,
+  setPartitionReplicas,
+  type PartitionList,
+  type PartitionReplicas,
   revokeAccessKey,
   setAccessPolicy,
   type ServerStatus,
@@ -27,7 +31,7 @@ import {
 import { Connection } from './connection';
 import { ClientCredentials } from './credentials';
 import { Directory } from './directory';
-import { DryRunStream } from './dry-run';
+import { DryRunStream, dryRunOnCopy } from './dry-run';
 import { type ClientEnvironment, sleep, systemEnvironment, unlessAborted } from './environment';
 import {
   closedError,
@@ -52,7 +56,7 @@ import { SeenPosition } from './seen-position';
 import { checked, fieldsOf, type ObjectShape } from './shape';
 import { sqlValueOf } from './sql-parameters';
 import { membersOf, transferIdsOf } from './transaction-ids';
-import { TransferBatcher } from './batching/transfer-batcher';
+import { TransferLanes } from './batching/transfer-lanes';
 import { uuidV7 } from './uuid-v7';
 import {
   createWebhook,
@@ -134,8 +138,7 @@ export class LedgerClient {
   private readonly directory: Directory;
   private readonly caller: Caller;
   private readonly calls: LedgerCalls;
-  private readonly transferPipe: BatchPipe;
-  private readonly transferBatcher: TransferBatcher;
+  private readonly transferLanes: TransferLanes;
   private readonly rowPipe: BatchPipe;
   private readonly rowSender: RowSender;
   private readonly seen = new SeenPosition();
@@ -173,20 +176,12 @@ export class LedgerClient {
       timed: (shape, given) => this.timed(shape, given),
     });
     const shared = { now, timers, nextSequence, maxWaiting: MAX_WAITING, onPosition: this.seen.observe };
-    this.transferPipe = new BatchPipe({
-      directory,
-      now,
-      random,
-      timers,
-      onCapacity: () => this.transferBatcher.flushSoon(),
-      maxInFlight: options.transferBatchesInFlight ?? 4,
-    });
-    const maxQueued = options.maxQueuedTransfers ?? 65_536;
-    this.transferBatcher = new TransferBatcher({
+    this.transferLanes = new TransferLanes({
       ...shared,
-      pipe: this.transferPipe,
-      maxQueued,
-      placement: () => directory.placement,
+      directory,
+      random,
+      maxInFlight: options.transferBatchesInFlight ?? 4,
+      maxQueued: options.maxQueuedTransfers ?? 65_536,
     });
     this.rowPipe = new BatchPipe({
       directory,
@@ -246,10 +241,7 @@ export class LedgerClient {
     // This is the hot path, so it avoids the cost of an async function and of an options object per call.
     try {
       checked(args.transfer, transfer, 'transfer');
-      return this.transferBatcher.submit(
-        transfer,
-        options ? this.timed(args.callOptions, options) : this.defaultLimits,
-      );
+      return this.transferLanes.submit(transfer, options ? this.timed(args.callOptions, options) : this.defaultLimits);
     } catch (error) {
       return Promise.reject(error instanceof Error ? error : new Error(String(error)));
     }
@@ -271,7 +263,7 @@ export class LedgerClient {
   async transfers(transfers: readonly TransferInput[], options: CallOptions = {}): Promise<TransferOutcome[]> {
     checked(args.transfers, transfers, 'transfers');
     const limits = this.timed(args.callOptions, options);
-    const sent = transfers.map((transfer) => this.transferBatcher.submit(transfer, limits));
+    const sent = this.transferLanes.submitInOrder(transfers, limits);
     try {
       return await Promise.all(sent);
     } catch {
@@ -457,7 +449,12 @@ export class LedgerClient {
    */
   async dryRun(items: DryRunInput, options: ReadOptions = {}): Promise<DryRunOutcome> {
     checked(args.dryRunInput, items, 'items');
-    return this.calls.dryRun(items, this.timed(args.callOptions, options));
+    try {
+      return await this.calls.dryRun(items, this.timed(args.callOptions, options));
+    } catch (error) {
+      if (!(error instanceof LedgerError) || error.reason !== 'DRY_RUN_TOO_WIDE') throw error;
+      return dryRunOnCopy(this.dryRunStream(options), items, error);
+    }
   }
 
   /**
@@ -1023,6 +1020,28 @@ export class LedgerClient {
   }
 
   /**
+   * Lists the partitions of the ledger with their nodes and leaders.
+   *
+   * @example
+   * const { partitions } = await client.partitions();
+   */
+  async partitions(options: CallOptions = {}): Promise<PartitionList> {
+    return listPartitions(this.caller, this.timed(args.callOptions, options));
+  }
+
+  /**
+   * Keeps each partition of the ledger other than 0 on three nodes, or on all. The partitions move in the background.
+   *
+   * @example
+   * await client.setPartitionReplicas(3);
+   */
+  async setPartitionReplicas(replicas: PartitionReplicas, options: CallOptions = {}): Promise<void> {
+    checked(args.partitionReplicas, replicas, 'replicas');
+    const call = setPartitionReplicas(this.caller, replicas, this.timed(args.callOptions, options));
+    return adviseOnFailure(call, { advice: SAFE_TO_RETRY });
+  }
+
+  /**
    * Makes one server take a snapshot. `server` is a name or an address, and defaults to the first of `addresses`.
    * Resolves to the index of the snapshot's last entry once the snapshot is durable.
    *
@@ -1108,9 +1127,9 @@ export class LedgerClient {
 
   private async shutDown(): Promise<void> {
     this.closeController.abort(closedError());
-    await Promise.all([this.transferBatcher.drain(), this.rowSender.drain()]);
+    await Promise.all([this.transferLanes.drain(), this.rowSender.drain()]);
     this.caller.close();
-    this.transferPipe.close();
+    this.transferLanes.close();
     this.rowPipe.close();
     this.directory.close();
   }
@@ -1139,7 +1158,7 @@ export class LedgerClient {
   }
 
   private followLeader(): void {
-    this.transferPipe.followLeader();
+    this.transferLanes.followLeaders();
     this.rowPipe.followLeader();
   }
 }

@@ -27,8 +27,15 @@ export function uuidForHandle(handle: unknown): string {
 }
 
 /** Returns a new id for a transfer that has not been validated yet. */
-export function newTransferId({ debitAccount, debitHandle }: TransferInput, placement: Placement): string {
-  if (placement.partitions <= 1) return uuidV7();
+export function newTransferId(transfer: TransferInput, placement: Placement): string {
+  const partition = placement.partitions <= 1 ? undefined : payerPartition(transfer, placement);
+  return partition === undefined ? uuidV7() : uuidForPartition(partition);
+}
+
+/** Returns undefined if the transfer, which has not been validated yet, names no valid payer. */
+export function payerPartition({ debitAccount, debitHandle }: TransferInput, placement: Placement): number | undefined {
   const name = typeof debitAccount === 'string' ? normaliseName(debitAccount) : undefined;
-  return name === undefined ? uuidForHandle(debitHandle) : uuidForPartition(partitionOfAccount(name, placement));
+  if (name !== undefined) return partitionOfAccount(name, placement);
+  const partition = partitionOfHandle(Number(debitHandle));
+  return partition >= 0 && partition < placement.partitions ? partition : undefined;
 }

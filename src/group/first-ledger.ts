@@ -1,5 +1,6 @@
 import { encodeValues, RecordType } from '../log/chunk';
 import { encodeCommand } from '../ledger/commands/command-codec';
+import { REPLICAS } from '../ledger/metadata/replication';
 import { encodeRulesVersion } from '../ledger/rules-versions';
 import { EntryKind, type Configuration } from '../raft/core';
 import type { EventLog } from '../platform/environment';
@@ -12,6 +13,7 @@ interface FirstLedgerOptions {
   /** How long the cluster remembers ids, in milliseconds. Undefined means forever. */
   readonly dedupAge?: number | undefined;
   readonly placementKeys?: boolean;
+  readonly partitionReplicas?: '3' | 'all' | undefined;
 }
 
 const ROUNDING_REJECT = 0;
@@ -25,7 +27,7 @@ const RETRY_MS = 50;
  */
 export async function createFirstLedger(
   group: GroupRuntime,
-  { dev, dedupAge, placementKeys = false }: FirstLedgerOptions,
+  { dev, dedupAge, placementKeys = false, partitionReplicas }: FirstLedgerOptions,
   events: EventLog,
 ): Promise<void> {
   const usd = encodeCommand({
@@ -42,7 +44,9 @@ export async function createFirstLedger(
   const limit = dedupAge === undefined ? [] : [encodeCommand({ kind: 'set_dedup_age', ageMs: dedupAge })];
   // For the same reason, no account can be opened before the placement is set.
   const placement = placementKeys ? [encodeCommand({ kind: 'use_placement_keys' })] : [];
-  const records = [...limit, ...placement, usd];
+  const isSpread = partitionReplicas === '3';
+  const replication = isSpread ? [encodeCommand({ kind: 'set_replication', replicas: REPLICAS })] : [];
+  const records = [...limit, ...placement, ...replication, usd];
   const chunk = encodeValues(RecordType.Ledger, records);
   const { machine, replica } = group;
   while (machine.reader.ledger('USD') === undefined) {
@@ -61,6 +65,9 @@ export async function createFirstLedger(
     }
   }
   warnIfDedupAgeDiffers(machine.reader.dedupAgeMs(), dedupAge, events);
+  if (isSpread && !machine.reader.replication()) {
+    events.warn({}, '--partition-replicas has no effect: the cluster was created without it');
+  }
   if (placementKeys && !machine.reader.hasPlacementKeys()) {
     events.warn({}, '--placement-keys has no effect: the cluster was created without it');
   }

@@ -39,7 +39,7 @@ import { BackupSender } from './peers/peer-backup';
 import { type CallMember, PEER_CALLS } from './peers/peer-calls';
 import { serveEntries } from './peers/peer-entries';
 import { PeerRecords } from './peers/peer-records';
-import { REPLICA_CALL, serveReplicaCall } from './peers/peer-replica';
+import { serveReplicaCall } from './peers/peer-replica';
 import { ReplicaCalls } from './queries/replica-calls';
 import { ProducerCheck } from './producer-check';
 import { ProjectionFeed } from './projection-feed';
@@ -367,7 +367,7 @@ export class GroupRuntime {
     const backup = (call: IncomingCall) => sender.serve(call.body, remainingMs(call.deadline));
     handle(PEER_CALLS.backup, quarantine.guarded(backup));
     const replicaCall = (call: IncomingCall) => serveReplicaCall(this, call.body, remainingMs(call.deadline));
-    if (this.id < FIRST_STREAM_GROUP) handle(REPLICA_CALL, quarantine.guarded(replicaCall));
+    if (this.id < FIRST_STREAM_GROUP) handle(PEER_CALLS.replica, quarantine.guarded(replicaCall));
     handle(PEER_CALLS.checks, async () => this.stateMonitor.comparison.serve());
     handle(PEER_CALLS.changeMember, (call) => this.memberChanges.serve(call.body));
     handle(PEER_CALLS.transferLeadership, (call) => this.leadership.serve(call.body));

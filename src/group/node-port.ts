@@ -180,10 +180,31 @@ export interface StatusOptions {
   readonly stateHash?: boolean;
   /** Includes all groups on this node, of which there may be thousands. Group 0 is always included and comes first. */
   readonly allGroups?: boolean;
+  /** Includes the placement of the ledger's partitions. */
+  readonly placement?: boolean;
+}
+
+export interface PlacementView {
+  /** Whether each partition other than 0 is on three nodes, rather than on all. */
+  readonly isSpread: boolean;
+  readonly partitions: readonly PartitionView[];
+}
+
+/** A partition of the ledger, whether this node holds it or not. */
+export interface PartitionView {
+  readonly partition: number;
+  /** Name of the leader; empty if unknown. */
+  readonly leader: string;
+  /** Names of the nodes that are members of the partition. */
+  readonly nodes: readonly string[];
+  /** Whether the nodes differ from those that the partition is assigned to. */
+  readonly isMoving: boolean;
 }
 
 export interface StatusView {
   readonly groups: readonly GroupStatusView[];
+  /** Present only if requested. */
+  readonly placement?: PlacementView | undefined;
   readonly projectionLagRecords: number;
   /** `off`, `starting`, `running` or `paused: <why>`. */
   readonly projection: string;

@@ -539,7 +539,13 @@ export class LedgerNode {
   private startProjection(data: DataDirectory): void {
     const group = (partition: number): GroupRuntime | undefined =>
       partition === FIRST_GROUP ? this.group : this.groups?.get(partition);
-    this.projection = startProjection({ config: this.config, data, group, events: this.events });
+    this.projection = startProjection({
+      config: this.config,
+      data,
+      group,
+      remotePartition: (partition) => this.backend.state.elsewhere(partition),
+      events: this.events,
+    });
     const { projection } = this;
     if (projection) this.lifecycle.started('projection', () => projection.stop());
   }

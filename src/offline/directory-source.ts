@@ -18,10 +18,13 @@ import { auditLog, listSegments, type SegmentFileInfo } from './log-audit';
 import { OutcomeFileReader } from './outcome-file-reader';
 import { ReadOnlyFiles } from './read-only-files';
 import { auditSnapshot, type VerifiedSnapshot, listSnapshotFiles } from './snapshot-audit';
+import { groupDirectories } from './partition-directories';
 import { findConsistentEnds } from './ledger-ends';
-import { auditStable, firstConfiguration, groupsWithLog, type StableRecords } from './stable-audit';
+import { auditStable, firstConfiguration, type StableRecords } from './stable-audit';
 
 const PART_BYTES = 1024 * 1024;
+
+type GroupPlace = readonly [group: number, dataDir: string];
 
 interface LogSummary {
   readonly before: LogBoundary;
@@ -46,20 +49,27 @@ export class DirectorySource implements BackupSource {
    * Reads the whole log and the snapshots once. The backup includes entries at the end of the log that are not known to
    * be committed, since they may have been acknowledged.
    * @param report receives findings that don't prevent the backup, such as torn writes
-   * @throws StartupError if damage prevents the backup
+   * @param otherDirs the directories of other stopped nodes, for the groups that `dataDir` lacks or is behind in
+   * @throws StartupError if damage or a missing partition prevents the backup
    */
-  static async open(baseFiles: FileSystem, dataDir: string, report: OnFinding): Promise<DirectorySource> {
+  static async open(
+    baseFiles: FileSystem,
+    dataDir: string,
+    report: OnFinding,
+    otherDirs: readonly string[] = [],
+  ): Promise<DirectorySource> {
     const files = new ReadOnlyFiles(baseFiles);
     // Findings are ignored here because openGroup runs the same audit again and reports them.
     const { identity } = await auditStable(files, dataDir, FIRST_GROUP, () => undefined);
-    const ends = await findConsistentEnds(files, dataDir, identity?.partitions ?? 0, report);
-    return DirectorySource.openGroup(files, dataDir, FIRST_GROUP, ends, report);
+    const directories = await groupDirectories(files, dataDir, otherDirs);
+    const ends = await findConsistentEnds(files, [...directories.values()].slice(0, identity?.partitions ?? 0), report);
+    return DirectorySource.openGroup(files, [[FIRST_GROUP, dataDir], ...[...directories].slice(1)], ends, report);
   }
 
+  /** Opens the first of the groups. */
   private static async openGroup(
     files: FileSystem,
-    dataDir: string,
-    group: number,
+    [[group, dataDir], next, ...rest]: readonly [GroupPlace, ...GroupPlace[]],
     ends: readonly number[],
     report: OnFinding,
   ): Promise<DirectorySource> {
@@ -90,10 +100,8 @@ export class DirectorySource implements BackupSource {
       snapshot,
       snapshot ? await fileSize(files, snapshot.path) : 0,
     );
-    const openNext = async (): Promise<DirectorySource | undefined> => {
-      const next = (await groupsWithLog(files, dataDir, stable.groups)).find((other) => other > group);
-      return next === undefined ? undefined : DirectorySource.openGroup(files, dataDir, next, ends, report);
-    };
+    const openNext = async (): Promise<DirectorySource | undefined> =>
+      next && DirectorySource.openGroup(files, [next, ...rest], ends, report);
     return new DirectorySource(files, openNext, folder, logIsBehindSnapshot ? [] : segments, snapshot, header);
   }
 

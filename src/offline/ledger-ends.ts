@@ -17,25 +17,26 @@ interface TrackedLog extends PartitionLog {
 /**
  * Finds a consistent cut across the ledger partitions, since a node may be further behind in one partition than in
  * another.
+ * @param dataDirs the directory of each partition
  * @returns the index of the last entry to include for each partition; empty if there is only one partition
  * @throws StartupError if the cut would lie before the tracked entries
  */
 export async function findConsistentEnds(
   files: FileSystem,
-  dataDir: string,
-  partitions: number,
+  dataDirs: readonly string[],
   report: OnFinding,
 ): Promise<readonly number[]> {
-  if (partitions <= 1) return [];
+  if (dataDirs.length <= 1) return [];
   const logs: TrackedLog[] = [];
-  for (let group = 0; group < partitions; group++) logs.push(await readPartitionLog(files, dataDir, group));
+  for (const [group, dataDir] of dataDirs.entries()) logs.push(await readPartitionLog(files, dataDir, group));
   const ends = consistentCut(logs);
   for (const { partition, nextOffset } of logs.flatMap(({ needed }) => needed)) {
     if ((ends[partition]?.nextOffset ?? 0) >= nextOffset) continue;
-    const what = `${dataDir} is too far behind in ledger partition ${partition}, compared with its other partitions`;
+    const what = `${dataDirs[partition]} is too far behind in ledger partition ${partition}, compared with the other partitions`;
     throw new StartupError(`${what}. Use the directory of another node`, 1);
   }
-  for (const [group, { lastIndex }] of ends.entries()) {
+  for (const [group, dataDir] of dataDirs.entries()) {
+    const lastIndex = ends[group]?.lastIndex ?? 0;
     const last = logs[group]?.lastIndex ?? 0;
     if (lastIndex === last) continue;
     const what = `Entries ${lastIndex + 1} to ${last} of partition ${group} are left out: they depend on entries that this node does not have.`;

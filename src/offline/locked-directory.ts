@@ -40,3 +40,8 @@ function acquireLock(dataDir: string): DataDirLock | undefined {
     throw error;
   }
 }
+
+/** Like `withDirectoryLock`, for several directories. */
+export function withDirectoryLocks<T>([first, ...rest]: readonly string[], work: () => Promise<T>): Promise<T> {
+  return first === undefined ? work() : withDirectoryLock(first, () => withDirectoryLocks(rest, work));
+}

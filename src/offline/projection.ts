@@ -26,6 +26,7 @@ import { FIRST_GROUP } from '../node/data/data-directory';
 import { StartupError } from '../platform/startup-error';
 import type { NodeIdentity } from '../raft/stable';
 import type { OnProgress } from './finding';
+import { partitionsElsewhere } from './partition-directories';
 import { ProjectionLog } from './projection-log';
 import { ProjectionReplay, type ReplayStart } from './projection-replay';
 import { ReadOnlyFiles } from './read-only-files';
@@ -43,6 +44,14 @@ export interface ProjectionOptions {
 export async function rebuildProjection(options: ProjectionOptions, archive?: Archive): Promise<RebuildResult> {
   const { dataDir, files, onProgress } = options;
   const { clusterId, nodeName, partitions } = await readIdentity(files, dataDir);
+  const elsewhere = await partitionsElsewhere(files, dataDir, partitions);
+  if (elsewhere.length > 0) {
+    const what = `these partitions of the ledger are not in ${dataDir}: ${elsewhere.join(', ')}`;
+    throw new StartupError(
+      `${what}. Start the node with an empty database instead, which it fills from the other nodes`,
+      1,
+    );
+  }
   const logs: ProjectionLog[] = [];
   const source: PartitionLogs = { fetch: (fromIndex, maxBytes, group) => logs[group]!.fetch(fromIndex, maxBytes) };
   try {
@@ -80,7 +89,7 @@ interface ComparedPartition extends ProjectionOptions {
 const GAP = Symbol('gap');
 
 /**
- * Compares the projection with a replay of the log.
+ * Compares the projection with a replay of the log, in the partitions that the node holds.
  * @returns undefined if there is nothing to compare: the database has no tables of this version, or the embedded
  * database was not closed cleanly
  */
@@ -90,7 +99,12 @@ export async function checkProjection(options: ProjectionOptions): Promise<Proje
   if (!database) return undefined;
   try {
     const reports: ProjectionReport[] = [];
+    const elsewhere = await partitionsElsewhere(options.files, options.dataDir, partitions);
     for (let group = 0; group < partitions; group++) {
+      if (elsewhere.includes(group)) {
+        reports.push({ index: 0, comparedFrom: 0, accounts: 0, transfers: 0, differences: [], found: 0 });
+        continue;
+      }
       const inSchema = new NamedSchema(database, schemaOf(group, partitions));
       const report = await comparePartition(inSchema, { ...options, clusterId, group, partitions });
       if (!report && group === 0) return undefined;

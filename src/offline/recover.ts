@@ -5,11 +5,13 @@ import { StartupError } from '../platform/startup-error';
 import type { BackupHeader } from '../raft/backup';
 import { DirectorySource } from './directory-source';
 import type { OnFinding, OnProgress } from './finding';
-import { withDirectoryLock } from './locked-directory';
+import { withDirectoryLocks } from './locked-directory';
 import { createVerifiedDirectory, type Restored } from './restore';
 
 export interface RecoverOptions {
   readonly dataDir: string;
+  /** The directories of other stopped nodes, for the partitions that `dataDir` lacks. They are only read. */
+  readonly partitionsFrom?: readonly string[];
   readonly files: FileSystem;
   readonly onFinding: OnFinding;
   readonly onProgress: OnProgress;
@@ -33,7 +35,7 @@ const OLD_DIRECTORY_SUFFIX = '.before-recovery';
  * @returns undefined if the recovery was not confirmed
  */
 export async function recover(options: RecoverOptions): Promise<Recovered | undefined> {
-  const { dataDir, files, onFinding, onProgress } = options;
+  const { dataDir, files, onFinding, onProgress, partitionsFrom = [] } = options;
   const directory = resolve(dataDir);
   const keptAs = directory + OLD_DIRECTORY_SUFFIX;
   if (!(await files.exists(directory)) && (await files.exists(keptAs))) {
@@ -46,8 +48,8 @@ export async function recover(options: RecoverOptions): Promise<Recovered | unde
       2,
     );
   }
-  return withDirectoryLock(directory, async () => {
-    const source = await DirectorySource.open(files, directory, onFinding);
+  return withDirectoryLocks([directory, ...partitionsFrom], async () => {
+    const source = await DirectorySource.open(files, directory, onFinding, partitionsFrom);
     if (!(await options.confirm(source.header))) return undefined;
     const { nodeName, clusterId: oldClusterId } = source.header;
     const { expectedBytes } = source;

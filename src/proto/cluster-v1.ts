@@ -107,6 +107,20 @@ export interface GroupStatusOut {
   rules_known?: number;
 }
 
+export interface LedgerPartition {
+  partition: number;
+  leader: string;
+  nodes: string[];
+  moving: boolean;
+}
+
+export interface LedgerPartitionOut {
+  partition?: number;
+  leader?: string;
+  nodes?: string[];
+  moving?: boolean;
+}
+
 export type ListAccessKeysRequest = object;
 
 export type ListAccessKeysRequestOut = object;
@@ -117,6 +131,20 @@ export interface ListAccessKeysResponse<N = string> {
 
 export interface ListAccessKeysResponseOut {
   keys?: AccessKeyOut[];
+}
+
+export type ListPartitionsRequest = object;
+
+export type ListPartitionsRequestOut = object;
+
+export interface ListPartitionsResponse {
+  partitions: LedgerPartition[];
+  replicas: number;
+}
+
+export interface ListPartitionsResponseOut {
+  partitions?: LedgerPartitionOut[];
+  replicas?: number;
 }
 
 export interface Member {
@@ -174,6 +202,18 @@ export interface RevokeAccessKeyRequestOut {
 export type RevokeAccessKeyResponse = object;
 
 export type RevokeAccessKeyResponseOut = object;
+
+export interface SetPartitionReplicasRequest {
+  replicas: number;
+}
+
+export interface SetPartitionReplicasRequestOut {
+  replicas?: number;
+}
+
+export type SetPartitionReplicasResponse = object;
+
+export type SetPartitionReplicasResponseOut = object;
 
 export interface SetPolicyRequest {
   policy: string;
@@ -307,9 +347,11 @@ export interface ClusterDefinition extends ServiceDefinition {
   CreateAccessKey: MethodDefinition<CreateAccessKeyRequestOut, CreateAccessKeyResponse>;
   GetPolicy: MethodDefinition<GetPolicyRequestOut, GetPolicyResponse>;
   ListAccessKeys: MethodDefinition<ListAccessKeysRequestOut, ListAccessKeysResponse>;
+  ListPartitions: MethodDefinition<ListPartitionsRequestOut, ListPartitionsResponse>;
   Members: MethodDefinition<MembersRequestOut, MembersResponse>;
   RemoveMember: MethodDefinition<RemoveMemberRequestOut, RemoveMemberResponse>;
   RevokeAccessKey: MethodDefinition<RevokeAccessKeyRequestOut, RevokeAccessKeyResponse>;
+  SetPartitionReplicas: MethodDefinition<SetPartitionReplicasRequestOut, SetPartitionReplicasResponse>;
   SetPolicy: MethodDefinition<SetPolicyRequestOut, SetPolicyResponse>;
   Sql: MethodDefinition<SqlRequestOut, SqlResponse>;
   Status: MethodDefinition<StatusRequestOut, StatusResponse>;
@@ -328,8 +370,11 @@ export interface Messages {
   'cluster.v1.GetPolicyRequest': MessageTypeDefinition<GetPolicyRequestOut, GetPolicyRequest>;
   'cluster.v1.GetPolicyResponse': MessageTypeDefinition<GetPolicyResponseOut, GetPolicyResponse>;
   'cluster.v1.GroupStatus': MessageTypeDefinition<GroupStatusOut, GroupStatus>;
+  'cluster.v1.LedgerPartition': MessageTypeDefinition<LedgerPartitionOut, LedgerPartition>;
   'cluster.v1.ListAccessKeysRequest': MessageTypeDefinition<ListAccessKeysRequestOut, ListAccessKeysRequest>;
   'cluster.v1.ListAccessKeysResponse': MessageTypeDefinition<ListAccessKeysResponseOut, ListAccessKeysResponse>;
+  'cluster.v1.ListPartitionsRequest': MessageTypeDefinition<ListPartitionsRequestOut, ListPartitionsRequest>;
+  'cluster.v1.ListPartitionsResponse': MessageTypeDefinition<ListPartitionsResponseOut, ListPartitionsResponse>;
   'cluster.v1.Member': MessageTypeDefinition<MemberOut, Member>;
   'cluster.v1.MembersRequest': MessageTypeDefinition<MembersRequestOut, MembersRequest>;
   'cluster.v1.MembersResponse': MessageTypeDefinition<MembersResponseOut, MembersResponse>;
@@ -337,6 +382,8 @@ export interface Messages {
   'cluster.v1.RemoveMemberResponse': MessageTypeDefinition<RemoveMemberResponseOut, RemoveMemberResponse>;
   'cluster.v1.RevokeAccessKeyRequest': MessageTypeDefinition<RevokeAccessKeyRequestOut, RevokeAccessKeyRequest>;
   'cluster.v1.RevokeAccessKeyResponse': MessageTypeDefinition<RevokeAccessKeyResponseOut, RevokeAccessKeyResponse>;
+  'cluster.v1.SetPartitionReplicasRequest': MessageTypeDefinition<SetPartitionReplicasRequestOut, SetPartitionReplicasRequest>;
+  'cluster.v1.SetPartitionReplicasResponse': MessageTypeDefinition<SetPartitionReplicasResponseOut, SetPartitionReplicasResponse>;
   'cluster.v1.SetPolicyRequest': MessageTypeDefinition<SetPolicyRequestOut, SetPolicyRequest>;
   'cluster.v1.SetPolicyResponse': MessageTypeDefinition<SetPolicyResponseOut, SetPolicyResponse>;
   'cluster.v1.SqlRequest': MessageTypeDefinition<SqlRequestOut, SqlRequest>;

@@ -157,12 +157,16 @@ export interface GetServersResponse {
   servers: Server[];
   ledger_partitions: number;
   placement_keys: boolean;
+  partition_leaders: string[];
+  first_partition_empty: boolean;
 }
 
 export interface GetServersResponseOut {
   servers?: ServerOut[];
   ledger_partitions?: number;
   placement_keys?: boolean;
+  partition_leaders?: string[];
+  first_partition_empty?: boolean;
 }
 
 export interface JoinConsumerRequest<N = string> {

@@ -9,7 +9,11 @@ const CALLS = Number(process.env['DOORS_CALLS'] ?? 250);
 const SEED = testSeed('DOORS_SEED');
 const REPEAT = `To repeat: DOORS_SEED=${SEED} DOORS_CALLS=${CALLS} npm test -- test/integration/apis-against-model`;
 
-describe.each([1, 4])('with %i partitions', (partitions) => {
+describe.each([
+  ['1 partition', 1, false],
+  ['4 partitions', 4, false],
+  ['4 partitions that two of the nodes do not hold', 4, true],
+])('with %s', (_, partitions, isSpread) => {
   let postgres: TestPostgres;
   let cluster: ClusterProcess;
 
@@ -17,8 +21,16 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
     postgres = await start();
     cluster = await ClusterProcess.start({
       nodes: 3,
+      nonVoters: isSpread ? 2 : 0,
       databases: [postgres.url, 'off', 'off'],
-      flags: [...STEADY, '--partitions', String(partitions)],
+      // Partition 0 of a spread ledger has no accounts, so one more gives the accounts the same neighbours.
+      flags: [
+        ...STEADY,
+        '--partitions',
+        String(partitions + Number(isSpread)),
+        '--partition-replicas',
+        isSpread ? '3' : 'all',
+      ],
     });
   });
 

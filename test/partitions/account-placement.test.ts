@@ -58,3 +58,37 @@ test('a node that is behind places no account until it knows the rule', () => {
   expect(reader.partitionOf(NAME)).toBe(partitionOfKey('shop-7', 64));
   expect(partitionOfKey(NAME, 64)).not.toBe(partitionOfKey('shop-7', 64));
 });
+
+describe('the number of nodes for each partition', () => {
+  const replicas = (count: number): Command => ({ kind: 'set_replication', replicas: count });
+
+  test('keeps its stored form, survives a snapshot, and is part of the state hash', () => {
+    expect(encodeCommand(replicas(3)).toString('hex')).toBe('f206020803');
+    const state = stateAfter([createLedger('USD'), replicas(3)]);
+    const restored = LedgerState.restore(state.snapshot());
+    expect([restored.reader.replication(), restored.hash()]).toEqual([
+      { replicas: 3, isFromStart: false },
+      state.hash(),
+    ]);
+    expect(stateAfter([createLedger('USD'), replicas(2)]).hash()).not.toBe(state.hash());
+  });
+
+  test('is not set by an ordinary record, under older rules, or to an unknown number', () => {
+    const states = [
+      stateAfter([replicas(3)], { kind: 'records' }),
+      stateAfter([replicas(3)], { rules: 3 }),
+      stateAfter([replicas(2)]),
+    ];
+    expect(states.map(({ reader }) => reader.replication())).toEqual([undefined, undefined, undefined]);
+  });
+
+  test('keeps accounts out of partition 0 only if it is older than the first ledger, whatever follows', () => {
+    const partitionsIn = (...commands: Command[]): number[] => {
+      const { reader } = stateAfter(commands);
+      const combined = new PartitionedReader({ partitionCount: 3, reader: () => reader });
+      return [...new Set([...'abcdefgh'].map((name) => combined.partitionOf(name)))].sort();
+    };
+    expect(partitionsIn(replicas(3), createLedger('USD'), replicas(0))).toEqual([1, 2]);
+    expect(partitionsIn(createLedger('USD'), replicas(3))).toEqual([0, 1, 2]);
+  });
+});

@@ -14,6 +14,8 @@ import { expectRestorable } from './restore-checks';
 import { expectProjectedBalances } from './row-checks';
 import { RECOVERY_SECONDS, Scenario, SETUP_SECONDS } from './scenario';
 import type { Simulation } from './simulation';
+import { isSpreadEvenly, setReplication } from './spread-partitions';
+import { ON_ALL_NODES, REPLICAS } from '../../src/ledger/metadata/replication';
 import { readBalances } from './cross-transfer-reader';
 
 const CLIENTS = 5;
@@ -27,7 +29,7 @@ const SETUP_ATTEMPTS = 20;
 const LATE_MESSAGE_SECONDS = 3.5;
 const RESTORES = 3;
 
-/** A run of a ledger with several partitions, each of which is a Raft group on all machines. */
+/** A run of a ledger with several partitions, each of which is a Raft group. */
 export class PartitionedScenario extends Scenario {
   private readonly crossing: CrossTransferClientWorld;
   private readonly books = BooksClient.of(this.sim);
@@ -68,6 +70,20 @@ export class PartitionedScenario extends Scenario {
     );
     await this.finish('first transfer', SETUP_SECONDS, allOf(funding));
     if (this.books) await this.finish('account', SETUP_SECONDS, this.books.prepare());
+    if (!sim.options.spread) return;
+    await this.finish('change of replication', SETUP_SECONDS, setReplication(sim, REPLICAS));
+    // In the other runs, the first faults hit the moves.
+    if (sim.random('spread').chance(0.5)) await this.untilSpread();
+  }
+
+  protected override async gather(): Promise<void> {
+    if (!this.sim.options.spread) return;
+    await this.untilSpread();
+    await this.finish('change of replication', RECOVERY_SECONDS, setReplication(this.sim, ON_ALL_NODES));
+  }
+
+  private untilSpread(): Promise<void> {
+    return this.sim.until('three nodes for every partition', RECOVERY_SECONDS, () => isSpreadEvenly(this.sim));
   }
 
   protected override work(stopped: () => boolean): readonly Promise<void>[] {

@@ -6,7 +6,7 @@ const MAX_PARTITIONS = 4;
 
 export const USAGE = `usage: ./scripts/simulate [--seed N] [--seeds COUNT] [--nodes 3|5] [--partitions N] [--seconds S] [--jobs N]
                           [--keep-going] [--minutes M] [--without KIND,...] [--only KIND,...] [--shrink] [--trace]
-                          [--mutate NAME]
+                          [--mutate NAME] [--spread]
        ./scripts/simulate --all-planted-bugs | --planted-bugs NAME,... | --planted-bug-sample KEY
        ./scripts/simulate --list-mutations
 
@@ -15,6 +15,8 @@ Runs whole clusters of the real program on simulated machines, one cluster per s
   --seeds COUNT  the number of consecutive seeds (default 1)
   --nodes 3|5    nodes in a cluster (default: 3 for odd seeds, 5 for even ones)
   --partitions N partitions of the ledger, 1 to ${MAX_PARTITIONS} (default: 1 for two seeds, then several for two, and so on)
+  --spread       keep each partition on three nodes during the faults (default: with 5 nodes and 4 partitions, unless
+                 --partitions is given)
   --minutes M    begin no further seed after this much real time
   --seconds S    simulated seconds with faults (default 20)
   --jobs N       the number of processes (default 1), which does not affect the output
@@ -43,6 +45,7 @@ export interface RunOptions {
   readonly nodes: number | undefined;
   /** Number of partitions. If undefined, it depends on the seed. */
   readonly partitions: number | undefined;
+  readonly spread: boolean;
   readonly seconds: number;
   /** Wall-clock time after which no further seed is started. */
   readonly minutes: number;
@@ -74,6 +77,7 @@ export function parseRunOptions(argv: readonly string[]): RunOptions {
       'keep-going': flag,
       without: option,
       only: option,
+      spread: flag,
       shrink: flag,
       trace: flag,
       mutate: option,
@@ -86,6 +90,7 @@ export function parseRunOptions(argv: readonly string[]): RunOptions {
     seeds: Number(values.seeds ?? 1),
     nodes: values.nodes === undefined ? undefined : Number(values.nodes),
     partitions: values.partitions === undefined ? undefined : Number(values.partitions),
+    spread: values.spread ?? false,
     minutes: Number(values.minutes ?? Infinity),
     seconds: Number(values.seconds ?? 20),
     jobs: Number(values.jobs ?? 1),
@@ -122,11 +127,18 @@ export function partitionsOf(seed: number, { partitions }: Pick<RunOptions, 'par
   return partitions ?? [4, 1, 2, 1, 3, 1][Math.ceil(seed / 2) % 6]!;
 }
 
+/** Returns whether each partition of the ledger is on three nodes rather than on all. */
+export function isSpread(seed: number, choice: Pick<RunOptions, 'nodes' | 'partitions' | 'spread'>): boolean {
+  if (choice.spread) return partitionsOf(seed, choice) > 1;
+  return choice.partitions === undefined && nodesOf(seed, choice) === 5 && partitionsOf(seed, choice) === 4;
+}
+
 /** Returns the command that reruns one seed. */
 export function commandFor(seed: number, choice: RunOptions): string {
   const { seconds, without, mutate } = choice;
   const cluster = `--nodes ${nodesOf(seed, choice)} --partitions ${partitionsOf(seed, choice)}`;
   const parts = [`./scripts/simulate --seed ${seed} ${cluster} --seconds ${seconds}`];
+  if (isSpread(seed, choice)) parts.push('--spread');
   if (without.length > 0) parts.push(`--without ${without.join(',')}`);
   if (mutate !== undefined) parts.push(`--mutate ${mutate}`);
   return parts.join(' ');

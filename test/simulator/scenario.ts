@@ -41,6 +41,7 @@ export abstract class Scenario {
     sim.faults.heal();
     stopping = true;
     await sim.until('end of the clients', RECOVERY_SECONDS, working);
+    await this.gather?.();
     await sim.until('agreement of all nodes', RECOVERY_SECONDS, () => this.agree());
     await this.recover();
     await this.expectPeace();
@@ -54,6 +55,9 @@ export abstract class Scenario {
 
   /** Starts the clients that work while there are faults. */
   protected abstract work(stopped: () => boolean): readonly Promise<void>[];
+
+  /** Brings every group to all machines, which the later phases expect. */
+  protected gather?(): Promise<void>;
 
   /** Checks that the healed cluster makes progress. */
   protected abstract recover(): Promise<void>;

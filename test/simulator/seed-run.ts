@@ -1,4 +1,4 @@
-import { nodesOf, partitionsOf, type RunOptions } from './run-options';
+import { isSpread, nodesOf, partitionsOf, type RunOptions } from './run-options';
 import { Simulation, SimulationFailure, type SimulationReport } from './simulation';
 
 /** The report of a successful run, in a form that can be sent between processes. */
@@ -21,7 +21,7 @@ export type SeedResult =
   | { readonly kind: 'clean'; readonly report: SeedReport }
   | { readonly kind: 'failed'; readonly seed: number; readonly failure: SeedFailure };
 
-export type SeedChoice = Pick<RunOptions, 'nodes' | 'partitions' | 'seconds' | 'without'>;
+export type SeedChoice = Pick<RunOptions, 'nodes' | 'partitions' | 'spread' | 'seconds' | 'without'>;
 
 /** Runs one seed to completion. */
 export async function runSeed(
@@ -32,8 +32,9 @@ export async function runSeed(
   const nodes = nodesOf(seed, choice);
   const partitions = partitionsOf(seed, choice);
   const { seconds, without } = choice;
+  const spread = isSpread(seed, choice);
   try {
-    const report = await new Simulation({ seed, nodes, partitions, seconds, without, everyLine }).run();
+    const report = await new Simulation({ seed, nodes, partitions, spread, seconds, without, everyLine }).run();
     return { kind: 'clean', report: { ...report, nodes, partitions, faults: report.faults.entries() } };
   } catch (error) {
     if (!(error instanceof SimulationFailure)) throw error;

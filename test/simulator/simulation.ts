@@ -36,6 +36,8 @@ export interface SimulationOptions {
   readonly nodes: number;
   /** Number of ledger partitions. Default: 1. */
   readonly partitions?: number;
+  /** Whether each partition other than 0 is on three nodes during the faults. */
+  readonly spread?: boolean;
   /** Length of the phase with faults, in simulated seconds. */
   readonly seconds: number;
   /** Kinds of faults to skip. */

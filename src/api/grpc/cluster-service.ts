@@ -2,7 +2,9 @@
 import { type handleUnaryCall, type UntypedServiceImplementation } from '@grpc/grpc-js';
 import {
   type ListAccessKeysResponse,
+  type ListPartitionsResponse,
   type MembersResponse,
+  type SetPartitionReplicasRequest,
   type SqlRequest,
   type SqlResponse,
   type StatusRequest,
@@ -26,11 +28,12 @@ import {
   setAccessPolicy,
 } from '../../service/cluster/access-changes';
 import { type CallContext } from '../../service/call-context';
-import { checkNodeName, changeLeader, snapshotNow } from '../../service/cluster/cluster-changes';
+import { checkNodeName, changeLeader, setPartitionReplicas, snapshotNow } from '../../service/cluster/cluster-changes';
 import { type Access } from '../../security/access';
 import { type Budget, withTimeout } from '../../service/deadline';
 import { invalid } from '../../service/errors';
 import { type GroupStatusView, type MemberView } from '../../group/node-port';
+import { ON_ALL_NODES, REPLICAS } from '../../ledger/metadata/replication';
 import { backupStream } from './backup-stream';
 import { type GrpcApi } from './grpc-api';
 
@@ -51,6 +54,14 @@ export function clusterService(api: GrpcApi): UntypedServiceImplementation {
     AddMember: api.unary('AddMember', (request: AddMemberRequest, context) => addMember(api, request, context)),
     RemoveMember: api.unary('RemoveMember', (request: RemoveMemberRequest, context) =>
       removeMember(api, request, context),
+    ),
+    ListPartitions: api.unary('ListPartitions', () => listPartitions(api)),
+    SetPartitionReplicas: api.unary(
+      'SetPartitionReplicas',
+      async ({ replicas }: SetPartitionReplicasRequest, context) => {
+        await setPartitionReplicas(api.node, replicas, context);
+        return {};
+      },
     ),
     TakeSnapshot: api.unary(
       'TakeSnapshot',
@@ -114,6 +125,19 @@ function groupOut(view: GroupStatusView): GroupStatus<Int64> {
     state_hash: view.stateHash ?? '',
     rules_version: view.rulesVersion,
     rules_known: view.rulesKnown,
+  };
+}
+
+function listPartitions(api: GrpcApi): ListPartitionsResponse {
+  const { partitions = [], isSpread = false } = api.node.cluster.status({ placement: true }).placement ?? {};
+  return {
+    partitions: partitions.map(({ partition, leader, nodes, isMoving }) => ({
+      partition,
+      leader,
+      nodes: [...nodes],
+      moving: isMoving,
+    })),
+    replicas: isSpread ? REPLICAS : ON_ALL_NODES,
   };
 }
 

@@ -77,10 +77,19 @@ async function consumeOne(api: GrpcApi, log: GroupPort, offset: number, workMs: 
 
 function getServers(api: GrpcApi): GetServersResponse {
   const servers = api.node.cluster.servers();
-  const { partitionCount } = api.node.ledger;
+  const { partitionCount, reader } = api.node.ledger;
+  const replication = reader.replication();
   return {
     servers: servers.map(({ id, rpcAddr, isLeader }) => ({ id, rpc_addr: rpcAddr, is_leader: isLeader })),
     ledger_partitions: partitionCount > 1 ? partitionCount : 0,
-    placement_keys: api.node.ledger.reader.hasPlacementKeys(),
+    placement_keys: reader.hasPlacementKeys(),
+    first_partition_empty: replication?.isFromStart === true,
+    partition_leaders: replication ? partitionLeaders(api, servers.length) : [],
   };
+}
+
+/** Returns none if every server holds every partition, because clients then do better with larger batches. */
+function partitionLeaders(api: GrpcApi, servers: number): string[] {
+  const { partitions = [] } = api.node.cluster.status({ placement: true }).placement ?? {};
+  return partitions.some(({ nodes }) => nodes.length < servers) ? partitions.map(({ leader }) => leader) : [];
 }

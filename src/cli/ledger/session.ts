@@ -155,6 +155,7 @@ const CSV_COMMANDS = [
   'ledgers',
   'lookup',
   'members',
+  'partition list',
   'period list',
   'report balance-sheet',
   'report income',

@@ -3,7 +3,7 @@ import { formatAddress } from '../../discovery/address';
 import { NodeFiles } from '../../platform/node-files';
 import { OptionError, parseAddress } from '../../node/config/units';
 import { DirectorySource } from '../../offline/directory-source';
-import { withDirectoryLock } from '../../offline/locked-directory';
+import { withDirectoryLocks } from '../../offline/locked-directory';
 import { type BackupHeader, writeBackup } from '../../raft/backup';
 import { STDIO_PATH, writeBackupTo } from './backup-file';
 import { onlineBackup } from './online-backup';
@@ -14,6 +14,7 @@ interface BackupOptions extends OutputOptions {
   readonly to: string;
   readonly addr?: string;
   readonly dataDir?: string;
+  readonly partitionsFrom?: readonly string[];
 }
 
 export function addBackupCommand(program: Command): void {
@@ -22,7 +23,13 @@ export function addBackupCommand(program: Command): void {
     .description('save all data of a running or stopped node to a file')
     .requiredOption('--to <FILE>', 'file to create, or - for stdout')
     .addOption(new Option('--addr <HOST:PORT>', 'the gRPC address of a running node').conflicts('dataDir'))
-    .option('--data-dir <DIR>', 'the data directory of a stopped node');
+    .option('--data-dir <DIR>', 'the data directory of a stopped node')
+    .addOption(
+      new Option(
+        '--partitions-from <DIR...>',
+        'directories of other stopped nodes, for the partitions that this one lacks',
+      ).conflicts('addr'),
+    );
   addOutputOptions(command).action((options: BackupOptions) => backup(options));
 }
 
@@ -48,7 +55,7 @@ async function backup(options: BackupOptions): Promise<void> {
 }
 
 async function save(
-  { addr, dataDir, to }: BackupOptions,
+  { addr, dataDir, partitionsFrom = [], to }: BackupOptions,
   printer: Printer,
   withProgress: (bytes: AsyncIterable<Buffer>) => AsyncIterable<Buffer>,
   onExpected: (bytes: number) => void,
@@ -59,8 +66,13 @@ async function save(
   if (dataDir === undefined) {
     throw new OptionError('backup: give --addr HOST:PORT of a running node, or --data-dir DIR of a stopped one');
   }
-  return withDirectoryLock(dataDir, async () => {
-    const source = await DirectorySource.open(new NodeFiles(), dataDir, (finding) => printer.finding(finding));
+  return withDirectoryLocks([dataDir, ...partitionsFrom], async () => {
+    const source = await DirectorySource.open(
+      new NodeFiles(),
+      dataDir,
+      (finding) => printer.finding(finding),
+      partitionsFrom,
+    );
     onExpected(source.expectedBytes);
     return writeBackupTo(to, withProgress(writeBackup(source)));
   });

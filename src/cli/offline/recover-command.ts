@@ -10,6 +10,7 @@ import { newClusterLines } from './restore-command';
 
 interface RecoverOptions extends OutputOptions {
   readonly dataDir: string;
+  readonly partitionsFrom?: readonly string[];
   readonly forceNewCluster: boolean;
   readonly yes: boolean;
 }
@@ -20,15 +21,17 @@ export function addRecoverCommand(program: Command): void {
     .description('start a new cluster from the data of one node, after a majority of the nodes was permanently lost')
     .option('--force-new-cluster', 'required; confirms that you want to replace the old cluster', false)
     .requiredOption('--data-dir <DIR>', 'the data directory of the stopped node')
+    .option('--partitions-from <DIR...>', 'directories of other stopped nodes, for the partitions that this one lacks')
     .option('--yes', 'do not ask for confirmation', false);
   addOutputOptions(command).action((options: RecoverOptions) => run(options));
 }
 
-async function run({ dataDir, forceNewCluster, yes, ...output }: RecoverOptions): Promise<void> {
+async function run({ dataDir, partitionsFrom = [], forceNewCluster, yes, ...output }: RecoverOptions): Promise<void> {
   if (!forceNewCluster) throw new OptionError('recover: add --force-new-cluster; there is no other way to recover');
   const printer = new Printer(output);
   const recovered = await recover({
     dataDir,
+    partitionsFrom,
     files: new NodeFiles(),
     onFinding: (finding) => printer.finding(finding),
     onProgress: (done, total, label) => printer.progress(done, total, label),

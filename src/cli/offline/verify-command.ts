@@ -106,6 +106,9 @@ function summaryOf(report: VerifyReport): string {
       ({ group, firstIndex, lastIndex, records }) =>
         `group ${group}: entries ${firstIndex} to ${lastIndex}, ${records} records`,
     ),
+    ...(report.elsewhere
+      ? [`not checked, because they are on other nodes: groups ${report.elsewhere.join(', ')}`]
+      : []),
     damaged > 0
       ? `DAMAGED: ${damaged} faults`
       : `clean${torn > 0 ? `, with ${torn} torn writes that are repaired at the next start` : ''}`,

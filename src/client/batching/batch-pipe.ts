@@ -44,8 +44,10 @@ export interface Batch {
   fail(error: LedgerError): void;
 }
 
-interface BatchPipeOptions {
+export interface BatchPipeOptions {
   readonly directory: Directory;
+  /** The partition of the ledger whose leader gets the batches. The default is 0, whose leader is that of the cluster. */
+  readonly partition?: number;
   readonly maxInFlight: number;
   readonly now: () => number;
   /** Returns a random number in [0, 1). */
@@ -97,7 +99,7 @@ export class BatchPipe {
    * leader.
    */
   followLeader(): void {
-    const leader = this.options.directory.leader();
+    const leader = this.options.directory.leader(this.options.partition);
     if (!this.stream || !leader || this.stream.connection === leader) return;
     this.stream.finish();
     this.stream = undefined;
@@ -127,7 +129,7 @@ export class BatchPipe {
 
   private transmit(entry: InFlightBatch): void {
     try {
-      this.stream ??= new BatchStream(this.options.directory.forWrite(), {
+      this.stream ??= new BatchStream(this.options.directory.forWrite(this.options.partition), {
         answered: (response) => this.answered(response),
         ended: (stream, error) => this.ended(stream, error),
       });
@@ -227,7 +229,7 @@ export class BatchPipe {
     const { directory } = this.options;
     await directory.refresh().catch(() => undefined);
     const { stream } = oldest;
-    const leader = directory.leader();
+    const leader = directory.leader(this.options.partition);
     if (!stream || !this.inFlight.has(oldest.batch.sequence) || !leader || leader === stream.connection) return;
     stream.cancel();
     const { address } = stream.connection;

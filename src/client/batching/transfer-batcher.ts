@@ -35,7 +35,7 @@ const MAX_TRACES = 16;
 /** Interval between checks for transfers that have timed out. */
 const SWEEP_INTERVAL_MS = 50;
 
-interface TransferBatcherOptions {
+export interface TransferBatcherOptions {
   readonly pipe: BatchPipe;
   /** Milliseconds on a monotonic clock. */
   readonly now: () => number;

@@ -57,4 +57,9 @@ export const OPERATORS = {
     'The leader refused the change for a reason that this version does not know.',
     'See the message, and upgrade all nodes to the same version.',
   ],
+  REPLICAS_INVALID: [
+    'INVALID_ARGUMENT',
+    'The number of nodes for each partition is neither 3 nor all, or the ledger has only one partition.',
+    'Choose 3 or all, on a ledger with several partitions.',
+  ],
 } satisfies Reasons;

@@ -65,6 +65,8 @@ export const PEER_CALLS = {
   submitTraced: 31,
   /** Asks the leader of group 0 to reset or delete a named consumer. Supported by nodes that know rules version 4. */
   consumerChange: 40,
+  /** Reads a partition of the ledger for a node that does not hold it; see queries/call-replica.ts. */
+  replica: 50,
 } as const;
 
 /** Calls another member of the group with one of PEER_CALLS. Rejects with CallError. */

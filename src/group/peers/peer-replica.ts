@@ -38,7 +38,6 @@ interface CalledGroup {
   readonly machine: Pick<LedgerMachine, 'nextOffset' | 'reader'>;
 }
 
-export const REPLICA_CALL = 50;
 const RETRY_AFTER_MS = 200;
 
 export function setupOf(reader: LedgerReader): SetupProgress {

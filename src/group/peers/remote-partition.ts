@@ -13,13 +13,13 @@ import { type CallName, type CallReplica, type ReplicaInterface } from '../queri
 import { callDirectly } from '../queries/replica-calls';
 import { decodeValue, encodeValue } from '../queries/value-codec';
 import {
-  REPLICA_CALL,
   type SetupProgress,
   setupOf,
   replicaCallError,
   type ReplicaRequest,
   type ReplicaResponse,
 } from './peer-replica';
+import { PEER_CALLS } from './peer-calls';
 import { RemoteGroup, type RemoteGroupOptions } from './remote-group';
 
 const CALL_TIMEOUT_MS = 10_000;
@@ -57,6 +57,11 @@ export class RemotePartition extends RemoteGroup {
   /** The highest index that another member has reported. A local replica must reach it before it serves reads. */
   get reportedIndex(): number {
     return this.known.appliedIndex;
+  }
+
+  /** The members that the partition had when it last reported its position. */
+  get memberIds(): readonly NodeId[] {
+    return this.known.members;
   }
 
   get hasLedgers(): boolean {
@@ -137,7 +142,7 @@ export class RemotePartition extends RemoteGroup {
     const call = async (name: CallName, args: readonly unknown[], deadlineMs: number): Promise<unknown> => {
       const request: ReplicaRequest = { name, args, minIndex: this.position().appliedIndex };
       try {
-        const body = await this.options.call(member, REPLICA_CALL, encodeValue(request), deadlineMs);
+        const body = await this.options.call(member, PEER_CALLS.replica, encodeValue(request), deadlineMs);
         const { value, setup, ...position } = decodeValue(body) as ReplicaResponse;
         this.updatePosition({ ...this.known, ...position });
         this.noteSetup(setup);

@@ -6,6 +6,7 @@ import type {
   GroupStatusView,
   MemberView,
   NodeInfo,
+  PlacementView,
   Readiness,
   RunningBackup,
   ServerView,
@@ -15,7 +16,7 @@ import type { GroupBackup } from '../../group/storage/group-backup';
 import { prepareRemoteBackup } from '../../group/storage/remote-backup';
 import type { Cluster, NodeStatus } from '../../service/backend';
 import { backupOfNode } from '../groups/node-backup';
-import type { ServingState } from './serving-state';
+import type { MemberParts, ServingState } from './serving-state';
 
 export interface NodeClusterOptions {
   readonly metricsText: () => Promise<string>;
@@ -73,6 +74,7 @@ export class NodeCluster implements Cluster {
     const others = options.allGroups === true ? [...(parts.others?.all() ?? [])].sort((a, b) => a.id - b.id) : [];
     return {
       groups: [first, ...others].map((group) => this.statusOf(group, options)),
+      placement: options.placement === true ? this.placement(parts) : undefined,
       projectionLagRecords: projection.lagRecords,
       projection: projection.state,
       archive: this.options.archiveStatus?.(),
@@ -114,7 +116,7 @@ export class NodeCluster implements Cluster {
       if (performance.now() + REMOVAL_POLL_INTERVAL_MS >= deadline) {
         const message =
           `Partition ${needy} of the ledger would lose its majority without "${name}", because another of its nodes is ` +
-          'down or is still being replaced. Try again when `ledger partitions` shows three live nodes for it.';
+          'down or is still being replaced. Try again when `ledger partition list` shows three live nodes for it.';
         throw new NodeError('MEMBERSHIP_BUSY', message, { retryAfterMs: REMOVAL_POLL_INTERVAL_MS });
       }
       await first.leaderSignal.next(REMOVAL_POLL_INTERVAL_MS);
@@ -154,6 +156,27 @@ export class NodeCluster implements Cluster {
   /** The numbers of the ledger's partitions from 1 up. */
   private otherPartitions(): number[] {
     return Array.from({ length: this.state.partitionCount - 1 }, (_, i) => i + 1);
+  }
+
+  private placement({ first, others, cluster }: MemberParts): PlacementView {
+    const { state } = this;
+    const ownMembers = (partition: number): readonly string[] =>
+      state
+        .runtime(partition)
+        ?.replica.status()
+        .configuration.servers.map(({ id }) => id) ?? [];
+    const partitions = [0, ...this.otherPartitions()].map((partition) => {
+      const members = state.elsewhere(partition)?.memberIds ?? ownMembers(partition);
+      const assigned = partition === 0 ? members : (first.machine.reader.catalog.group(partition)?.members ?? []);
+      const leader = state.leaderOf(partition);
+      return {
+        partition,
+        leader: leader === '' ? '' : cluster.nameOf(leader),
+        nodes: members.map((id) => cluster.nameOf(id)).sort(),
+        isMoving: members.length !== assigned.length || !assigned.every((id) => members.includes(id)),
+      };
+    });
+    return { isSpread: others?.isSpread === true, partitions };
   }
 
   private statusOf(group: GroupRuntime, { stateHash }: StatusOptions): GroupStatusView {

@@ -142,6 +142,7 @@ const SCHEMA = z.object({
   nonVoter: flag,
   databaseUrl: parsed(parseDatabase).default({ kind: 'embedded' }),
   partitions: bounded(integer, 1, MAX_TOKEN_POSITIONS, 'partitions'),
+  partitionReplicas: z.enum(['3', 'all']).optional(),
   segmentBytes: bounded(parseSize, 1 << 20, 1 << 30, 'bytes'),
   retentionBytes: atLeastOneMib.optional(),
   retentionAge: bounded(parseDuration, 10_000, Number.MAX_SAFE_INTEGER / 1_000, 'milliseconds').optional(),
@@ -241,6 +242,8 @@ function checkCombination(config: NodeConfig, raw: RawOptions): void {
         'the shortest election timeout must be at least two heartbeats',
     );
   }
+  if (config.partitionReplicas === '3' && config.bootstrap && config.partitions < 2)
+    throw new OptionError('--partition-replicas 3 needs --partitions 2 or more, because partition 0 is on all nodes');
   if (config.demo && !config.dev) throw new OptionError('--demo writes made-up data, so it needs --dev');
   if (config.demo && (config.serverTls || config.policyFiles || config.issuer)) {
     throw new OptionError('--demo writes its data without credentials, so it takes no TLS, policy or token issuer');

@@ -46,6 +46,7 @@ export const OPTIONS: readonly OptionSpec[] = [
   toggle('non-voter', 'stay a learner: serve reads, never vote'),
   value('database-url', 'URL|off', 'postgres://... for the projection (default: embedded in the data directory)'),
   value('partitions', 'N', 'partitions of the ledger, fixed at bootstrap', { default: '1' }),
+  value('partition-replicas', '3|all', 'nodes that hold each partition, set at bootstrap (default: all)'),
   toggle('placement-keys', 'place accounts by the part of their names in braces, fixed at bootstrap'),
   value('segment-bytes', 'SIZE', 'size of a log segment', { default: '64MiB' }),
   value('retention-bytes', 'SIZE', 'drop the oldest snapshotted segments beyond this size (default: keep all)'),

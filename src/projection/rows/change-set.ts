@@ -367,6 +367,7 @@ const COMMANDS_WITHOUT_ROWS: ReadonlySet<Command['kind']> = new Set<Command['kin
   'create_stream',
   'delete_stream',
   'place_group',
+  'set_replication',
   'commit_positions',
   'create_webhook',
   'delete_webhook',

@@ -110,6 +110,8 @@ export const CALL_PERMISSIONS: Readonly<Record<string, CallPermission>> = {
   'cluster.v1.Cluster/TransferLeadership': everything('admin'),
   'cluster.v1.Cluster/AddMember': everything('admin'),
   'cluster.v1.Cluster/RemoveMember': everything('admin'),
+  'cluster.v1.Cluster/ListPartitions': CREDENTIALS,
+  'cluster.v1.Cluster/SetPartitionReplicas': everything('admin'),
   'cluster.v1.Cluster/TakeSnapshot': everything('admin'),
   'cluster.v1.Cluster/Backup': everything('admin'),
   'cluster.v1.Cluster/CreateAccessKey': everything('admin'),

@@ -1,7 +1,11 @@
 /** Cluster operations for operators, shared by the gRPC and HTTP APIs. */
 import { type Budget, withTimeout } from '../deadline';
 import { invalid } from '../errors';
-import { type Cluster } from '../backend';
+import { type Backend, type Cluster } from '../backend';
+import { type CallContext } from '../call-context';
+import { changeSystem, requireRulesVersion } from './system-changes';
+import { ON_ALL_NODES, REPLICAS } from '../../ledger/metadata/replication';
+import { PARTITION_GUARANTEES_VERSION } from '../../ledger/tables/tables';
 
 /** Maximum length of a node name in a request, in bytes. It is limited because error messages quote the name. */
 const MAX_NODE_NAME = 255;
@@ -14,6 +18,20 @@ export function changeLeader(cluster: Cluster, name: string, budget: Budget): Pr
 /** Resolves to the index of the snapshot. */
 export function snapshotNow(cluster: Cluster, budget: Budget): Promise<number> {
   return withTimeout(cluster.takeSnapshot(), budget.timeoutMs, 'write');
+}
+
+/** Resolves when the setting is committed. The partitions then move in the background. */
+export async function setPartitionReplicas(node: Backend, replicas: number, context: CallContext): Promise<void> {
+  if (replicas !== REPLICAS && replicas !== ON_ALL_NODES) {
+    const message = `A partition is on ${REPLICAS} nodes, or with ${ON_ALL_NODES} on all nodes, but not on ${replicas}.`;
+    throw invalid('replicas', 'REPLICAS_INVALID', message);
+  }
+  if (replicas === REPLICAS && node.ledger.partitionCount === 1) {
+    const message = 'The ledger has only partition 0, which is always on all nodes. Divide it with repartition first.';
+    throw invalid('replicas', 'REPLICAS_INVALID', message);
+  }
+  requireRulesVersion(node, PARTITION_GUARANTEES_VERSION, 'partitions on some of the nodes');
+  await changeSystem(node, { kind: 'set_replication', replicas }, context);
 }
 
 export function checkNodeName(name: string): string {

@@ -23,6 +23,8 @@ export function linesFor(tenant: Tenant, accounts: string): string[] {
 
 export interface TenantClusterOptions {
   readonly partitions: number;
+  /** If true, the members that do not vote hold only partition 0, which has no accounts. */
+  readonly isSpread?: boolean;
   readonly databaseUrl?: string;
   /** The name of a fault in planted-faults.cjs, which every node gets. */
   readonly fault?: string;
@@ -63,6 +65,7 @@ export class TenantCluster {
     const flags = ['--cluster-name', this.name];
     if (isFirst) flags.push('--partitions', String(partitions), '--database-url', databaseUrl);
     else flags.push('--non-voter', '--database-url', ownDatabaseUrl);
+    if (this.options.isSpread) flags.push('--partition-replicas', '3');
     const joining = { first, again: isFirst ? [] : first };
     const node = new NodeProcess(`node-${this.nodes.length + 1}`, { rpc, gossip, http }, this.folder, flags, joining);
     this.nodes.push(node);

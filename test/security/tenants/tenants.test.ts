@@ -5,9 +5,15 @@ import { runTenants, Violation } from './tenant-run';
 const seed = testSeed('TENANTS_SEED');
 const rounds = Number(process.env['TENANTS_ROUNDS'] ?? 12);
 
-test.each([1, 4])('random requests under a changing policy, with %i partitions', async (partitions) => {
+const CLUSTERS = [
+  ['1 partition', { partitions: 1 }],
+  ['4 partitions', { partitions: 4 }],
+  ['4 partitions that the member does not hold', { partitions: 4, isSpread: true }],
+] as const;
+
+test.each(CLUSTERS)('random requests under a changing policy, with %s', async (_, options) => {
   const repeat = `TENANTS_SEED=${seed} TENANTS_ROUNDS=${rounds} npm test -- test/security/tenants/tenants`;
-  const reached = await runTenants({ partitions }, seed, rounds).catch((error: Error) => {
+  const reached = await runTenants(options, seed, rounds).catch((error: Error) => {
     throw new Error(`${error.message}\nRepeat it with: ${repeat}`, { cause: error });
   });
   expect(reached.borrowed).toBe(rounds);

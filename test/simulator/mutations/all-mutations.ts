@@ -5,6 +5,7 @@ import { CROSS_TRANSFER_MUTATIONS } from './cross-transfers';
 import { DISK_MUTATIONS } from './disk';
 import { MEMBERSHIP_MUTATIONS } from './membership';
 import type { Mutation } from './mutation';
+import { PLACEMENT_MUTATIONS } from './placement';
 import { READ_MUTATIONS } from './reads';
 import { REPLICATION_MUTATIONS } from './replication';
 import { QUIESCENCE_MUTATIONS } from './quiescence';
@@ -28,6 +29,7 @@ export const ALL_MUTATIONS: readonly Mutation[] = [
   ...CLIENT_MUTATIONS,
   ...STREAM_MUTATIONS,
   ...CROSS_TRANSFER_MUTATIONS,
+  ...PLACEMENT_MUTATIONS,
   ...MONEY_FLOW_MUTATIONS,
   ...ACCOUNTING_MUTATIONS,
 ];

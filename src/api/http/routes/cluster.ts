@@ -1,6 +1,7 @@
 /** `/api/v1/cluster` and `/api/v1/access`: cluster status, cluster operations, and the caller's permissions. */
 import { z } from 'zod';
-import { type GroupStatusView, type MemberView } from '../../../group/node-port';
+import { type GroupStatusView, type MemberView, type PartitionView } from '../../../group/node-port';
+import { REPLICAS } from '../../../ledger/metadata/replication';
 import { CREDENTIALS, everything } from '../../../security/permissions/call-permissions';
 import { accountObject, ACTIONS } from '../../../security/permissions/objects';
 import { changeLeader, snapshotNow } from '../../../service/cluster/cluster-changes';
@@ -42,6 +43,13 @@ const GROUP = view<GroupStatusView>()({
   rules_known: [Integer, (group) => group.rulesKnown],
 });
 
+const PARTITION = view<PartitionView>()({
+  partition: [Integer, ({ partition }) => partition],
+  leader: [Text.nullable(), ({ leader }) => (leader === '' ? null : leader)],
+  nodes: [z.array(Text), ({ nodes }) => [...nodes]],
+  moving: [z.boolean().describe('Whether nodes are being added or removed.'), ({ isMoving }) => isMoving],
+});
+
 const Seconds = z.number().meta({ type: ['number', 'integer'] as never });
 const WriteSeconds = z
   .object({ bounds: z.array(Seconds), counts: z.array(Integer), sum: Seconds })
@@ -56,6 +64,8 @@ export const Cluster = named(
     members: z.array(z.object(MEMBER.shape)),
     groups: z.array(z.object(GROUP.shape)),
     ledger_partitions: Integer.describe('The partitions of the ledger are the first groups.'),
+    partitions: z.array(z.object(PARTITION.shape)).describe('All partitions of the ledger, also those on other nodes.'),
+    partition_replicas: Integer.nullable().describe('Nodes that hold each partition other than 0; null for all.'),
     projection: z.object({ state: Text, lag_records: Integer }),
     archive: z.object({ state: Text, lag_ms: Integer }),
     write_seconds: WriteSeconds.optional(),
@@ -84,7 +94,10 @@ export const CLUSTER_ROUTES = [
     responses: { 200: ['The cluster as this node sees it.', Cluster] },
     handle(_, { node: { cluster, ledger } }) {
       const { clusterId, nodeName, nodeId, version, publicKey } = cluster.info;
-      const { groups, projection, projectionLagRecords, archive, disk } = cluster.status({ allGroups: true });
+      const { groups, projection, projectionLagRecords, archive, disk, placement } = cluster.status({
+        allGroups: true,
+        placement: true,
+      });
       const times = ledger.writeTimes;
       return ok({
         cluster_id: clusterId,
@@ -93,6 +106,8 @@ export const CLUSTER_ROUTES = [
         members: cluster.members().map(MEMBER.json),
         groups: groups.map(GROUP.json),
         ledger_partitions: ledger.partitionCount,
+        partitions: placement?.partitions.map(PARTITION.json) ?? [],
+        partition_replicas: placement?.isSpread ? REPLICAS : null,
         projection: { state: projection, lag_records: projectionLagRecords },
         archive: { state: archive?.state ?? 'off', lag_ms: archive?.lagMs ?? 0 },
         write_seconds: times && { bounds: times.bounds, counts: [...times.counts], sum: times.sum },

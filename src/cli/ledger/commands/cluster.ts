@@ -1,6 +1,6 @@
 /** The `members`, `status`, `leader transfer`, `member add`, `member remove` and `snapshot` commands. */
-import { type Command } from 'commander';
-import { type ServerStatus } from '../../../client';
+import { Argument, type Command } from 'commander';
+import { type PartitionReplicas, type ServerStatus } from '../../../client';
 import { type Cell } from '../output';
 import { type Session } from '../session';
 
@@ -33,6 +33,16 @@ export function addClusterCommands(program: Command, session: () => Session): vo
     .description('remove a member from the cluster; its process then exits')
     .argument('<node>', 'node name')
     .action((node: string) => changeMember(session(), 'removed', node));
+  const partition = program.command('partition').description('show and change where the partitions of the ledger are');
+  partition
+    .command('list')
+    .description('list the partitions of the ledger with their nodes')
+    .action(() => listPartitions(session()));
+  partition
+    .command('replicas')
+    .description('keep each partition on three nodes or on all; the partitions move in the background')
+    .addArgument(new Argument('<count>', 'nodes for each partition').choices(['3', 'all']))
+    .action((count: string) => setReplicas(session(), count === 'all' ? 'all' : 3));
   program
     .command('snapshot')
     .description('take a snapshot of every ledger partition on one node now')
@@ -43,6 +53,25 @@ export function addClusterCommands(program: Command, session: () => Session): vo
 async function changeMember(session: Session, action: 'added' | 'removed', node: string): Promise<void> {
   await session.withClient((client) => (action === 'added' ? client.addMember(node) : client.removeMember(node)));
   session.output.record({ [action]: node }, [[action, node]]);
+}
+
+async function listPartitions(session: Session): Promise<void> {
+  const list = await session.withClient((client) => client.partitions());
+  session.output.list(
+    list,
+    ['partition', 'leader', 'nodes', 'moving'],
+    list.partitions.map(({ partition, leader, nodes, moving }) => [
+      partition,
+      leader,
+      nodes.join(', '),
+      moving ? 'yes' : '',
+    ]),
+  );
+}
+
+async function setReplicas(session: Session, replicas: PartitionReplicas): Promise<void> {
+  await session.withClient((client) => client.setPartitionReplicas(replicas));
+  session.output.record({ replicas }, [['nodes for each partition', replicas]]);
 }
 
 async function snapshot(session: Session, node: string): Promise<void> {

@@ -1,0 +1,33 @@
+import { setTimeout as pause } from 'node:timers/promises';
+import { type LedgerClient, type LedgerPartitionView } from '../client';
+import { REPLICAS } from '../ledger/metadata/replication';
+
+const POLL_INTERVAL_MS = 250;
+
+/**
+ * Resolves to the partitions from 1 up, once each is on three of the members and has a leader, and no node has two more
+ * partitions than another.
+ * @param nodes the number of members that may hold partitions
+ */
+export async function untilSpread(
+  client: LedgerClient,
+  nodes: number,
+  timeoutMs: number,
+): Promise<readonly LedgerPartitionView[]> {
+  const deadline = performance.now() + timeoutMs;
+  for (;;) {
+    const [first, ...others] = (await client.partitions()).partitions;
+    const isPlaced = ({ leader, moving, nodes: holders }: LedgerPartitionView): boolean =>
+      leader !== '' &&
+      !moving &&
+      holders.length === Math.min(REPLICAS, nodes) &&
+      holders.every((name) => first?.nodes.includes(name));
+    const loads = (first?.nodes ?? []).map((name) => others.filter((one) => one.nodes.includes(name)).length);
+    if (loads.length === nodes && others.every(isPlaced) && Math.max(...loads) - Math.min(...loads) <= 1) return others;
+    if (performance.now() > deadline)
+      throw new Error(
+        `The partitions were not spread over ${nodes} nodes in ${timeoutMs} ms: ${JSON.stringify(others)}`,
+      );
+    await pause(POLL_INTERVAL_MS);
+  }
+}

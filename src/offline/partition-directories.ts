@@ -1,0 +1,65 @@
+/** Finds the groups of a cluster in the directories of stopped nodes, each of which may hold only some of them. */
+import { join } from 'node:path';
+import type { FileSystem } from '../platform/files';
+import { StartupError } from '../platform/startup-error';
+import { FIRST_GROUP } from '../node/data/data-directory';
+import { groupFolder } from '../raft/stable/group-folders';
+import { auditLog, listSegments } from './log-audit';
+import { auditStable, groupsWithLog } from './stable-audit';
+
+/**
+ * Returns the directory to read each group from, in ascending order of the groups. Group 0 comes from `dataDir`, and any
+ * other from the directory that has its newest entry.
+ * @throws StartupError if a directory belongs to another cluster, or if no directory has some partition of the ledger
+ */
+export async function groupDirectories(
+  files: FileSystem,
+  dataDir: string,
+  otherDirs: readonly string[],
+): Promise<ReadonlyMap<number, string>> {
+  const { identity } = await auditStable(files, dataDir, FIRST_GROUP, () => undefined);
+  const found = new Map([[FIRST_GROUP, dataDir]]);
+  for (const directory of [dataDir, ...otherDirs]) {
+    // Findings are ignored here, because they are reported when a group is read.
+    const stable = await auditStable(files, directory, FIRST_GROUP, () => undefined);
+    if (stable.identity?.clusterId !== identity?.clusterId)
+      throw new StartupError(`${directory} does not belong to the same cluster as ${dataDir}`, 1);
+    for (const group of await groupsWithLog(files, directory, stable.groups)) {
+      const earlier = found.get(group);
+      const isBetter =
+        earlier === undefined || (group !== FIRST_GROUP && (await isNewer(files, group, directory, earlier)));
+      if (isBetter) found.set(group, directory);
+    }
+  }
+  const missing = Array.from({ length: identity?.partitions ?? 0 }, (_, group) => group).filter(
+    (group) => !found.has(group),
+  );
+  if (missing.length > 0) {
+    const what = `these partitions of the ledger are not in ${[dataDir, ...otherDirs].join(' or ')}: ${missing.join(', ')}`;
+    throw new StartupError(`${what}. Add the directories of nodes that hold them, with --partitions-from`, 1);
+  }
+  return new Map([...found].sort(([a], [b]) => a - b));
+}
+
+/** Returns the partitions of the ledger that have no log in this directory. */
+export async function partitionsElsewhere(files: FileSystem, dataDir: string, partitions: number): Promise<number[]> {
+  const all = Array.from({ length: partitions }, (_, group) => group);
+  const held = await groupsWithLog(files, dataDir, all);
+  return all.filter((group) => group !== FIRST_GROUP && !held.includes(group));
+}
+
+/** Compares two logs as Raft does in an election. */
+async function isNewer(files: FileSystem, group: number, directory: string, other: string): Promise<boolean> {
+  const [one, another] = [await lastEntry(files, directory, group), await lastEntry(files, other, group)];
+  return (one.term - another.term || one.index - another.index) > 0;
+}
+
+async function lastEntry(files: FileSystem, dataDir: string, group: number): Promise<{ term: number; index: number }> {
+  const { segments } = await listSegments(files, join(groupFolder(dataDir, group), 'log'));
+  let last = { term: 0, index: 0 };
+  for await (const item of auditLog({ files, group, segments })) {
+    if (item.kind === 'segment' && item.before) last = item.before;
+    if (item.kind === 'batch') last = item.header;
+  }
+  return last;
+}

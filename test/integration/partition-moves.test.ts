@@ -1,0 +1,180 @@
+/** An existing cluster spreads its partitions, grows and shrinks, while clients write and read. */
+import { existsSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { type AddressInfo } from 'node:net';
+import { join } from 'node:path';
+import { json } from 'node:stream/consumers';
+import { setTimeout as pause } from 'node:timers/promises';
+import { freePorts } from '../../src/bench/free-ports';
+import { NodeProcess } from '../../src/bench/node-process';
+import { untilSpread } from '../../src/bench/spread-cluster';
+import { LedgerClient } from '../../src/client';
+import { ledger } from '../cli/ledger/run-command';
+import { ClusterProcess } from '../support/cluster-process';
+import { pinnedClient } from '../support/pinned-client';
+import { runCommand } from '../cli/node-command';
+
+const PARTITIONS = 4;
+const ACCOUNTS = Array.from({ length: 12 }, (_, i) => `account-${i}`);
+const WRITERS = 3;
+/** Keeps the load light, because the test is about moves and not about rates. */
+const PAUSE_MS = 60;
+const TIMEOUT_MS = 600_000;
+
+let cluster: ClusterProcess;
+let client: LedgerClient;
+/** The balances that follow from the acknowledged transfers. */
+const expected = new Map(ACCOUNTS.map((name) => [name, 0]));
+let transfers = 0;
+
+beforeAll(async () => {
+  cluster = await ClusterProcess.start({
+    nodes: 6,
+    spares: 3,
+    flags: ['--partitions', String(PARTITIONS), '--webhook-allow', '127.0.0.1'],
+  });
+  client = await LedgerClient.connect({ addresses: cluster.addresses.slice(0, 3), timeoutMs: 120_000 });
+  await client.openAccounts(ACCOUNTS.map((name) => ({ name, ledger: 'USD', minBalance: null })));
+});
+
+afterAll(async () => {
+  await client?.close();
+  await cluster?.close();
+});
+
+async function balancesFrom(from: LedgerClient): Promise<Map<string, number>> {
+  const { balances } = await from.balances(ACCOUNTS);
+  return new Map(ACCOUNTS.map((name, i) => [name, Number(balances[i]?.posted)]));
+}
+
+async function payOnce(): Promise<void> {
+  const n = transfers++;
+  const [debitAccount, creditAccount] = [ACCOUNTS[n % 12]!, ACCOUNTS[(n + 1 + (n % 11)) % 12]!];
+  // Every other id is a text, which has to be claimed.
+  const transfer = { debitAccount, creditAccount, amount: '1', ...(n % 2 === 0 && { id: `payment-${n}` }) };
+  expect((await client.transfer(transfer)).result).toBe('ok');
+  expected.set(debitAccount, expected.get(debitAccount)! - 1).set(creditAccount, expected.get(creditAccount)! + 1);
+}
+
+async function expectZeroSum(): Promise<void> {
+  expect([...(await balancesFrom(client)).values()].reduce((sum, posted) => sum + posted)).toBe(0);
+}
+
+/** Runs `change` while no transfer may fail, and every read must sum to zero. Then compares all balances. */
+async function underLoad(change: () => Promise<unknown>): Promise<void> {
+  let isDone = false;
+  const repeat = async (step: () => Promise<void>, pauseMs: number): Promise<void> => {
+    for (; !isDone; await pause(pauseMs)) await step();
+  };
+  const writers = Array.from({ length: WRITERS }, () => repeat(payOnce, PAUSE_MS));
+  await Promise.all([...writers, repeat(expectZeroSum, 4 * PAUSE_MS), change().finally(() => (isDone = true))]);
+  expect(await balancesFrom(client)).toEqual(expected);
+}
+
+const holds = (node: NodeProcess, group: number): boolean =>
+  existsSync(join(node.dataDir, 'groups', String(group), 'log'));
+const heldBy = (node: NodeProcess): number[] => [1, 2, 3].filter((group) => holds(node, group));
+
+/** Starts the node of a restored directory, and compares all balances. */
+async function expectRestored(name: string): Promise<void> {
+  const [rpc = '', gossip = '', http = ''] = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
+  const addresses = { rpc, gossip, http };
+  const node = new NodeProcess(name, addresses, cluster.folder, ['--database-url', 'off'], { first: [], again: [] });
+  node.start();
+  try {
+    await node.untilReady(TIMEOUT_MS);
+    const restored = await pinnedClient(addresses.rpc);
+    expect(await balancesFrom(restored).finally(() => restored.close())).toEqual(expected);
+  } finally {
+    await node.kill9();
+  }
+}
+
+test(
+  'a cluster with four nodes switches over without downtime',
+  async () => {
+    await underLoad(async () => {
+      await cluster.restart(3);
+      await cluster.node(3).until('all partitions', TIMEOUT_MS, async () => heldBy(cluster.node(3)).length === 3);
+      expect((await ledger(['--addr', cluster.addresses[0]!, 'partition', 'replicas', '3'])).exitCode).toBe(0);
+      await untilSpread(client, 4, TIMEOUT_MS);
+    });
+  },
+  TIMEOUT_MS,
+);
+
+test(
+  'it grows to six nodes, although one is killed while a partition moves to it',
+  async () => {
+    const [fifth, sixth] = [cluster.node(4), cluster.node(5)];
+    await underLoad(async () => {
+      fifth.start();
+      await fifth.until('the start of a move', TIMEOUT_MS, async () => heldBy(fifth).length > 0);
+      await fifth.kill9();
+      const before = transfers;
+      await cluster.node(0).until('more transfers', TIMEOUT_MS, async () => transfers > before + 20);
+      fifth.start();
+      sixth.start();
+      await untilSpread(client, 6, TIMEOUT_MS);
+    });
+    const copies = (): number => cluster.nodes.flatMap(heldBy).length;
+    await sixth.until('the removal of the moved files', TIMEOUT_MS, async () => copies() === 9);
+    const old = { id: 'payment-0', debitAccount: ACCOUNTS[5]!, creditAccount: ACCOUNTS[6]!, amount: '1' };
+    expect((await client.transfer(old)).result).toBe('exists_with_different_debit_account');
+  },
+  TIMEOUT_MS,
+);
+
+test(
+  'the webhooks of a leader that lacks partitions post the records of all',
+  async () => {
+    const posted = new Set<number>();
+    const receiver = createServer((request, response) => {
+      void json(request).then((event) => {
+        posted.add((event as { partition: number }).partition);
+        response.end();
+      });
+    });
+    await new Promise<void>((resolve) => receiver.listen(0, '127.0.0.1', resolve));
+    await client.createWebhook('hook', `http://127.0.0.1:${(receiver.address() as AddressInfo).port}/`);
+    await underLoad(() => cluster.node(0).until('events', TIMEOUT_MS, async () => posted.size === PARTITIONS));
+    await client.deleteWebhook('hook');
+    receiver.close();
+  },
+  TIMEOUT_MS,
+);
+
+test(
+  'a backup through one node restores, as does one of the stopped nodes together',
+  async () => {
+    const [online, offline] = [join(cluster.folder, 'online.backup'), join(cluster.folder, 'offline.backup')];
+    expect(await runCommand(['backup', '--addr', cluster.addresses[5]!, '--to', online])).toMatchObject({ code: 0 });
+    await Promise.all(cluster.nodes.map((node) => node.kill9()));
+    const [first = '', ...others] = cluster.nodes.map(({ dataDir }) => dataDir);
+    const alone = await runCommand(['recover', '--force-new-cluster', '--yes', '--data-dir', first]);
+    expect(alone).toMatchObject({ code: 1, stderr: expect.stringContaining('with --partitions-from') });
+    const verified = await runCommand(['verify', '--data-dir', first]);
+    expect(verified).toMatchObject({ code: 0, stdout: expect.stringContaining('because they are on other nodes') });
+    const together = await runCommand(['backup', '--data-dir', first, '--to', offline, '--partitions-from', ...others]);
+    expect(together).toMatchObject({ code: 0 });
+    for (const [name, file] of Object.entries({ online, offline })) {
+      const restore = ['restore', '--from', file, '--data-dir', join(cluster.folder, name), '--node-name', name];
+      expect(await runCommand(restore)).toMatchObject({ code: 0 });
+      await expectRestored(name);
+    }
+    await Promise.all(cluster.nodes.map((_, i) => cluster.restart(i)));
+  },
+  TIMEOUT_MS,
+);
+
+test(
+  'it shrinks to three nodes, without waiting between the removals',
+  async () => {
+    await underLoad(async () => {
+      for (const name of ['node-2', 'node-4', 'node-6']) await client.removeMember(name);
+      const partitions = await untilSpread(client, 3, TIMEOUT_MS);
+      expect(partitions.map(({ nodes }) => nodes.join())).toEqual(Array(3).fill('node-1,node-3,node-5'));
+    });
+  },
+  TIMEOUT_MS,
+);

@@ -1,0 +1,42 @@
+import { encodeCommand } from '../../src/ledger/commands/command-codec';
+import { decodeOutcomeRow } from '../../src/ledger/commands/outcome-row';
+import { ResultCode } from '../../src/ledger/commands/result-codes';
+import { REPLICAS } from '../../src/ledger/metadata/replication';
+import { encodeValues, RecordType } from '../../src/log/chunk';
+import type { Simulation } from './simulation';
+import { MILLISECOND } from './virtual-time';
+
+const ATTEMPTS = 200;
+const DEADLINE_MS = 1_000;
+const PAUSE_MS = 100;
+
+/** Repeats the command until it is accepted, which needs the newest rules. Resolves to false if it never is. */
+export async function setReplication({ nodes, requests }: Simulation, replicas: number): Promise<boolean> {
+  const chunk = encodeValues(RecordType.Ledger, [encodeCommand({ kind: 'set_replication', replicas })]);
+  const request = { type: 1, kind: 'system', chunk, count: 1, subject: '' } as const;
+  for (let i = 0; i < ATTEMPTS; i++) {
+    const attempt = await requests.attempt(nodes[i % nodes.length]!, DEADLINE_MS, ({ writes }) =>
+      writes.submit(request, DEADLINE_MS),
+    );
+    if (attempt.kind === 'answer' && decodeOutcomeRow(attempt.value.outcomes).result === ResultCode.OK) return true;
+    await requests.time.sleep(PAUSE_MS * MILLISECOND);
+  }
+  return false;
+}
+
+/**
+ * Whether every partition other than 0 has three voters among the serving machines, is open on no others, and no machine
+ * has two partitions more than another.
+ */
+export function isSpreadEvenly({ nodes, partitions }: Simulation): boolean {
+  const serving = nodes.filter(({ duty }) => duty === 'serving');
+  const groups = Array.from({ length: partitions - 1 }, (_, i) => i + 1);
+  const hasThreeVoters = (group: number): boolean => {
+    const holders = serving.filter((node) => node.runtimeOf(group));
+    const leader = holders.map((node) => node.runtimeOf(group)!.replica).find((replica) => replica.isLeader);
+    const { voters = [], servers = [] } = leader?.status().configuration ?? {};
+    return holders.length === REPLICAS && servers.length === REPLICAS && holders.every(({ id }) => voters.includes(id));
+  };
+  const loads = serving.map((node) => groups.filter((group) => node.runtimeOf(group)).length);
+  return Math.max(...loads) - Math.min(...loads) <= 1 && groups.every(hasThreeVoters);
+}

@@ -1,0 +1,29 @@
+import { LedgerClient } from '../../src/client';
+import { Connection } from '../../src/client/connection';
+import { ClientCredentials } from '../../src/client/credentials';
+import { systemEnvironment } from '../../src/client/environment';
+import { type GetServersResponse } from '../../src/proto/log-v1';
+
+/** Hides the other members from the client. */
+class PinnedConnection extends Connection {
+  override unary: Connection['unary'] = async (method, ...rest) => {
+    const response = await super.unary(method, ...rest);
+    if (!method.path.endsWith('/GetServers')) return response;
+    const list = response as GetServersResponse;
+    const servers = list.servers.filter(({ rpc_addr: address }) => address === this.address);
+    return { ...response, servers: servers.map((server) => ({ ...server, is_leader: true })) };
+  };
+}
+
+/** Connects a client that sends every call to one node. */
+export function pinnedClient(address: string): Promise<LedgerClient> {
+  const options = { addresses: [address], timeoutMs: 60_000 };
+  const credentials = new ClientCredentials({});
+  return LedgerClient.connectIn(
+    {
+      ...systemEnvironment,
+      connect: (to, events) => new PinnedConnection(to, events, credentials),
+    },
+    options,
+  );
+}
