@@ -49,6 +49,8 @@ export interface CrossTransferState {
   readonly multiPayer: MultiPayerInfo | undefined;
   /** For a proposal: the refusal that the payee's account is known to cause. A proposal stores it in place of an amount. */
   readonly payeeRefusal: ResultCode | undefined;
+  /** For a proposal: see StartCrossTransferCommand. A proposal stores this in place of the amount on hold. */
+  readonly isOrdered: boolean;
 }
 
 export interface CrossTransferView extends CrossTransferState {
@@ -94,7 +96,8 @@ export function crossTransferState(tables: Tables, crossTransfer: OpenCrossTrans
     encoded: transfer,
     ledger: ledger?.code ?? '',
     scale: ledger?.scale ?? 0,
-    amount: kind === 'adjust' ? crossTransfer.amount : moved,
+    amount: kind === 'proposal' ? 0n : kind === 'adjust' ? crossTransfer.amount : moved,
+    isOrdered: kind === 'proposal' && moved !== 0n,
     subject: tables.subjects.name(subject),
     group,
     holdStart,

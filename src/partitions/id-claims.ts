@@ -8,17 +8,18 @@
  * to the current owner. Each move has a generation number, which tells a partition that receives an id back from a late
  * message. Claims are idempotent and need no cleanup, so a node can fail at any step.
  */
-import { type Committed } from '../group/node-port';
 import { type ClaimIdCommand } from '../ledger/commands/commands';
 import { encodeCommand } from '../ledger/commands/command-codec';
 import { type TransferId } from '../ledger/commands/identifiers';
-import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../ledger/commands/outcome-row';
+import { decodeOutcomeRow, type OutcomeRow } from '../ledger/commands/outcome-row';
 import { ResultCode } from '../ledger/commands/result-codes';
-import { encodeValues, RecordType } from '../log/chunk';
 import { homeOfId } from './id-placement';
 import { type PartitionSet } from './partition-set';
 import { NodeError } from '../errors/node-error';
-import { pause } from './cross/cross-transfer-clock';
+import { type CrossTransferPartition } from './cross/cross-transfer';
+import { CrossTransferBatcher } from './cross/cross-transfer-batcher';
+import { pause, withTimeout } from './cross/cross-transfer-clock';
+import { partitionOf } from './cross/cross-transfer-ports';
 
 export interface WantedId {
   readonly id: TransferId;
@@ -46,6 +47,7 @@ const RULES_POLL_MS = 20;
 
 export class IdClaims {
   private isActive = false;
+  private readonly batchers = new Map<number, CrossTransferBatcher>();
 
   constructor(private readonly partitions: PartitionSet) {}
 
@@ -73,11 +75,13 @@ export class IdClaims {
   /**
    * Gets each id for the partition that wants it. Resolves to the ids that were denied.
    * @param isRetry whether a partition has postponed these transfers, perhaps because it had given their ids away
+   * @param used ids that their partitions have used. They are denied only if such a partition has given them away.
    */
   async claim(
     ids: readonly WantedId[],
     isRetry: boolean,
     remainingMs: () => number,
+    used: readonly WantedId[] = [],
   ): Promise<ReadonlyMap<WantedId, Denial>> {
     const denials = new Map<WantedId, Denial>();
     const follow = (wanted: WantedId, from: number, generation: number): Step[] => {
@@ -87,10 +91,11 @@ export class IdClaims {
         : [{ wanted, command: { kind: 'claim_id', id, isTransaction, from, to, generation } }];
     };
     let steps = ids.flatMap((wanted) => follow(wanted, homeOfId(wanted.id, this.partitions.count), 0));
+    steps.push(...used.flatMap((wanted) => follow(wanted, wanted.partition, 0)));
     for (let round = 0; steps.length > 0 && round < MAX_STEPS; round++) {
       steps = (await this.submit(steps, remainingMs())).flatMap(([{ wanted, command }, outcome]) => {
-        if (outcome.result !== ResultCode.OK) {
-          denials.set(wanted, denialOf(outcome.result, command));
+        if (outcome?.result !== ResultCode.OK) {
+          denials.set(wanted, denialOf(outcome?.result ?? ResultCode.PARTITION_UNAVAILABLE, command));
           return [];
         }
         const { debitHandle: owner, creditHandle: generation } = outcome;
@@ -101,26 +106,35 @@ export class IdClaims {
     return denials;
   }
 
-  private async submit(steps: readonly Step[], deadlineMs: number): Promise<readonly (readonly [Step, OutcomeRow])[]> {
+  /** A step has no outcome if the deadline passes first. */
+  private async submit(
+    steps: readonly Step[],
+    deadlineMs: number,
+  ): Promise<readonly (readonly [Step, OutcomeRow | undefined])[]> {
     const writes = this.partitions.all.flatMap((partition) => {
       const own = steps.filter(({ command }) => command.from === partition);
       return Array.from({ length: Math.ceil(own.length / MAX_CLAIMS_PER_WRITE) }, async (_, i) => {
         const some = own.slice(i * MAX_CLAIMS_PER_WRITE, (i + 1) * MAX_CLAIMS_PER_WRITE);
-        const { outcomes } = await this.commit(partition, some, deadlineMs);
-        return some.map((step, at) => [step, decodeOutcomeRow(outcomes, at * OUTCOME_ROW_BYTES)] as const);
+        const submitted = this.batcherFor(partition).submit(some.map(({ command }) => encodeCommand(command)));
+        const applied = await withTimeout(this.partitions.time, deadlineMs, submitted);
+        return some.map((step, at) => [step, applied?.[at] && decodeOutcomeRow(applied[at].outcome)] as const);
       });
     });
     return (await Promise.all(writes)).flat();
   }
 
-  private commit(partition: number, steps: readonly Step[], deadlineMs: number): Promise<Committed> {
-    const chunk = encodeValues(
-      RecordType.Ledger,
-      steps.map(({ command }) => encodeCommand(command)),
-    );
-    return this.partitions
-      .port(partition)
-      .submit({ type: 1, kind: 'system', chunk, count: steps.length, subject: '' }, deadlineMs);
+  /**
+   * Concurrent calls share their claims' chunks. An entry has either system records or others, so claims that arrive one
+   * by one between transfers would give each of them an entry and a sync of its own.
+   */
+  private batcherFor(partition: number): CrossTransferBatcher {
+    const { partitions } = this;
+    const known = this.batchers.get(partition);
+    if (known) return known;
+    const target = (): CrossTransferPartition => partitionOf(partitions.port(partition), 'system');
+    const batcher = new CrossTransferBatcher(partition, target, undefined, partitions.time);
+    this.batchers.set(partition, batcher);
+    return batcher;
   }
 }
 

@@ -1,9 +1,4 @@
-import {
-  type Command,
-  type CrossTransferCommand,
-  type EncodedStep,
-  type StartCrossTransferCommand,
-} from '../ledger/commands/commands';
+import { type Command, type CrossTransferCommand, type EncodedStep } from '../ledger/commands/commands';
 import { encodeCommand } from '../ledger/commands/command-codec';
 import { decodeOutcomeRow, OUTCOME_ROW_BYTES, OutcomeFlag, type OutcomeRow } from '../ledger/commands/outcome-row';
 import { ResultCode } from '../ledger/commands/result-codes';
@@ -11,11 +6,14 @@ import { type CrossTransferView } from '../ledger/cross-transfer-views';
 import { type LedgerReader } from '../ledger/reader';
 import { encodeValues, RecordType } from '../log/chunk';
 import { linkOutcomes, writeFinalOutcome } from './cross/cross-transfer-driver';
-import { finalOutcomeOf, endsHold, reservationOf, settlementOf, settlesAtOnce } from './cross/cross-transfer-steps';
+import { finalOutcomeOf, settlementOf, settlesAtOnce, type TransferReference } from './cross/cross-transfer-steps';
 import { type Outcome } from './ledger';
 import { type PartitionedReader } from './ledger-reader';
 import { isRoute, LedgerRoutes, type Route } from './ledger-routes';
-import { dryRunMultiPayerTransaction } from './cross/multi-payer-dry-run';
+import { type Proposal } from './cross/multi-payer-preparation';
+import { type FinalResult, MultiPayerTransaction } from './cross/multi-payer-transaction';
+import { resultsToDecide } from './cross/reservations';
+import { dryRunSequence, type StepSequence } from './cross/step-sequence';
 import { nextRound, unitsOf } from './call-rounds';
 import { withGlobalHandles } from './global-outcomes';
 
@@ -71,13 +69,6 @@ export class LedgerDryRun {
 
   private applyRun(run: readonly Route[]): Buffer {
     const [first] = run as [Route];
-    if (first.command.kind === 'start_crossing' && first.command.multiPayer) {
-      const group = run.map(({ command }) => command as StartCrossTransferCommand);
-      return dryRunMultiPayerTransaction(first.partition, group, {
-        applyIn: (partition, commands) => this.applyIn(partition, commands),
-        readerOf: (partition) => this.partition(partition).reader,
-      });
-    }
     const rows = Buffer.from(
       this.applyIn(
         first.partition,
@@ -88,10 +79,10 @@ export class LedgerDryRun {
     // A split may leave some of its records unused.
     const size = first.split ? (decodeOutcomeRow(rows).leg?.size ?? 0) : run.length;
     const started = this.startedBy(first.partition, rows);
-    const areAllStarted = started.length === size;
-    const results = areAllStarted
-      ? this.reserve(first.partition, started)
-      : started.map(() => ResultCode.LINKED_TRANSFER_FAILED);
+    if (started[0]?.kind === 'proposal') return this.runMultiPayer(first.partition, started as readonly Proposal[]);
+    const referenceTo = (start: number): TransferReference => ({ from: first.partition, start, oldest: 0 });
+    const { supportsClaims } = this.partition(first.partition).reader.inFlight;
+    const results = this.runSteps(resultsToDecide(started, referenceTo, supportsClaims));
     const decisions = started.map((crossTransfer, i): CrossTransferCommand => {
       const finishes = settlesAtOnce(crossTransfer);
       return { kind: 'decide_crossing', start: crossTransfer.start, result: results[i] as ResultCode, finishes };
@@ -125,15 +116,18 @@ export class LedgerDryRun {
     return started;
   }
 
-  /** Reserves each transfer and returns the results to decide. If one is refused, the others fail with it. */
-  private reserve(from: number, crossTransfers: readonly CrossTransferView[]): readonly ResultCode[] {
-    const reserved = crossTransfers.map((crossTransfer) => {
-      if (endsHold(crossTransfer)) return ResultCode.OK;
-      const record = reservationOf(crossTransfer, { from, start: crossTransfer.start, oldest: 0 });
-      return decodeOutcomeRow(this.applyIn(crossTransfer.to, [record])).result;
-    });
-    const refused = reserved.findIndex((result) => result !== ResultCode.OK);
-    return reserved.map((result, i) => (refused < 0 || i === refused ? result : ResultCode.LINKED_TRANSFER_FAILED));
+  private runMultiPayer(partition: number, proposals: readonly Proposal[]): Buffer {
+    const { reader } = this.partition(partition);
+    const ledgerCode = (number: number): string => reader.ledgerByNumber(number)?.code ?? '';
+    const transaction = new MultiPayerTransaction(proposals, { partition, oldest: () => 0, ledgerCode });
+    const replies: (readonly FinalResult[])[] = [];
+    this.runSteps(transaction.run((results) => replies.push(results)));
+    if (replies[0] === undefined) throw new Error('A dry run of a multi-payer transaction ended without a result.');
+    return Buffer.concat(replies[0].map(({ outcome }) => outcome));
+  }
+
+  private runSteps<T>(sequence: StepSequence<T>): T {
+    return dryRunSequence(sequence, (partition, records) => this.applyIn(partition, records));
   }
 
   private settle(from: number, crossTransfer: CrossTransferView, posts: boolean): void {

@@ -18,6 +18,8 @@ import { localHandle, isReservedName, globalHandle, partitionOfHandle } from './
 import { type CrossTransferLocation, type TransferView, type AccountView } from '../ledger/reader';
 import { type PartitionedReader } from './ledger-reader';
 import { type SplitCommand, type SplitRequest } from '../ledger/splits/split';
+import { PARTITION_GUARANTEES_VERSION } from '../ledger/tables/tables';
+import { nameOf } from './cross/reservations';
 import { homeOfId } from './id-placement';
 import { conditionRefusal, routeSplit } from './split-routes';
 
@@ -29,6 +31,8 @@ export interface Route {
   readonly split?: SplitRequest;
   /** The global handle of a cross-partition transfer's payee, if the router has looked it up. */
   readonly payeeHandle?: number | undefined;
+  /** Set for a transaction that is routed with or without proposals, depending on its accounts' limits. */
+  readonly hasAlternative?: boolean;
 }
 
 /** The route of a transfer, before it is checked against the rest of its transaction. */
@@ -56,11 +60,15 @@ export class LedgerRoutes {
   /** The accounts that the commands routed so far may open, so that it says nothing if this node lacks them. */
   private readonly mayBeOpened = new Map<string, Command['kind']>();
 
-  /** @param knownOwner returns the partition that has used an id, if the caller knows more than this node's replicas */
+  /**
+   * @param knownOwner returns the partition that has used an id, if the caller knows more than this node's replicas
+   * @param takesAlternative whether a transaction was not recognized as a retry on its usual route
+   */
   constructor(
     private readonly count: number,
     private readonly reader: PartitionedReader,
     private readonly knownOwner?: (id: TransferId, isTransaction: boolean) => number | undefined,
+    private readonly takesAlternative?: (transaction: TransferId) => boolean,
   ) {}
 
   /** Whether this node must catch up before it can route the commands. */
@@ -409,12 +417,16 @@ export class LedgerRoutes {
     if (id && this.otherOwner(id, true, ...payers) !== undefined)
       return routes.map(() => resultInfo(ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS));
     const hasCrossTransfer = routes.some((route) => isRoute(route) && route.command.kind === 'start_crossing');
-    const isMultiPayer = others.some(({ partition }) => partition !== first.partition);
-    if (!hasCrossTransfer && !isMultiPayer) return routes;
+    const hasOtherPayers = others.some(({ partition }) => partition !== first.partition);
+    if (!hasCrossTransfer && !hasOtherPayers) return routes;
     if (routes.length > MAX_CROSS_TRANSFERS_PER_TRANSACTION)
       return refuseTransaction(routes, 0, VALIDATION_ERRORS.partitions_must_be_same);
     const linked = (routes as readonly TransferRoute[]).map((route) => this.linked(route));
     const steps = linked.map(({ command }) => (command.kind === 'start_crossing' ? stepOf(command.transfer) : 'local'));
+    const isOrdered = this.reader.rulesVersion() >= PARTITION_GUARANTEES_VERSION;
+    const endsHolds = steps[0] === 'post' || steps[0] === 'void';
+    const hasAlternative = isOrdered && !hasOtherPayers && !endsHolds && routes.length > 1;
+    const isMultiPayer = hasAlternative ? this.usesProposals(id, linked) : hasOtherPayers;
     const allowed = allowedSteps(steps[0], isMultiPayer, this.hasNewRules(first.partition));
     const firstUnsupported = steps.findIndex((step) => !allowed.includes(step));
     if (firstUnsupported >= 0)
@@ -422,17 +434,45 @@ export class LedgerRoutes {
     const ids = linked.map(({ command }) => (command.kind === 'start_crossing' ? formatId(command.transfer.id) : ''));
     const firstDuplicate = ids.length === new Set(ids).size ? -1 : ids.findIndex((id, i) => ids.indexOf(id) < i);
     if (firstDuplicate >= 0) return refuseTransaction(routes, firstDuplicate, resultInfo(ResultCode.EXISTS));
-    if (isMultiPayer) return proposals(first.partition, linked);
-    return this.hasNewRules(first.partition) ? withDigest(linked) : linked;
+    if (!isMultiPayer && !this.hasNewRules(first.partition)) return linked;
+    const starts = isMultiPayer ? proposals(first.partition, linked, isOrdered) : withDigest(linked);
+    return hasAlternative ? starts.map((route) => ({ hasAlternative, ...route })) : starts;
+  }
+
+  /**
+   * Whether a transaction whose payers are all in one partition takes the steps of a multi-payer transaction. These cost
+   * more, but check payers and payees in the order of the transfers. That matters if an account both pays and is paid, or
+   * if a payee's maximum may refuse a transfer before a later payer does.
+   */
+  private usesProposals(id: TransferId | undefined, routes: readonly Route[]): boolean {
+    const transfers = routes.flatMap(({ command }) => (command.kind === 'start_crossing' ? command.transfer : []));
+    const payers = new Set(transfers.map(({ debit }) => nameOf(debit)));
+    const dependsOnOrder =
+      transfers.some(({ credit }) => payers.has(nameOf(credit))) ||
+      transfers.slice(0, -1).some(({ credit }) => this.accountOf(credit)?.maxBalance !== undefined);
+    // A retry is recognized only on the route of the first attempt, when the limits may have been different.
+    const mayBeRetry =
+      id && this.takesAlternative?.(id) && this.reader.inFlightIn(routes[0]?.partition ?? 0).isUsed(id, true);
+    return mayBeRetry ? !dependsOnOrder : dependsOnOrder;
   }
 
   private linked(route: TransferRoute): Route {
     const { command, partition, payee } = route;
+    if (command.kind === 'refer' && command.action === 'reverse')
+      return this.linkedReversal(partition, command) ?? route;
     if (command.kind !== 'transfer') return route;
     const toGlobalRef = (ref: AccountRef): AccountRef =>
       'name' in ref ? ref : { handle: globalHandle(partition, ref.handle) };
     const transfer = { ...command, debit: toGlobalRef(command.debit), credit: toGlobalRef(command.credit) };
     return { partition, command: this.toCrossTransfer(transfer, partition, payee) };
+  }
+
+  /** Routes the reversal of a transfer within one partition, in a transaction that spans several. */
+  private linkedReversal(partition: number, command: ReferringCommand): Route | undefined {
+    const other = this.reader.transferIn(partition, command.to);
+    if (other?.result !== ResultCode.OK || other.moved === 0n || other.crossTransfer) return undefined;
+    const route = this.referToCrossTransfer(command, partition, other, { partition, start: 0 });
+    return isRoute(route) ? route : undefined;
   }
 
   private accountOf(ref: AccountRef): AccountView | undefined {
@@ -460,10 +500,10 @@ export class LedgerRoutes {
 }
 
 /** Routes a multi-payer transaction to the first payer's partition, which decides it. */
-function proposals(partition: number, starts: readonly Route[]): readonly Route[] {
+function proposals(partition: number, starts: readonly Route[], isOrdered: boolean): readonly Route[] {
   const commands = starts.map(({ command }) => command as StartCrossTransferCommand);
   const multiPayer = { digest: transactionDigest(commands.map(({ transfer }) => transfer)) };
-  return commands.map((command) => ({ partition, command: { ...command, multiPayer } }));
+  return commands.map((command) => ({ partition, command: { multiPayer, isOrdered, ...command } }));
 }
 
 function withDigest(starts: readonly Route[]): readonly Route[] {
@@ -492,8 +532,7 @@ function stepOf(transfer: CrossTransferRequest): string {
  */
 function allowedSteps(first: string | undefined, isMultiPayer: boolean, hasNewRules: boolean): readonly string[] {
   if (!hasNewRules) return ['plain'];
-  if (isMultiPayer) return ['plain', 'reverse'];
-  return first === 'post' || first === 'void' ? ['post', 'void'] : ['plain', 'pending', 'reverse'];
+  return !isMultiPayer && (first === 'post' || first === 'void') ? ['post', 'void'] : ['plain', 'pending', 'reverse'];
 }
 
 /** Returns the payer of the referenced transfer if the command names it, and otherwise the payee if it names that. */

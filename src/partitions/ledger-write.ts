@@ -39,6 +39,8 @@ export class LedgerWrite {
   private readonly positions: GroupPosition[] = [];
   /** The partitions that have used transfer ids of this call, as learned from claims. See `idKey`. */
   private readonly idOwners = new Map<string, number>();
+  /** The transactions that are tried on their other route, by `idKey`. */
+  private readonly rerouted = new Set<string>();
   private chunks = 0;
   private baseOffset = -1;
   private time = 0;
@@ -143,6 +145,7 @@ export class LedgerWrite {
       const claimed = usesClaims ? await this.claimIds(round, outcomes, isRetry || delayMs > 0) : round;
       await this.writeRoutes(claimed, outcomes);
       for (const unit of claimed) if (unit.ids[0]?.isTransaction) await this.verifyReplay(unit, outcomes);
+      for (const unit of claimed) this.rerouteIfUnrecognized(unit, outcomes);
       const unfinished = round.filter((unit) => outcomesOf(unit, outcomes).some(isUnfinished));
       pending = [...unfinished, ...pending.slice(round.length)];
       if (pending.length === 0) break;
@@ -152,6 +155,19 @@ export class LedgerWrite {
     if (commands.some(({ kind }) => kind === 'update_account')) partitions.recentAccounts.clear();
     if (commands.some(({ kind }) => isCopiedToPartitions(kind))) await this.copyLedgers();
     return outcomes;
+  }
+
+  /** A transaction whose id is in use may be the retry of one that took the other route. */
+  private rerouteIfUnrecognized(
+    { first, commands, routes: [route], ids: [wanted] }: RoutedUnit,
+    outcomes: Outcome[],
+  ): void {
+    if (!route || !isRoute(route) || route.hasAlternative !== true || !wanted) return;
+    const [outcome, key] = [outcomes[first] as Outcome, idKey(wanted.id, true)];
+    const isRefused = 'result' in outcome && outcome.result === ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS;
+    if (!isRefused || this.rerouted.has(key)) return;
+    this.rerouted.add(key);
+    outcomes.fill(NOT_DONE, first, first + commands.length);
   }
 
   private async nextRound(pending: readonly Unit[]): Promise<readonly RoutedUnit[]> {
@@ -199,12 +215,16 @@ export class LedgerWrite {
   ): Promise<readonly RoutedUnit[]> {
     const isAtHome = ({ id, partition }: WantedId): boolean =>
       !isRetry && homeOfId(id, this.partitions.count) === partition;
-    const wanted = await this.route([], (router) =>
-      round.flatMap(({ ids }) =>
-        ids.filter((one) => !isAtHome(one) && !router.isUsedIn(one.id, one.isTransaction, one.partition)),
-      ),
-    );
-    const denials = await this.claims.claim(wanted, isRetry, () => this.remainingMs());
+    const { unused, shared } = await this.route([], (router) => {
+      const ids = round.flatMap((unit) => unit.ids).filter((one) => !isAtHome(one));
+      const used = new Set(ids.filter((one) => router.isUsedIn(one.id, one.isTransaction, one.partition)));
+      // All payers of a transaction have used its id, but only the first one has the right to it.
+      return {
+        unused: ids.filter((one) => !used.has(one)),
+        shared: [...used].filter((one) => isRetry && one.isTransaction),
+      };
+    });
+    const denials = await this.claims.claim(unused, isRetry, () => this.remainingMs(), shared);
     if (denials.size === 0) return round;
     const claimed: RoutedUnit[] = [];
     let isWaiting = false;
@@ -340,8 +360,12 @@ export class LedgerWrite {
   }
 
   private router(): LedgerRoutes {
-    return new LedgerRoutes(this.partitions.count, this.partitions.combinedReader, (id, isTransaction) =>
-      this.idOwners.size === 0 || isTransaction ? undefined : this.idOwners.get(idKey(id, isTransaction)),
+    return new LedgerRoutes(
+      this.partitions.count,
+      this.partitions.combinedReader,
+      (id, isTransaction) =>
+        this.idOwners.size === 0 || isTransaction ? undefined : this.idOwners.get(idKey(id, isTransaction)),
+      (id) => this.rerouted.size > 0 && this.rerouted.has(idKey(id, true)),
     );
   }
 

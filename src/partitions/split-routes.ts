@@ -41,7 +41,7 @@ export function routeSplit(request: SplitRequest, reader: PartitionedReader): Ro
       ? to.some((partition) => partition !== from)
       : order.targets.some(({ id }) => reader.transferIn(from, id)?.crossTransfer);
   if (!canEvaluate(conditions, [from], crosses ? payees : [], reader)) return CONDITION_APART;
-  return { partition: from, request: crosses ? { ...request, partitions: { from, to } } : request };
+  return { partition: from, request: { ...request, partitions: crosses ? { from, to } : undefined, mayWait: true } };
 }
 
 /**
@@ -64,7 +64,7 @@ export function conditionRefusal(
   );
   return canEvaluate(
     conditions,
-    routes.map(({ partition }) => partition),
+    routes.map(({ partition, command }) => (command.kind === 'start_crossing' ? command.from : partition)),
     payees,
     reader,
   )

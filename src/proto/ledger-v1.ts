@@ -582,12 +582,14 @@ export interface DecideCrossing<N = string> {
   start: N;
   result: number;
   finishes: boolean;
+  keeps_id_free: boolean;
 }
 
 export interface DecideCrossingOut {
   start?: Int64;
   result?: number;
   finishes?: boolean;
+  keeps_id_free?: boolean;
 }
 
 export interface DeleteConsumer {
@@ -1713,6 +1715,8 @@ export interface ReserveCrossing<N = string> {
   amount_minor: Buffer;
   subject: string;
   settles: boolean;
+  is_tentative: boolean;
+  allowance_minor: Buffer;
 }
 
 export interface ReserveCrossingOut {
@@ -1726,6 +1730,8 @@ export interface ReserveCrossingOut {
   amount_minor?: Buffer;
   subject?: string;
   settles?: boolean;
+  is_tentative?: boolean;
+  allowance_minor?: Buffer;
 }
 
 export interface ResolveCrossing<N = string> {
@@ -2067,6 +2073,7 @@ export interface SplitRequest<N = string> {
   labels: Labels | null;
   conditions: Conditions | null;
   partitions: number[];
+  may_wait: boolean;
 }
 
 export interface SplitRequestOut {
@@ -2088,6 +2095,7 @@ export interface SplitRequestOut {
   labels?: LabelsOut | null;
   conditions?: ConditionsOut | null;
   partitions?: number[];
+  may_wait?: boolean;
 }
 
 export interface SplitSource {
@@ -2123,6 +2131,11 @@ export interface StartCrossing<N = string> {
   proposal: Proposal<N> | null;
   transaction_digest: Buffer;
   payee_refusal: number;
+  is_tentative: boolean;
+  allowance_minor: Buffer;
+  follows: N;
+  is_cancelled: boolean;
+  is_ordered: boolean;
 }
 
 export interface StartCrossingOut {
@@ -2134,6 +2147,11 @@ export interface StartCrossingOut {
   proposal?: ProposalOut | null;
   transaction_digest?: Buffer;
   payee_refusal?: number;
+  is_tentative?: boolean;
+  allowance_minor?: Buffer;
+  follows?: Int64;
+  is_cancelled?: boolean;
+  is_ordered?: boolean;
 }
 
 export interface StatementEntry {

@@ -118,11 +118,23 @@ export function crossTransferCommands(command: TransferCommand): Command[] {
   const payer = { ledger: 'USD', scale: 2, amount: 50n, subject: 'zoë' };
   const digest = Buffer.alloc(32, 7);
   const proposal = { partition: 2, start: 2 ** 40, oldest: 7, subject: 'zoë' };
+  const proposed = {
+    kind: 'start_crossing',
+    transfer: command,
+    from: 0,
+    to: 3,
+    multiPayer: { digest, proposal },
+  } as const;
   return [
     { kind: 'start_crossing', transfer: command, from: 0, to: 3 },
     { kind: 'start_crossing', transfer: command, from: 0, to: 3, multiPayer: { digest } },
     { kind: 'start_crossing', transfer: command, from: 0, to: 3, multiPayer: { digest, proposal } },
+    { kind: 'start_crossing', transfer: command, from: 0, to: 3, multiPayer: { digest }, isOrdered: true },
+    { ...proposed, isTentative: true, follows: 0, allowance: 2n ** 70n },
+    { ...proposed, isCancelled: true },
     { kind: 'reserve_crossing', ...place, to: 3, transfer: command, ...payer },
+    { kind: 'reserve_crossing', ...place, to: 3, transfer: command, ...payer, isTentative: true, allowance: 5n },
+    { kind: 'decide_crossing', start: 2 ** 40, result: 6, keepsIdFree: true },
     { kind: 'reserve_crossing', ...place, to: 3, transfer: command, ...payer, settles: true },
     { kind: 'decide_crossing', start: 2 ** 40, result: 6 },
     { kind: 'decide_crossing', start: 2 ** 40, result: 0, finishes: true },

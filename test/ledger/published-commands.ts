@@ -132,11 +132,17 @@ function publishedCrossTransfer(command: CrossTransferCommand): object {
         group_digest: multiPayer.digest,
         ...(multiPayer.proposal && { proposal: multiPayer.proposal }),
       };
-      return { start_crossing: { ...publishedTransfer(transfer), from, to, reversed, ...group } };
+      return { start_crossing: { ...publishedTransfer(transfer), from, to, reversed, ...group, ...orderOf(command) } };
     }
     case 'reserve_crossing': {
       const { kind, amount, transfer, ...rest } = command;
-      return { [kind]: { ...rest, ...publishedTransfer(transfer), amount_minor: u128ToBytes(amount) } };
+      return {
+        [kind]: { ...rest, ...orderOf(command), ...publishedTransfer(transfer), amount_minor: u128ToBytes(amount) },
+      };
+    }
+    case 'decide_crossing': {
+      const { kind, keepsIdFree, ...rest } = command;
+      return { [kind]: { ...rest, keeps_id_free: keepsIdFree } };
     }
     case 'resolve_crossing': {
       const { kind, amount, transfer, ...rest } = command;
@@ -147,6 +153,21 @@ function publishedCrossTransfer(command: CrossTransferCommand): object {
       return { [kind]: fields };
     }
   }
+}
+
+type OrderFields = Pick<
+  Extract<Command, { kind: 'start_crossing' }>,
+  'isTentative' | 'allowance' | 'follows' | 'isCancelled' | 'isOrdered'
+>;
+
+function orderOf({ isTentative, allowance, follows, isCancelled, isOrdered }: OrderFields): object {
+  return {
+    is_tentative: isTentative,
+    allowance_minor: allowance === undefined ? undefined : u128ToBytes(allowance),
+    follows: follows === undefined ? undefined : follows + 1,
+    is_cancelled: isCancelled,
+    is_ordered: isOrdered,
+  };
 }
 
 type AnyTransfer = Extract<Command, { kind: 'transfer' | 'refer' }>;

@@ -9,6 +9,16 @@ import { SeededRandom } from '../support/seeded-random';
 import { testSeed } from '../support/test-seed';
 
 const NAMES = Array.from({ length: 8 }, (_, i) => `{shop-${i >> 1}}:wallet-${i}`);
+/** The second account passes on more than it has. */
+const SALE = {
+  id: 'sale',
+  transfers: [
+    { debitAccount: 'bank', creditAccount: NAMES[0]!, amount: '8' },
+    { debitAccount: NAMES[0]!, creditAccount: 'bank', amount: '15' },
+    { debitAccount: 'bank', creditAccount: NAMES[0]!, amount: '7' },
+    ...[2, 4, 6].map((i) => ({ debitAccount: 'bank', creditAccount: NAMES[i]!, amount: '1' })),
+  ],
+};
 const CALLERS = 12;
 const CALLS = 12;
 
@@ -70,6 +80,7 @@ test('a ledger with three partitions, placement keys, holds and reversals become
     amount: '1',
   }));
   for (const hold of kept) await client.hold(hold);
+  expect((await client.transaction(SALE)).result).toBe('ok');
   const sent: [TransferInput, string][] = [];
   await Promise.all(Array.from({ length: CALLERS }, (_, i) => write(new SeededRandom(seed + i), i, sent)));
   const balances = async (): Promise<string[][]> =>
@@ -107,6 +118,8 @@ test('a ledger with three partitions, placement keys, holds and reversals become
       else expect({ was: result, ...again }).not.toMatchObject({ result: 'ok' });
     }),
   );
+  expect(await client.transaction(SALE)).toMatchObject({ result: 'ok', replayed: true });
+  expect(await client.getTransaction('sale')).toMatchObject({ posted: '33.00' });
   expect(await balances()).toEqual(before);
   await expectPlacedByKeys(2);
   for (const { id } of kept) expect(await client.post(id)).toMatchObject({ result: 'ok', amountMoved: '1.00' });

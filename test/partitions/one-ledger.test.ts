@@ -6,6 +6,7 @@ import { normaliseId } from '../../src/ledger/commands/identifiers';
 import { decodeOutcomeRow } from '../../src/ledger/commands/outcome-row';
 import { encodePackedRows } from '../support/record-bytes';
 import { resultName } from '../../src/ledger/commands/result-codes';
+import { type SplitRequest } from '../../src/ledger/commands/split-command';
 import { type LedgerReader } from '../../src/ledger/reader';
 import { LedgerState } from '../../src/ledger/state';
 import { encodeValues } from '../../src/log/chunk';
@@ -20,6 +21,7 @@ import {
   transfer,
   update,
 } from '../ledger/ledger-under-test';
+import { recordsOf } from '../ledger/money-flows/flow-drawer';
 import { InMemoryPartitions, nameOf } from './in-memory-partitions';
 
 let partitions: InMemoryPartitions;
@@ -236,6 +238,117 @@ describe('a refusal', () => {
   });
 });
 
+describe('a transaction', () => {
+  const FAILED = 'linked_transfer_failed';
+  /** Returns the results of a transaction, which its dry run must have predicted. */
+  async function resultsOf(...transfers: Command[]): Promise<string[]> {
+    const commands = linked('order', ...transfers);
+    const predicted = partitions.ledger.dryRun(commands, (outcomes) => outcomes.map(nameOf));
+    expect(await partitions.results(...commands)).toEqual(predicted);
+    return predicted;
+  }
+
+  test.each(['d', 'e'])('lets %s spend what an earlier transfer brings in, but no more', async (middle) => {
+    const first = pay('in', 'a', middle, '50');
+    expect(await partitions.results(...linked('too much', first, pay('x', middle, 'c', '150.01')))).toEqual([
+      FAILED,
+      'insufficient_funds',
+    ]);
+    expect(await resultsOf(first, pay('out', middle, 'c', '150'))).toEqual(['ok', 'ok']);
+    expect(await balances('a', middle, 'c')).toEqual(['5000/0/0', '0/0/0', '25000/0/0']);
+  });
+
+  test('lets an account receive what an earlier transfer has made room for', async () => {
+    await partitions.submit(update('d', { max: '100' }));
+    expect(await resultsOf(pay('out', 'd', 'c', '40'), pay('in', 'a', 'd', '40'))).toEqual(['ok', 'ok']);
+  });
+
+  test('can hold money of payers in several partitions, which a later transfer cannot spend', async () => {
+    const hold = (id: string, from: string, to: string) => pending({ id, from, to, amount: '60' });
+    expect(await partitions.results(...linked('spends', hold('1', 'a', 'd'), pay('2', 'd', 'c', '101')))).toEqual([
+      FAILED,
+      'insufficient_funds',
+    ]);
+    expect(await resultsOf(hold('1', 'a', 'd'), hold('3', 'b', 'c'))).toEqual(['ok', 'ok']);
+    expect(await partitions.results(post({ id: 'post', to: '3' }))).toEqual(['ok']);
+    expect(await balances('a', 'b', 'c')).toEqual(['10000/6000/0', '4000/0/0', '16000/0/0']);
+  });
+
+  test.each(['d', 'e'])('reports the first transfer that fails, and leaves the id of %s free', async (payer) => {
+    await partitions.submit(update('c', { max: '100' }));
+    const [full, poor] = [pay('full', 'a', 'c'), pay('poor', payer, 'b', '101')];
+    expect(await resultsOf(full, poor)).toEqual(['exceeds_max_balance', FAILED]);
+    await partitions.submit(pay('more', 'bank', payer));
+    expect(await partitions.results(poor)).toEqual(['ok']);
+  });
+
+  test('is recognized as a retry after the maximum of a payee has changed its route', async () => {
+    const [first, second] = ['first', 'second'].map((id) =>
+      linked(id, pay(`${id} 1`, 'a', 'c'), pay(`${id} 2`, 'a', 'b')),
+    );
+    await partitions.submit(...first!);
+    await partitions.submit(update('c', { max: '500' }));
+    await partitions.submit(...second!);
+    expect(await partitions.results(...first!)).toEqual(['ok again', 'ok again']);
+    await partitions.submit(update('c', { max: 'none' }));
+    expect(await partitions.results(...second!)).toEqual(['ok again', 'ok again']);
+  });
+
+  test.each(['rich', 'other'])('that is refused opens no payee, if the second payer is %s', async (second) => {
+    await partitions.submit(...['rich', 'other'].map((name) => openAccount(name, { ledger: 'EUR', min: 'none' })));
+    await partitions.submit(openAccount('full', { ledger: 'EUR', max: '0' }));
+    const opens = pay('opens', 'rich', 'newcomer', '1', 'EUR');
+    expect(await resultsOf(opens, pay('fails', second, 'full', '1', 'EUR'))).toEqual([FAILED, 'exceeds_max_balance']);
+    expect(partitions.ledger.reader.account('newcomer')).toBeUndefined();
+    expect(await partitions.results(...linked('next', opens, pay('2', second, 'new', '1', 'EUR')))).toEqual([
+      'ok',
+      'ok',
+    ]);
+  });
+
+  test('can reverse a transfer that stayed in one partition', async () => {
+    await partitions.submit(pay('local', 'a', 'e', '10'));
+    expect(await resultsOf(reversal({ id: 'back', to: 'local', amount: '4' }), pay('fee', 'a', 'c'))).toEqual([
+      'ok',
+      'ok',
+    ]);
+    expect(await partitions.results(reversal({ id: 'again', to: 'local', amount: '6.01' }))).toEqual([
+      'reversed_transfer_amount_exceeded',
+    ]);
+    expect(await balances('a', 'e')).toEqual(['9300/0/0', '10600/0/0']);
+  });
+
+  test('that holds more than an account has makes other transfers and sends of it wait', async () => {
+    const decide = partitions.holdBack(0, 'decide_crossing');
+    const passed = partitions.results(...linked('order', pay('in', 'a', 'd', '50'), pay('out', 'd', 'c', '120')));
+    await decide.arrived;
+    const restored = LedgerState.restore(partitions.groups[1]!['state'].snapshot());
+    restored.assertInvariants();
+    expect(await balances('d')).toEqual(['10000/0/0']);
+    const attempt = partitions.holdBack(1, 'split');
+    const others = [
+      partitions.results(...recordsOf(sendOf('d', 'b', '20'))),
+      partitions.results(pay('x', 'd', 'h', '10')),
+    ];
+    await attempt.arrived;
+    attempt.release();
+    await balances('d');
+    decide.release();
+    expect((await Promise.all([passed, ...others])).flat()).toEqual(['ok', 'ok', 'ok', 'ok']);
+    expect(await balances('d')).toEqual(['0/0/0']);
+  });
+});
+
+function sendOf(from: string, to: string, amount: string): SplitRequest {
+  const parties = {
+    sources: [{ account: from, max: undefined }],
+    destinations: [{ account: to, amount, share: undefined }],
+  };
+  const order = { action: 'send', ...parties, isPending: false, timeoutMs: 0 } as const;
+  const rest = { ledger: '', code: 0, userData: 0n, metadata: Buffer.alloc(0), labels: undefined, conditions: [] };
+  return { id: normaliseId('send')!, order, amount, effectiveTime: undefined, ...rest };
+}
+
 describe('a claim', () => {
   /** A `claim_id` record as the log stores it: partition 0 gives the text id "x" to partition 2. */
   const STORED = Buffer.from('a202051201782802', 'hex');
@@ -257,6 +370,13 @@ describe('a claim', () => {
       'partition_unavailable',
       undefined,
     ]);
+  });
+
+  test('shares a chunk with the claims of concurrent calls', async () => {
+    const chunks = (): number => partitions.groups[0]!.submitted.filter(({ kind }) => kind === 'system').length;
+    const before = chunks();
+    await Promise.all(Array.from({ length: 20 }, () => partitions.submit(pay(uuidForPartition(0), 'd', 'h'))));
+    expect(chunks() - before).toBe(1);
   });
 
   test('is malformed under rules version 3', () => {

@@ -41,6 +41,7 @@ export class CrossTransferClient {
       const dice = this.random.next();
       if (dice < 0.3) await this.payAndFollow(false);
       else if (dice < 0.5) await this.payAndFollow(true);
+      else if (dice < 0.6) await this.make(this.drawChain());
       else if (dice < 0.85) await this.make(this.drawGroup());
       else if (dice < 0.91) await this.useOneIdTwice();
       else if (dice < 0.97) await this.repeatOld();
@@ -120,8 +121,25 @@ export class CrossTransferClient {
     const hasSeveralPayers = this.random.chance(0.5);
     const payments = Array.from({ length: 2 + this.random.below(3) }, (_, at) => {
       const from = hasSeveralPayers && at > 0 ? this.anyPartition() : first;
-      return this.drawPayment(from, this.payeePartition(from), false);
+      return this.drawPayment(from, this.payeePartition(from), this.random.chance(0.1));
     });
+    const commands = linked(this.newId(), ...payments.map(({ command }) => command));
+    return payments.map((payment, at) => ({ ...payment, command: commands[at]! }));
+  }
+
+  /** Draws a transaction that passes more money through two customers than they have or may have. */
+  private drawChain(): readonly Payment[] {
+    const { accounts } = this.world;
+    const customers = accounts.flatMap((partition) => partition.customers);
+    const first = this.pick(customers);
+    const names = [this.pick(accounts).bank, first, this.pick(customers.filter((name) => name !== first))];
+    const payments = names.map((payer, at) => {
+      const [id, payee] = [this.newId(), names[(at + 1) % names.length]!];
+      const amount = BigInt(1_000 + this.random.below(800));
+      const flags = at === 2 && this.random.chance(0.3) ? TransferFlag.BALANCING : 0;
+      return { id, payer, payee, command: transfer({ id, from: payer, to: payee, amount, flags }) };
+    });
+    if (this.random.chance(0.3)) payments.unshift(payments.pop()!);
     const commands = linked(this.newId(), ...payments.map(({ command }) => command));
     return payments.map((payment, at) => ({ ...payment, command: commands[at]! }));
   }

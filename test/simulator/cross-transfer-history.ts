@@ -77,7 +77,7 @@ export class CrossTransferHistory {
   }
 
   /** Adds a transfer to the totals. It may be acknowledged only once both accounts reflect it. */
-  private count({ id, payer, payee }: Payment, moved: bigint): void {
+  count({ id, payer, payee }: Omit<Payment, 'command'>, moved: bigint): void {
     this.done += 1;
     if (this.doneIds.has(id)) violated('one id, one transfer', `${id} was done for two different requests`);
     this.doneIds.add(id);

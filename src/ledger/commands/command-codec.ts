@@ -273,6 +273,12 @@ const CROSS_TRANSFER_FIELDS = {
   finish_crossings: LogRecordField.FINISH_CROSSINGS,
   resolve_crossing: LogRecordField.RESOLVE_CROSSING,
 } as const;
+/** The fields of the steps that order the transfers of a transaction. */
+const OrderField = { TENTATIVE: 100, ALLOWANCE: 101, FOLLOWS: 102, CANCELLED: 103, ORDERED: 104 } as const;
+const KEEPS_ID_FREE_FIELD = 100;
+const START_TYPES = `${'bnnnbbbn'.padEnd(99, '-')}nbnnn`;
+const RESERVE_TYPES = `${'nnnnbbnbbn'.padEnd(99, '-')}nb`;
+const DECIDE_TYPES = `${'nnn'.padEnd(99, '-')}n`;
 const OFFSET_BYTES = 8;
 const DIGEST_BYTES = 32;
 
@@ -292,6 +298,21 @@ function writeNestedTransfer(out: WireWriter, field: number, transfer: CrossTran
   else out.nested(field, writeTransfer, transfer);
 }
 
+type SharedOrderFields = Pick<ReserveCrossTransferCommand, 'isTentative' | 'allowance'>;
+
+function writeSharedOrderFields(out: WireWriter, { isTentative, allowance }: SharedOrderFields): void {
+  out.bool(OrderField.TENTATIVE, isTentative === true);
+  if (allowance !== undefined) out.bytes(OrderField.ALLOWANCE, u128ToBytes(allowance));
+}
+
+/** Returns false if the fields are malformed. */
+function readSharedOrderFields(message: MessageFields, command: Writable<SharedOrderFields>): boolean {
+  const allowance = message.bytes(OrderField.ALLOWANCE);
+  if (message.number(OrderField.TENTATIVE) !== 0) command.isTentative = true;
+  if (allowance.length === 16) command.allowance = u128FromBytes(allowance);
+  return allowance.length === 0 || allowance.length === 16;
+}
+
 function writeCrossTransferCommand(out: WireWriter, command: CrossTransferCommand | EncodedStep): void {
   if (command.kind === 'start_crossing') {
     writeNestedTransfer(out, 1, command.transfer);
@@ -301,10 +322,15 @@ function writeCrossTransferCommand(out: WireWriter, command: CrossTransferComman
     if (command.multiPayer) writeMultiPayerTransaction(out, command.multiPayer);
     if (command.transactionDigest) out.bytes(7, command.transactionDigest);
     out.uint(8, command.payeeRefusal ?? 0);
+    writeSharedOrderFields(out, command);
+    if (command.follows !== undefined) out.uint(OrderField.FOLLOWS, command.follows + 1);
+    out.bool(OrderField.CANCELLED, command.isCancelled === true);
+    out.bool(OrderField.ORDERED, command.isOrdered === true);
   } else if (command.kind === 'decide_crossing') {
     out.uint(1, command.start);
     out.uint(2, command.result);
     out.bool(3, command.finishes === true);
+    out.bool(KEEPS_ID_FREE_FIELD, command.keepsIdFree === true);
   } else if (command.kind === 'finish_crossings') {
     const starts = Buffer.alloc(OFFSET_BYTES * command.starts.length);
     command.starts.forEach((start, i) => starts.writeBigUInt64LE(BigInt(start), OFFSET_BYTES * i));
@@ -329,6 +355,7 @@ function writeCrossTransferCommand(out: WireWriter, command: CrossTransferComman
       out.bytes(8, u128ToBytes(command.amount));
       out.string(9, command.subject);
       out.bool(10, command.settles === true);
+      writeSharedOrderFields(out, command);
     }
   }
 }
@@ -545,7 +572,7 @@ export function decodeNonTransfer(
     case LogRecordField.RESERVE_CROSSING:
       return withDecodedTransfer(decodeEncodedStep(field, bytes, start, end));
     case LogRecordField.DECIDE_CROSSING:
-      return message.read(bytes, start, end, 'nnn') && message.areSafeIntegers(1)
+      return message.read(bytes, start, end, DECIDE_TYPES) && message.areSafeIntegers(1)
         ? decodeDecideCrossTransfer(message)
         : undefined;
     case LogRecordField.SETTLE_CROSSING:
@@ -636,8 +663,8 @@ export function decodeEncodedStep(
 ): EncodedStep | undefined {
   const message = new MessageFields();
   if (field === LogRecordField.START_CROSSING)
-    return message.read(bytes, start, end, 'bnnnbbbn') ? decodeStartCrossTransfer(message) : undefined;
-  return message.read(bytes, start, end, 'nnnnbbnbbn') ? decodeReserveCrossTransfer(message) : undefined;
+    return message.read(bytes, start, end, START_TYPES) ? decodeStartCrossTransfer(message) : undefined;
+  return message.read(bytes, start, end, RESERVE_TYPES) ? decodeReserveCrossTransfer(message) : undefined;
 }
 
 function withDecodedTransfer(
@@ -669,7 +696,11 @@ function decodeStartCrossTransfer(message: MessageFields): Encoded<StartCrossTra
   if (multiPayer) command.multiPayer = multiPayer;
   if (transactionDigest.length > 0) command.transactionDigest = transactionDigest;
   if (payeeRefusal !== ResultCode.OK) command.payeeRefusal = payeeRefusal;
-  return command;
+  const follows = message.number(OrderField.FOLLOWS) - 1;
+  if (follows >= 0) command.follows = follows;
+  if (message.number(OrderField.CANCELLED) !== 0) command.isCancelled = true;
+  if (message.number(OrderField.ORDERED) !== 0) command.isOrdered = true;
+  return Number.isSafeInteger(follows) && readSharedOrderFields(message, command) ? command : undefined;
 }
 
 function decodeMultiPayerTransaction(
@@ -708,14 +739,15 @@ function decodeReserveCrossTransfer(message: MessageFields): Encoded<ReserveCros
     subject: message.text(9),
   };
   if (settles) command.settles = settles;
-  return command;
+  return readSharedOrderFields(message, command) ? command : undefined;
 }
 
 function decodeDecideCrossTransfer(message: MessageFields): DecideCrossTransferCommand {
   const [start, result] = [message.number(1), message.number(2)];
-  return message.number(3) === 0
-    ? { kind: 'decide_crossing', start, result }
-    : { kind: 'decide_crossing', start, result, finishes: true };
+  const command: Writable<DecideCrossTransferCommand> = { kind: 'decide_crossing', start, result };
+  if (message.number(3) !== 0) command.finishes = true;
+  if (message.number(KEEPS_ID_FREE_FIELD) !== 0) command.keepsIdFree = true;
+  return command;
 }
 
 function decodeSettleCrossTransfer(message: MessageFields): SettleCrossTransferCommand | undefined {

@@ -313,6 +313,19 @@ export interface StartCrossTransferCommand {
    * at the same point as for a local payee. Requires rules version 4.
    */
   readonly payeeRefusal?: ResultCode | undefined;
+  /** For a proposal: whether the other fields below may be used. All of them require rules version 4. */
+  readonly isOrdered?: boolean | undefined;
+  /**
+   * A tentative transfer starts only if it is accepted and opens no account. Otherwise nothing changes, and its result is
+   * RECORD_UNUSED.
+   */
+  readonly isTentative?: boolean | undefined;
+  /** For a tentative transfer: the offset of an earlier proposal that must have started in this partition. */
+  readonly follows?: number | undefined;
+  /** If the transfer has not started yet, it fails with LINKED_TRANSFER_FAILED. */
+  readonly isCancelled?: boolean | undefined;
+  /** What earlier transfers of the transaction have reserved for the payer, in minor units. */
+  readonly allowance?: bigint | undefined;
 }
 
 /** A system record that moves the right to use an id; see partitions/id-claims.ts. Requires rules version 4. */
@@ -352,6 +365,13 @@ export interface ReserveCrossTransferCommand extends CrossTransferOrigin {
    * follows.
    */
   readonly settles?: boolean;
+  /**
+   * If the payee is accepted but would have to be opened, nothing changes, and the result is RECORD_UNUSED. This and the
+   * next field require rules version 4.
+   */
+  readonly isTentative?: boolean | undefined;
+  /** What earlier transfers of the transaction take from the payee, in minor units. */
+  readonly allowance?: bigint | undefined;
 }
 
 export interface DecideCrossTransferCommand {
@@ -361,6 +381,8 @@ export interface DecideCrossTransferCommand {
   readonly result: number;
   /** True if the payee's side is already settled, so the payer's partition can stop tracking the transfer. */
   readonly finishes?: boolean;
+  /** Whether a refusal leaves the id of the transaction unused. Requires rules version 4. */
+  readonly keepsIdFree?: boolean | undefined;
 }
 
 export interface SettleCrossTransferCommand extends CrossTransferOrigin {

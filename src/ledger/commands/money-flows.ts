@@ -18,6 +18,8 @@ export function usesMoneyFlows(command: Command): boolean {
       return command.transfer !== undefined && usesMoneyFlows(command.transfer);
     case 'settle_crossing':
       return command.hold !== undefined;
+    case 'decide_crossing':
+      return command.keepsIdFree === true;
     default:
       return false;
   }

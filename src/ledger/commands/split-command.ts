@@ -62,6 +62,8 @@ export interface SplitRequest {
   readonly conditions: readonly Condition[];
   /** Set if the legs are cross-partition transfers: the payers' partition, and that of each destination or target. */
   readonly partitions?: { readonly from: number; readonly to: readonly number[] } | undefined;
+  /** Whether the request is postponed while cross-partition transfers in flight may change its legs. */
+  readonly mayWait?: boolean | undefined;
 }
 
 /** One of the records that a split reserves. */

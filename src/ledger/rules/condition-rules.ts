@@ -36,7 +36,7 @@ export class ConditionRules {
     if (result !== ResultCode.OK && !isAboutBalances) return result;
     const conditions = decodeConditions(fields.conditions) ?? [];
     const fails = (condition: Condition): boolean =>
-      !this.holds(condition, this.subjectOf(condition.account, fields, plan), firstStartOf(fields, plan));
+      !this.holds(condition, this.subjectOf(condition.account, fields, plan), plan.remote && fields.transactionId);
     const failed =
       conditions.find((condition) => condition.test === 'version' && fails(condition)) ??
       (isAboutBalances ? undefined : conditions.find(fails));
@@ -47,20 +47,21 @@ export class ConditionRules {
 
   /** Returns the first condition that the current state does not meet. Versions come first. */
   firstUnmet(conditions: readonly Condition[]): Condition | undefined {
-    const unmet = conditions.filter((condition) => !this.holds(condition, this.existing(condition.account), Infinity));
+    const unmet = conditions.filter((condition) => !this.holds(condition, this.existing(condition.account), undefined));
     return unmet.find(({ test }) => test === 'version') ?? unmet[0];
   }
 
-  /** @param firstStart offset of the first start record of the same cross-partition transaction */
-  private holds({ test, value }: Condition, subject: Subject | undefined, firstStart: number): boolean {
+  /** @param transaction the id of the transfer's transaction, if that spans partitions */
+  private holds({ test, value }: Condition, subject: Subject | undefined, transaction: string | undefined): boolean {
     if (subject === undefined) return false;
     const { accounts, limits } = this.tables;
     const { handle, scale, change } = subject;
     // Row 0 of the account table is all zeros, like a new account.
     if (test === 'version') return compareWithDecimal(BigInt(accounts.version(handle)), 0, value) === 0n;
     const posted = accounts.creditsPosted(handle) - accounts.debitsPosted(handle) + change.posted;
-    if (test === 'posted_gte') return compareWithDecimal(posted - this.leaving(handle, 0), scale, value) >= 0n;
-    if (test === 'posted_lte') return compareWithDecimal(posted - this.leaving(handle, firstStart), scale, value) <= 0n;
+    if (test === 'posted_gte') return compareWithDecimal(posted - this.leaving(handle), scale, value) >= 0n;
+    if (test === 'posted_lte')
+      return compareWithDecimal(posted - (transaction ? this.leaving(handle, transaction) : 0n), scale, value) <= 0n;
     const minimum = limits.minimum(subject.limits);
     if (minimum === undefined) return true;
     const available = posted - accounts.debitsPending(handle) - change.debitsPending - minimum;
@@ -68,14 +69,14 @@ export class ConditionRules {
   }
 
   /**
-   * Sums what the undecided cross-partition transfers from offset `from` on are about to debit. Without this, two of
-   * them could both meet a lower bound that they break together.
+   * Sums what the undecided cross-partition transfers, or those of one transaction, are about to debit. Without this, two
+   * of them could both meet a lower bound that they break together.
    */
-  private leaving(handle: number, from: number): bigint {
+  private leaving(handle: number, only?: string): bigint {
     let sum = 0n;
-    for (const { start, debit, kind, moved } of this.tables.crossTransfers.outgoingHolds.of(handle).keys()) {
+    for (const [{ debit, kind, moved }, transaction] of this.tables.crossTransfers.outgoingHolds.of(handle)) {
       const posts = kind === 'plain' || kind === 'reversal' || kind === 'post';
-      if (posts && debit === handle && start >= from) sum += moved;
+      if (posts && debit === handle && (only === undefined || transaction === only)) sum += moved;
     }
     return sum;
   }
@@ -117,8 +118,4 @@ export class ConditionRules {
     const released = (flags & TransferFlag.KEEP_REST) === 0 ? held : moved;
     return { posted: (flags & TransferFlag.POST) === 0 ? 0n : -moved, debitsPending: -released };
   }
-}
-
-function firstStartOf({ groupIndex }: TransferFields, { remote }: TransferPlan): number {
-  return remote === undefined ? Infinity : remote.start - groupIndex;
 }

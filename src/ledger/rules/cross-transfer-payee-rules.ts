@@ -68,6 +68,8 @@ export class CrossTransferPayeeRules {
     const known = crossTransfers.incomingAt(from, start);
     if (known !== undefined) this.replayOutcome(known, context);
     else if (crossTransfers.isFinished(from, start)) this.refuse(ResultCode.PENDING_TRANSFER_NOT_FOUND, 0, context);
+    else if (command.isTentative === true && this.wouldOpenPayee(command))
+      this.refuse(ResultCode.RECORD_UNUSED, OutcomeFlag.REPLAYED, context);
     else {
       const subject = subjects.numberOf(command.subject);
       const parties = this.checkPayee(command, context);
@@ -99,6 +101,15 @@ export class CrossTransferPayeeRules {
     );
   }
 
+  private wouldOpenPayee(command: Reserve): boolean {
+    const { fields, tables } = this;
+    if (tables.accounts.findName(fields.source, fields.credit.nameStart, fields.credit.nameLength) !== 0) return false;
+    const ledger = tables.ledgers.find(command.ledger);
+    if (this.checkAccount(0, ledger, command) !== ResultCode.OK) return false;
+    fromBigInt128(this.amount, 0, command.amount);
+    return this.checkLimits(0, 0, ledger as LedgerEntry, 0n) === ResultCode.OK;
+  }
+
   private get payeeName(): string {
     return this.fields.text(this.fields.credit.nameStart, this.fields.credit.nameLength);
   }
@@ -112,7 +123,7 @@ export class CrossTransferPayeeRules {
   /** Checks the payee: account, closed status and limits (rules 3, 6 and 7 of docs/rules-of-money.md). */
   private checkPayee(command: Reserve, context: ApplyContext): AcceptedAccounts | ResultCode {
     const { fields, tables } = this;
-    const { from, to } = command;
+    const { from, to, allowance = 0n } = command;
     const ledger = tables.ledgers.find(command.ledger);
     const { nameStart, nameLength } = fields.credit;
     const payee = tables.accounts.findName(fields.source, nameStart, nameLength);
@@ -121,10 +132,10 @@ export class CrossTransferPayeeRules {
     const debit = this.inTransit.findOrOpen(to, from, ledger as LedgerEntry, context);
     if (debit === 0) return this.refuseAndReturn(ResultCode.EXISTS_WITH_DIFFERENT_LIMITS, context);
     fromBigInt128(this.amount, 0, command.amount);
-    const checked = this.checkLimits(debit, payee, ledger as LedgerEntry);
+    const checked = this.checkLimits(debit, payee, ledger as LedgerEntry, allowance);
     const mustWait =
       checked === ResultCode.EXCEEDS_MAX_BALANCE &&
-      this.rules.waiting.couldCredit(payee, command.amount, fields.transactionId);
+      this.rules.waiting.couldCredit(payee, command.amount - allowance, fields.transactionId);
     const limitResult = mustWait ? ResultCode.PARTITION_UNAVAILABLE : checked;
     if (limitResult !== ResultCode.OK) {
       // The outcome includes the in-transit account, because this record may have opened it.
@@ -210,12 +221,12 @@ export class CrossTransferPayeeRules {
     return payee !== 0 && accounts.isClosed(payee) ? ResultCode.CREDIT_ACCOUNT_CLOSED : ResultCode.OK;
   }
 
-  private checkLimits(debit: number, payee: number, ledger: LedgerEntry): ResultCode {
+  private checkLimits(debit: number, payee: number, ledger: LedgerEntry, allowance: bigint): ResultCode {
     const { amount, posting, tables } = this;
     const mayCredit =
       payee === 0
         ? tables.limits.allowsFirstCredit(tables.accounting.openingPolicy(ledger, this.payeeName).limits, amount, 0)
-        : posting.mayCredit(payee, amount);
+        : posting.mayCredit(payee, amount) || (allowance > 0n && posting.mayMove(payee, 'credit', amount, allowance));
     if (!mayCredit) return ResultCode.EXCEEDS_MAX_BALANCE;
     return posting.overflows(debit, payee, amount) ? ResultCode.OVERFLOW : ResultCode.OK;
   }

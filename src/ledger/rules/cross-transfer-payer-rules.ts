@@ -94,13 +94,15 @@ export class CrossTransferPayerRules {
     return true;
   }
 
-  private decideStart({ from, to, reversed, payeeRefusal }: Start, context: ApplyContext): ResultCode {
+  private decideStart({ from, to, reversed, payeeRefusal, allowance }: Start, context: ApplyContext): ResultCode {
     return this.rules.decide(this.fields, context.time, {
       isDebit: false,
       partition: to,
       start: context.offset,
       reversed: reversed ?? 0,
       refusal: payeeRefusal,
+      allowance,
+      isHere: from === to && this.tables.rulesVersion >= PARTITION_GUARANTEES_VERSION,
       inTransitAccount: (ledger) => this.inTransit.findOrOpen(from, to, ledger, context),
     });
   }
@@ -134,7 +136,19 @@ export class CrossTransferPayerRules {
     const { fields, rules, multiPayer } = this;
     // The records of this chunk belong to different calls.
     rules.waiting.reset();
+    const savepoint = this.tables.begin();
     const result = this.decideStart(command, context);
+    const isSkipped = rules.originalRow < 0 && this.isSkipped(command, proposal, result);
+    // The decision may have opened an in-transit account, which the outcome of a skipped transfer does not report.
+    if (isSkipped) this.tables.rollBack(savepoint);
+    else this.tables.commit(savepoint);
+    if (isSkipped && command.isCancelled !== true)
+      return context.writeResult(ResultCode.RECORD_UNUSED, OutcomeFlag.REPLAYED);
+    if (isSkipped) {
+      context.writeResult(ResultCode.LINKED_TRANSFER_FAILED);
+      this.tables.count(ResultCode.LINKED_TRANSFER_FAILED);
+      return multiPayer.storeResponse(proposal, ResultCode.LINKED_TRANSFER_FAILED, context);
+    }
     const isBusy =
       result === ResultCode.TRANSFER_UNDER_WAY ||
       (result === ResultCode.OK && this.unsettled(rules.originalRow) !== undefined);
@@ -152,6 +166,17 @@ export class CrossTransferPayerRules {
       multiPayer.storeResponse(proposal, result, context);
       multiPayer.storeTransaction(fields, group.digest, result, context);
     }
+  }
+
+  /** Whether a new transfer neither starts nor is refused, because it is cancelled or tentative. */
+  private isSkipped(
+    { isCancelled, isTentative, follows }: Start,
+    { partition }: ProposalRef,
+    result: ResultCode,
+  ): boolean {
+    if (isTentative !== true) return isCancelled === true;
+    const isNext = follows === undefined || this.multiPayer.hasStarted(partition, follows);
+    return !isNext || result !== ResultCode.OK || this.rules.plan.debit === 0;
   }
 
   /**
@@ -222,14 +247,15 @@ export class CrossTransferPayerRules {
   }
 
   /** The first decision in the log is final. Later decisions get the first one as their outcome. */
-  decide({ start, result, finishes = false }: DecideCrossTransferCommand, context: ApplyContext): boolean {
+  decide(command: DecideCrossTransferCommand, context: ApplyContext): boolean {
+    const { start, result, finishes = false } = command;
     if (!isResultCode(result) || result === ResultCode.TRANSFER_UNDER_WAY) return false;
     const { crossTransfers } = this.tables;
     const crossTransfer = crossTransfers.openAt(start);
     if (crossTransfer === undefined) context.write(ResultCode.PENDING_TRANSFER_NOT_FOUND, 0, 0, 0, undefined);
     else if (crossTransfer.decision !== undefined)
       this.writeDecisionOutcome(crossTransfer, crossTransfer.decision, OutcomeFlag.REPLAYED, context);
-    else this.applyDecision(crossTransfer, result, finishes, context);
+    else this.applyDecision(crossTransfer, command, context);
     if (finishes) crossTransfers.finish(start);
     return true;
   }
@@ -252,16 +278,13 @@ export class CrossTransferPayerRules {
     return decided.result === ResultCode.OK ? ResultCode.OK : cancelled;
   }
 
-  /** @param finishes whether the transfer is removed right afterwards, so that its decision need not be stored */
-  private applyDecision(
-    started: OpenCrossTransfer,
-    requested: ResultCode,
-    finishes: boolean,
-    context: ApplyContext,
-  ): void {
+  private applyDecision(started: OpenCrossTransfer, command: DecideCrossTransferCommand, context: ApplyContext): void {
+    const { finishes = false, keepsIdFree = false } = command;
+    const requested: ResultCode = command.result;
     const { fields, rules, multiPayer, tables } = this;
     const proposed = this.resultInTransaction(started, requested);
-    if (started.group !== undefined && burnsId(proposed)) this.rememberRefusal(started, proposed, context);
+    if (started.group !== undefined && burnsId(proposed) && !keepsIdFree)
+      this.rememberRefusal(started, proposed, context);
     if (started.kind === 'proposal') return multiPayer.decide(started, proposed, context);
     const result =
       requested === ResultCode.OK && started.hold !== 0 ? this.checkHolds(started, proposed, context.time) : proposed;
@@ -276,6 +299,7 @@ export class CrossTransferPayerRules {
     if (crossTransfer.multiPayer) multiPayer.storeTransaction(fields, crossTransfer.multiPayer.digest, result, context);
     const decision = { result, offset: context.offset, time: context.time };
     const decided = finishes && hold === crossTransfer.hold ? crossTransfer : { ...crossTransfer, hold, decision };
+    // A transfer that finishes is removed right afterwards.
     if (!finishes) tables.crossTransfers.putOpen(decided);
     tables.count(result);
     const inherits = posts && fields.labels.length > 0 && ownPart(fields.labels).length < fields.labels.length;

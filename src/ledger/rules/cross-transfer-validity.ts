@@ -1,4 +1,5 @@
 /** Decides whether the steps of cross-partition transfers are well-formed. */
+import { MAX_MINOR } from '../commands/amounts';
 import { type EncodedStep } from '../commands/commands';
 import { AmountForm, HOLD_CHANGE_FLAGS, type TransferFields, TransferFlag } from '../commands/transfer-fields';
 import { MONEY_FLOWS_VERSION } from '../tables/tables';
@@ -20,7 +21,9 @@ export function isValidStep(step: EncodedStep, fields: TransferFields, rulesVers
     (fields.hasReference ? fields.reference.isGiven : fields.amountForm !== AmountForm.NONE);
   if (!isComplete || from >= PARTITION_LIMIT || to >= PARTITION_LIMIT) return false;
   if (fields.groupSize > MAX_CROSS_TRANSFERS_PER_TRANSACTION) return false;
-  const isAllowed = rulesVersion >= MONEY_FLOWS_VERSION ? isAllowedKind(step, fields) : isOldKind(step, fields);
+  const isAllowed =
+    rulesVersion >= MONEY_FLOWS_VERSION ? isAllowedKind(step, fields) : isOldKind(step, fields) && !usesOrder(step);
+  if ((step.allowance ?? 0n) > MAX_MINOR) return false;
   return isAllowed && (step.kind === 'reserve_crossing' || hasValidMultiPayerFields(step, fields));
 }
 
@@ -39,12 +42,19 @@ function isOldKind({ from, to }: EncodedStep, fields: TransferFields): boolean {
   return !fields.hasReference && (fields.flags & TransferFlag.PENDING) === 0;
 }
 
+/** Whether the step has a field that orders the transfers of a transaction. */
+function usesOrder(step: EncodedStep): boolean {
+  if ((step.isTentative ?? step.allowance) !== undefined) return true;
+  return step.kind === 'start_crossing' && (step.follows ?? step.isCancelled ?? step.isOrdered) !== undefined;
+}
+
 /** Checks the multi-payer fields, which are allowed only on a transfer that belongs to a transaction. */
 function hasValidMultiPayerFields(
-  { multiPayer }: Extract<EncodedStep, { kind: 'start_crossing' }>,
+  step: Extract<EncodedStep, { kind: 'start_crossing' }>,
   fields: TransferFields,
 ): boolean {
-  if (multiPayer === undefined) return true;
+  const { multiPayer } = step;
+  if (multiPayer === undefined) return !usesOrder(step);
   const { proposal } = multiPayer;
   // The coordinator cannot know whether a hold in another partition is still open when it decides.
   if (fields.hasReference && !fields.reverses.isGiven) return false;

@@ -43,7 +43,7 @@ export class MultiPayerRules {
    * @param group the offset range of the transaction's records
    */
   propose(
-    { from, to, multiPayer, transfer, reversed, payeeRefusal }: Encoded<StartCrossTransferCommand>,
+    { from, to, multiPayer, transfer, reversed, payeeRefusal, isOrdered }: Encoded<StartCrossTransferCommand>,
     id: string,
     group: TransactionRange,
     context: ApplyContext,
@@ -55,6 +55,8 @@ export class MultiPayerRules {
     if (first !== undefined && first !== group.first) {
       const known = crossTransfers.openAt(first + start - group.first);
       if (known?.multiPayer?.digest.equals(digest) === true) this.rules.writeInProgress(known, context);
+      // The other transaction may yet fail, and this one may be the retry of an earlier one.
+      else if (isOrdered === true) context.writeResult(this.rules.waiting.postponeAll());
       else this.refuse(ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS, 0, context);
       return true;
     }
@@ -66,7 +68,7 @@ export class MultiPayerRules {
       debit: 0,
       credit: 0,
       amount: BigInt(payeeRefusal ?? ResultCode.OK),
-      moved: 0n,
+      moved: isOrdered === true ? 1n : 0n,
       subject: context.subject >>> SUBJECT_SHIFT,
       id: new Uint32Array(4),
       kind: 'proposal',
@@ -109,6 +111,11 @@ export class MultiPayerRules {
       this.refuse(isRefused ? response.result : ResultCode.PENDING_TRANSFER_NOT_FOUND, OutcomeFlag.REPLAYED, context);
     }
     return true;
+  }
+
+  /** Whether this partition has started the transfer that `partition` proposed at the offset `proposal`. */
+  hasStarted(partition: number, proposal: number): boolean {
+    return this.tables.crossTransfers.proposals.responseTo(partition, proposal)?.result === ResultCode.OK;
   }
 
   /**

@@ -3,7 +3,16 @@ import { MAX_MINOR } from '../commands/amounts';
 import { invariant } from '../invariant';
 import { HAS_MAXIMUM, HAS_MINIMUM, LIMIT_PAGE_SHIFT, LIMIT_WORDS, MAXIMUM, MINIMUM } from '../tables/limit-table';
 import { type Tables } from '../tables/tables';
-import { add128, compare128, copy128, fromBigInt128, subtract128, word, isZero128 } from '../commands/words';
+import {
+  add128,
+  compare128,
+  copy128,
+  fromBigInt128,
+  subtract128,
+  toBigInt128,
+  word,
+  isZero128,
+} from '../commands/words';
 
 const HOT_MASK = (1 << HOT_PAGE_SHIFT) - 1;
 const LIMIT_MASK = (1 << LIMIT_PAGE_SHIFT) - 1;
@@ -118,23 +127,24 @@ export class Posting {
   }
 
   /**
-   * Writes the amount that can still be debited: credits posted - minimum - debits posted - debits pending.
-   * @returns false if the account has no minimum, so that any amount can be debited
+   * Returns what an account can still pay or receive within its limit, or undefined if it has none. This is negative while
+   * a cross-partition transaction passes more money through the account than the limit would allow in one direction.
    */
-  available(debit: number, target: Uint32Array): boolean {
+  headroom(handle: number, side: 'debit' | 'credit'): bigint | undefined {
     const { accounts, limits } = this.tables;
-    const limit = accounts.limitsOf(debit);
-    const limitPage = limits.rows.pageOf(limit);
-    const limitAt = limits.rows.startOf(limit);
-    if ((word(limitPage, limitAt) & HAS_MINIMUM) === 0) return false;
-    const hot = accounts.hot.pageOf(debit);
-    const at = accounts.hot.startOf(debit);
-    copy128(target, 0, hot, at + Hot.CREDITS_POSTED);
-    add128(target, 0, limitPage, limitAt + MINIMUM);
-    // This cannot go below zero, because no account is outside its limits.
-    subtract128(target, 0, hot, at + Hot.DEBITS_POSTED);
-    subtract128(target, 0, accounts.cold.pageOf(debit), accounts.cold.startOf(debit) + Cold.DEBITS_PENDING);
-    return true;
+    const posted = accounts.creditsPosted(handle) - accounts.debitsPosted(handle);
+    const row = accounts.limitsOf(handle);
+    const limit = side === 'debit' ? limits.minimum(row) : limits.maximum(row);
+    if (limit === undefined) return undefined;
+    return side === 'debit'
+      ? posted - accounts.debitsPending(handle) - limit
+      : limit - posted - accounts.creditsPending(handle);
+  }
+
+  /** Like `mayDebit` or `mayCredit`, if the transaction first moves `allowance` in the other direction. */
+  mayMove(handle: number, side: 'debit' | 'credit', amount: Uint32Array, allowance: bigint): boolean {
+    const headroom = this.headroom(handle, side);
+    return headroom === undefined || headroom + allowance >= toBigInt128(amount, 0);
   }
 
   /**

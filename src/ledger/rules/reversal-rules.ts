@@ -19,21 +19,33 @@ export class ReversalRules {
 
   /**
    * Rule 4: finds the transfer to reverse and puts its accounts and the amount into the plan.
-   * @param start the start offset of the transfer to reverse, if it came from another partition
+   * @param remote set for a cross-partition reversal. `reversed` is the start offset of the transfer to reverse.
    */
-  check(fields: TransferFields, plan: TransferPlan, start: number | undefined): ResultCode {
+  check(
+    fields: TransferFields,
+    plan: TransferPlan,
+    remote?: { readonly reversed?: number | undefined; readonly isHere?: boolean | undefined },
+  ): ResultCode {
     const { accounts, ledgers, transfers } = this.tables;
-    const row =
-      start === undefined || plan.remote === undefined
+    const isLocal = remote?.reversed === undefined || plan.remote === undefined;
+    const incoming = isLocal ? -1 : this.findIncoming(fields, plan.remote?.partition ?? 0, remote.reversed);
+    const local =
+      isLocal || (incoming < 0 && remote.isHere === true)
         ? transfers.find(transfers.hashOf(fields.reverses.words, 0), fields.source, fields.reverses)
-        : this.findIncoming(fields, plan.remote.partition, start);
+        : -1;
+    // In a transaction that spans partitions, a transfer within this one is reversed through the in-transit account too.
+    const isThroughTransit = !isLocal && local >= 0;
+    const row = isThroughTransit && accounts.isInTransit(transfers.credit(local)) ? -1 : Math.max(incoming, local);
     if (row < 0) return ResultCode.REVERSED_TRANSFER_NOT_FOUND;
     const moved = transfers.moved(row);
     if (moved === 0n) return ResultCode.REVERSED_TRANSFER_NOT_POSTED;
     const debit = transfers.credit(row);
+    const { nameStart, nameLength } = fields.credit;
+    if (isThroughTransit && accounts.findName(fields.source, nameStart, nameLength) !== transfers.debit(row))
+      return ResultCode.REVERSED_TRANSFER_HAS_DIFFERENT_ACCOUNTS;
     const accountResult = plan.inheritAccounts(
       debit,
-      transfers.debit(row),
+      isThroughTransit ? plan.credit : transfers.debit(row),
       ledgers.byNumber(accounts.ledgerOf(debit)),
       ResultCode.REVERSED_TRANSFER_HAS_DIFFERENT_ACCOUNTS,
     );

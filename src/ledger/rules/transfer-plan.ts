@@ -37,6 +37,8 @@ export class TransferPlan {
   remote: RemoteSide | undefined;
   /** True if `amount` is in minor units even if an account was not found, because another partition did that lookup. */
   isInMinorUnits = false;
+  /** What earlier transfers of a cross-partition transaction have reserved for the payer, in minor units. */
+  allowance = 0n;
 
   constructor(private readonly decimal: DecimalBytes) {}
 
@@ -51,6 +53,7 @@ export class TransferPlan {
     this.labels = undefined;
     this.remote = undefined;
     this.isInMinorUnits = false;
+    this.allowance = 0n;
   }
 
   /**

@@ -13,7 +13,7 @@ import {
   type TransferFields,
   TransferFlag,
 } from '../commands/transfer-fields';
-import { compare128, copy128, isZero128 } from '../commands/words';
+import { compare128, copy128, fromBigInt128, isZero128, toBigInt128 } from '../commands/words';
 import { type OpenCrossTransfer } from '../tables/cross-transfer-table';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { type Tables } from '../tables/tables';
@@ -41,6 +41,10 @@ export interface RemotePayee extends RemoteSide {
   readonly reversed?: number | undefined;
   /** The refusal that the payee's account is known to cause. */
   readonly refusal?: ResultCode | undefined;
+  /** See `TransferPlan.allowance`. */
+  readonly allowance?: bigint | undefined;
+  /** Whether the payee is in this partition after all, as it can be in a transaction. */
+  readonly isHere?: boolean | undefined;
 }
 
 /**
@@ -64,7 +68,7 @@ export class TransferRules {
   private readonly crossTransferRepeats: CrossTransferRepeats;
   /** Hash of the id. */
   private hash = 0;
-  private reversedStart: number | undefined;
+  private remotePayee: RemotePayee | undefined;
   private payeeRefusal: ResultCode | undefined;
   private readonly extras = new TransferExtras();
 
@@ -126,7 +130,7 @@ export class TransferRules {
     const { debit, credit } = validator;
     if (waiting.followsWaitingTransfer(fields, debit, credit) || waiting.isClaimedElsewhere(fields, false))
       return waiting.postpone(fields, debit, credit);
-    this.reversedStart = payee?.reversed;
+    this.remotePayee = payee;
     this.payeeRefusal = payee?.refusal;
     if (this.payeeRefusal === ResultCode.CREDIT_ACCOUNT_NOT_FOUND && this.checkAccounts(fields) === this.payeeRefusal) {
       // The refusal is stored like one for a missing local payee, so that retries are compared in the same way. Its
@@ -134,6 +138,7 @@ export class TransferRules {
       plan.credit = 0;
     } else if (payee !== undefined && plan.ledger !== undefined) {
       plan.remote = payee;
+      plan.allowance = payee.allowance ?? 0n;
       plan.credit = payee.inTransitAccount(plan.ledger);
       if (plan.credit === 0) return ResultCode.EXISTS_WITH_DIFFERENT_LIMITS;
     }
@@ -201,7 +206,7 @@ export class TransferRules {
 
   private checkAmount(fields: TransferFields): ResultCode {
     const { plan } = this;
-    return fields.reverses.isGiven ? this.reversals.check(fields, plan, this.reversedStart) : plan.readAmount(fields);
+    return fields.reverses.isGiven ? this.reversals.check(fields, plan, this.remotePayee) : plan.readAmount(fields);
   }
 
   /** Whether the transfer that `decide` has planned is an adjustment that adds to its hold. */
@@ -258,7 +263,8 @@ export class TransferRules {
     const mayDebit =
       debit === 0
         ? limits.allowsFirstDebit(this.openingPolicy(fields, fields.debit, ledger).limits, moved, 0)
-        : posting.mayDebit(debit, moved);
+        : posting.mayDebit(debit, moved) ||
+          (plan.allowance > 0n && posting.mayMove(debit, 'debit', moved, plan.allowance));
     if (!mayDebit || isZero128(moved, 0)) return ResultCode.INSUFFICIENT_FUNDS;
     const mayCredit =
       credit === 0
@@ -271,13 +277,16 @@ export class TransferRules {
   /** Sets `moved` to what is available, at most the requested amount. It may be zero. */
   private capAtAvailable(fields: TransferFields, ledger: LedgerEntry): void {
     const { limits } = this.tables;
-    const { amount, debit, moved } = this.plan;
+    const { allowance, amount, debit, moved } = this.plan;
     this.plan.isBalancing = true;
-    const isLimited =
-      debit === 0
-        ? limits.firstAvailable(this.openingPolicy(fields, fields.debit, ledger).limits, moved)
-        : this.posting.available(debit, moved);
-    if (!isLimited || compare128(moved, 0, amount, 0) > 0) copy128(moved, 0, amount, 0);
+    if (debit === 0) {
+      const isLimited = limits.firstAvailable(this.openingPolicy(fields, fields.debit, ledger).limits, moved);
+      if (!isLimited || compare128(moved, 0, amount, 0) > 0) copy128(moved, 0, amount, 0);
+      return;
+    }
+    const headroom = this.posting.headroom(debit, 'debit');
+    if (headroom === undefined || headroom + allowance >= toBigInt128(amount, 0)) copy128(moved, 0, amount, 0);
+    else fromBigInt128(moved, 0, headroom + allowance > 0n ? headroom + allowance : 0n);
   }
 
   /** Executes a transfer that `decide` has accepted. */

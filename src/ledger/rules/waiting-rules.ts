@@ -36,6 +36,40 @@ export class WaitingRules {
     return ResultCode.PARTITION_UNAVAILABLE;
   }
 
+  /** Makes a split or a proposal wait, and with it the rest of its call. */
+  postponeAll(): ResultCode {
+    this.isBlocking = this.blocksAll = true;
+    return ResultCode.PARTITION_UNAVAILABLE;
+  }
+
+  /** Returns what the account gets back if all of its transfers in flight fail, or void their holds. */
+  heldInFlight(handle: number): bigint {
+    const { crossTransfers, holds } = this.tables;
+    let sum = 0n;
+    for (const { hold, moved } of crossTransfers.outgoingHolds.of(handle).keys())
+      sum += hold === 0 ? moved : holds.amount(hold);
+    return sum;
+  }
+
+  /** Whether a transaction in flight holds more of a limited account than it takes in the end, because it also pays it. */
+  isPassingMoneyOn(handle: number): boolean {
+    const { accounts, crossTransfers, limits } = this.tables;
+    if (!accounts.hasHolds(handle) || limits.minimum(accounts.limitsOf(handle)) === undefined) return false;
+    const paying = new Set(crossTransfers.incomingReservations.of(handle).values());
+    return (
+      paying.size > 0 && [...crossTransfers.outgoingHolds.of(handle).values()].some((id) => id !== '' && paying.has(id))
+    );
+  }
+
+  /** Whether a transfer in flight changes the hold that the transfer in `row` has made. `row` may be -1. */
+  isHoldChanging(row: number): boolean {
+    const { crossTransfers, holds, transfers } = this.tables;
+    const hold = row < 0 ? 0 : transfers.hold(row);
+    if (hold === 0) return false;
+    for (const open of crossTransfers.outgoingHolds.of(holds.debit(hold)).keys()) if (open.hold === hold) return true;
+    return false;
+  }
+
   /** Whether the transfer may depend on an earlier one of its call that has to wait. */
   followsWaitingTransfer(fields: TransferFields, debit: number, credit: number): boolean {
     if (!this.isBlocking) return false;
@@ -52,7 +86,8 @@ export class WaitingRules {
   dependsOnTransfersInFlight(result: ResultCode, fields: TransferFields, plan: TransferPlan): boolean {
     if (result === ResultCode.OK) return plan.isBalancing && this.isCappedByTemporaryHold(fields, plan);
     if (result === ResultCode.INSUFFICIENT_FUNDS) {
-      return this.couldDebit(plan.debit, plan.isBalancing ? 1n : toBigInt128(plan.moved, 0), fields.transactionId);
+      const amount = plan.isBalancing ? 1n : toBigInt128(plan.moved, 0);
+      return this.couldDebit(plan.debit, amount - plan.allowance, fields.transactionId);
     }
     if (result === ResultCode.EXCEEDS_MAX_BALANCE) {
       return this.couldCredit(plan.credit, toBigInt128(plan.moved, 0), fields.transactionId);

@@ -39,18 +39,27 @@ function assertWithinLimits(tables: Tables, handle: number): void {
   const creditsHeld = accounts.creditsPending(handle);
   const minimum = limits.minimum(accounts.limitsOf(handle));
   const maximum = limits.maximum(accounts.limitsOf(handle));
+  const { received, paid } = passingThrough(tables, handle);
   invariant(
-    minimum === undefined || credits - debits - debitsHeld >= minimum,
+    minimum === undefined || (credits - debits >= minimum && credits - debits - debitsHeld + received >= minimum),
     `Account ${handle} is below its minimum balance.`,
   );
   invariant(
-    maximum === undefined || credits + creditsHeld - debits <= maximum,
+    maximum === undefined || (credits - debits <= maximum && credits + creditsHeld - debits - paid <= maximum),
     `Account ${handle} is above its maximum balance.`,
   );
   invariant(
     debits + debitsHeld <= MAX_MINOR && credits + creditsHeld <= MAX_MINOR,
     `The debits or the credits of account ${handle} have more than 38 digits.`,
   );
+}
+
+/** A multi-payer transaction may hold more than a limit allows, by as much as it moves in the other direction first. */
+function passingThrough({ crossTransfers }: Tables, handle: number): { received: bigint; paid: bigint } {
+  let [received, paid] = [0n, 0n];
+  for (const { multiPayer, moved } of crossTransfers.outgoingHolds.of(handle).keys()) if (multiPayer) paid += moved;
+  if (paid > 0n) for (const { amount } of crossTransfers.incomingReservations.of(handle).keys()) received += amount;
+  return { received, paid };
 }
 
 function assertFindable(tables: Tables, handle: number): void {

@@ -6,8 +6,16 @@ import { type Tables } from '../tables/tables';
 import { divide, smaller, sumOf, weightsOf } from './shares';
 import { type Destination, type Leg, type Send, sendChoice, type SplitRequest } from './split';
 
-/** Returns the legs in order, or the reason why the whole send is refused. */
-export function sendLegs(tables: Tables, request: SplitRequest, send: Send): readonly Leg[] | ResultCode {
+/**
+ * Returns the legs in order, or the reason why the whole send is refused.
+ * @param extraOf an amount that a source is assumed to have besides its balance
+ */
+export function sendLegs(
+  tables: Tables,
+  request: SplitRequest,
+  send: Send,
+  extraOf?: (handle: number) => bigint,
+): readonly Leg[] | ResultCode {
   const handles = send.sources.map(({ account }) => tables.accounts.findText(account));
   const ledger = ledgerOf(
     tables,
@@ -21,7 +29,8 @@ export function sendLegs(tables: Tables, request: SplitRequest, send: Send): rea
   const [requested, ...maxima] = limits;
   if (requested === 0n) return ResultCode.AMOUNT_MUST_NOT_BE_ZERO;
   const capacities = handles.map((handle, i) => {
-    const [available, max] = [availableIn(tables, handle, ledger, send.sources[i]?.account ?? ''), maxima[i]];
+    const extra = extraOf?.(handle) ?? 0n;
+    const [available, max] = [availableIn(tables, handle, ledger, send.sources[i]?.account ?? '', extra), maxima[i]];
     return available === undefined || max === undefined ? (available ?? max) : smaller(available, max);
   });
   if (requested === undefined && capacities.includes(undefined)) return ResultCode.SOURCE_UNLIMITED;
@@ -58,12 +67,16 @@ function availableIn(
   handle: number,
   ledger: LedgerEntry,
   name: string,
+  extra: bigint,
 ): bigint | undefined {
   const minimum = limits.minimum(
     handle === 0 ? accounting.openingPolicy(ledger, name).limits : accounts.limitsOf(handle),
   );
   if (minimum === undefined) return undefined;
-  return accounts.creditsPosted(handle) - accounts.debitsPosted(handle) - accounts.debitsPending(handle) - minimum;
+  const available =
+    accounts.creditsPosted(handle) - accounts.debitsPosted(handle) - accounts.debitsPending(handle) - minimum + extra;
+  // A cross-partition transaction may hold more than the account has, if it also pays the account.
+  return available < 0n ? 0n : available;
 }
 
 /** Converts a decimal, which may be zero, to minor units. */

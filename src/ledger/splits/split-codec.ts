@@ -43,8 +43,9 @@ const Field = {
   LABELS: 16,
   CONDITIONS: 17,
   PARTITIONS: 18,
+  MAY_WAIT: 100,
 } as const;
-const FIELD_TYPES = 'bnbnnbnbbnnbnbbbbb';
+const FIELD_TYPES = `${'bnbnnbnbbnnbnbbbbb'.padEnd(Field.MAY_WAIT - 1, '-')}n`;
 
 const UUID_BYTES = 16;
 const PARTITION_BYTES = 4;
@@ -103,8 +104,9 @@ function writeRequest(out: WireWriter, request: SplitRequest): void {
   out.string(Field.LEDGER, request.ledger);
   if (labels !== undefined) out.bytes(Field.LABELS, encodeLabels(labels));
   if (conditions.length > 0) out.bytes(Field.CONDITIONS, encodeConditions(conditions));
-  if (partitions === undefined) return;
-  out.bytes(Field.PARTITIONS, new Uint8Array(Uint32Array.of(partitions.from, ...partitions.to).buffer));
+  if (partitions !== undefined)
+    out.bytes(Field.PARTITIONS, new Uint8Array(Uint32Array.of(partitions.from, ...partitions.to).buffer));
+  out.bool(Field.MAY_WAIT, request.mayWait === true);
 }
 
 function writeTexts(out: WireWriter, texts: readonly (string | undefined)[]): void {
@@ -160,6 +162,7 @@ function readRequest(bytes: Uint8Array, start: number, end: number): SplitReques
     amount,
     conditions,
     partitions,
+    mayWait: message.number(Field.MAY_WAIT) !== 0 || undefined,
     ledger: message.text(Field.LEDGER),
     code: message.number(Field.CODE),
     userData: message.long(Field.USER_DATA),

@@ -120,6 +120,7 @@ export class SplitRules {
     const { request, key, digest, labels } = split;
     const { offset, time } = context;
     const legs = this.legsOf(request, time);
+    if (this.mustWait(request, legs)) return this.writeResult(this.rules.waiting.postponeAll(), context);
     if (typeof legs === 'number') return this.endWithoutLegs(split, legs, context);
     if (legs.length === 0) return this.endWithoutLegs(split, ResultCode.OK, context);
     const before = transactions.count;
@@ -127,6 +128,20 @@ export class SplitRules {
     if (transactions.count === before && request.partitions === undefined) return;
     const note = { digest, labels, offset, time, legs, result: ResultCode.OK, condition: 0 };
     notes.add(NoteKind.SPLIT, key.id.words, encodeSplitNote(note));
+  }
+
+  /** Whether cross-partition transfers in flight may change what a send can pay, or what the holds have left. */
+  private mustWait(request: SplitRequest, legs: readonly Leg[] | ResultCode): boolean {
+    const { order, mayWait } = request;
+    const { tables } = this;
+    const { waiting } = this.rules;
+    if (mayWait !== true || !waiting.isActive || !tables.crossTransfers.hasOpen || order.action === 'reverse')
+      return false;
+    if (order.action !== 'send')
+      return order.targets.some(({ id }) => waiting.isHoldChanging(tables.transfers.findId(id)));
+    if (legs === ResultCode.INSUFFICIENT_FUNDS)
+      return sendLegs(tables, request, order, (handle) => waiting.heldInFlight(handle)) !== legs;
+    return order.sources.some(({ account }) => waiting.isPassingMoneyOn(tables.accounts.findText(account)));
   }
 
   private legsOf(request: SplitRequest, time: number): readonly Leg[] | ResultCode {

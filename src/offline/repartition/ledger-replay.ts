@@ -109,12 +109,9 @@ export class LedgerReplay {
     if (isStep(command)) {
       const { opened, transfer } = this.crossTransfers.take(partition, command, record);
       if (opened !== undefined) this.openAutomatically(opened);
-      if (transfer) this.transfers.place([transfer]);
+      if (transfer) this.addTransfer(transfer);
     } else if (command.kind === 'transfer' || command.kind === 'refer') {
-      this.openTransaction.push({ command, outcome, subject });
-      if (this.openTransaction.length < (command.group?.size ?? 1)) return;
-      this.transfers.place(this.openTransaction);
-      this.openTransaction = [];
+      this.addTransfer({ command, outcome, subject });
     } else if (command.kind === 'split') {
       this.transfers.placeWithoutLegs(command, outcome, subject);
     } else if (outcome.result === ResultCode.OK && !outcome.replayed) {
@@ -122,6 +119,12 @@ export class LedgerReplay {
       if (!this.replayPartitionCommand(partition, command, subject, outcome) && partition === 0)
         this.replayLedgerCommand(command, subject);
     }
+  }
+
+  private addTransfer(transfer: DecidedTransfer): void {
+    if (this.openTransaction.push(transfer) < (transfer.command.group?.size ?? 1)) return;
+    this.transfers.place(this.openTransaction);
+    this.openTransaction = [];
   }
 
   private openAutomatically(name: string): void {

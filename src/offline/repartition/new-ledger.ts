@@ -63,14 +63,14 @@ export class NewLedger {
     if (this.partitions.some(({ bufferedBytes }) => bufferedBytes > MAX_BUFFERED_BYTES)) this.flush();
   }
 
-  /** Routes a command and takes all of its steps, as a node would. */
-  execute(command: Command, subject: string): Outcome {
+  /** Routes a transfer or a transaction and takes all of its steps, as a node would. */
+  execute(commands: readonly Command[], subject: string): readonly Outcome[] {
     this.flush();
     const partitions = this.partitions.map((partition) => ({
       reader: partition.reader,
       apply: (chunk: Buffer): Buffer => partition.writeChunk(chunk, subject, this.time),
     }));
-    return dryRunCommands([command], partitions, this.reader)[0] as Outcome;
+    return dryRunCommands(commands, partitions, this.reader);
   }
 
   /** Returns the outcomes that commands would have in one partition, without writing them. */

@@ -4,7 +4,12 @@
  * the payee has not spent it yet, so the transfer succeeds as a single step too.
  */
 import { encodeCommand } from '../../ledger/commands/command-codec';
-import { type Command, type CrossTransferCommand, type CrossTransferRequest } from '../../ledger/commands/commands';
+import {
+  type Command,
+  type CrossTransferCommand,
+  type CrossTransferRequest,
+  type StartCrossTransferCommand,
+} from '../../ledger/commands/commands';
 import { type OutcomeRow } from '../../ledger/commands/outcome-row';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { TransferFlag } from '../../ledger/commands/transfer-fields';
@@ -20,6 +25,8 @@ interface UndecidedTransfer {
   /** False while the transfer waits for the payee's partition to accept it. */
   isAccepted: boolean;
   isReplayed: boolean;
+  /** For a transfer of a multi-payer transaction, the outcome of its start. */
+  readonly started?: OutcomeRow | undefined;
 }
 
 /** What to replay for a step. */
@@ -35,6 +42,8 @@ export function isStep(command: Command): command is CrossTransferCommand {
 
 export class OldCrossTransfers {
   private readonly undecided = new Map<string, UndecidedTransfer>();
+  /** The proposals that have no decision yet, with their transfers once those have started. */
+  private readonly proposals = new Map<string, UndecidedTransfer | undefined>();
 
   /** @param reader the combined view of the old partitions */
   constructor(
@@ -44,15 +53,29 @@ export class OldCrossTransfers {
 
   /** Whether the steps that came before this one in other partitions have been taken. */
   isReady(partition: number, command: CrossTransferCommand, { result, replayed }: OutcomeRow): boolean {
+    const proposal = command.kind === 'start_crossing' ? command.multiPayer?.proposal : undefined;
+    if (proposal && !replayed) return this.hasStarted({ from: proposal.partition, start: proposal.start });
     if (replayed || result !== ResultCode.OK) return true;
     switch (command.kind) {
-      case 'decide_crossing':
-        return this.undecided.get(keyOf(partition, command.start))?.isAccepted !== false;
+      case 'decide_crossing': {
+        const key = keyOf(partition, command.start);
+        if (this.proposals.has(key)) return isRestAccepted(this.proposals, partition, command.start);
+        const transfer = this.undecided.get(key);
+        return (
+          transfer === undefined ||
+          (transfer.started ? transfer.isReplayed : isRestAccepted(this.undecided, partition, command.start))
+        );
+      }
       case 'reserve_crossing':
         return this.hasStarted(command);
       case 'settle_crossing':
-      case 'resolve_crossing':
-        return this.hasStarted(command) && !this.undecided.has(keyOf(command.from, command.start));
+      case 'resolve_crossing': {
+        const transfer = this.undecided.get(keyOf(command.from, command.start));
+        // The two sides of a multi-payer transaction are settled at the same time, after its decision.
+        const isDecided =
+          transfer?.started !== undefined && (transfer.isReplayed || ('posts' in command && !command.posts));
+        return this.hasStarted(command) && (transfer === undefined || isDecided);
+      }
       default:
         return true;
     }
@@ -60,18 +83,7 @@ export class OldCrossTransfers {
 
   take(partition: number, command: CrossTransferCommand, { outcome, subject: writer }: OldRecord): StepEffects {
     if (outcome.replayed) return {};
-    if (command.kind === 'start_crossing') {
-      const { multiPayer, transfer } = command;
-      // A proposal is repeated in the partition of its payer.
-      if (multiPayer && !multiPayer.proposal) return {};
-      const subject = multiPayer?.proposal?.subject ?? writer;
-      if (outcome.result !== ResultCode.TRANSFER_UNDER_WAY)
-        return { transfer: this.decided({ transfer, subject }, outcome) };
-      // A step that holds nothing changes an existing hold, which the payee has already accepted.
-      const isAccepted = outcome.effect !== 'held';
-      this.undecided.set(keyOf(partition, outcome.offset), { transfer, subject, isAccepted, isReplayed: false });
-      return { opened: outcome.openedDebit ? nameOf(transfer, 'debit') : undefined };
-    }
+    if (command.kind === 'start_crossing') return this.takeStart(partition, command, outcome, writer);
     if (command.kind === 'reserve_crossing' && outcome.result === ResultCode.OK) {
       const opened = outcome.openedCredit ? nameOf(command.transfer, 'credit') : undefined;
       const started = this.undecided.get(keyOf(command.from, command.start));
@@ -82,9 +94,42 @@ export class OldCrossTransfers {
       return { opened, transfer: started.isReplayed ? this.decided(started, outcome) : undefined };
     }
     if (command.kind !== 'decide_crossing') return {};
-    const started = this.undecided.get(keyOf(partition, command.start));
-    this.undecided.delete(keyOf(partition, command.start));
+    const key = keyOf(partition, command.start);
+    const [proposed, started] = [this.proposals.get(key), this.undecided.get(key)];
+    this.proposals.delete(key);
+    this.undecided.delete(key);
+    // The decisions of the proposals are the commit point, and are in the order in which the transfers depend on each other.
+    if (proposed?.started && outcome.result === ResultCode.OK) {
+      proposed.isReplayed = true;
+      const amountMoved = isPending(proposed.transfer) ? 0n : proposed.started.amount;
+      return { transfer: this.decided(proposed, { ...proposed.started, result: ResultCode.OK, amountMoved }) };
+    }
     return started && !started.isReplayed ? { transfer: this.decided(started, outcome) } : {};
+  }
+
+  private takeStart(
+    partition: number,
+    command: StartCrossTransferCommand,
+    outcome: OutcomeRow,
+    writer: string,
+  ): StepEffects {
+    const { multiPayer, transfer } = command;
+    const [key, proposal] = [keyOf(partition, outcome.offset), multiPayer?.proposal];
+    const hasStarted = outcome.result === ResultCode.TRANSFER_UNDER_WAY;
+    // A proposal is repeated in the partition of its payer.
+    if (multiPayer && !proposal) {
+      if (hasStarted) this.proposals.set(key, undefined);
+      return {};
+    }
+    const subject = proposal?.subject ?? writer;
+    if (!hasStarted) return { transfer: this.decided({ transfer, subject }, outcome) };
+    // A step that holds nothing changes an existing hold, which the payee has already accepted.
+    const isAccepted = outcome.effect !== 'held';
+    const undecided = { transfer, subject, isAccepted, isReplayed: false, started: proposal && outcome };
+    this.undecided.set(key, undecided);
+    if (proposal && this.proposals.has(keyOf(proposal.partition, proposal.start)))
+      this.proposals.set(keyOf(proposal.partition, proposal.start), undecided);
+    return { opened: outcome.openedDebit ? nameOf(transfer, 'debit') : undefined };
   }
 
   /** The number of transfers that have started, but have no decision yet. */
@@ -105,9 +150,10 @@ export class OldCrossTransfers {
       debitHandle: outcome.debitHandle === 0 ? 0 : handleOf('debit'),
       creditHandle: handleOf('credit'),
     };
-    // The transfers of a transaction are decided in several places, so each is replayed on its own.
+    // The refusals of a transaction are spread over several partitions, so each is replayed on its own.
+    const group = outcome.result === ResultCode.OK ? transfer.group : undefined;
     return {
-      command: { ...transfer, group: undefined, inheritedLabels: undefined },
+      command: { ...transfer, group, inheritedLabels: undefined },
       subject,
       outcome: { ...outcome, ...handles },
     };
@@ -136,6 +182,24 @@ export function withDecisionsSettled<T>(partitions: readonly OldPartition[], ins
     });
   };
   return settleFrom(0);
+}
+
+/**
+ * Whether the payees have accepted this transfer and the later ones of its transaction. Their decisions follow each other,
+ * so the transaction is then replayed without interruption.
+ */
+function isRestAccepted(
+  transfers: ReadonlyMap<string, UndecidedTransfer | undefined>,
+  partition: number,
+  start: number,
+): boolean {
+  const own = transfers.get(keyOf(partition, start));
+  const { index = 0, size = 1 } = own?.transfer.group ?? {};
+  // The first decision has already waited for all of them.
+  const count = index === 0 ? size : 1;
+  return Array.from({ length: count }, (_, i) => transfers.get(keyOf(partition, start + i))).every(
+    (one) => one?.isAccepted,
+  );
 }
 
 function keyOf(from: number, start: number): string {

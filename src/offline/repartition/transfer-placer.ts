@@ -8,6 +8,7 @@ import { TransferFlag } from '../../ledger/commands/transfer-fields';
 import { type LedgerReader } from '../../ledger/reader';
 import { RecordType } from '../../log/chunk';
 import { isReservedName } from '../../partitions/account-placement';
+import { type Outcome } from '../../partitions/ledger';
 import { StartupError } from '../../platform/startup-error';
 import { type NewLedger } from './new-ledger';
 import { type NewPartition } from './new-partition';
@@ -45,12 +46,14 @@ export class TransferPlacer {
       ({ command, outcome }) => this.nameOf(command.debit, outcome.debitHandle) !== undefined,
     );
     const [partition] = partitions;
-    if (partition && partitions.size === 1 && hasPayers && this.hasSameResultsIn(partition, transfers)) {
+    const isLocal = partitions.size === 1 && !transfers.some((transfer) => this.refersToCrossTransfer(transfer));
+    if (partition && isLocal && hasPayers && this.hasSameResultsIn(partition, transfers)) {
       for (const transfer of transfers) this.placeInPartition(partition, transfer);
       return;
     }
-    // A transaction that spans partitions is split into separate transfers. A client that retries the transaction is
-    // told that its transfers already exist.
+    const isDone = transfers.every(({ outcome }) => outcome.result === ResultCode.OK);
+    if (isDone && first.command.group && this.executeTransaction(transfers)) return;
+    // Any other transaction is split into separate transfers. A client that retries it is told that they already exist.
     for (const { command, ...rest } of transfers) {
       const transfer = { ...rest, command: { ...command, group: undefined } };
       if (transfer.outcome.result === ResultCode.OK) this.placeSuccessful(transfer);
@@ -93,7 +96,7 @@ export class TransferPlacer {
 
   private placeSuccessful(transfer: DecidedTransfer): void {
     const [payer, payee] = this.partitionsOf(transfer) as [NewPartition, NewPartition];
-    if (payer === payee) return this.placeInPartition(payer, transfer);
+    if (payer === payee && !this.refersToCrossTransfer(transfer)) return this.placeInPartition(payer, transfer);
     const { command, outcome, subject } = transfer;
     if (command.kind === 'refer' || (command.flags & TransferFlag.PENDING) !== 0) return this.execute(transfer);
     const [from, to] = [payer.number, payee.number];
@@ -123,12 +126,30 @@ export class TransferPlacer {
 
   /** Places a cross-partition transfer whose steps depend on the state: a hold, a change of one, or a reversal. */
   private execute(transfer: DecidedTransfer): void {
-    const outcome = this.ledger.execute(this.commandOf(transfer), transfer.subject);
+    const [outcome] = this.ledger.execute([this.commandOf(transfer)], transfer.subject) as [Outcome];
     if ('result' in outcome) return assertSameOutcome(transfer, outcome);
     throw new StartupError(
       `transfer ${formatId(transfer.command.id)} would be ${outcome.name} in the new partitions`,
       1,
     );
+  }
+
+  /** Returns false, and writes nothing, if the partitions cannot decide these transfers together. */
+  private executeTransaction(transfers: readonly DecidedTransfer[]): boolean {
+    const commands = transfers.map((transfer) => this.commandOf(transfer));
+    const outcomes = this.ledger.execute(commands, transfers[0]?.subject ?? '');
+    if (!outcomes.every((outcome) => 'result' in outcome)) return false;
+    transfers.forEach((transfer, i) => assertSameOutcome(transfer, outcomes[i] as OutcomeRow));
+    return true;
+  }
+
+  /** In a transaction that spans partitions, even a transfer within one of them is a cross-partition transfer. */
+  private refersToCrossTransfer({ command }: DecidedTransfer): boolean {
+    if (command.kind !== 'refer') return false;
+    const { reader } = this.ledger;
+    return reader
+      .partitionsWith(command.to)
+      .some((partition) => reader.transferIn(partition, command.to)?.crossTransfer);
   }
 
   private startCrossTransfer(

@@ -46,7 +46,8 @@ export class CrossTransferBatcher {
   constructor(
     private readonly number: number,
     private readonly partition: () => CrossTransferPartition,
-    private readonly partitions: SeenPartitions,
+    /** Undefined for records that depend on no other partition. */
+    private readonly partitions: SeenPartitions | undefined,
     private readonly time: CrossTransferClock,
   ) {}
 
@@ -86,9 +87,9 @@ export class CrossTransferBatcher {
       const [first, ...others] = chunk.flatMap(({ records }) => records);
       if (first === undefined) return;
       const trace = mergedTrace(chunk.flatMap(({ traces }) => traces));
-      const sent = [withSeenOffsets(first, this.partitions.seen()), ...others];
+      const sent = [this.partitions ? withSeenOffsets(first, this.partitions.seen()) : first, ...others];
       const { outcomes, index, baseOffset } = await this.partition().submit(sent, DEADLINE_MS, trace);
-      this.partitions.recordSeen({ partition: this.number, nextOffset: baseOffset + sent.length });
+      this.partitions?.recordSeen({ partition: this.number, nextOffset: baseOffset + sent.length });
       let at = 0;
       const next = (): Buffer => outcomes.subarray(at, (at += OUTCOME_ROW_BYTES));
       for (const { records, resolve } of chunk) resolve(records.map(() => ({ outcome: next(), index })));

@@ -2,7 +2,7 @@ import { NodeError } from '../../errors/node-error';
 import { type Committed, type GroupPosition, type WriteTrace } from '../../group/node-port';
 import { type CrossTransferStep } from '../../ledger/commands/commands';
 import { encodeCommand } from '../../ledger/commands/command-codec';
-import { decodeOutcomeRow, OUTCOME_ROW_BYTES, OutcomeFlag, replaceOutcome } from '../../ledger/commands/outcome-row';
+import { OUTCOME_ROW_BYTES, OutcomeFlag, replaceOutcome } from '../../ledger/commands/outcome-row';
 import { type SeenOffset } from '../../ledger/commands/seen-offsets';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { type CrossTransferState, type CrossTransferView } from '../../ledger/cross-transfer-views';
@@ -18,9 +18,13 @@ import {
   reservationOf,
   settlementOf,
   settlesAtOnce,
+  type TransferReference,
 } from './cross-transfer-steps';
 import { type CrossTransferClock, pause, withTimeout } from './cross-transfer-clock';
-import { type FinalResult, type Proposal, MultiPayerTransaction } from './multi-payer-transaction';
+import { type Proposal } from './multi-payer-preparation';
+import { type FinalResult, MultiPayerTransaction } from './multi-payer-transaction';
+import { resultsToDecide } from './reservations';
+import { runSequence, type StepSequence } from './step-sequence';
 
 interface CrossTransferDriverOptions {
   /** Number of the payer's partition. */
@@ -28,7 +32,7 @@ interface CrossTransferDriverOptions {
   /** Returns this node's applied state of that partition. */
   readonly ledger: () => Pick<
     LedgerReader,
-    'crossTransfer' | 'crossTransferStarts' | 'inFlight' | 'ledgers' | 'nextOffset' | 'oldestCrossTransfer'
+    'crossTransfer' | 'crossTransferStarts' | 'inFlight' | 'ledgerByNumber' | 'nextOffset' | 'oldestCrossTransfer'
   >;
   /**
    * Returns any partition of the ledger, including the payer's. Throws a NodeError if there is none with this number.
@@ -268,22 +272,26 @@ export class CrossTransferDriver implements SeenPartitions {
 
   /** Runs a multi-payer transaction, whose payers are in several partitions. */
   private runMultiPayer(proposals: readonly Proposal[], reply: Reply): Promise<boolean> {
-    const { ledger, partition, responseTimeoutMs = DEFAULT_RESPONSE_TIMEOUT_MS } = this.options;
-    const group = new MultiPayerTransaction(proposals, {
+    const { ledger, partition } = this.options;
+    const transaction = new MultiPayerTransaction(proposals, {
       partition,
-      responseTimeoutMs,
-      isDriving: () => this.isDriving,
-      oldest: (start) => Math.min(start, ledger().oldestCrossTransfer() ?? 0),
+      oldest: (start) => this.referenceTo(start).oldest,
       ledgerCode: (number) => {
-        const found = ledger()
-          .ledgers()
-          .find((item) => item.number === number);
+        const found = ledger().ledgerByNumber(number);
         if (found) return found.code;
         throw new Error(`Partition ${partition} has no ledger ${number} yet, which another one has.`);
       },
-      submitWithRetries: (...steps) => this.submitWithRetries(...steps),
     });
-    return group.run((ends) => reply(new Map(proposals.map(({ start }, i) => [start, ends[i] as FinalResult]))));
+    return this.runSteps(
+      transaction.run((ends) => reply(new Map(proposals.map(({ start }, i) => [start, ends[i] as FinalResult])))),
+    );
+  }
+
+  private runSteps<T>(sequence: StepSequence<T>): Promise<T> {
+    const { responseTimeoutMs = DEFAULT_RESPONSE_TIMEOUT_MS } = this.options;
+    return runSequence(sequence, ({ partition, records, mayTimeOut }) =>
+      this.submitWithRetries(partition, records, mayTimeOut ? responseTimeoutMs : Infinity),
+    );
   }
 
   /**
@@ -329,39 +337,14 @@ export class CrossTransferDriver implements SeenPartitions {
    * leader.
    */
   private async decide(crossTransfers: readonly CrossTransferView[]): Promise<readonly AppliedRecord[] | undefined> {
-    const results = await this.resultsOf(crossTransfers);
-    if (results === undefined) return undefined;
+    const { supportsClaims } = this.options.ledger().inFlight;
+    const results = await this.runSteps(
+      resultsToDecide(crossTransfers, (start) => this.referenceTo(start), supportsClaims),
+    );
     const decided = await this.submitWithRetries(this.options.partition, () =>
       crossTransfers.map(({ start }, i) => ({ kind: 'decide_crossing', start, result: results[i] as ResultCode })),
     );
     return decided?.some(isAlreadyFinished) === true ? undefined : decided;
-  }
-
-  /** Determines the result to decide for each transfer. Resolves to undefined if this node can no longer find out. */
-  private async resultsOf(crossTransfers: readonly CrossTransferView[]): Promise<readonly ResultCode[] | undefined> {
-    const [first] = crossTransfers;
-    if (first === undefined) return undefined;
-    const failed = ResultCode.LINKED_TRANSFER_FAILED;
-    if (first.decision !== undefined) return crossTransfers.map(({ decision }) => decision?.result ?? failed);
-    // The payers' partition has refused one transfer of the transaction, so the others are not attempted.
-    if (first.group !== undefined && first.group.size > crossTransfers.length) return crossTransfers.map(() => failed);
-    // Ending a hold needs no reservation, because the hold already reserved the amount at the payee.
-    if (endsHold(first)) return crossTransfers.map(() => ResultCode.OK);
-    const { responseTimeoutMs = DEFAULT_RESPONSE_TIMEOUT_MS } = this.options;
-    const reserved = await Promise.all(
-      crossTransfers.map((crossTransfer) => this.reserve(crossTransfer, responseTimeoutMs)),
-    );
-    if (!this.isDriving && reserved.includes(undefined)) return undefined;
-    const results = reserved.map((record) =>
-      record ? decodeOutcomeRow(record.outcome).result : ResultCode.PARTITION_UNAVAILABLE,
-    );
-    const refused = results.findIndex((result) => result !== ResultCode.OK);
-    return results.map((result, i) => (refused < 0 || i === refused ? result : failed));
-  }
-
-  private async reserve(crossTransfer: CrossTransferView, timeoutMs: number): Promise<AppliedRecord | undefined> {
-    const record = (): CrossTransferStep => reservationOf(crossTransfer, this.referenceTo(crossTransfer));
-    return (await this.submitWithRetries(crossTransfer.to, () => [record()], timeoutMs))?.[0];
   }
 
   private async settle(crossTransfer: CrossTransferView, posts: boolean): Promise<GroupPosition | undefined> {
@@ -372,7 +355,7 @@ export class CrossTransferDriver implements SeenPartitions {
       const ledger = this.options.ledger();
       const changes = posts ? (ledger.crossTransfer(start)?.earlierChanges ?? []) : [];
       const steps = [...changes.flatMap((earlier) => ledger.crossTransfer(earlier) ?? []), crossTransfer];
-      return steps.flatMap((step) => settlementOf(step, this.referenceTo(step), posts) ?? []);
+      return steps.flatMap((step) => settlementOf(step, this.referenceTo(step.start), posts) ?? []);
     };
     const settled = (await this.submitWithRetries(to, records))?.at(-1);
     if (settled === undefined) return undefined;
@@ -380,11 +363,7 @@ export class CrossTransferDriver implements SeenPartitions {
     return { group: to, index: settled.index };
   }
 
-  private referenceTo({ start }: CrossTransferView): {
-    readonly from: number;
-    readonly start: number;
-    readonly oldest: number;
-  } {
+  private referenceTo(start: number): TransferReference {
     const oldest = Math.min(start, this.options.ledger().oldestCrossTransfer() ?? 0);
     return { from: this.options.partition, start, oldest };
   }

@@ -1,4 +1,4 @@
-import { type GroupPort } from '../../group/node-port';
+import { type GroupPort, type SubmitRequest } from '../../group/node-port';
 import { CommandRange, decodeEncodedStep, LogRecordField } from '../../ledger/commands/command-codec';
 import { decodeSplit } from '../../ledger/splits/split-codec';
 import { decodeTransfer } from '../../ledger/commands/transfer-codec';
@@ -11,11 +11,14 @@ import { type LeaderWrite } from '../../group/leader-write';
 import { isLegRow, OUTCOME_ROW_BYTES, readLegMark } from '../../ledger/commands/outcome-row';
 
 /** Adapts a ledger partition's port to the interface that the driver needs. */
-export function partitionOf(port: Pick<GroupPort, 'submit'>): CrossTransferPartition {
+export function partitionOf(
+  port: Pick<GroupPort, 'submit'>,
+  kind: SubmitRequest['kind'] = 'records',
+): CrossTransferPartition {
   return {
     submit: (records, deadlineMs, trace) => {
       const chunk = encodeValues(RecordType.Ledger, records);
-      return port.submit({ type: 1, kind: 'records', chunk, count: records.length, subject: '', trace }, deadlineMs);
+      return port.submit({ type: 1, kind, chunk, count: records.length, subject: '', trace }, deadlineMs);
     },
   };
 }

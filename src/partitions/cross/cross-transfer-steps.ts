@@ -16,14 +16,14 @@ import { invariant } from '../../ledger/invariant';
 import { usesExistingHold } from '../../ledger/tables/cross-transfer-table';
 
 /** Identifies the transfer in the payee's partition. */
-type TransferReference = Pick<SettleCrossTransferCommand, 'from' | 'start' | 'oldest'>;
+export type TransferReference = Pick<SettleCrossTransferCommand, 'from' | 'start' | 'oldest'>;
 
 const HOLD_EFFECTS = OutcomeFlag.POSTS | OutcomeFlag.POSTS_PART | OutcomeFlag.RELEASES | OutcomeFlag.KEEPS_HOLD;
 /** Byte offset of the amount in an outcome row. */
 export const AMOUNT_AT = 32;
 
 /** Whether the transfer ends or reduces a hold, or changes its timeout. */
-export function endsHold({ kind }: CrossTransferState): boolean {
+export function endsHold({ kind }: Pick<CrossTransferState, 'kind'>): boolean {
   return usesExistingHold(kind);
 }
 
@@ -95,7 +95,7 @@ export function assertSettled(
  * Converts the outcome of the decision into the transfer's outcome. Only a pending transfer reports a hold to its
  * caller; the amount was put on hold when the transfer started.
  */
-export function finalOutcomeOf(crossTransfer: CrossTransferState, decided: Buffer): Buffer {
+export function finalOutcomeOf(crossTransfer: Pick<CrossTransferState, 'kind' | 'amount'>, decided: Buffer): Buffer {
   const finalOutcome = Buffer.from(decided);
   const addsToHold = crossTransfer.kind === 'pending' || crossTransfer.kind === 'increase';
   const isHeld = addsToHold && decided.readUInt8(0) === (ResultCode.OK as number);

@@ -1,6 +1,7 @@
 /** Interprets the responses of the payers' partitions to a multi-payer transaction. */
 import { decodeOutcomeRow, OutcomeFlag } from '../../ledger/commands/outcome-row';
 import { ResultCode } from '../../ledger/commands/result-codes';
+import { type Failure, resultsAfter } from './reservations';
 
 /** The outcome of a `start` record, whether or not it started the transfer. */
 interface StartOutcome {
@@ -11,41 +12,54 @@ const { EXISTS, EXISTS_WITH_DIFFERENT_TRANSFERS, LINKED_TRANSFER_FAILED, OK } = 
 const { PARTITION_UNAVAILABLE, PENDING_TRANSFER_NOT_FOUND, TRANSFER_UNDER_WAY } = ResultCode;
 
 /**
- * Makes the results of a transaction all-or-nothing: the transfer that caused the failure keeps its result, and the
- * others get LINKED_TRANSFER_FAILED.
+ * Determines the result to decide for each transfer. It is ignored if a decision is already in the log.
+ * @param begun undefined for a transfer that was not attempted, or whose partition has not responded
+ * @param refusal the refusal of a payee, all of whose predecessors have started
+ * @param isOrdered false if the transfers were checked at the same time, as under rules version 3
  */
-export function linkedResults(results: readonly ResultCode[], refusedBefore: number): readonly ResultCode[] {
+export function resultsOf(
+  begun: readonly (StartOutcome | undefined)[],
+  refusal: Failure | undefined,
+  isOrdered: boolean,
+): readonly ResultCode[] {
+  // The transaction was already executed, so there is nothing to decide. A caller that sees this placeholder result
+  // has to retry.
+  if (begun.every(isReplay)) return begun.map(() => PARTITION_UNAVAILABLE);
+  const results = begun.map(resultOf);
   // This result applies to the whole transaction.
   if (results.includes(EXISTS_WITH_DIFFERENT_TRANSFERS)) return results.map(() => EXISTS_WITH_DIFFERENT_TRANSFERS);
+  if (refusal || results.every((result) => result === OK)) return resultsAfter(refusal, results.length);
   // While a partition is unreachable, it is unknown whether the whole transaction was executed before, so EXISTS is not
   // taken as the cause.
   const isUnsure = results.includes(PARTITION_UNAVAILABLE);
   const isCause = (result: ResultCode): boolean =>
     result !== OK && result !== LINKED_TRANSFER_FAILED && !(isUnsure && result === EXISTS);
   // A retried transaction fails for the same reason as the first time.
-  const cause = refusedBefore >= 0 ? refusedBefore : results.findIndex(isCause);
-  return cause < 0 ? results : results.map((result, i) => (i === cause ? result : LINKED_TRANSFER_FAILED));
+  const refusedBefore = isOrdered ? -1 : begun.findIndex(isRefusedBefore);
+  const at = refusedBefore >= 0 ? refusedBefore : results.findIndex(isCause);
+  // If there is no cause, another leader has cancelled the transfers.
+  return resultsAfter({ at: Math.max(at, 0), result: results[at] ?? PARTITION_UNAVAILABLE }, results.length);
 }
 
 /** Returns OK if the payer's partition holds the amount, and otherwise the reason why the transaction fails. */
-export function resultOf(record: StartOutcome | undefined): ResultCode {
+function resultOf(record: StartOutcome | undefined): ResultCode {
   if (record === undefined || hasResult(record, PENDING_TRANSFER_NOT_FOUND)) return PARTITION_UNAVAILABLE;
   if (isOpen(record)) return OK;
   return hasResult(record, OK) ? EXISTS : decodeOutcomeRow(record.outcome).result;
 }
 
-export function hasResult({ outcome }: StartOutcome, result: ResultCode): boolean {
-  return outcome.readUInt8(0) === (result as number);
+export function hasResult(record: StartOutcome | undefined, result: ResultCode): boolean {
+  return record?.outcome.readUInt8(0) === (result as number);
 }
 
 /** Whether the transfer has started as part of this transaction. */
-export function isOpen(record: StartOutcome): boolean {
+export function isOpen(record: StartOutcome | undefined): boolean {
   return hasResult(record, TRANSFER_UNDER_WAY);
 }
 
 /** Whether the transfer was already executed. */
 export function isReplay(record: StartOutcome | undefined): boolean {
-  return record !== undefined && hasResult(record, OK);
+  return hasResult(record, OK);
 }
 
 /** Whether the transfer itself was refused before, for a permanent reason. */

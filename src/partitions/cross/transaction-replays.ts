@@ -14,7 +14,7 @@ import { isRoute, type Route } from '../ledger-routes';
 export interface ReplayedTransaction {
   /** Index of its first command in the call. */
   readonly first: number;
-  /** The payers' partition. */
+  /** The first payer's partition. */
   readonly partition: number;
   readonly transfers: readonly CrossTransferRequest[];
 }
@@ -26,10 +26,8 @@ export function findReplayedTransactions(
 ): readonly ReplayedTransaction[] {
   return routes.flatMap((route, first) => {
     if (!isRoute(route) || route.command.kind !== 'start_crossing') return [];
-    const { multiPayer: spread, transfer } = route.command;
-    const { group } = transfer;
-    // Multi-payer transactions need no check, because the payers' partitions remember the transaction itself.
-    if (group?.index !== 0 || spread) return [];
+    const { group } = route.command.transfer;
+    if (group?.index !== 0) return [];
     const members = outcomes.slice(first, first + group.size);
     if (!members.every((row) => 'result' in row && row.result === ResultCode.OK && row.replayed)) return [];
     const transfers = routes.slice(first, first + group.size).flatMap((member) => {
@@ -56,7 +54,9 @@ export function refusalsOf(
   if (original === undefined || id === undefined || formatId(original.id) !== formatId(id)) {
     return transfers.map((_, i) => (i === 0 ? ResultCode.EXISTS : ResultCode.LINKED_TRANSFER_FAILED));
   }
-  // The records of a transaction have consecutive offsets.
+  // The payers' partitions remember a multi-payer transaction, and have compared it already.
+  if (startCommand?.kind === 'start_crossing' && startCommand.multiPayer) return [];
+  // The records of any other transaction have consecutive offsets.
   const isSame =
     original.index === 0 &&
     original.size === transfers.length &&

@@ -36,19 +36,24 @@ export async function reverseAcrossPartitions(
     return {
       refused: failed,
       legs:
-        failed?.result ??
-        earlierLegs(reader, request.id, ids, earlier.length > 0) ??
+        (failed ? undefined : earlierLegs(reader, request.id, ids, earlier.length > 0)) ??
         followUpLegs(request.order, request.amount, remainders()),
     };
   });
-  if (typeof legs === 'number') return refusedFlow(ledger, request.id, legs, refused);
+  const refusal = refused && refusedFlow(ledger, request.id, refused.result, refused);
+  if (typeof legs === 'number') return refusal ?? refusedFlow(ledger, request.id, legs);
   const size = legs.length;
   const commands = legs.map((leg, index) => {
     const conditions = conditionsOfMember(request.conditions, index, size);
     const position = { id: ids[leg.choice >>> 1] as TransferId, index, size };
     return legTransfer(request, leg, position, conditions.length === 0 ? undefined : conditions);
   });
-  return runTransaction(services, request, commands, isDryRun, context);
+  if (!refusal) return runTransaction(services, request, commands, isDryRun, context);
+  // Only the transfer that failed was stored. The whole first answer can be repeated while the amount divides as it did
+  // then. With that transfer among them, the transfers cannot succeed.
+  if (!commands.some(({ id }) => formatId(id) === refused.id)) return refusal;
+  const repeated = await runTransaction(services, request, commands, isDryRun, context);
+  return infoOf(repeated.outcome).name === infoOf(refusal.outcome).name ? repeated : refusal;
 }
 
 /**

@@ -133,9 +133,12 @@ function targetsOf(reader: LedgerReader, action: Action, { members }: Transactio
     const message = `The transaction has ${found.length} transfers to ${action}; at most ${MAX_TARGETS} are possible at once. Use the ids of its transfers instead.`;
     throw invalid('transaction', 'BATCH_TOO_LARGE', message);
   }
-  // Holds are posted in the partition of their one payer, so the offsets of posts can be compared.
-  const position = ({ transfer }: Found): number => (transfer.kind === 'post' ? transfer.offset : -1);
-  return found.sort((a, b) => position(a) - position(b));
+  // Later posts come last, so that a retry finds the earlier ones in the same places.
+  const orderOf = ({ transfer }: Found, key: 'timestamp' | 'offset'): number =>
+    transfer.kind === 'post' ? transfer[key] : -1;
+  return found.sort(
+    (a, b) => orderOf(a, 'timestamp') - orderOf(b, 'timestamp') || orderOf(a, 'offset') - orderOf(b, 'offset'),
+  );
 }
 
 function targetOf(action: Action, { leg, transfer }: Found): Target {

@@ -70,28 +70,31 @@ function isComparableTransaction(
   if (unit.transfers.length > 1 && unit.transfers.some(hasOtherPayer)) return false;
   if (parties.some(({ length }) => length === 0)) return unit.transfers.length === 1;
   if (partitionsOf(names) === 1 && unit.transfers.every(({ refersTo }) => refersTo === '')) return true;
-  const [payers, payees] = [parties.map(([payer]) => payer!), parties.map(([, payee]) => payee!)];
-  const opensAccounts = names.some(
-    (name) => name.startsWith('DEV') && !model.facts.accounts.some((account) => account.name === name),
+  const isNew = (name: string): boolean =>
+    name.startsWith('DEV') && !model.facts.accounts.some((account) => account.name === name);
+  // A new payer is opened before the later transfers are checked, and so is a new payee that one of them uses.
+  const opensEarly = parties.some(
+    ([payer, payee], i) =>
+      isNew(payer!) ||
+      (isNew(payee!) &&
+        parties
+          .slice(i + 1)
+          .flat()
+          .includes(payee!)),
   );
-  if (opensAccounts || payers.some((payer) => payees.includes(payer))) return false;
-  if (
-    unit.transfers.some(({ refersTo }) => refersTo !== '') ||
-    new Set(unit.transfers.map(({ id }) => id)).size < parties.length
-  )
-    return false;
-  if (partitionsOf(payers) === 1) return true;
-  const { groups, transfers } = model.facts;
-  const reusesId =
-    !groups.has(keyOf(normaliseId(unit.group)!)) &&
-    unit.transfers.some(({ id }) => transfers.has(keyOf(normaliseId(id)!)));
-  return unit.transfers.every(({ kind }) => kind === 'plain') && !reusesId && !failsBeforeLast(unit, model);
+  if (opensEarly && isRefused(unit, model)) return false;
+  if (new Set(unit.transfers.map(({ id }) => id)).size < parties.length) return false;
+  return unit.transfers.every(
+    ({ kind, refersTo }) => refersTo === '' || (kind === 'reverse' && hasMoved(refersTo, model)),
+  );
 }
 
-/** The transfers of a multi-payer transaction are checked at the same time, so each one that fails uses up its id. */
-function failsBeforeLast(unit: Unit, { facts }: Model): boolean {
+function hasMoved(id: string, { facts }: Model): boolean {
+  return (facts.transfers.get(keyOf(normaliseId(id)!))?.moved ?? 0n) > 0n;
+}
+
+function isRefused(unit: Unit, { facts }: Model): boolean {
   const copy = new Model();
   copy.facts = structuredClone(facts);
-  const outcomes = copy.applyAll(commandsOf(unit), 0, Date.now() * 1000);
-  return outcomes.slice(0, -1).some(({ result }) => result !== 'ok' && result !== 'linked_transfer_failed');
+  return copy.applyAll(commandsOf(unit), 0, Date.now() * 1000).some(({ result }) => result !== 'ok');
 }

@@ -93,6 +93,7 @@ export function moneyFlowsContract(partitions: number): void {
   jest.setTimeout(90_000);
   describe('a send', sends);
   describe('a transaction as a whole', wholeTransactions);
+  describe('concurrent and retried parts of a transaction', concurrentParts);
   describe('a hold', holds);
   describe('labels', labels);
   describe('conditions', conditions);
@@ -241,6 +242,81 @@ function wholeTransactions(): void {
     expect([found.labels, found.transfers[1]?.labels]).toEqual([{ order: id }, { order: id, part: 'fee' }]);
     expect(moved(await client.reverseTransaction(id, { amount: '5.50' }))).toEqual(['5.00', '0.50']);
     await client.reverseTransaction(id);
+    expect(await balances()).toEqual(BEFORE);
+  });
+}
+
+function concurrentParts(): void {
+  /** The amounts do not divide evenly among the legs. */
+  const PARTS = ['0.01', '0.03', '7.77', '13.01', '19.99', '23.23'];
+  const cents = (amounts: readonly string[]): number[] => amounts.map((amount) => Math.round(100 * Number(amount)));
+  const sum = (amounts: readonly string[]): number => cents(amounts).reduce((total, one) => total + one, 0);
+  const answerOf = ({ result, transfers }: FlowOutcome) => ({
+    result,
+    legs: transfers.map(({ id, from, to, amountMoved }) => [id, from, to, amountMoved]),
+  });
+
+  /** Makes each request twice at the same time, and once more afterwards. Returns the answers, which must agree. */
+  async function eachThreeTimes(amounts: readonly string[], call: (amount: string) => Promise<FlowOutcome>) {
+    const all = () => Promise.all(amounts.map(async (amount) => answerOf(await call(amount))));
+    const [first, second] = await Promise.all([all(), all()]);
+    expect([second, await all()]).toEqual([first, first]);
+    return first;
+  }
+
+  test('refund what was asked for, and the last refund clears every leg', async () => {
+    const { client } = running;
+    const { id, order, balances } = await marketplace();
+    await client.send({ id, ...order });
+    const answers = await eachThreeTimes(PARTS, (amount) => client.reverseTransaction(id, { id: id + amount, amount }));
+    expect(answers.map(({ result, legs }) => [result, sum(legs.map((leg) => leg[3]!))])).toEqual(
+      cents(PARTS).map((amount) => ['ok', amount]),
+    );
+    // Only one of these fits into the 35.96 that are left.
+    const rivals = await Promise.all(['20', '21', '22'].map((amount) => client.reverseTransaction(id, { amount })));
+    expect(rivals.map(({ result }) => result).sort()).toEqual([
+      'ok',
+      ...Array<string>(2).fill('reversed_transfer_amount_exceeded'),
+    ]);
+    await eachThreeTimes(['rest'], () => client.reverseTransaction(id, { id: `${id} rest` }));
+    expect((await client.getTransaction(id)).transfers.map(({ reversed }) => reversed)).toEqual(LEGS);
+    expect(await balances()).toEqual(BEFORE);
+  });
+
+  test('post and void what was asked for, until nothing is held', async () => {
+    const { client } = running;
+    const { id, order } = await marketplace();
+    await client.send({ id, ...order, pending: true });
+    const answers = await eachThreeTimes([...PARTS, '35.96'], (amount) =>
+      amount === '35.96'
+        ? client.voidTransaction(id, { id: id + amount, amount })
+        : client.postTransaction(id, { id: id + amount, amount, keepRest: true }),
+    );
+    expect(new Set(answers.map(({ result }) => result))).toEqual(new Set(['ok']));
+    expect(await client.getTransaction(id)).toMatchObject({ held: '0.00', posted: '64.04' });
+  });
+
+  test('repeat the refusal of a refund whose payee has spent the money', async () => {
+    const { client } = running;
+    const { id, order, fees } = await marketplace();
+    await client.send({ id, ...order });
+    await client.transfer({ debitAccount: fees, creditAccount: 'bank', amount: '11.41' });
+    const [answer] = await eachThreeTimes(['50'], (amount) =>
+      client.reverseTransaction(id, { id: id + amount, amount }),
+    );
+    expect([answer?.result, answer?.legs.length]).toEqual(['insufficient_funds', LEGS.length]);
+  });
+
+  test('refund a transaction that passed money through an empty account', async () => {
+    const { client } = running;
+    const { id, cash, seller, fees, balances } = await marketplace();
+    const transfers = [
+      { debitAccount: cash, creditAccount: seller, amount: '10' },
+      { debitAccount: seller, creditAccount: fees, amount: '10' },
+    ];
+    expect((await client.transaction({ id, transfers })).result).toBe('ok');
+    await eachThreeTimes(['2', '4'], (amount) => client.reverseTransaction(id, { id: id + amount, amount }));
+    expect(moved(await client.reverseTransaction(id))).toEqual(['7.00', '7.00']);
     expect(await balances()).toEqual(BEFORE);
   });
 }

@@ -5,6 +5,7 @@ const PAYER = 'src/ledger/rules/cross-transfer-payer-rules.ts';
 const PAYEE = 'src/ledger/rules/cross-transfer-payee-rules.ts';
 const DRIVER = 'src/partitions/cross/cross-transfer-driver.ts';
 const SPREAD = 'src/partitions/cross/multi-payer-transaction.ts';
+const RESERVATIONS = 'src/partitions/cross/reservations.ts';
 const ROUTES = 'src/partitions/ledger-routes.ts';
 const STEPS = 'the steps of src/partitions/cross/cross-transfer.ts';
 const ACKNOWLEDGE = `context.write(0, 0, 0, 0, undefined);
@@ -143,9 +144,9 @@ const BUGS: readonly Mutation[] = [
     breaks: 'Each transfer of a transaction is decided by the answer of its own payee.',
     edits: [
       {
-        file: DRIVER,
-        original: `return results.map((result, i) => (refused < 0 || i === refused ? result : failed));`,
-        replacement: `return results;`,
+        file: RESERVATIONS,
+        original: `const others = failure ? ResultCode.LINKED_TRANSFER_FAILED : ResultCode.OK;`,
+        replacement: `const others = ResultCode.OK;`,
       },
       { file: PAYER, original: `if (group === undefined) return result;`, replacement: `return result;` },
     ],
@@ -157,7 +158,7 @@ const BUGS: readonly Mutation[] = [
     edits: [
       {
         file: SPREAD,
-        original: `const result = decodeOutcomeRow((decided[i] as AppliedRecord).outcome).result;`,
+        original: `const result = decodeOutcomeRow((decided[at] as AppliedRecord).outcome).result;`,
         replacement: `const result = OK;`,
       },
     ],
@@ -166,7 +167,7 @@ const BUGS: readonly Mutation[] = [
     name: 'group-committed-without-all-votes',
     source: 'two-phase commit',
     breaks: 'A payer is told to pay for a transaction although another one cannot.',
-    edits: [{ file: SPREAD, original: `result: results[i] ?? OK }`, replacement: `result: OK }` }],
+    edits: [{ file: SPREAD, original: `const result = results[i] as ResultCode;`, replacement: `const result = OK;` }],
   },
   {
     name: 'payer-forgets-its-vote',
@@ -188,9 +189,9 @@ const BUGS: readonly Mutation[] = [
     breaks: 'Every transaction is cancelled as if another partition were silent.',
     edits: [
       {
-        file: DRIVER,
-        original: `record ? decodeOutcomeRow(record.outcome).result : ResultCode.PARTITION_UNAVAILABLE,`,
-        replacement: `ResultCode.PARTITION_UNAVAILABLE,`,
+        file: RESERVATIONS,
+        original: `response?.outcome.readUInt8(0) ?? ResultCode.PARTITION_UNAVAILABLE`,
+        replacement: `ResultCode.PARTITION_UNAVAILABLE`,
       },
     ],
   },
@@ -258,6 +259,30 @@ const BUGS: readonly Mutation[] = [
         file: 'src/ledger/rules/reversal-rules.ts',
         original: `crossTransfers.undecidedReversalTotal(row)`,
         replacement: `0n`,
+      },
+    ],
+  },
+  {
+    name: 'repeated-refund-is-divided-again',
+    source: 'idempotency',
+    breaks: 'A retry of a refund across partitions is divided by what is left after the first attempt.',
+    edits: [
+      {
+        file: 'src/service/flows/cross-partition-reversal.ts',
+        original: `if (transaction === undefined) return undefined;`,
+        replacement: `if (transaction === undefined || hasTransfers) return undefined;`,
+      },
+    ],
+  },
+  {
+    name: 'transaction-spends-a-credit-twice',
+    source: 'the limits of accounts',
+    breaks: 'A transfer may spend twice what the earlier ones of its transaction bring in.',
+    edits: [
+      {
+        file: 'src/partitions/cross/multi-payer-preparation.ts',
+        original: `received.set(payee, (received.get(payee) ?? 0n) + amount);`,
+        replacement: `received.set(payee, (received.get(payee) ?? 0n) + 2n * amount);`,
       },
     ],
   },

@@ -1,0 +1,114 @@
+import {
+  type AccountRef,
+  type CrossTransferRequest,
+  type Encoded,
+  type ReserveCrossTransferCommand,
+} from '../../ledger/commands/commands';
+import { ResultCode } from '../../ledger/commands/result-codes';
+import { type CrossTransferView } from '../../ledger/cross-transfer-views';
+import { endsHold, reservationOf, type TransferReference } from './cross-transfer-steps';
+import { type Step, type StepSequence, submitSteps } from './step-sequence';
+
+export interface Reservation {
+  /** Index of the transfer in its transaction. */
+  readonly at: number;
+  readonly partition: number;
+  readonly record: () => Encoded<ReserveCrossTransferCommand>;
+}
+
+/** The transfer that makes a transaction fail. */
+export interface Failure {
+  readonly at: number;
+  readonly result: ResultCode;
+}
+
+/**
+ * Reserves the credits of a transaction. A payee that the transaction opens is only checked at first, and is opened when
+ * everything else has succeeded, so that a refused transaction does not leave the account behind.
+ */
+export class Reservations {
+  private readonly deferred: Reservation[] = [];
+  /** The index of the last transfer of each account. */
+  private readonly lastUses = new Map<string, number>();
+
+  /** @param mayDefer false under rules version 3, which has no tentative steps */
+  constructor(
+    private readonly transfers: readonly (CrossTransferRequest | undefined)[],
+    private readonly mayDefer: boolean,
+  ) {
+    transfers.forEach((transfer, at) => {
+      if (transfer) this.lastUses.set(nameOf(transfer.debit), at).set(nameOf(transfer.credit), at);
+    });
+  }
+
+  /** Returns the first of these transfers that a payee refuses. */
+  *reserve(reservations: readonly Reservation[]): StepSequence<Failure | undefined> {
+    const results = yield* resultsOf(reservations.map((reservation) => this.firstAttemptOf(reservation)));
+    this.deferred.push(...reservations.filter((_, i) => results[i] === ResultCode.RECORD_UNUSED));
+    return firstFailureOf(reservations, results);
+  }
+
+  /** Makes the reservations that were deferred. They fail only if another call has opened such an account meanwhile. */
+  *openPayees(): StepSequence<Failure | undefined> {
+    return firstFailureOf(this.deferred, yield* resultsOf(this.deferred));
+  }
+
+  /** Only a transfer that names its ledger opens accounts. A later transfer of the account needs it to be open. */
+  private firstAttemptOf(reservation: Reservation): Step {
+    const { at, partition, record } = reservation;
+    const transfer = this.transfers[at];
+    const mayOpen = transfer?.kind === 'transfer' && transfer.ledger !== '';
+    if (!this.mayDefer || !mayOpen || this.lastUses.get(nameOf(transfer.credit)) !== at) return reservation;
+    return { partition, record: () => ({ ...record(), isTentative: true }) };
+  }
+}
+
+/**
+ * Returns the result to decide for each transfer, after asking the payees' partitions if necessary.
+ * @param started a transfer, or those that have started of a transaction whose payers are all in one partition
+ */
+export function* resultsToDecide(
+  started: readonly CrossTransferView[],
+  referenceTo: (start: number) => TransferReference,
+  mayDefer: boolean,
+): StepSequence<readonly ResultCode[]> {
+  const [first] = started;
+  const failed = ResultCode.LINKED_TRANSFER_FAILED;
+  if (first === undefined) return [];
+  if (first.decision !== undefined) return started.map(({ decision }) => decision?.result ?? failed);
+  // The payers' partition has refused one transfer of the transaction, so the others are not attempted.
+  if (first.group !== undefined && first.group.size > started.length) return started.map(() => failed);
+  // Ending a hold needs no reservation, because the hold already reserved the amount at the payee.
+  if (endsHold(first)) return started.map(() => ResultCode.OK);
+  const reservations = new Reservations(
+    started.map(({ transfer }) => transfer),
+    mayDefer && started.length > 1,
+  );
+  const all = started.map((one, at) => ({
+    at,
+    partition: one.to,
+    record: () => reservationOf(one, referenceTo(one.start)),
+  }));
+  return resultsAfter((yield* reservations.reserve(all)) ?? (yield* reservations.openPayees()), started.length);
+}
+
+/** The transfer that caused the failure keeps its result, and the others get LINKED_TRANSFER_FAILED. */
+export function resultsAfter(failure: Failure | undefined, size: number): readonly ResultCode[] {
+  const others = failure ? ResultCode.LINKED_TRANSFER_FAILED : ResultCode.OK;
+  return Array.from({ length: size }, (_, at) => (at === failure?.at ? failure.result : others));
+}
+
+/** A cross-partition transfer always has the names of both accounts. */
+export function nameOf(account: AccountRef): string {
+  return 'name' in account ? account.name : '';
+}
+
+function* resultsOf(steps: readonly Step[]): StepSequence<readonly ResultCode[]> {
+  const responses = yield* submitSteps(steps, true);
+  return responses.map((response) => response?.outcome.readUInt8(0) ?? ResultCode.PARTITION_UNAVAILABLE);
+}
+
+function firstFailureOf(reservations: readonly Reservation[], results: readonly ResultCode[]): Failure | undefined {
+  const i = results.findIndex((result) => result !== ResultCode.OK && result !== ResultCode.RECORD_UNUSED);
+  return i < 0 ? undefined : { at: (reservations[i] as Reservation).at, result: results[i] as ResultCode };
+}

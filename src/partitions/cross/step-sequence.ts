@@ -1,0 +1,67 @@
+/**
+ * The protocols of transactions are generators: they yield the records to submit, and receive the outcomes. The driver
+ * runs them against the partitions' leaders, and a dry run applies the very same steps within one turn of the event loop.
+ */
+import { type CrossTransferStep } from '../../ledger/commands/commands';
+import { OUTCOME_ROW_BYTES } from '../../ledger/commands/outcome-row';
+import { type AppliedRecord } from './cross-transfer-batcher';
+
+/** Records that one partition applies atomically and in order. They are built again for every attempt. */
+export interface Submission {
+  readonly partition: number;
+  readonly records: () => readonly CrossTransferStep[];
+  /** Whether to give up if the partition does not respond in time. */
+  readonly mayTimeOut: boolean;
+}
+
+/** Undefined after a timeout, or if this node no longer drives the transfers. */
+export type Response = readonly AppliedRecord[] | undefined;
+
+export type StepSequence<T> = Generator<readonly Submission[], T, readonly Response[]>;
+
+export interface Step {
+  readonly partition: number;
+  readonly record: () => CrossTransferStep;
+}
+
+/** Submits the steps at the same time, with one submission for each partition. Returns the response to each step. */
+export function* submitSteps(
+  steps: readonly Step[],
+  mayTimeOut: boolean,
+): StepSequence<readonly (AppliedRecord | undefined)[]> {
+  if (steps.length === 0) return [];
+  const partitions = [...new Set(steps.map(({ partition }) => partition))];
+  const responses = yield partitions.map((partition) => ({
+    partition,
+    mayTimeOut,
+    records: () => steps.filter((step) => step.partition === partition).map(({ record }) => record()),
+  }));
+  const unread = new Map(partitions.map((partition, i) => [partition, responses[i]?.values()]));
+  return steps.map(({ partition }) => unread.get(partition)?.next().value);
+}
+
+export async function runSequence<T>(
+  sequence: StepSequence<T>,
+  submit: (submission: Submission) => Promise<Response>,
+): Promise<T> {
+  let next = sequence.next();
+  while (next.done !== true) next = sequence.next(await Promise.all(next.value.map(submit)));
+  return next.value;
+}
+
+/** @param apply returns the outcome rows of the records */
+export function dryRunSequence<T>(
+  sequence: StepSequence<T>,
+  apply: (partition: number, records: readonly CrossTransferStep[]) => Buffer,
+): T {
+  const submit = ({ partition, records }: Submission): Response => {
+    const rows = apply(partition, records());
+    return Array.from({ length: rows.length / OUTCOME_ROW_BYTES }, (_, i) => ({
+      outcome: rows.subarray(i * OUTCOME_ROW_BYTES, (i + 1) * OUTCOME_ROW_BYTES),
+      index: 0,
+    }));
+  };
+  let next = sequence.next();
+  while (next.done !== true) next = sequence.next(next.value.map(submit));
+  return next.value;
+}

@@ -1,0 +1,72 @@
+/** Random transfers and transactions get the same outcomes from four partitions as from the model of the rules. */
+import { inspect } from 'node:util';
+import { type Command } from '../../src/ledger/commands/commands';
+import { resultName } from '../../src/ledger/commands/result-codes';
+import { type Outcome } from '../../src/partitions/ledger';
+import { comparableUnits } from '../integration/apis-against-model/partition-limits';
+import { Draw } from '../integration/apis-against-model/random-transfers';
+import { commandsOf, type Unit } from '../integration/apis-against-model/transfer-request';
+import { createLedger, openAccount, update } from '../ledger/ledger-under-test';
+import { Model } from '../ledger/model/model';
+import { testSeed } from '../support/test-seed';
+import { InMemoryPartitions } from './in-memory-partitions';
+
+const PARTITIONS = 4;
+const UNITS = 400;
+const SEED = testSeed('LEDGER_SEED');
+/** Set LEDGER_HISTORIES for a longer manual run. */
+const HISTORIES = Number(process.env['LEDGER_HISTORIES'] ?? 4);
+
+function setUp(draw: Draw): Command[] {
+  const ledgers = [
+    createLedger('USD'),
+    createLedger('JPY', { scale: 0, min: -50n, max: 60n }),
+    createLedger('WEI', { scale: 18, min: undefined }),
+    createLedger('DEV', { autoOpen: true, rounding: 1, min: undefined }),
+  ];
+  const accounts = ['USD', 'JPY', 'WEI'].flatMap((ledger) => [
+    openAccount(`bank ${ledger}`, { ledger, min: 'none', max: 'none' }),
+    ...Array.from(new Set(Array.from({ length: 20 }, () => draw.account(ledger))), (name) =>
+      openAccount(name, { ledger }),
+    ),
+  ]);
+  return [...ledgers, ...accounts, update(draw.account('USD'), { closed: true })];
+}
+
+function answerOf(outcome: Outcome): string {
+  if (!('result' in outcome)) return `${outcome.name} false 0`;
+  return `${resultName(outcome.result)} ${outcome.replayed} ${outcome.amount}`;
+}
+
+async function runHistory(seed: number, partitions: InMemoryPartitions): Promise<void> {
+  const [draw, model] = [new Draw(seed), new Model()];
+  const decide = (commands: readonly Command[]) => model.applyAll(commands, 0, Date.now() * 1000);
+  for (const command of setUp(draw)) {
+    decide([command]);
+    await partitions.submit(command);
+  }
+  const isValid = ({ transfers }: Unit): boolean => transfers.every(({ fault }) => fault === undefined);
+  for (let i = 0; i < UNITS; i++) {
+    const [unit] = comparableUnits([draw.unit()].filter(isValid), model, PARTITIONS);
+    if (!unit) continue;
+    const commands = commandsOf(unit);
+    const expected = decide(commands).map(({ result, replayed, amount }) => `${result} ${replayed} ${amount}`);
+    const answers = (await partitions.submit(...commands)).map(answerOf);
+    const repeat = `LEDGER_SEED=${seed} LEDGER_HISTORIES=1 npm test -- test/partitions/against-model`;
+    if (answers.join() !== expected.join())
+      throw new Error(
+        `${inspect(unit, { depth: 3, breakLength: Infinity, compact: true })}\ngot ${answers.join()}\nnot ${expected.join()}\nTo repeat: ${repeat}`,
+      );
+  }
+  const found = partitions.ledger.reader.accountsFrom(1, 1_000).filter(({ name }) => !name.startsWith('in-transit:'));
+  expect(found.map(({ name }) => name).sort()).toEqual(model.facts.accounts.map(({ name }) => name).sort());
+}
+
+test.each(Array.from({ length: HISTORIES }, (_, i) => SEED + i))('the history of seed %i', async (seed) => {
+  const partitions = new InMemoryPartitions(PARTITIONS);
+  try {
+    await runHistory(seed, partitions);
+  } finally {
+    partitions.stop();
+  }
+});
