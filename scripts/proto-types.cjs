@@ -27,7 +27,9 @@ function generateProtoTypes() {
     const files = [...PACKAGES.map((name) => `${name}/v1/${name}.proto`), 'ledger/v1/accounting.proto'];
     const options = [...LOADER_OPTIONS, '--grpcLib=@grpc/grpc-js', '-I', 'proto', '-O', folder];
     execFileSync(process.execPath, [GENERATOR, ...files, ...options], { cwd: ROOT });
-    return new Map(PACKAGES.map((name) => [`src/proto/${name}-v1.ts`, joinPackage(name, join(folder, name, 'v1'))]));
+    const packages = PACKAGES.map((name) => ({ name, ...joinPackage(name, join(folder, name, 'v1')) }));
+    const texts = new Map(packages.map(({ name, text }) => [`src/proto/${name}-v1.ts`, text]));
+    return texts.set('src/proto/methods-v1.ts', unaryMethodsFile(packages.flatMap(({ methods }) => methods)));
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
@@ -62,7 +64,23 @@ function joinPackage(packageName, folder) {
       messages.map(({ name }) => `'${packageName}.v1.${name}': MessageTypeDefinition<${name}Out, ${name}>`),
     ),
   ];
-  return `${parts.join('\n\n')}\n`;
+  const methods = [...text.matchAll(/(\w+): grpc\.handleUnaryCall<(\w+)__Output, (\w+)>/g)].map(
+    ([, method, request, response = '']) => {
+      const complete = `${packageName}.${response}${hasInt64(response, messages) ? '<log.Int64>' : ''}`;
+      return `${method}: { request: ${packageName}.${request}; complete: ${complete}; partial: ${packageName}.${response}Out }`;
+    },
+  );
+  return { text: `${parts.join('\n\n')}\n`, methods };
+}
+
+/** @param {string[]} methods one member for each unary method */
+function unaryMethodsFile(methods) {
+  return `// Generated from proto by \`npm run generate\`. Do not edit.
+${PACKAGES.map((name) => `import type * as ${name} from './${name}-v1';`).join('\n')}
+
+/** The unary methods of all services as a server sees them, with the response in its complete and its partial form. */
+${block('UnaryMethods', methods)}
+`;
 }
 
 /**

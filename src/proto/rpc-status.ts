@@ -1,9 +1,10 @@
 /**
  * Encodes and decodes google.rpc.Status, with the detail types that the server sends, for the `grpc-status-details-bin`
- * trailer. The four messages are small and fixed, so the codec does not use generated code.
+ * trailer.
  *
  * Source: googleapis, google/rpc/status.proto and google/rpc/error_details.proto (field numbers and type names).
  */
+import { fromJSON, type MessageTypeDefinition, type PackageDefinition } from '@grpc/proto-loader';
 import { type ServiceError } from '@grpc/grpc-js';
 
 export const STATUS_DETAILS_KEY = 'grpc-status-details-bin';
@@ -26,71 +27,79 @@ export interface RpcStatus {
   readonly message: string;
   readonly errorInfo?: ErrorInfo;
   readonly fieldViolations?: readonly FieldViolation[];
-  readonly retryAfterMs?: number;
+  readonly retryAfterMs?: number | undefined;
 }
 
-const ERROR_INFO = 'type.googleapis.com/google.rpc.ErrorInfo';
-const BAD_REQUEST = 'type.googleapis.com/google.rpc.BadRequest';
-const RETRY_INFO = 'type.googleapis.com/google.rpc.RetryInfo';
+/** The detail types. A map is written in its wire form, a repeated entry of key and value, which reflection can read. */
+export const ERROR_DETAILS = {
+  ErrorInfo: {
+    fields: {
+      reason: { type: 'string', id: 1 },
+      domain: { type: 'string', id: 2 },
+      metadata: { rule: 'repeated', type: 'MetadataEntry', id: 3 },
+    },
+    nested: { MetadataEntry: { fields: { key: { type: 'string', id: 1 }, value: { type: 'string', id: 2 } } } },
+  },
+  BadRequest: {
+    fields: { field_violations: { rule: 'repeated', type: 'FieldViolation', id: 1 } },
+    nested: {
+      FieldViolation: { fields: { field: { type: 'string', id: 1 }, description: { type: 'string', id: 2 } } },
+    },
+  },
+  RetryInfo: {
+    fields: { retry_delay: { type: 'Delay', id: 1 } },
+    nested: { Delay: { fields: { seconds: { type: 'int64', id: 1 }, nanos: { type: 'int32', id: 2 } } } },
+  },
+};
 
-const VARINT = 0;
-const LENGTH_DELIMITED = 2;
+const STATUS = {
+  fields: {
+    code: { type: 'int32', id: 1 },
+    message: { type: 'string', id: 2 },
+    details: { rule: 'repeated', type: 'Any', id: 3 },
+  },
+  nested: { Any: { fields: { type_url: { type: 'string', id: 1 }, value: { type: 'bytes', id: 2 } } } },
+};
 
-export function encodeRpcStatus(status: RpcStatus): Buffer {
-  const parts = [numberField(1, status.code), textField(2, status.message)];
-  if (status.errorInfo !== undefined) parts.push(anyField(ERROR_INFO, encodeErrorInfo(status.errorInfo)));
-  if (status.fieldViolations !== undefined && status.fieldViolations.length > 0) {
-    parts.push(anyField(BAD_REQUEST, Buffer.concat(status.fieldViolations.map(encodeViolation))));
+const TYPE_URL_PREFIX = 'type.googleapis.com/google.rpc.';
+
+interface Messages {
+  Status: { code: number; message: string; details: Detail[] };
+  ErrorInfo: { reason: string; domain: string; metadata: { key: string; value: string }[] };
+  BadRequest: { field_violations: readonly FieldViolation[] };
+  RetryInfo: { retry_delay: { seconds: number; nanos: number } | null };
+}
+
+type Detail = { type_url: string; value: Buffer };
+
+let definitions: PackageDefinition | undefined;
+
+function codec<Name extends keyof Messages>(name: Name): MessageTypeDefinition<Messages[Name], Messages[Name]> {
+  definitions ??= fromJSON({ nested: { ...ERROR_DETAILS, Status: STATUS } }, { longs: Number, defaults: true });
+  return definitions[name] as unknown as MessageTypeDefinition<Messages[Name], Messages[Name]>;
+}
+
+function packDetail<Name extends keyof Messages>(name: Name, message: Messages[Name]): Detail {
+  return { type_url: TYPE_URL_PREFIX + name, value: codec(name).serialize(message) };
+}
+
+function unpackDetails<Name extends keyof Messages>(name: Name, details: readonly Detail[]): Messages[Name][] {
+  const matching = details.filter((detail) => detail.type_url === TYPE_URL_PREFIX + name);
+  return matching.map(({ value }) => codec(name).deserialize(value));
+}
+
+export function encodeRpcStatus({ code, message, errorInfo, fieldViolations = [], retryAfterMs }: RpcStatus): Buffer {
+  const details: Detail[] = [];
+  if (errorInfo !== undefined) {
+    const metadata = Object.entries(errorInfo.metadata).map(([key, value]) => ({ key, value }));
+    details.push(packDetail('ErrorInfo', { ...errorInfo, metadata }));
   }
-  if (status.retryAfterMs !== undefined) parts.push(anyField(RETRY_INFO, encodeRetryInfo(status.retryAfterMs)));
-  return Buffer.concat(parts);
-}
-
-function encodeErrorInfo(info: ErrorInfo): Buffer {
-  const entries = Object.entries(info.metadata).map(([key, value]) =>
-    bytesField(3, Buffer.concat([textField(1, key), textField(2, value)])),
-  );
-  return Buffer.concat([textField(1, info.reason), textField(2, info.domain), ...entries]);
-}
-
-function encodeViolation(violation: FieldViolation): Buffer {
-  return bytesField(1, Buffer.concat([textField(1, violation.field), textField(2, violation.description)]));
-}
-
-/** Encodes the delay as a google.protobuf.Duration, which has seconds and nanoseconds. */
-function encodeRetryInfo(ms: number): Buffer {
-  const seconds = Math.floor(ms / 1000);
-  return bytesField(
-    1,
-    Buffer.concat([numberField(1, seconds), numberField(2, Math.round((ms - seconds * 1000) * 1e6))]),
-  );
-}
-
-function anyField(typeUrl: string, value: Buffer): Buffer {
-  return bytesField(3, Buffer.concat([textField(1, typeUrl), bytesField(2, value)]));
-}
-
-function textField(number: number, text: string): Buffer {
-  return text === '' ? Buffer.alloc(0) : bytesField(number, Buffer.from(text, 'utf8'));
-}
-
-function bytesField(number: number, bytes: Buffer): Buffer {
-  return Buffer.concat([varint(number * 8 + LENGTH_DELIMITED), varint(bytes.length), bytes]);
-}
-
-function numberField(number: number, value: number): Buffer {
-  return value === 0 ? Buffer.alloc(0) : Buffer.concat([varint(number * 8 + VARINT), varint(value)]);
-}
-
-function varint(value: number): Buffer {
-  const bytes: number[] = [];
-  let rest = value;
-  while (rest >= 0x80) {
-    bytes.push((rest % 0x80) | 0x80);
-    rest = Math.floor(rest / 0x80);
+  if (fieldViolations.length > 0) details.push(packDetail('BadRequest', { field_violations: fieldViolations }));
+  if (retryAfterMs !== undefined) {
+    const delay = { seconds: Math.floor(retryAfterMs / 1000), nanos: Math.round((retryAfterMs % 1000) * 1e6) };
+    details.push(packDetail('RetryInfo', { retry_delay: delay }));
   }
-  bytes.push(rest);
-  return Buffer.from(bytes);
+  return codec('Status').serialize({ code, message, details });
 }
 
 /** Returns the status in a failed call's trailers, or undefined if the server sent none or it cannot be decoded. */
@@ -101,87 +110,21 @@ export function statusOf(error: Pick<ServiceError, 'metadata'>): RpcStatus | und
 
 /** Returns undefined if the bytes are not a google.rpc.Status. Details of unknown types are ignored. */
 export function decodeRpcStatus(bytes: Buffer): RpcStatus | undefined {
-  const fields = readFields(bytes);
-  if (fields === undefined) return undefined;
-  const details = { violations: [] as FieldViolation[], errorInfo: undefined as ErrorInfo | undefined, retry: -1 };
-  for (const any of bytesOf(fields, 3)) {
-    const parts = readFields(any) ?? [];
-    const value = readFields(bytesOf(parts, 2)[0] ?? Buffer.alloc(0)) ?? [];
-    const type = textOf(parts, 1);
-    if (type === ERROR_INFO) details.errorInfo = decodeErrorInfo(value);
-    else if (type === BAD_REQUEST) details.violations.push(...bytesOf(value, 1).map(decodeViolation));
-    else if (type === RETRY_INFO) details.retry = decodeDuration(bytesOf(value, 1)[0]);
+  try {
+    const { code, message, details } = codec('Status').deserialize(bytes);
+    const info = unpackDetails('ErrorInfo', details).at(-1);
+    const fieldViolations = unpackDetails('BadRequest', details).flatMap((detail) => detail.field_violations);
+    const delay = unpackDetails('RetryInfo', details).at(-1)?.retry_delay;
+    return {
+      code,
+      message,
+      ...(info && {
+        errorInfo: { ...info, metadata: Object.fromEntries(info.metadata.map(({ key, value }) => [key, value])) },
+      }),
+      ...(fieldViolations.length > 0 && { fieldViolations }),
+      ...(delay && { retryAfterMs: delay.seconds * 1000 + delay.nanos / 1e6 }),
+    };
+  } catch {
+    return undefined;
   }
-  return {
-    code: numberOf(fields, 1),
-    message: textOf(fields, 2),
-    ...(details.errorInfo === undefined ? {} : { errorInfo: details.errorInfo }),
-    ...(details.violations.length === 0 ? {} : { fieldViolations: details.violations }),
-    ...(details.retry < 0 ? {} : { retryAfterMs: details.retry }),
-  };
-}
-
-function decodeErrorInfo(fields: readonly Field[]): ErrorInfo {
-  const entries = bytesOf(fields, 3).map((entry) => {
-    const parts = readFields(entry) ?? [];
-    return [textOf(parts, 1), textOf(parts, 2)] as const;
-  });
-  return { reason: textOf(fields, 1), domain: textOf(fields, 2), metadata: Object.fromEntries(entries) };
-}
-
-function decodeViolation(bytes: Buffer): FieldViolation {
-  const parts = readFields(bytes) ?? [];
-  return { field: textOf(parts, 1), description: textOf(parts, 2) };
-}
-
-function decodeDuration(bytes: Buffer | undefined): number {
-  const parts = bytes === undefined ? undefined : readFields(bytes);
-  return parts === undefined ? 0 : numberOf(parts, 1) * 1000 + numberOf(parts, 2) / 1e6;
-}
-
-interface Field {
-  readonly number: number;
-  readonly value: number | Buffer;
-}
-
-/**
- * Returns the fields of one message in order, or undefined if the bytes are truncated or use an unsupported wire type.
- */
-function readFields(bytes: Buffer): Field[] | undefined {
-  const fields: Field[] = [];
-  let at = 0;
-  const next = (): number => {
-    let value = 0;
-    for (let scale = 1; at < bytes.length; scale *= 0x80) {
-      const byte = bytes[at++]!;
-      value += (byte & 0x7f) * scale;
-      if (byte < 0x80) return value;
-    }
-    return Number.NaN;
-  };
-  while (at < bytes.length) {
-    const tag = next();
-    const value = next();
-    if (Number.isNaN(tag) || Number.isNaN(value)) return undefined;
-    const number = Math.floor(tag / 8);
-    if (tag % 8 === VARINT) fields.push({ number, value });
-    else if (tag % 8 === LENGTH_DELIMITED && value <= bytes.length - at) {
-      fields.push({ number, value: bytes.subarray(at, at + value) });
-      at += value;
-    } else return undefined;
-  }
-  return fields;
-}
-
-function bytesOf(fields: readonly Field[], number: number): Buffer[] {
-  return fields.flatMap((field) => (field.number === number && Buffer.isBuffer(field.value) ? [field.value] : []));
-}
-
-function textOf(fields: readonly Field[], number: number): string {
-  return bytesOf(fields, number).at(-1)?.toString('utf8') ?? '';
-}
-
-function numberOf(fields: readonly Field[], number: number): number {
-  const field = fields.findLast((f) => f.number === number && typeof f.value === 'number');
-  return typeof field?.value === 'number' ? field.value : 0;
 }

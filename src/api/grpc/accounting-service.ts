@@ -1,4 +1,6 @@
 /** The handlers of ledger.v1.Accounting. */
+import { type ReportRequest } from '../../service/accounting/reports';
+import { type LedgerView } from '../../ledger/reader';
 import { type UntypedServiceImplementation } from '@grpc/grpc-js';
 import { ACCOUNT_TYPES, type AccountType } from '../../ledger/accounting/chart';
 import { formatMinor } from '../../ledger/commands/amounts';
@@ -9,103 +11,77 @@ import { listLedgers } from '../../service/accounting/ledger-list';
 import { closePeriod, listClosedPeriods, type PeriodView, proveBalance } from '../../service/accounting/periods';
 import { readReport, REPORT_KINDS, type ReportRow } from '../../service/accounting/reports';
 import { readTotals } from '../../service/accounting/totals';
-import { type CallContext } from '../../service/call-context';
 import { invalid } from '../../service/errors';
 import { type Read } from '../../service/ledger/reads';
 import { accountingStreams } from './accounting-streams';
-import { type GrpcApi } from './grpc-api';
+import { type GrpcApi, type UnaryHandlers } from './grpc-api';
 import { parsePoint, parseTimeBasis, parseTimestamp } from './history-calls';
 import { decodeConsistency } from './ledger-codec';
 
 export function accountingService(api: GrpcApi): UntypedServiceImplementation {
-  const { node } = api;
+  return { ...accountingStreams(api), ...api.unaryMethods(accountingCalls(api)) };
+}
+
+function accountingCalls({ node }: GrpcApi): UnaryHandlers<'partial'> {
   return {
-    ...accountingStreams(api),
-    ListLedgers: api.unary('ListLedgers', (request: wire.ListLedgersRequest, context) =>
-      ledgers(api, request, context),
-    ),
-    SetChart: api.unary('SetChart', async ({ ledger, strict, accounts }: wire.SetChartRequest, context) =>
+    async ListLedgers({ consistency }, context) {
+      const { value, position } = await listLedgers(node.ledger, decodeConsistency(consistency), context);
+      return { ledgers: value.map(ledgerOut), position };
+    },
+    SetChart: async ({ ledger, strict, accounts }, context) =>
       chartOut(await setChart(node, ledger, { strict, accounts: accounts.map(parseChartEntry) }, context)),
-    ),
-    GetChart: api.unary('GetChart', async ({ ledger, consistency }: wire.GetChartRequest, context) =>
+    GetChart: async ({ ledger, consistency }, context) =>
       chartOut(await getChart(node, ledger, decodeConsistency(consistency), context)),
-    ),
-    GetTotals: api.unary<wire.GetTotalsRequest, wire.GetTotalsResponseOut>('GetTotals', async (request, context) => {
+    async GetTotals(request, context) {
       const query = { ...request, at: request.at ? parsePoint(request.at) : undefined };
       const { value, position } = await readTotals(node.ledger, query, decodeConsistency(request.consistency), context);
       return { ...value, position };
-    }),
-    GetReport: api.unary('GetReport', (request: wire.GetReportRequest, context) => report(api, request, context)),
-    ClosePeriod: api.unary<wire.ClosePeriodRequest, wire.ClosePeriodResponseOut>(
-      'ClosePeriod',
-      async (request, context) => {
-        const before = parseTimestamp(request.before, 'before');
-        if (!before)
-          throw invalid('before', 'MOMENT_INVALID', 'The time before which the ledger is closed is missing.');
-        const { value, position, replayed } = await closePeriod(node, request.ledger, before, context);
-        return { period: periodOut(value), position, replayed };
-      },
-    ),
-    ListClosedPeriods: api.unary<wire.ListClosedPeriodsRequest, wire.ListClosedPeriodsResponseOut>(
-      'ListClosedPeriods',
-      async ({ ledger, consistency }, context) => {
-        const { value, position } = await listClosedPeriods(node, ledger, decodeConsistency(consistency), context);
-        return { periods: value.map(periodOut), position };
-      },
-    ),
-    GetBalanceProof: api.unary<wire.GetBalanceProofRequest, wire.GetBalanceProofResponseOut>(
-      'GetBalanceProof',
-      async ({ account, before }, context) => {
-        const proof = await proveBalance(node, account, parseTimestamp(before, 'before'), context);
-        return { ...proof, path: [...proof.path], seal: sealOut(proof.seal) };
-      },
-    ),
+    },
+    async GetReport(request, context) {
+      const query = parseReportRequest(request);
+      const { value, position } = await readReport(node.ledger, query, decodeConsistency(request.consistency), context);
+      const { rows, types, total } = value;
+      return { ...value, rows: rows.map(rowOut), types: types.map(rowOut), total: rowOut(total), position };
+    },
+    async ClosePeriod(request, context) {
+      const before = parseTimestamp(request.before, 'before');
+      if (!before) throw invalid('before', 'MOMENT_INVALID', 'The time before which the ledger is closed is missing.');
+      const { value, position, replayed } = await closePeriod(node, request.ledger, before, context);
+      return { period: periodOut(value), position, replayed };
+    },
+    async ListClosedPeriods({ ledger, consistency }, context) {
+      const { value, position } = await listClosedPeriods(node, ledger, decodeConsistency(consistency), context);
+      return { periods: value.map(periodOut), position };
+    },
+    async GetBalanceProof({ account, before }, context) {
+      const proof = await proveBalance(node, account, parseTimestamp(before, 'before'), context);
+      return { ...proof, path: [...proof.path], seal: sealOut(proof.seal) };
+    },
   };
 }
 
-async function ledgers(
-  { node }: GrpcApi,
-  request: wire.ListLedgersRequest,
-  context: CallContext,
-): Promise<wire.ListLedgersResponseOut> {
-  const { value, position } = await listLedgers(node.ledger, decodeConsistency(request.consistency), context);
-  const listed = value.map(
-    ({ code, scale, autoOpen, rounding, defaultMinBalance: min, defaultMaxBalance: max, closedBefore }) => ({
-      code,
-      scale,
-      auto_open: autoOpen,
-      rounding: rounding === 'half_up' ? wire.Rounding.HALF_UP : wire.Rounding.REJECT,
-      ...(min !== undefined && { default_min_balance: formatMinor(min, scale) }),
-      ...(max !== undefined && { default_max_balance: formatMinor(max, scale) }),
-      ...(closedBefore !== undefined && { closed_before: closedBefore }),
-    }),
-  );
-  return { ledgers: listed, position };
+function ledgerOut(ledger: LedgerView & { readonly closedBefore?: number | undefined }): wire.LedgerInfoOut {
+  const { code, scale, autoOpen, rounding, defaultMinBalance: min, defaultMaxBalance: max, closedBefore } = ledger;
+  return {
+    code,
+    scale,
+    auto_open: autoOpen,
+    rounding: rounding === 'half_up' ? wire.Rounding.HALF_UP : wire.Rounding.REJECT,
+    ...(min !== undefined && { default_min_balance: formatMinor(min, scale) }),
+    ...(max !== undefined && { default_max_balance: formatMinor(max, scale) }),
+    ...(closedBefore !== undefined && { closed_before: closedBefore }),
+  };
 }
 
-async function report(
-  { node }: GrpcApi,
-  request: wire.GetReportRequest,
-  context: CallContext,
-): Promise<wire.GetReportResponseOut> {
+function parseReportRequest(request: wire.GetReportRequest): ReportRequest {
   const kind = REPORT_KINDS[request.kind];
   if (kind === undefined) throw invalid('kind', 'FILTER_INVALID', `There is no report of kind ${request.kind}.`);
-  const query = {
-    ...request,
-    kind,
-    from: parseTimestamp(request.from, 'from'),
-    to: parseTimestamp(request.to, 'to'),
-    by: parseTimeBasis(request.by ?? wire.TimeBasis.BY_EFFECT),
-  };
-  const { value, position } = await readReport(node.ledger, query, decodeConsistency(request.consistency), context);
-  const rowOut = (row: ReportRow): wire.ReportRowOut => ({ ...row, type: typeOut(row.type) });
-  return {
-    ...value,
-    rows: value.rows.map(rowOut),
-    types: value.types.map(rowOut),
-    total: rowOut(value.total),
-    position,
-  };
+  const range = { from: parseTimestamp(request.from, 'from'), to: parseTimestamp(request.to, 'to') };
+  return { ...request, ...range, kind, by: parseTimeBasis(request.by ?? wire.TimeBasis.BY_EFFECT) };
+}
+
+function rowOut(row: ReportRow): wire.ReportRowOut {
+  return { ...row, type: typeOut(row.type) };
 }
 
 function parseChartEntry(entry: wire.ChartEntrySpec, i: number): ChartEntrySpec {

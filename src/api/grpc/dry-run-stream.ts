@@ -22,7 +22,7 @@ const MAX_QUEUED_REQUESTS = 2;
 export function dryRunStream(api: GrpcApi): (call: Call) => void {
   return (call) => {
     const leave = api.calls.enter();
-    const lifetime = lifetimeOf(call, new AbortController().signal);
+    const lifetime = lifetimeOf(call);
     const session = new DryRunSession(api, call, lifetime.signal);
     session
       .run()

@@ -2,13 +2,9 @@
  * State and helpers shared by all gRPC methods: the node, limits, deadlines, response metadata, and the count of
  * in-flight calls that a graceful shutdown waits for.
  */
-import {
-  type handleUnaryCall,
-  Metadata,
-  type ServerDuplexStream,
-  type ServerUnaryCall,
-  type ServerWritableStream,
-} from '@grpc/grpc-js';
+import { type UntypedServiceImplementation } from '@grpc/grpc-js';
+import { type UnaryMethods } from '../../proto/methods-v1';
+import { type handleUnaryCall, Metadata, type ServerUnaryCall, type ServerWritableStream } from '@grpc/grpc-js';
 import { Malformed } from '../../proto/malformed';
 import { encodeRpcStatus, STATUS_DETAILS_KEY } from '../../proto/rpc-status';
 import { type Access } from '../../security/access';
@@ -24,6 +20,7 @@ import { Partitions } from '../../service/streams/partitions';
 import { quotaOwner, RefusalQuota } from '../../service/ledger/refusal-quota';
 import { TransferCoalescer } from '../../service/ledger/transfer-coalescer';
 import { TransferWrites } from '../../service/ledger/transfer-writes';
+import { type StreamingCall } from './calls/stream-writer';
 import { type GroupHandler } from './groups/call-group';
 import { InFlightCalls } from './calls/in-flight-calls';
 import { ResponsePacer } from './calls/response-pacer';
@@ -39,6 +36,11 @@ type AnyCall =
   Pick<ServerUnaryCall<unknown, unknown>, 'getDeadline'> | Pick<ServerWritableStream<unknown, unknown>, 'getDeadline'>;
 
 type UnaryHandler<Request, Response> = (request: Request, context: CallContext) => Promise<Response> | Response;
+
+/** Handlers of unary methods, by method name. A `complete` response must set every field, a `partial` one need not. */
+export type UnaryHandlers<Form extends 'complete' | 'partial' = 'complete'> = {
+  [Name in keyof UnaryMethods]?: UnaryHandler<UnaryMethods[Name]['request'], UnaryMethods[Name][Form]>;
+};
 
 /** The status of a failed call, in the form that grpc-js expects. */
 export interface CallFailure {
@@ -99,6 +101,12 @@ export class GrpcApi {
         .catch((error: unknown) => this.onUnexpectedError(error, name))
         .finally(leave);
     };
+  }
+
+  /** Wraps each of the handlers with `unary`. */
+  unaryMethods(handlers: Readonly<Record<string, UnaryHandler<never, unknown>>>): UntypedServiceImplementation {
+    const entries = Object.entries(handlers as Record<string, UnaryHandler<unknown, unknown>>);
+    return Object.fromEntries(entries.map(([name, handler]) => [name, this.unary(name, handler)]));
   }
 
   /** Returns the handler that was passed to `unary`. It must be given a request of its own method. */
@@ -201,13 +209,7 @@ export class GrpcApi {
 export function encodeFailure(error: ApiError): Buffer {
   const { grpcStatus: code, message, reason, details, fieldViolations, retryAfterMs } = error;
   const errorInfo = { reason, domain: ERROR_DOMAIN, metadata: details };
-  return encodeRpcStatus({
-    code,
-    message,
-    errorInfo,
-    fieldViolations,
-    ...(retryAfterMs !== undefined && { retryAfterMs }),
-  });
+  return encodeRpcStatus({ code, message, errorInfo, fieldViolations, retryAfterMs });
 }
 
 /** Returns the request, or throws if it could not be decoded. */
@@ -217,10 +219,7 @@ export function requireDecoded<T>(request: T): T {
 }
 
 /** Ends a stream with an error status once everything written before is sent. */
-export function failStream(
-  call: ServerWritableStream<unknown, unknown> | ServerDuplexStream<unknown, unknown>,
-  failure: CallFailure,
-): void {
+export function failStream(call: StreamingCall, failure: CallFailure): void {
   if (!call.cancelled && !call.destroyed) call.emit('error', failure);
 }
 

@@ -1,8 +1,9 @@
 /** `grpc.health.v1.Health`: whether this node serves the log and the ledger. */
 import { type sendUnaryData, type ServerUnaryCall, type ServerWritableStream } from '@grpc/grpc-js';
-import { ApiError, shuttingDown } from '../../service/errors';
+import { ApiError } from '../../service/errors';
 import { type AdmittedServices } from './calls/admitted-services';
-import { type GrpcApi, failStream } from './grpc-api';
+import { serveUntilShutdown } from './calls/subscription-stream';
+import { type GrpcApi } from './grpc-api';
 import { healthDefinition } from './standard-protos';
 
 const ServingStatus = { SERVING: 1, NOT_SERVING: 2, SERVICE_UNKNOWN: 3 } as const;
@@ -55,19 +56,8 @@ export class Health {
   }
 
   private watch(call: Watch): void {
-    const { calls } = this.api;
-    const leave = calls.enter();
-    const stop = (): void => failStream(call, this.api.failure(shuttingDown(), 'Health'));
-    const end = (): void => {
-      this.watchers.delete(call);
-      calls.stopSignal.removeEventListener('abort', stop);
-      leave();
-    };
-    call.once('cancelled', end);
-    call.once('close', end);
-    calls.stopSignal.addEventListener('abort', stop, { once: true });
     this.watchers.add(call);
     call.write(this.response(call.request.service));
-    if (calls.stopping) stop();
+    serveUntilShutdown(this.api, 'Health', call, () => this.watchers.delete(call));
   }
 }

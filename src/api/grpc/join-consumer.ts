@@ -8,11 +8,12 @@ import { type JoinConsumerRequest, type JoinConsumerResponseOut } from '../../pr
 import { isConsumerOfWebhook } from '../../ledger/metadata/webhook-rules';
 import { streamObject } from '../../security/permissions/objects';
 import { type AssignedPartition, type ConsumerMembership } from '../../group/node-port';
-import { invalid, shuttingDown } from '../../service/errors';
+import { invalid } from '../../service/errors';
 import { recordFeed } from '../../service/follow/record-feed';
-import { requireDecoded, type GrpcApi, failStream } from './grpc-api';
+import { serveStream } from './calls/subscription-stream';
+import { requireDecoded, type GrpcApi } from './grpc-api';
 import { offsetOf, recordOut } from './record-codec';
-import { drained, lifetimeOf, StreamEnded } from './calls/stream-writer';
+import { drained, StreamEnded } from './calls/stream-writer';
 
 /** A partition that is being read. */
 interface Feed {
@@ -24,30 +25,11 @@ interface Feed {
 type Call = ServerDuplexStream<JoinConsumerRequest, JoinConsumerResponseOut>;
 
 export function joinConsumer(api: GrpcApi): (call: Call) => void {
-  return (call) => {
-    const leave = api.calls.enter();
-    const permission = api.accessOf(call).watch();
-    const lifetime = lifetimeOf(call, api.calls.stopSignal, permission.lost);
-    const work = async (): Promise<void> => {
-      await new ConsumerCall(api, call, lifetime.signal).serve();
+  return (call) =>
+    void serveStream(api, 'JoinConsumer', call, async (signal) => {
+      await new ConsumerCall(api, call, signal).serve();
       call.end(api.leaderMetadata());
-    };
-    work()
-      .catch((error: unknown) => {
-        if (call.cancelled) return;
-        failStream(
-          call,
-          api.failure(api.calls.stopping ? shuttingDown() : (permission.lost.reason ?? error), 'JoinConsumer'),
-        );
-        // Drain what the caller still sends, or it would never see the status.
-        call.resume();
-      })
-      .finally(() => {
-        permission.release();
-        lifetime.release();
-        leave();
-      });
-  };
+    });
 }
 
 class ConsumerCall {

@@ -1,39 +1,11 @@
 /** `ledger.v1.Ledger`: ledgers, accounts, transfers, balances. */
 import { type UntypedServiceImplementation } from '@grpc/grpc-js';
 import { normaliseId, normaliseName } from '../../ledger/commands/identifiers';
-import {
-  type CreateLedgersRequest,
-  type CreateLedgersResponse,
-  type CreateTransfersRequest,
-  type CreateTransfersResponse,
-  type DryRunRequest,
-  type DryRunResponse,
-  type GetAccountRequest,
-  type GetAccountResponse,
-  type GetBalanceRequest,
-  type GetBalanceResponse,
-  type GetBalancesRequest,
-  type GetBalancesResponse,
-  type GetConsistencyProofRequest,
-  type GetHeadRequest,
-  type GetProofRequest,
-  type GetTransferRequest,
-  type GetTransferResponse,
-  type ListAccountsRequest,
-  type ListAccountsResponse,
-  type ListTransfersRequest,
-  type OpenAccountsRequest,
-  type OpenAccountsResponse,
-  type UpdateAccountsRequest,
-  type UpdateAccountsResponse,
-  type ListSagasRequest,
-  type ListSagasResponse,
-} from '../../proto/ledger-v1';
+import { type CreateTransfersResponse } from '../../proto/ledger-v1';
 import { type Int64 } from '../../proto/log-v1';
 import { createLedgerCommand, openAccountCommand, updateAccountCommand } from '../../service/ledger/account-item';
 import { accountPage, checkPage } from '../../service/ledger/account-pages';
 import { type CallContext } from '../../service/call-context';
-import { type Budget } from '../../service/deadline';
 import { dryRun } from '../../service/ledger/dry-run';
 import { errorForResult, invalid, refusalInfo } from '../../service/errors';
 import { readableAccount, findReadableAccount, readableTransfer } from '../../service/ledger/readable';
@@ -44,7 +16,7 @@ import { type TransferBatch, transferBatch } from '../../service/ledger/transfer
 import { balanceGroup } from './groups/balance-group';
 import { TransferGroup } from './groups/transfer-group';
 import { batchCalls } from './batch-calls';
-import { type GrpcApi } from './grpc-api';
+import { type GrpcApi, type UnaryHandlers } from './grpc-api';
 import { dryRunOut } from './dry-run-codec';
 import { dryRunStream } from './dry-run-stream';
 import {
@@ -59,7 +31,7 @@ import {
   transferResult,
 } from './ledger-codec';
 import { getPastBalance, listTransfers } from './history-calls';
-import { getCheckpoint, getConsistencyProof, getHead, getProof } from './proofs';
+import { proofCalls } from './proofs';
 import { submitBatches } from './submit-batches';
 import { watchBalancesStream } from './watch-balances';
 import { labelFilterOf } from '../../service/ledger/label-items';
@@ -69,89 +41,57 @@ export function ledgerService(api: GrpcApi): UntypedServiceImplementation {
   api.groupHandlers.set('CreateTransfers', new TransferGroup(api));
   api.groupHandlers.set('GetBalance', balanceGroup(api.node.ledger));
   return {
-    CreateLedgers: api.unary('CreateLedgers', (r: CreateLedgersRequest, context) => createLedgers(api, r, context)),
-    OpenAccounts: api.unary('OpenAccounts', (r: OpenAccountsRequest, context) => openAccounts(api, r, context)),
-    UpdateAccounts: api.unary('UpdateAccounts', (r: UpdateAccountsRequest, context) => updateAccounts(api, r, context)),
-    CreateTransfers: api.unary('CreateTransfers', (r: CreateTransfersRequest, context) =>
-      createTransfers(api, r, context),
-    ),
-    DryRun: api.unary('DryRun', (r: DryRunRequest, context) => dryRunItems(api, r, context)),
+    ...api.unaryMethods(writes(api)),
+    ...api.unaryMethods(accountReads(api)),
+    ...api.unaryMethods(transferReads(api)),
+    ...api.unaryMethods(proofCalls(api)),
+    ...api.unaryMethods(flowCalls(api)),
     DryRunStream: dryRunStream(api),
-    GetAccount: api.unary('GetAccount', (r: GetAccountRequest, context) => getAccount(api, r, context)),
-    GetBalance: api.unary('GetBalance', (r: GetBalanceRequest, context) => getBalance(api, r, context)),
-    GetBalances: api.unary('GetBalances', (r: GetBalancesRequest, context) => getBalances(api, r, context)),
-    GetTransfer: api.unary('GetTransfer', (r: GetTransferRequest, context) => getTransfer(api, r, context)),
-    ListTransfers: api.unary('ListTransfers', (r: ListTransfersRequest, context) => listTransfers(api, r, context)),
-    ListAccounts: api.unary('ListAccounts', (r: ListAccountsRequest, context) => listAccounts(api, r, context)),
-    GetProof: api.unary('GetProof', (r: GetProofRequest, context) => getProof(api, r, context)),
-    GetHead: api.unary('GetHead', (r: GetHeadRequest) => getHead(api, r)),
-    GetCheckpoint: api.unary('GetCheckpoint', (r: GetHeadRequest) => getCheckpoint(api, r)),
-    GetConsistencyProof: api.unary('GetConsistencyProof', (r: GetConsistencyProofRequest, { budget }) =>
-      getConsistencyProof(api, r, budget),
-    ),
-    ListSagas: api.unary('ListSagas', (r: ListSagasRequest, { budget }) => listSagas(api, r, budget)),
     WatchBalances: watchBalancesStream(api),
     SubmitBatches: submitBatches(api),
     BatchCalls: batchCalls(api),
-    ...flowCalls(api),
   };
 }
 
-async function listSagas(api: GrpcApi, request: ListSagasRequest, budget: Budget): Promise<ListSagasResponse<Int64>> {
-  const { value: sagas, position } = await sagasOf(
-    api.node.ledger,
-    request,
-    decodeConsistency(request.consistency),
-    budget,
-  );
-  return { sagas, position };
-}
+function writes(api: GrpcApi): UnaryHandlers {
+  const { limits } = api;
+  const { ledger } = api.node;
+  return {
+    async CreateLedgers(request, context) {
+      checkCount(request.ledgers.length, limits, 'ledgers');
+      const commands = request.ledgers.map(createLedgerCommand);
+      const { outcomes, position } = await submitItems(ledger, limits, commands, 'ledgers', context);
+      return { results: outcomes.map(itemResult), position };
+    },
 
-async function createLedgers(
-  api: GrpcApi,
-  request: CreateLedgersRequest,
-  context: CallContext,
-): Promise<CreateLedgersResponse<Int64>> {
-  checkCount(request.ledgers.length, api.limits, 'ledgers');
-  const commands = request.ledgers.map(createLedgerCommand);
-  const { outcomes, position } = await submitItems(api.node.ledger, api.limits, commands, 'ledgers', context);
-  return { results: outcomes.map(itemResult), position };
-}
+    async OpenAccounts(request, context) {
+      checkCount(request.accounts.length, limits, 'accounts');
+      const commands = request.accounts.map((spec) => openAccountCommand(spec, ledger.reader));
+      const { outcomes, position } = await submitItems(ledger, limits, commands, 'accounts', context);
+      return { results: outcomes.map(openAccountResult), position };
+    },
 
-async function openAccounts(
-  api: GrpcApi,
-  request: OpenAccountsRequest,
-  context: CallContext,
-): Promise<OpenAccountsResponse<Int64>> {
-  checkCount(request.accounts.length, api.limits, 'accounts');
-  const commands = request.accounts.map((spec) => openAccountCommand(spec, api.node.ledger.reader));
-  const { outcomes, position } = await submitItems(api.node.ledger, api.limits, commands, 'accounts', context);
-  return { results: outcomes.map(openAccountResult), position };
-}
+    async UpdateAccounts(request, context) {
+      checkCount(request.accounts.length, limits, 'accounts');
+      const commands = await ledger.lookUp(context.budget.workMs, (reader) =>
+        request.accounts.map((update) => updateAccountCommand(update, reader)),
+      );
+      const { outcomes, position } = await submitItems(ledger, limits, commands, 'accounts', context);
+      return { results: outcomes.map(itemResult), position };
+    },
 
-async function updateAccounts(
-  api: GrpcApi,
-  request: UpdateAccountsRequest,
-  context: CallContext,
-): Promise<UpdateAccountsResponse<Int64>> {
-  checkCount(request.accounts.length, api.limits, 'accounts');
-  const commands = await api.node.ledger.lookUp(context.budget.workMs, (reader) =>
-    request.accounts.map((update) => updateAccountCommand(update, reader)),
-  );
-  const { outcomes, position } = await submitItems(api.node.ledger, api.limits, commands, 'accounts', context);
-  return { results: outcomes.map(itemResult), position };
-}
+    // An async function would keep the decoded request in memory, where the garbage collector copies it repeatedly.
+    CreateTransfers(request, context) {
+      checkCount(request.transfers.length, limits, 'transfers');
+      return ledger
+        .lookUp(context.budget.workMs, (reader) => transferBatch(request.transfers, reader))
+        .then((batch) => submitTransfers(api, batch, context));
+    },
 
-/** An async function would keep the decoded request in memory, where the garbage collector copies it again and again. */
-function createTransfers(
-  api: GrpcApi,
-  request: CreateTransfersRequest,
-  context: CallContext,
-): Promise<CreateTransfersResponse<Int64>> {
-  checkCount(request.transfers.length, api.limits, 'transfers');
-  return api.node.ledger
-    .lookUp(context.budget.workMs, (reader) => transferBatch(request.transfers, reader))
-    .then((batch) => submitTransfers(api, batch, context));
+    async DryRun(request, context) {
+      return dryRunOut(await dryRun(ledger, limits, request, decodeConsistency(request.consistency), context));
+    },
+  };
 }
 
 function submitTransfers(
@@ -166,98 +106,92 @@ function submitTransfers(
   }));
 }
 
-async function dryRunItems(api: GrpcApi, request: DryRunRequest, context: CallContext): Promise<DryRunResponse<Int64>> {
-  return dryRunOut(await dryRun(api.node.ledger, api.limits, request, decodeConsistency(request.consistency), context));
-}
+function accountReads(api: GrpcApi): UnaryHandlers {
+  const { limits } = api;
+  const { ledger } = api.node;
+  return {
+    async GetAccount(request, context) {
+      const node = portOfAccount(ledger, request.name);
+      const { value, position } = await readAt(node, decodeConsistency(request.consistency), context.budget, (reader) =>
+        readableAccount(reader, context.access, request.name, 'name'),
+      );
+      return { account: accountOut(value), balance: balanceOut(value), position };
+    },
 
-async function getAccount(
-  api: GrpcApi,
-  request: GetAccountRequest,
-  context: CallContext,
-): Promise<GetAccountResponse<Int64>> {
-  const node = portOfAccount(api.node.ledger, request.name);
-  const { value, position } = await readAt(node, decodeConsistency(request.consistency), context.budget, (reader) =>
-    readableAccount(reader, context.access, request.name, 'name'),
-  );
-  return { account: accountOut(value), balance: balanceOut(value), position };
-}
+    async GetBalance(request, context) {
+      if (request.at !== null) return getPastBalance(api, request, request.at, context);
+      const node = portOfAccount(ledger, request.account);
+      const { value, position } = await readAt(node, decodeConsistency(request.consistency), context.budget, (reader) =>
+        readableAccount(reader, context.access, request.account, 'account'),
+      );
+      return { balance: balanceOut(value), position };
+    },
 
-async function getBalance(
-  api: GrpcApi,
-  request: GetBalanceRequest,
-  context: CallContext,
-): Promise<GetBalanceResponse<Int64>> {
-  if (request.at !== null) return getPastBalance(api, request, request.at, context);
-  const node = portOfAccount(api.node.ledger, request.account);
-  const { value, position } = await readAt(node, decodeConsistency(request.consistency), context.budget, (reader) =>
-    readableAccount(reader, context.access, request.account, 'account'),
-  );
-  return { balance: balanceOut(value), position };
-}
+    async GetBalances(request, context) {
+      const names = request.accounts;
+      if (names.length === 0) context.access.markAuthorized();
+      if (names.length > limits.pageItems) {
+        const message = `At most ${limits.pageItems} accounts can be requested at once, not ${names.length}.`;
+        throw invalid('accounts', 'PAGE_TOO_LARGE', message);
+      }
+      const { value, position } = await readAt(
+        ledger,
+        decodeConsistency(request.consistency),
+        context.budget,
+        (reader) =>
+          names.map((name) => {
+            const state = findReadableAccount(reader, context.access, normaliseName(name) ?? '');
+            return state === undefined ? noBalance(name) : balanceOut(state);
+          }),
+      );
+      return { balances: value, position };
+    },
 
-async function getBalances(
-  api: GrpcApi,
-  request: GetBalancesRequest,
-  context: CallContext,
-): Promise<GetBalancesResponse<Int64>> {
-  const names = request.accounts;
-  if (names.length === 0) context.access.markAuthorized();
-  if (names.length > api.limits.pageItems) {
-    const message = `At most ${api.limits.pageItems} accounts can be requested at once, not ${names.length}.`;
-    throw invalid('accounts', 'PAGE_TOO_LARGE', message);
-  }
-  const { value, position } = await readAt(
-    api.node.ledger,
-    decodeConsistency(request.consistency),
-    context.budget,
-    (reader) =>
-      names.map((name) => {
-        const state = findReadableAccount(reader, context.access, normaliseName(name) ?? '');
-        return state === undefined ? noBalance(name) : balanceOut(state);
-      }),
-  );
-  return { balances: value, position };
-}
-
-async function getTransfer(
-  api: GrpcApi,
-  request: GetTransferRequest,
-  context: CallContext,
-): Promise<GetTransferResponse<Int64>> {
-  const id = normaliseId(request.id);
-  if (id === undefined) throw errorForResult(refusalInfo('id_invalid'), 'id');
-  const { value, position } = await readAt(
-    api.node.ledger,
-    decodeConsistency(request.consistency),
-    context.budget,
-    (reader) => readableTransfer(reader, context.access, reader.transferById(id)),
-  );
-  return { transfer: transferOut(value), position };
-}
-
-async function listAccounts(
-  api: GrpcApi,
-  request: ListAccountsRequest,
-  context: CallContext,
-): Promise<ListAccountsResponse<Int64>> {
-  const page = {
-    size: request.page_size,
-    token: request.page_token,
-    ledger: request.ledger,
-    prefix: request.name_prefix,
-    labels: labelFilterOf(request.labels),
+    async ListAccounts(request, context) {
+      const page = {
+        size: request.page_size,
+        token: request.page_token,
+        ledger: request.ledger,
+        prefix: request.name_prefix,
+        labels: labelFilterOf(request.labels),
+      };
+      const { from, size } = checkPage(page, limits);
+      const { value, position } = await readAt(
+        ledger,
+        decodeConsistency(request.consistency),
+        context.budget,
+        (reader) => accountPage(reader, context.access, page, from, size),
+      );
+      const accounts = value.accounts.map((state) => ({
+        account: accountOut(state),
+        balance: balanceOut(state),
+        position: null,
+      }));
+      return { accounts, next_page_token: value.nextToken, position };
+    },
   };
-  const { from, size } = checkPage(page, api.limits);
-  const { value, position } = await readAt(
-    api.node.ledger,
-    decodeConsistency(request.consistency),
-    context.budget,
-    (reader) => accountPage(reader, context.access, page, from, size),
-  );
-  const accounts = value.accounts.map((state) => ({
-    account: accountOut(state),
-    balance: balanceOut(state),
-    position: null,
-  }));
-  return { accounts, next_page_token: value.nextToken, position };
+}
+
+function transferReads(api: GrpcApi): UnaryHandlers {
+  const { ledger } = api.node;
+  return {
+    async GetTransfer(request, context) {
+      const id = normaliseId(request.id);
+      if (id === undefined) throw errorForResult(refusalInfo('id_invalid'), 'id');
+      const { value, position } = await readAt(
+        ledger,
+        decodeConsistency(request.consistency),
+        context.budget,
+        (reader) => readableTransfer(reader, context.access, reader.transferById(id)),
+      );
+      return { transfer: transferOut(value), position };
+    },
+
+    ListTransfers: (request, context) => listTransfers(api, request, context),
+
+    async ListSagas(request, { budget }) {
+      const { value: sagas, position } = await sagasOf(ledger, request, decodeConsistency(request.consistency), budget);
+      return { sagas, position };
+    },
+  };
 }

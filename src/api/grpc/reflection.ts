@@ -3,9 +3,9 @@ import { type handleBidiStreamingCall, type ServiceDefinition, type UntypedServi
 import { type PackageDefinition } from '@grpc/proto-loader';
 import { ReflectionService } from '@grpc/reflection';
 import { publishedPackage } from '../../proto/load';
-import { shuttingDown } from '../../service/errors';
 import { type AdmittedServices } from './calls/admitted-services';
-import { type GrpcApi, failStream } from './grpc-api';
+import { serveUntilShutdown } from './calls/subscription-stream';
+import { type GrpcApi } from './grpc-api';
 import { standardPackage } from './standard-protos';
 
 type Handler = handleBidiStreamingCall<object, object>;
@@ -63,22 +63,12 @@ function oncePerFile(definitions: PackageDefinition): PackageDefinition {
  */
 function withStreamControl(handler: Handler, api: GrpcApi): Handler {
   return (call) => {
-    const { calls } = api;
-    const leave = calls.enter();
-    const stop = (): void => failStream(call, api.failure(shuttingDown(), 'Reflection'));
-    const end = (): void => {
-      calls.stopSignal.removeEventListener('abort', stop);
-      leave();
-    };
-    call.once('cancelled', end);
-    call.once('close', end);
-    calls.stopSignal.addEventListener('abort', stop, { once: true });
     handler(call);
     call.on('data', () => {
       if (!call.writableNeedDrain) return;
       call.pause();
       call.once('drain', () => call.resume());
     });
-    if (calls.stopping) stop();
+    serveUntilShutdown(api, 'Reflection', call);
   };
 }

@@ -3,17 +3,9 @@ import { type UntypedServiceImplementation } from '@grpc/grpc-js';
 import { type CatalogStream } from '../../ledger/metadata/catalog-table';
 import {
   type ConsumerPosition as PositionMessage,
-  type DeleteConsumerRequest,
-  type DeleteStreamRequest,
-  type CreateStreamRequest,
-  type CreateStreamResponse,
   type DescribeStreamResponse,
   type Int64,
-  type ListStreamsResponse,
-  type ResetConsumerRequest,
-  type ResetConsumerResponse,
   type Stream,
-  type DescribeStreamRequest,
 } from '../../proto/log-v1';
 import { deleteConsumer, resetConsumer } from '../../service/streams/consumers';
 import {
@@ -24,39 +16,23 @@ import {
   listStreams,
   type StreamView,
 } from '../../service/streams/streams';
-import { type GrpcApi } from './grpc-api';
+import { type GrpcApi, type UnaryHandlers } from './grpc-api';
 import { offsetOf } from './record-codec';
 
 export function streamCalls(api: GrpcApi): UntypedServiceImplementation {
   const { node, partitions } = api;
-  return {
-    CreateStream: api.unary<CreateStreamRequest, CreateStreamResponse<Int64>>(
-      'CreateStream',
-      async (request, context) => ({ stream: streamOut(await createStream(node, request, context)) }),
-    ),
-    ListStreams: api.unary<object, ListStreamsResponse<Int64>>('ListStreams', async (_request, context) => ({
-      streams: (await listStreams(node, context)).map(streamOut),
-    })),
-    DescribeStream: api.unary<DescribeStreamRequest, DescribeStreamResponse<Int64>>(
-      'DescribeStream',
-      async ({ name }, context) => describeStreamResponse(await describeStream(node, partitions, name, context)),
-    ),
-    DeleteStream: api.unary<DeleteStreamRequest, object>('DeleteStream', async ({ name }, context) => {
-      await deleteStream(node, name, context);
-      return {};
-    }),
-    ResetConsumer: api.unary<ResetConsumerRequest, ResetConsumerResponse<Int64>>(
-      'ResetConsumer',
-      async ({ consumer, stream, partition, to, offset }, context) => {
-        const reset = { consumer, stream, partition, to, offset: offset === undefined ? undefined : offsetOf(offset) };
-        return { positions: (await resetConsumer(node, partitions, reset, context)).map(positionOut) };
-      },
-    ),
-    DeleteConsumer: api.unary<DeleteConsumerRequest, object>('DeleteConsumer', async (request, context) => {
-      await deleteConsumer(node, request, context);
-      return {};
-    }),
-  };
+  return api.unaryMethods({
+    CreateStream: async (request, context) => ({ stream: streamOut(await createStream(node, request, context)) }),
+    ListStreams: async (_request, context) => ({ streams: (await listStreams(node, context)).map(streamOut) }),
+    DescribeStream: async ({ name }, context) =>
+      describeStreamResponse(await describeStream(node, partitions, name, context)),
+    DeleteStream: ({ name }, context) => deleteStream(node, name, context).then(() => ({})),
+    async ResetConsumer({ consumer, stream, partition, to, offset }, context) {
+      const reset = { consumer, stream, partition, to, offset: offset === undefined ? undefined : offsetOf(offset) };
+      return { positions: (await resetConsumer(node, partitions, reset, context)).map(positionOut) };
+    },
+    DeleteConsumer: (request, context) => deleteConsumer(node, request, context).then(() => ({})),
+  } satisfies UnaryHandlers);
 }
 
 function streamOut({ name, partitions, createdAt }: CatalogStream): Stream<Int64> {

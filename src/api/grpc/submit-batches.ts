@@ -138,16 +138,13 @@ async function submitMessages(api: GrpcApi, request: SubmitBatchRequest, context
   );
   const { outcomes, committed, position } = await api.batches.submit(commands, 'transfers', context);
   return {
+    ...EMPTY,
     sequence: request.sequence,
     count,
     base_offset: committed?.baseOffset ?? -1,
     timestamp: committed?.time ?? 0,
     results: outcomes.map(transferResult),
     token: position.token,
-    error: null,
-    refused: [],
-    repeats: [],
-    amounts: [],
   };
 }
 

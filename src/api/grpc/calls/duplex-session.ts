@@ -22,7 +22,7 @@ export abstract class DuplexSession<Request, Response> {
     private readonly name: string,
   ) {
     // Shutdown doesn't cut the stream: requests in flight still get their response.
-    this.lifetime = lifetimeOf(call, new AbortController().signal);
+    this.lifetime = lifetimeOf(call);
     call.on('data', (request: Request) => this.receive(request));
     call.on('end', () => this.endWith(undefined));
   }

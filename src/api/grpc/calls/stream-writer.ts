@@ -5,10 +5,7 @@ import { type ServerDuplexStream, type ServerWritableStream } from '@grpc/grpc-j
  * Resolves when the stream can accept more writes. Rejects when `signal` is aborted, because a stream whose reader has
  * disconnected never drains.
  */
-export function drained(
-  call: ServerWritableStream<unknown, unknown> | ServerDuplexStream<unknown, unknown>,
-  signal: AbortSignal,
-): Promise<void> {
+export function drained(call: StreamingCall, signal: AbortSignal): Promise<void> {
   return new Promise((resolve, reject) => {
     const done = (act: () => void) => (): void => {
       call.off('drain', onDrain);
@@ -37,7 +34,7 @@ export class StreamEnded extends Error {
  * aborted. `release` removes the listeners.
  */
 export function lifetimeOf(
-  call: ServerWritableStream<unknown, unknown> | ServerDuplexStream<unknown, unknown>,
+  call: StreamingCall,
   ...outer: readonly AbortSignal[]
 ): { signal: AbortSignal; release: () => void } {
   const own = new AbortController();
@@ -55,3 +52,5 @@ export function lifetimeOf(
     },
   };
 }
+
+export type StreamingCall = ServerWritableStream<unknown, unknown> | ServerDuplexStream<unknown, unknown>;

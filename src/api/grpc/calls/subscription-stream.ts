@@ -2,7 +2,7 @@
 import { type ServerWritableStream } from '@grpc/grpc-js';
 import { shuttingDown } from '../../../service/errors';
 import { requireDecoded, type GrpcApi, failStream } from '../grpc-api';
-import { drained, lifetimeOf, StreamEnded } from './stream-writer';
+import { drained, lifetimeOf, StreamEnded, type StreamingCall } from './stream-writer';
 
 export type SubscriptionCall<Request, Response> = ServerWritableStream<Request, Response>;
 
@@ -12,24 +12,34 @@ export function subscriptionStream<Request, Response>(
   name: string,
   follow: (request: Request, call: SubscriptionCall<Request, Response>, signal: AbortSignal) => Promise<void>,
 ): (call: SubscriptionCall<Request, Response>) => void {
-  return (call) => {
-    const leave = api.calls.enter();
-    const permission = api.accessOf(call).watch();
-    const lifetime = lifetimeOf(call, api.calls.stopSignal, permission.lost);
-    const work = async (): Promise<void> => {
-      await follow(requireDecoded(call.request), call, lifetime.signal);
-    };
-    work()
-      .catch((error: unknown) => {
-        if (call.cancelled) return;
-        failStream(call, api.failure(api.calls.stopping ? shuttingDown() : (permission.lost.reason ?? error), name));
-      })
-      .finally(() => {
-        permission.release();
-        lifetime.release();
-        leave();
-      });
-  };
+  return (call) => void serveStream(api, name, call, (signal) => follow(requireDecoded(call.request), call, signal));
+}
+
+/**
+ * Runs `work` for a streaming call, and sends its error as the status. The signal aborts when the caller disconnects or
+ * loses its permission, or when the server stops.
+ */
+export async function serveStream(
+  api: GrpcApi,
+  name: string,
+  call: StreamingCall,
+  work: (signal: AbortSignal) => Promise<void>,
+): Promise<void> {
+  const leave = api.calls.enter();
+  const permission = api.accessOf(call).watch();
+  const lifetime = lifetimeOf(call, api.calls.stopSignal, permission.lost);
+  try {
+    await work(lifetime.signal);
+  } catch (error) {
+    if (call.cancelled) return;
+    failStream(call, api.failure(api.calls.stopping ? shuttingDown() : (permission.lost.reason ?? error), name));
+    // Drain what the caller still sends, or it would never see the status.
+    if ('resume' in call) call.resume();
+  } finally {
+    permission.release();
+    lifetime.release();
+    leave();
+  }
 }
 
 /** Resolves when the reader has caught up. */
@@ -60,4 +70,20 @@ export function writeAndFlush<Response>(
       resolve();
     });
   });
+}
+
+/** Counts a stream as in flight until it ends, and fails it when the server stops, so that it cannot delay the stop. */
+export function serveUntilShutdown(api: GrpcApi, name: string, call: StreamingCall, onEnd?: () => void): void {
+  const { calls } = api;
+  const leave = calls.enter();
+  const stop = (): void => failStream(call, api.failure(shuttingDown(), name));
+  const end = (): void => {
+    onEnd?.();
+    calls.stopSignal.removeEventListener('abort', stop);
+    leave();
+  };
+  call.once('cancelled', end);
+  call.once('close', end);
+  calls.stopSignal.addEventListener('abort', stop, { once: true });
+  if (calls.stopping) stop();
 }

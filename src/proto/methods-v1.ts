@@ -1,0 +1,65 @@
+// Generated from proto by `npm run generate`. Do not edit.
+import type * as cluster from './cluster-v1';
+import type * as ledger from './ledger-v1';
+import type * as log from './log-v1';
+
+/** The unary methods of all services as a server sees them, with the response in its complete and its partial form. */
+export interface UnaryMethods {
+  AddMember: { request: cluster.AddMemberRequest; complete: cluster.AddMemberResponse; partial: cluster.AddMemberResponseOut };
+  CreateAccessKey: { request: cluster.CreateAccessKeyRequest; complete: cluster.CreateAccessKeyResponse; partial: cluster.CreateAccessKeyResponseOut };
+  GetPolicy: { request: cluster.GetPolicyRequest; complete: cluster.GetPolicyResponse; partial: cluster.GetPolicyResponseOut };
+  ListAccessKeys: { request: cluster.ListAccessKeysRequest; complete: cluster.ListAccessKeysResponse<log.Int64>; partial: cluster.ListAccessKeysResponseOut };
+  Members: { request: cluster.MembersRequest; complete: cluster.MembersResponse; partial: cluster.MembersResponseOut };
+  RemoveMember: { request: cluster.RemoveMemberRequest; complete: cluster.RemoveMemberResponse; partial: cluster.RemoveMemberResponseOut };
+  RevokeAccessKey: { request: cluster.RevokeAccessKeyRequest; complete: cluster.RevokeAccessKeyResponse; partial: cluster.RevokeAccessKeyResponseOut };
+  SetPolicy: { request: cluster.SetPolicyRequest; complete: cluster.SetPolicyResponse; partial: cluster.SetPolicyResponseOut };
+  Sql: { request: cluster.SqlRequest; complete: cluster.SqlResponse<log.Int64>; partial: cluster.SqlResponseOut };
+  Status: { request: cluster.StatusRequest; complete: cluster.StatusResponse<log.Int64>; partial: cluster.StatusResponseOut };
+  TakeSnapshot: { request: cluster.TakeSnapshotRequest; complete: cluster.TakeSnapshotResponse<log.Int64>; partial: cluster.TakeSnapshotResponseOut };
+  TransferLeadership: { request: cluster.TransferLeadershipRequest; complete: cluster.TransferLeadershipResponse; partial: cluster.TransferLeadershipResponseOut };
+  ClosePeriod: { request: ledger.ClosePeriodRequest; complete: ledger.ClosePeriodResponse<log.Int64>; partial: ledger.ClosePeriodResponseOut };
+  GetBalanceProof: { request: ledger.GetBalanceProofRequest; complete: ledger.GetBalanceProofResponse<log.Int64>; partial: ledger.GetBalanceProofResponseOut };
+  GetChart: { request: ledger.GetChartRequest; complete: ledger.ChartResponse<log.Int64>; partial: ledger.ChartResponseOut };
+  GetReport: { request: ledger.GetReportRequest; complete: ledger.GetReportResponse<log.Int64>; partial: ledger.GetReportResponseOut };
+  GetTotals: { request: ledger.GetTotalsRequest; complete: ledger.GetTotalsResponse<log.Int64>; partial: ledger.GetTotalsResponseOut };
+  ListClosedPeriods: { request: ledger.ListClosedPeriodsRequest; complete: ledger.ListClosedPeriodsResponse<log.Int64>; partial: ledger.ListClosedPeriodsResponseOut };
+  ListLedgers: { request: ledger.ListLedgersRequest; complete: ledger.ListLedgersResponse<log.Int64>; partial: ledger.ListLedgersResponseOut };
+  SetChart: { request: ledger.SetChartRequest; complete: ledger.ChartResponse<log.Int64>; partial: ledger.ChartResponseOut };
+  CreateLedgers: { request: ledger.CreateLedgersRequest; complete: ledger.CreateLedgersResponse<log.Int64>; partial: ledger.CreateLedgersResponseOut };
+  CreateTransfers: { request: ledger.CreateTransfersRequest; complete: ledger.CreateTransfersResponse<log.Int64>; partial: ledger.CreateTransfersResponseOut };
+  DryRun: { request: ledger.DryRunRequest; complete: ledger.DryRunResponse<log.Int64>; partial: ledger.DryRunResponseOut };
+  GetAccount: { request: ledger.GetAccountRequest; complete: ledger.GetAccountResponse<log.Int64>; partial: ledger.GetAccountResponseOut };
+  GetBalance: { request: ledger.GetBalanceRequest; complete: ledger.GetBalanceResponse<log.Int64>; partial: ledger.GetBalanceResponseOut };
+  GetBalances: { request: ledger.GetBalancesRequest; complete: ledger.GetBalancesResponse<log.Int64>; partial: ledger.GetBalancesResponseOut };
+  GetCheckpoint: { request: ledger.GetCheckpointRequest; complete: ledger.GetCheckpointResponse; partial: ledger.GetCheckpointResponseOut };
+  GetConsistencyProof: { request: ledger.GetConsistencyProofRequest; complete: ledger.GetConsistencyProofResponse<log.Int64>; partial: ledger.GetConsistencyProofResponseOut };
+  GetHead: { request: ledger.GetHeadRequest; complete: ledger.SignedHead<log.Int64>; partial: ledger.SignedHeadOut };
+  GetProof: { request: ledger.GetProofRequest; complete: ledger.GetProofResponse<log.Int64>; partial: ledger.GetProofResponseOut };
+  GetTransaction: { request: ledger.GetTransactionRequest; complete: ledger.GetTransactionResponse<log.Int64>; partial: ledger.GetTransactionResponseOut };
+  GetTransfer: { request: ledger.GetTransferRequest; complete: ledger.GetTransferResponse<log.Int64>; partial: ledger.GetTransferResponseOut };
+  LabelTransfer: { request: ledger.LabelTransferRequest; complete: ledger.GetTransferResponse<log.Int64>; partial: ledger.GetTransferResponseOut };
+  ListAccounts: { request: ledger.ListAccountsRequest; complete: ledger.ListAccountsResponse<log.Int64>; partial: ledger.ListAccountsResponseOut };
+  ListSagas: { request: ledger.ListSagasRequest; complete: ledger.ListSagasResponse<log.Int64>; partial: ledger.ListSagasResponseOut };
+  ListTransfers: { request: ledger.ListTransfersRequest; complete: ledger.ListTransfersResponse<log.Int64>; partial: ledger.ListTransfersResponseOut };
+  OpenAccounts: { request: ledger.OpenAccountsRequest; complete: ledger.OpenAccountsResponse<log.Int64>; partial: ledger.OpenAccountsResponseOut };
+  PostTransaction: { request: ledger.FollowUpRequest; complete: ledger.TransactionResponse<log.Int64>; partial: ledger.TransactionResponseOut };
+  ReverseTransaction: { request: ledger.FollowUpRequest; complete: ledger.TransactionResponse<log.Int64>; partial: ledger.TransactionResponseOut };
+  Send: { request: ledger.SendRequest; complete: ledger.TransactionResponse<log.Int64>; partial: ledger.TransactionResponseOut };
+  UpdateAccounts: { request: ledger.UpdateAccountsRequest; complete: ledger.UpdateAccountsResponse<log.Int64>; partial: ledger.UpdateAccountsResponseOut };
+  VoidTransaction: { request: ledger.FollowUpRequest; complete: ledger.TransactionResponse<log.Int64>; partial: ledger.TransactionResponseOut };
+  Consume: { request: log.ConsumeRequest; complete: log.ConsumeResponse<log.Int64>; partial: log.ConsumeResponseOut };
+  CreateStream: { request: log.CreateStreamRequest; complete: log.CreateStreamResponse<log.Int64>; partial: log.CreateStreamResponseOut };
+  CreateWebhook: { request: log.CreateWebhookRequest; complete: log.CreateWebhookResponse; partial: log.CreateWebhookResponseOut };
+  DeleteConsumer: { request: log.DeleteConsumerRequest; complete: log.DeleteConsumerResponse; partial: log.DeleteConsumerResponseOut };
+  DeleteStream: { request: log.DeleteStreamRequest; complete: log.DeleteStreamResponse; partial: log.DeleteStreamResponseOut };
+  DeleteWebhook: { request: log.DeleteWebhookRequest; complete: log.DeleteWebhookResponse; partial: log.DeleteWebhookResponseOut };
+  DescribeStream: { request: log.DescribeStreamRequest; complete: log.DescribeStreamResponse<log.Int64>; partial: log.DescribeStreamResponseOut };
+  GetServers: { request: log.GetServersRequest; complete: log.GetServersResponse; partial: log.GetServersResponseOut };
+  ListStreams: { request: log.ListStreamsRequest; complete: log.ListStreamsResponse<log.Int64>; partial: log.ListStreamsResponseOut };
+  ListWebhooks: { request: log.ListWebhooksRequest; complete: log.ListWebhooksResponse<log.Int64>; partial: log.ListWebhooksResponseOut };
+  PauseWebhook: { request: log.PauseWebhookRequest; complete: log.PauseWebhookResponse; partial: log.PauseWebhookResponseOut };
+  Produce: { request: log.ProduceRequest; complete: log.ProduceResponse<log.Int64>; partial: log.ProduceResponseOut };
+  ResetConsumer: { request: log.ResetConsumerRequest; complete: log.ResetConsumerResponse<log.Int64>; partial: log.ResetConsumerResponseOut };
+  ResumeWebhook: { request: log.ResumeWebhookRequest; complete: log.ResumeWebhookResponse; partial: log.ResumeWebhookResponseOut };
+  RotateWebhookSecret: { request: log.RotateWebhookSecretRequest; complete: log.RotateWebhookSecretResponse; partial: log.RotateWebhookSecretResponseOut };
+}
