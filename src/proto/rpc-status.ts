@@ -91,15 +91,19 @@ function unpackDetails<Name extends keyof Messages>(name: Name, details: readonl
 export function encodeRpcStatus({ code, message, errorInfo, fieldViolations = [], retryAfterMs }: RpcStatus): Buffer {
   const details: Detail[] = [];
   if (errorInfo !== undefined) {
-    const metadata = Object.entries(errorInfo.metadata).map(([key, value]) => ({ key, value }));
+    const metadata = Object.entries(errorInfo.metadata).map(([key, value]) => ({ key, value: wellFormed(value) }));
     details.push(packDetail('ErrorInfo', { ...errorInfo, metadata }));
   }
-  if (fieldViolations.length > 0) details.push(packDetail('BadRequest', { field_violations: fieldViolations }));
+  const violations = fieldViolations.map(({ field, description }) => ({
+    field: wellFormed(field),
+    description: wellFormed(description),
+  }));
+  if (violations.length > 0) details.push(packDetail('BadRequest', { field_violations: violations }));
   if (retryAfterMs !== undefined) {
     const delay = { seconds: Math.floor(retryAfterMs / 1000), nanos: Math.round((retryAfterMs % 1000) * 1e6) };
     details.push(packDetail('RetryInfo', { retry_delay: delay }));
   }
-  return codec('Status').serialize({ code, message, details });
+  return codec('Status').serialize({ code, message: wellFormed(message), details });
 }
 
 /** Returns the status in a failed call's trailers, or undefined if the server sent none or it cannot be decoded. */
@@ -127,4 +131,9 @@ export function decodeRpcStatus(bytes: Buffer): RpcStatus | undefined {
   } catch {
     return undefined;
   }
+}
+
+/** Replaces unpaired surrogates, which the library would write as invalid UTF-8. */
+function wellFormed(text: string): string {
+  return text.replace(/\p{Surrogate}/gu, '\ufffd');
 }

@@ -1,5 +1,6 @@
 /** Time budgets: how long the server may work on a call, and which error it returns when time runs out. */
 import { NodeError } from '../errors/node-error';
+import { asError } from '../platform/error-text';
 
 /** Fraction of the caller's deadline after which the node returns UNAVAILABLE instead of letting the call time out. */
 const WORK_FRACTION = 0.8;
@@ -51,7 +52,7 @@ export function withTimeout<T>(work: Promise<T>, ms: number, effect: Effect): Pr
       },
       (error: unknown) => {
         clearTimeout(timer);
-        reject(error instanceof Error ? error : new Error(String(error)));
+        reject(asError(error));
       },
     );
   });

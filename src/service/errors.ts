@@ -50,7 +50,7 @@ export interface ApiErrorOptions {
   /** Overrides the code that the catalogue has for the reason. */
   readonly code?: ErrorCode;
   readonly fieldViolations?: readonly FieldViolation[];
-  readonly retryAfterMs?: number;
+  readonly retryAfterMs?: number | undefined;
   readonly details?: Readonly<Record<string, string>>;
   /** Overrides the HTTP status that the code maps to by default. */
   readonly httpStatus?: number;
@@ -136,7 +136,7 @@ export function toApiError(error: unknown, where: string, onUnexpectedError: OnU
       code: error.code,
       details: error.details,
       ...(error.field === undefined ? {} : { fieldViolations: [{ field: error.field, description: error.message }] }),
-      ...(error.retryAfterMs === undefined ? {} : { retryAfterMs: error.retryAfterMs }),
+      retryAfterMs: error.retryAfterMs,
     });
   }
   onUnexpectedError(error, where);

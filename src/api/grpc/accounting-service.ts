@@ -1,13 +1,12 @@
 /** The handlers of ledger.v1.Accounting. */
 import { type ReportRequest } from '../../service/accounting/reports';
-import { type LedgerView } from '../../ledger/reader';
 import { type UntypedServiceImplementation } from '@grpc/grpc-js';
 import { ACCOUNT_TYPES, type AccountType } from '../../ledger/accounting/chart';
 import { formatMinor } from '../../ledger/commands/amounts';
 import { type SignedSeal } from '../../proof/balance-proof';
 import * as wire from '../../proto/ledger-v1';
 import { type ChartEntrySpec, getChart, setChart, type StoredChartSpec } from '../../service/accounting/charts';
-import { listLedgers } from '../../service/accounting/ledger-list';
+import { type ListedLedger, listLedgers } from '../../service/accounting/ledger-list';
 import { closePeriod, listClosedPeriods, type PeriodView, proveBalance } from '../../service/accounting/periods';
 import { readReport, REPORT_KINDS, type ReportRow } from '../../service/accounting/reports';
 import { readTotals } from '../../service/accounting/totals';
@@ -60,7 +59,7 @@ function accountingCalls({ node }: GrpcApi): UnaryHandlers<'partial'> {
   };
 }
 
-function ledgerOut(ledger: LedgerView & { readonly closedBefore?: number | undefined }): wire.LedgerInfoOut {
+function ledgerOut(ledger: ListedLedger): wire.LedgerInfoOut {
   const { code, scale, autoOpen, rounding, defaultMinBalance: min, defaultMaxBalance: max, closedBefore } = ledger;
   return {
     code,

@@ -1,13 +1,9 @@
 /** Handlers for `GetBalance` at a past point in time and for `ListTransfers`. */
+import { type Consistency } from '../../group/node-port';
+import { readPastBalance, readTransferPage } from '../../service/history/history-answers';
 import { VALIDATION_ERRORS } from '../../ledger/commands/result-codes';
 import { isPlausibleMicros } from '../../ledger/commands/time-numbers';
-import {
-  type HistoryPoint,
-  type PastBalanceQuery,
-  type PastBalance,
-  type PastHold,
-  type TimeBasis,
-} from '../../ledger/history';
+import { type HistoryPoint, type PastBalance, type PastHold, type TimeBasis } from '../../ledger/history';
 import {
   type Balance,
   type GetBalanceRequest,
@@ -24,11 +20,8 @@ import {
 import { type Int64 } from '../../proto/log-v1';
 import { type CallContext } from '../../service/call-context';
 import { invalid } from '../../service/errors';
-import { accountNotYetOpen } from '../../service/history/history-balance';
 import { checkTransferQuery, momentOf, type TransferListRequest } from '../../service/history/history-queries';
-import { readHistory } from '../../service/history/history-reads';
 import { transferViewOf } from '../../service/history/history-views';
-import { readableAccount } from '../../service/ledger/readable';
 import { type AccountState } from '../../service/ledger/reads';
 import { type GrpcApi } from './grpc-api';
 import { decodeConsistency, HOLD_STATUSES, transferOut } from './ledger-codec';
@@ -37,42 +30,28 @@ export async function getPastBalance(
   api: GrpcApi,
   request: GetBalanceRequest,
   at: PointInTime,
-  { access, budget }: CallContext,
+  context: CallContext,
 ): Promise<GetBalanceResponse<Int64>> {
-  const { node } = api;
-  const moment = parsePoint(at);
-  let account: AccountState | undefined;
-  const { answer, positionAt } = await readHistory(
-    node.ledger,
-    decodeConsistency(request.consistency),
-    { access, budget },
-    (reader): PastBalanceQuery => {
-      account = readableAccount(reader, access, request.account, 'account');
-      return { kind: 'balance', account: account.account.handle, at: moment };
-    },
-  );
-  const { asOf, offset, balance } = answer;
-  if (!account || !balance) throw accountNotYetOpen(request.account, offset);
-  return { balance: pastBalanceOut(account, balance), position: positionAt(asOf.index, offset) };
+  const query = { name: request.account, field: 'account', at: parsePoint(at) };
+  const past = await readPastBalance(api.node.ledger, query, decodeConsistency(request.consistency), context);
+  return { balance: pastBalanceOut(past.account, past.balance), position: past.position };
 }
 
 export async function listTransfers(
   api: GrpcApi,
   request: ListTransfersRequest,
-  { access, budget }: CallContext,
+  context: CallContext,
 ): Promise<ListTransfersResponse<Int64>> {
   const { node } = api;
   const checked = checkTransferQuery(parseListRequest(request), api.limits);
-  const consistency = checked.isFirstPage
-    ? decodeConsistency(request.consistency)
-    : ({ level: 'STALE', maxStalenessMs: 0 } as const);
-  let account: AccountState | undefined;
-  const { answer, positionAt } = await readHistory(node.ledger, consistency, { access, budget }, (reader) => {
-    const resolved = checked.question(reader, access);
-    account = resolved.account;
-    return resolved.question;
-  });
-  const { asOf, transfers, next, opening, closing } = answer;
+  const consistency = (): Consistency => decodeConsistency(request.consistency);
+  const { account, answer, nextPageToken, position } = await readTransferPage(
+    node.ledger,
+    checked,
+    consistency,
+    context,
+  );
+  const { transfers, opening, closing } = answer;
   const bounds = account && opening && closing && { account, opening, closing };
   return {
     transfers: transfers.map((past): ListedTransfer<Int64> => {
@@ -85,8 +64,8 @@ export async function listTransfers(
         changed_hold: changedHold ? pastHoldOut(changedHold) : null,
       };
     }),
-    next_page_token: checked.nextToken(asOf, next),
-    position: positionAt(asOf.index, asOf.offset),
+    next_page_token: nextPageToken,
+    position,
     opening: bounds ? pastBalanceOut(bounds.account, bounds.opening) : null,
     closing: bounds ? pastBalanceOut(bounds.account, bounds.closing) : null,
   };

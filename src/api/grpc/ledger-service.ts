@@ -1,14 +1,15 @@
 /** `ledger.v1.Ledger`: ledgers, accounts, transfers, balances. */
+import { checkedId, readTransfer } from '../../service/ledger/readable';
 import { type UntypedServiceImplementation } from '@grpc/grpc-js';
-import { normaliseId, normaliseName } from '../../ledger/commands/identifiers';
+import { normaliseName } from '../../ledger/commands/identifiers';
 import { type CreateTransfersResponse } from '../../proto/ledger-v1';
 import { type Int64 } from '../../proto/log-v1';
 import { createLedgerCommand, openAccountCommand, updateAccountCommand } from '../../service/ledger/account-item';
 import { accountPage, checkPage } from '../../service/ledger/account-pages';
 import { type CallContext } from '../../service/call-context';
 import { dryRun } from '../../service/ledger/dry-run';
-import { errorForResult, invalid, refusalInfo } from '../../service/errors';
-import { readableAccount, findReadableAccount, readableTransfer } from '../../service/ledger/readable';
+import { invalid } from '../../service/errors';
+import { readableAccount, findReadableAccount } from '../../service/ledger/readable';
 import { portOfAccount, readAt } from '../../service/ledger/reads';
 import { sagasOf } from '../../service/ledger/sagas';
 import { checkCount, submitItems } from '../../service/ledger/submit-items';
@@ -176,14 +177,8 @@ function transferReads(api: GrpcApi): UnaryHandlers {
   const { ledger } = api.node;
   return {
     async GetTransfer(request, context) {
-      const id = normaliseId(request.id);
-      if (id === undefined) throw errorForResult(refusalInfo('id_invalid'), 'id');
-      const { value, position } = await readAt(
-        ledger,
-        decodeConsistency(request.consistency),
-        context.budget,
-        (reader) => readableTransfer(reader, context.access, reader.transferById(id)),
-      );
+      const id = checkedId(request.id, 'id');
+      const { value, position } = await readTransfer(ledger, id, decodeConsistency(request.consistency), context);
       return { transfer: transferOut(value), position };
     },
 

@@ -136,7 +136,7 @@ class ProduceSession extends DuplexSession<ProduceRequest, ProduceResponseOut> {
     return new ApiError(reason, `${apiError.message} In all, ${done}${unknown}.`, {
       code,
       fieldViolations: apiError.fieldViolations,
-      ...(apiError.retryAfterMs === undefined ? {} : { retryAfterMs: apiError.retryAfterMs }),
+      retryAfterMs: apiError.retryAfterMs,
       details: { ...apiError.details, committed: String(this.committed), last_offset: String(this.lastOffset) },
     });
   }

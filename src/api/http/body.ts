@@ -1,4 +1,5 @@
 /** Reads request bodies within a size limit and parses them as JSON. */
+import { isObject } from '../../platform/values';
 import { type IncomingMessage } from 'node:http';
 import { ApiError } from '../../service/errors';
 import { type Lease } from '../../service/limits/lease';
@@ -79,9 +80,8 @@ export function invalidJson(detail: string): ApiError {
 
 /** Returns the value as a JSON object, or throws if it is not one. */
 export function asObject(value: unknown): JsonObject {
-  if (typeof value !== 'object' || value === null || Array.isArray(value))
-    throw invalidJson('a JSON object is expected');
-  return value as JsonObject;
+  if (isObject(value)) return value;
+  throw invalidJson('a JSON object is expected');
 }
 
 /** Parses the body as a JSON object. The content type is ignored, because curl sends a different one by default. */

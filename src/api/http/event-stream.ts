@@ -2,14 +2,13 @@
  * Server-sent events (HTML Living Standard, 9.2). Comments keep the connection alive through proxies; a reader that accepts
  * nothing for a minute is disconnected.
  */
+import { drained } from './streamed-reply';
 import { type ServerResponse } from 'node:http';
 import { type ApiError, shuttingDown } from '../../service/errors';
 import { type Lease } from '../../service/limits/lease';
 
 /** Milliseconds without an event before a keep-alive comment is sent. */
 const HEARTBEAT_MS = 15_000;
-/** How long a reader may take to drain what was written, in milliseconds. */
-const STALL_MS = 60_000;
 /** Reconnection delay that is sent to readers, in milliseconds. */
 const RETRY_MS = 1_000;
 
@@ -61,7 +60,9 @@ export class EventStream {
   async send(event: ServerSentEvent): Promise<void> {
     this.signal.throwIfAborted();
     this.heartbeat.refresh();
-    if (!this.response.write(encode(event))) await this.drained();
+    if (this.response.write(encode(event))) return;
+    this.stalled = true;
+    await drained(this.response, this.lease, this.signal, this.times.stallMs).finally(() => (this.stalled = false));
   }
 
   /**
@@ -80,27 +81,6 @@ export class EventStream {
 
   private sendHeartbeat(): void {
     if (!this.stalled && !this.response.destroyed) this.response.write(':\n\n');
-  }
-
-  private drained(): Promise<void> {
-    this.stalled = true;
-    this.lease.beginSending(this.response.writableLength);
-    return new Promise((resolve, reject) => {
-      const done = (): void => {
-        clearTimeout(stallTimer);
-        this.stalled = false;
-        this.lease.endSending();
-        this.response.off('drain', done);
-        this.signal.removeEventListener('abort', done);
-        if (this.signal.aborted) reject(new Error('The stream of events ended while it was being written.'));
-        else resolve();
-      };
-      const stallTimer = setTimeout(() => this.response.destroy(), this.times.stallMs ?? STALL_MS);
-      stallTimer.unref();
-      this.response.once('drain', done);
-      this.signal.addEventListener('abort', done, { once: true });
-      if (this.signal.aborted) done();
-    });
   }
 }
 

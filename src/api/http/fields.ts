@@ -59,7 +59,11 @@ export function listOf(item: RequestBody<unknown>): z.ZodType<readonly unknown[]
 }
 
 /** Parses the items of a `listOf` field. Errors name the position of the item. */
-export function parseList<Body>(item: RequestBody<Body>, list: readonly unknown[], path: string): Body[] {
+export function parseList<Body>(
+  item: Pick<RequestBody<Body>, 'parse'>,
+  list: readonly unknown[],
+  path: string,
+): Body[] {
   return list.map((value, i) => {
     try {
       return item.parse(value, `in ${path}[${i}]`);

@@ -4,7 +4,7 @@ import { type HistoryPoint, type TimeBasis } from '../../ledger/history';
 import { invalid } from '../../service/errors';
 import { momentOf, type TransferListRequest } from '../../service/history/history-queries';
 import { type Point, readPoint, readTime, timeInsteadOfOffset } from '../../text/time-text';
-import { CONSISTENCY, LABEL_FILTER, optionalList, optionalText, PAGE, wholeNumber } from './query';
+import { CONSISTENCY, enumParameter, LABEL_FILTER, optionalList, optionalText, PAGE, wholeNumber } from './query';
 import { labelsInQuery } from './label-json';
 
 const MAX_CODE = 0xffff_ffff;
@@ -39,9 +39,7 @@ export const TRANSFER_FILTERS = {
 };
 
 export function parseTimeBasis(query: URLSearchParams): TimeBasis {
-  const by = query.get('by') ?? 'posting';
-  if (by === 'posting' || by === 'effective') return by;
-  throw invalid('by', 'QUERY_INVALID', `by must be posting or effective, not ${JSON.stringify(by)}.`);
+  return enumParameter(query, 'by', ['posting', 'effective']) ?? 'posting';
 }
 
 /** Parses `at`, which is an offset, a date or a time. Returns undefined, meaning now, if it is absent. */
@@ -82,9 +80,7 @@ export function parseListRequest(query: URLSearchParams, account: string | undef
 }
 
 export function parseNewestFirst(query: URLSearchParams): boolean {
-  const text = query.get('newest_first') ?? 'false';
-  if (text === 'true' || text === 'false') return text === 'true';
-  throw invalid('newest_first', 'QUERY_INVALID', `newest_first must be true or false, not ${JSON.stringify(text)}.`);
+  return enumParameter(query, 'newest_first', ['true', 'false']) === 'true';
 }
 
 function parseCode(text: string): number {

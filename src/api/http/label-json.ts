@@ -1,4 +1,5 @@
 /** Labels and conditions in request bodies, query parameters and responses. */
+import { definedFields, isObject } from '../../platform/values';
 import { z } from 'zod';
 import { type LabelChange } from '../../ledger/labels/labels';
 import { type Condition, type Label } from '../../proto/ledger-v1';
@@ -15,10 +16,9 @@ function labelObject<Value>(
   expected: string,
   type: string | string[],
 ): z.ZodType<Readonly<Record<string, Value>>> {
-  const isObject = (value: unknown): boolean =>
-    typeof value === 'object' && value !== null && !Array.isArray(value) && Object.values(value).every(isValue);
+  const isValid = (value: unknown): boolean => isObject(value) && Object.values(value).every(isValue);
   return z
-    .custom<Record<string, Value>>(isObject, `must be an object whose values are ${expected}`)
+    .custom<Record<string, Value>>(isValid, `must be an object whose values are ${expected}`)
     .meta({ type: 'object', additionalProperties: { type } });
 }
 
@@ -73,11 +73,8 @@ export function parseConditions(conditions: readonly unknown[] | undefined): Con
   if (conditions === undefined) return [];
   return field
     .parseList(ConditionBody, conditions, 'if')
-    .map(({ account, version, available_gte, posted_gte, posted_lte }) => ({
+    .map(({ account, version, ...bounds }) => ({
       account,
-      ...(version !== undefined && { version: String(version) }),
-      ...(available_gte !== undefined && { available_gte }),
-      ...(posted_gte !== undefined && { posted_gte }),
-      ...(posted_lte !== undefined && { posted_lte }),
+      ...definedFields({ version: version?.toString(), ...bounds }),
     }));
 }

@@ -2,8 +2,8 @@
 import { normaliseName } from '../../ledger/commands/identifiers';
 import { type Transfer } from '../../proto/ledger-v1';
 import { type CallContext } from '../../service/call-context';
-import { withTimeout } from '../../service/deadline';
 import { type Backend } from '../../service/backend';
+import { catchUp } from '../../service/ledger/reads';
 
 /** The ledger for requests that do not specify one, unless it can be inferred from their accounts. */
 export const DEFAULT_LEDGER = 'USD';
@@ -30,6 +30,6 @@ export async function ledgerOfAccounts(node: Backend, item: Transfer, context: C
   };
   const foundLedger = await node.ledger.lookUp(budget.workMs, decide);
   if (foundLedger !== undefined) return foundLedger;
-  await withTimeout(node.ledger.barrier({ level: 'LINEARIZABLE' }, budget.workMs), budget.timeoutMs, 'read');
+  await catchUp(node.ledger, budget);
   return (await node.ledger.lookUp(budget.workMs, decide)) ?? DEFAULT_LEDGER;
 }

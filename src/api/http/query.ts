@@ -118,3 +118,15 @@ export function wholeNumber(query: URLSearchParams, name: string): number {
   }
   return Number(value);
 }
+
+/** Returns undefined if the parameter is absent. */
+export function enumParameter<const T extends string>(
+  query: URLSearchParams,
+  name: string,
+  choices: readonly T[],
+): T | undefined {
+  const text = query.get(name);
+  const chosen = choices.find((choice) => choice === text);
+  if (text === null || chosen !== undefined) return chosen;
+  throw invalid(name, 'QUERY_INVALID', `${name} must be ${choices.join(' or ')}, not ${quoted(text)}.`);
+}

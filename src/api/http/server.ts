@@ -1,4 +1,5 @@
 /** The HTTP server: REST, health, metrics, the OpenAPI document and the console. */
+import { once } from 'node:events';
 import { setMaxListeners } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { type AddressInfo, type Socket } from 'node:net';
@@ -342,14 +343,9 @@ function errorHeaders(apiError: ApiError): Record<string, string> {
   return apiError instanceof MethodNotAllowed ? { Allow: apiError.allow } : {};
 }
 
-function listen(server: Server, options: HttpServerOptions): Promise<AddressInfo> {
-  return new Promise((resolve, reject) => {
-    server.once('error', reject);
-    server.listen(options.port, options.host, () => {
-      server.off('error', reject);
-      resolve(server.address() as AddressInfo);
-    });
-  });
+async function listen(server: Server, { port, host }: HttpServerOptions): Promise<AddressInfo> {
+  await once(server.listen(port, host), 'listening');
+  return server.address() as AddressInfo;
 }
 
 function close(server: Server, graceMs: number): Promise<void> {

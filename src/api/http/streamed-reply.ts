@@ -52,8 +52,14 @@ export async function sendParts(
   }
 }
 
-async function drained(response: ServerResponse, lease: Lease, signal: AbortSignal): Promise<void> {
-  const stall = setTimeout(() => response.destroy(), STALL_MS).unref();
+/** Waits until the client has read what was written, and closes the connection if that takes more than `stallMs`. */
+export async function drained(
+  response: ServerResponse,
+  lease: Lease,
+  signal: AbortSignal,
+  stallMs = STALL_MS,
+): Promise<void> {
+  const stall = setTimeout(() => response.destroy(), stallMs).unref();
   lease.beginSending(response.writableLength);
   try {
     await once(response, 'drain', { signal });

@@ -8,10 +8,10 @@ import { resultName } from '../../ledger/commands/result-codes';
 import { attributesByName } from '../../ledger/commands/transfer-attributes';
 import { TransferFlag } from '../../ledger/commands/transfer-fields';
 import { type Transfer, TransferKind } from '../../proto/ledger-v1';
-import { ApiError, errorForResult, refusalInfo } from '../../service/errors';
+import { errorForResult, refusalInfo } from '../../service/errors';
 import { infoOf, ItemError } from '../../service/ledger/item-error';
 import { type TransferItem } from '../../service/ledger/transfer-item';
-import { invalidJson, type JsonObject } from './body';
+import { type JsonObject } from './body';
 import * as field from './fields';
 import { type BodyOptions, type RequestBody, requestBody } from './request-body';
 import { Decimal, Integer, Metadata, Microseconds, Text, UserData, view } from './schemas';
@@ -114,14 +114,8 @@ export const ListedTransfer = transferBody('TransactionMember');
 
 /** Parses the field `transfers` of a body. Errors name the position of the transfer. */
 export function parseTransfers(transfers: readonly unknown[]): Transfer[] {
-  return transfers.map((transfer, i) => {
-    try {
-      return transferOf(ListedTransfer.parse(transfer, `in transfers[${i}]`));
-    } catch (error) {
-      if (!(error instanceof ApiError) || error.detail === undefined) throw error;
-      throw invalidJson(`transfers[${i}]: ${error.detail}`);
-    }
-  });
+  const parse = (value: unknown, where?: string): Transfer => transferOf(ListedTransfer.parse(value, where));
+  return field.parseList({ parse }, transfers, 'transfers');
 }
 
 /** Whether a payment uses more than the basic fields, and so gets the detailed response. */

@@ -1,6 +1,7 @@
 /** The volume by day, the refusals by reason and the open holds of a ledger. */
 import { formatMinor } from '../../ledger/commands/amounts';
 import { type Ledger } from '../../partitions/ledger';
+import { groupBy, compareText } from '../../platform/values';
 import { parseMinorUnits } from '../../projection/history/number-parsing';
 import { type CallContext } from '../call-context';
 import { withTimeout } from '../deadline';
@@ -37,11 +38,11 @@ export async function readActivity(
     );
   const rows = parts.flatMap(({ days }) => days);
   const holds = parts.map((part) => part.holds);
-  const days = groupBy(
+  const days = sortedGroups(
     rows.filter(({ result }) => result === 'ok'),
     ({ day }) => day,
   );
-  const refusals = groupBy(
+  const refusals = sortedGroups(
     rows.filter(({ result }) => result !== 'ok'),
     ({ result }) => result,
   );
@@ -55,9 +56,6 @@ export async function readActivity(
   };
 }
 
-/** The groups are ordered by key. */
-function groupBy<Row>(rows: readonly Row[], keyOf: (row: Row) => string): [string, Row[]][] {
-  const groups = new Map<string, Row[]>();
-  for (const row of rows) groups.set(keyOf(row), [...(groups.get(keyOf(row)) ?? []), row]);
-  return [...groups].sort(([a], [b]) => (a < b ? -1 : 1));
+function sortedGroups<Row>(rows: readonly Row[], keyOf: (row: Row) => string): [string, Row[]][] {
+  return [...groupBy(rows, keyOf)].sort(([a], [b]) => compareText(a, b));
 }

@@ -6,6 +6,7 @@ import { formatMinor } from '../../ledger/commands/amounts';
 import { normaliseName } from '../../ledger/commands/identifiers';
 import { type TimeBasis } from '../../ledger/history';
 import { type Ledger } from '../../partitions/ledger';
+import { definedFields } from '../../platform/values';
 import { compareNames } from '../../proof/period-seal';
 import { type CallContext } from '../call-context';
 import { withTimeout } from '../deadline';
@@ -80,8 +81,7 @@ export async function readReport(
     chart: chart?.entries.map(({ pattern }) => pattern) ?? [],
     withPostings: true,
     limit: MAX_REPORT_ROWS + 1,
-    ...(from !== undefined && { from }),
-    ...(to !== undefined && { to }),
+    ...definedFields({ from, to }),
     ...(depth > 0 && { depth }),
   };
   const parts = await withTimeout(partitionSums(ledger, query, value.scale, budget.workMs), budget.timeoutMs, 'read');

@@ -10,8 +10,9 @@ import { accessKeyHash, newAccessKey } from '../../security/issued-keys';
 import { RESCUE_CALLER } from '../../security/rescue-key';
 import { PolicyError } from '../../security/permissions/policy';
 import { type CallContext } from '../call-context';
-import { type Budget, withTimeout } from '../deadline';
+import { type Budget } from '../deadline';
 import { ApiError, invalid, notFound } from '../errors';
+import { catchUp } from '../ledger/reads';
 import { changeSystem, requireRulesVersion } from './system-changes';
 import { type Backend } from '../backend';
 import { MetadataResult } from '../../ledger/metadata/metadata-result';
@@ -63,7 +64,7 @@ function lastAdminKeyError(name: string): ApiError {
 }
 
 export async function accessKeys(node: Backend, budget: Budget): Promise<readonly AccessKey[]> {
-  await linearizableBarrier(node, budget);
+  await catchUp(node.ledger, budget);
   return node.ledger.reader.accessKeys();
 }
 
@@ -102,12 +103,8 @@ async function undo(node: Backend, command: Command, { caller, budget }: CallCon
 
 /** Resolves to an empty string if no policy is set. */
 export async function accessPolicy(node: Backend, budget: Budget): Promise<string> {
-  await linearizableBarrier(node, budget);
+  await catchUp(node.ledger, budget);
   return node.ledger.reader.accessPolicy();
-}
-
-function linearizableBarrier(node: Backend, { workMs, timeoutMs }: Budget): Promise<void> {
-  return withTimeout(node.ledger.barrier({ level: 'LINEARIZABLE' }, workMs), timeoutMs, 'read');
 }
 
 function keyName(text: string): string {

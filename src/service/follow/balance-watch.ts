@@ -3,14 +3,13 @@
  * slow reader may miss intermediate values but never the current one.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import { normaliseName } from '../../ledger/commands/identifiers';
 import { type LedgerReader } from '../../ledger/reader';
 import { type Access } from '../../security/access';
 import { type Budget } from '../deadline';
-import { errorForResult, invalid, refusalInfo } from '../errors';
+import { invalid } from '../errors';
 import { type Limits } from '../../group/limits';
 import { type Consistency } from '../../group/node-port';
-import { findReadableAccount, ifReadable } from '../ledger/readable';
+import { checkedAccountName, findReadableAccount, ifReadable } from '../ledger/readable';
 import { type AccountState, type Read, readAt, type ReadPosition } from '../ledger/reads';
 import { waitForRecord } from './wait-for-record';
 import { type Ledger } from '../../partitions/ledger';
@@ -54,11 +53,7 @@ export function watchedNames(names: readonly string[], limits: Limits): readonly
     const message = `At most ${limits.pageItems} accounts can be watched by one stream, not ${names.length}.`;
     throw invalid('accounts', 'PAGE_TOO_LARGE', message);
   }
-  return names.map((name) => {
-    const normalised = normaliseName(name);
-    if (normalised === undefined) throw errorForResult(refusalInfo('account_name_invalid'), 'accounts');
-    return normalised;
-  });
+  return names.map((name) => checkedAccountName(name, 'accounts'));
 }
 
 /** Yields balance updates indefinitely; it ends only by throwing. */

@@ -1,13 +1,14 @@
 /** Filters records on the server, so that unwanted ones never leave the node. */
 import { type AccountRef, type Command } from '../../ledger/commands/command-codec';
-import { isLedgerCode, normaliseName } from '../../ledger/commands/identifiers';
+import { isLedgerCode } from '../../ledger/commands/identifiers';
 import { type LedgerReader } from '../../ledger/reader';
 import { decodeLogRecord, type LogRecord } from '../../ledger/commands/record-value';
 import { resultCodeByName, resultName } from '../../ledger/commands/result-codes';
 import { RecordType } from '../../log/chunk';
-import { errorForResult, invalid, refusalInfo } from '../errors';
+import { invalid } from '../errors';
 import { type Limits } from '../../group/limits';
 import { type LogRecordView } from '../../group/node-port';
+import { checkedAccountName } from '../ledger/readable';
 
 /** The caller's criteria. A record must match one entry of every non-empty list. */
 export interface FilterRequest {
@@ -58,7 +59,7 @@ export class RecordFilter {
     this.commands = new Set(request.commands.map(checkedCommand));
     this.ledgers = new Set(request.ledgers.map(checkedLedger));
     this.results = new Set(request.results.map(checkedResult));
-    this.names = new Set(request.accounts.map(checkedName));
+    this.names = new Set(request.accounts.map((name) => checkedAccountName(name, 'filter.accounts')));
     this.handles = new Set(request.handles.map(checkedHandle));
     this.unresolved = new Set(this.names);
     this.wantsAccounts = this.names.size + this.handles.size > 0;
@@ -150,12 +151,6 @@ function checkedResult(name: string): string {
     'results',
     `There is no result ${JSON.stringify(name)} in the log; docs/errors.md lists the results.`,
   );
-}
-
-function checkedName(name: string): string {
-  const normalised = normaliseName(name);
-  if (normalised === undefined) throw errorForResult(refusalInfo('account_name_invalid'), 'filter.accounts');
-  return normalised;
 }
 
 function checkedHandle(text: string): number {

@@ -1,17 +1,9 @@
 /**
- * Page tokens for history queries. A token holds the log position that the first page reflected, the point where the
- * previous page ended, and a digest of the query, so that it cannot be used with another query. It is not secret.
- *
- * Layout (41 bytes, big-endian, base64url): u8 version; u64 Raft index and u64 offset + 1 of the first page; u64 time
- * and u64 offset + 1 where the previous page ended; 8 bytes of SHA-256.
+ * Page tokens for history queries. The position has four numbers: the Raft index and the offset + 1 that the first page
+ * reflected, and the time and the offset + 1 at which the previous page ended.
  */
-import { createHash } from 'node:crypto';
+import { decodePageToken, encodePageToken } from '../page-token';
 import { type AsOf, type ListCursor } from '../../ledger/history';
-import { invalid } from '../errors';
-
-const VERSION = 2;
-const BYTES = 41;
-const DIGEST_AT = 33;
 
 export interface HistoryPageToken {
   readonly asOf: AsOf;
@@ -19,36 +11,16 @@ export interface HistoryPageToken {
 }
 
 export function encodeHistoryPageToken({ asOf, place }: HistoryPageToken, queryKey: string): string {
-  const bytes = Buffer.alloc(BYTES);
-  bytes.writeUInt8(VERSION, 0);
-  [asOf.index, asOf.offset + 1, place.time, place.offset + 1].forEach((value, i) =>
-    bytes.writeBigUInt64BE(BigInt(value), 1 + 8 * i),
-  );
-  digestOf(queryKey).copy(bytes, DIGEST_AT);
-  return bytes.toString('base64url');
+  return encodePageToken([asOf.index, asOf.offset + 1, place.time, place.offset + 1], queryKey);
 }
 
 /** Throws INVALID_ARGUMENT for an invalid token and for one that belongs to another query. */
 export function decodeHistoryPageToken(token: string, queryKey: string): HistoryPageToken {
-  const bytes = token.length === Math.ceil((BYTES * 4) / 3) ? Buffer.from(token, 'base64url') : Buffer.alloc(0);
-  if (bytes.length !== BYTES || bytes[0] !== VERSION)
-    throw invalidToken('The page token is invalid. Use one from an earlier response.');
-  if (!bytes.subarray(DIGEST_AT).equals(digestOf(queryKey))) {
-    throw invalidToken('The page token belongs to a list with other filters; ask for its first page.');
-  }
-  const [index = -1, asOf = -1, time = -1, offset = -1] = [0, 1, 2, 3].map((i) =>
-    Number(bytes.readBigUInt64BE(1 + 8 * i)),
+  const [index = -1, asOf = -1, time = -1, offset = -1] = decodePageToken(
+    token,
+    4,
+    queryKey,
+    (value) => value <= 2 ** 53,
   );
-  if (![index, asOf, time, offset].every((value) => Number.isSafeInteger(value) || value === 2 ** 53)) {
-    throw invalidToken('The page token is invalid. Use one from an earlier response.');
-  }
   return { asOf: { index, offset: asOf - 1 }, place: { time, offset: offset - 1 } };
-}
-
-function invalidToken(message: string): Error {
-  return invalid('page_token', 'PAGE_TOKEN_INVALID', message);
-}
-
-function digestOf(queryKey: string): Buffer {
-  return createHash('sha256').update(queryKey).digest().subarray(0, 8);
 }

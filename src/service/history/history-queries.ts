@@ -1,12 +1,15 @@
 /** Validates requests for transfer lists and statements and turns them into history queries. */
+import { definedFields } from '../../platform/values';
+import { checkedId } from '../ledger/readable';
 import { type HistoryPoint, type TimeBasis, type PastTransfersQuery } from '../../ledger/history';
 import { normaliseAmount } from '../../ledger/commands/amounts';
-import { formatId, isLedgerCode, normaliseId } from '../../ledger/commands/identifiers';
+import { formatId, isLedgerCode } from '../../ledger/commands/identifiers';
 import { type LedgerReader } from '../../ledger/reader';
 import { ResultCode, resultCodeByName, resultName } from '../../ledger/commands/result-codes';
 import { type Access } from '../../security/access';
 import { type ApiError, errorForResult, invalid, refusalInfo } from '../errors';
-import { DEFAULT_PAGE_ITEMS, type Limits } from '../../group/limits';
+import { type Limits } from '../../group/limits';
+import { checkedPageSize } from '../page-token';
 import { encodeHistoryPageToken, decodeHistoryPageToken } from './history-page-token';
 import { readableAccount } from '../ledger/readable';
 import { type AccountState } from '../ledger/reads';
@@ -58,10 +61,7 @@ export interface CheckedTransferQuery {
 }
 
 export function checkTransferQuery(request: TransferListRequest, limits: Limits): CheckedTransferQuery {
-  if (request.pageSize > limits.pageItems) {
-    const message = `A page has at most ${limits.pageItems} items, not ${request.pageSize}.`;
-    throw invalid('page_size', 'PAGE_TOO_LARGE', message);
-  }
+  const limit = checkedPageSize(request.pageSize, limits);
   const filters = {
     ...filtersOf(request, limits),
     ...rangeOf(request),
@@ -71,7 +71,6 @@ export function checkTransferQuery(request: TransferListRequest, limits: Limits)
   };
   const queryKey = JSON.stringify({ ...filters, account: request.account });
   const after = request.pageToken === '' ? undefined : decodeHistoryPageToken(request.pageToken, queryKey);
-  const limit = request.pageSize === 0 ? Math.min(DEFAULT_PAGE_ITEMS, limits.pageItems) : request.pageSize;
   return {
     isFirstPage: after === undefined,
     question: (reader, access) => {
@@ -107,21 +106,13 @@ function filtersOf(request: TransferListRequest, limits: Limits): Filters {
   const labels = labelFilterOf(request.labels);
   return {
     ...(side !== '' && { side: side as 'debit' | 'credit' }),
-    ...(ids.length > 0 && { ids: ids.map(parseId) }),
+    ...(ids.length > 0 && { ids: ids.map((id) => formatId(checkedId(id, 'ids'))) }),
     ...(ledger !== '' && { ledger }),
     ...(kinds.length > 0 && { kinds: [...kinds] }),
     ...(resultFilter && { results: resultFilter }),
     ...(codes.length > 0 && { codes: [...codes] }),
-    ...(minAmount !== undefined && { minAmount }),
-    ...(maxAmount !== undefined && { maxAmount }),
-    ...(labels && { labels }),
+    ...definedFields({ minAmount, maxAmount, labels }),
   };
-}
-
-function parseId(text: string): string {
-  const id = normaliseId(text);
-  if (id === undefined) throw errorForResult(refusalInfo('id_invalid'), 'ids');
-  return formatId(id);
 }
 
 /** Parses the result filter. By default only successful transfers match; undefined means that all results match. */
@@ -151,12 +142,7 @@ function rangeOf(
   if (hasOffsets && by === 'effective') {
     throw filterError('by', 'Offsets follow posting order: specify times instead, or order by posting.');
   }
-  return {
-    ...(fromOffset !== undefined && { fromOffset }),
-    ...(toOffset !== undefined && { toOffset }),
-    ...(fromTime !== undefined && { fromTime }),
-    ...(toTime !== undefined && { toTime }),
-  };
+  return definedFields({ fromOffset, toOffset, fromTime, toTime });
 }
 
 /** @param by must be `posting` if the point in time is an offset */

@@ -7,7 +7,7 @@ import { isInTransit } from '../accounting/partition-sums';
 import { type CallContext } from '../call-context';
 import { withTimeout } from '../deadline';
 import { invalid } from '../errors';
-import { type AccountState, readAt, stateOf } from '../ledger/reads';
+import { type AccountState, catchUp, readAt, stateOf } from '../ledger/reads';
 import { queryEveryPartition } from './every-partition';
 import { readHistory } from './history-reads';
 import { transferViewOf } from './history-views';
@@ -33,7 +33,7 @@ export async function search(ledger: Ledger, searchText: string, context: CallCo
       `The text to search for must have 1 to ${NAME_MAX_BYTES} bytes and no control characters.`,
     );
   }
-  await withTimeout(ledger.barrier({ level: 'LINEARIZABLE' }, budget.workMs), budget.timeoutMs, 'read');
+  await catchUp(ledger, budget);
   const parts = await withTimeout(
     queryEveryPartition(ledger, { kind: 'search', text, limit }, budget.workMs),
     budget.timeoutMs,

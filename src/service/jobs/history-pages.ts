@@ -1,4 +1,5 @@
 /** Reads the history for a job, which cannot leave it to its caller to repeat one query. */
+import { readTransferPage } from '../history/history-answers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { NodeError } from '../../errors/node-error';
 import { DEFAULT_LIMITS } from '../../group/limits';
@@ -6,11 +7,8 @@ import { type Consistency } from '../../group/node-port';
 import { type PastTransfer } from '../../ledger/history';
 import { type Ledger } from '../../partitions/ledger';
 import { checkTransferQuery, type TransferListRequest } from '../history/history-queries';
-import { readHistory } from '../history/history-reads';
 import { type JobContext } from './job';
 
-/** The state that this node has applied. */
-const AS_APPLIED: Consistency = { level: 'STALE', maxStalenessMs: 0 };
 const TEMPORARY_REASONS: ReadonlySet<string> = new Set(['PROJECTION_BEHIND', 'HISTORY_BUSY']);
 const RETRY_PAUSE_MS = 200;
 const RETRY_FOR_MS = 60_000;
@@ -57,15 +55,8 @@ export async function* transferPages(
   let pageToken = '';
   do {
     const query = checkTransferQuery({ ...NO_FILTER, ...filter, by: 'effective', pageToken }, DEFAULT_LIMITS);
-    const { answer } = await retrying(context, () =>
-      readHistory(
-        ledger,
-        query.isFirstPage ? consistency : AS_APPLIED,
-        context,
-        (reader) => query.question(reader, context.access).question,
-      ),
-    );
-    yield answer.transfers;
-    pageToken = query.nextToken(answer.asOf, answer.next);
+    const page = await retrying(context, () => readTransferPage(ledger, query, () => consistency, context));
+    yield page.answer.transfers;
+    pageToken = page.nextPageToken;
   } while (pageToken !== '');
 }

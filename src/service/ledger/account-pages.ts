@@ -1,10 +1,10 @@
 /** Lists accounts page by page, ordered by handle. */
-import { createHash } from 'node:crypto';
+import { checkedPageSize, decodePageToken, encodePageToken } from '../page-token';
 import { type AccountView, type LedgerReader } from '../../ledger/reader';
 import { type Access } from '../../security/access';
 import { errorForResult, invalid, notFound, refusalInfo } from '../errors';
 import { isLedgerCode, NAME_MAX_BYTES } from '../../ledger/commands/identifiers';
-import { DEFAULT_PAGE_ITEMS, type Limits } from '../../group/limits';
+import { type Limits } from '../../group/limits';
 import { type AccountState, stateOf } from './reads';
 import { type Labels } from '../../ledger/labels/labels';
 import { labelList } from './label-items';
@@ -33,30 +33,18 @@ const SCAN_STEP = 1_000;
 /** Maximum length of a prefix before normalization, which can shorten it but takes quadratic time for some input. */
 const MAX_RAW_PREFIX_LENGTH = 4 * NAME_MAX_BYTES;
 
-/**
- * Page token layout: u8 version, u64 first handle of the page, and 8 bytes of the SHA-256 of the filters. The digest
- * prevents a token from being used with different filters, where it would skip accounts.
- */
-const TOKEN_VERSION = 2;
-const TOKEN_BYTES = 17;
-const DIGEST_AT = 9;
-
 /** Validates a page request. Returns the first handle of the page and its size. */
 export function checkPage(page: PageRequest, limits: Limits): { from: number; size: number } {
-  if (page.size > limits.pageItems) {
-    const message = `A page has at most ${limits.pageItems} items, not ${page.size}.`;
-    throw invalid('page_size', 'PAGE_TOO_LARGE', message);
-  }
+  const size = checkedPageSize(page.size, limits);
   if (page.ledger !== '' && !isLedgerCode(page.ledger)) {
     throw errorForResult(refusalInfo('ledger_code_invalid'), 'ledger');
   }
   if (page.prefix.length > MAX_RAW_PREFIX_LENGTH || Buffer.byteLength(prefixOf(page)) > NAME_MAX_BYTES) {
     throw invalid('name_prefix', 'FILTER_INVALID', `A name prefix has at most ${NAME_MAX_BYTES} bytes.`);
   }
-  return {
-    from: decodePageToken(page),
-    size: page.size === 0 ? Math.min(DEFAULT_PAGE_ITEMS, limits.pageItems) : page.size,
-  };
+  const isHandle = (value: number): boolean => value >= 1 && Number.isSafeInteger(value);
+  const [from = 1] = page.token === '' ? [] : decodePageToken(page.token, 1, filtersKey(page), isHandle);
+  return { from, size };
 }
 
 /** Shows only accounts that the caller may read. */
@@ -88,7 +76,7 @@ export function accountPage(
         );
   return {
     accounts: found.map((account) => stateOf(reader, account)),
-    nextToken: next === undefined ? '' : encodePageToken(next, page),
+    nextToken: next === undefined ? '' : encodePageToken([next], filtersKey(page)),
   };
 }
 
@@ -130,30 +118,6 @@ function scanAccounts(
   return { found, next };
 }
 
-function encodePageToken(handle: number, page: PageRequest): string {
-  const bytes = Buffer.alloc(TOKEN_BYTES);
-  bytes[0] = TOKEN_VERSION;
-  bytes.writeBigUInt64BE(BigInt(handle), 1);
-  digestOf(page).copy(bytes, DIGEST_AT);
-  return bytes.toString('base64url');
-}
-
-function decodePageToken(page: PageRequest): number {
-  const { token } = page;
-  if (token === '') return 1;
-  const bytes = token.length === Math.ceil((TOKEN_BYTES * 4) / 3) ? Buffer.from(token, 'base64url') : Buffer.alloc(0);
-  const handle = bytes.length === TOKEN_BYTES && bytes[0] === TOKEN_VERSION ? Number(bytes.readBigUInt64BE(1)) : 0;
-  if (handle < 1 || !Number.isSafeInteger(handle)) {
-    throw invalid('page_token', 'PAGE_TOKEN_INVALID', 'The page token is invalid. Use one from an earlier response.');
-  }
-  if (bytes.subarray(DIGEST_AT).equals(digestOf(page))) return handle;
-  const message = 'The page token belongs to a list with other filters; ask for its first page.';
-  throw invalid('page_token', 'PAGE_TOKEN_INVALID', message);
-}
-
-function digestOf({ ledger, prefix, labels }: PageRequest): Buffer {
-  return createHash('sha256')
-    .update(JSON.stringify([ledger, prefix, ...labelList(labels)]))
-    .digest()
-    .subarray(0, 8);
+function filtersKey({ ledger, prefix, labels }: PageRequest): string {
+  return JSON.stringify([ledger, prefix, ...labelList(labels)]);
 }

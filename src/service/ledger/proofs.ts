@@ -1,15 +1,14 @@
 /** Inclusion proofs for transfers, signed heads of the log, and consistency proofs between two heads. */
-import { formatId, normaliseId } from '../../ledger/commands/identifiers';
+import { checkedId, readTransfer } from './readable';
+import { formatId } from '../../ledger/commands/identifiers';
 import { type SignedHead } from '../../proof/signed-head';
 import { type TransferProof } from '../../proof/transfer-proof';
 import { EVERYTHING } from '../../security/permissions/objects';
 import { type CallContext } from '../call-context';
 import { type Budget, withTimeout } from '../deadline';
-import { ApiError, errorForResult, invalid, refusalInfo } from '../errors';
+import { ApiError, invalid } from '../errors';
 import { type Consistency } from '../../group/node-port';
 import { type Continuation } from '../../proof/consistency-proof';
-import { readableTransfer } from './readable';
-import { readAt } from './reads';
 import { type Ledger } from '../../partitions/ledger';
 
 /** Rejects if there is no such transfer or if the part of the log that the proof needs was dropped. */
@@ -17,13 +16,11 @@ export async function proofOf(
   ledger: Ledger,
   text: string,
   consistency: Consistency,
-  { access, budget }: CallContext,
+  context: CallContext,
 ): Promise<TransferProof> {
-  const id = normaliseId(text);
-  if (id === undefined) throw errorForResult(refusalInfo('id_invalid'), 'id');
-  const { value } = await readAt(ledger, consistency, budget, (reader) =>
-    readableTransfer(reader, access, reader.transferById(id)),
-  );
+  const { access, budget } = context;
+  const id = checkedId(text, 'id');
+  const { value } = await readTransfer(ledger, id, consistency, context);
   const log = ledger.partition(ledger.partitionOf(value.debitAccount));
   if (log.prove === undefined) throw proofsUnimplemented();
   // A batch holds other callers' transfers and produced values, which only the permission to read the log covers.

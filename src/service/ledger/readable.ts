@@ -1,15 +1,17 @@
 /** Checks which accounts and transfers the caller may read. Call these in the same event-loop turn as the lookup. */
-import { normaliseName } from '../../ledger/commands/identifiers';
+import { type TransferView } from '../../ledger/reader';
+import { type ReadPort, type Consistency } from '../../group/node-port';
+import { normaliseId, normaliseName, type TransferId } from '../../ledger/commands/identifiers';
 import { type AccountView, type LedgerReader, type LedgerView } from '../../ledger/reader';
 import { type Access } from '../../security/access';
 import { accountObject, objectInAnyLedger } from '../../security/permissions/objects';
+import { type CallContext } from '../call-context';
 import { errorForResult, notFound, refusalInfo } from '../errors';
-import { type AccountState, stateOf } from './reads';
+import { type AccountState, type Read, readAt, stateOf } from './reads';
 
 /** Throws INVALID_ARGUMENT for an invalid name, PERMISSION_DENIED, and NOT_FOUND for an unknown account. */
 export function readableAccount(reader: LedgerReader, access: Access, name: string, field: string): AccountState {
-  const normalised = normaliseName(name);
-  if (normalised === undefined) throw errorForResult(refusalInfo('account_name_invalid'), field);
+  const normalised = checkedAccountName(name, field);
   const state = findReadableAccount(reader, access, normalised);
   if (state === undefined) throw notFound('ACCOUNT_NOT_FOUND', `There is no account ${JSON.stringify(normalised)}.`);
   return state;
@@ -72,4 +74,28 @@ export function readableTransfer<T extends TwoParties>(
   if (transfer !== undefined && mayReadTransfer(reader, access, transfer)) return transfer;
   const scope = access.grants.allowsAll('read') ? '' : ' on the accounts that you may read';
   throw notFound('TRANSFER_NOT_FOUND', `No transfer with this id was completed or permanently refused${scope}.`);
+}
+
+/** Returns the normalised name, or throws the validation error for the request's `field`. */
+export function checkedAccountName(text: string, field: string): string {
+  const name = normaliseName(text);
+  if (name === undefined) throw errorForResult(refusalInfo('account_name_invalid'), field);
+  return name;
+}
+
+/** Returns the normalised id, or throws the validation error for the request's `field`. */
+export function checkedId(text: string, field: string): TransferId {
+  const id = normaliseId(text);
+  if (id === undefined) throw errorForResult(refusalInfo('id_invalid'), field);
+  return id;
+}
+
+/** Reads the transfer with this id, if the caller may read it. */
+export function readTransfer(
+  port: ReadPort,
+  id: TransferId,
+  consistency: Consistency,
+  { access, budget }: CallContext,
+): Promise<Read<TransferView>> {
+  return readAt(port, consistency, budget, (reader) => readableTransfer(reader, access, reader.transferById(id)));
 }

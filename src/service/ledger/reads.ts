@@ -58,3 +58,8 @@ export function stateOf(reader: LedgerReader, account: AccountView): AccountStat
     throw new Error(`Account ${account.handle} has no balance: the ledger's state is corrupt.`);
   return { account, balance };
 }
+
+/** Waits until this node has applied everything that was committed before the call. */
+export function catchUp(ledger: Ledger, { workMs, timeoutMs }: Budget): Promise<void> {
+  return withTimeout(ledger.barrier({ level: 'LINEARIZABLE' }, workMs), timeoutMs, 'read');
+}

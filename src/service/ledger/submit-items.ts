@@ -1,4 +1,5 @@
 /** Submits the valid items of a batch to the ledger and returns a result for every item. */
+import { catchUp, type ReadPosition } from './reads';
 import { type Command } from '../../ledger/commands/command-codec';
 import { type OutcomeRow } from '../../ledger/commands/outcome-row';
 import { type CallContext } from '../call-context';
@@ -14,19 +15,12 @@ import { usesMoneyFlows } from '../../ledger/commands/money-flows';
 import { MONEY_FLOWS_VERSION } from '../../ledger/tables/tables';
 import { withFailedCondition } from './condition-items';
 
-/** The position of a write in the log, which a later read can wait for. */
-export interface WritePosition {
-  readonly token: string;
-  /** Offset of the last record; -1 if the log has no records. */
-  readonly offset: number;
-}
-
 export interface SubmittedItems {
   /** One outcome per item, in the same order. */
   readonly outcomes: readonly (OutcomeRow | ItemError)[];
   /** Undefined if every item failed validation, so that nothing reached the log. */
   readonly committed: Pick<Committed, 'baseOffset' | 'time'> | undefined;
-  readonly position: WritePosition;
+  readonly position: ReadPosition;
 }
 
 /**
@@ -50,7 +44,7 @@ export async function submitItems(
     return { outcomes: items as readonly ItemError[], committed: undefined, position: ledger.position() };
   }
   if (ledger.reader.rulesVersion() < MONEY_FLOWS_VERSION && commands.some(usesMoneyFlows)) {
-    await knownState(ledger, context.budget).catchUp();
+    await catchUp(ledger, context.budget);
     requireMoneyFlows(ledger);
   }
   const checkSize = (bytes: number): void => checkBytes(bytes, limits, field);
@@ -106,11 +100,11 @@ export function writesIn(items: readonly (Command | ItemError)[]): Writes {
 }
 
 /** Returns the state in which authorization looks up the accounts of a write. */
-export function knownState(ledger: Ledger, { workMs, timeoutMs }: Budget): LedgerState {
+export function knownState(ledger: Ledger, budget: Budget): LedgerState {
   return {
-    lookUp: (read) => ledger.lookUp(workMs, read),
+    lookUp: (read) => ledger.lookUp(budget.workMs, read),
     prefetch: (touch) => ledger.prefetch(touch),
-    catchUp: () => withTimeout(ledger.barrier({ level: 'LINEARIZABLE' }, workMs), timeoutMs, 'read'),
+    catchUp: () => catchUp(ledger, budget),
   };
 }
 

@@ -3,9 +3,10 @@ import { type CatalogReader } from '../../ledger/reader';
 import { type CatalogStream } from '../../ledger/metadata/catalog-table';
 import { type GroupPort } from '../../group/node-port';
 import { partitionOfKey } from '../../partitions/key-partition';
-import { type Budget, withTimeout } from '../deadline';
+import { type Budget } from '../deadline';
 import { type ApiError, notFound } from '../errors';
 import { type Backend } from '../backend';
+import { catchUp } from '../ledger/reads';
 
 export interface StreamPartition {
   readonly partition: number;
@@ -76,11 +77,11 @@ export class Partitions {
   }
 
   /** Looks up a stream. Rejects with NOT_FOUND if it does not exist. */
-  async stream(name: string, { workMs, timeoutMs }: Budget): Promise<CatalogStream> {
+  async stream(name: string, budget: Budget): Promise<CatalogStream> {
     const cached = this.lookUp(name);
     if (cached) return cached;
     // The stream may have just been created through another node.
-    await withTimeout(this.node.ledger.barrier({ level: 'LINEARIZABLE' }, workMs), timeoutMs, 'read');
+    await catchUp(this.node.ledger, budget);
     const created = this.lookUp(name);
     if (created) return created;
     throw streamNotFound(name);

@@ -5,11 +5,13 @@ import { MAX_GROUPS, MAX_STREAM_PARTITIONS, MAX_STREAMS } from '../../ledger/met
 import { type CatalogPartition, type CatalogStream } from '../../ledger/metadata/catalog-table';
 import { STREAMS_VERSION } from '../../ledger/tables/tables';
 import { NodeError } from '../../errors/node-error';
+import { compareText } from '../../platform/values';
 import { type Access } from '../../security/access';
 import { type Action, streamObject } from '../../security/permissions/objects';
 import { type CallContext } from '../call-context';
 import { type Budget, withTimeout } from '../deadline';
 import { ApiError, invalid } from '../errors';
+import { catchUp } from '../ledger/reads';
 import { type Partitions, streamNotFound } from './partitions';
 import { changeSystem, requireRulesVersion } from '../cluster/system-changes';
 import { type Backend } from '../backend';
@@ -124,12 +126,12 @@ export async function listStreams(
   node: Backend,
   { access, budget }: Pick<CallContext, 'access' | 'budget'>,
 ): Promise<readonly CatalogStream[]> {
-  await withTimeout(node.ledger.barrier({ level: 'LINEARIZABLE' }, budget.workMs), budget.timeoutMs, 'read');
+  await catchUp(node.ledger, budget);
   const { grants } = access;
   return node.ledger.reader.catalog
     .streams()
     .filter(({ name }) => VISIBILITY_ACTIONS.some((action) => grants.allows(action, streamObject(name))))
-    .sort((a, b) => (a.name < b.name ? -1 : 1));
+    .sort((a, b) => compareText(a.name, b.name));
 }
 
 /** @param name empty for the default stream */

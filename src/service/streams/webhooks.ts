@@ -26,6 +26,7 @@ import { type FilterRequest, RecordFilter } from '../follow/record-filter';
 import { changeSystem, requireRulesVersion } from '../cluster/system-changes';
 import { type Backend } from '../backend';
 import { MetadataResult } from '../../ledger/metadata/metadata-result';
+import { catchUp } from '../ledger/reads';
 
 export interface NewWebhook {
   readonly name: string;
@@ -137,7 +138,7 @@ export async function listWebhooks(
   { budget }: Pick<CallContext, 'budget'>,
   fullUrls = false,
 ): Promise<readonly WebhookView[]> {
-  await withTimeout(node.ledger.barrier({ level: 'LINEARIZABLE' }, budget.workMs), budget.timeoutMs, 'read');
+  await catchUp(node.ledger, budget);
   const { catalog } = node.ledger.reader;
   const ends = await endOffsets(node, { budget });
   return catalog.webhooks().map((webhook) => {

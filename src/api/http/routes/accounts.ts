@@ -1,4 +1,5 @@
 /** `/api/v1/accounts`: opens, updates, shows and lists accounts. */
+import { valid } from '../../../service/ledger/item-error';
 import { z } from 'zod';
 import { type OpenAccountCommand, type UpdateAccountCommand } from '../../../ledger/commands/command-codec';
 import { normaliseName } from '../../../ledger/commands/identifiers';
@@ -110,8 +111,7 @@ export const ACCOUNT_ROUTES = [
         ...(typeof min === 'string' && { min_balance: min }),
         ...(typeof max === 'string' && { max_balance: max }),
       };
-      const opening = openAccountCommand(spec, services.node.ledger.reader);
-      if (opening instanceof ItemError) throw errorForResult(opening.info, opening.field);
+      const opening = valid(openAccountCommand(spec, services.node.ledger.reader));
       const command = max === null ? { ...opening, max: { kind: 'none' } as const } : opening;
       return writeAccount(services, request, command, command.name);
     },

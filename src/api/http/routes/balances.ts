@@ -1,11 +1,10 @@
 /** Current and past balances. */
 import { z } from 'zod';
 import { formatMinor } from '../../../ledger/commands/amounts';
-import { normaliseName } from '../../../ledger/commands/identifiers';
 import { READ_ACCOUNTS } from '../../../security/permissions/call-permissions';
-import { errorForResult, invalid, refusalInfo } from '../../../service/errors';
+import { invalid } from '../../../service/errors';
 import { type Limits } from '../../../group/limits';
-import { findReadableAccount } from '../../../service/ledger/readable';
+import { checkedAccountName, findReadableAccount } from '../../../service/ledger/readable';
 import { readAt } from '../../../service/ledger/reads';
 import { BALANCE, formatLimit, namedBalanceJson } from '../account-json';
 import { MOMENT, parseMoment } from '../history-query';
@@ -107,9 +106,5 @@ function parseAccountNames(query: URLSearchParams, limits: Limits): string[] {
     const message = `At most ${limits.pageItems} accounts can be requested at once, not ${requested.length}.`;
     throw invalid('account', 'PAGE_TOO_LARGE', message);
   }
-  return requested.map((text) => {
-    const name = normaliseName(text);
-    if (name === undefined) throw errorForResult(refusalInfo('account_name_invalid'), 'account');
-    return name;
-  });
+  return requested.map((text) => checkedAccountName(text, 'account'));
 }

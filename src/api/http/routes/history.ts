@@ -1,24 +1,15 @@
 /** Historical balances, statements and lists of transfers (docs/history.md). */
+import { readPastBalance, readTransferPage, type TransferPage } from '../../../service/history/history-answers';
 import { z } from 'zod';
-import {
-  type PastBalanceQuery,
-  type HistoryPoint,
-  type PastBalance,
-  type PastTransfer,
-  type PastTransfersResult,
-} from '../../../ledger/history';
+import { type HistoryPoint, type PastBalance, type PastTransfer } from '../../../ledger/history';
 import { csvBalance, csvEntry, csvHeader } from '../../../service/history/statement-csv';
 import { type Limits } from '../../../group/limits';
 import { type Ledger } from '../../../partitions/ledger';
 import { READ_ACCOUNTS, READ_LIST } from '../../../security/permissions/call-permissions';
-import { invalid } from '../../../service/errors';
-import { accountNotYetOpen } from '../../../service/history/history-balance';
 import { checkTransferQuery } from '../../../service/history/history-queries';
-import { readHistory } from '../../../service/history/history-reads';
 import { transferViewOf } from '../../../service/history/history-views';
-import { readableAccount } from '../../../service/ledger/readable';
 import { type AccountState, type ReadPosition } from '../../../service/ledger/reads';
-import { consistencyOf } from '../query';
+import { consistencyOf, enumParameter } from '../query';
 import { ok, type Reply, text } from '../reply';
 import { type Backend } from '../../../service/backend';
 import { parseListRequest, parseNewestFirst, RANGE, refuseTimesAsOffsets, TRANSFER_FILTERS } from '../history-query';
@@ -134,43 +125,17 @@ export async function getPastBalance(
   request: AccountRequest,
   at: HistoryPoint,
 ): Promise<AccountNames & ReturnType<typeof PAST_BALANCE.json> & ReadPosition> {
-  const { name } = request.params;
-  let account: AccountState | undefined;
-  const { answer, positionAt } = await readHistory(
-    ledger,
-    consistencyOf(request.query),
-    request,
-    (reader): PastBalanceQuery => {
-      account = readableAccount(reader, request.access, name, 'name');
-      return { kind: 'balance', account: account.account.handle, at };
-    },
-  );
-  const { asOf, offset, balance } = answer;
-  if (!account || !balance) throw accountNotYetOpen(name, offset);
-  return { ...namesOf(account), ...PAST_BALANCE.json(balance), ...positionAt(asOf.index, offset) };
-}
-
-interface TransferPage {
-  readonly account: AccountState | undefined;
-  readonly answer: PastTransfersResult;
-  readonly nextPageToken: string;
-  readonly position: ReadPosition;
+  const query = { name: request.params.name, field: 'name', at };
+  const { account, balance, position } = await readPastBalance(ledger, query, consistencyOf(request.query), request);
+  return { ...namesOf(account), ...PAST_BALANCE.json(balance), ...position };
 }
 
 async function readPage(node: Backend, limits: Limits, request: HttpRequest, name?: string): Promise<TransferPage> {
-  const { access, query } = request;
+  const { query } = request;
   const checked = checkTransferQuery(parseListRequest(query, name), limits);
-  const consistency = checked.isFirstPage ? consistencyOf(query) : ({ level: 'STALE', maxStalenessMs: 0 } as const);
-  let account: AccountState | undefined;
-  const { answer, positionAt } = await readHistory(node.ledger, consistency, request, (reader) => {
-    const resolved = checked.question(reader, access);
-    account = resolved.account;
-    return resolved.question;
-  });
-  const { asOf, next } = answer;
-  refuseTimesAsOffsets(query, asOf.offset);
-  const position = positionAt(asOf.index, asOf.offset);
-  return { account, answer, nextPageToken: checked.nextToken(asOf, next), position };
+  const page = await readTransferPage(node.ledger, checked, () => consistencyOf(query), request);
+  refuseTimesAsOffsets(query, page.answer.asOf.offset);
+  return page;
 }
 
 /**
@@ -197,10 +162,7 @@ async function getStatement(
   { node, limits }: Services,
 ): Promise<Reply<Json<typeof Statement> | string>> {
   const { params, query } = request;
-  const format = query.get('format') ?? 'json';
-  if (format !== 'json' && format !== 'csv') {
-    throw invalid('format', 'QUERY_INVALID', `format must be json or csv, not ${JSON.stringify(format)}.`);
-  }
+  const format = enumParameter(query, 'format', ['json', 'csv']);
   const wantsAllPages = format === 'csv' && !query.has('page_size') && !query.has('page_token');
   const list = wantsAllPages ? readAllPages : readPage;
   const page = await list(node, limits, request, params.name);
@@ -233,12 +195,7 @@ function csvReply({ answer, nextPageToken, position }: TransferPage, query: URLS
       otherAccount: counterpartyOf(past),
     });
   });
-  const body = [
-    ...(isFirst ? [csvHeader()] : []),
-    ...(isFirst ? [top] : []),
-    ...lines,
-    ...(nextPageToken === '' ? [bottom] : []),
-  ];
+  const body = [...(isFirst ? [csvHeader(), top] : []), ...lines, ...(nextPageToken === '' ? [bottom] : [])];
   return text(body.join(''), 'text/csv; charset=utf-8', {
     'Ledger-Offset': String(position.offset),
     'Ledger-Token': position.token,

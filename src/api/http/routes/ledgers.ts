@@ -1,4 +1,5 @@
 /** `/api/v1/ledgers`: creates and lists ledgers. */
+import { valid } from '../../../service/ledger/item-error';
 import { listLedgers } from '../../../service/accounting/ledger-list';
 import { CONSISTENCY, consistencyOf } from '../query';
 import { z } from 'zod';
@@ -8,7 +9,7 @@ import { type LedgerSpec } from '../../../proto/ledger-v1';
 import { NEW_LEDGERS, READ_LIST } from '../../../security/permissions/call-permissions';
 import { createLedgerCommand } from '../../../service/ledger/account-item';
 import { errorForResult, refusalInfo } from '../../../service/errors';
-import { singleOutcome, ItemError } from '../../../service/ledger/item-error';
+import { singleOutcome } from '../../../service/ledger/item-error';
 import { readAt } from '../../../service/ledger/reads';
 import { submitItems } from '../../../service/ledger/submit-items';
 import { formatLimit } from '../account-json';
@@ -82,8 +83,7 @@ export const LEDGER_ROUTES = [
       409: 'A ledger with this code exists with different settings.',
     },
     async handle(request, { node, limits }) {
-      const command = createLedgerCommand(specOf(request.body));
-      if (command instanceof ItemError) throw errorForResult(command.info, command.field);
+      const command = valid(createLedgerCommand(specOf(request.body)));
       const { outcomes, position } = await submitItems(node.ledger, limits, [command], 'ledger', request);
       const outcome = singleOutcome(outcomes);
       if (outcome.result !== ResultCode.OK) throw errorForResult(resultInfo(outcome.result));

@@ -1,6 +1,7 @@
 /** `POST /api/v1/records` and `/api/v1/streams/{name}/records`: appends application-defined records. */
 import { z } from 'zod';
 import { type ProducedRecord } from '../../../log/produced-record';
+import { groupBy } from '../../../platform/values';
 import { on } from '../../../security/permissions/call-permissions';
 import { streamObject } from '../../../security/permissions/objects';
 import { appendRecords, checkProduced } from '../../../service/streams/append-records';
@@ -100,12 +101,7 @@ async function produce(
   });
   const chosen = await partitions.choose(places, request.budget);
   const appended = new Array<Json<typeof RecordPlace>>(records.length);
-  const groups = new Map<number, number[]>();
-  for (const [i, { group }] of chosen.entries()) {
-    const indexes = groups.get(group);
-    if (indexes) indexes.push(i);
-    else groups.set(group, [i]);
-  }
+  const groups = groupBy(chosen.keys(), (i) => chosen[i]!.group);
   await Promise.all(
     [...groups.values()].map(async (indexes) => {
       const { port: to, partition } = chosen[indexes[0]!]!;

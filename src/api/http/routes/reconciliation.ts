@@ -2,12 +2,11 @@
 import { z } from 'zod';
 import { MAX_UPLOAD_BYTES } from '../../../proto/field-limits';
 import { READ_ACCOUNTS, RECONCILE } from '../../../security/permissions/call-permissions';
-import { invalid } from '../../../service/errors';
 import { exportJournal } from '../../../service/journal/export-journal';
 import { JOURNAL_FORMATS } from '../../../service/journal/journal-format';
 import { DEFAULT_DAYS, MAX_DAYS, reconcile, type ReconciliationPart } from '../../../service/reconciliation/reconcile';
 import { parseTime } from '../history-query';
-import { CONSISTENCY, consistencyOf, optionalText, quoted, wholeNumber } from '../query';
+import { CONSISTENCY, consistencyOf, enumParameter, optionalText, wholeNumber } from '../query';
 import { route } from '../route';
 import { Decimal, Integer, named, POSITION, Text } from '../schemas';
 
@@ -46,13 +45,6 @@ export const Reconciliation = named(
     })
     .describe('Amounts are positive for money that the bank received.'),
 );
-
-function enumParameter<T extends string>(query: URLSearchParams, name: string, choices: readonly T[]): T | undefined {
-  const text = query.get(name);
-  const chosen = choices.find((one) => one === text);
-  if (text === null || chosen !== undefined) return chosen;
-  throw invalid(name, 'QUERY_INVALID', `${name} must be ${choices.join(' or ')}, not ${quoted(text)}.`);
-}
 
 /** Writes the parts as one JSON object. */
 async function* asJson(parts: AsyncIterable<ReconciliationPart>): AsyncGenerator<string> {

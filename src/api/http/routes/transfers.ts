@@ -1,4 +1,6 @@
 /** `/api/v1/transfers`: single payments, and their posts, voids and reversals. */
+import { valid } from '../../../service/ledger/item-error';
+import { checkedId, readTransfer } from '../../../service/ledger/readable';
 import { z } from 'zod';
 import { formatMinor, MAX_SCALE, minorFromRest, normaliseAmount } from '../../../ledger/commands/amounts';
 import { type TransferCommand } from '../../../ledger/commands/command-codec';
@@ -15,11 +17,10 @@ import { ResultCode, resultInfo } from '../../../ledger/commands/result-codes';
 import { type Transfer, TransferKind } from '../../../proto/ledger-v1';
 import { BOTH_ACCOUNTS, READ_EITHER_ACCOUNT } from '../../../security/permissions/call-permissions';
 import { type CallContext } from '../../../service/call-context';
-import { type Budget, withTimeout } from '../../../service/deadline';
+import { type Budget } from '../../../service/deadline';
 import { type ApiError, errorForResult, refusalInfo } from '../../../service/errors';
 import { infoOf, singleOutcome, ItemError } from '../../../service/ledger/item-error';
-import { readableTransfer } from '../../../service/ledger/readable';
-import { readAt } from '../../../service/ledger/reads';
+import { catchUp, readAt } from '../../../service/ledger/reads';
 import { refuseItem, type SubmittedItems } from '../../../service/ledger/submit-items';
 import { commandFromParts, transferCommand, type TransferItem } from '../../../service/ledger/transfer-item';
 import { DEFAULT_LEDGER, ledgerOfAccounts } from '../payment-ledger';
@@ -83,12 +84,9 @@ export const TRANSFER_ROUTES = [
     permission: READ_EITHER_ACCOUNT,
     query: CONSISTENCY,
     responses: { 200: ['The transfer.', TransferView], 404: 'There is no such transfer.' },
-    async handle({ params, query, budget, access }, { node }) {
-      const id = normaliseId(params.request_id);
-      if (id === undefined) throw errorForResult(refusalInfo('id_invalid'), 'request_id');
-      const { value, position } = await readAt(node.ledger, consistencyOf(query), budget, (reader) =>
-        readableTransfer(reader, access, reader.transferById(id)),
-      );
+    async handle(request, { node }) {
+      const id = checkedId(request.params.request_id, 'request_id');
+      const { value, position } = await readTransfer(node.ledger, id, consistencyOf(request.query), request);
       return ok({ ...STORED_TRANSFER.json(value), as_of: position });
     },
   }),
@@ -226,8 +224,7 @@ async function readPayment(node: Backend, id: TransferId, item: Transfer, budget
   const normalised = normaliseAmount(amount.text);
   if ('error' in normalised) throw amountError(normalised.error, ledger);
   const parts = { id, debit: { name: debit }, credit: { name: credit }, amount: normalised };
-  const command = commandFromParts(item, parts);
-  if (command instanceof ItemError) throw errorForResult(command.info, command.field);
+  const command = valid(commandFromParts(item, parts));
   if (command.kind !== 'transfer') throw errorForResult(refusalInfo('flags_invalid'), 'kind');
   return { ...command, debit: { name: debit }, credit: { name: credit } };
 }
@@ -236,7 +233,7 @@ async function readPayment(node: Backend, id: TransferId, item: Transfer, budget
 async function findLedger(node: Backend, code: string, budget: Budget): Promise<LedgerView | undefined> {
   const existingLedger = node.ledger.reader.ledger(code);
   if (existingLedger !== undefined) return existingLedger;
-  await withTimeout(node.ledger.barrier({ level: 'LINEARIZABLE' }, budget.workMs), budget.timeoutMs, 'read');
+  await catchUp(node.ledger, budget);
   return node.ledger.reader.ledger(code);
 }
 

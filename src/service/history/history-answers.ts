@@ -1,0 +1,63 @@
+/** The history reads that the gRPC and HTTP APIs both offer. */
+import { type Consistency } from '../../group/node-port';
+import {
+  type HistoryPoint,
+  type PastBalance,
+  type PastBalanceQuery,
+  type PastTransfersResult,
+} from '../../ledger/history';
+import { type Ledger } from '../../partitions/ledger';
+import { type CallContext } from '../call-context';
+import { notFound } from '../errors';
+import { readableAccount } from '../ledger/readable';
+import { type AccountState, type ReadPosition } from '../ledger/reads';
+import { type CheckedTransferQuery } from './history-queries';
+import { readHistory } from './history-reads';
+
+export interface PastBalanceRequest {
+  readonly name: string;
+  /** The field of the request that contains the name, for errors. */
+  readonly field: string;
+  readonly at: HistoryPoint;
+}
+
+export async function readPastBalance(
+  ledger: Ledger,
+  { name, field, at }: PastBalanceRequest,
+  consistency: Consistency,
+  context: CallContext,
+): Promise<{ account: AccountState; balance: PastBalance; position: ReadPosition }> {
+  let account: AccountState | undefined;
+  const { answer, positionAt } = await readHistory(ledger, consistency, context, (reader): PastBalanceQuery => {
+    account = readableAccount(reader, context.access, name, field);
+    return { kind: 'balance', account: account.account.handle, at };
+  });
+  const { asOf, offset, balance } = answer;
+  if (account && balance) return { account, balance, position: positionAt(asOf.index, offset) };
+  throw notFound('ACCOUNT_NOT_FOUND', `The account ${JSON.stringify(name)} was not open yet at offset ${offset}.`);
+}
+
+export interface TransferPage {
+  readonly account: AccountState | undefined;
+  readonly answer: PastTransfersResult;
+  readonly nextPageToken: string;
+  readonly position: ReadPosition;
+}
+
+/** Only the first page needs the caller's consistency level, because the page token fixes the position of the others. */
+export async function readTransferPage(
+  ledger: Ledger,
+  query: CheckedTransferQuery,
+  firstPageConsistency: () => Consistency,
+  context: CallContext,
+): Promise<TransferPage> {
+  const consistency = query.isFirstPage ? firstPageConsistency() : ({ level: 'STALE', maxStalenessMs: 0 } as const);
+  let account: AccountState | undefined;
+  const { answer, positionAt } = await readHistory(ledger, consistency, context, (reader) => {
+    const resolved = query.question(reader, context.access);
+    account = resolved.account;
+    return resolved.question;
+  });
+  const { asOf, next } = answer;
+  return { account, answer, nextPageToken: query.nextToken(asOf, next), position: positionAt(asOf.index, asOf.offset) };
+}

@@ -1,0 +1,49 @@
+/**
+ * Page tokens of lists. A token holds a position and a digest of the filters, so that it cannot be used with other
+ * filters, where it would skip items. It is not secret.
+ *
+ * Layout (big-endian, base64url): u8 version, a u64 for each number of the position, and 8 bytes of SHA-256.
+ */
+import { createHash } from 'node:crypto';
+import { type Limits, DEFAULT_PAGE_ITEMS } from '../group/limits';
+import { type ApiError, invalid } from './errors';
+
+const VERSION = 2;
+const DIGEST_BYTES = 8;
+
+export function encodePageToken(position: readonly number[], filters: string): string {
+  const bytes = Buffer.alloc(1 + 8 * position.length);
+  bytes[0] = VERSION;
+  position.forEach((value, i) => bytes.writeBigUInt64BE(BigInt(value), 1 + 8 * i));
+  return Buffer.concat([bytes, digestOf(filters)]).toString('base64url');
+}
+
+/** Returns the `count` numbers of the position, each of which has to satisfy `isValid`. */
+export function decodePageToken(
+  token: string,
+  count: number,
+  filters: string,
+  isValid: (value: number) => boolean,
+): number[] {
+  const size = 1 + 8 * count + DIGEST_BYTES;
+  const bytes = token.length === Math.ceil((size * 4) / 3) ? Buffer.from(token, 'base64url') : Buffer.alloc(0);
+  const hasLayout = bytes.length === size && bytes[0] === VERSION;
+  const position = hasLayout ? Array.from({ length: count }, (_, i) => Number(bytes.readBigUInt64BE(1 + 8 * i))) : [];
+  if (!hasLayout || !position.every(isValid)) throw tokenError('is invalid. Use one from an earlier response.');
+  if (bytes.subarray(-DIGEST_BYTES).equals(digestOf(filters))) return position;
+  throw tokenError('belongs to a list with other filters; ask for its first page.');
+}
+
+/** Returns the page size to use for a request, in which 0 selects the default. */
+export function checkedPageSize(size: number, { pageItems }: Limits): number {
+  if (size <= pageItems) return size === 0 ? Math.min(DEFAULT_PAGE_ITEMS, pageItems) : size;
+  throw invalid('page_size', 'PAGE_TOO_LARGE', `A page has at most ${pageItems} items, not ${size}.`);
+}
+
+function tokenError(problem: string): ApiError {
+  return invalid('page_token', 'PAGE_TOKEN_INVALID', `The page token ${problem}`);
+}
+
+function digestOf(filters: string): Buffer {
+  return createHash('sha256').update(filters).digest().subarray(0, DIGEST_BYTES);
+}
