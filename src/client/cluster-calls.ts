@@ -2,7 +2,6 @@
 import { type Member } from '../proto/cluster-v1';
 import type * as wire from '../proto/cluster-v1';
 import { clientDefinition } from '../proto/load';
-import { type Caller, type CallLimits } from './caller';
 import { type Directory } from './directory';
 import { type ServerConnection } from './environment';
 import { LedgerError } from './errors';
@@ -65,13 +64,6 @@ export type ServerStatus =
   | { readonly address: string; readonly status: NodeStatus; readonly error?: undefined }
   | { readonly address: string; readonly status?: undefined; readonly error: LedgerError };
 
-export async function members(caller: Caller, limits: CallLimits): Promise<MemberView[]> {
-  const response = await caller.call({ ...limits, target: 'leader', kind: 'read' }, (server, time) =>
-    server.unary(CLUSTER.Members, {}, time),
-  );
-  return response.members.map(memberView);
-}
-
 /** Returns the status of every server, or an error for each server that does not respond. */
 export function status(directory: Directory, timeoutMs: number, stateHash: boolean): Promise<ServerStatus[]> {
   return Promise.all(
@@ -85,33 +77,6 @@ export function status(directory: Directory, timeoutMs: number, stateHash: boole
         throw error;
       }
     }),
-  );
-}
-
-/**
- * @param name the voter that should become leader; if empty, the cluster chooses one
- * @returns the name of the new leader
- */
-export async function transferLeadership(caller: Caller, name: string, limits: CallLimits): Promise<string> {
-  // Without a name the call is not idempotent: a retry would transfer leadership a second time.
-  const kind = name === '' ? 'once' : 'idempotent';
-  const { leader } = await caller.call({ ...limits, target: 'leader', kind }, (server, time) =>
-    server.unary(CLUSTER.TransferLeadership, { node_name: name }, time),
-  );
-  return leader;
-}
-
-/** Readmits a removed node, or promotes a learner to voter. Idempotent. */
-export async function addMember(caller: Caller, name: string, limits: CallLimits): Promise<void> {
-  await caller.call({ ...limits, target: 'leader', kind: 'idempotent' }, (server, time) =>
-    server.unary(CLUSTER.AddMember, { node_name: name }, time),
-  );
-}
-
-/** Removes a member. Idempotent. */
-export async function removeMember(caller: Caller, name: string, limits: CallLimits): Promise<void> {
-  await caller.call({ ...limits, target: 'leader', kind: 'idempotent' }, (server, time) =>
-    server.unary(CLUSTER.RemoveMember, { node_name: name }, time),
   );
 }
 
@@ -133,24 +98,11 @@ export interface PartitionList {
   readonly partitions: readonly LedgerPartitionView[];
 }
 
-export async function listPartitions(caller: Caller, limits: CallLimits): Promise<PartitionList> {
-  const { replicas, partitions } = await caller.call({ ...limits, target: 'leader', kind: 'read' }, (server, time) =>
-    server.unary(CLUSTER.ListPartitions, {}, time),
-  );
+export function partitionList({ replicas, partitions }: wire.ListPartitionsResponse): PartitionList {
   return {
     replicas: replicas === 0 ? 'all' : 3,
     partitions: partitions.map(({ partition, leader, nodes, moving }) => ({ partition, leader, nodes, moving })),
   };
-}
-
-export async function setPartitionReplicas(
-  caller: Caller,
-  replicas: PartitionReplicas,
-  limits: CallLimits,
-): Promise<void> {
-  await caller.call({ ...limits, target: 'leader', kind: 'idempotent' }, (server, time) =>
-    server.unary(CLUSTER.SetPartitionReplicas, { replicas: replicas === 'all' ? 0 : replicas }, time),
-  );
 }
 
 export interface AccessKeyView {
@@ -160,48 +112,6 @@ export interface AccessKeyView {
   readonly createdAt: number;
   /** The subject that created the key. Empty if the caller was not authenticated. */
   readonly createdBy: string;
-}
-
-/**
- * Returns the new key. The call is not retried, because the server would refuse the duplicate name and the first key
- * would be lost.
- */
-export async function createAccessKey(caller: Caller, name: string, limits: CallLimits): Promise<string> {
-  const { key } = await caller.call({ ...limits, target: 'leader', kind: 'once' }, (server, time) =>
-    server.unary(CLUSTER.CreateAccessKey, { name }, time),
-  );
-  return key;
-}
-
-export async function listAccessKeys(caller: Caller, limits: CallLimits): Promise<AccessKeyView[]> {
-  const { keys } = await caller.call({ ...limits, target: 'leader', kind: 'read' }, (server, time) =>
-    server.unary(CLUSTER.ListAccessKeys, {}, time),
-  );
-  return keys.map(({ name, created_at, created_by }) => ({
-    name,
-    createdAt: Number(created_at),
-    createdBy: created_by,
-  }));
-}
-
-export async function revokeAccessKey(caller: Caller, name: string, limits: CallLimits): Promise<void> {
-  await caller.call({ ...limits, target: 'leader', kind: 'once' }, (server, time) =>
-    server.unary(CLUSTER.RevokeAccessKey, { name }, time),
-  );
-}
-
-/** Returns the access policy, or an empty string if none is set. */
-export async function accessPolicy(caller: Caller, limits: CallLimits): Promise<string> {
-  const { policy } = await caller.call({ ...limits, target: 'leader', kind: 'read' }, (server, time) =>
-    server.unary(CLUSTER.GetPolicy, {}, time),
-  );
-  return policy;
-}
-
-export async function setAccessPolicy(caller: Caller, policy: string, limits: CallLimits): Promise<void> {
-  await caller.call({ ...limits, target: 'leader', kind: 'idempotent' }, (server, time) =>
-    server.unary(CLUSTER.SetPolicy, { policy }, time),
-  );
 }
 
 /** Takes a snapshot on one server and returns the index of its last entry. */
@@ -238,7 +148,7 @@ export async function readRows(
   };
 }
 
-function memberView(member: Member): MemberView {
+export function memberView(member: Member): MemberView {
   const { name, node_id, rpc_addr, gossip_addr, suffrage, liveness, is_leader } = member;
   return {
     name,
@@ -285,4 +195,8 @@ function groupStatus(group: wire.GroupStatus): GroupStatus {
     rulesKnown: group.rules_known,
     stateHash: group.state_hash,
   };
+}
+
+export function accessKeyView({ name, created_at, created_by }: wire.AccessKey): AccessKeyView {
+  return { name, createdAt: Number(created_at), createdBy: created_by };
 }

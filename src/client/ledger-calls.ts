@@ -7,7 +7,8 @@ import { type ReadPosition as WirePosition, type SignedHead as WireHead } from '
 import { clientDefinition } from '../proto/load';
 import { type Method } from './batching/call-batcher';
 import { encodeTransaction, TRANSACTION_METHOD, transactionOutcome } from './batching/transaction-codec';
-import { type Attempt, type Caller } from './caller';
+import { type Caller, type CallLimits } from './caller';
+import { type UnaryMethod } from './connection';
 import { dryRunRequest, dryRunOutcomes } from './dry-run';
 import { type ServerConnection } from './environment';
 import { LedgerError } from './errors';
@@ -72,22 +73,19 @@ export class LedgerCalls {
   ) {}
 
   async createLedgers(ledgers: readonly LedgerInput[], options: Timed<CallOptions>): Promise<ItemOutcome[]> {
-    const request = { ledgers: ledgers.map(ledgerOut) };
-    const response = await this.write(options, (server, time) => server.unary(LEDGER.CreateLedgers, request, time));
+    const response = await this.write(options, LEDGER.CreateLedgers, { ledgers: ledgers.map(ledgerOut) });
     this.recordPosition(response.position);
     return response.results.map(itemOutcome);
   }
 
   async openAccounts(accounts: readonly AccountInput[], options: Timed<CallOptions>): Promise<OpenAccountOutcome[]> {
-    const request = { accounts: accounts.map(accountSpecOut) };
-    const response = await this.write(options, (server, time) => server.unary(LEDGER.OpenAccounts, request, time));
+    const response = await this.write(options, LEDGER.OpenAccounts, { accounts: accounts.map(accountSpecOut) });
     this.recordPosition(response.position);
     return response.results.map(openAccountOutcome);
   }
 
   async updateAccounts(changes: readonly AccountChange[], options: Timed<CallOptions>): Promise<ItemOutcome[]> {
-    const request = { accounts: changes.map(accountUpdateOut) };
-    const response = await this.write(options, (server, time) => server.unary(LEDGER.UpdateAccounts, request, time));
+    const response = await this.write(options, LEDGER.UpdateAccounts, { accounts: changes.map(accountUpdateOut) });
     this.recordPosition(response.position);
     return response.results.map(itemOutcome);
   }
@@ -120,14 +118,14 @@ export class LedgerCalls {
     options: Timed<CallOptions>,
   ): Promise<FlowOutcome> {
     const request = followUpOut(id, transaction, input);
-    const response = await this.write(options, (server, time) => server.unary(LEDGER[method], request, time));
+    const response = await this.write(options, LEDGER[method], request);
     this.recordPosition(response.position);
     return flowOutcome(response);
   }
 
   async getTransaction(id: string, options: Timed<ReadOptions>): Promise<TransactionView> {
     const request = { id, consistency: this.consistency(options) };
-    const response = await this.read(options, (server, time) => server.unary(LEDGER.GetTransaction, request, time));
+    const response = await this.read(options, LEDGER.GetTransaction, request);
     this.recordPosition(response.position);
     return transactionView(response);
   }
@@ -138,14 +136,14 @@ export class LedgerCalls {
     options: Timed<CallOptions>,
   ): Promise<TransferView & { readonly position: ReadPosition }> {
     const request = { id, ...labelChangeOut(change) };
-    const response = await this.write(options, (server, time) => server.unary(LEDGER.LabelTransfer, request, time));
+    const response = await this.write(options, LEDGER.LabelTransfer, request);
     return { ...transferView(response.transfer), position: this.recordPosition(response.position) };
   }
 
   async dryRun(items: DryRunInput, options: Timed<ReadOptions>): Promise<DryRunOutcome> {
     const { request: baseRequest, ids } = dryRunRequest(items);
     const request = { ...baseRequest, consistency: this.consistency(options) };
-    const response = await this.read(options, (server, time) => server.unary(LEDGER.DryRun, request, time));
+    const response = await this.read(options, LEDGER.DryRun, request);
     const balances = response.balances.map(balanceView);
     return { ...dryRunOutcomes(response, ids), balances, position: this.recordPosition(response.position) };
   }
@@ -198,7 +196,7 @@ export class LedgerCalls {
 
   async listTransfers(options: Timed<ListTransfersOptions>): Promise<TransferPage> {
     const request = { ...listRequest(options), consistency: this.consistency(options) };
-    const response = await this.read(options, (server, time) => server.unary(LEDGER.ListTransfers, request, time));
+    const response = await this.read(options, LEDGER.ListTransfers, request);
     this.recordPosition(response.position);
     return transferPage(response);
   }
@@ -214,7 +212,7 @@ export class LedgerCalls {
       labels: labelsOut(options.labels),
       consistency,
     };
-    const response = await this.read(options, (server, time) => server.unary(LEDGER.ListAccounts, request, time));
+    const response = await this.read(options, LEDGER.ListAccounts, request);
     return {
       accounts: response.accounts.map(({ account, balance }) => ({
         account: accountView(account),
@@ -227,9 +225,7 @@ export class LedgerCalls {
 
   async sagas(options: Timed<SagaOptions>): Promise<readonly Saga[]> {
     const request = { partition: options.partition ?? 0, id: options.id ?? '', consistency: this.consistency(options) };
-    const { sagas, position } = await this.read(options, (server, time) =>
-      server.unary(LEDGER.ListSagas, request, time),
-    );
+    const { sagas, position } = await this.read(options, LEDGER.ListSagas, request);
     this.recordPosition(position);
     return sagas.map(({ start, started_at, out_of_order, debit_account, credit_account, ...rest }) => ({
       ...rest,
@@ -248,7 +244,7 @@ export class LedgerCalls {
    */
   async proof(id: string, options: Timed<ReadOptions>): Promise<TransferProof> {
     const request = { id, consistency: this.consistency(options) };
-    const response = await this.read(options, (server, time) => server.unary(LEDGER.GetProof, request, time));
+    const response = await this.read(options, LEDGER.GetProof, request);
     const { batch, record, outcomes, path } = response;
     return { id: response.id, batch, record, outcomes, path, head: toSignedHead(response.head) };
   }
@@ -260,24 +256,30 @@ export class LedgerCalls {
   async consistencyHashes(from: number, to: number, options: Timed<PathOptions>): Promise<Continuation> {
     const { partition = 0 } = options;
     const request = { from_size: from, to_size: to, consistency: this.consistency(options), partition };
-    const response = await this.read(options, (server, time) =>
-      server.unary(LEDGER.GetConsistencyProof, request, time),
-    );
+    const response = await this.read(options, LEDGER.GetConsistencyProof, request);
     return { path: response.path, ...(to === 0 && { newer: toSignedHead(response.head) }) };
   }
 
-  private read<T>(options: Timed<CallOptions>, attempt: Attempt<T>): Promise<T> {
+  private read<Request, Response>(
+    options: CallLimits,
+    method: UnaryMethod<Request, Response>,
+    request: Request,
+  ): Promise<Response> {
     const { signal, timeoutMs } = options;
-    return this.caller.call({ target: 'follower', kind: 'read', timeoutMs, signal }, attempt);
+    return this.caller.unary({ target: 'follower', kind: 'read', timeoutMs, signal }, method, request);
   }
 
   /**
    * Makes a write with retries. These writes are idempotent: a duplicate, identified by name or id, gets the original
    * result.
    */
-  private write<T>(options: Timed<CallOptions>, attempt: Attempt<T>): Promise<T> {
+  private write<Request, Response>(
+    options: CallLimits,
+    method: UnaryMethod<Request, Response>,
+    request: Request,
+  ): Promise<Response> {
     const { signal, timeoutMs } = options;
-    return this.caller.call({ target: 'leader', kind: 'idempotent', timeoutMs, signal }, attempt);
+    return this.caller.unary({ target: 'leader', kind: 'idempotent', timeoutMs, signal }, method, request);
   }
 
   private batchedRead<Request, Response>(

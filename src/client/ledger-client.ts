@@ -1,3 +1,7 @@
+import { asError } from '../platform/error-text';
+import { redactUrl } from '../platform/redact';
+import { definedFields } from '../platform/values';
+import { clientDefinition } from '../proto/load';
 import { Accounting } from './accounting/accounting';
 import { type ConsistencyProof } from '../proof/consistency-proof';
 import { type SignedHead } from '../proof/signed-head';
@@ -7,28 +11,20 @@ import { balanceStream } from './streams/balance-stream';
 import { BatchPipe } from './batching/batch-pipe';
 import { type Attempt, Caller, type CallLimits, MAX_WAITING } from './caller';
 import {
-  accessPolicy,
+  accessKeyView,
   type AccessKeyView,
-  addMember,
-  createAccessKey,
-  listAccessKeys,
-  members,
+  memberView,
   type MemberView,
-  readRows,
-  removeMember,
-  listPartitions,
-  setPartitionReplicas,
+  partitionList,
   type PartitionList,
   type PartitionReplicas,
-  revokeAccessKey,
-  setAccessPolicy,
+  readRows,
   type ServerStatus,
   type SqlRows,
   status,
   takeSnapshot,
-  transferLeadership,
 } from './cluster-calls';
-import { Connection } from './connection';
+import { Connection, type UnaryMethod } from './connection';
 import { ClientCredentials } from './credentials';
 import { Directory } from './directory';
 import { DryRunStream, dryRunOnCopy } from './dry-run';
@@ -48,8 +44,8 @@ import {
 import { type ResumeOptions } from './streams/resumable-stream';
 import { checkpoint, type FollowUpMethod, LedgerCalls, signedHead } from './ledger-calls';
 import { consume, logRange, produce, produceStream, type Values } from './streams/log-calls';
-import { createStream, deleteStream, describeStream, listStreams, LogStream } from './streams/log-stream';
-import { recordStream } from './streams/record-stream';
+import { LogStream, streamDescription, streamView } from './streams/log-stream';
+import { filterOut, recordStream } from './streams/record-stream';
 import { isReturnedTransfer } from './returned-fields';
 import { RowSender } from './batching/row-sender';
 import { SeenPosition } from './seen-position';
@@ -59,14 +55,10 @@ import { membersOf, transferIdsOf } from './transaction-ids';
 import { TransferLanes } from './batching/transfer-lanes';
 import { uuidV7 } from './uuid-v7';
 import {
-  createWebhook,
-  deleteWebhook,
-  listWebhooks,
-  pauseWebhook,
   type ListWebhooksOptions,
-  rotateWebhookSecret,
   type RotateSecretOptions,
   type WebhookOptions,
+  webhookView,
   type WebhookView,
 } from './streams/webhook-calls';
 import {
@@ -121,6 +113,8 @@ import {
 import { followUpInput, sendInput } from './flows/flow-arguments';
 import { type FlowOutcome, type FollowUpInput, type SendInput, type TransactionView } from './flows/flow-types';
 
+const CLUSTER = clientDefinition('cluster.v1.Cluster');
+const LOG = clientDefinition('log.v1.Log');
 const MAX_ADDRESSES = 64;
 /** Delay between attempts to reach a server while connecting. */
 const CONNECT_RETRY_DELAY_MS = 50;
@@ -243,7 +237,7 @@ export class LedgerClient {
       checked(args.transfer, transfer, 'transfer');
       return this.transferLanes.submit(transfer, options ? this.timed(args.callOptions, options) : this.defaultLimits);
     } catch (error) {
-      return Promise.reject(error instanceof Error ? error : new Error(String(error)));
+      return Promise.reject(asError(error));
     }
   }
 
@@ -413,13 +407,8 @@ export class LedgerClient {
     options: CallOptions,
   ): Promise<FlowOutcome> {
     const { id = uuidV7() } = checked(followUpInput, input, 'input');
-    const call = this.calls.followUp(
-      method,
-      id,
-      checked(args.name, transaction, 'id'),
-      input,
-      this.timed(args.callOptions, options),
-    );
+    checked(args.name, transaction, 'id');
+    const call = this.calls.followUp(method, id, transaction, input, this.timed(args.callOptions, options));
     return adviseOnFailure(call, { ids: [id], ...retryWithId(id) });
   }
 
@@ -436,7 +425,7 @@ export class LedgerClient {
   ): Promise<TransferView & { readonly position: ReadPosition }> {
     checked(args.labelChange, labels, 'labels');
     const call = this.calls.labelTransfer(checked(args.name, id, 'id'), labels, this.timed(args.callOptions, options));
-    return adviseOnFailure(call, { advice: SAFE_TO_RETRY });
+    return adviseOnFailure(call, SAFE_TO_RETRY);
   }
 
   /**
@@ -508,10 +497,8 @@ export class LedgerClient {
    */
   async createLedgers(ledgers: readonly LedgerInput[], options: CallOptions = {}): Promise<ItemOutcome[]> {
     const ids = checked(args.ledgers, ledgers, 'ledgers').map(({ code }) => code);
-    return adviseOnFailure(this.calls.createLedgers(ledgers, this.timed(args.callOptions, options)), {
-      ids,
-      advice: SAFE_TO_RETRY,
-    });
+    const call = this.calls.createLedgers(ledgers, this.timed(args.callOptions, options));
+    return adviseOnFailure(call, { ids, ...SAFE_TO_RETRY });
   }
 
   /**
@@ -521,10 +508,8 @@ export class LedgerClient {
    */
   async openAccounts(accounts: readonly AccountInput[], options: CallOptions = {}): Promise<OpenAccountOutcome[]> {
     const ids = checked(args.accounts, accounts, 'accounts').map(({ name }) => name);
-    return adviseOnFailure(this.calls.openAccounts(accounts, this.timed(args.callOptions, options)), {
-      ids,
-      advice: SAFE_TO_RETRY,
-    });
+    const call = this.calls.openAccounts(accounts, this.timed(args.callOptions, options));
+    return adviseOnFailure(call, { ids, ...SAFE_TO_RETRY });
   }
 
   /**
@@ -537,10 +522,8 @@ export class LedgerClient {
     const ids = checked(args.accountChanges, changes, 'changes').map(
       ({ account, handle }) => account ?? String(handle),
     );
-    return adviseOnFailure(this.calls.updateAccounts(changes, this.timed(args.callOptions, options)), {
-      ids,
-      advice: SAFE_TO_RETRY,
-    });
+    const call = this.calls.updateAccounts(changes, this.timed(args.callOptions, options));
+    return adviseOnFailure(call, { ids, ...SAFE_TO_RETRY });
   }
 
   /**
@@ -760,11 +743,12 @@ export class LedgerClient {
    * await client.createStream('orders', 4);
    */
   async createStream(name: string, partitions = 1, options: CallOptions = {}): Promise<StreamView> {
-    const count = checked(args.partition, partitions, 'partitions');
-    const timed = this.timed(args.callOptions, options);
-    return adviseOnFailure(createStream(this.caller, checked(args.name, name, 'name'), count, timed), {
-      advice: SAFE_TO_RETRY,
-    });
+    const request = {
+      name: checked(args.name, name, 'name'),
+      partitions: checked(args.partition, partitions, 'partitions'),
+    };
+    const { stream } = await this.writeToLeader('idempotent', LOG.CreateStream, request, options, SAFE_TO_RETRY);
+    return streamView(stream!);
   }
 
   /**
@@ -774,7 +758,8 @@ export class LedgerClient {
    * for (const { name, partitions } of await client.streams()) console.log(name, partitions);
    */
   async streams(options: CallOptions = {}): Promise<StreamView[]> {
-    return listStreams(this.caller, this.timed(args.callOptions, options));
+    const plan = { ...this.timed(args.callOptions, options), target: 'follower', kind: 'read' } as const;
+    return (await this.caller.unary(plan, LOG.ListStreams, {})).streams.map(streamView);
   }
 
   /**
@@ -785,8 +770,8 @@ export class LedgerClient {
    * const { partitions, positions } = await client.describeStream('orders');
    */
   async describeStream(name?: string, options: CallOptions = {}): Promise<StreamDescription> {
-    const streamName = name === undefined ? '' : checked(args.name, name, 'name');
-    return describeStream(this.caller, streamName, this.timed(args.callOptions, options));
+    const request = { name: name === undefined ? '' : checked(args.name, name, 'name') };
+    return streamDescription(await this.readFromLeader(LOG.DescribeStream, request, options));
   }
 
   /**
@@ -796,8 +781,8 @@ export class LedgerClient {
    * await client.deleteStream('orders');
    */
   async deleteStream(name: string, options: CallOptions = {}): Promise<void> {
-    const call = deleteStream(this.caller, checked(args.name, name, 'name'), this.timed(args.callOptions, options));
-    return adviseOnFailure(call, { advice: 'Call streams() to check whether it was deleted.' });
+    checked(args.name, name, 'name');
+    await this.writeToLeader('once', LOG.DeleteStream, { name }, options, CHECK_STREAMS);
   }
 
   /**
@@ -811,13 +796,9 @@ export class LedgerClient {
    */
   async createWebhook(name: string, url: string, options: WebhookOptions & CallOptions = {}): Promise<string> {
     const { filter, from, ...limits } = this.timed(args.webhookOptions, options);
-    const request = {
-      name: checked(args.name, name, 'name'),
-      url: checked(args.name, url, 'url'),
-      ...(filter && { filter }),
-      ...(from !== undefined && { from }),
-    };
-    return adviseOnFailure(createWebhook(this.caller, request, limits), CHECK_WEBHOOKS);
+    const target = { name: checked(args.name, name, 'name'), url: checked(args.name, url, 'url') };
+    const request = { ...target, ...definedFields({ filter: filter && filterOut(filter), from }) };
+    return (await this.writeToLeader('once', LOG.CreateWebhook, request, limits, CHECK_WEBHOOKS)).secret;
   }
 
   /**
@@ -827,7 +808,10 @@ export class LedgerClient {
    * for (const { name, state, lag } of await client.webhooks()) console.log(name, state, lag);
    */
   async webhooks(options: ListWebhooksOptions & CallOptions = {}): Promise<WebhookView[]> {
-    return listWebhooks(this.caller, this.timed(args.listWebhooksOptions, options));
+    const { fullUrls, ...limits } = this.timed(args.listWebhooksOptions, options);
+    const { webhooks } = await this.readFromLeader(LOG.ListWebhooks, fullUrls ? { full_urls: true } : {}, limits);
+    // Older servers always send full URLs.
+    return webhooks.map((webhook) => webhookView(fullUrls ? webhook : { ...webhook, url: redactUrl(webhook.url) }));
   }
 
   /**
@@ -838,9 +822,9 @@ export class LedgerClient {
    * const secret = await client.rotateWebhookSecret('shop', { overlapMs: 3_600_000 });
    */
   async rotateWebhookSecret(name: string, options: RotateSecretOptions & CallOptions = {}): Promise<string> {
-    const timed = this.timed(args.rotateSecretOptions, options);
-    const call = rotateWebhookSecret(this.caller, checked(args.name, name, 'name'), timed);
-    return adviseOnFailure(call, { advice: 'Rotate the secret again to get one that you know.' });
+    const { overlapMs, ...limits } = this.timed(args.rotateSecretOptions, options);
+    const request = { name: checked(args.name, name, 'name'), ...definedFields({ overlap_ms: overlapMs }) };
+    return (await this.writeToLeader('once', LOG.RotateWebhookSecret, request, limits, ROTATE_AGAIN)).secret;
   }
 
   /**
@@ -849,8 +833,8 @@ export class LedgerClient {
    * await client.deleteWebhook('shop');
    */
   async deleteWebhook(name: string, options: CallOptions = {}): Promise<void> {
-    const call = deleteWebhook(this.caller, checked(args.name, name, 'name'), this.timed(args.callOptions, options));
-    return adviseOnFailure(call, CHECK_WEBHOOKS);
+    checked(args.name, name, 'name');
+    await this.writeToLeader('once', LOG.DeleteWebhook, { name }, options, CHECK_WEBHOOKS);
   }
 
   /**
@@ -860,7 +844,8 @@ export class LedgerClient {
    * await client.pauseWebhook('shop');
    */
   async pauseWebhook(name: string, options: CallOptions = {}): Promise<void> {
-    return this.setWebhookPaused(name, true, options);
+    checked(args.name, name, 'name');
+    await this.writeToLeader('idempotent', LOG.PauseWebhook, { name }, options, SAFE_TO_RETRY);
   }
 
   /**
@@ -870,14 +855,28 @@ export class LedgerClient {
    * await client.resumeWebhook('shop');
    */
   async resumeWebhook(name: string, options: CallOptions = {}): Promise<void> {
-    return this.setWebhookPaused(name, false, options);
+    checked(args.name, name, 'name');
+    await this.writeToLeader('idempotent', LOG.ResumeWebhook, { name }, options, SAFE_TO_RETRY);
   }
 
-  private async setWebhookPaused(name: string, isPaused: boolean, options: CallOptions): Promise<void> {
-    const timed = this.timed(args.callOptions, options);
-    return adviseOnFailure(pauseWebhook(this.caller, checked(args.name, name, 'name'), isPaused, timed), {
-      advice: SAFE_TO_RETRY,
-    });
+  private readFromLeader<Request, Response>(
+    method: UnaryMethod<Request, Response>,
+    request: Request,
+    options: CallOptions,
+  ): Promise<Response> {
+    const plan = { ...this.timed(args.callOptions, options), target: 'leader', kind: 'read' } as const;
+    return this.caller.unary(plan, method, request);
+  }
+
+  private writeToLeader<Request, Response>(
+    kind: 'idempotent' | 'once',
+    method: UnaryMethod<Request, Response>,
+    request: Request,
+    options: CallOptions,
+    advice: RetryAdvice,
+  ): Promise<Response> {
+    const plan = { ...this.timed(args.callOptions, options), target: 'leader', kind } as const;
+    return adviseOnFailure(this.caller.unary(plan, method, request), advice);
   }
 
   /**
@@ -886,7 +885,7 @@ export class LedgerClient {
    * const members = await client.members();
    */
   async members(options: CallOptions = {}): Promise<MemberView[]> {
-    return members(this.caller, this.timed(args.callOptions, options));
+    return (await this.readFromLeader(CLUSTER.Members, {}, options)).members.map(memberView);
   }
 
   /**
@@ -931,12 +930,10 @@ export class LedgerClient {
    * const leader = await client.transferLeadership('node-2');
    */
   async transferLeadership(name = '', options: CallOptions = {}): Promise<string> {
-    const call = transferLeadership(
-      this.caller,
-      checked(args.text, name, 'name'),
-      this.timed(args.callOptions, options),
-    );
-    return adviseOnFailure(call, CHECK_MEMBERS);
+    const request = { node_name: checked(args.text, name, 'name') };
+    // Without a name the call is not idempotent: a retry would transfer leadership a second time.
+    const kind = name === '' ? 'once' : 'idempotent';
+    return (await this.writeToLeader(kind, CLUSTER.TransferLeadership, request, options, CHECK_MEMBERS)).leader;
   }
 
   /**
@@ -946,8 +943,8 @@ export class LedgerClient {
    * await client.addMember('node-4');
    */
   async addMember(name: string, options: CallOptions = {}): Promise<void> {
-    const call = addMember(this.caller, checked(args.name, name, 'name'), this.timed(args.callOptions, options));
-    return adviseOnFailure(call, CHECK_MEMBERS);
+    checked(args.name, name, 'name');
+    await this.writeToLeader('idempotent', CLUSTER.AddMember, { node_name: name }, options, CHECK_MEMBERS);
   }
 
   /**
@@ -958,8 +955,9 @@ export class LedgerClient {
    * const key = await client.createAccessKey('shop');
    */
   async createAccessKey(name: string, options: CallOptions = {}): Promise<string> {
-    const call = createAccessKey(this.caller, checked(args.name, name, 'name'), this.timed(args.callOptions, options));
-    return adviseOnFailure(call, CHECK_ACCESS_KEYS);
+    checked(args.name, name, 'name');
+    // The call is not retried, because the server would refuse the duplicate name and the first key would be lost.
+    return (await this.writeToLeader('once', CLUSTER.CreateAccessKey, { name }, options, CHECK_ACCESS_KEYS)).key;
   }
 
   /**
@@ -968,7 +966,7 @@ export class LedgerClient {
    * const keys = await client.accessKeys();
    */
   async accessKeys(options: CallOptions = {}): Promise<AccessKeyView[]> {
-    return listAccessKeys(this.caller, this.timed(args.callOptions, options));
+    return (await this.readFromLeader(CLUSTER.ListAccessKeys, {}, options)).keys.map(accessKeyView);
   }
 
   /**
@@ -978,8 +976,8 @@ export class LedgerClient {
    * await client.revokeAccessKey('shop');
    */
   async revokeAccessKey(name: string, options: CallOptions = {}): Promise<void> {
-    const call = revokeAccessKey(this.caller, checked(args.name, name, 'name'), this.timed(args.callOptions, options));
-    return adviseOnFailure(call, CHECK_ACCESS_KEYS);
+    checked(args.name, name, 'name');
+    await this.writeToLeader('once', CLUSTER.RevokeAccessKey, { name }, options, CHECK_ACCESS_KEYS);
   }
 
   /**
@@ -989,7 +987,7 @@ export class LedgerClient {
    * console.log(await client.accessPolicy());
    */
   async accessPolicy(options: CallOptions = {}): Promise<string> {
-    return accessPolicy(this.caller, this.timed(args.callOptions, options));
+    return (await this.readFromLeader(CLUSTER.GetPolicy, {}, options)).policy;
   }
 
   /**
@@ -1000,12 +998,8 @@ export class LedgerClient {
    * await client.setAccessPolicy(readFileSync('policy.csv', 'utf8'));
    */
   async setAccessPolicy(policy: string, options: CallOptions = {}): Promise<void> {
-    const call = setAccessPolicy(
-      this.caller,
-      checked(args.text, policy, 'policy'),
-      this.timed(args.callOptions, options),
-    );
-    return adviseOnFailure(call, { advice: SAFE_TO_RETRY });
+    checked(args.text, policy, 'policy');
+    await this.writeToLeader('idempotent', CLUSTER.SetPolicy, { policy }, options, SAFE_TO_RETRY);
   }
 
   /**
@@ -1015,8 +1009,8 @@ export class LedgerClient {
    * await client.removeMember('node-4');
    */
   async removeMember(name: string, options: CallOptions = {}): Promise<void> {
-    const call = removeMember(this.caller, checked(args.name, name, 'name'), this.timed(args.callOptions, options));
-    return adviseOnFailure(call, CHECK_MEMBERS);
+    checked(args.name, name, 'name');
+    await this.writeToLeader('idempotent', CLUSTER.RemoveMember, { node_name: name }, options, CHECK_MEMBERS);
   }
 
   /**
@@ -1026,7 +1020,7 @@ export class LedgerClient {
    * const { partitions } = await client.partitions();
    */
   async partitions(options: CallOptions = {}): Promise<PartitionList> {
-    return listPartitions(this.caller, this.timed(args.callOptions, options));
+    return partitionList(await this.readFromLeader(CLUSTER.ListPartitions, {}, options));
   }
 
   /**
@@ -1037,8 +1031,8 @@ export class LedgerClient {
    */
   async setPartitionReplicas(replicas: PartitionReplicas, options: CallOptions = {}): Promise<void> {
     checked(args.partitionReplicas, replicas, 'replicas');
-    const call = setPartitionReplicas(this.caller, replicas, this.timed(args.callOptions, options));
-    return adviseOnFailure(call, { advice: SAFE_TO_RETRY });
+    const request = { replicas: replicas === 'all' ? 0 : replicas };
+    await this.writeToLeader('idempotent', CLUSTER.SetPartitionReplicas, request, options, SAFE_TO_RETRY);
   }
 
   /**
@@ -1173,7 +1167,9 @@ function checkedAddresses(addresses: readonly string[]): readonly string[] {
   return addresses;
 }
 
-const SAFE_TO_RETRY = 'It is safe to repeat the call: nothing is done twice.';
+const SAFE_TO_RETRY: RetryAdvice = { advice: 'It is safe to repeat the call: nothing is done twice.' };
+const CHECK_STREAMS: RetryAdvice = { advice: 'Call streams() to check whether it was deleted.' };
+const ROTATE_AGAIN: RetryAdvice = { advice: 'Rotate the secret again to get one that you know.' };
 const CHECK_LOG: RetryAdvice = {
   advice: 'A value has no id: check whether it is in the log before you produce it again.',
 };
@@ -1209,9 +1205,7 @@ function withFixedFields(method: string, transfer: TransferInput, fixed: Partial
     const field = `transfer.${name}`;
     throw invalidArgument(
       `${field} is ${JSON.stringify(given[name])}, and ${method}() makes it ${JSON.stringify(fixed[name])}.`,
-      {
-        field,
-      },
+      { field },
     );
   }
   return { ...given, ...fixed };

@@ -9,9 +9,11 @@ export interface UnaryMethods {
   CreateAccessKey: { request: cluster.CreateAccessKeyRequest; complete: cluster.CreateAccessKeyResponse; partial: cluster.CreateAccessKeyResponseOut };
   GetPolicy: { request: cluster.GetPolicyRequest; complete: cluster.GetPolicyResponse; partial: cluster.GetPolicyResponseOut };
   ListAccessKeys: { request: cluster.ListAccessKeysRequest; complete: cluster.ListAccessKeysResponse<log.Int64>; partial: cluster.ListAccessKeysResponseOut };
+  ListPartitions: { request: cluster.ListPartitionsRequest; complete: cluster.ListPartitionsResponse; partial: cluster.ListPartitionsResponseOut };
   Members: { request: cluster.MembersRequest; complete: cluster.MembersResponse; partial: cluster.MembersResponseOut };
   RemoveMember: { request: cluster.RemoveMemberRequest; complete: cluster.RemoveMemberResponse; partial: cluster.RemoveMemberResponseOut };
   RevokeAccessKey: { request: cluster.RevokeAccessKeyRequest; complete: cluster.RevokeAccessKeyResponse; partial: cluster.RevokeAccessKeyResponseOut };
+  SetPartitionReplicas: { request: cluster.SetPartitionReplicasRequest; complete: cluster.SetPartitionReplicasResponse; partial: cluster.SetPartitionReplicasResponseOut };
   SetPolicy: { request: cluster.SetPolicyRequest; complete: cluster.SetPolicyResponse; partial: cluster.SetPolicyResponseOut };
   Sql: { request: cluster.SqlRequest; complete: cluster.SqlResponse<log.Int64>; partial: cluster.SqlResponseOut };
   Status: { request: cluster.StatusRequest; complete: cluster.StatusResponse<log.Int64>; partial: cluster.StatusResponseOut };

@@ -1,23 +1,14 @@
 /** `cluster.v1.Cluster`: the service for operators. */
+import { type Cluster } from '../../service/backend';
 import { type handleUnaryCall, type UntypedServiceImplementation } from '@grpc/grpc-js';
 import {
-  type ListAccessKeysResponse,
   type ListPartitionsResponse,
   type MembersResponse,
-  type SetPartitionReplicasRequest,
   type SqlRequest,
   type SqlResponse,
   type StatusRequest,
   type StatusResponse,
-  type TakeSnapshotResponse,
-  type TransferLeadershipResponse,
-  type AddMemberRequest,
-  type CreateAccessKeyRequest,
   type GroupStatus,
-  type RemoveMemberRequest,
-  type RevokeAccessKeyRequest,
-  type SetPolicyRequest,
-  type TransferLeadershipRequest,
 } from '../../proto/cluster-v1';
 import { type Int64 } from '../../proto/log-v1';
 import {
@@ -35,57 +26,40 @@ import { invalid } from '../../service/errors';
 import { type GroupStatusView, type MemberView } from '../../group/node-port';
 import { ON_ALL_NODES, REPLICAS } from '../../ledger/metadata/replication';
 import { backupStream } from './backup-stream';
-import { type GrpcApi } from './grpc-api';
+import { type GrpcApi, type UnaryHandlers } from './grpc-api';
 
 const DEFAULT_SQL_ROWS = 1_000;
 const MAX_SQL_ROWS = 10_000;
 const MAX_SQL_PARAMETERS = 1_000;
 
 export function clusterService(api: GrpcApi): UntypedServiceImplementation {
+  return { ...api.unaryMethods(clusterCalls(api)), Backup: backupStream(api), Sql: cancellableSql(api) };
+}
+
+function clusterCalls(api: GrpcApi): UnaryHandlers {
+  const { node, admission } = api;
+  const { cluster } = node;
   return {
-    Status: api.unary('Status', (request: StatusRequest, { access }) => status(api, request, access)),
-    Members: api.unary('Members', (): MembersResponse => ({ members: api.node.cluster.members().map(memberOut) })),
-    TransferLeadership: api.unary(
-      'TransferLeadership',
-      async (request: TransferLeadershipRequest, { budget }): Promise<TransferLeadershipResponse> => ({
-        leader: await changeLeader(api.node.cluster, request.node_name, budget),
-      }),
-    ),
-    AddMember: api.unary('AddMember', (request: AddMemberRequest, context) => addMember(api, request, context)),
-    RemoveMember: api.unary('RemoveMember', (request: RemoveMemberRequest, context) =>
-      removeMember(api, request, context),
-    ),
-    ListPartitions: api.unary('ListPartitions', () => listPartitions(api)),
-    SetPartitionReplicas: api.unary(
-      'SetPartitionReplicas',
-      async ({ replicas }: SetPartitionReplicasRequest, context) => {
-        await setPartitionReplicas(api.node, replicas, context);
-        return {};
-      },
-    ),
-    TakeSnapshot: api.unary(
-      'TakeSnapshot',
-      async (_request: object, { budget }): Promise<TakeSnapshotResponse<Int64>> => ({
-        index: await snapshotNow(api.node.cluster, budget),
-      }),
-    ),
-    Backup: backupStream(api),
-    CreateAccessKey: api.unary('CreateAccessKey', async ({ name }: CreateAccessKeyRequest, context) => ({
-      key: await createAccessKey(api.node, name, context),
-    })),
-    ListAccessKeys: api.unary('ListAccessKeys', (_request: object, { budget }) => listAccessKeys(api, budget)),
-    RevokeAccessKey: api.unary('RevokeAccessKey', async ({ name }: RevokeAccessKeyRequest, context) => {
-      await revokeAccessKey(api.node, api.admission, name, context);
-      return {};
+    Status: (request, { access }) => status(api, request, access),
+    Members: () => ({ members: cluster.members().map(memberOut) }),
+    TransferLeadership: async ({ node_name }, { budget }) => ({
+      leader: await changeLeader(cluster, node_name, budget),
     }),
-    GetPolicy: api.unary('GetPolicy', async (_request: object, { budget }) => ({
-      policy: await accessPolicy(api.node, budget),
-    })),
-    SetPolicy: api.unary('SetPolicy', async ({ policy }: SetPolicyRequest, context) => {
-      await setAccessPolicy(api.node, api.admission, policy, context);
-      return {};
-    }),
-    Sql: cancellableSql(api),
+    AddMember: ({ node_name }, context) => changeMembers(cluster, 'addMember', node_name, context),
+    RemoveMember: ({ node_name }, context) => changeMembers(cluster, 'removeMember', node_name, context),
+    ListPartitions: () => listPartitions(api),
+    SetPartitionReplicas: ({ replicas }, context) => setPartitionReplicas(node, replicas, context).then(() => ({})),
+    TakeSnapshot: async (_request, { budget }) => ({ index: await snapshotNow(cluster, budget) }),
+    CreateAccessKey: async ({ name }, context) => ({ key: await createAccessKey(node, name, context) }),
+    async ListAccessKeys(_request, { budget }) {
+      const keys = await accessKeys(node, budget);
+      return {
+        keys: keys.map(({ name, createdAt, createdBy }) => ({ name, created_at: createdAt, created_by: createdBy })),
+      };
+    },
+    RevokeAccessKey: ({ name }, context) => revokeAccessKey(node, admission, name, context).then(() => ({})),
+    GetPolicy: async (_request, { budget }) => ({ policy: await accessPolicy(node, budget) }),
+    SetPolicy: ({ policy }, context) => setAccessPolicy(node, admission, policy, context).then(() => ({})),
   };
 }
 
@@ -153,27 +127,15 @@ function memberOut(view: MemberView): MembersResponse['members'][number] {
   };
 }
 
-async function addMember(api: GrpcApi, request: AddMemberRequest, { access, budget }: CallContext): Promise<object> {
-  await access.confirm(budget.workMs);
-  await withTimeout(
-    api.node.cluster.addMember(requireNodeName(request.node_name), budget.workMs),
-    budget.timeoutMs,
-    'write',
-  );
-  return {};
-}
-
-async function removeMember(
-  api: GrpcApi,
-  request: RemoveMemberRequest,
+async function changeMembers(
+  cluster: Cluster,
+  change: 'addMember' | 'removeMember',
+  name: string,
   { access, budget }: CallContext,
 ): Promise<object> {
   await access.confirm(budget.workMs);
-  await withTimeout(
-    api.node.cluster.removeMember(requireNodeName(request.node_name), budget.workMs),
-    budget.timeoutMs,
-    'write',
-  );
+  if (name === '') throw invalid('node_name', 'NODE_NAME_REQUIRED', 'A node name is required.');
+  await withTimeout(cluster[change](checkNodeName(name), budget.workMs), budget.timeoutMs, 'write');
   return {};
 }
 
@@ -217,16 +179,4 @@ async function sql(
     offset,
     offsets: [...offsets],
   };
-}
-
-async function listAccessKeys(api: GrpcApi, budget: Budget): Promise<ListAccessKeysResponse<Int64>> {
-  const keys = await accessKeys(api.node, budget);
-  return {
-    keys: keys.map(({ name, createdAt, createdBy }) => ({ name, created_at: createdAt, created_by: createdBy })),
-  };
-}
-
-function requireNodeName(name: string): string {
-  if (name === '') throw invalid('node_name', 'NODE_NAME_REQUIRED', 'A node name is required.');
-  return checkNodeName(name);
 }

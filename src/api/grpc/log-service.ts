@@ -1,21 +1,14 @@
 /** `log.v1.Log`: the general-purpose log service. */
 import { type UntypedServiceImplementation } from '@grpc/grpc-js';
-import {
-  type ConsumeRequest,
-  type ConsumeResponseOut,
-  type GetServersResponse,
-  type ProduceRequest,
-  type ProduceResponseOut,
-} from '../../proto/log-v1';
+import { type ConsumeResponseOut, type GetServersResponse } from '../../proto/log-v1';
 import { streamObject } from '../../security/permissions/objects';
 import { type GroupPort } from '../../group/node-port';
-import { type CallContext } from '../../service/call-context';
 import { withTimeout } from '../../service/deadline';
 import { invalid } from '../../service/errors';
 import { offsetOutOfRange } from '../../service/streams/log-range';
 import { FailedCall } from './groups/call-group';
 import { consumeStream } from './consume-stream';
-import { type GrpcApi } from './grpc-api';
+import { type GrpcApi, type UnaryHandlers } from './grpc-api';
 import { joinConsumer } from './join-consumer';
 import { ProduceGroup } from './groups/produce-group';
 import { produceStream } from './produce-stream';
@@ -27,39 +20,29 @@ export function logService(api: GrpcApi): UntypedServiceImplementation {
   const produces = new ProduceGroup(api);
   api.groupHandlers.set('Produce', produces);
   return {
-    Produce: api.unary('Produce', (request: ProduceRequest, context) => produce(produces, request, context)),
-    Consume: api.unary('Consume', (request: ConsumeRequest, context) => consume(api, request, context)),
+    ...api.unaryMethods({
+      async Produce(request, context) {
+        const [response] = await produces.handle([request], context);
+        if (response instanceof FailedCall) throw response.error;
+        return response!;
+      },
+      async Consume({ offset, filter, stream, partition }, { access, budget }) {
+        access.authorize('consume', streamObject(stream));
+        if (filter !== null) {
+          const message = 'Consume reads the record at one offset; filters are for ConsumeStream.';
+          throw invalid('filter', 'FILTER_NOT_TAKEN', message);
+        }
+        const log = await api.partitions.find(stream, partition, budget);
+        return withTimeout(consumeOne(api, log, offsetOf(offset), budget.workMs), budget.timeoutMs, 'read');
+      },
+      GetServers: () => getServers(api),
+    } satisfies UnaryHandlers<'partial'>),
     ProduceStream: produceStream(api),
     ConsumeStream: consumeStream(api),
-    GetServers: api.unary('GetServers', () => getServers(api)),
-    ...streamCalls(api),
     JoinConsumer: joinConsumer(api),
+    ...streamCalls(api),
     ...webhookCalls(api),
   };
-}
-
-async function produce(
-  group: ProduceGroup,
-  request: ProduceRequest,
-  context: CallContext,
-): Promise<ProduceResponseOut> {
-  const [response] = await group.handle([request], context);
-  if (response instanceof FailedCall) throw response.error;
-  return response!;
-}
-
-async function consume(
-  api: GrpcApi,
-  { offset, filter, stream, partition }: ConsumeRequest,
-  { access, budget }: CallContext,
-): Promise<ConsumeResponseOut> {
-  access.authorize('consume', streamObject(stream));
-  if (filter !== null) {
-    const message = 'Consume reads the record at one offset; filters are for ConsumeStream.';
-    throw invalid('filter', 'FILTER_NOT_TAKEN', message);
-  }
-  const log = await api.partitions.find(stream, partition, budget);
-  return withTimeout(consumeOne(api, log, offsetOf(offset), budget.workMs), budget.timeoutMs, 'read');
 }
 
 async function consumeOne(api: GrpcApi, log: GroupPort, offset: number, workMs: number): Promise<ConsumeResponseOut> {

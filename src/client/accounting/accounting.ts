@@ -1,11 +1,13 @@
 import { StringDecoder } from 'node:string_decoder';
 import { ACCOUNT_TYPES, type AccountType } from '../../ledger/accounting/chart';
+import { definedFields } from '../../platform/values';
 import { type BalanceProof, type SignedSeal } from '../../proof/balance-proof';
 import * as wire from '../../proto/ledger-v1';
 import { clientDefinition } from '../../proto/load';
 import * as args from '../arguments';
-import { type Attempt, type Caller } from '../caller';
+import { type Caller } from '../caller';
 
+import { type UnaryMethod } from '../connection';
 import { type SeenPosition } from '../seen-position';
 import { checked, type ObjectShape } from '../shape';
 import { type CallOptions, type ReadOptions, type Timed } from '../types';
@@ -51,11 +53,9 @@ export class Accounting {
    * for (const { code, scale } of await client.accounting.ledgers()) console.log(code, scale);
    */
   async ledgers(options: ReadOptions = {}): Promise<LedgerInfo[]> {
-    const resolved = this.host.timed(args.callOptions, options);
-    const request = { consistency: this.consistency(resolved) };
-    const { ledgers } = await this.call('read', resolved, (server, time) =>
-      server.unary(ACCOUNTING.ListLedgers, request, time),
-    );
+    const timed = this.host.timed(args.callOptions, options);
+    const request = { consistency: this.consistency(timed) };
+    const { ledgers } = await this.call('read', timed, ACCOUNTING.ListLedgers, request);
     return ledgers.map((ledger) => ({
       code: ledger.code,
       scale: ledger.scale,
@@ -86,10 +86,8 @@ export class Accounting {
       ...(maxBalance !== undefined && { max_balance: maxBalance ?? NO_LIMIT }),
     }));
     const request = { ledger: checked(args.name, ledger, 'ledger'), strict, accounts: entries };
-    const resolved = this.host.timed(args.callOptions, options);
-    return chartView(
-      await this.call('idempotent', resolved, (server, time) => server.unary(ACCOUNTING.SetChart, request, time)),
-    );
+    const timed = this.host.timed(args.callOptions, options);
+    return chartView(await this.call('idempotent', timed, ACCOUNTING.SetChart, request));
   }
 
   /**
@@ -99,11 +97,9 @@ export class Accounting {
    * const { strict, accounts } = await client.accounting.chart('EUR');
    */
   async chart(ledger: string, options: ReadOptions = {}): Promise<ChartView> {
-    const resolved = this.host.timed(args.callOptions, options);
-    const request = { ledger: checked(args.name, ledger, 'ledger'), consistency: this.consistency(resolved) };
-    return chartView(
-      await this.call('read', resolved, (server, time) => server.unary(ACCOUNTING.GetChart, request, time)),
-    );
+    const timed = this.host.timed(args.callOptions, options);
+    const request = { ledger: checked(args.name, ledger, 'ledger'), consistency: this.consistency(timed) };
+    return chartView(await this.call('read', timed, ACCOUNTING.GetChart, request));
   }
 
   /**
@@ -113,16 +109,14 @@ export class Accounting {
    * const { posted, accounts } = await client.accounting.totals('EUR', 'sellers:*:payable');
    */
   async totals(ledger: string, pattern: string, options: TotalsOptions = {}): Promise<Totals> {
-    const resolved = this.host.timed(shapes.totalsOptions, options);
+    const timed = this.host.timed(shapes.totalsOptions, options);
     const request = {
       ledger: checked(args.name, ledger, 'ledger'),
       pattern: checked(args.name, pattern, 'pattern'),
-      consistency: this.consistency(resolved),
-      ...(resolved.at && { at: pointOut(resolved.at) }),
+      consistency: this.consistency(timed),
+      ...(timed.at && { at: pointOut(timed.at) }),
     };
-    const totals = await this.call('read', resolved, (server, time) =>
-      server.unary(ACCOUNTING.GetTotals, request, time),
-    );
+    const totals = await this.call('read', timed, ACCOUNTING.GetTotals, request);
     const { accounts, debits_posted: debitsPosted, credits_posted: creditsPosted, posted } = totals;
     return { accounts: Number(accounts), debitsPosted, creditsPosted, posted };
   }
@@ -167,10 +161,8 @@ export class Accounting {
    */
   async closePeriod(ledger: string, before: number, options: CallOptions = {}): Promise<ClosedPeriod> {
     const request = { ledger: checked(args.name, ledger, 'ledger'), before: checked(args.time, before, 'before') };
-    const resolved = this.host.timed(args.callOptions, options);
-    const { period } = await this.call('idempotent', resolved, (server, time) =>
-      server.unary(ACCOUNTING.ClosePeriod, request, time),
-    );
+    const timed = this.host.timed(args.callOptions, options);
+    const { period } = await this.call('idempotent', timed, ACCOUNTING.ClosePeriod, request);
     return closedPeriod(present(period));
   }
 
@@ -181,11 +173,9 @@ export class Accounting {
    * const newest = (await client.accounting.closedPeriods('EUR')).at(-1);
    */
   async closedPeriods(ledger: string, options: ReadOptions = {}): Promise<ClosedPeriod[]> {
-    const resolved = this.host.timed(args.callOptions, options);
-    const request = { ledger: checked(args.name, ledger, 'ledger'), consistency: this.consistency(resolved) };
-    const { periods } = await this.call('read', resolved, (server, time) =>
-      server.unary(ACCOUNTING.ListClosedPeriods, request, time),
-    );
+    const timed = this.host.timed(args.callOptions, options);
+    const request = { ledger: checked(args.name, ledger, 'ledger'), consistency: this.consistency(timed) };
+    const { periods } = await this.call('read', timed, ACCOUNTING.ListClosedPeriods, request);
     return periods.map(closedPeriod);
   }
 
@@ -197,11 +187,9 @@ export class Accounting {
    * const { balance } = verifyBalanceProof(proof, parseKeys(readFileSync('keys.json', 'utf8')));
    */
   async balanceProof(account: string, options: BalanceProofOptions = {}): Promise<BalanceProof> {
-    const { before, ...resolved } = this.host.timed(shapes.balanceProofOptions, options);
+    const { before, ...timed } = this.host.timed(shapes.balanceProofOptions, options);
     const request = { account: checked(args.name, account, 'account'), ...(before !== undefined && { before }) };
-    const proof = await this.call('read', resolved, (server, time) =>
-      server.unary(ACCOUNTING.GetBalanceProof, request, time),
-    );
+    const proof = await this.call('read', timed, ACCOUNTING.GetBalanceProof, request);
     return { ...proof, index: Number(proof.index), seal: signedSeal(present(proof.seal)) };
   }
 
@@ -215,14 +203,14 @@ export class Accounting {
    * const { matched, onlyAtBank, balances } = await client.accounting.reconcile('bank:eur', statement);
    */
   async reconcile(account: string, file: string | Uint8Array, options: ReconcileOptions = {}): Promise<Reconciliation> {
-    const resolved = this.host.timed(shapes.reconcileOptions, options);
+    const timed = this.host.timed(shapes.reconcileOptions, options);
     const request = await reconcileRequest(
       checked(args.name, account, 'account'),
       checked(args.value, file, 'file'),
-      resolved,
+      timed,
     );
-    const { signal, timeoutMs } = resolved;
-    const plan = { target: 'follower', kind: resolved.apply ? 'idempotent' : 'read', signal, timeoutMs } as const;
+    const { signal, timeoutMs } = timed;
+    const plan = { target: 'follower', kind: timed.apply ? 'idempotent' : 'read', signal, timeoutMs } as const;
     const parts = await this.host.caller.call(plan, async (server, connectMs) => {
       const received: wire.ReconcileResponse[] = [];
       for await (const part of finiteStream(server, ACCOUNTING.Reconcile, request, { connectMs, signal }))
@@ -246,14 +234,13 @@ export class Accounting {
     format: 'hledger' | 'beancount',
     options: JournalOptions = {},
   ): AsyncGenerator<string, void, undefined> {
-    const resolved = this.host.timed(shapes.journalOptions, options);
-    const { from, to, signal, timeoutMs } = resolved;
+    const timed = this.host.timed(shapes.journalOptions, options);
+    const { from, to, signal, timeoutMs } = timed;
     const request = {
       ledger: checked(args.name, ledger, 'ledger'),
       format: checked(shapes.journalFormat, format, 'format'),
-      consistency: this.consistency(resolved),
-      ...(from !== undefined && { from }),
-      ...(to !== undefined && { to }),
+      consistency: this.consistency(timed),
+      ...definedFields({ from, to }),
     };
     const plan = { target: 'follower', kind: 'read', signal, timeoutMs } as const;
     const { chunks, first } = await this.host.caller.call(plan, async (server, connectMs) => {
@@ -269,21 +256,18 @@ export class Accounting {
   }
 
   private async report(kind: number, ledger: string, options: ReportOptions): Promise<Report> {
-    const resolved = this.host.timed(shapes.reportOptions, options);
-    const { from, to, by = 'effective', depth = 0, prefix = '' } = resolved;
+    const timed = this.host.timed(shapes.reportOptions, options);
+    const { from, to, by = 'effective', depth = 0, prefix = '' } = timed;
     const request = {
       ledger: checked(args.name, ledger, 'ledger'),
       kind,
       by: by === 'posting' ? wire.TimeBasis.BY_POSTING : wire.TimeBasis.BY_EFFECT,
       depth,
       prefix,
-      consistency: this.consistency(resolved),
-      ...(from !== undefined && { from }),
-      ...(to !== undefined && { to }),
+      consistency: this.consistency(timed),
+      ...definedFields({ from, to }),
     };
-    const report = await this.call('read', resolved, (server, time) =>
-      server.unary(ACCOUNTING.GetReport, request, time),
-    );
+    const report = await this.call('read', timed, ACCOUNTING.GetReport, request);
     const { rows, types, total, net_income: netIncome, closed } = report;
     return {
       rows: rows.map(reportRow),
@@ -299,16 +283,15 @@ export class Accounting {
   }
 
   /** These calls can take seconds on a large ledger. An early retry on another server would only start the work again. */
-  private async call<T extends object>(
+  private async call<Request, Response extends object>(
     kind: 'read' | 'idempotent',
     { signal, timeoutMs }: Timed<CallOptions>,
-    attempt: Attempt<T & { readonly position?: wire.ReadPosition | null }>,
-  ): Promise<T> {
+    method: UnaryMethod<Request, Response & { position?: wire.ReadPosition | null }>,
+    request: Request,
+  ): Promise<Response> {
     const target = kind === 'read' ? 'follower' : 'leader';
-    const response = await this.host.caller.call(
-      { target, kind, signal, timeoutMs, attemptTimeoutMs: timeoutMs / 2 },
-      attempt,
-    );
+    const plan = { target, kind, signal, timeoutMs, attemptTimeoutMs: timeoutMs / 2 } as const;
+    const response = await this.host.caller.unary(plan, method, request);
     if (response.position) {
       const { token, offset } = positionOf(response.position);
       this.host.seen.observe(token, offset);

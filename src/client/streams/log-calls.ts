@@ -1,5 +1,6 @@
 /** The calls of log.v1.Log that produce and consume opaque values. */
 import { type ClientDuplexStream } from '@grpc/grpc-js';
+import { asError } from '../../platform/error-text';
 import { clientDefinition } from '../../proto/load';
 import { type ProduceRequestOut, type ProduceResponse } from '../../proto/log-v1';
 import { type Method } from '../batching/call-batcher';
@@ -57,7 +58,7 @@ export async function* produceStream(
   const stream = connection.openTypedDuplex(LOG.ProduceStream);
   const window = { sent: 0, acknowledged: 0, failure: undefined as Error | undefined, wake: (): void => undefined };
   const pumping = pump(stream, values, window, name).catch((error: unknown) => {
-    window.failure = error instanceof Error ? error : new Error(String(error));
+    window.failure = asError(error);
     stream.cancel();
   });
   try {

@@ -1,7 +1,7 @@
-import { type ConsumerPosition as PositionMessage, type Stream } from '../../proto/log-v1';
+import { type ConsumerPosition as PositionMessage, type DescribeStreamResponse, type Stream } from '../../proto/log-v1';
 import { clientDefinition } from '../../proto/load';
 import * as args from '../arguments';
-import { type Caller, type CallLimits } from '../caller';
+import { type Caller } from '../caller';
 import { type ServerConnection } from '../environment';
 import { consumerBatches, consumerStream } from './consumer-stream';
 import { type ResumeOptions } from './resumable-stream';
@@ -141,10 +141,8 @@ export class LogStream {
       ...(typeof to === 'number' ? { offset: to } : { to }),
       ...(partition !== undefined && { partition }),
     };
-    const { positions } = await this.client.caller.call(
-      { ...limits, target: 'leader', kind: 'idempotent' },
-      (server, time) => server.unary(LOG.ResetConsumer, request, time),
-    );
+    const plan = { ...limits, target: 'leader', kind: 'idempotent' } as const;
+    const { positions } = await this.client.caller.unary(plan, LOG.ResetConsumer, request);
     return positions.map(positionView);
   }
 
@@ -157,9 +155,7 @@ export class LogStream {
   async deleteConsumer(consumer: string, options: CallOptions = {}): Promise<void> {
     const limits = this.client.timed(args.callOptions, options);
     const request = { consumer: checked(args.name, consumer, 'consumer'), stream: this.name };
-    await this.client.caller.call({ ...limits, target: 'leader', kind: 'once' }, (server, time) =>
-      server.unary(LOG.DeleteConsumer, request, time),
-    );
+    await this.client.caller.unary({ ...limits, target: 'leader', kind: 'once' }, LOG.DeleteConsumer, request);
   }
 
   /**
@@ -174,30 +170,7 @@ export class LogStream {
   }
 }
 
-/** Idempotent: repeating the request returns the same stream. */
-export async function createStream(
-  caller: Caller,
-  name: string,
-  partitions: number,
-  limits: CallLimits,
-): Promise<StreamView> {
-  const { stream } = await caller.call({ ...limits, target: 'leader', kind: 'idempotent' }, (server, time) =>
-    server.unary(LOG.CreateStream, { name, partitions }, time),
-  );
-  return streamView(stream!);
-}
-
-export async function listStreams(caller: Caller, limits: CallLimits): Promise<StreamView[]> {
-  const { streams } = await caller.call({ ...limits, target: 'follower', kind: 'read' }, (server, time) =>
-    server.unary(LOG.ListStreams, {}, time),
-  );
-  return streams.map(streamView);
-}
-
-export async function describeStream(caller: Caller, name: string, limits: CallLimits): Promise<StreamDescription> {
-  const response = await caller.call({ ...limits, target: 'leader', kind: 'read' }, (server, time) =>
-    server.unary(LOG.DescribeStream, { name }, time),
-  );
+export function streamDescription(response: DescribeStreamResponse): StreamDescription {
   return {
     ...streamView(response.stream!),
     partitions: response.partitions.map(({ partition, group, leader, members, first_offset, next_offset }) => ({
@@ -212,14 +185,7 @@ export async function describeStream(caller: Caller, name: string, limits: CallL
   };
 }
 
-/** Not retried, because another client may have created a new stream with the same name in the meantime. */
-export async function deleteStream(caller: Caller, name: string, limits: CallLimits): Promise<void> {
-  await caller.call({ ...limits, target: 'leader', kind: 'once' }, (server, time) =>
-    server.unary(LOG.DeleteStream, { name }, time),
-  );
-}
-
-function streamView({ name, partitions, created_at }: Stream): StreamView {
+export function streamView({ name, partitions, created_at }: Stream): StreamView {
   return { name, partitions, createdAt: Number(created_at) };
 }
 

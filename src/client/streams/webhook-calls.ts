@@ -1,12 +1,6 @@
 /** The webhook calls of log.v1.Log. */
-import { redactUrl } from '../../platform/redact';
 import { type Webhook } from '../../proto/log-v1';
-import { clientDefinition } from '../../proto/load';
-import { type Caller, type CallLimits } from '../caller';
-import { filterOut } from './record-stream';
 import { type RecordFilter } from '../types';
-
-const LOG = clientDefinition('log.v1.Log');
 
 export interface WebhookView {
   readonly name: string;
@@ -44,65 +38,12 @@ export interface ListWebhooksOptions {
   readonly fullUrls?: boolean;
 }
 
-/**
- * Returns the signing secret. The call is not retried, because the server would refuse the duplicate name and the first
- * secret would be lost.
- */
-export async function createWebhook(
-  caller: Caller,
-  { filter, ...definition }: { readonly name: string; readonly url: string } & WebhookOptions,
-  limits: CallLimits,
-): Promise<string> {
-  const request = { ...definition, ...(filter && { filter: filterOut(filter) }) };
-  const { secret } = await caller.call({ ...limits, target: 'leader', kind: 'once' }, (server, time) =>
-    server.unary(LOG.CreateWebhook, request, time),
-  );
-  return secret;
-}
-
 export interface RotateSecretOptions {
   /** How long requests are also signed with the earlier secrets: 0 to 30 days. Default: one day. */
   readonly overlapMs?: number;
 }
 
-/** Returns the new secret. The call is not retried, because each call generates a different secret. */
-export async function rotateWebhookSecret(
-  caller: Caller,
-  name: string,
-  { overlapMs, ...limits }: RotateSecretOptions & CallLimits,
-): Promise<string> {
-  const request = { name, ...(overlapMs !== undefined && { overlap_ms: overlapMs }) };
-  const { secret } = await caller.call({ ...limits, target: 'leader', kind: 'once' }, (server, time) =>
-    server.unary(LOG.RotateWebhookSecret, request, time),
-  );
-  return secret;
-}
-
-export async function listWebhooks(
-  caller: Caller,
-  { fullUrls, ...limits }: ListWebhooksOptions & CallLimits,
-): Promise<WebhookView[]> {
-  const { webhooks } = await caller.call({ ...limits, target: 'leader', kind: 'read' }, (server, time) =>
-    server.unary(LOG.ListWebhooks, fullUrls ? { full_urls: true } : {}, time),
-  );
-  // Older servers always send full URLs.
-  return webhooks.map((webhook) => webhookView(fullUrls ? webhook : { ...webhook, url: redactUrl(webhook.url) }));
-}
-
-export async function deleteWebhook(caller: Caller, name: string, limits: CallLimits): Promise<void> {
-  await caller.call({ ...limits, target: 'leader', kind: 'once' }, (server, time) =>
-    server.unary(LOG.DeleteWebhook, { name }, time),
-  );
-}
-
-/** @param isPaused true to pause the webhook, false to resume it */
-export async function pauseWebhook(caller: Caller, name: string, isPaused: boolean, limits: CallLimits): Promise<void> {
-  await caller.call({ ...limits, target: 'leader', kind: 'idempotent' }, (server, time) =>
-    server.unary(isPaused ? LOG.PauseWebhook : LOG.ResumeWebhook, { name }, time),
-  );
-}
-
-function webhookView(message: Webhook): WebhookView {
+export function webhookView(message: Webhook): WebhookView {
   const { filter, created_at, created_by, next_offset, next_offsets, since, lag, ...webhook } = message;
   return {
     ...webhook,
