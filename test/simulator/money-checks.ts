@@ -1,4 +1,4 @@
-import type { LedgerReader } from '../../src/ledger/reader';
+import type { AccountView, BalanceView, LedgerReader } from '../../src/ledger/reader';
 import { violated } from './violation';
 
 const ALL = 1_000_000;
@@ -13,10 +13,7 @@ export function expectBalanced(name: string, index: number, reader: LedgerReader
     const { code } = account.ledger;
     posted.set(code, (posted.get(code) ?? 0n) + balance.posted);
     held.set(code, (held.get(code) ?? 0n) + balance.debitsPending - balance.creditsPending);
-    const { minBalance, maxBalance } = account;
-    const low = balance.posted - balance.debitsPending;
-    const high = balance.posted + balance.creditsPending;
-    if ((minBalance !== undefined && low < minBalance) || (maxBalance !== undefined && high > maxBalance)) {
+    if (isOutsideLimits(reader, account, balance)) {
       violated('money', `account ${account.name} has ${balance.posted} at index ${index}, outside its limits`);
     }
   }
@@ -26,4 +23,23 @@ export function expectBalanced(name: string, index: number, reader: LedgerReader
   for (const [code, sum] of held) {
     if (sum !== 0n) violated('money', `the holds of ledger ${code} sum to ${sum} at index ${index} on ${name}`);
   }
+}
+
+export function isOutsideLimits(reader: LedgerReader, account: AccountView, balance: BalanceView): boolean {
+  const { handle, minBalance, maxBalance } = account;
+  const { paid, received } = passingThrough(reader, handle);
+  const low = balance.posted - atLeastZero(balance.debitsPending - received);
+  const high = balance.posted + atLeastZero(balance.creditsPending - paid);
+  return (minBalance !== undefined && low < minBalance) || (maxBalance !== undefined && high > maxBalance);
+}
+
+/** A multi-payer transaction may hold more than a limit allows, by as much as it moves in the other direction first. */
+function passingThrough({ inFlight }: LedgerReader, handle: number): { paid: bigint; received: bigint } {
+  const paid = [...inFlight.outgoing(handle)].reduce((sum, one) => sum + (one.multiPayer ? one.moved : 0n), 0n);
+  const received = [...inFlight.incoming(handle)].reduce((sum, { amount }) => sum + amount, 0n);
+  return { paid, received: paid === 0n ? 0n : received };
+}
+
+function atLeastZero(amount: bigint): bigint {
+  return amount < 0n ? 0n : amount;
 }

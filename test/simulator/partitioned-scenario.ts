@@ -10,6 +10,7 @@ import { areSettled, expectPartitionsAgree } from './cross-transfer-checks';
 import { CrossTransferClient, isRow, type CrossTransferClientWorld } from './cross-transfer-client';
 import { CrossTransferHistory, isDone } from './cross-transfer-history';
 import { BANK, RICH_ACCOUNTS } from './draw-transfer';
+import { RefundClient } from './refund-client';
 import { expectRestorable } from './restore-checks';
 import { expectProjectedBalances } from './row-checks';
 import { RECOVERY_SECONDS, Scenario, SETUP_SECONDS } from './scenario';
@@ -32,6 +33,7 @@ const RESTORES = 3;
 /** A run of a ledger with several partitions, each of which is a Raft group. */
 export class PartitionedScenario extends Scenario {
   private readonly crossing: CrossTransferClientWorld;
+  private readonly refunds: RefundClient;
   private readonly books = BooksClient.of(this.sim);
 
   constructor(sim: Simulation) {
@@ -45,6 +47,7 @@ export class PartitionedScenario extends Scenario {
     const names = accounts.flatMap(namesOf);
     for (const name of names) sim.history.apart.add(name);
     this.crossing = { nodes, requests, trace, accounts, history: new CrossTransferHistory(() => newest, names) };
+    this.refunds = new RefundClient(this.crossing, sim.random('refunds'));
   }
 
   protected override async prepare(): Promise<void> {
@@ -90,7 +93,7 @@ export class PartitionedScenario extends Scenario {
     const clients = Array.from({ length: CLIENTS }, (_, at) => this.crossingClient(`x${at + 1}`).run(stopped));
     const readers = ['r1', 'r2'].map((name) => readBalances(this.crossing, this.sim.random(`reader ${name}`), stopped));
     const books = this.books ? [this.books.run(stopped)] : [];
-    return [...clients, ...readers, ...books, this.useLibrary('l1', stopped)];
+    return [...clients, ...readers, ...books, this.refunds.run(stopped), this.useLibrary('l1', stopped)];
   }
 
   /** Checks that every request eventually gets a result, and that every transfer completes in all of its partitions. */
@@ -104,6 +107,7 @@ export class PartitionedScenario extends Scenario {
     const repeated = this.crossing.history.requests.filter(({ reply }) => !isDone(reply) || random.chance(0.2));
     const results = allOf(repeated.map((request) => client.submit(request, Infinity)));
     await this.finish('result of every transfer', RECOVERY_SECONDS, results);
+    await this.finish('result of every refund', RECOVERY_SECONDS, this.refunds.finish());
     await sim.until('end of the holds that expire', RECOVERY_SECONDS, () => this.hasNoHoldToExpire());
     await this.settle();
   }

@@ -128,7 +128,7 @@ export class RefundClient {
   /** @param isRetry whether the request had a final answer when this attempt began */
   private answered(request: FlowRequest, { outcome, legs }: FlowResult, isRetry: boolean): void {
     const made = legs.flatMap((leg) =>
-      leg.outcome instanceof ItemError || !isOk(leg.outcome) ? [] : [{ leg, ...leg.outcome }],
+      leg.outcome instanceof ItemError || !isOk(leg.outcome) ? [] : [{ ...leg.outcome, leg }],
     );
     const answer = [
       infoOf(outcome).name,

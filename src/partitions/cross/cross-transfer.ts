@@ -29,7 +29,8 @@
  * removes the open transfers from P. Until the decision, P can cancel the transaction.
  *
  * **Multi-payer transactions** have payers in several partitions. No single partition can hold all amounts, so the
- * first payer's partition, D, decides the transaction:
+ * first payer's partition, D, decides the transaction. Any other transaction whose result depends on the order of its
+ * transfers takes these steps too (see MultiPayerPreparation):
  *
  * | record  | in | effect                                                                                 |
  * | ------- | -- | -------------------------------------------------------------------------------------- |
@@ -38,7 +39,7 @@
  * | reserve | Q  | holds the credit                                                                       |
  * | decide  | D  | the commit point of the whole transaction                                              |
  * | decide  | P  | posts or releases P's hold, and remembers the transaction                              |
- * | settle  | Q  | posts or releases Q's hold, concurrently with the previous step                        |
+ * | settle  | Q  | posts or releases Q's hold, in the same chunk as the decisions of that partition       |
  * | finish  | P  | removes the open transfer, first in P and then in D                                    |
  *
  * The leader of D drives these steps (MultiPayerTransaction); the leaders of P do not. D keeps its state until every P

@@ -12,6 +12,7 @@ import { payloadOf } from '../../../src/log/batch';
 import { iterateChunks, RecordType } from '../../../src/log/chunk';
 import { auditLog, findCommitIndex, listSegments } from '../../../src/offline/log-audit';
 import { NodeFiles } from '../../../src/platform/node-files';
+import { isOutsideLimits } from '../../simulator/money-checks';
 
 const WHOLE_CHECK = 2_000;
 
@@ -97,15 +98,13 @@ export class PartitionLog {
     if (this.batches % WHOLE_CHECK === 0) this.machine.assertInvariants();
     const { ledger, partition } = this;
     let [posted, pending] = [0n, 0n];
-    for (const { handle, name, minBalance, maxBalance } of ledger.accountsFrom(1, 1_000)) {
-      const balance = ledger.balance(handle);
+    for (const account of ledger.accountsFrom(1, 1_000)) {
+      const balance = ledger.balance(account.handle);
       if (!balance) continue;
       posted += balance.posted;
       pending += balance.creditsPending - balance.debitsPending;
-      const isOutside =
-        (minBalance !== undefined && balance.posted - balance.debitsPending < minBalance) ||
-        (maxBalance !== undefined && balance.posted + balance.creditsPending > maxBalance);
-      if (isOutside) this.findings.push(`${name} is outside its limits after entry ${index} of partition ${partition}`);
+      if (isOutsideLimits(ledger, account, balance))
+        this.findings.push(`${account.name} is outside its limits after entry ${index} of partition ${partition}`);
     }
     if (posted === 0n && pending === 0n) return;
     this.findings.push(`partition ${partition} has ${posted} too much, ${pending} on hold, after entry ${index}`);
