@@ -103,6 +103,7 @@ export function encodeValues(type: number, values: readonly Buffer[]): Buffer {
 
 /** Like `encodeValues`, for `count` records that are preceded by their lengths already. */
 export function encodeRecords(type: number, parts: readonly Buffer[], count: number): Buffer {
+  if (count === 0) throw new RangeError('A chunk holds at least one record, but none was given.');
   const bodyLength = parts.reduce((sum, part) => sum + part.length, 0);
   const chunk = allocateChunk(type, count, bodyLength, 0);
   let at = CHUNK_HEADER_BYTES;

@@ -1,12 +1,12 @@
 /** The write path of the ledger: routes the commands of a call, encodes them once, and commits them in their partitions. */
 import { NodeError } from '../errors/node-error';
 import { type Committed, type GroupPosition, type SubmitRequest } from '../group/node-port';
-import { encodeCommand } from '../ledger/commands/command-codec';
+import { encodeCommands } from '../ledger/commands/command-codec';
 import { type Command } from '../ledger/commands/commands';
 import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../ledger/commands/outcome-row';
 import { PACKED_ROW_BYTES } from '../ledger/commands/packed-rows';
 import { ResultCode, resultCodeByName, resultInfo } from '../ledger/commands/result-codes';
-import { encodeRecords, encodeRows, encodeValues, RecordType } from '../log/chunk';
+import { encodeRecords, encodeRows, RecordType } from '../log/chunk';
 import { directRoutes, idKey, nextRound, type RoutedUnit, type Unit, unitsOf } from './call-rounds';
 import { pause } from './cross/cross-transfer-clock';
 import { findReplayedTransactions, refusalsOf } from './cross/transaction-replays';
@@ -317,7 +317,7 @@ export class LedgerWrite {
   }
 
   private encode(commands: readonly Command[]): Buffer {
-    const chunk = encodeValues(RecordType.Ledger, commands.map(encodeCommand));
+    const chunk = encodeRecords(RecordType.Ledger, [encodeCommands(commands)], commands.length);
     if (this.chunks === 0) this.options.checkSize?.(chunk.length);
     return chunk;
   }

@@ -86,6 +86,25 @@ function withAddedField(types: string, type: 'b' | 'n'): string {
 /** Encodes a LogRecord for a chunk of type 1 and width 0. */
 export function encodeCommand(command: Command | EncodedStep): Buffer {
   const record = new WireWriter();
+  writeCommand(record, command);
+  return record.finish();
+}
+
+/** Most commands are transfers of about this size. */
+const USUAL_RECORD_BYTES = 128;
+
+/** Encodes the body of a chunk of type 1 and width 0, in which each record is preceded by its length. */
+export function encodeCommands(commands: readonly Command[]): Buffer {
+  const body = new WireWriter(commands.length * USUAL_RECORD_BYTES);
+  for (const command of commands) {
+    const start = body.beginRecord();
+    writeCommand(body, command);
+    body.endRecord(start);
+  }
+  return body.finish();
+}
+
+function writeCommand(record: WireWriter, command: Command | EncodedStep): void {
   switch (command.kind) {
     case 'create_ledger':
       record.message(LogRecordField.CREATE_LEDGER, encodeCreateLedger(command));
@@ -149,7 +168,6 @@ export function encodeCommand(command: Command | EncodedStep): Buffer {
     default:
       record.nested(CROSS_TRANSFER_FIELDS[command.kind], writeCrossTransferCommand, command);
   }
-  return record.finish();
 }
 
 function encodeCreateLedger(command: CreateLedgerCommand): Buffer {

@@ -1,4 +1,4 @@
-import { CommandRange, encodeCommand, LogRecordField } from '../commands/command-codec';
+import { CommandRange, encodeCommands, LogRecordField } from '../commands/command-codec';
 import { conditionsOfMember } from '../commands/conditions';
 import { OutcomeFlag } from '../commands/outcome-row';
 import { burnsId, ResultCode } from '../commands/result-codes';
@@ -154,17 +154,13 @@ export class SplitRules {
   private applyLegs(split: Split, legs: readonly Leg[], context: ApplyContext, applyRecords: ApplyRecords): void {
     const { request, records } = split;
     const size = legs.length;
-    const parts: Buffer[] = [];
-    legs.forEach((leg, index) => {
+    const commands = legs.map((leg, index) => {
       const position = { id: (records[index] as SplitCommand).id, index, size };
       const conditions =
         request.conditions.length === 0 ? undefined : conditionsOfMember(request.conditions, index, size);
-      const record = encodeCommand(legCommand(request, leg, position, conditions));
-      const length = Buffer.allocUnsafe(LENGTH_BYTES);
-      length.writeUInt32LE(record.length);
-      parts.push(length, record);
+      return legCommand(request, leg, position, conditions);
     });
-    applyRecords(Buffer.concat(parts), size);
+    applyRecords(encodeCommands(commands), size);
     legs.forEach(({ choice, amount }, index) => context.markLeg(size - index, choice, size, amount));
   }
 
