@@ -1,8 +1,12 @@
 import { render } from 'preact';
-import { useEffect, useRef } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { AccountPage } from './accounts/account-page';
 import { AccountsPage } from './accounts/accounts-page';
 import { monitorCluster } from './api/cluster-monitor';
+import { apiPath } from './api/http';
+import { type Access } from './api/types';
+import { AccessContext } from './api/use-access';
+import { useLoaded } from './api/use-loaded';
 import { BooksPage } from './books/books-page';
 import { HomePage } from './home/home-page';
 import { ClusterPage } from './operations/cluster-page';
@@ -19,8 +23,11 @@ import './styles/components.css';
 import { DetailPage } from './transactions/detail-page';
 import { ProofPage } from './transactions/proof-page';
 import { TransactionsPage } from './transactions/transactions-page';
-import { Page } from './ui/layout';
+import { keepFocusIn } from './ui/focus';
+import { Card, Page } from './ui/layout';
 import { Empty } from './ui/states';
+
+const ACCESS_REFRESH_MS = 30_000;
 
 function CurrentPage({ segments: [page = '', name, part] }: { segments: readonly string[] }) {
   switch (page) {
@@ -49,9 +56,11 @@ function CurrentPage({ segments: [page = '', name, part] }: { segments: readonly
     default:
       return (
         <Page title="Not found">
-          <Empty title="There is no such page">
-            <a href="#/">Go to Home</a>
-          </Empty>
+          <Card>
+            <Empty title="There is no such page">
+              <a href="#/">Go to Home</a>
+            </Empty>
+          </Card>
         </Page>
       );
   }
@@ -60,9 +69,11 @@ function CurrentPage({ segments: [page = '', name, part] }: { segments: readonly
 function App() {
   const { segments } = useRoute();
   const main = useRef<HTMLElement>(null);
+  const access = useLoaded<Access>(apiPath(['access']), ACCESS_REFRESH_MS);
+  useEffect(() => keepFocusIn(main.current!), []);
   const path = link(segments);
   const shownPath = useRef(path);
-  useEffect(() => {
+  useLayoutEffect(() => {
     if (shownPath.current === path) return;
     shownPath.current = path;
     // Move the focus and scroll to the top, as a browser does when it loads a new page.
@@ -75,7 +86,7 @@ function App() {
     main.current?.focus();
   };
   return (
-    <>
+    <AccessContext.Provider value={access.value}>
       <a class="skip" href="#main" onClick={skip}>
         Skip to the content
       </a>
@@ -87,7 +98,7 @@ function App() {
         <Notices />
         <CurrentPage key={path} segments={segments} />
       </main>
-    </>
+    </AccessContext.Provider>
   );
 }
 

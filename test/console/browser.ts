@@ -43,9 +43,17 @@ export async function untilLoaded(page: Page): Promise<void> {
 }
 
 /** Runs axe-core. It is evaluated, because the page's Content Security Policy forbids adding a script. */
-export async function accessibilityViolations(page: Page): Promise<string[]> {
+export async function accessibilityViolations(page: Page, within = 'html'): Promise<string[]> {
   if (await page.evaluate('!window.axe'))
     await page.evaluate(readFileSync(require.resolve('axe-core/axe.min.js'), 'utf8'));
-  return page.evaluate(`axe.run({ iframes: false, resultTypes: ['violations'] }).then(({ violations }) =>
+  return page.evaluate(`axe.run('${within}', { iframes: false, resultTypes: ['violations'] }).then(({ violations }) =>
     violations.map(({ id, nodes }) => id + ': ' + nodes[0].html + ' ' + nodes[0].failureSummary))`);
+}
+
+/** Returns how far to the right the page, or one of its amounts or badges, extends. */
+export async function rightEdge(page: Page): Promise<number> {
+  const edges = await page
+    .locator('.amount:visible, .badge:visible')
+    .evaluateAll((all) => all.map((one) => one.getBoundingClientRect().right));
+  return Math.max(await page.evaluate<number>('document.documentElement.scrollWidth'), ...edges);
 }

@@ -2,70 +2,45 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { type Browser, type Page } from 'playwright-core';
-import { writeMarketplaceData } from '../../src/cli/demo/marketplace-data';
+import { type Locator } from 'playwright-core';
 import { LedgerClient, parseKeys, parseProof, verifyProof } from '../../src/client';
-import { formatAmount, half } from '../../src/console/format/money';
+import { formatAmount, half, sum } from '../../src/console/format/money';
 import { ledger } from '../cli/ledger/run-command';
-import { ClusterProcess, STEADY } from '../support/cluster-process';
-import { start as startPostgres, type TestPostgres } from '../support/postgres';
 import { reportSkipped } from '../support/optional-tests';
-import { accessibilityViolations, CHROMIUM, openBrowser, untilLoaded } from './browser';
+import { accessibilityViolations, CHROMIUM, rightEdge, untilLoaded } from './browser';
+import { activate, enter, untilFocused } from './keyboard';
+import { checkDialog, keyboard } from './keyboard-tests';
+import { operations } from './operations-tests';
+import { reconciliation } from './reconciliation-tests';
+import {
+  button,
+  client,
+  cluster,
+  download,
+  field,
+  heading,
+  link,
+  MARKUP,
+  page,
+  posted,
+  row,
+  startAll,
+  stopAll,
+  table,
+  TIMEOUT_MS,
+  urlOf,
+  visit,
+} from './session';
 
-const TIMEOUT_MS = 120_000;
-const MARKUP = '=<img src=x onerror=alert(1)>';
-
-let postgres: TestPostgres;
-let cluster: ClusterProcess;
-let client: LedgerClient;
-let browser: Browser;
-let page: Page;
-const errors: string[] = [];
-
-const urlOf = (node: number): string => `http://${cluster.node(node).addresses.http}/`;
-const button = (name: string) => page.getByRole('button', { name, exact: true }).last();
-const link = (name: string) => page.getByRole('link', { name, exact: true }).first();
-const heading = (name: string | RegExp) => page.getByRole('heading', { level: 1, name }).waitFor();
-const row = (name: string | RegExp) => page.getByRole('row', { name }).first();
-const posted = async (account: string): Promise<string> => (await client.balance(account)).posted;
-
-async function visit(route: string): Promise<void> {
-  await page.goto(`${urlOf(0)}#/${route}`);
-  await untilLoaded(page);
-}
-
-async function download(label: string): Promise<string> {
-  const [file] = await Promise.all([page.waitForEvent('download'), button(label).click()]);
-  return readFileSync(await file.path(), 'utf8');
-}
+const INPUTS: [string, (target: Locator) => Promise<void>][] = [
+  ['mouse', (target) => target.click()],
+  ['keyboard', activate],
+];
 
 async function reviewAndConfirm(): Promise<void> {
-  await button('Review').click();
-  await button('Confirm').click();
+  await activate(button('Review'));
+  await activate(button('Confirm'));
   await page.getByRole('dialog').waitFor({ state: 'detached' });
-}
-
-async function startAll(): Promise<void> {
-  postgres = await startPostgres();
-  const flags = [...STEADY, '--partitions', '4'];
-  cluster = await ClusterProcess.start({ nodes: 3, databases: [postgres.url, 'off', 'off'], flags });
-  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS });
-  await writeMarketplaceData(client, 36);
-  await client.createStream('orders', 2);
-  browser = await openBrowser();
-  page = await browser.newPage();
-  page.setDefaultTimeout(TIMEOUT_MS);
-  page.on('pageerror', (error) => errors.push(error.message));
-  page.on('dialog', (dialog) => errors.push(`a native dialog: ${dialog.message()}`));
-  page.on('console', (message) => message.text().includes('Content Security Policy') && errors.push(message.text()));
-}
-
-async function stopAll(): Promise<void> {
-  await browser?.close();
-  await client?.close();
-  await cluster?.close();
-  await postgres?.stop();
-  expect(errors).toEqual([]);
 }
 
 test('the console is smaller than 200 kB when gzipped', () => {
@@ -82,7 +57,7 @@ function jobs(): void {
     await visit('');
     await page.keyboard.press('/');
     await page.keyboard.type('order-1234\n');
-    await button('Refund').press('Enter');
+    await activate(button('Refund'));
     await page.getByRole('dialog').waitFor();
     await page.keyboard.type(`${amount}\n`);
     await page.getByText('This is a dry run').waitFor();
@@ -90,41 +65,45 @@ function jobs(): void {
     for (const key of ['Tab', 'Tab', 'Enter']) await page.keyboard.press(key);
     await heading(/Partly refunded/);
     expect((await client.getTransaction('order-1234')).reversed).toBe(amount);
-    await button('Refund').waitFor();
+    await untilFocused(button('Refund'));
   });
 
-  test('see what all sellers were owed at the end of last month', async () => {
+  test.each(INPUTS)('see what all sellers were owed at the end of last month, by %s', async (_, choose) => {
     const now = new Date();
     const at = new Date(Date.UTC(now.getUTCFullYear(), now.getUTCMonth(), 1) - 1).toISOString();
     const totals = await fetch(`${urlOf(0)}api/v1/totals?ledger=EUR&pattern=sellers:*:payable&by=effective&at=${at}`);
     const owed = ((await totals.json()) as { posted: string }).posted;
     expect(owed).not.toBe('0.00');
     await visit('');
-    await link('Books').click();
-    await button('End of last month').click();
+    await choose(link('Books'));
+    await choose(button('End of last month'));
     await row(/^sellers/)
       .filter({ hasText: `${formatAmount(owed)} EUR` })
       .waitFor();
   });
 
-  test('find out why a payment was refused', async () => {
+  test.each(INPUTS)('find out why a payment was refused, by %s', async (_, choose) => {
     await visit('');
-    await link('Insufficient funds').click();
+    await choose(link('Insufficient funds'));
     await heading('Transactions');
-    await page
-      .getByRole('link', { name: /^withdrawal-/ })
-      .first()
-      .click();
+    await choose(link(/^withdrawal-/));
     await heading('950.00 EUR Refused');
     await page.getByText(/Insufficient funds\..* had [\d.]+ EUR available at that moment/).waitFor();
   });
+}
 
-  test('see which node is behind', async () => {
+async function samplesOf(node: number): Promise<unknown[]> {
+  return ((await (await fetch(`${urlOf(node)}api/v1/cluster/history`)).json()) as { samples: unknown[] }).samples;
+}
+
+function laggingNode(): void {
+  test('see which node is behind, by keyboard, and the gap that it leaves in the charts', async () => {
     const slow = (await cluster.leader()) === 2 ? 1 : 2;
     const name = new RegExp(`^node-${slow + 1}`);
     await visit('');
-    await link('Cluster').click();
+    await activate(link('Cluster'));
     await row(name).filter({ hasText: 'Up to date' }).waitFor();
+    await cluster.node(slow).until('a sample', TIMEOUT_MS, async () => (await samplesOf(slow)).length > 0);
     cluster.node(slow).suspend();
     try {
       await row(name)
@@ -135,38 +114,67 @@ function jobs(): void {
       await fetch(`${urlOf(0)}api/v1/ledgers`, { method: 'POST', body });
       await row(name)
         .getByRole('cell', { name: /^[1-9]\d*$/ })
+        .and(page.locator(':last-child'))
         .waitFor();
+      const end = (await samplesOf(0)).length + 3;
+      await cluster.node(0).until('three more samples', TIMEOUT_MS, async () => (await samplesOf(0)).length >= end);
     } finally {
       cluster.node(slow).resume();
     }
     await row(name).filter({ hasText: 'Up to date' }).waitFor();
+    await page.getByRole('img', { name: /^Records per second, with \d+ gaps?/ }).waitFor();
   });
 }
 
 function actions(): void {
   test('a hold shows its amount, and is captured in part and then voided', async () => {
-    await visit('transactions?kind=pending');
-    await row(/On hold 129.90 EUR/)
-      .getByRole('link')
-      .first()
-      .click();
+    await visit('');
+    await activate(link('View holds'));
+    await row(/On hold 129.90 EUR/).waitFor();
+    expect(await table('Transactions').locator('.badge:visible').allTextContents()).toEqual(['On hold', 'On hold']);
+    await activate(
+      row(/On hold 129.90 EUR/)
+        .getByRole('link')
+        .first(),
+    );
     await heading('129.90 EUR On hold');
-    await button('Capture').click();
-    await page.getByLabel('Amount in EUR').fill('100.00');
-    await page.getByLabel('Keep the rest on hold').check();
+    await checkDialog('Capture', 'amount');
+    await checkDialog('Void', 'H2');
+    await activate(button('Capture'));
+    await enter(field('Amount in EUR'), '100.00');
+    await activate(field('Keep the rest on hold'), 'Space');
     await reviewAndConfirm();
     await page.getByText('Still on hold29.90 EUR').waitFor();
-    await button('Void').click();
+    await activate(button('Void'));
     await reviewAndConfirm();
     await heading('129.90 EUR Partly captured');
     await page.getByText('Net100.00 EUR').waitFor();
+    await untilFocused(page.getByRole('main'));
   });
 
+  test('a payment is made once, however often Enter is pressed', async () => {
+    const before = await posted('customers:ada:bonus');
+    await visit('accounts/expenses:bonuses');
+    await activate(button('New payment'));
+    await page.keyboard.type('2.50');
+    await enter(field('To account'), 'customers:ada:bonus\n');
+    await untilFocused(page.getByRole('heading', { name: 'New payment' }));
+    await page.keyboard.press('Enter');
+    expect(await posted('customers:ada:bonus')).toBe(before);
+    await activate(button('Confirm'));
+    await page.keyboard.press('Enter');
+    await heading('2.50 EUR Succeeded');
+    expect(await posted('customers:ada:bonus')).toBe(sum([before, '2.50']));
+  });
+}
+
+function repeatedActions(): void {
   test('a split payment pays once after a lost answer, a reload and a double click', async () => {
     await client.openAccounts(['a', 'b'].map((name) => ({ name: `sellers:${name}:payable`, ledger: 'EUR' })));
     const review = async (): Promise<void> => {
-      await button('New payment').click();
-      await button('Split with another account').click();
+      await activate(button('New payment'));
+      await activate(button('Split with another account'));
+      await untilFocused(field('To account 2'));
       const values = {
         Amount: '10',
         'To account': 'sellers:a:payable',
@@ -174,7 +182,7 @@ function actions(): void {
         'To account 2': 'sellers:b:payable',
         Labels: `note=${MARKUP}`,
       };
-      for (const [label, value] of Object.entries(values)) await page.getByLabel(label, { exact: true }).fill(value);
+      for (const [label, value] of Object.entries(values)) await enter(field(label), value);
       await button('Review').dblclick();
       await button('Confirm').waitFor();
     };
@@ -195,12 +203,12 @@ function actions(): void {
   test('a single transfer is refunded in part, and a dry run stops too large a refund', async () => {
     await client.transfer({ id: MARKUP, debitAccount: 'bank:eur', creditAccount: 'sellers:a:payable', amount: '5' });
     await visit(`transfers/${encodeURIComponent(MARKUP)}`);
-    await button('Refund').click();
-    await page.getByLabel('Amount in EUR').fill('6');
-    await button('Review').click();
+    await activate(button('Refund'));
+    await enter(field('Amount in EUR'), '6\n');
     await page.getByText('Nothing was sent').waitFor();
-    await button('Back').click();
-    await page.getByLabel('Amount in EUR').fill('2');
+    await activate(button('Back'));
+    await untilFocused(field('Amount in EUR'));
+    await page.keyboard.type('2');
     await reviewAndConfirm();
     await heading('5.00 EUR Partly refunded');
     expect(await posted('sellers:a:payable')).toBe('10.00');
@@ -210,46 +218,47 @@ function actions(): void {
 function administration(): void {
   test('an account is opened, given a limit and closed', async () => {
     await visit('accounts');
-    await button('Open account').click();
-    await page.getByLabel('Name', { exact: true }).fill('customers:zoe:cash');
-    await button('Open').click();
-    await button('Change limits').click();
-    await page.getByLabel('Maximum balance').fill('1500');
-    await button('Save').click();
+    await activate(button('Open account'));
+    await enter(field('Name'), 'customers:zoe:cash');
+    await activate(button('Open'));
+    await activate(button('Change limits'));
+    await enter(field('Maximum balance'), '1500');
+    await activate(button('Save'));
     await page.getByText('1,500.00 EUR').waitFor();
-    await button('Close account').click();
-    await button('Close').click();
+    await activate(button('Close account'));
+    await activate(button('Close'));
     await heading('customers:zoe:cash Closed');
+    await untilFocused(button('Reopen account'));
     await visit('accounts');
-    for (const branch of ['customers', 'customers:zoe']) await button(branch).click();
+    for (const branch of ['customers', 'customers:ada']) await activate(button(branch));
+    await link('customers:ada:cash').waitFor();
     await link('customers:zoe:cash').waitFor();
   });
 
   test('a period is closed, and its report leads down to the transfers', async () => {
     await visit('books/periods');
-    for (const name of ['Close a period', 'Review', 'Close the period']) await button(name).click();
-    await row(/Sealed/)
-      .getByRole('link')
-      .click();
+    for (const name of ['Close a period', 'Review', 'Close the period']) await activate(button(name));
+    await activate(row(/Sealed/).getByRole('link'));
     await page.getByText('Closed period', { exact: true }).waitFor();
-    await button('tax').click();
-    await link('tax:payable').click();
-    await page
-      .getByRole('table', { name: 'Statement' })
-      .getByRole('link', { name: /^order-/ })
-      .first()
-      .click();
+    await activate(link('tax:payable'));
+    await activate(
+      table('Statement')
+        .getByRole('link', { name: /^order-/ })
+        .first(),
+    );
     await page.getByRole('heading', { name: 'Where the money went' }).waitFor();
   });
 
   test('an operator takes a snapshot and changes the leader', async () => {
     await visit('cluster');
     await page.getByRole('img', { name: 'Records per second' }).waitFor();
-    for (const name of ['Take a snapshot', 'Take it']) await button(name).click();
-    await row(/^node-1 .* (KiB|MiB)/).waitFor();
-    await button('Change the leader').click();
+    for (const name of ['Take a snapshot', 'Take it']) await activate(button(name));
+    await table('Storage')
+      .getByRole('row', { name: /^node-1 .* UTC [\d.]+ (KiB|MiB)/ })
+      .waitFor();
+    await activate(button('Change the leader'));
     const next = await page.getByLabel('New leader').inputValue();
-    await button('Transfer leadership').click();
+    await activate(button('Transfer leadership'));
     await page.getByText(`${next} took over from`).waitFor();
   });
 }
@@ -309,6 +318,64 @@ function lists(): void {
   });
 }
 
+function navigation(): void {
+  test('every node serves the page, its script and its styles with their content types', async () => {
+    for (const node of cluster.nodes.keys()) {
+      const paths = (await (await fetch(urlOf(node))).text()).match(/assets\/[^"]+/g)!;
+      const responses = await Promise.all(['', ...paths].map((path) => fetch(urlOf(node) + path)));
+      const types = responses.map(({ headers }) => headers.get('content-type'));
+      expect(types).toEqual(['html', 'javascript', 'css'].map((type) => `text/${type}; charset=utf-8`));
+    }
+  });
+
+  test('a statement and its export cover the chosen days, the last one included', async () => {
+    const account = 'sellers:dated:payable';
+    await client.openAccounts([{ name: account, ledger: 'EUR' }]);
+    await client.transfer({ id: 'dated-1', debitAccount: 'bank:eur', creditAccount: account, amount: '9' });
+    const day = (fromToday: number): string => new Date(Date.now() + fromToday * 86_400_000).toISOString().slice(0, 10);
+    await visit(`accounts/${account}?from=${day(0)}&to=${day(0)}`);
+    await page.getByText('Opening 0.00 EUR · Closing 9.00 EUR').waitFor();
+    await row(/^dated-1/).waitFor();
+    await visit(`accounts/tax:payable`);
+    for (const name of ['From date (UTC)', 'To date (UTC)']) await field(name).fill(day(-10));
+    await untilLoaded(page);
+    const times = await table('Statement')
+      .locator('time:visible')
+      .evaluateAll((all) => all.map((one) => one.dateTime));
+    expect(new Set(times.map((time) => time.slice(0, 10)))).toEqual(new Set([day(-10)]));
+    // The file also has a header, and lines for the opening and the closing balance.
+    expect((await download('Export CSV')).trimEnd().split('\n')).toHaveLength(times.length + 3);
+    await visit(`accounts/${account}?from=${day(-9)}&to=${day(-2)}`);
+    await page.getByText('No entries in this period').waitFor();
+  });
+
+  test('links lead from a transaction to its transfers and its refund, and back', async () => {
+    await visit('transactions/order-1234');
+    const leg = table('Transfers').getByRole('row', { name: /income:fees/ });
+    const amount = await leg.getByRole('cell').last().innerText();
+    await activate(leg.getByRole('link').first());
+    await heading(`${amount} Partly refunded`);
+    await activate(link('order-1234'));
+    await table('Transfers').waitFor();
+    await activate(page.locator('.timeline').getByRole('link'));
+    await page.getByText('Refund oforder-1234').waitFor();
+    await activate(link('order-1234'));
+    await page.waitForURL(/transactions\/order-1234$/);
+  });
+
+  test('the names of accounts are suggested, and a click on a row opens its transaction', async () => {
+    await visit('transactions');
+    await enter(field('Account'), 'expenses:b');
+    await page.locator('datalist option[value="expenses:bonuses"]').waitFor({ state: 'attached' });
+    await page.keyboard.type('onuses\n');
+    await row(/^bonus-yusuf/)
+      .getByRole('cell')
+      .last()
+      .click();
+    await heading('5.00 EUR Refused');
+  });
+}
+
 const PAGES = [
   '',
   'transactions',
@@ -322,6 +389,7 @@ const PAGES = [
   'books/income',
   'books/trial-balance',
   'books/periods',
+  'books/reconcile',
   'cluster',
   'streams',
   'streams/orders',
@@ -341,10 +409,7 @@ function everyPage(): void {
     await page.setViewportSize({ width: 360, height: 640 });
     await page.emulateMedia({ colorScheme: 'dark' });
     expect(await accessibilityViolations(page)).toEqual([]);
-    const edges = await page
-      .locator('.amount:visible, .badge:visible')
-      .evaluateAll((all) => all.map((one) => one.getBoundingClientRect().right));
-    expect(Math.max(await page.evaluate<number>('document.documentElement.scrollWidth'), ...edges)).toBe(360);
+    expect(await rightEdge(page)).toBe(360);
   });
 
   test('the search results and a dialog are accessible', async () => {
@@ -396,14 +461,22 @@ function failuresAndTenants(): void {
     expect(await (await get('search?q=order-1234')).json()).toEqual({ accounts: [], transfers: [] });
     expect(await (await get('search?q=onerror')).json()).toMatchObject({ transfers: [{ to: 'sellers:b:payable' }] });
     await visit('accounts');
-    await button('Sign in').click();
-    await page.getByLabel('Access key or JWT').fill(key);
-    await page.keyboard.press('Enter');
+    await checkDialog('Sign in', 'token');
+    await activate(button('Sign in'));
+    await enter(field('Access key or JWT'), `${key}\n`);
     await link('sellers:b:payable').click();
     await page.getByRole('table', { name: 'Statement' }).getByRole('link').first().click();
     await heading('3.00 EUR Succeeded');
     await page.getByText('Signed in as b').waitFor();
-    expect(await button('Refund').count()).toBe(0);
+    expect(await page.locator('main button.primary').or(link('Webhooks')).count()).toBe(0);
+    await link('Home').click();
+    await table('Accounts')
+      .getByRole('row', { name: /^sellers:b:payable.* 3.00 EUR/ })
+      .waitFor();
+    expect([await page.locator('.failure').count(), await accessibilityViolations(page)]).toEqual([0, []]);
+    await link('Books').click();
+    await page.getByText('You do not have the permission').waitFor();
+    expect(await accessibilityViolations(page)).toEqual([]);
   });
 }
 
@@ -412,6 +485,7 @@ else {
   describe('the console in a browser', () => {
     beforeAll(startAll);
     afterAll(stopAll);
-    for (const define of [jobs, actions, administration, lists, everyPage, failuresAndTenants]) define();
+    const work = [jobs, laggingNode, keyboard, actions, repeatedActions, administration, reconciliation];
+    for (const define of [...work, lists, navigation, operations, everyPage, failuresAndTenants]) define();
   });
 }

@@ -1,6 +1,7 @@
 import { csvLine } from '../../src/console/format/csv';
 import { formatAmount, half, negate, sum } from '../../src/console/format/money';
 import { decodeBase64 } from '../../src/console/format/text';
+import { sampleTimes } from '../../src/console/operations/sample-times';
 
 test('amounts beyond the precision of a float are added, halved and grouped exactly', () => {
   expect(sum(['90071992547409930.01', '0.02', '-1'])).toBe('90071992547409929.03');
@@ -15,4 +16,10 @@ test('a CSV line keeps text from becoming a formula, and leaves negative amounts
 
 test('bytes are shown as text only if they are text', () => {
   expect([decodeBase64('R3LDvMOfZQ=='), decodeBase64('AP8=')]).toEqual(['Grüße', '0x00ff']);
+});
+
+test('a chart of metrics has a place for the samples that no node took, for at most an hour', () => {
+  expect(sampleTimes([20e6, 5e6, 20e6])).toEqual([5e6, 10e6, 15e6, 20e6]);
+  expect(sampleTimes([0, 86_400e6])).toHaveLength(720);
+  expect(sampleTimes([])).toEqual([]);
 });

@@ -1,16 +1,16 @@
 import { AccountActions } from '../actions/account-actions';
 import { NewPayment } from '../actions/new-payment';
-import { apiPath, downloadPages } from '../api/http';
+import { apiPath, downloadPages, type Parameters } from '../api/http';
 import { type Account, type Entry, type Statement, type TransferPage } from '../api/types';
 import { useLoaded } from '../api/use-loaded';
-import { usePages } from '../api/use-pages';
-import { isZero } from '../format/money';
+import { type Pages, usePages } from '../api/use-pages';
+import { isZero, negate, sum } from '../format/money';
 import { decodeBase64, sentenceCase } from '../format/text';
 import { dayAfter } from '../format/time';
-import { link, useRoute } from '../shell/router';
+import { link, type Route, useRoute } from '../shell/router';
 import { TransactionTable } from '../transactions/transaction-table';
 import { KIND_NAMES } from '../transactions/transfer-groups';
-import { transfersPath } from '../transactions/transactions-page';
+import { matchesOf, OPEN_HOLDS, transfersPath } from '../transactions/transactions-page';
 import { Filter } from '../ui/fields';
 import { Card, type Fact, Facts, Page } from '../ui/layout';
 import { Empty, Loading, LoadMore, TaskButton } from '../ui/states';
@@ -44,6 +44,9 @@ function statementColumns(ledger: string): Column<Entry>[] {
         <>
           {entryLink(entry)}
           <small>{kindOf(entry)}</small>
+          <small class="phone-only">
+            <Time micros={entry.effective_time} />
+          </small>
         </>
       ),
     },
@@ -85,9 +88,12 @@ function factsOf({ ledger, balance, labels, min_balance: min, max_balance: max, 
   ];
 }
 
-function OpenHolds({ name }: { name: string }) {
-  const path = transfersPath({ account: name, kind: 'pending', result: 'ok' }, PAGE_SIZE);
-  const pages = usePages(path, (page: TransferPage) => page.transfers.filter(({ hold }) => hold?.status === 'pending'));
+function OpenHolds({ account: { name, balance } }: { account: Account }) {
+  const filters = { account: name, kind: OPEN_HOLDS, result: 'ok' };
+  const pages = usePages(transfersPath(filters, PAGE_SIZE), (page: TransferPage) => matchesOf(filters, page));
+  const found = sum(pages.value?.items.map(({ hold }) => hold?.amount ?? '0') ?? []);
+  // Once the holds add up to the account's totals, the rest of its history need not be searched.
+  const isComplete = isZero(sum([balance.debits_pending, balance.credits_pending, negate(found)]));
   return (
     <Card title="Open holds">
       <Loading of={pages}>
@@ -95,17 +101,20 @@ function OpenHolds({ name }: { name: string }) {
           <TransactionTable label="Open holds" transfers={items} empty={<Empty title="No open holds" />} />
         )}
       </Loading>
-      <LoadMore loadMore={pages.loadMore} />
+      <LoadMore loadMore={isComplete ? undefined : pages.loadMore} />
     </Card>
   );
 }
 
-function AccountDetails({ account }: { account: Account }) {
+function statementPath(name: string, { from, to = '' }: Route['query'], parameters: Parameters): string {
+  return apiPath(['accounts', name, 'statement'], { by: 'effective', from, to: dayAfter(to), ...parameters });
+}
+
+function AccountDetails({ account, pages }: { account: Account; pages: Pages<Statement, Entry> }) {
   const { name, ledger, balance } = account;
-  const { from = '', to = '' } = useRoute().query;
-  const path = (query: object): string =>
-    apiPath(['accounts', name, 'statement'], { by: 'effective', from, to: dayAfter(to), ...query });
-  const pages = usePages(path({ newest_first: true, page_size: PAGE_SIZE }), (page: Statement) => page.entries);
+  const { query } = useRoute();
+  const { from = '' } = query;
+  const csvPath = statementPath(name, query, { format: 'csv', page_size: 1_000 });
   const { opening, closing } = pages.value?.last ?? {};
   const amount = (value: string) => <Amount value={value} ledger={ledger} />;
   const stats: Fact[] = [
@@ -125,13 +134,14 @@ function AccountDetails({ account }: { account: Account }) {
           <Facts facts={factsOf(account)} />
         </Card>
       </div>
-      {!(isZero(balance.debits_pending) && isZero(balance.credits_pending)) && <OpenHolds name={name} />}
+      {!(isZero(balance.debits_pending) && isZero(balance.credits_pending)) && <OpenHolds account={account} />}
       <Card
         title="Statement"
         aside={
-          <TaskButton run={() => downloadPages(path({ format: 'csv', page_size: 1_000 }), `${name}.csv`)}>
-            Export CSV
-          </TaskButton>
+          <>
+            <a href={link(['books', 'reconcile'], { account: name })}>Reconcile</a>
+            <TaskButton run={() => downloadPages(csvPath, `${name}.csv`)}>Export CSV</TaskButton>
+          </>
         }
       >
         <div class="filters compact inset">
@@ -149,6 +159,7 @@ function AccountDetails({ account }: { account: Account }) {
               label="Statement"
               columns={statementColumns(ledger)}
               rows={items}
+              hasRowLinks
               empty={<Empty title="No entries in this period" />}
             />
           )}
@@ -161,6 +172,8 @@ function AccountDetails({ account }: { account: Account }) {
 
 export function AccountPage({ name }: { name: string }) {
   const loaded = useLoaded<Account>(apiPath(['accounts', name]), REFRESH_MS);
+  const path = statementPath(name, useRoute().query, { newest_first: true, page_size: PAGE_SIZE });
+  const pages = usePages(path, (page: Statement) => page.entries);
   const account = loaded.value;
   return (
     <Page
@@ -188,7 +201,7 @@ export function AccountPage({ name }: { name: string }) {
         )
       }
     >
-      <Loading of={loaded}>{(found) => <AccountDetails account={found} />}</Loading>
+      <Loading of={loaded}>{(found) => <AccountDetails account={found} pages={pages} />}</Loading>
     </Page>
   );
 }

@@ -1,5 +1,5 @@
 import { OpenAccount } from '../actions/account-actions';
-import { apiPath } from '../api/http';
+import { apiPath, isForbidden } from '../api/http';
 import { type Account, type Accounts } from '../api/types';
 import { useAsync } from '../api/use-loaded';
 import { usePages } from '../api/use-pages';
@@ -39,17 +39,36 @@ const LIST_COLUMNS: readonly Column<Account>[] = [
   },
 ];
 
-function AccountList({ ledger }: { ledger: string }) {
+function columnsFor(accounts: readonly Account[]): readonly Column<Account>[] {
+  const hasLabels = accounts.some(({ labels }) => Object.keys(labels).length > 0);
+  return LIST_COLUMNS.filter(({ title }) => hasLabels || title !== 'Labels');
+}
+
+export function AccountList({
+  ledger,
+  title,
+  pageSize = PAGE_SIZE,
+}: {
+  ledger: string;
+  title?: string;
+  pageSize?: number;
+}) {
   const { prefix, label } = useRoute().query;
   const pages = usePages(
-    apiPath(['accounts'], { ledger, prefix, page_size: PAGE_SIZE, ...labelParameters(label) }),
+    apiPath(['accounts'], { ledger, prefix, page_size: pageSize, ...labelParameters(label) }),
     (page: Accounts) => page.accounts,
   );
   return (
-    <Card>
+    <Card title={title}>
       <Loading of={pages}>
         {({ items }) => (
-          <Table label="Accounts" columns={LIST_COLUMNS} rows={items} empty={<Empty title="No accounts found" />} />
+          <Table
+            label="Accounts"
+            columns={columnsFor(items)}
+            rows={items}
+            hasRowLinks
+            empty={<Empty title="No accounts found" />}
+          />
         )}
       </Loading>
       <LoadMore loadMore={pages.loadMore} />
@@ -75,7 +94,11 @@ function AccountTree({ ledger }: { ledger: string }) {
   if (top.error)
     return (
       <>
-        <Notice tone="info">The tree with totals is not available. {top.error.message}</Notice>
+        <Notice tone="info">
+          {isForbidden(top.error)
+            ? 'These are the accounts that you may read. The tree with totals needs the permission to read the whole ledger.'
+            : `The tree with totals is not available. ${top.error.message}`}
+        </Notice>
         <AccountList ledger={ledger} />
       </>
     );

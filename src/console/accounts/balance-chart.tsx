@@ -1,4 +1,5 @@
 import { apiPath, get } from '../api/http';
+import { inParallel } from '../api/in-parallel';
 import { type Entry, type Statement } from '../api/types';
 import { useAsync } from '../api/use-loaded';
 import { formatAmount } from '../format/money';
@@ -14,20 +15,19 @@ function pointOf({ effective_time: micros, balance }: Entry): Point {
   return [micros / 1_000, balance];
 }
 
-/** Fetches the samples one at a time, so that the page's other requests are not queued behind them. */
 async function samplePoints({ account, entries }: Statement, from: string): Promise<Point[]> {
   const oldest = await get<Statement>(
     apiPath(['accounts', account, 'statement'], { by: 'effective', from, page_size: 1 }),
   );
   const last = pointOf(entries[0]!);
   const start = (oldest.entries[0]?.effective_time ?? 0) / 1_000;
-  const points: Point[] = [];
-  for (let i = 0; i < SAMPLE_COUNT; i++) {
-    const ms = Math.ceil(start + ((last[0] - start) * i) / SAMPLE_COUNT);
+  const times = Array.from({ length: SAMPLE_COUNT }, (_, i) =>
+    Math.ceil(start + ((last[0] - start) * i) / SAMPLE_COUNT),
+  );
+  const points = await inParallel(times, async (ms): Promise<Point> => {
     const query = { by: 'effective', at: new Date(ms).toISOString(), consistency: 'stale' };
-    const { posted } = await get<{ posted: string }>(apiPath(['accounts', account, 'balance'], query));
-    points.push([ms, posted]);
-  }
+    return [ms, (await get<{ posted: string }>(apiPath(['accounts', account, 'balance'], query))).posted];
+  });
   return [...points, last];
 }
 

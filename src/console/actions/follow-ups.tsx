@@ -1,9 +1,12 @@
 /** Captures, voids and refunds of a transfer or of a whole transaction. */
 import { apiPath, get } from '../api/http';
+import { inParallel } from '../api/in-parallel';
 import { type Access, type Transfer } from '../api/types';
+import { useAccess } from '../api/use-access';
 import { useAsync } from '../api/use-loaded';
 import { formatAmount, half, isPositive } from '../format/money';
 import { type Payment, paymentTotals } from '../transactions/payment';
+import { distinct } from '../transactions/transfer-groups';
 import { type FormValues, WithDialog } from '../ui/dialog';
 import { Field } from '../ui/fields';
 import { MoneyDialog, type MoneyRequest } from './money-dialog';
@@ -32,15 +35,12 @@ function useMayMake(transfers: readonly Transfer[], isReversed: boolean): boolea
   const paths = transfers.map(({ ledger, from, to }) =>
     apiPath(['access'], { ledger: ledger ?? '', ...(isReversed ? { from: to, to: from } : { from, to }) }),
   );
-  const { value } = useAsync(paths.join(), async () => {
-    for (const path of new Set(paths)) {
-      const { everywhere, transfer } = await get<Access>(path);
-      if (everywhere.includes('transfer')) return true;
-      if (transfer !== true) return false;
-    }
-    return paths.length > 0;
-  });
-  return value === true;
+  const { everywhere = [], somewhere = [] } = useAccess() ?? {};
+  const isRestricted = somewhere.includes('transfer') && !everywhere.includes('transfer');
+  const toCheck = isRestricted ? distinct(paths) : [];
+  const { value: answers } = useAsync(toCheck.join(), () => inParallel(toCheck, get<Access>));
+  if (paths.length === 0) return false;
+  return isRestricted ? (answers?.every(({ transfer }) => transfer) ?? false) : everywhere.includes('transfer');
 }
 
 /** Without a total, the transfers are in several ledgers, and the action can only apply to all of the money. */

@@ -4,6 +4,7 @@ import { useMay } from '../api/use-access';
 import { link } from '../shell/router';
 import { type FormValues, WithDialog } from '../ui/dialog';
 import { Field, parseLabels } from '../ui/fields';
+import { focusAfterRender } from '../ui/focus';
 import { MoneyDialog, type MoneyRequest } from './money-dialog';
 
 /** A share such as `85%` or `1/3`, a fixed amount, or nothing for the rest. */
@@ -28,15 +29,19 @@ function requestOf(values: FormValues, id: string, payees: number): MoneyRequest
 
 function PaymentDialog({ from, close }: { from: string; close: () => void }) {
   const [payees, setPayees] = useState(1);
+  const changePayees = (count: number): void => {
+    setPayees(count);
+    focusAfterRender(() => document.querySelector(`dialog [name="to-${count - 1}"]`));
+  };
   return (
     <MoneyDialog title="New payment" close={close} requestOf={(values, id) => requestOf(values, id, payees)}>
       <div class="field-row">
-        <Field label="From account" name="from" initial={from} required />
+        <Field label="From account" name="from" initial={from} isAccount required />
         <Field label="Amount" name="amount" placeholder="0.00" isAmount required />
       </div>
       {Array.from({ length: payees }, (_, i) => (
         <div key={i} class="field-row">
-          <Field label={i === 0 ? 'To account' : `To account ${i + 1}`} name={`to-${i}`} required />
+          <Field label={i === 0 ? 'To account' : `To account ${i + 1}`} name={`to-${i}`} isAccount required />
           {payees > 1 && <Field label={`Share ${i + 1}`} name={`part-${i}`} placeholder="The rest" />}
         </div>
       ))}
@@ -44,11 +49,11 @@ function PaymentDialog({ from, close }: { from: string; close: () => void }) {
         <small>A share is a percentage such as 85% or a fixed amount. Leave one empty for the rest.</small>
       )}
       <div class="actions">
-        <button type="button" class="plain" onClick={() => setPayees(payees + 1)}>
+        <button type="button" class="plain" onClick={() => changePayees(payees + 1)}>
           Split with another account
         </button>
         {payees > 1 && (
-          <button type="button" class="plain" onClick={() => setPayees(payees - 1)}>
+          <button type="button" class="plain" onClick={() => changePayees(payees - 1)}>
             Remove the last one
           </button>
         )}

@@ -28,6 +28,11 @@ export class CallError extends Error {
   }
 }
 
+/** Whether the node knows the caller, who lacks a permission. */
+export function isForbidden(error: unknown): boolean {
+  return error instanceof CallError && error.status === 403;
+}
+
 /** Stores the access token until the tab is closed, or forgets it. The page reloads, so that no old data remains. */
 export function changeToken(token: string | undefined): void {
   if (token === undefined) sessionStorage.removeItem(TOKEN_KEY);
@@ -99,7 +104,7 @@ function throwAsTimeout(error: unknown): never {
   throw new CallError('This node does not answer in time.', 0, 'no_answer');
 }
 
-/** Sends a write. Writes are allowed only to the node that served the page. */
+/** Sends a write, as JSON unless it is a file. Writes are allowed only to the node that served the page. */
 export async function write<T>(path: string, body: object, method: 'POST' | 'PATCH' = 'POST'): Promise<T> {
   if (currentNode() !== HOME) {
     throw new CallError(
@@ -108,7 +113,11 @@ export async function write<T>(path: string, body: object, method: 'POST' | 'PAT
       'away',
     );
   }
-  const init = { method, body: JSON.stringify(body), signal: AbortSignal.timeout(WRITE_TIMEOUT_MS) };
+  const init = {
+    method,
+    body: body instanceof Blob ? body : JSON.stringify(body),
+    signal: AbortSignal.timeout(WRITE_TIMEOUT_MS),
+  };
   const response = await request(path, init).catch(throwAsTimeout);
   return response.json().catch(throwAsTimeout) as Promise<T>;
 }

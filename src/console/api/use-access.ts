@@ -1,10 +1,13 @@
-import { apiPath } from './http';
+import { createContext } from 'preact';
+import { useContext } from 'preact/hooks';
 import { type Access } from './types';
-import { useLoaded } from './use-loaded';
+
+/** The application loads the permissions once for all pages. */
+export const AccessContext = createContext<Access | undefined>(undefined);
 
 /** Returns the caller's identity and permissions, or undefined until they are known. */
 export function useAccess(): Access | undefined {
-  return useLoaded<Access>(apiPath(['access'])).value;
+  return useContext(AccessContext);
 }
 
 /** Whether the caller has this permission for at least some objects. The server decides each request. */

@@ -11,6 +11,8 @@ export interface Loaded<T> {
 /** A node that is starting or catching up is asked again after this long. */
 const RETRY_MS = 2_000;
 
+const TYPING_PAUSE_MS = 150;
+
 const reloads = new Store(0);
 
 /** Loads everything on the page again, such as after a write. */
@@ -56,4 +58,14 @@ export function useAsync<T>(key: string, load: () => Promise<T>, intervalMs = 0)
 
 export function useLoaded<T>(path: string, intervalMs = 0): Loaded<T> {
   return useAsync(path, () => get<T>(path), intervalMs);
+}
+
+/** Returns the text as it was when the user last paused typing, so that not every key causes a request. */
+export function usePaused(typed: string): string {
+  const [text, setText] = useState('');
+  useEffect(() => {
+    const timer = setTimeout(() => setText(typed), TYPING_PAUSE_MS);
+    return () => clearTimeout(timer);
+  }, [typed]);
+  return text;
 }

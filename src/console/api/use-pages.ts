@@ -25,8 +25,16 @@ export function getPage<P>(path: string, token: string): Promise<P> {
   return get<P>(token === '' ? path : `${path}&page_token=${encodeURIComponent(token)}`);
 }
 
-/** Loads the first page of a list, and further pages on demand. */
-export function usePages<P extends Page, Item>(path: string, itemsOf: (page: P) => readonly Item[]): Pages<P, Item> {
+/**
+ * Loads the first page of a list, and further pages on demand.
+ *
+ * @param variant tells lists apart that have the same path, but select different items
+ */
+export function usePages<P extends Page, Item>(
+  path: string,
+  itemsOf: (page: P) => readonly Item[],
+  variant = '',
+): Pages<P, Item> {
   const next = async (token: string): Promise<Items<P, Item>> => {
     let last = await getPage<P>(path, token);
     for (let i = 0; i < MAX_EMPTY_PAGES && itemsOf(last).length === 0 && last.next_page_token !== ''; i++) {
@@ -34,7 +42,7 @@ export function usePages<P extends Page, Item>(path: string, itemsOf: (page: P) 
     }
     return { items: itemsOf(last), last };
   };
-  const first = useAsync(path, () => next(''));
+  const first = useAsync(`${path} ${variant}`, () => next(''));
   const [extended, setExtended] = useState<{ first: unknown; value: Items<P, Item> }>();
   const value = extended && extended.first === first.value ? extended.value : first.value;
   if (!value || value.last.next_page_token === '') return { value, error: first.error, loadMore: undefined };

@@ -1,19 +1,28 @@
+import { ReconcileView } from '../reconcile/reconcile-view';
 import { LedgerPage } from '../shell/ledger-choice';
 import { link, useRoute } from '../shell/router';
-import { Tabs } from '../ui/layout';
+import { Page, Tabs } from '../ui/layout';
 import { PeriodsView } from './periods-view';
-import { REPORT_TITLES, type ReportKind, ReportView } from './report-view';
+import { REPORT_TITLES, ReportView } from './report-view';
 
-const TABS = { ...REPORT_TITLES, periods: 'Closed periods' };
+const TABS = { ...REPORT_TITLES, periods: 'Closed periods', reconcile: 'Reconcile' };
 
 export function BooksPage({ tab = '' }: { tab: string | undefined }) {
   const { query } = useRoute();
-  const current = Object.hasOwn(TABS, tab) ? (tab as ReportKind | 'periods') : 'balance-sheet';
+  const current = Object.hasOwn(TABS, tab) ? (tab as keyof typeof TABS) : 'balance-sheet';
   const tabs = Object.entries(TABS).map(([path, title]) => ({
     title,
     href: link(['books', path], query),
     isCurrent: path === current,
   }));
+  // The account of a statement decides its ledger.
+  if (current === 'reconcile')
+    return (
+      <Page title="Books">
+        <Tabs label="Reports" tabs={tabs} />
+        <ReconcileView />
+      </Page>
+    );
   return (
     <LedgerPage title="Books">
       {(ledger) => (

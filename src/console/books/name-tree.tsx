@@ -6,6 +6,7 @@ import { type Accounts, type Report, type ReportRow } from '../api/types';
 import { useAsync } from '../api/use-loaded';
 import { counted } from '../format/text';
 import { link } from '../shell/router';
+import { focusAfterRender } from '../ui/focus';
 import { Icon } from '../ui/icon';
 import { Loading } from '../ui/states';
 import { classOf, type Column } from '../ui/table';
@@ -31,6 +32,7 @@ export interface Level {
   readonly rows: readonly ReportRow[];
   /** The first accounts below this level. They tell most leaves from branches without another request. */
   readonly names: readonly string[];
+  readonly hasAllNames: boolean;
 }
 
 export async function loadLevel(
@@ -38,7 +40,7 @@ export async function loadLevel(
   prefix: string,
 ): Promise<Level> {
   const depth = prefix.split(SEPARATOR).length;
-  const [report, { accounts }] = await Promise.all([
+  const [report, { accounts, next_page_token: next }] = await Promise.all([
     get<Report>(apiPath(['reports', kind], { ...parameters, ledger, prefix, depth })),
     get<Accounts>(apiPath(['accounts'], { ledger, prefix, page_size: KNOWN_ACCOUNTS })),
   ]);
@@ -61,7 +63,7 @@ export async function loadLevel(
     listed.add(name);
   }
   rows.sort((one, other) => one.name.localeCompare(other.name, 'en', { numeric: true }));
-  return { report, rows, names: accounts.map(({ name }) => name) };
+  return { report, rows, names: accounts.map(({ name }) => name), hasAllNames: next === '' };
 }
 
 export function TreeTable({ tree, label, children }: { tree: Tree; label: string; children: ComponentChildren }) {
@@ -104,6 +106,11 @@ interface RowsProps {
 export function TreeRows({ tree, level, type }: RowsProps) {
   const [count, setCount] = useState(ROWS_AT_ONCE);
   const rows = level.rows.filter((row) => type === undefined || row.type === type);
+  const showMore = (button: Element): void => {
+    const last = button.closest('tr')?.previousElementSibling;
+    setCount(count + ROWS_AT_ONCE);
+    focusAfterRender(() => last?.nextElementSibling);
+  };
   return (
     <>
       {rows.slice(0, count).map((row) => (
@@ -112,7 +119,7 @@ export function TreeRows({ tree, level, type }: RowsProps) {
       {rows.length > count && (
         <tr>
           <td colSpan={tree.columns.length + 1}>
-            <button class="plain" onClick={() => setCount(count + ROWS_AT_ONCE)}>
+            <button class="plain" onClick={({ currentTarget }) => showMore(currentTarget)}>
               Show more of the {counted(rows.length - count, 'other row')}
             </button>
           </td>
@@ -122,19 +129,25 @@ export function TreeRows({ tree, level, type }: RowsProps) {
   );
 }
 
-function TreeRow({ tree, level: { names }, type, row }: RowsProps & { row: ReportRow }) {
+function TreeRow({ tree, level: { names, hasAllNames }, type, row }: RowsProps & { row: ReportRow }) {
   const [isOpen, setOpen] = useState(false);
   const segments = row.name.split(SEPARATOR);
   const isAccount = names.includes(row.name);
-  const isLeaf = isAccount && row.accounts <= 1 && !names.some((name) => name.startsWith(row.name + SEPARATOR));
-  const href = link(['accounts', row.name], tree.accountQuery);
+  const [only = row.name, ...others] = names.filter((name) => (name + SEPARATOR).startsWith(row.name + SEPARATOR));
+  // A branch with a single account is shown as that account.
+  const isLeaf = row.accounts <= 1 && others.length === 0 && (isAccount || (hasAllNames && only !== row.name));
+  const account = isLeaf ? only : row.name;
+  const href = link(['accounts', account], tree.accountQuery);
   return (
     <>
       <tr>
         <th scope="row" style={{ '--depth': segments.length - 1 }}>
           {isLeaf ? (
-            <a class="leaf" href={href} aria-label={row.name}>
-              {segments.at(-1)}
+            <a class="leaf" href={href} aria-label={account}>
+              {account
+                .split(SEPARATOR)
+                .slice(segments.length - 1)
+                .join(SEPARATOR)}
             </a>
           ) : (
             <button class="branch" aria-expanded={isOpen} aria-label={row.name} onClick={() => setOpen(!isOpen)}>

@@ -3,6 +3,7 @@ import { apiPath, get, save } from '../api/http';
 import { type Report, type ReportRow } from '../api/types';
 import { useAsync } from '../api/use-loaded';
 import { csvLine } from '../format/csv';
+import { sum } from '../format/money';
 import { dayAfter, monthRange } from '../format/time';
 import { setQuery, useRoute } from '../shell/router';
 import { Filter } from '../ui/fields';
@@ -83,10 +84,22 @@ function Sections({ tree, level }: { tree: Tree; level: Level }) {
           <TreeRows tree={tree} level={level} type={row.type} />
         </Fragment>
       ))}
-      <tr class="total">
+      <tr class={tree.report === 'income' ? 'total' : 'group'}>
         <th scope="row">{tree.report === 'income' ? 'Net income' : 'Net income to date'}</th>
         <Cells tree={tree} row={{ ...total, amount: netIncome }} />
       </tr>
+      {tree.report === 'balance-sheet' && types.every(({ type }) => type !== null) && (
+        <tr class="total">
+          <th scope="row">Liabilities, equity and net income</th>
+          <Cells
+            tree={tree}
+            row={{
+              ...total,
+              amount: sum([netIncome, ...types.filter(({ type }) => type !== 'asset').map(({ amount }) => amount)]),
+            }}
+          />
+        </tr>
+      )}
     </>
   );
 }

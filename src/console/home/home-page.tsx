@@ -1,6 +1,7 @@
+import { AccountList } from '../accounts/accounts-page';
 import { NewPayment } from '../actions/new-payment';
 import { clusterState } from '../api/cluster-monitor';
-import { apiPath } from '../api/http';
+import { apiPath, CallError, isForbidden } from '../api/http';
 import { useStore } from '../api/store';
 import { type Activity, type Report, type TransferPage } from '../api/types';
 import { type Loaded, useLoaded } from '../api/use-loaded';
@@ -12,7 +13,7 @@ import { healthOf } from '../operations/health';
 import { LedgerPage } from '../shell/ledger-choice';
 import { link } from '../shell/router';
 import { TransactionTable } from '../transactions/transaction-table';
-import { transfersPath } from '../transactions/transactions-page';
+import { OPEN_HOLDS, transfersPath } from '../transactions/transactions-page';
 import { Chart } from '../ui/chart';
 import { Card, type Fact, Facts } from '../ui/layout';
 import { Empty, Loading } from '../ui/states';
@@ -20,6 +21,7 @@ import { Amount } from '../ui/values';
 
 const DAYS = 30;
 const LATEST_TRANSACTIONS = 8;
+const OWN_ACCOUNTS = 10;
 /** Sums cost the database far more than a list, so they are refreshed less often. */
 const SUMS_REFRESH_MS = 60_000;
 const LIST_REFRESH_MS = 5_000;
@@ -35,8 +37,7 @@ function Health() {
   );
 }
 
-function TypeTotals({ ledger }: { ledger: string }) {
-  const report = useLoaded<Report>(apiPath(['reports', 'trial-balance'], { ledger, depth: 1 }), SUMS_REFRESH_MS);
+function TypeTotals({ report, ledger }: { report: Loaded<Report>; ledger: string }) {
   const factsOf = ({ types, total }: Report): Fact[] => {
     if (types.some(({ type }) => type !== null)) {
       return types.map(({ type, amount }) => [TYPE_TITLES[type ?? 'none'], <Amount value={amount} ledger={ledger} />]);
@@ -82,13 +83,13 @@ function Volume({ activity: { days, complete }, ledger }: { activity: Activity; 
   );
 }
 
-function Refusals({ activity: { refusals }, from }: { activity: Activity; from: string }) {
+function Refusals({ activity: { refusals }, ledger, from }: { activity: Activity; ledger: string; from: string }) {
   if (refusals.length === 0) return <p class="muted inset">Nothing was refused.</p>;
   return (
     <ul class="ranking">
       {refusals.map(({ result, transfers }) => (
         <li key={result}>
-          <a href={link(['transactions'], { result, from })}>{sentenceCase(result)}</a>
+          <a href={link(['transactions'], { result, from, ledger })}>{sentenceCase(result)}</a>
           <span class="amount">{formatCount(transfers)}</span>
         </li>
       ))}
@@ -105,14 +106,17 @@ function ActivityCards({ activity, ledger, from }: { activity: Loaded<Activity>;
       </Card>
       {found && (
         <div class="stack">
-          <Card title="Open holds" aside={<a href={link(['transactions'], { kind: 'pending', ledger })}>View holds</a>}>
+          <Card
+            title="Open holds"
+            aside={<a href={link(['transactions'], { kind: OPEN_HOLDS, ledger })}>View holds</a>}
+          >
             <p class="figure">
               <Amount value={found.holds.amount} ledger={ledger} />
               <small>in {counted(found.holds.count, 'hold')}</small>
             </p>
           </Card>
           <Card title={`Refusals, last ${DAYS} days`}>
-            <Refusals activity={found} from={from} />
+            <Refusals activity={found} ledger={ledger} from={from} />
           </Card>
         </div>
       )}
@@ -120,17 +124,29 @@ function ActivityCards({ activity, ledger, from }: { activity: Loaded<Activity>;
   );
 }
 
+/** Totals need a projection, and the permission to read the whole ledger. */
+function rulesOutTotals(error: Error | undefined): boolean {
+  return isForbidden(error) || (error instanceof CallError && error.code === 'no_projection');
+}
+
 function LedgerHome({ ledger }: { ledger: string }) {
   const from = dayOf(Date.now() - (DAYS - 1) * DAY_MS);
   // The list is requested first, because the embedded database answers one query at a time.
   const latest = useLoaded<TransferPage>(transfersPath({ ledger }, 60), LIST_REFRESH_MS);
   const activity = useLoaded<Activity>(apiPath(['ledgers', ledger, 'activity'], { from }), SUMS_REFRESH_MS);
+  const report = useLoaded<Report>(apiPath(['reports', 'trial-balance'], { ledger, depth: 1 }), SUMS_REFRESH_MS);
   const empty = <Empty title="No transactions yet">Payments, holds and refunds will appear here.</Empty>;
   return (
     <>
       <Health />
-      <TypeTotals ledger={ledger} />
-      <ActivityCards activity={activity} ledger={ledger} from={from} />
+      {rulesOutTotals(report.error) || rulesOutTotals(activity.error) ? (
+        <AccountList ledger={ledger} title="Accounts" pageSize={OWN_ACCOUNTS} />
+      ) : (
+        <>
+          <TypeTotals report={report} ledger={ledger} />
+          <ActivityCards activity={activity} ledger={ledger} from={from} />
+        </>
+      )}
       <Card title="Latest transactions" aside={<a href="#/transactions">View all</a>}>
         <Loading of={latest}>
           {({ transfers, next_page_token: next }) => (

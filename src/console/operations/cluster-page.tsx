@@ -3,31 +3,22 @@ import { apiPath, write } from '../api/http';
 import { useStore } from '../api/store';
 import { type Cluster, type Member } from '../api/types';
 import { useAccess } from '../api/use-access';
-import { counted, formatBytes, formatCount, sentenceCase } from '../format/text';
+import { sentenceCase } from '../format/text';
 import { FormDialog, WithDialog } from '../ui/dialog';
-import { Card, type Fact, Facts, Page } from '../ui/layout';
+import { Card, Page } from '../ui/layout';
 import { Loading } from '../ui/states';
 import { type Column, Table } from '../ui/table';
-import { Badge, CopyButton, Time } from '../ui/values';
+import { Badge, CopyButton } from '../ui/values';
 import { entriesBehind, healthOf, nodeStatus } from './health';
 import { MetricCharts } from './metric-charts';
+import { PartitionTable } from './partition-table';
+import { StorageTable } from './storage-table';
 
 function nodeColumns(state: ClusterState): Column<Member>[] {
   const report = ({ name }: Member): Cluster | undefined => state.nodes.get(name)?.cluster;
   const status = (member: Member) => {
     const { tone, text } = nodeStatus(state, member);
     return <Badge tone={tone}>{text}</Badge>;
-  };
-  const snapshot = (member: Member) => {
-    const newest = report(member)?.groups[0]?.snapshot;
-    return newest ? (
-      <>
-        <Time micros={newest.time} />
-        <small>{formatBytes(newest.bytes)}</small>
-      </>
-    ) : (
-      '–'
-    );
   };
   return [
     {
@@ -47,7 +38,7 @@ function nodeColumns(state: ClusterState): Column<Member>[] {
     },
     { title: 'Status', cell: status },
     { title: 'Version', isOptional: true, cell: (member) => report(member)?.node.version ?? '–' },
-    { title: 'Newest snapshot', isOptional: true, cell: snapshot },
+    { title: 'Partitions', isNumber: true, isOptional: true, cell: (member) => report(member)?.groups.length ?? '–' },
     {
       title: 'Entries behind',
       isNumber: true,
@@ -56,63 +47,15 @@ function nodeColumns(state: ClusterState): Column<Member>[] {
   ];
 }
 
-/** Each partition of the ledger and of a stream is a Raft group. */
-function Partitions({ state: { nodes } }: { state: ClusterState }) {
-  const replicas = [...nodes].flatMap(([name, { cluster, isAnswering }]) =>
-    isAnswering ? cluster.groups.map((group) => ({ name, ...group })) : [],
+function Backup({ cluster: { node, members } }: { cluster: Cluster }) {
+  const address = members.find(({ name }) => name === node.name)?.rpc_addr ?? 'HOST:PORT';
+  const command = `npx ledger-node backup --addr ${address} --to ledger.backup`;
+  return (
+    <p class="muted">
+      To take a backup, run <code>{command}</code>
+      <CopyButton text={command} />
+    </p>
   );
-  const rows = [...new Set(replicas.map(({ group }) => group))]
-    .sort((a, b) => a - b)
-    .map((group) => replicas.filter((replica) => replica.group === group));
-  const columns: Column<typeof replicas>[] = [
-    { title: 'Raft group', cell: ([first]) => first?.group },
-    {
-      title: 'Nodes',
-      cell: (own) => (
-        <span class="labels">
-          {own.map(({ name, role }) => (
-            <Badge key={name} tone={role === 'leader' ? 'info' : 'neutral'}>
-              {name}
-              {role === 'leader' && ', leader'}
-            </Badge>
-          ))}
-        </span>
-      ),
-    },
-    { title: 'Term', isNumber: true, isOptional: true, cell: (own) => Math.max(...own.map(({ term }) => term)) },
-    {
-      title: 'Records',
-      isNumber: true,
-      cell: (own) => formatCount(Math.max(...own.map((replica) => replica.next_offset))),
-    },
-  ];
-  return <Table label="Partitions" columns={columns} rows={rows} />;
-}
-
-function storageFacts({ node, members, projection, archive, disk }: Cluster): Fact[] {
-  const backup = `npx ledger-node backup --addr ${members.find(({ name }) => name === node.name)?.rpc_addr ?? 'HOST:PORT'} --to ledger.backup`;
-  return [
-    [
-      'Projection',
-      projection.state === 'off'
-        ? 'Off'
-        : `${sentenceCase(projection.state)}, ${counted(projection.lag_records, 'record')} behind`,
-    ],
-    [
-      'Archive',
-      archive.state === 'off'
-        ? 'Off'
-        : `${sentenceCase(archive.state)}, ${formatCount(Math.round(archive.lag_ms / 1_000))} s behind`,
-    ],
-    ['Free disk space', disk && formatBytes(disk.free_bytes)],
-    [
-      'Backup',
-      <>
-        <code>{backup}</code>
-        <CopyButton text={backup} />
-      </>,
-    ],
-  ];
 }
 
 function Operations({ cluster: { members, node } }: { cluster: Cluster }) {
@@ -175,14 +118,13 @@ export function ClusterPage() {
               <Table label="Nodes" columns={nodeColumns(state)} rows={cluster.members} />
             </Card>
             <MetricCharts />
-            <div class="columns">
-              <Card title="Partitions">
-                <Partitions state={state} />
-              </Card>
-              <Card title={`Storage of ${cluster.node.name}`}>
-                <Facts facts={storageFacts(cluster)} />
-              </Card>
-            </div>
+            <Card title="Partitions of the ledger">
+              <PartitionTable state={state} />
+            </Card>
+            <Card title="Archive and storage">
+              <StorageTable state={state} />
+            </Card>
+            <Backup cluster={cluster} />
           </>
         )}
       </Loading>

@@ -9,12 +9,20 @@ const TOLERATED_ENTRIES = 100;
 
 /** Returns how many log entries a node has yet to apply, in all its groups. Undefined if it has never answered. */
 export function entriesBehind({ nodes }: ClusterState, name: string): number | undefined {
-  const all = [...nodes.values()].flatMap(({ cluster }) => cluster.groups);
-  const committed = (group: number): number =>
-    Math.max(...all.filter((one) => one.group === group).map((one) => one.commit_index));
+  const committed = new Map<number, number>();
+  for (const { group, commit_index: index } of [...nodes.values()].flatMap(({ cluster }) => cluster.groups))
+    committed.set(group, Math.max(index, committed.get(group) ?? 0));
   return nodes
     .get(name)
-    ?.cluster.groups.reduce((total, own) => total + Math.max(0, committed(own.group) - own.applied_index), 0);
+    ?.cluster.groups.reduce((total, own) => total + Math.max(0, committed.get(own.group)! - own.applied_index), 0);
+}
+
+/** Returns the number of records in a partition, or undefined if none of its nodes has answered this browser. */
+export function nextOffsetOf({ nodes }: ClusterState, partition: number): number | undefined {
+  const replicas = [...nodes.values()].flatMap(({ cluster }) =>
+    cluster.groups.filter(({ group }) => group === partition),
+  );
+  return replicas.length === 0 ? undefined : Math.max(...replicas.map((replica) => replica.next_offset));
 }
 
 export function nodeStatus(state: ClusterState, { name, liveness }: Member): Status {
@@ -40,6 +48,9 @@ export function healthOf(state: ClusterState): Status {
     const { tone, text } = nodeStatus(state, member);
     return tone === 'good' || text === 'Alive' ? [] : [`${member.name}: ${text.toLowerCase()}.`];
   });
+  const reports = [...state.nodes.values()].filter(({ isAnswering }) => isAnswering);
+  if (reports.some((node) => node.cluster.archive.state.startsWith('failing')))
+    problems.push('The archive is failing.');
   const voters = members.filter(({ suffrage }) => suffrage === 'voter');
   const alive = voters.filter(({ liveness }) => liveness === 'alive').length;
   if (voters.length > 1 && alive === Math.floor(voters.length / 2) + 1)

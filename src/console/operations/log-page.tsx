@@ -10,26 +10,28 @@ import { Card, Page } from '../ui/layout';
 import { Empty, ErrorState, Loading } from '../ui/states';
 import { type Column, Table } from '../ui/table';
 import { Badge, Time } from '../ui/values';
+import { nextOffsetOf } from './health';
 import { describeRecord, type LogRecord, recordTitle } from './record-text';
 
 const MAX_RECORDS = 200;
 const INITIAL_RECORDS = 50;
 const RECONNECT_MS = 1_000;
 
+/** These results are steps on the way, and not refusals. */
+const NEUTRAL_RESULTS: Readonly<Record<string, string>> = { record_unused: 'Unused', transfer_under_way: 'Started' };
+
 function Result({ outcome }: LogRecord) {
   if (!outcome) return null;
-  return outcome.result === 'ok' ? (
-    <Badge tone="good">OK</Badge>
-  ) : (
-    <Badge tone={outcome.result === 'record_unused' ? 'neutral' : 'bad'}>{sentenceCase(outcome.result)}</Badge>
-  );
+  if (outcome.result === 'ok') return <Badge tone="good">OK</Badge>;
+  const neutral = NEUTRAL_RESULTS[outcome.result];
+  return <Badge tone={neutral ? 'neutral' : 'bad'}>{neutral ?? sentenceCase(outcome.result)}</Badge>;
 }
 
 function Content({ record }: { record: LogRecord }) {
   return (
     <small class="pairs">
-      {describeRecord(record).map(([name, value]) => (
-        <span key={name}>
+      {describeRecord(record).map(([name, value], i) => (
+        <span key={i}>
           {name} <b>{value}</b>
         </span>
       ))}
@@ -57,14 +59,14 @@ const COLUMNS: readonly Column<LogRecord>[] = [
       </span>
     ),
   },
-  { title: 'Result', cell: (record) => <Result {...record} /> },
+  { title: 'Result', isNumber: true, cell: (record) => <Result {...record} /> },
 ];
 
-/** Shows the newest records of a partition as they arrive. */
-function Records({ partition, nextOffset }: { partition: number; nextOffset: number }) {
+/** Shows the newest records of a partition as they arrive. Without `nextOffset`, it shows only new ones. */
+function Records({ partition, nextOffset }: { partition: number; nextOffset: number | undefined }) {
   const [records, setRecords] = useState<readonly LogRecord[]>([]);
   const [error, setError] = useState<Error>();
-  const next = useRef(Math.max(0, nextOffset - INITIAL_RECORDS));
+  const next = useRef(nextOffset && Math.max(0, nextOffset - INITIAL_RECORDS));
   useEffect(() => {
     const unmounted = new AbortController();
     const { signal } = unmounted;
@@ -103,8 +105,10 @@ function Records({ partition, nextOffset }: { partition: number; nextOffset: num
 }
 
 export function LogPage() {
-  const { cluster, error } = useStore(clusterState);
+  const state = useStore(clusterState);
+  const { cluster, error } = state;
   const partition = Number(useRoute().query['partition'] ?? 0);
+  const nextOffset = nextOffsetOf(state, partition);
   const options = Array.from(
     { length: cluster?.ledger_partitions ?? 1 },
     (_, i) => [i === 0 ? '' : String(i), String(i)] as const,
@@ -118,12 +122,8 @@ export function LogPage() {
       )}
       <Card>
         <Loading of={{ value: cluster, error: cluster ? undefined : error }}>
-          {({ groups }) => (
-            <Records
-              key={partition}
-              partition={partition}
-              nextOffset={groups.find(({ group }) => group === partition)?.next_offset ?? 0}
-            />
+          {() => (
+            <Records key={`${partition} ${nextOffset === undefined}`} partition={partition} nextOffset={nextOffset} />
           )}
         </Loading>
       </Card>

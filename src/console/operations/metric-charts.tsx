@@ -6,6 +6,7 @@ import { formatCount } from '../format/text';
 import { Chart } from '../ui/chart';
 import { Card } from '../ui/layout';
 import { Empty, Loading } from '../ui/states';
+import { sampleTimes } from './sample-times';
 
 const REFRESH_MS = 5_000;
 
@@ -13,8 +14,8 @@ type Sample = MetricsHistory['samples'][number];
 
 const CHARTS: readonly (readonly [title: string, field: keyof Sample, format: (value: number) => string])[] = [
   ['Records per second', 'records_per_second', formatCount],
-  ['Write latency in ms, median', 'write_p50_ms', (value) => `${value.toFixed(1)} ms`],
-  ['Write latency in ms, 99th percentile', 'write_p99_ms', (value) => `${value.toFixed(1)} ms`],
+  ['Median write time in ms', 'write_p50_ms', (value) => `${value.toFixed(1)} ms`],
+  ['p99 write time in ms', 'write_p99_ms', (value) => `${value.toFixed(1)} ms`],
   ['Entries still to apply', 'unapplied_entries', formatCount],
   ['Records not yet in Postgres', 'projection_lag_records', formatCount],
   ['Free disk space in GiB', 'free_bytes', (value) => `${value.toFixed(1)} GiB`],
@@ -38,7 +39,7 @@ async function loadHistories(): Promise<MetricsHistory[]> {
 
 function Charts({ histories }: { histories: readonly MetricsHistory[] }) {
   // Nodes give their samples the same round times, so that they line up.
-  const times = [...new Set(histories.flatMap(({ samples }) => samples.map(({ time }) => time)))].sort((a, b) => a - b);
+  const times = sampleTimes(histories.flatMap(({ samples }) => samples.map(({ time }) => time)));
   if (times.length < 2)
     return (
       <Card>
@@ -57,10 +58,11 @@ function Charts({ histories }: { histories: readonly MetricsHistory[] }) {
           values: times.map((time) => valueOf(samples.get(time), field)),
         }));
         const isEmpty = series.every(({ values }) => values.every((value) => value === null));
+        if (isEmpty && field === 'projection_lag_records') return null;
         return (
           <Card key={field} title={title}>
             {isEmpty ? (
-              <Empty title="Nothing measured in the last hour" />
+              <Empty title="No values in the last hour" />
             ) : (
               <Chart
                 label={title}

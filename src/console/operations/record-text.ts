@@ -30,10 +30,22 @@ const NAMES: Readonly<Record<string, string>> = {
   pending_text_id: 'hold',
   reverses: 'refund of',
   reverses_text_id: 'refund of',
+  from: 'from partition',
+  to: 'to partition',
+  start: 'started at offset',
+  hold: 'hold at offset',
   amount_minor: 'minor units',
   amount_moved: 'moved',
   amount_held: 'held',
   value_base64: 'value',
+};
+const TITLES: Readonly<Record<string, string>> = {
+  start_crossing: 'Cross-partition start',
+  reserve_crossing: 'Cross-partition reservation',
+  decide_crossing: 'Cross-partition decision',
+  settle_crossing: 'Cross-partition settlement',
+  resolve_crossing: 'Cross-partition end of a hold',
+  finish_crossings: 'Cross-partition completion',
 };
 const BYTES = /^(metadata|bytes)$|_base64$|hash$|root$|salt$|signature$|digest$/;
 const TIMES = /_time$|^before$|_at$/;
@@ -41,18 +53,20 @@ const TIMES = /_time$|^before$|_at$/;
 export function recordTitle({ command = 'value', fields = {} }: LogRecord): string {
   const flags = FLAGS.filter((_, bit) => (Number(fields['flags'] ?? 0) >> bit) & 1);
   if (fields['reverses'] || fields['reverses_text_id']) flags.push('Refund');
-  return [sentenceCase(command), ...flags].join(' · ');
+  return [TITLES[command] ?? sentenceCase(command), ...flags].join(' · ');
 }
 
-function valueText(name: string, value: unknown): string {
+function valueText(name: string, value: unknown, ledger: unknown): string {
   if (typeof value === 'object' && value !== null)
     return Object.entries(value)
       .map(([key, label]) => `${key}=${String(label)}`)
       .join(', ');
   const text = String(value);
   if (TIMES.test(name) && /^\d+$/.test(text)) return formatTime(Number(text) / 1_000);
-  if (name.startsWith('amount')) return formatAmount(text);
-  if (BYTES.test(name) && /^([\w+/]{4})*([\w+/]{2}[\w+/=]=)?$/.test(text)) return decodeBase64(text);
+  if (name === 'amount_minor') return formatAmount(text);
+  if (name.startsWith('amount')) return [formatAmount(text), ledger].join(' ').trim();
+  if (BYTES.test(name) && /^([\w+/]{4})*([\w+/]{2}[\w+/=]=)?$/.test(text))
+    return decodeBase64(text).replace(/^0x[\da-f]+$/, shortId);
   return /^[\da-f-]{36}$/.test(text) ? shortId(text) : text;
 }
 
@@ -66,9 +80,12 @@ export function describeRecord({
 }: LogRecord): [name: string, value: string][] {
   const amounts = { amount_moved: outcome?.['amount_moved'], amount_held: outcome?.['amount_held'] };
   const isAmountKnown = Object.values(amounts).some((amount) => typeof amount === 'string' && !isZero(amount));
-  const hidden = { flags: 0, group_index: 0, group_size: 0, ...(isAmountKnown && { amount_minor: 0 }) };
+  const hidden = { flags: 0, group_index: 0, group_size: 0, oldest: 0, ...(isAmountKnown && { amount_minor: 0 }) };
   return Object.entries<unknown>({ ...fields, ...amounts, ...hidden, value, value_base64: bytes, caller: subject })
     .filter(([, field]) => field && !(typeof field === 'string' && /^0(\.0+)?$/.test(field)))
-    .map(([name, field]) => [NAMES[name] ?? name.replaceAll('_', ' '), valueText(name, field)] as [string, string])
+    .map(
+      ([name, field]) =>
+        [NAMES[name] ?? name.replaceAll('_', ' '), valueText(name, field, outcome?.['ledger'])] as [string, string],
+    )
     .filter(([, text]) => text !== '');
 }

@@ -1,16 +1,21 @@
 import { clusterState } from '../api/cluster-monitor';
 import { apiPath, get } from '../api/http';
+import { inParallel } from '../api/in-parallel';
 import { useStore } from '../api/store';
 import { type Consumers, type Sagas, type StreamDescription, type Streams } from '../api/types';
+import { useAccess } from '../api/use-access';
 import { useAsync, useLoaded } from '../api/use-loaded';
 import { formatCount, sentenceCase } from '../format/text';
 import { link } from '../shell/router';
 import { Card, Page } from '../ui/layout';
 import { Empty, Loading } from '../ui/states';
-import { type Column, Table } from '../ui/table';
+import { type Column, LongTable } from '../ui/table';
 import { Amount, Badge, Id, Time } from '../ui/values';
+import { ConsumerTable } from './consumer-table';
 
 const REFRESH_MS = 2_000;
+/** Each webhook reads the log as a consumer with this prefix. The page Webhooks shows their lag. */
+const WEBHOOK_PREFIX = 'webhook.';
 
 const STREAM_COLUMNS: readonly Column<Streams['streams'][number]>[] = [
   { title: 'Stream', cell: ({ name }) => <a href={link(['streams', name])}>{name}</a> },
@@ -21,14 +26,20 @@ const STREAM_COLUMNS: readonly Column<Streams['streams'][number]>[] = [
 const PARTITION_COLUMNS: readonly Column<StreamDescription['partitions'][number]>[] = [
   { title: 'Partition', cell: ({ partition }) => partition },
   { title: 'Leader', cell: ({ leader }) => leader ?? 'Unknown' },
-  { title: 'Nodes', isOptional: true, cell: ({ members }) => members.join(', ') },
+  {
+    title: 'Nodes',
+    isOptional: true,
+    cell: ({ members }) => (
+      <span class="labels">
+        {members.map((name) => (
+          <Badge key={name} tone="neutral">
+            {name}
+          </Badge>
+        ))}
+      </span>
+    ),
+  },
   { title: 'Records', isNumber: true, cell: ({ next_offset: next }) => formatCount(next) },
-];
-
-const CONSUMER_COLUMNS: readonly Column<StreamDescription['positions'][number]>[] = [
-  { title: 'Consumer', cell: ({ consumer }) => consumer },
-  { title: 'Partition', isNumber: true, cell: ({ partition }) => partition },
-  { title: 'Records behind', isNumber: true, cell: ({ lag }) => formatCount(lag) },
 ];
 
 const SAGA_COLUMNS: readonly Column<Sagas['sagas'][number]>[] = [
@@ -38,11 +49,9 @@ const SAGA_COLUMNS: readonly Column<Sagas['sagas'][number]>[] = [
   { title: 'Amount', isNumber: true, cell: ({ amount, ledger }) => <Amount value={amount} ledger={ledger} /> },
 ];
 
-const NO_CONSUMERS = <Empty title="No named consumers" />;
-
 function CrossTransfers({ partitions }: { partitions: number }) {
-  const load = (_: unknown, partition: number): Promise<Sagas> => get(apiPath(['sagas'], { partition }));
-  const found = useAsync('sagas', () => Promise.all(Array.from({ length: partitions }, load)), REFRESH_MS);
+  const paths = Array.from({ length: partitions }, (_, partition) => apiPath(['sagas'], { partition }));
+  const found = useAsync('sagas', () => inParallel(paths, get<Sagas>), REFRESH_MS);
   const title = 'Cross-partition transfers in progress';
   const rowsOf = (pages: readonly Sagas[]) =>
     pages.flatMap(({ sagas }) => sagas).filter(({ side }) => side === 'payer');
@@ -50,7 +59,12 @@ function CrossTransfers({ partitions }: { partitions: number }) {
     <Card title={title}>
       <Loading of={found}>
         {(pages) => (
-          <Table label={title} columns={SAGA_COLUMNS} rows={rowsOf(pages)} empty={<Empty title="None in progress" />} />
+          <LongTable
+            label={title}
+            columns={SAGA_COLUMNS}
+            rows={rowsOf(pages)}
+            empty={<Empty title="None in progress" />}
+          />
         )}
       </Loading>
     </Card>
@@ -61,6 +75,7 @@ export function StreamsPage() {
   const streams = useLoaded<Streams>(apiPath(['streams']), REFRESH_MS);
   const consumers = useLoaded<Consumers>(apiPath(['consumers']), REFRESH_MS);
   const partitions = useStore(clusterState).cluster?.ledger_partitions ?? 1;
+  const { everywhere = [] } = useAccess() ?? {};
   const empty = (
     <Empty title="No streams">
       Create one with <code>ledger stream create</code>.
@@ -70,17 +85,19 @@ export function StreamsPage() {
     <Page title="Streams">
       <Card title="Streams">
         <Loading of={streams}>
-          {(found) => <Table label="Streams" columns={STREAM_COLUMNS} rows={found.streams} empty={empty} />}
+          {(found) => (
+            <LongTable label="Streams" columns={STREAM_COLUMNS} rows={found.streams} hasRowLinks empty={empty} />
+          )}
         </Loading>
       </Card>
       <Card title="Consumers of the ledger's log">
         <Loading of={consumers}>
           {({ positions }) => (
-            <Table label="Consumers" columns={CONSUMER_COLUMNS} rows={positions} empty={NO_CONSUMERS} />
+            <ConsumerTable positions={positions.filter(({ consumer }) => !consumer.startsWith(WEBHOOK_PREFIX))} />
           )}
         </Loading>
       </Card>
-      {partitions > 1 && <CrossTransfers partitions={partitions} />}
+      {partitions > 1 && everywhere.includes('read') && <CrossTransfers partitions={partitions} />}
     </Page>
   );
 }
@@ -93,10 +110,10 @@ export function StreamPage({ name }: { name: string }) {
         {({ partitions, positions }) => (
           <>
             <Card title="Partitions">
-              <Table label="Partitions" columns={PARTITION_COLUMNS} rows={partitions} />
+              <LongTable label="Partitions" columns={PARTITION_COLUMNS} rows={partitions} />
             </Card>
             <Card title="Consumers">
-              <Table label="Consumers" columns={CONSUMER_COLUMNS} rows={positions} empty={NO_CONSUMERS} />
+              <ConsumerTable positions={positions} />
             </Card>
           </>
         )}

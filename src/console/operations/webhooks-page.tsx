@@ -4,7 +4,7 @@ import { useLoaded } from '../api/use-loaded';
 import { formatCount, sentenceCase } from '../format/text';
 import { Card, Page } from '../ui/layout';
 import { Empty, Loading } from '../ui/states';
-import { type Column, Table } from '../ui/table';
+import { type Column, LongTable } from '../ui/table';
 import { Badge, Time } from '../ui/values';
 
 const REFRESH_MS = 2_000;
@@ -14,7 +14,7 @@ const COLUMNS: readonly Column<Webhooks['webhooks'][number]>[] = [
     title: 'Webhook',
     cell: ({ name, url }) => (
       <>
-        {name}
+        <strong>{name}</strong>
         <small>{url}</small>
       </>
     ),
@@ -45,7 +45,7 @@ export function WebhooksPage() {
     <Page title="Webhooks">
       <Card>
         <Loading of={found}>
-          {({ webhooks }) => <Table label="Webhooks" columns={COLUMNS} rows={webhooks} empty={empty} />}
+          {({ webhooks }) => <LongTable label="Webhooks" columns={COLUMNS} rows={webhooks} empty={empty} />}
         </Loading>
       </Card>
     </Page>

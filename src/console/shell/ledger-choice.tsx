@@ -8,13 +8,17 @@ import { setQuery, useRoute } from './router';
 
 const LAST_LEDGER_KEY = 'ledger';
 
+/** The ledgers that the previous page has loaded, so that the next one can ask for its data at once. */
+let knownCodes: readonly string[] | undefined;
+
 /** Returns the codes of the ledgers. The first is that of the oldest account, so that it is not an unused one. */
-async function loadLedgers(): Promise<string[]> {
+async function loadLedgers(): Promise<readonly string[]> {
   const [{ ledgers }, { accounts }] = await Promise.all([
     get<{ ledgers: { code: string }[] }>(apiPath(['ledgers'])),
     get<Accounts>(apiPath(['accounts'], { page_size: 1 })),
   ]);
-  return [...new Set([...accounts.map(({ ledger }) => ledger), ...ledgers.map(({ code }) => code)])];
+  knownCodes = [...new Set([...accounts.map(({ ledger }) => ledger), ...ledgers.map(({ code }) => code)])];
+  return knownCodes;
 }
 
 interface LedgerPageProps {
@@ -25,10 +29,14 @@ interface LedgerPageProps {
 
 /** A page about one ledger: the one in the URL, or else the one that was chosen last. */
 export function LedgerPage({ title, actions, children }: LedgerPageProps) {
-  const ledgers = useAsync('ledgers', loadLedgers);
+  const inUrl = useRoute().query['ledger'];
+  const { value, error } = useAsync('ledgers', loadLedgers);
+  const ledgers = {
+    value: error ? value : (value ?? knownCodes ?? (inUrl === undefined ? undefined : [inUrl])),
+    error,
+  };
   const codes = ledgers.value ?? [];
-  const ledger =
-    useRoute().query['ledger'] ?? codes.find((code) => code === sessionStorage.getItem(LAST_LEDGER_KEY)) ?? codes[0];
+  const ledger = inUrl ?? codes.find((code) => code === sessionStorage.getItem(LAST_LEDGER_KEY)) ?? codes[0];
   const choose = (code: string): void => {
     sessionStorage.setItem(LAST_LEDGER_KEY, code);
     setQuery({ ledger: code });

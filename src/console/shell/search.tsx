@@ -3,13 +3,12 @@ import { type ComponentChildren } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { apiPath, CallError, get, getIfExists } from '../api/http';
 import { type Account, type SearchResults, type Transfer } from '../api/types';
-import { useAsync } from '../api/use-loaded';
+import { useAsync, usePaused } from '../api/use-loaded';
 import { groupTransfers, kindName, statusOf } from '../transactions/transfer-groups';
 import { Icon, type IconName } from '../ui/icon';
-import { Amount, Badge } from '../ui/values';
+import { Amount, Badge, shortId } from '../ui/values';
 import { link } from './router';
 
-const TYPING_PAUSE_MS = 150;
 const MAX_ID_BYTES = 64;
 
 interface Match {
@@ -85,7 +84,7 @@ async function find(text: string): Promise<Match[]> {
 function useShortcut(focus: () => void): void {
   useEffect(() => {
     const pressed = (event: KeyboardEvent): void => {
-      const isTyping = event.target instanceof HTMLElement && event.target.matches('input, select, textarea');
+      const isTyping = event.target instanceof HTMLElement && event.target.matches('input, textarea');
       if (!(event.key === '/' && !isTyping) && !(event.key === 'k' && (event.metaKey || event.ctrlKey))) return;
       event.preventDefault();
       focus();
@@ -96,11 +95,7 @@ function useShortcut(focus: () => void): void {
 }
 
 function useMatches(typed: string) {
-  const [text, setText] = useState('');
-  useEffect(() => {
-    const timer = setTimeout(() => setText(typed), TYPING_PAUSE_MS);
-    return () => clearTimeout(timer);
-  }, [typed]);
+  const text = usePaused(typed);
   const found = useAsync(text, () => find(text));
   return text === typed ? found : { value: undefined, error: undefined };
 }
@@ -173,7 +168,7 @@ function Matches({
       {matches.map((match, i) => (
         <li key={i} id={`match-${i}`} role="option" aria-selected={i === active} onClick={() => open(match)}>
           <Icon name={match.icon} />
-          <span class="title">{match.title}</span>
+          <span class="title">{match.icon === 'transactions' ? shortId(match.title) : match.title}</span>
           <span class="muted">{match.detail}</span>
         </li>
       ))}

@@ -1,8 +1,10 @@
 import { changeToken, hasToken } from '../api/http';
+import { type Access } from '../api/types';
 import { useAccess } from '../api/use-access';
 import { Icon, type IconName } from '../ui/icon';
 
-type Item = readonly [path: IconName, title: string];
+/** A page that would only refuse the caller is not offered. */
+type Item = readonly [path: IconName, title: string, isOffered?: (access: Access) => boolean];
 
 const MONEY: readonly Item[] = [
   ['home', 'Home'],
@@ -12,13 +14,14 @@ const MONEY: readonly Item[] = [
 ];
 const OPERATIONS: readonly Item[] = [
   ['cluster', 'Cluster'],
-  ['streams', 'Streams'],
-  ['webhooks', 'Webhooks'],
-  ['log', 'Log'],
+  ['streams', 'Streams', ({ somewhere }) => somewhere.some((one) => ['consume', 'produce', 'admin'].includes(one))],
+  ['webhooks', 'Webhooks', ({ everywhere }) => everywhere.includes('admin')],
+  ['log', 'Log', ({ everywhere }) => everywhere.includes('consume')],
 ];
 
 export function Sidebar({ page }: { page: string }) {
-  const subject = useAccess()?.subject ?? '';
+  const access = useAccess();
+  const subject = access?.subject ?? '';
   const current = page === '' ? 'home' : page === 'transfers' ? 'transactions' : page;
   const item = ([path, title]: Item) => (
     <a key={path} href={path === 'home' ? '#/' : `#/${path}`} aria-current={path === current ? 'page' : undefined}>
@@ -37,7 +40,7 @@ export function Sidebar({ page }: { page: string }) {
       <div class="links">
         {MONEY.map(item)}
         <p class="section">Operations</p>
-        {OPERATIONS.map(item)}
+        {OPERATIONS.filter(([, , isOffered]) => !access || !isOffered || isOffered(access)).map(item)}
       </div>
       <div class="session">
         {subject !== '' && <p>Signed in as {subject}</p>}

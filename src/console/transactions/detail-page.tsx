@@ -6,7 +6,7 @@ import { decodeBase64, formatCount } from '../format/text';
 import { link } from '../shell/router';
 import { Card, type Fact, Facts, Page } from '../ui/layout';
 import { Loading } from '../ui/states';
-import { type Column, Table } from '../ui/table';
+import { type Column, LongTable } from '../ui/table';
 import { AccountLink, Amount, Badge, Id, Labels, Time } from '../ui/values';
 import { FlowDiagram } from './flow-diagram';
 import { loadPayment, type Payment, paymentStatus, paymentTotals } from './payment';
@@ -55,7 +55,15 @@ function transferFacts(transfer: Transfer): Fact[] {
   ];
 }
 
-function factsOf({ id, isTransaction, result, timestamp, labels, transfers }: Payment): Fact[] {
+function originFacts(first: Transfer | undefined, origin: Transfer | undefined): Fact[] {
+  if (!first || !origin) return [];
+  const { transaction, request_id: id } = origin;
+  const target =
+    transaction === null ? transferLink(id) : <Id id={transaction} href={link(['transactions', transaction])} />;
+  return [[first.kind === 'reversal' ? 'Refund of' : 'Hold', target]];
+}
+
+function factsOf({ id, isTransaction, result, timestamp, labels, transfers, origin }: Payment): Fact[] {
   const [first] = transfers;
   return [
     ['Id', <Id id={id} />],
@@ -66,7 +74,7 @@ function factsOf({ id, isTransaction, result, timestamp, labels, transfers }: Pa
     ['Recorded', <Time micros={timestamp} withSeconds />],
     ['Requested by', first && (first.subject ?? 'An anonymous caller')],
     ['Labels', Object.keys(labels).length > 0 && <Labels labels={labels} page="transactions" />],
-    ...(first && !isTransaction ? transferFacts(first) : []),
+    ...(first && !isTransaction ? transferFacts(first) : originFacts(first, origin)),
   ];
 }
 
@@ -112,7 +120,7 @@ function Details({ payment }: { payment: Payment }) {
       </div>
       {isTransaction && transfers.length > 0 && (
         <Card title="Transfers">
-          <Table label="Transfers" columns={LEG_COLUMNS} rows={transfers} />
+          <LongTable label="Transfers" columns={LEG_COLUMNS} rows={transfers} hasRowLinks />
         </Card>
       )}
     </>

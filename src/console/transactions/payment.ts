@@ -1,5 +1,7 @@
 /** Loads a transfer or a transaction with everything that has happened to it since. */
+import { clusterState } from '../api/cluster-monitor';
 import { apiPath, CallError, get, getIfExists } from '../api/http';
+import { inParallel } from '../api/in-parallel';
 import { type Transfer, type TransferPage } from '../api/types';
 import { isPositive, negate, sum } from '../format/money';
 import { amountOf, distinct, type Status, statusOf } from './transfer-groups';
@@ -15,20 +17,40 @@ export interface Payment {
   /** The captures, voids and changes of its holds. */
   readonly holdEvents: readonly Transfer[];
   readonly refunds: readonly Transfer[];
+  /** Of a transaction that captures, voids or refunds: the transfer that its first transfer refers to. */
+  readonly origin: Transfer | undefined;
 }
 
-type Head = Omit<Payment, 'holdEvents' | 'refunds'>;
+type Head = Omit<Payment, 'holdEvents' | 'refunds' | 'origin'>;
 
-/** Browsers refuse to have thousands of requests in flight. */
-const LOOKUPS_AT_ONCE = 50;
+/** So many ids fit into a URL. */
+const IDS_PER_LIST = 50;
+
+/** Only the projection knows to which transaction a cross-partition transfer belongs. Without it, the transfer stands alone. */
+async function transactionIds(ids: readonly string[]): Promise<Map<string, string | null>> {
+  if (clusterState.value.cluster?.ledger_partitions === 1) return new Map();
+  const paths = Array.from({ length: Math.ceil(ids.length / IDS_PER_LIST) }, (_, i) =>
+    apiPath(['transfers'], {
+      id: ids.slice(i * IDS_PER_LIST, (i + 1) * IDS_PER_LIST),
+      result: 'any',
+      consistency: 'stale',
+    }),
+  );
+  const pages = await inParallel(paths, get<TransferPage>).catch((error: unknown) => {
+    if (error instanceof CallError && (error.code === 'no_projection' || error.status === 503)) return [];
+    throw error;
+  });
+  return new Map(pages.flatMap(({ transfers }) => transfers.map((one) => [one.request_id, one.transaction])));
+}
 
 async function lookUp(ids: readonly string[]): Promise<Transfer[]> {
-  const found: (Transfer | undefined)[] = [];
-  for (let at = 0; at < ids.length; at += LOOKUPS_AT_ONCE) {
-    const lookups = ids.slice(at, at + LOOKUPS_AT_ONCE).map((id) => getIfExists<Transfer>(apiPath(['transfers', id])));
-    found.push(...(await Promise.all(lookups)));
-  }
-  return found.filter((transfer) => transfer !== undefined);
+  const [found, transactions] = await Promise.all([
+    inParallel(distinct(ids), (id) => getIfExists<Transfer>(apiPath(['transfers', id]))),
+    transactionIds(distinct(ids)),
+  ]);
+  return found
+    .filter((transfer) => transfer !== undefined)
+    .map((one) => ({ ...one, transaction: one.transaction ?? transactions.get(one.request_id) ?? null }));
 }
 
 /** A refusal that leaves its id free for another attempt is only in the history. */
@@ -48,11 +70,15 @@ async function loadHead(id: string, isTransaction: boolean): Promise<Head> {
 
 export async function loadPayment(id: string, isTransaction: boolean): Promise<Payment> {
   const head = await loadHead(id, isTransaction);
-  const holdEvents = await lookUp(
-    distinct(head.transfers.flatMap(({ hold }) => [hold?.changed_by ?? [], hold?.resolved_by ?? []].flat())),
-  );
-  const refunds = await lookUp([...head.transfers, ...holdEvents].flatMap((transfer) => transfer.reversed_by));
-  return { ...head, holdEvents, refunds };
+  const [first] = head.transfers;
+  const refundsOf = (transfers: readonly Transfer[]): Promise<Transfer[]> =>
+    lookUp(transfers.flatMap((transfer) => transfer.reversed_by));
+  const [holdEvents, refunds, [origin]] = await Promise.all([
+    lookUp(head.transfers.flatMap(({ hold }) => [hold?.changed_by ?? [], hold?.resolved_by ?? []].flat())),
+    refundsOf(head.transfers),
+    lookUp(isTransaction ? [first?.reverses ?? first?.pending_id ?? []].flat() : []),
+  ]);
+  return { ...head, holdEvents, refunds: [...refunds, ...(await refundsOf(holdEvents))], origin };
 }
 
 export interface PaymentTotals {

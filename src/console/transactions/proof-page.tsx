@@ -17,7 +17,7 @@ function factsOf({ format, head }: TransferProof): Fact[] {
         ? 'This transfer only'
         : 'This transfer and all other records of its batch',
     ],
-    ['Signed by node', head.node],
+    ['Signing node', head.node],
     ['Signed at', <Time micros={head.time} withSeconds />],
     ['Log entries', formatCount(head.size)],
     ['Root hash', <Id id={head.root} />],

@@ -8,7 +8,7 @@ import { type Payment } from './payment';
 import { refusedOf } from './transfer-groups';
 
 /** The names of other results explain themselves. */
-const EXPLANATIONS: Readonly<Record<string, string>> = {
+export const EXPLANATIONS: Readonly<Record<string, string>> = {
   insufficient_funds: 'The payer had less available than the amount.',
   exceeds_max_balance: 'The payee would have exceeded its maximum balance.',
   debit_account_closed: "The payer's account was closed.",

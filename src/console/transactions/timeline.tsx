@@ -22,7 +22,7 @@ export function Timeline({ payment: { id, transfers, holdEvents, refunds } }: { 
       {[{ id, href: '', transfers }, ...groupTransfers(later)].map((group, i) => {
         const first = group.transfers[0]!;
         return (
-          <li key={i}>
+          <li key={i} class={first.result === 'ok' ? undefined : 'refused'}>
             <div>
               <strong>{first.result === 'ok' ? EVENTS[first.kind] : 'Refused'}</strong>{' '}
               {i > 0 && <Id id={group.id} href={group.href} />}

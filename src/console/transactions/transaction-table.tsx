@@ -58,6 +58,9 @@ const COLUMNS: readonly Column<TransferGroup>[] = [
       <>
         <Id id={id} href={href} />
         <small>{describe(transfers)}</small>
+        <small class="phone-only">
+          <Time micros={timeOf(transfers[0]!)} />
+        </small>
       </>
     ),
   },
@@ -110,5 +113,5 @@ interface TransactionTableProps {
 export function TransactionTable({ label, transfers, hasMore = false, limit, empty }: TransactionTableProps) {
   const groups = groupTransfers(transfers);
   if (hasMore && groups.length > 1 && groups.at(-1)?.transfers[0]?.transaction !== null) groups.pop();
-  return <Table label={label} columns={COLUMNS} rows={groups.slice(0, limit)} empty={empty} />;
+  return <Table label={label} columns={COLUMNS} rows={groups.slice(0, limit)} hasRowLinks empty={empty} />;
 }

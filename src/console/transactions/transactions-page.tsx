@@ -1,20 +1,24 @@
 import { useState } from 'preact/hooks';
 import { NewPayment } from '../actions/new-payment';
 import { apiPath } from '../api/http';
-import { type TransferPage } from '../api/types';
+import { type Transfer, type TransferPage } from '../api/types';
 import { usePages } from '../api/use-pages';
 import { sentenceCase } from '../format/text';
 import { dayAfter } from '../format/time';
 import { type Route, useRoute } from '../shell/router';
 import { Filter, labelParameters, SelectFilter } from '../ui/fields';
+import { focusAfterRender } from '../ui/focus';
 import { Card, Page } from '../ui/layout';
 import { Empty, Loading, LoadMore, TaskButton } from '../ui/states';
+import { EXPLANATIONS } from './refusal';
 import { TransactionTable } from './transaction-table';
 import { exportTransfers } from './transfer-export';
 import { distinct, KIND_NAMES } from './transfer-groups';
 
 const PAGE_SIZE = 100;
 const EXPORT_PAGE_SIZE = 1_000;
+/** A kind of the filter that the API lacks. The page asks for all holds, and leaves out those that have ended. */
+export const OPEN_HOLDS = 'open';
 
 /** Converts the filters in the page's URL to a request for transfers. */
 export function transfersPath(filters: Route['query'], pageSize: number): string {
@@ -24,7 +28,7 @@ export function transfersPath(filters: Route['query'], pageSize: number): string
     ...range,
     account,
     ledger,
-    kind,
+    kind: kind === OPEN_HOLDS ? 'pending' : kind,
     result,
     min_amount: min,
     max_amount: max,
@@ -32,32 +36,46 @@ export function transfersPath(filters: Route['query'], pageSize: number): string
   });
 }
 
+export function matchesOf({ kind }: Route['query'], { transfers }: TransferPage): readonly Transfer[] {
+  return kind === OPEN_HOLDS ? transfers.filter(({ hold }) => hold?.status === 'pending') : transfers;
+}
+
 function Filters() {
   const { result = '', ledger, ...others } = useRoute().query;
   // On a phone, the filters would push the list off the screen.
   const [isCollapsed, setCollapsed] = useState(Object.keys(others).every((name) => name === 'kind'));
-  const reasons = distinct(['insufficient_funds', result]).filter((name) => !['', 'ok', 'refused'].includes(name));
+  const reasons = distinct([...Object.keys(EXPLANATIONS), result]).filter(
+    (name) => !['', 'ok', 'refused'].includes(name),
+  );
   const results = [
     ['', 'All'],
     ['ok', 'Accepted'],
     ['refused', 'Refused'],
     ...reasons.map((name) => [name, sentenceCase(name)] as const),
   ] as const;
+  const expand = (): void => {
+    setCollapsed(false);
+    focusAfterRender(() => document.querySelector('.filters > :nth-child(3)'));
+  };
   return (
     <>
       <div class={isCollapsed ? 'filters collapsed' : 'filters'} role="group" aria-label="Filters">
         <SelectFilter label="Result" name="result" options={results} />
-        <SelectFilter label="Kind" name="kind" options={[['', 'All'], ...Object.entries(KIND_NAMES)]} />
-        <Filter label="From date" name="from" type="date" />
-        <Filter label="To date" name="to" type="date" />
-        <Filter label="Account" name="account" placeholder="Full name" />
+        <SelectFilter
+          label="Kind"
+          name="kind"
+          options={[['', 'All'], ...Object.entries(KIND_NAMES), [OPEN_HOLDS, 'Open hold']]}
+        />
+        <Filter label="From date (UTC)" name="from" type="date" />
+        <Filter label="To date (UTC)" name="to" type="date" />
+        <Filter label="Account" name="account" placeholder="Name" isAccount />
         <Filter label="Label" name="label" placeholder="key=value" />
         <Filter label="Min. amount" name="min" />
         <Filter label="Max. amount" name="max" />
         {ledger !== undefined && <Filter label="Ledger" name="ledger" />}
       </div>
       {isCollapsed && (
-        <button class="plain phone-only" onClick={() => setCollapsed(false)}>
+        <button class="plain phone-only" onClick={expand}>
           More filters
         </button>
       )}
@@ -67,17 +85,20 @@ function Filters() {
 
 export function TransactionsPage() {
   const { query } = useRoute();
-  const pages = usePages(transfersPath(query, PAGE_SIZE), (page: TransferPage) => page.transfers);
+  const itemsOf = (page: TransferPage): readonly Transfer[] => matchesOf(query, page);
+  const pages = usePages(transfersPath(query, PAGE_SIZE), itemsOf, query['kind']);
   const isFiltered = Object.keys(query).length > 0;
   const empty = isFiltered ? (
-    <Empty title="No transactions match these filters" />
+    <Empty title="No transactions match these filters">
+      {pages.loadMore && 'Older transactions have yet to be searched.'}
+    </Empty>
   ) : (
     <Empty title="No transactions yet">Payments, holds and refunds will appear here.</Empty>
   );
   const actions = (
     <>
       {isFiltered && <a href="#/transactions">Clear filters</a>}
-      <TaskButton run={() => exportTransfers(transfersPath(query, EXPORT_PAGE_SIZE))}>Export CSV</TaskButton>
+      <TaskButton run={() => exportTransfers(transfersPath(query, EXPORT_PAGE_SIZE), itemsOf)}>Export CSV</TaskButton>
       <NewPayment />
     </>
   );

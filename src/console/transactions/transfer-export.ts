@@ -26,7 +26,10 @@ const COLUMNS: Readonly<Record<string, (transfer: Transfer) => string | number |
 };
 
 /** Saves all pages of a list as one file, with a line for each transfer. */
-export async function exportTransfers(path: string): Promise<void> {
+export async function exportTransfers(
+  path: string,
+  itemsOf: (page: TransferPage) => readonly Transfer[],
+): Promise<void> {
   const parts = [csvLine(Object.keys(COLUMNS))];
   let token = '';
   do {
@@ -34,7 +37,9 @@ export async function exportTransfers(path: string): Promise<void> {
       throw new Error('The export is too large for a browser. Choose a shorter date range.');
     const page = await getPage<TransferPage>(path, token);
     parts.push(
-      page.transfers.map((transfer) => csvLine(Object.values(COLUMNS).map((valueOf) => valueOf(transfer)))).join(''),
+      itemsOf(page)
+        .map((transfer) => csvLine(Object.values(COLUMNS).map((valueOf) => valueOf(transfer))))
+        .join(''),
     );
     token = page.next_page_token;
   } while (token !== '');

@@ -1,6 +1,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import uPlot from 'uplot';
 import 'uplot/dist/uPlot.min.css';
+import { counted } from '../format/text';
 import { DAY_MS, formatDate, formatTime } from '../format/time';
 
 export interface Series {
@@ -68,7 +69,7 @@ function optionsOf(element: HTMLElement, { series, shape = 'line', height = 200 
       },
     },
     axes: [
-      { ...axis, grid: { show: false }, space: 80, size: 24, values: timeTicks },
+      { ...axis, grid: { show: false }, space: 80, gap: 10, size: 28, values: timeTicks },
       {
         ...axis,
         grid: { stroke: colour('--line'), width: 1 },
@@ -88,14 +89,26 @@ function optionsOf(element: HTMLElement, { series, shape = 'line', height = 200 
   };
 }
 
-export function Chart(props: ChartProps) {
-  const { label, times, series, format, shape } = props;
+/** Counts the interruptions between values, but not the time before the first one or after the last. */
+function gapsIn({ values }: Series): number {
+  const runs = values.filter((value, i) => value !== null && (values[i - 1] ?? null) === null).length;
+  return Math.max(0, runs - 1);
+}
+
+/** Nodes take their samples at different moments, so a series that lacks only the last value is waited for. */
+function newestIndex(series: readonly Series[]): number {
+  const ends = series.map(({ values }) => values.findLastIndex((value) => value !== null));
+  const last = Math.max(0, ...ends);
+  return last > 0 && ends.includes(last - 1) ? last - 1 : last;
+}
+
+function usePlot(props: ChartProps, point: (index: number | undefined) => void) {
+  const { times, series, shape } = props;
   const container = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot>(null);
-  const [pointed, setPointed] = useState<number>();
   useEffect(() => {
     const element = container.current!;
-    const hooks = { setCursor: [({ cursor }: uPlot) => setPointed(cursor.idx ?? undefined)] };
+    const hooks = { setCursor: [({ cursor }: uPlot) => point(cursor.idx ?? undefined)] };
     const instance = new uPlot({ ...optionsOf(element, props), hooks }, [[], ...series.map(() => [])], element);
     plot.current = instance;
     const resizeObserver = new ResizeObserver(() =>
@@ -116,29 +129,53 @@ export function Chart(props: ChartProps) {
       ...series.map(({ values }) => values.map((value) => (value === null ? null : Number(value)))),
     ]);
   }, [times, series]);
-  const at =
-    pointed ??
-    series.reduce(
-      (last, { values }) =>
-        Math.max(
-          last,
-          values.findLastIndex((value) => value !== null),
-        ),
-      0,
-    );
+  const moveCursor = (time: number | undefined): void =>
+    plot.current?.setCursor({ left: time === undefined ? -1 : plot.current.valToPos(time, 'x'), top: 0 });
+  return { container, moveCursor };
+}
+
+/** The caption shows the values under the pointer, those that the arrow keys have chosen, or else the last ones. */
+export function Chart(props: ChartProps) {
+  const { label, times, series, format, shape } = props;
+  const [pointed, setPointed] = useState<number>();
+  const [chosen, setChosen] = useState<number>();
+  const { container, moveCursor } = usePlot(props, setPointed);
+  const at = chosen ?? pointed ?? newestIndex(series);
+  const choose = (index: number | undefined): void => {
+    setChosen(index);
+    moveCursor(times[index ?? -1]);
+  };
+  const pressed = (event: KeyboardEvent): void => {
+    const next = { ArrowLeft: at - 1, ArrowRight: at + 1, Home: 0, End: times.length - 1 }[event.key];
+    if (next === undefined || event.altKey) return;
+    event.preventDefault();
+    if (next in times) choose(next);
+  };
   const time = times[at] ?? Date.now();
+  const gaps = series.reduce((total, one) => total + gapsIn(one), 0);
   return (
     <figure>
-      <figcaption>
+      <figcaption aria-live={chosen === undefined ? 'off' : 'polite'} aria-atomic>
         {series.map(({ name, values }, i) => (
           <span key={name}>
             <span class="swatch" style={{ background: `var(${colourOf(i)})` }} />
             {name} <strong>{(values[at] ?? null) === null ? '–' : format(String(values[at]))}</strong>
           </span>
         ))}
-        <span class="when">{shape === 'bars' ? `${formatDate(time)} (UTC)` : formatTime(time)}</span>
+        <span class="when">
+          {shape === 'bars' ? `${formatDate(time)} (UTC)` : formatTime(time, shape === undefined)}
+        </span>
       </figcaption>
-      <div ref={container} role="img" aria-label={label} style={{ height: `${props.height ?? 200}px` }} />
+      <div
+        ref={container}
+        role="img"
+        tabIndex={0}
+        aria-label={`${label}${gaps === 0 ? '' : `, with ${counted(gaps, 'gap')}`}. The arrow keys read its values.`}
+        style={{ height: `${props.height ?? 200}px` }}
+        onKeyDown={pressed}
+        onBlur={() => choose(undefined)}
+        onMouseMove={() => setChosen(undefined)}
+      />
     </figure>
   );
 }

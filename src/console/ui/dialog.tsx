@@ -14,7 +14,7 @@ export function WithDialog({ label, isPrimary = false, children }: WithDialogPro
   const [isOpen, setOpen] = useState(false);
   return (
     <>
-      <button class={isPrimary ? 'primary' : undefined} onClick={() => setOpen(true)}>
+      <button class={isPrimary ? 'primary' : undefined} aria-haspopup="dialog" onClick={() => setOpen(true)}>
         {label}
       </button>
       {isOpen && children(() => setOpen(false))}
@@ -35,20 +35,29 @@ interface FormDialogProps {
   readonly children: ComponentChildren;
 }
 
+/** Prefers a field that has yet to be filled in. In a dialog without fields, the title gets the focus. */
+function focusFirstField(dialog: HTMLDialogElement): void {
+  const first = ['input:invalid', 'input, select', 'h2']
+    .map((one) => dialog.querySelector<HTMLElement>(one))
+    .find(Boolean);
+  first?.focus();
+  if (first instanceof HTMLInputElement) first.select();
+}
+
 function useModal(hasPreviousStep: boolean) {
   const dialog = useRef<HTMLDialogElement>(null);
   useLayoutEffect(() => {
     const element = dialog.current!;
     element.showModal();
-    const first = element.querySelector<HTMLElement>('input, select');
-    first?.focus();
-    if (first instanceof HTMLInputElement) first.select();
+    focusFirstField(element);
     return () => element.close();
   }, []);
   const hadPreviousStep = useRef(hasPreviousStep);
   useLayoutEffect(() => {
-    // The focused control may be gone in the new step. The title gets the focus, so that a second Enter confirms nothing.
-    if (hadPreviousStep.current !== hasPreviousStep) dialog.current?.querySelector('h2')?.focus();
+    if (hadPreviousStep.current === hasPreviousStep) return;
+    // In the last step the title gets the focus, so that a second Enter confirms nothing.
+    if (hasPreviousStep) dialog.current!.querySelector('h2')!.focus();
+    else focusFirstField(dialog.current!);
     hadPreviousStep.current = hasPreviousStep;
   }, [hasPreviousStep]);
   return dialog;

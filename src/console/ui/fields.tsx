@@ -1,8 +1,14 @@
 import { useId, useLayoutEffect, useRef } from 'preact/hooks';
 import { setQuery, useRoute } from '../shell/router';
+import { AccountSuggestions } from './account-suggestions';
 
 /** Preact types the attributes of an input as a union by `type`, so each type needs an object of its own. */
-const TYPES = { text: { type: 'text' }, date: { type: 'date' }, password: { type: 'password' } } as const;
+const TYPES = {
+  text: { type: 'text' },
+  date: { type: 'date', min: '1970-01-01', max: '9999-12-31' },
+  password: { type: 'password' },
+  file: { type: 'file' },
+} as const;
 
 interface FieldProps {
   readonly label: string;
@@ -13,19 +19,33 @@ interface FieldProps {
   readonly hint?: string;
   readonly required?: boolean;
   readonly isAmount?: boolean;
+  /** Whether the names of accounts are suggested. */
+  readonly isAccount?: boolean;
 }
 
 /** A field of a form. An amount is typed as text, because a number field would make it a float. */
-export function Field({ label, name, type = 'text', initial = '', placeholder, hint, required, isAmount }: FieldProps) {
+export function Field({
+  label,
+  name,
+  type = 'text',
+  initial = '',
+  placeholder,
+  hint,
+  required,
+  isAmount,
+  isAccount,
+}: FieldProps) {
   const id = useId();
+  const input = useRef<HTMLInputElement>(null);
   const amount = isAmount && { pattern: '-?[0-9]+([.][0-9]+)?', title: 'An amount such as 1250.50', class: 'amount' };
   return (
     <div class="field">
       <label for={id}>{label}</label>
       <input
+        ref={input}
         id={id}
         name={name}
-        {...TYPES[type]}
+        {...(isAccount ? { list: `${id}-names` } : TYPES[type])}
         defaultValue={initial}
         placeholder={placeholder}
         required={required}
@@ -33,6 +53,29 @@ export function Field({ label, name, type = 'text', initial = '', placeholder, h
         aria-describedby={hint && `${id}-hint`}
         {...amount}
       />
+      {isAccount && <AccountSuggestions id={`${id}-names`} input={input} />}
+      {hint && <small id={`${id}-hint`}>{hint}</small>}
+    </div>
+  );
+}
+
+interface SelectFieldProps extends Pick<FieldProps, 'label' | 'name' | 'hint'> {
+  /** The titles by value. The first one is selected at first. */
+  readonly options: Readonly<Record<string, string>>;
+}
+
+export function SelectField({ label, name, hint, options }: SelectFieldProps) {
+  const id = useId();
+  return (
+    <div class="field">
+      <label for={id}>{label}</label>
+      <select id={id} name={name} aria-describedby={hint && `${id}-hint`}>
+        {Object.entries(options).map(([value, title]) => (
+          <option key={value} value={value}>
+            {title}
+          </option>
+        ))}
+      </select>
       {hint && <small id={`${id}-hint`}>{hint}</small>}
     </div>
   );
@@ -60,20 +103,29 @@ export function Filter({
   name,
   type = 'text',
   placeholder,
-}: Pick<FieldProps, 'label' | 'name' | 'type' | 'placeholder'>) {
+  isAccount,
+}: Pick<FieldProps, 'label' | 'name' | 'type' | 'placeholder' | 'isAccount'>) {
+  const id = useId();
   const value = useRoute().query[name] ?? '';
   // The value is set only when the URL changes, so that other renders keep what is being typed.
   const input = useSyncedInput(value);
+  const apply = ({ validity, value: typed }: HTMLInputElement): void => {
+    // While the year 2026 is typed, a date field reports the years 2, 20 and 202.
+    if (!validity.rangeUnderflow) setQuery({ [name]: typed.trim() });
+  };
   return (
-    <label class="field">
-      {label}
+    <div class="field">
+      <label for={id}>{label}</label>
       <input
         ref={input}
-        {...TYPES[type]}
+        id={id}
+        class={value === '' ? 'unset' : undefined}
+        {...(isAccount ? { list: `${id}-names` } : TYPES[type])}
         placeholder={placeholder}
-        onChange={(event) => setQuery({ [name]: event.currentTarget.value.trim() })}
+        onChange={({ currentTarget }) => apply(currentTarget)}
       />
-    </label>
+      {isAccount && <AccountSuggestions id={`${id}-names`} input={input} />}
+    </div>
   );
 }
 

@@ -1,5 +1,5 @@
 import { type ComponentChildren } from 'preact';
-import { useEffect } from 'preact/hooks';
+import { useEffect, useRef } from 'preact/hooks';
 
 interface PageProps {
   readonly title: string;
@@ -34,7 +34,7 @@ export function Card({
   aside,
   children,
 }: {
-  title?: string;
+  title?: string | undefined;
   aside?: ComponentChildren;
   children: ComponentChildren;
 }) {
@@ -54,8 +54,14 @@ export function Card({
 /** A fact without a value is left out. */
 export type Fact = readonly [name: string, value: ComponentChildren];
 
-/** @param look `facts` is a list with two columns, and `stats` a row of large figures */
-export function Facts({ facts, look = 'facts' }: { facts: readonly Fact[]; look?: 'facts' | 'stats' }) {
+/** @param look `facts` is a list with two columns, `amounts` one with right-aligned values, and `stats` a row of large figures */
+export function Facts({
+  facts,
+  look = 'facts',
+}: {
+  facts: readonly Fact[];
+  look?: 'facts' | 'amounts' | 'amounts with-total' | 'stats';
+}) {
   const shown = facts.filter(([, value]) => value !== undefined && value !== null && value !== false && value !== '');
   return (
     <dl class={look}>
@@ -76,8 +82,13 @@ export function Tabs({
   label: string;
   tabs: readonly { title: string; href: string; isCurrent: boolean }[];
 }) {
+  const bar = useRef<HTMLElement>(null);
+  // On a phone, the bar scrolls sideways.
+  useEffect(() => {
+    bar.current!.querySelector('[aria-current]')?.scrollIntoView({ block: 'nearest', inline: 'center' });
+  }, []);
   return (
-    <nav class="tabs" aria-label={label}>
+    <nav class="tabs" ref={bar} aria-label={label}>
       {tabs.map(({ title, href, isCurrent }) => (
         <a key={title} href={href} aria-current={isCurrent ? 'page' : undefined}>
           {title}

@@ -1,11 +1,20 @@
 /** The loading, empty and error states. */
 import { type ComponentChildren } from 'preact';
-import { useState } from 'preact/hooks';
-import { CallError, changeToken } from '../api/http';
+import { useRef, useState } from 'preact/hooks';
+import { CallError, changeToken, hasToken } from '../api/http';
 import { type Loaded, reloadAll } from '../api/use-loaded';
 import { FormDialog, WithDialog } from './dialog';
 import { Field } from './fields';
+import { focusAfterRender } from './focus';
 import { type Tone } from './values';
+
+/** By HTTP status. */
+const ERROR_TITLES: Readonly<Record<number, string>> = {
+  401: 'You are not signed in',
+  403: 'You do not have the permission to see this',
+  404: 'Nothing was found',
+};
+const SIGN_IN_LABELS: Readonly<Record<number, string>> = { 401: 'Sign in', 403: 'Sign in with another key' };
 
 export function Notice({ tone, children }: { tone: Tone; children: ComponentChildren }) {
   return (
@@ -36,18 +45,20 @@ export function Skeleton() {
 
 /** Offers to sign in if an access token could help, and otherwise to try again. */
 export function ErrorState({ error }: { error: Error }) {
-  const needsToken = error instanceof CallError && error.needsToken;
+  const status = error instanceof CallError ? error.status : 0;
+  const signIn = SIGN_IN_LABELS[status];
   return (
     <div class="failure" role="alert">
-      <p>{error.message}</p>
-      {needsToken ? <SignIn /> : <button onClick={reloadAll}>Try again</button>}
+      <strong>{ERROR_TITLES[status] ?? 'This could not be loaded'}</strong>
+      <p>{status === 401 && !hasToken() ? 'This ledger needs an access key or a JWT.' : error.message}</p>
+      {signIn === undefined ? <button onClick={reloadAll}>Try again</button> : <SignIn label={signIn} />}
     </div>
   );
 }
 
-function SignIn() {
+function SignIn({ label }: { label: string }) {
   return (
-    <WithDialog label="Sign in">
+    <WithDialog label={label}>
       {(close) => (
         <FormDialog title="Sign in" action="Sign in" close={close} submit={({ token }) => changeToken(token?.trim())}>
           <Field
@@ -87,7 +98,7 @@ export function TaskButton({ run, children }: { run: () => Promise<void>; childr
   };
   return (
     <>
-      <button aria-disabled={isBusy} onClick={start}>
+      <button type="button" aria-disabled={isBusy} onClick={start}>
         {isBusy ? 'Working…' : children}
       </button>
       {error && (
@@ -99,10 +110,19 @@ export function TaskButton({ run, children }: { run: () => Promise<void>; childr
   );
 }
 
-export function LoadMore({ loadMore }: { loadMore: (() => Promise<void>) | undefined }) {
-  return loadMore ? (
-    <div class="card-foot">
-      <TaskButton run={loadMore}>Load more</TaskButton>
+/** Follows a table in a card. The first new row gets the focus, because the button moves to the end of the new rows. */
+export function LoadMore({ loadMore }: { loadMore: (() => Promise<void> | void) | undefined }) {
+  const foot = useRef<HTMLDivElement>(null);
+  if (!loadMore) return null;
+  const run = async (): Promise<void> => {
+    const card = foot.current!.parentElement!;
+    const shown = card.querySelectorAll('tbody tr').length;
+    await loadMore();
+    focusAfterRender(() => card.querySelectorAll('tbody tr')[shown]);
+  };
+  return (
+    <div class="card-foot" ref={foot}>
+      <TaskButton run={run}>Load more</TaskButton>
     </div>
-  ) : null;
+  );
 }

@@ -1,4 +1,8 @@
 import { type ComponentChildren } from 'preact';
+import { useState } from 'preact/hooks';
+import { LoadMore } from './states';
+
+const ROWS_AT_ONCE = 100;
 
 export interface Column<Row> {
   readonly title: string;
@@ -13,6 +17,8 @@ interface TableProps<Row> {
   readonly label: string;
   readonly columns: readonly Column<Row>[];
   readonly rows: readonly Row[];
+  /** Whether a click anywhere in a row follows the row's first link. */
+  readonly hasRowLinks?: boolean;
   /** Shown instead of a table without rows. */
   readonly empty?: ComponentChildren;
 }
@@ -21,7 +27,12 @@ export function classOf({ isNumber, isOptional }: Pick<Column<never>, 'isNumber'
   return `${isNumber ? 'number' : ''} ${isOptional ? 'optional' : ''}`;
 }
 
-export function Table<Row>({ label, columns, rows, empty }: TableProps<Row>) {
+function followRowLink({ target }: MouseEvent): void {
+  if (!(target instanceof Element) || target.closest('a, button') || getSelection()?.isCollapsed === false) return;
+  target.closest('tr')?.querySelector('a')?.click();
+}
+
+export function Table<Row>({ label, columns, rows, hasRowLinks = false, empty }: TableProps<Row>) {
   if (rows.length === 0) return <>{empty}</>;
   return (
     <table aria-label={label}>
@@ -34,7 +45,7 @@ export function Table<Row>({ label, columns, rows, empty }: TableProps<Row>) {
           ))}
         </tr>
       </thead>
-      <tbody>
+      <tbody class={hasRowLinks ? 'row-links' : undefined} onClick={hasRowLinks ? followRowLink : undefined}>
         {rows.map((row, i) => (
           <tr key={i}>
             {columns.map((column) => (
@@ -46,5 +57,16 @@ export function Table<Row>({ label, columns, rows, empty }: TableProps<Row>) {
         ))}
       </tbody>
     </table>
+  );
+}
+
+/** A table of rows that are all loaded, but may be too many to draw at once. */
+export function LongTable<Row>({ rows, ...table }: TableProps<Row>) {
+  const [count, setCount] = useState(ROWS_AT_ONCE);
+  return (
+    <>
+      <Table {...table} rows={rows.slice(0, count)} />
+      <LoadMore loadMore={rows.length > count ? () => setCount(count + ROWS_AT_ONCE) : undefined} />
+    </>
   );
 }

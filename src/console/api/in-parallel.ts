@@ -1,0 +1,13 @@
+/** A browser opens six connections to a node. One stays free, so that the page's other requests do not have to wait. */
+const REQUESTS_AT_ONCE = 5;
+
+/** Loads something for each item, several at a time, and keeps the order. No more loads start after one has failed. */
+export async function inParallel<Item, T>(items: readonly Item[], load: (item: Item) => Promise<T>): Promise<T[]> {
+  const results: T[] = [];
+  const waiting = [...items.entries()].reverse();
+  const work = async (): Promise<void> => {
+    for (let next = waiting.pop(); next; next = waiting.pop()) results[next[0]] = await load(next[1]);
+  };
+  await Promise.all(Array.from({ length: REQUESTS_AT_ONCE }, work)).finally(() => waiting.splice(0));
+  return results;
+}

@@ -1,0 +1,13 @@
+const INTERVAL_MICROS = 5_000_000;
+const SAMPLES_PER_HOUR = 720;
+
+/**
+ * Returns every time at which a sample was due, from the first of `times` to the last, and for at most an hour. A time at
+ * which all nodes were stopped is included, so that a chart has a gap there instead of a straight line.
+ */
+export function sampleTimes(times: readonly number[]): number[] {
+  if (times.length === 0) return [];
+  const last = Math.max(...times);
+  const length = Math.min(SAMPLES_PER_HOUR, 1 + (last - Math.min(...times)) / INTERVAL_MICROS);
+  return Array.from({ length }, (_, i) => last - (length - 1 - i) * INTERVAL_MICROS);
+}

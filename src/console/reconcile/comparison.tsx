@@ -1,0 +1,154 @@
+/** Shows how a statement and an account differ. */
+import { type ComponentChildren } from 'preact';
+import { type Reconciliation } from '../api/types';
+import { isZero, negate } from '../format/money';
+import { counted, formatCount, sentenceCase } from '../format/text';
+import { formatDate } from '../format/time';
+import { link } from '../shell/router';
+import { Card, type Fact, Facts } from '../ui/layout';
+import { Notice } from '../ui/states';
+import { type Column, LongTable } from '../ui/table';
+import { Amount, Badge, Id } from '../ui/values';
+
+interface Item {
+  readonly date: string | null;
+  readonly amount: string;
+}
+
+const MATCHED_BY = { earlier: 'Reconciled', reference: 'By reference', amount: 'By amount and date' };
+const DOUBTS = { several_candidates: 'Several transfers fit', amount_differs: 'The amount differs' };
+
+const REFUSED_COLUMNS: readonly Column<Reconciliation['refused'][number]>[] = [
+  { title: 'Line', cell: ({ line }) => line },
+  { title: 'Result', cell: ({ result }) => <Badge tone="bad">{sentenceCase(result)}</Badge> },
+  { title: 'Reason', cell: ({ message }) => message },
+];
+
+const dateOf = ({ date }: Item): string => (date === null ? 'No date' : formatDate(Date.parse(date)));
+const transferOf = ({ transfer: id }: { transfer: string }) => <Id id={id} href={link(['transfers', id])} />;
+
+export const LINE_COLUMN: Column<Item & { readonly line: number; readonly text: string }> = {
+  title: 'Statement line',
+  cell: (line) => (
+    <>
+      {line.text}
+      <small>
+        {dateOf(line)} · line {line.line}
+      </small>
+    </>
+  ),
+};
+
+/** The status has a column of its own, except on a phone. */
+function amountColumns<Row extends Item>(ledger: string, status?: (row: Row) => ComponentChildren): Column<Row>[] {
+  const amount = (row: Row) => (
+    <>
+      <Amount value={row.amount} ledger={ledger} isChange />
+      <span class="phone-only">{status?.(row)}</span>
+    </>
+  );
+  return [
+    ...(status ? [{ title: 'Status', isOptional: true, cell: status }] : []),
+    { title: 'Amount', isNumber: true, cell: amount },
+  ];
+}
+
+function List<Row>({ title, columns, rows }: { title: string; columns: readonly Column<Row>[]; rows: readonly Row[] }) {
+  return (
+    <Card title={title} aside={<Badge tone="neutral">{formatCount(rows.length)}</Badge>}>
+      <LongTable label={title} columns={columns} rows={rows} empty={<p class="muted inset">None.</p>} />
+    </Card>
+  );
+}
+
+function Lists({ result }: { result: Reconciliation }) {
+  const { ledger, matched, only_at_bank: onlyAtBank, only_in_ledger: onlyInLedger, refused } = result;
+  const doubtOf = ({ doubt }: (typeof onlyAtBank)[number]) =>
+    doubt === null ? <Badge tone="neutral">Not booked</Badge> : <Badge tone="warning">{DOUBTS[doubt]}</Badge>;
+  const matchOf = ({ by }: (typeof matched)[number]) => (
+    <Badge tone={by === 'earlier' ? 'good' : 'info'}>{MATCHED_BY[by]}</Badge>
+  );
+  const transferAndDate = (row: (typeof onlyInLedger)[number]) => (
+    <>
+      {transferOf(row)}
+      <small>{dateOf(row)}</small>
+    </>
+  );
+  return (
+    <>
+      {refused.length > 0 && <List title="Refused" columns={REFUSED_COLUMNS} rows={refused} />}
+      <List title="Only at the bank" columns={[LINE_COLUMN, ...amountColumns(ledger, doubtOf)]} rows={onlyAtBank} />
+      <List
+        title="Only in the ledger"
+        columns={[{ title: 'Transfer', cell: transferAndDate }, ...amountColumns(ledger)]}
+        rows={onlyInLedger}
+      />
+      <List
+        title="Matched"
+        columns={[
+          LINE_COLUMN,
+          { title: 'Transfer', isOptional: true, cell: transferOf },
+          ...amountColumns(ledger, matchOf),
+        ]}
+        rows={matched}
+      />
+    </>
+  );
+}
+
+function Difference({ result: { ledger, balances } }: { result: Reconciliation }) {
+  const parts = [
+    ['Lines only at the bank', balances.only_at_bank],
+    ['Less transfers only in the ledger', negate(balances.only_in_ledger)],
+    ['Matched transfers dated after the statement', balances.dated_later],
+    ['From before the statement', balances.unexplained],
+    ['Difference', balances.difference],
+  ] as const;
+  const amount = (value: string | null) => value !== null && <Amount value={value} ledger={ledger} />;
+  const stats: Fact[] = [
+    ['Closing balance at the bank', amount(balances.bank) || 'Not in the file'],
+    ['Closing balance in the ledger', amount(balances.ledger)],
+    ['Difference', amount(balances.difference)],
+  ];
+  return (
+    <>
+      <Facts look="stats" facts={stats} />
+      <Card title="What makes up the difference">
+        <Facts
+          look={balances.difference === null ? 'amounts' : 'amounts with-total'}
+          facts={parts.map(([name, value]) => [name, amount(value)])}
+        />
+      </Card>
+    </>
+  );
+}
+
+function Summary({ result }: { result: Reconciliation }) {
+  const { matched, only_at_bank: onlyAtBank, only_in_ledger: onlyInLedger, applied, refused, balances } = result;
+  const isEqual = onlyAtBank.length + onlyInLedger.length === 0 && isZero(balances.difference ?? '0');
+  return (
+    <Notice tone={refused.length > 0 ? 'bad' : isEqual ? 'good' : 'info'}>
+      <strong>
+        {formatCount(matched.length)} of {counted(matched.length + onlyAtBank.length, 'line')} matched.
+      </strong>{' '}
+      {applied
+        ? `Marked ${counted(applied.labelled, 'transfer')} as reconciled, and booked ${counted(applied.booked, 'line')}.`
+        : 'Nothing was changed.'}
+      {refused.length > 0 && ` The ledger refused ${counted(refused.length, 'line')}.`}
+    </Notice>
+  );
+}
+
+/** @param children the actions */
+export function Comparison({ result, children }: { result: Reconciliation; children: ComponentChildren }) {
+  return (
+    <div class="stack comparison">
+      <div class="summary">
+        <Summary result={result} />
+        {children}
+      </div>
+      <Difference result={result} />
+      <Lists result={result} />
+    </div>
+  );
+}

@@ -1,0 +1,31 @@
+import { type RefObject } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
+import { apiPath, get } from '../api/http';
+import { type Accounts } from '../api/types';
+import { useAsync, usePaused } from '../api/use-loaded';
+
+const MAX_SUGGESTIONS = 8;
+
+async function namesBeginningWith(prefix: string): Promise<string[]> {
+  if (prefix === '') return [];
+  const { accounts } = await get<Accounts>(apiPath(['accounts'], { prefix, page_size: MAX_SUGGESTIONS }));
+  return accounts.map(({ name }) => name).filter((name) => name !== prefix);
+}
+
+/** Completes the name of an account in the input whose `list` is `id`. The input also works if this fails. */
+export function AccountSuggestions({ id, input }: { id: string; input: RefObject<HTMLInputElement | null> }) {
+  const [typed, setTyped] = useState('');
+  useEffect(() => {
+    const element = input.current!;
+    element.addEventListener('input', () => setTyped(element.value.trim()));
+  }, []);
+  const prefix = usePaused(typed);
+  const { value: names = [] } = useAsync(prefix, () => namesBeginningWith(prefix));
+  return (
+    <datalist id={id}>
+      {names.map((name) => (
+        <option key={name} value={name} />
+      ))}
+    </datalist>
+  );
+}

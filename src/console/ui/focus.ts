@@ -1,0 +1,23 @@
+/** Keeps the keyboard's place when the page changes. */
+
+/** If the focused control is removed, such as Void after a void, its dialog's title or the page gets the focus. */
+export function keepFocusIn(main: HTMLElement): void {
+  let focused: Element | undefined;
+  main.addEventListener('focusin', ({ target }) => (focused = target as Element));
+  const observer = new MutationObserver(() => {
+    if (focused?.isConnected !== false || document.activeElement !== document.body) return;
+    (main.querySelector<HTMLElement>('dialog[open] h2') ?? main).focus({ preventScroll: true });
+  });
+  observer.observe(main, { childList: true, subtree: true });
+}
+
+/** Focuses an element that the next render adds or shows. */
+export function focusAfterRender(find: () => Element | null | undefined): void {
+  requestAnimationFrame(() => {
+    const element = find();
+    if (!(element instanceof HTMLElement)) return;
+    const control = element.querySelector<HTMLElement>('a, button, input, select');
+    if (!control && element.tabIndex < 0) element.tabIndex = -1;
+    (control ?? element).focus();
+  });
+}

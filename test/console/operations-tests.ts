@@ -1,0 +1,62 @@
+/** The part of console.test.ts about partitions, the archive, consumers, webhooks and the log. */
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import { type AddressInfo } from 'node:net';
+import { client, page, row, table, visit } from './session';
+
+export function operations(): void {
+  test('the cluster page shows the nodes of each partition, and the archive', async () => {
+    await visit('cluster');
+    for (const partition of [0, 1, 2, 3]) {
+      const name = new RegExp(`^${partition} node-\\d node-1 node-2 node-3 [1-9]`);
+      await table('Partitions').getByRole('row', { name }).waitFor();
+    }
+    await table('Storage')
+      .getByRole('row', { name: /^node-2 Running \d+ s behind Off/ })
+      .waitFor();
+  });
+
+  test('a consumer is shown once, with its lag in all partitions', async () => {
+    const orders = client.stream('orders');
+    const produce = (count: number) =>
+      Promise.all(Array.from({ length: count }, (_, i) => orders.produce('paid', { key: `${i}` })));
+    await produce(12);
+    let received = 0;
+    for await (const _ of orders.join('billing')) if (++received === 3) break;
+    const { positions } = await client.describeStream('orders');
+    const lag = positions.reduce((total, position) => total + position.lag, 0);
+    expect(lag).toBeGreaterThan(0);
+    await visit('streams/orders');
+    await row(new RegExp(`^billing Behind Partition \\d, by \\d+ ${lag}$`)).waitFor();
+    expect(await table('Consumers').getByRole('row').count()).toBe(2);
+  });
+
+  test('a failing webhook is shown with the reason and its lag', async () => {
+    const receiver = createServer((_, response) => response.writeHead(503).end()).listen(0, '127.0.0.1');
+    await once(receiver, 'listening');
+    try {
+      await client.createWebhook('shop', `http://127.0.0.1:${(receiver.address() as AddressInfo).port}/`);
+      await client.transfer({
+        id: 'for-the-shop',
+        debitAccount: 'bank:eur',
+        creditAccount: 'income:fees',
+        amount: '1234.5',
+      });
+      await visit('webhooks');
+      await row(/^shop .* Failing .*503.* [1-9]\d*$/).waitFor();
+    } finally {
+      // A paused webhook sends nothing to the port after the receiver has given it up.
+      await client.pauseWebhook('shop');
+      receiver.close().closeAllConnections();
+    }
+    await row(/^shop .* Paused/).waitFor();
+  });
+
+  test('the log of each partition is shown without flags or base64', async () => {
+    for (const partition of [0, 1, 2, 3]) {
+      await visit(`log?partition=${partition}`);
+      await row(/OK$/).waitFor();
+      expect(await page.getByRole('table').innerText()).not.toMatch(/flags|crossing|[\w+/]{8,}={1,2}(\s|$)/);
+    }
+  });
+}

@@ -1,0 +1,71 @@
+/** The part of console.test.ts about reconciling a bank statement. */
+import { accessibilityViolations, rightEdge } from './browser';
+import { activate, enter, untilFocused } from './keyboard';
+import { checkDialog } from './keyboard-tests';
+import { button, client, field, link, MARKUP, page, posted, table, visit } from './session';
+
+const ACCOUNT = 'sellers:savings:payable';
+const TODAY = new Date().toISOString().slice(0, 10);
+const STATEMENT = `Date,Description,Amount,Balance
+${TODAY},Invoice inv-7001,1200.00,1200.00
+${TODAY},Card payment,80.00,1280.00
+${TODAY},${MARKUP},-4.50,1275.50
+`;
+
+const rowsOf = (name: string): Promise<string[]> => table(name).locator('tbody tr').allInnerTexts();
+
+async function compare(content: string): Promise<void> {
+  const [chooser] = await Promise.all([page.waitForEvent('filechooser'), activate(field('Statement file'), 'Space')]);
+  await chooser.setFiles({ name: 'statement.csv', mimeType: 'text/csv', buffer: Buffer.from(content) });
+  await activate(button('Compare'));
+}
+
+export function reconciliation(): void {
+  test('a statement whose balances do not add up is refused with its line', async () => {
+    await client.openAccounts([{ name: ACCOUNT, ledger: 'EUR' }]);
+    for (const [id, amount] of Object.entries({ 'inv-7001': '1200', 'card-1': '80', 'cheque-1': '33' }))
+      await client.transfer({ id, debitAccount: 'bank:eur', creditAccount: ACCOUNT, amount });
+    await visit(`accounts/${ACCOUNT}`);
+    await activate(link('Reconcile'));
+    await compare(STATEMENT.replace('1280.00', '1290.00'));
+    await page.getByRole('alert').filter({ hasText: 'line 3' }).waitFor();
+  });
+
+  test('a statement is compared with an account, and the difference is explained', async () => {
+    await compare(STATEMENT);
+    await untilFocused(page.getByRole('status').filter({ hasText: '2 of 3 lines matched. Nothing was changed.' }));
+    expect(await rowsOf('Matched')).toEqual([
+      expect.stringMatching(/inv-7001\s+By reference\s+\+1,200.00 EUR/),
+      expect.stringMatching(/card-1\s+By amount and date\s+\+80.00 EUR/),
+    ]);
+    expect(await rowsOf('Only at the bank')).toEqual([expect.stringContaining(MARKUP)]);
+    expect(await rowsOf('Only in the ledger')).toEqual([expect.stringMatching(/^cheque-1[^]*\+33.00 EUR/)]);
+    expect(await page.locator('.stats dd, .amounts dd').allTextContents()).toEqual(
+      ['1,275.50', '1,313.00', '−37.50', '−4.50', '−33.00', '0.00', '0.00', '−37.50'].map((one) => `${one} EUR`),
+    );
+    expect(await accessibilityViolations(page)).toEqual([]);
+    await page.setViewportSize({ width: 360, height: 640 });
+    await page.emulateMedia({ colorScheme: 'dark' });
+    expect([await accessibilityViolations(page), await rightEdge(page)]).toEqual([[], 360]);
+    await page.setViewportSize({ width: 1280, height: 800 });
+    await checkDialog('Apply', 'book');
+  });
+
+  test('the rest is booked after a preview, and once after a lost answer and a double click', async () => {
+    await activate(button('Apply'));
+    await enter(page.getByLabel('Book 1 line'), 'income:fees\n');
+    await page.getByText('marks 2 transfers as reconciled, and books 1 line').waitFor();
+    expect(await rowsOf('New transfers')).toEqual([expect.stringMatching(`4.50 EUR\\s+${ACCOUNT} → income:fees`)]);
+    expect(await posted(ACCOUNT)).toBe('1313.00');
+    await page.route(/apply=true/, (route) => route.fetch({ postData: STATEMENT }).then(() => route.abort()), {
+      times: 1,
+    });
+    await activate(button('Confirm'));
+    await page.getByText('no line is booked twice').waitFor();
+    await button('Confirm').dblclick();
+    await page.getByText('3 of 3 lines matched.').waitFor();
+    expect(await posted(ACCOUNT)).toBe('1308.50');
+    expect(await rowsOf('Matched')).toEqual(Array(3).fill(expect.stringContaining('Reconciled')));
+    expect(await button('Apply').count()).toBe(0);
+  });
+}

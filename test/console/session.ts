@@ -1,0 +1,65 @@
+/** The cluster and the browser tab that the parts of console.test.ts share, and ways to find things on the page. */
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type Browser, type Page } from 'playwright-core';
+import { writeMarketplaceData } from '../../src/cli/demo/marketplace-data';
+import { LedgerClient } from '../../src/client';
+import { ClusterProcess, STEADY } from '../support/cluster-process';
+import { start as startPostgres, type TestPostgres } from '../support/postgres';
+import { openBrowser, untilLoaded } from './browser';
+
+export const TIMEOUT_MS = 120_000;
+export const MARKUP = '=<img src=x onerror=alert(1)>';
+
+export let cluster: ClusterProcess;
+export let client: LedgerClient;
+export let page: Page;
+let postgres: TestPostgres;
+let browser: Browser;
+let archive: string;
+const errors: string[] = [];
+
+export const urlOf = (node: number): string => `http://${cluster.node(node).addresses.http}/`;
+export const button = (name: string) => page.getByRole('button', { name, exact: true }).last();
+export const link = (name: string | RegExp) => page.getByRole('link', { name, exact: true }).first();
+export const field = (name: string) => page.getByLabel(name, { exact: true }).last();
+export const heading = (name: string | RegExp) => page.getByRole('heading', { level: 1, name }).waitFor();
+export const row = (name: string | RegExp) => page.getByRole('row', { name }).first();
+export const table = (name: string) => page.getByRole('table', { name, exact: true });
+export const posted = async (account: string): Promise<string> => (await client.balance(account)).posted;
+
+export async function visit(route: string): Promise<void> {
+  await page.goto(`${urlOf(0)}#/${route}`);
+  await untilLoaded(page);
+}
+
+export async function download(label: string): Promise<string> {
+  const [file] = await Promise.all([page.waitForEvent('download'), button(label).press('Enter')]);
+  return readFileSync(await file.path(), 'utf8');
+}
+
+export async function startAll(): Promise<void> {
+  postgres = await startPostgres();
+  archive = mkdtempSync(join(tmpdir(), 'ledger-console-archive-'));
+  const flags = [...STEADY, '--partitions', '4', '--webhook-allow', '127.0.0.1', '--archive-url', archive];
+  cluster = await ClusterProcess.start({ nodes: 3, databases: [postgres.url, 'off', 'off'], flags });
+  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS });
+  await writeMarketplaceData(client, 36);
+  await client.createStream('orders', 2);
+  browser = await openBrowser();
+  page = await browser.newPage();
+  page.setDefaultTimeout(TIMEOUT_MS);
+  page.on('pageerror', (error) => errors.push(error.message));
+  page.on('dialog', (dialog) => errors.push(`a native dialog: ${dialog.message()}`));
+  page.on('console', (message) => message.text().includes('Content Security Policy') && errors.push(message.text()));
+}
+
+export async function stopAll(): Promise<void> {
+  await browser?.close();
+  await client?.close();
+  await cluster?.close();
+  await postgres?.stop();
+  if (archive) rmSync(archive, { recursive: true, force: true });
+  expect(errors).toEqual([]);
+}
