@@ -46,7 +46,7 @@ export async function applyWrites(
   const applied: Applied = { labelled: 0, booked: 0, refused: [] };
   const key = reconciledLabel(target.account.name);
   await job.call('planWrites', target.book !== '');
-  for (let writes; (writes = await job.call('takeWrites', WRITES_AT_ONCE)).length > 0;) {
+  for (let writes: Write[]; (writes = await job.call('takeWrites', WRITES_AT_ONCE)).length > 0;) {
     const step = { ...context, receivedAt: performance.now() };
     const label = async ({ line, id, transfer }: Exclude<Write, Booking>): Promise<void> => {
       try {
