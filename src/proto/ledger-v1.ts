@@ -2074,6 +2074,7 @@ export interface SplitRequest<N = string> {
   conditions: Conditions | null;
   partitions: number[];
   may_wait: boolean;
+  lists_refusal: boolean;
 }
 
 export interface SplitRequestOut {
@@ -2096,6 +2097,7 @@ export interface SplitRequestOut {
   conditions?: ConditionsOut | null;
   partitions?: number[];
   may_wait?: boolean;
+  lists_refusal?: boolean;
 }
 
 export interface SplitSource {

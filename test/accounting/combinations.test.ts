@@ -155,6 +155,20 @@ describe('a tenant', () => {
     expect(moved(await ask('a', 'GET transactions/b-2'))).toEqual(['9.00']);
   });
 
+  test('finds its refused send in the history once, and a payee of one share does not', async () => {
+    const empty = nameIn(2, 'b:empty');
+    await atLeader('POST accounts', { name: empty, ledger: 'USD' });
+    for (let attempt = 0; attempt < 2; attempt++) {
+      const refusal = await ask('b', 'POST transactions', order('b-3', empty, nameIn(2, 'a:cash'), b.fees));
+      expect(refusal).toMatchObject({ code: 'insufficient_funds', transfers: [] });
+    }
+    const row = { request_id: 'b-3', transaction: 'b-3', from: empty, to: '', amount: '10.00', result: 'insufficient_funds' };
+    for (const filter of [`account=${empty}`, 'label.order=b-3', 'id=b-3']) {
+      expect((await ask('b', `GET transfers?result=refused&${filter}`)).transfers).toMatchObject([row]);
+    }
+    expect((await ask('a', 'GET transfers?result=any&label.order=b-3')).transfers).toEqual([]);
+  });
+
   test('reconciles only its own account, even if both banks use the same ids', async () => {
     const statement = 'id,date,amount\nbank-1,2026-01-05,7.00\nbank-2,2026-01-06,-0.25\n';
     const call = ({ bank }: typeof a, book: string) =>

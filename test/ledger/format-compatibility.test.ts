@@ -54,6 +54,12 @@ const STATES: Readonly<Record<string, (state: LedgerState) => void>> = {
     });
     expect(reader.transferById(id('stale'))?.result).toBe(ResultCode.CONDITION_FAILED);
   },
+  'refused-sends': ({ reader }) => {
+    for (const text of ['listed', 'unlisted']) {
+      expect(reader.transactionById({ kind: 'text', text })?.result).toBe(ResultCode.INSUFFICIENT_FUNDS);
+    }
+    expect(reader.counts().transfersByResult[ResultCode.INSUFFICIENT_FUNDS]).toBe(1);
+  },
   catalog: ({ reader: { catalog } }) => {
     expect(catalog.streams()).toEqual([
       {

@@ -1,6 +1,6 @@
 /** The methods of ledger.v1.Accounting whose response is too large for one message. */
 import { type UntypedServiceImplementation } from '@grpc/grpc-js';
-import * as wire from '../../proto/ledger-v1';
+import type * as wire from '../../proto/ledger-v1';
 import { invalid } from '../../service/errors';
 import { type JobContext } from '../../service/jobs/job';
 import { exportJournal } from '../../service/journal/export-journal';

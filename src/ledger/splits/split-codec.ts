@@ -44,8 +44,9 @@ const Field = {
   CONDITIONS: 17,
   PARTITIONS: 18,
   MAY_WAIT: 100,
+  LISTS_REFUSAL: 105,
 } as const;
-const FIELD_TYPES = `${'bnbnnbnbbnnbnbbbbb'.padEnd(Field.MAY_WAIT - 1, '-')}n`;
+const FIELD_TYPES = `${'bnbnnbnbbnnbnbbbbb'.padEnd(Field.MAY_WAIT - 1, '-')}n----n`;
 
 const UUID_BYTES = 16;
 const PARTITION_BYTES = 4;
@@ -107,6 +108,7 @@ function writeRequest(out: WireWriter, request: SplitRequest): void {
   if (partitions !== undefined)
     out.bytes(Field.PARTITIONS, new Uint8Array(Uint32Array.of(partitions.from, ...partitions.to).buffer));
   out.bool(Field.MAY_WAIT, request.mayWait === true);
+  out.bool(Field.LISTS_REFUSAL, request.listsRefusal === true);
 }
 
 function writeTexts(out: WireWriter, texts: readonly (string | undefined)[]): void {
@@ -163,6 +165,7 @@ function readRequest(bytes: Uint8Array, start: number, end: number): SplitReques
     conditions,
     partitions,
     mayWait: message.number(Field.MAY_WAIT) !== 0 || undefined,
+    listsRefusal: message.number(Field.LISTS_REFUSAL) !== 0 || undefined,
     ledger: message.text(Field.LEDGER),
     code: message.number(Field.CODE),
     userData: message.long(Field.USER_DATA),

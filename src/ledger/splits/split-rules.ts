@@ -10,6 +10,7 @@ import { NoteKind } from '../tables/note-table';
 import { type Tables } from '../tables/tables';
 import { DIGEST_WORDS } from '../tables/transaction-table';
 import { followUpLegs, remaindersOf } from './follow-up-legs';
+import { writeWithoutLegs } from './refused-send';
 import { sendLegs } from './send-legs';
 import { type Leg, legCommand, type SplitCommand, type SplitRequest } from './split';
 import { decodeSplit, requestDigest } from './split-codec';
@@ -51,11 +52,14 @@ export class SplitRules {
     const end = context.offset + records.length;
     const ageResult = this.rules.checkAge(key.source, key.id, context.time);
     const note = ageResult === ResultCode.OK ? this.bindingNote(split) : undefined;
-    if (ageResult !== ResultCode.OK) this.writeResult(ageResult, context);
+    if (ageResult !== ResultCode.OK) this.writeResult(split, ageResult, context);
     else if (note !== undefined) this.retry(split, note, context, applyRecords);
-    else if (this.isIdUsed(key)) this.writeResult(ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS, context);
+    else if (this.isIdUsed(key)) this.writeResult(split, ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS, context);
     else this.execute(split, context, applyRecords);
-    while (context.offset < end) this.writeResult(ResultCode.RECORD_UNUSED, context);
+    while (context.offset < end) {
+ context.write(ResultCode.RECORD_UNUSED, 0, 0, 0, undefined);
+ context.nextRecord();
+}
     return records.length;
   }
 
@@ -103,9 +107,9 @@ export class SplitRules {
   private retry(split: Split, note: SplitNote, context: ApplyContext, applyRecords: ApplyRecords): void {
     const isSame = note.digest.equals(split.digest.subarray(0, NOTE_DIGEST_BYTES));
     if (!isSame || note.legs.length > split.records.length) {
-      return this.writeResult(ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS, context);
+      return this.writeResult(split, ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS, context);
     }
-    if (!note.labels.equals(split.labels)) return this.writeResult(ResultCode.EXISTS_WITH_DIFFERENT_LABELS, context);
+    if (!note.labels.equals(split.labels)) return this.writeResult(split, ResultCode.EXISTS_WITH_DIFFERENT_LABELS, context);
     if (note.legs.length > 0) return this.applyLegs(split, note.legs, context, applyRecords);
     const refused = note.result === ResultCode.OK ? 0 : OutcomeFlag.REFUSED_BEFORE;
     context.write(note.result, OutcomeFlag.REPLAYED | refused, 0, 0, undefined);
@@ -120,7 +124,7 @@ export class SplitRules {
     const { request, key, digest, labels } = split;
     const { offset, time } = context;
     const legs = this.legsOf(request, time);
-    if (this.mustWait(request, legs)) return this.writeResult(this.rules.waiting.postponeAll(), context);
+    if (this.mustWait(request, legs)) return this.writeResult(split, this.rules.waiting.postponeAll(), context);
     if (typeof legs === 'number') return this.endWithoutLegs(split, legs, context);
     if (legs.length === 0) return this.endWithoutLegs(split, ResultCode.OK, context);
     const before = transactions.count;
@@ -174,7 +178,7 @@ export class SplitRules {
     const condition =
       this.rules.conditions.firstUnmet(computed === ResultCode.OK ? request.conditions : versions)?.number ?? 0;
     const result = condition === 0 ? computed : ResultCode.CONDITION_FAILED;
-    context.write(result, 0, 0, 0, undefined);
+    writeWithoutLegs(this.tables, request, result, context);
     context.setCondition(condition);
     context.nextRecord();
     if (result !== ResultCode.OK && !burnsId(result)) return;
@@ -188,8 +192,8 @@ export class SplitRules {
     );
   }
 
-  private writeResult(result: ResultCode, context: ApplyContext): void {
-    context.write(result, 0, 0, 0, undefined);
+  private writeResult({ request }: Split, result: ResultCode, context: ApplyContext): void {
+    writeWithoutLegs(this.tables, request, result, context);
     context.nextRecord();
   }
 }

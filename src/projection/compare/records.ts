@@ -16,6 +16,7 @@ import {
 import { readPackedRow } from '../../ledger/commands/packed-rows';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { decidedRecord } from '../../ledger/splits/leg-records';
+import { refusedSend } from '../../ledger/splits/refused-send';
 
 const EMPTY_BUFFER = Buffer.alloc(0);
 
@@ -78,6 +79,7 @@ export function transferOf(record: DecidedRecord): AnyTransfer | 'expiry' | unde
   const { command, outcome } = record;
   if (isMalformed(record) || command === undefined) return undefined;
   if (command.kind === 'expire_hold') return outcome.effect === 'released' ? 'expiry' : undefined;
+  if (command.kind === 'split') return refusedSend(command.request, outcome.result);
   return command.kind === 'transfer' || command.kind === 'refer' ? command : undefined;
 }
 

@@ -27,6 +27,7 @@ import { type FetchedBatch } from '../source';
 import { NewRows, type TableRows, type TransferTableRows } from './table-rows';
 import { TransferRows } from './transfer-rows';
 import { decidedRecord } from '../../ledger/splits/leg-records';
+import { refusedSend } from '../../ledger/splits/refused-send';
 import { ChangedLabels } from './changed-labels';
 
 const EMPTY_BUFFER = Buffer.alloc(0);
@@ -294,6 +295,11 @@ export class ChangeSet {
       case 'refer':
         this.transferRows.transfer(command, outcome, context);
         break;
+      case 'split': {
+        const refused = refusedSend(command.request, outcome.result);
+        if (refused) this.transferRows.transfer(refused, outcome, context);
+        break;
+      }
       case 'expire_hold':
         // No effect means that the hold had not expired, so nothing happened.
         if (outcome.effect === 'released') this.transferRows.addExpiry(outcome, context);
@@ -324,7 +330,7 @@ export class ChangeSet {
         this.crossTransferRows.add(command, outcome, context, subject);
         break;
       default:
-        // System commands have no rows, and neither has a record of a split that did not become a transfer.
+        // System commands have no rows.
         break;
     }
   }

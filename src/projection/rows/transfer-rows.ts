@@ -304,6 +304,8 @@ export class TransferRows {
     if (outcome.result === ResultCode.OK) return true;
     if (!burnsId(outcome.result)) return false;
     if (command.group === undefined) return true;
+    // A refused send uses up the id of its transaction only.
+    if (command.group.size === 0) return false;
     // The transaction may have failed because an earlier refusal had already spent this id.
     this.tentativeIdSpends.push(offset);
     return false;

@@ -28,7 +28,7 @@ export async function send(services: FlowServices, request: SendRequest, context
   if (foundLedger === undefined) await knownState(services.ledger, context.budget).catchUp();
   const ledger = foundLedger ?? (await findLedger());
   const { order, amount } = ledger === foundLedger ? checked : orderOf(request, ledger);
-  const split = Object.assign(shared, { order, amount, ledger: ledger?.code ?? request.ledger });
+  const split = Object.assign(shared, { order, amount, ledger: ledger?.code ?? request.ledger, listsRefusal: true });
   return runSplit(services, split, request.dry_run, context);
 }
 

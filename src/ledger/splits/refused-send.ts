@@ -1,0 +1,38 @@
+/** A send that is refused as a whole makes no transfer. The history shows it as one refused transfer nevertheless. */
+import { type TransferCommand } from '../commands/commands';
+import { ResultCode } from '../commands/result-codes';
+import { type ApplyContext } from '../rules/apply-context';
+import { type Tables } from '../tables/tables';
+import { legTransfer, type Send, sendChoice, type SplitRequest } from './split';
+
+/** A send that is postponed is submitted again, and only its final result is of interest. */
+function isListed({ listsRefusal }: SplitRequest, result: ResultCode): boolean {
+  return listsRefusal === true && result !== ResultCode.OK && result !== ResultCode.PARTITION_UNAVAILABLE;
+}
+
+/** Empty if there are several, because the payee of a share must not learn the whole amount. */
+function payeeOf({ destinations: [first, second] }: Send): string {
+  return second === undefined ? (first?.account ?? '') : '';
+}
+
+/** Writes the outcome of a split without legs. A listed one names its accounts, so that their statements can show it. */
+export function writeWithoutLegs(tables: Tables, request: SplitRequest, result: ResultCode, context: ApplyContext): void {
+  const { order } = request;
+  if (order.action !== 'send' || !isListed(request, result)) return context.write(result, 0, 0, 0, undefined);
+  const { accounts, ledgers } = tables;
+  const debit = accounts.findText(order.sources[0]?.account ?? '');
+  const credit = accounts.findText(payeeOf(order));
+  tables.count(result);
+  context.write(result, 0, debit, credit, debit === 0 ? undefined : ledgers.byNumber(accounts.ledgerOf(debit)));
+}
+
+/**
+ * Returns the transfer that stands for a split without legs in the history, if it is listed. It has the id of the send,
+ * and its payer is the first source. Its transaction has size 0, which tells it from a real transfer.
+ */
+export function refusedSend(request: SplitRequest | undefined, result: ResultCode): TransferCommand | undefined {
+  if (request?.order.action !== 'send' || !isListed(request, result)) return undefined;
+  const transfer = legTransfer(request, { choice: sendChoice(0, 0), amount: 0n }, { id: request.id, index: 0, size: 0 });
+  if (transfer.kind !== 'transfer') return undefined;
+  return { ...transfer, credit: { name: payeeOf(request.order) }, amount: { text: request.amount ?? '0' } };
+}
