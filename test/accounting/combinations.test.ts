@@ -162,7 +162,14 @@ describe('a tenant', () => {
       const refusal = await ask('b', 'POST transactions', order('b-3', empty, nameIn(2, 'a:cash'), b.fees));
       expect(refusal).toMatchObject({ code: 'insufficient_funds', transfers: [] });
     }
-    const row = { request_id: 'b-3', transaction: 'b-3', from: empty, to: '', amount: '10.00', result: 'insufficient_funds' };
+    const row = {
+      request_id: 'b-3',
+      transaction: 'b-3',
+      from: empty,
+      to: '',
+      amount: '10.00',
+      result: 'insufficient_funds',
+    };
     for (const filter of [`account=${empty}`, 'label.order=b-3', 'id=b-3']) {
       expect((await ask('b', `GET transfers?result=refused&${filter}`)).transfers).toMatchObject([row]);
     }

@@ -16,7 +16,12 @@ function payeeOf({ destinations: [first, second] }: Send): string {
 }
 
 /** Writes the outcome of a split without legs. A listed one names its accounts, so that their statements can show it. */
-export function writeWithoutLegs(tables: Tables, request: SplitRequest, result: ResultCode, context: ApplyContext): void {
+export function writeWithoutLegs(
+  tables: Tables,
+  request: SplitRequest,
+  result: ResultCode,
+  context: ApplyContext,
+): void {
   const { order } = request;
   if (order.action !== 'send' || !isListed(request, result)) return context.write(result, 0, 0, 0, undefined);
   const { accounts, ledgers } = tables;
@@ -32,7 +37,11 @@ export function writeWithoutLegs(tables: Tables, request: SplitRequest, result: 
  */
 export function refusedSend(request: SplitRequest | undefined, result: ResultCode): TransferCommand | undefined {
   if (request?.order.action !== 'send' || !isListed(request, result)) return undefined;
-  const transfer = legTransfer(request, { choice: sendChoice(0, 0), amount: 0n }, { id: request.id, index: 0, size: 0 });
+  const transfer = legTransfer(
+    request,
+    { choice: sendChoice(0, 0), amount: 0n },
+    { id: request.id, index: 0, size: 0 },
+  );
   if (transfer.kind !== 'transfer') return undefined;
   return { ...transfer, credit: { name: payeeOf(request.order) }, amount: { text: request.amount ?? '0' } };
 }

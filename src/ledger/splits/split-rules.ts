@@ -57,9 +57,9 @@ export class SplitRules {
     else if (this.isIdUsed(key)) this.writeResult(split, ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS, context);
     else this.execute(split, context, applyRecords);
     while (context.offset < end) {
- context.write(ResultCode.RECORD_UNUSED, 0, 0, 0, undefined);
- context.nextRecord();
-}
+      context.write(ResultCode.RECORD_UNUSED, 0, 0, 0, undefined);
+      context.nextRecord();
+    }
     return records.length;
   }
 
@@ -109,7 +109,8 @@ export class SplitRules {
     if (!isSame || note.legs.length > split.records.length) {
       return this.writeResult(split, ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS, context);
     }
-    if (!note.labels.equals(split.labels)) return this.writeResult(split, ResultCode.EXISTS_WITH_DIFFERENT_LABELS, context);
+    if (!note.labels.equals(split.labels))
+      return this.writeResult(split, ResultCode.EXISTS_WITH_DIFFERENT_LABELS, context);
     if (note.legs.length > 0) return this.applyLegs(split, note.legs, context, applyRecords);
     const refused = note.result === ResultCode.OK ? 0 : OutcomeFlag.REFUSED_BEFORE;
     context.write(note.result, OutcomeFlag.REPLAYED | refused, 0, 0, undefined);
