@@ -4,6 +4,7 @@ import { FIRST_STREAM_GROUP } from '../ledger/metadata/catalog-table';
 import { type LogBoundary } from '../log/log-store';
 import { type EventLog, type Scheduler } from '../platform/environment';
 import { errorText } from '../platform/error-text';
+import { waitAtMost } from '../platform/waiting';
 import { type Archive } from './archive';
 import { ArchivedHistory, LogObjectCache } from './archived-history';
 import { ArchivedLog } from './archived-log';
@@ -135,10 +136,7 @@ export class NodeArchiver {
         await jobs.log.running;
       }
     };
-    let timer: NodeJS.Timeout | undefined;
-    const timeout = new Promise((resolve) => (timer = setTimeout(resolve, STOP_TIMEOUT_MS)));
-    await Promise.race([Promise.all(Array.from({ length: MAX_RUNNING.log }, work)), timeout]);
-    clearTimeout(timer);
+    await waitAtMost(Promise.all(Array.from({ length: MAX_RUNNING.log }, work)), STOP_TIMEOUT_MS);
   }
 
   private tick(): void {

@@ -1,8 +1,9 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout } from 'node:timers/promises';
-import { makeClientConstructor } from '@grpc/grpc-js';
+import { LedgerError } from '../client/errors';
+import { Connection } from '../client/connection';
 import { type CredentialOptions } from '../client';
 import { ClientCredentials } from '../client/credentials';
 import { type MembersResponse } from '../proto/cluster-v1';
@@ -16,8 +17,6 @@ const START_TIMEOUT_MS = 120_000;
 const MEMBERS_TIMEOUT_MS = 10_000;
 const PORTS_PER_NODE = 3;
 const MAX_NODES = 9;
-const REMOVE_ATTEMPTS = 100;
-const REMOVE_RETRY_DELAY_MS = 200;
 
 export interface ClusterOptions {
   /** Number of nodes. The first one bootstraps, and the others join it. */
@@ -152,20 +151,8 @@ export class ClusterProcess {
   /** Kills all running nodes and removes the folder. */
   async close(): Promise<void> {
     await Promise.all(this.nodes.map((node) => node.kill9()));
-    await removeFolder(this.folder);
-  }
-}
-
-/** Retries, because the embedded Postgres of a killed node may still create files until it has exited. */
-async function removeFolder(folder: string): Promise<void> {
-  for (let attempt = 1; ; attempt++) {
-    try {
-      rmSync(folder, { recursive: true, force: true });
-      return;
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'ENOTEMPTY' || attempt === REMOVE_ATTEMPTS) throw error;
-    }
-    await setTimeout(REMOVE_RETRY_DELAY_MS);
+    // The embedded Postgres of a killed node may still create files until it has exited, so the removal retries.
+    await rm(this.folder, { recursive: true, force: true, maxRetries: 20, retryDelay: 100 });
   }
 }
 
@@ -205,28 +192,19 @@ async function createNodes(
   });
 }
 
-const ClusterClient = makeClientConstructor(clientDefinition('cluster.v1.Cluster'), 'cluster.v1.Cluster');
-
 /** Returns undefined if the node does not answer. */
-function membersOf(address: string, credentials: CredentialOptions): Promise<MembersResponse['members'] | undefined> {
-  const definition = clientDefinition('cluster.v1.Cluster').Members;
-  const security = new ClientCredentials(credentials).channel(address);
-  const client = new ClusterClient(address, security.credentials, {
-    ...security.options,
-    'grpc.enable_http_proxy': 0,
-    'grpc.use_local_subchannel_pool': 1,
-  });
-  return new Promise((resolve) => {
-    client.makeUnaryRequest(
-      definition.path,
-      definition.requestSerialize,
-      definition.responseDeserialize,
-      {},
-      { deadline: Date.now() + MEMBERS_TIMEOUT_MS },
-      (error, response) => {
-        client.close();
-        resolve(error ? undefined : response?.members);
-      },
-    );
-  });
+async function membersOf(
+  address: string,
+  credentials: CredentialOptions,
+): Promise<MembersResponse['members'] | undefined> {
+  const events = { leaderNamed: () => undefined, admit: () => undefined };
+  const connection = new Connection(address, events, new ClientCredentials(credentials));
+  try {
+    return (await connection.unary(clientDefinition('cluster.v1.Cluster').Members, {}, MEMBERS_TIMEOUT_MS)).members;
+  } catch (error) {
+    if (error instanceof LedgerError) return undefined;
+    throw error;
+  } finally {
+    connection.close();
+  }
 }

@@ -1,6 +1,8 @@
+import { once } from 'node:events';
 import { randomInt } from 'node:crypto';
 import { createSocket, type Socket } from 'node:dgram';
 import { createServer, type Server } from 'node:net';
+import { errorCode } from '../platform/error-text';
 
 const MAX_PORTS = 64;
 /**
@@ -36,10 +38,10 @@ export async function freePorts(count: number): Promise<number[]> {
         throw new Error(`Could not find ${count} ports of 127.0.0.1 that are free for both TCP and UDP.`);
       const port = randomInt(lowest, end);
       if (allocated.has(port)) continue;
-      const server = await holdTcp(port);
+      const server = await unlessInUse(createServer().listen(port, '127.0.0.1'));
       if (server === undefined) continue;
       held.push(server);
-      const socket = await holdUdp(port);
+      const socket = await unlessInUse(createSocket('udp4').bind(port, '127.0.0.1'));
       if (socket === undefined) continue;
       held.push(socket);
       ports.push(port);
@@ -59,27 +61,14 @@ function range(worker: number): [lowest: number, end: number] {
   return [lowest, lowest + size];
 }
 
-/** Returns undefined if the port is in use. */
-function holdTcp(port: number): Promise<Server | undefined> {
-  return new Promise((resolve, reject) => {
-    const server = createServer();
-    server.once('error', (error: NodeJS.ErrnoException) => {
-      if (error.code === 'EADDRINUSE') resolve(undefined);
-      else reject(error);
-    });
-    server.listen(port, '127.0.0.1', () => resolve(server));
-  });
-}
-
-/** Returns undefined if the port is in use for UDP. */
-function holdUdp(port: number): Promise<Socket | undefined> {
-  return new Promise((resolve, reject) => {
-    const socket = createSocket('udp4');
-    socket.once('error', (error: NodeJS.ErrnoException) => {
-      socket.close();
-      if (error.code === 'EADDRINUSE') resolve(undefined);
-      else reject(error);
-    });
-    socket.bind(port, '127.0.0.1', () => resolve(socket));
-  });
+/** Waits until the server or socket is bound. Returns undefined if its port is in use. */
+async function unlessInUse<T extends Server | Socket>(binding: T): Promise<T | undefined> {
+  try {
+    await once(binding, 'listening');
+    return binding;
+  } catch (error) {
+    binding.close();
+    if (errorCode(error) === 'EADDRINUSE') return undefined;
+    throw error;
+  }
 }

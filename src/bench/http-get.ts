@@ -1,3 +1,4 @@
+import { text } from 'node:stream/consumers';
 import { readFileSync } from 'node:fs';
 import { get as getPlain, type IncomingMessage } from 'node:http';
 import { get as getSecure } from 'node:https';
@@ -11,31 +12,20 @@ export interface HttpResponse {
 /**
  * Makes a GET request with custom certificates, which `fetch` does not support. Without `caFile` it uses plain HTTP.
  */
-export function httpGet(
+export async function httpGet(
   address: string,
   path: string,
   timeoutMs: number,
   { caFile, certFile, keyFile }: CredentialOptions = {},
 ): Promise<HttpResponse> {
-  return new Promise((resolve, reject) => {
-    const onResponse = (response: IncomingMessage): void => {
-      const parts: Buffer[] = [];
-      response.on('data', (part: Buffer) => parts.push(part));
-      response.on('error', reject);
-      response.on('end', () =>
-        resolve({ status: response.statusCode ?? 0, text: Buffer.concat(parts).toString('utf8') }),
-      );
-    };
-    const clientCertificate = certFile && keyFile ? { cert: readFileSync(certFile), key: readFileSync(keyFile) } : {};
-    const options = { agent: false, signal: AbortSignal.timeout(timeoutMs) } as const;
-    const request =
-      caFile === undefined
-        ? getPlain(`http://${address}${path}`, options, onResponse)
-        : getSecure(
-            `https://${address}${path}`,
-            { ...options, ca: readFileSync(caFile), ...clientCertificate },
-            onResponse,
-          );
-    request.on('error', reject);
-  });
+  const clientCertificate = certFile && keyFile ? { cert: readFileSync(certFile), key: readFileSync(keyFile) } : {};
+  const options = { agent: false, signal: AbortSignal.timeout(timeoutMs) } as const;
+  const request =
+    caFile === undefined
+      ? getPlain(`http://${address}${path}`, options)
+      : getSecure(`https://${address}${path}`, { ...options, ca: readFileSync(caFile), ...clientCertificate });
+  const response = await new Promise<IncomingMessage>((resolve, reject) =>
+    request.on('response', resolve).on('error', reject),
+  );
+  return { status: response.statusCode ?? 0, text: await text(response) };
 }

@@ -2,6 +2,7 @@
  * The client's external dependencies: connections, time and randomness. The simulator supplies its own implementation.
  */
 import { type ServiceError } from '@grpc/grpc-js';
+import { raceAbort } from '../platform/waiting';
 import { Connection, type ConnectionEvents } from './connection';
 import { abortedError, ClientReason, LedgerError, unknownOutcome } from './errors';
 
@@ -76,13 +77,7 @@ export function sleep(timers: Timers, ms: number): Promise<void> {
 
 /** Settles like `work`, or rejects with ABORTED as soon as the signal is aborted. Aborting does not stop `work`. */
 export function unlessAborted<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
-  if (!signal) return work;
-  return new Promise((resolve, reject) => {
-    const abort = (): void => reject(abortedError(signal));
-    if (signal.aborted) abort();
-    signal.addEventListener('abort', abort, { once: true });
-    work.then(resolve, reject).finally(() => signal.removeEventListener('abort', abort));
-  });
+  return signal ? raceAbort(work, signal, () => abortedError(signal)) : work;
 }
 
 /** Like `unlessAborted`, for a write that has already been sent: aborting rejects with OUTCOME_UNKNOWN. */

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { definedFields, tryParseJson } from '../platform/values';
 import { isReachable } from './address';
-import { isLive, type MemberState, type Tags, tagsValidationError } from './member';
+import { type GossipMember, isLive, type MemberState, type Tags, tagsValidationError } from './member';
 
 /*
  * The messages of the npm package swim 0.6.0. Each is a type byte followed by JSON.
@@ -26,11 +26,7 @@ const MAX_INCARNATION = 2 ** 50;
 const MAX_AGE_MS = 2 ** 50;
 const STATES: readonly MemberState[] = ['alive', 'suspect', 'failed', 'left'];
 
-export interface MemberRecord {
-  readonly gossipAddr: string;
-  readonly tags: Tags;
-  readonly state: MemberState;
-  readonly incarnation: number;
+export interface MemberRecord extends Omit<GossipMember, 'since'> {
   /** Milliseconds since the member failed or left; 0 if it is alive. */
   readonly goneForMs: number;
 }

@@ -1,3 +1,5 @@
+import { setRecent } from '../platform/values';
+
 const WORD_BITS = 32;
 const WORDS = 32;
 /**
@@ -63,14 +65,14 @@ const TAKEOVER_SILENCE_MS = 10_000;
  * incarnation numbers are outdated.
  */
 export class SenderSessions {
-  private readonly senderState = new Map<string, SenderState>();
+  private readonly senders = new Map<string, SenderState>();
 
   /** @param limit maximum number of tracked senders; the one that has been silent the longest is evicted first */
   constructor(private readonly limit: number) {}
 
   /** @param now milliseconds on the monotonic clock */
   accept(sender: string, session: Session, number: number, now: number): SessionVerdict {
-    const senderEntry = this.senderState.get(sender);
+    const senderEntry = this.senders.get(sender);
     if (senderEntry?.session.id === session.id) {
       if (!senderEntry.window.accept(number)) return 'repeated';
       this.remember(sender, senderEntry, now);
@@ -91,10 +93,6 @@ export class SenderSessions {
 
   private remember(sender: string, senderState: SenderState, now: number): void {
     senderState.lastSeenAt = now;
-    this.senderState.delete(sender);
-    this.senderState.set(sender, senderState);
-    if (this.senderState.size <= this.limit) return;
-    const [oldest] = this.senderState.keys();
-    if (oldest !== undefined) this.senderState.delete(oldest);
+    setRecent(this.senders, sender, senderState, this.limit);
   }
 }

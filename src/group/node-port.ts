@@ -4,6 +4,7 @@
  * Times are microseconds since the Unix epoch. `deadlineMs` is the time that is left, in milliseconds. A method that takes longer
  * rejects with a `NodeError`.
  */
+import { type Applied } from '../raft/replica/proposal-queue';
 import { type LedgerReader } from '../ledger/reader';
 import { type Continuation } from '../proof/consistency-proof';
 import { type SignedHead } from '../proof/signed-head';
@@ -74,22 +75,9 @@ export interface GroupPosition {
 }
 
 /** A chunk that was committed, and applied by the leader. */
-export interface Committed {
-  readonly index: number;
-  readonly term: number;
-  /** Offset of the first record of this chunk. Its batch may begin earlier. */
-  readonly baseOffset: number;
-  /** Time of the batch. */
-  readonly time: number;
-  /** One outcome row of 64 bytes for each record; empty for type 0. */
-  readonly outcomes: Buffer;
+export interface Committed extends Applied {
   /** Name of the leader. */
   readonly leader: string;
-  /**
-   * True if nothing was appended because the producer had already written these records, at `baseOffset`. The original
-   * time is no longer known, so `time` is 0.
-   */
-  readonly replayed?: boolean;
   /** Positions in other partitions at which cross-partition transfers of this chunk were settled. */
   readonly others?: readonly GroupPosition[];
 }

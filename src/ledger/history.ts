@@ -6,7 +6,6 @@
  */
 import { type TransferView } from './reader';
 import { type Labels } from './labels/labels';
-import { type TransferAttributes } from './commands/transfer-attributes';
 
 /**
  * Which time of a transfer to use: the time when the ledger recorded it, or its effective time. The two are equal
@@ -195,27 +194,19 @@ export interface PastHold {
   readonly resolvedBy?: string;
 }
 
-export interface PastTransfer extends TransferAttributes {
-  readonly offset: number;
-  readonly timestamp: number;
-  /** Empty for an expiry. */
-  readonly id: string;
-  readonly kind: TransferView['kind'];
-  readonly debitHandle: number;
-  readonly creditHandle: number;
-  readonly debitAccount: string;
-  readonly creditAccount: string;
+/** The fields of a stored transfer that have another form in the projection, or that the projection lacks. */
+type StoredOnlyFields =
+  'ledger' | 'moved' | 'result' | 'userData' | 'metadata' | 'refersTo' | 'group' | 'hold' | 'crossTransfer' | 'labels';
+
+/** A transfer as the projection has it. The id of an expiry is empty. */
+export interface PastTransfer extends Omit<TransferView, StoredOnlyFields> {
   /** Code of the ledger; empty if unknown. */
   readonly ledger: string;
-  readonly amount: string;
   readonly moved: string;
   readonly result: string;
-  readonly code: number;
   readonly userData: string;
   /** The metadata in hexadecimal. */
   readonly metadata: string;
-  readonly balancing: boolean;
-  readonly timeoutMs: number;
   readonly refersTo?: string;
   readonly group?: string;
   readonly hold?: PastHold;
@@ -223,9 +214,6 @@ export interface PastTransfer extends TransferAttributes {
   readonly held?: string;
   /** The hold that this transfer posted, voided or adjusted. */
   readonly changedHold?: PastHold;
-  readonly reversedBy: readonly string[];
-  /** The caller that requested the transfer, or empty if the caller was not authenticated. */
-  readonly subject: string;
   readonly entry?: StatementEntry;
   readonly labels?: Labels;
 }

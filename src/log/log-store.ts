@@ -33,11 +33,6 @@ export interface LogStats {
   readonly segments: number;
 }
 
-export interface EntryAtTime {
-  readonly index: number;
-  readonly offset: number;
-}
-
 export interface LogStore {
   /** Index of the first entry; `lastIndex + 1` if the log is empty. A new log begins with 1. */
   readonly firstIndex: number;
@@ -109,13 +104,6 @@ export interface LogStore {
 
   /** @returns index of the entry that contains the record; undefined if the log does not contain it */
   indexOfOffset(offset: number): Promise<number | undefined>;
-
-  /**
-   * Finds the first entry at or after `time`, in microseconds since the Unix epoch, and the offset of the first record
-   * at or after that entry. If `time` is before the oldest entry in the log, the oldest entry is returned.
-   * @returns undefined if the last entry is before `time`
-   */
-  entryAtTime(time: number): Promise<EntryAtTime | undefined>;
 
   /** Makes all appended entries durable and closes the files. */
   close(): Promise<void>;

@@ -53,11 +53,6 @@ export class SegmentList {
     return this.segments[lastIndexWhere(this.segments, (s) => s.before.nextOffset <= offset)];
   }
 
-  /** The last segment that begins before `time`, in microseconds, or the first segment if none does. */
-  ofTime(time: number): Segment {
-    return this.segments[lastIndexWhere(this.segments, (s) => s.before.time < time)] ?? this.first;
-  }
-
   /**
    * Removes the segments that begin at or after `from`, except the first segment.
    * @returns the removed segments, newest first

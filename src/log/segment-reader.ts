@@ -62,13 +62,6 @@ export class SegmentReader {
     return header;
   }
 
-  /** @returns the first batch at or after `time`, in microseconds, or the one at `upTo` if that comes first */
-  async atTime(time: number, upTo: number): Promise<BatchHeader> {
-    const at = this.segment.index.positionOfTime(time - 1) ?? SEGMENT_HEADER_BYTES;
-    const { header } = await this.find(at, (h) => h.time >= time || h.index >= upTo, upTo);
-    return header;
-  }
-
   /** @returns where the batch at `index` ends, in bytes */
   async endOf(index: number): Promise<number> {
     const at = this.segment.index.positionOfIndex(index) ?? SEGMENT_HEADER_BYTES;

@@ -157,13 +157,12 @@ export class Segment {
 const SPACING_BYTES = 64 * 1024;
 
 /**
- * The positions of some of a segment's batches. It is not stored, but rebuilt when the log is opened. It needs four
- * numbers for every 64 KiB, about 50 MB for 100 GB of log.
+ * The positions of some of a segment's batches. It is not stored, but rebuilt when the log is opened. It needs three
+ * numbers for every 64 KiB, about 40 MB for 100 GB of log.
  */
 export class SparseIndex {
   private readonly indexes: number[] = [];
   private readonly offsets: number[] = [];
-  private readonly times: number[] = [];
   private readonly positions: number[] = [];
 
   /** Batches must be added in order. */
@@ -172,14 +171,13 @@ export class SparseIndex {
     if (last !== undefined && position - last < SPACING_BYTES) return;
     this.indexes.push(header.index);
     this.offsets.push(header.baseOffset);
-    this.times.push(header.time);
     this.positions.push(position);
   }
 
   /** Removes the batches from `from` on. */
   truncateSuffix(from: number): void {
     const keep = lastIndexWhere(this.indexes, (index) => index < from) + 1;
-    for (const column of [this.indexes, this.offsets, this.times, this.positions]) column.length = keep;
+    for (const column of [this.indexes, this.offsets, this.positions]) column.length = keep;
   }
 
   /** @returns where to start searching for the entry; undefined if no batch at or before it is in the index */
@@ -190,10 +188,5 @@ export class SparseIndex {
   /** @returns where to start searching for the entry that contains the record */
   positionOfOffset(offset: number): number | undefined {
     return this.positions[lastIndexWhere(this.offsets, (value) => value <= offset)];
-  }
-
-  /** @returns where to start searching for the last entry at or before `time`, in microseconds */
-  positionOfTime(time: number): number | undefined {
-    return this.positions[lastIndexWhere(this.times, (value) => value <= time)];
   }
 }

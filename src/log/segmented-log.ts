@@ -5,7 +5,7 @@ import { assertBoundary, assertContinues, boundaryAfter } from './continuity';
 import { compactedError, DamageMonitor, DiskReads } from './disk-reads';
 import { LogClosedError, LogContinuityError, type LogFailedError } from './log-errors';
 import { LogScrub } from './log-scrub';
-import type { EntryAtTime, LogBoundary, LogStats, LogStore } from './log-store';
+import type { LogBoundary, LogStats, LogStore } from './log-store';
 import { KEEPS_ALL, LogWriter } from './log-writer';
 import { clearRecordedLoss } from './lost-entries';
 import { type LogRecovery, type OpenedLog, recover } from './recovery';
@@ -298,23 +298,6 @@ export class SegmentedLog implements LogStore {
     return index;
   }
 
-  async entryAtTime(time: number): Promise<EntryAtTime | undefined> {
-    this.assertOpen('to search');
-    if (this.lastIndex < this.firstIndex || time > this.lastTime) return undefined;
-    const { oldestIndex } = this.cache;
-    const oldest = this.cache.get(oldestIndex);
-    if (oldest && readHeader(oldest).time < time) {
-      return this.cachedEntry(this.cache.firstWhere((batch) => readHeader(batch).time >= time));
-    }
-    const segment = this.segments.ofTime(time);
-    const upTo = Math.min(segment.lastIndex, oldestIndex - 1);
-    // All of the segment's entries are in the cache.
-    if (upTo < segment.firstIndex) return this.cachedEntry(oldestIndex);
-    const found = await this.reads.find(segment, (reader) => reader.atTime(time, upTo));
-    if (found.time >= time) return { index: found.index, offset: found.baseOffset };
-    return { index: upTo + 1, offset: found.baseOffset + found.count };
-  }
-
   /**
    * Starts a new segment if the last one contains an entry from before `time`, in microseconds since the Unix epoch.
    * The last segment is never dropped, so without this an idle log could not drop its old entries.
@@ -427,10 +410,6 @@ export class SegmentedLog implements LogStore {
     return inMemory
       ? boundaryAfter(readHeader(inMemory))
       : readBoundarySync(this.options.files, this.segments.ofIndex(index)!, index);
-  }
-
-  private cachedEntry(index: number): EntryAtTime {
-    return { index, offset: readHeader(this.cache.get(index)!).baseOffset };
   }
 
   private assertOpen(action: string): void {

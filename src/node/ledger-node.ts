@@ -7,6 +7,7 @@ import { Gossip } from '../discovery/gossip';
 import { Rules } from '../ledger/rules-versions';
 import { LedgerState } from '../ledger/state';
 import { systemClock, systemRandom, systemScheduler, type EventLog } from '../platform/environment';
+import { messageOf } from '../platform/error-text';
 import type { Configuration, NodeId } from '../raft/core';
 import type { Identity } from '../raft/transport';
 import { createFirstLedger, needsFirstLedger } from '../group/first-ledger';
@@ -202,7 +203,7 @@ export class LedgerNode {
     this.startWebhooks(group);
     // Registered last so that the servers close first, while pending calls can still be forwarded to the next leader.
     const close = (server?: GrpcServer | HttpServer): Promise<void> | undefined => server?.close(SERVER_CLOSE_GRACE_MS);
-    this.lifecycle.started('doors', () => Promise.all([close(grpc), close(http)]).then(() => undefined));
+    this.lifecycle.started('API servers', () => Promise.all([close(grpc), close(http)]).then(() => undefined));
     events.info(
       {
         rpc: this.rpcAddr,
@@ -615,7 +616,6 @@ async function listenOrFail<T>(option: string, address: Address, open: () => Pro
   try {
     return await open();
   } catch (error) {
-    const message = error instanceof Error ? error.message : String(error);
-    throw new StartupError(`${option} ${formatAddress(address)} cannot be listened on: ${message}`, 1);
+    throw new StartupError(`${option} ${formatAddress(address)} cannot be listened on: ${messageOf(error)}`, 1);
   }
 }

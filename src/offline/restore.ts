@@ -1,6 +1,6 @@
 import { rename, rm, rmdir } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
-import { isMissing, type FileSystem } from '../platform/files';
+import { type FileSystem, listIfExists } from '../platform/files';
 import { StartupError } from '../platform/startup-error';
 import type { BackupSource } from '../raft/backup';
 import type { Finding, OnProgress } from './finding';
@@ -34,7 +34,7 @@ const TEMPORARY_SUFFIX = '.restoring';
  */
 export async function restore(options: RestoreOptions): Promise<Restored> {
   const { dataDir, files } = options;
-  if (!(await isEmptyOrMissing(files, dataDir))) {
+  if ((await listIfExists(files, dataDir)).length > 0) {
     throw new StartupError(`${dataDir} already exists and is not empty: restore into another directory`, 2);
   }
   const directory = resolve(dataDir);
@@ -86,13 +86,4 @@ async function verifyOrThrow(dataDir: string, files: FileSystem, onProgress: OnP
   if (!first) return report;
   const { file, position, what } = first;
   throw new StartupError(`the restored data is damaged: ${file} at byte ${position}: ${what} It was removed again`, 1);
-}
-
-async function isEmptyOrMissing(files: FileSystem, dataDir: string): Promise<boolean> {
-  try {
-    return (await files.list(dataDir)).length === 0;
-  } catch (error) {
-    if (isMissing(error)) return true;
-    throw error;
-  }
 }

@@ -35,3 +35,10 @@ export function tryParseJson(text: string): unknown {
     return undefined;
   }
 }
+
+/** Sets an entry as the most recent one, and removes the least recent entry if the map then has more than `limit`. */
+export function setRecent<K, V>(map: Map<K, V>, key: K, value: V, limit: number): void {
+  map.delete(key);
+  map.set(key, value);
+  if (map.size > limit) map.delete(map.keys().next().value as K);
+}

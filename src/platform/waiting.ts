@@ -22,3 +22,18 @@ export async function waitAtMost<T>(work: Promise<T>, ms: number): Promise<T | u
     clearTimeout(timer);
   }
 }
+
+/** Settles like `work`, or rejects with the error that `failure` returns as soon as `signal` is aborted. */
+export function raceAbort<T>(work: Promise<T>, signal: AbortSignal, failure: () => Error): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const abort = (): void => reject(failure());
+    if (signal.aborted) abort();
+    signal.addEventListener('abort', abort, { once: true });
+    work.then(resolve, reject).finally(() => signal.removeEventListener('abort', abort));
+  });
+}
+
+/** Yields to the event loop once, so that pending I/O is handled. */
+export function yieldToEventLoop(): Promise<void> {
+  return new Promise((resolve) => setImmediate(resolve));
+}

@@ -1,23 +1,5 @@
 import { setMaxListeners } from 'node:events';
-
-/** Resolves after `ms` milliseconds, or as soon as `signal` is aborted. */
-export function sleep(ms: number, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    if (signal.aborted) return resolve();
-    const done = () => {
-      clearTimeout(timer);
-      signal.removeEventListener('abort', done);
-      resolve();
-    };
-    const timer = setTimeout(done, ms);
-    signal.addEventListener('abort', done);
-  });
-}
-
-/** Yields to the event loop once, so that pending I/O is handled. */
-export function yieldToEventLoop(): Promise<void> {
-  return new Promise((resolve) => setImmediate(resolve));
-}
+import { sleep } from '../platform/waiting';
 
 /** Exponential backoff in milliseconds: the delay doubles up to a limit, with jitter so that retries spread out. */
 export class Backoff {

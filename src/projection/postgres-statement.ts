@@ -3,7 +3,7 @@ import { connect, type NetConnectOpts } from 'node:net';
 import { type Client, type Connection, DatabaseError, type Submittable } from 'pg';
 import { BoundedRows, QUERY_CANCELED, StatementError } from './bounded-rows';
 import { type BoundedStatement, type BoundedTable } from './database';
-import { sleep } from './pause';
+import { sleep } from '../platform/waiting';
 
 /** Postgres ignores a cancel request that arrives between two messages, so the request is repeated. */
 const CANCEL_ATTEMPTS = 5;

@@ -1,25 +1,21 @@
 import { BatchFeed } from './batch-feed';
 import { type ProjectorIdentity, type StoredCheckpoint } from './checkpoint';
 import { type Database, DatabaseBrokenError } from './database';
-import { type Backoff, sleep } from './pause';
-import { type ChangeSetSupplier, type MigrationSteps, ProjectionSession } from './session';
+import { sleep } from '../platform/waiting';
+import { type Backoff } from './pause';
+import { type ChangeSetSupplier, ProjectionSession, type SessionOptions } from './session';
 import { type FetchResult, type ProjectionSource, type ProjectionStatus, STANDING_BY } from './source';
 import { type ChangeSet } from './rows/change-set';
 import { messageOf } from '../platform/error-text';
 
-interface ProjectorOptions {
+interface ProjectorOptions extends SessionOptions {
   readonly identity: ProjectorIdentity;
   readonly openDatabase: () => Promise<Database>;
-  /** See {@link SessionOptions}. */
-  readonly openExtraConnection?: (() => Promise<Database>) | undefined;
-  readonly onMigration?: MigrationSteps | undefined;
   readonly source: ProjectionSource;
   readonly onStatus: (status: ProjectionStatus) => void;
   /** A monotonic clock, in milliseconds. */
   readonly monotonic: () => number;
   readonly backoff: Backoff;
-  /** Number of offsets per part of `ledger.transfers`. The default suits large databases. */
-  readonly partOffsets?: number;
 }
 
 /** Size limit of one fetch. The node copies the batches on its main thread, which takes about a millisecond. */

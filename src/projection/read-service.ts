@@ -1,5 +1,5 @@
 import { type Database } from './database';
-import { yieldToEventLoop } from './pause';
+import { yieldToEventLoop } from '../platform/waiting';
 import { PostgresPool } from './postgres-pool';
 import { readCancelledError, type ReadResult, ReadRefusedError, type ReadRequest, readRows } from './read-rows';
 

@@ -18,7 +18,7 @@ import { catchUpGroups } from './rows/group-catch-up';
 import { loadLedgers } from './rows/ledger-cache';
 import { migrate } from './schema/migrate';
 import { PartIndexer } from './rows/part-indexer';
-import { sleep, yieldToEventLoop } from './pause';
+import { sleep, yieldToEventLoop } from '../platform/waiting';
 import { type FetchedBatch, type ProjectionSource } from './source';
 import { type TransferPart, TransferParts } from './rows/transfer-parts';
 import { type ProjectionCaches, ChangeSet, type TransactionEnd } from './rows/change-set';

@@ -10,13 +10,10 @@
  * ```
  */
 
+import { type TransferProof } from './transfer-proof';
+
 /** The fields of a proof that differ from record to record. */
-interface RecordProof {
-  readonly batch: Buffer;
-  readonly record: number;
-  readonly outcomes: Buffer;
-  readonly path: readonly Buffer[];
-}
+type RecordProof = Omit<TransferProof, 'id' | 'head'>;
 
 const MAGIC = Buffer.from('LNS1', 'latin1');
 const HEADER_BYTES = 20;

@@ -9,7 +9,7 @@ import { tlsOptionsOf } from './tls-material';
 /** First byte of a TLS handshake record. */
 const TLS_RECORD = 0x16;
 const DEFAULT_HANDSHAKE_MS = 10_000;
-const DEFAULT_MAX_HANDSHAKES = 512;
+const MAX_HANDSHAKES = 512;
 
 export interface TlsAcceptorOptions {
   /** New connections always use the latest certificates. */
@@ -20,8 +20,6 @@ export interface TlsAcceptorOptions {
   readonly onConnection: (socket: Socket) => void;
   /** Handshake timeout in milliseconds. */
   readonly handshakeMs?: number;
-  /** Maximum number of concurrent handshakes. At the limit, the oldest is aborted. */
-  readonly maxHandshakes?: number;
 }
 
 /**
@@ -65,7 +63,7 @@ export class TlsAcceptor {
   /** Takes over a connection. Any bytes that were already read from it must have been put back with `unshift`. */
   accept(socket: Socket): void {
     const remote = remoteOf(socket);
-    if (this.pending.size >= (this.options.maxHandshakes ?? DEFAULT_MAX_HANDSHAKES)) this.dropOldest();
+    if (this.pending.size >= MAX_HANDSHAKES) this.dropOldest();
     const timer = setTimeout(() => socket.destroy(), this.options.handshakeMs ?? DEFAULT_HANDSHAKE_MS);
     const settle = (): void => {
       clearTimeout(timer);

@@ -177,3 +177,8 @@ export function timeInsteadOfOffset(
 
 /** Numbers that people commonly use to mean "no limit". */
 const LIKE_INFINITY = /^(?:9+|\d+0{6})$/;
+
+/** Returns the date in UTC, as in `2026-12-31`. */
+export function dateText(micros: number): string {
+  return new Date(Math.floor(micros / 1000)).toISOString().slice(0, 10);
+}

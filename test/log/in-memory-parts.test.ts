@@ -77,24 +77,23 @@ describe(`against a model (${repeat})`, () => {
   });
 });
 
-test('the sparse index leads to at or before the batch, by index, offset and time', () => {
+test('the sparse index leads to at or before the batch, by index and offset', () => {
   const index = new SparseIndex();
   expect(index.positionOfIndex(1)).toBeUndefined();
   const chain = new BatchChain();
-  const placed: { index: number; position: number; offset: number; time: number }[] = [];
+  const placed: { index: number; position: number; offset: number }[] = [];
   let position = 512;
   for (let i = 0; i < 400; i++) {
     const batch = chain.next({ payload: Buffer.alloc((i % 5) * 9_000), count: i % 4, kind: BatchKind.Records });
     const header = readHeader(batch);
     index.add(header, position);
-    placed.push({ index: header.index, position, offset: header.baseOffset, time: header.time });
+    placed.push({ index: header.index, position, offset: header.baseOffset });
     position += batch.length;
   }
-  for (const { index: entry, position: at, offset, time } of placed) {
-    for (const found of [index.positionOfIndex(entry), index.positionOfTime(time)]) {
-      expect(found).toBeLessThanOrEqual(at);
-      expect(at - found!).toBeLessThan(64 * 1024);
-    }
+  for (const { index: entry, position: at, offset } of placed) {
+    const found = index.positionOfIndex(entry);
+    expect(found).toBeLessThanOrEqual(at);
+    expect(at - found!).toBeLessThan(64 * 1024);
     expect(index.positionOfOffset(offset)).toBeLessThanOrEqual(position);
   }
   const cut = placed[200]!;

@@ -32,7 +32,6 @@ describe('segments and time', () => {
     await log.rollBefore(200 * SECOND);
     expect(firstIndexes(log)).toEqual([1, 2]);
     expect(log).toMatchObject({ firstIndex: 1, lastIndex: 1, durableIndex: 1 });
-    expect(await log.entryAtTime(100 * SECOND)).toEqual({ index: 1, offset: 0 });
     expect(await log.indexOfOffset(0)).toBe(1);
 
     await log.truncatePrefix(1);

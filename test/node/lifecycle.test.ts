@@ -5,7 +5,7 @@ describe('Lifecycle', () => {
   test('stops in the reverse order, one after the other', async () => {
     const order: string[] = [];
     const lifecycle = new Lifecycle(recordedEvents());
-    for (const name of ['disk', 'log', 'doors']) {
+    for (const name of ['disk', 'log', 'servers']) {
       lifecycle.started(name, async () => {
         order.push(`${name} stops`);
         await new Promise((resolve) => setImmediate(resolve));
@@ -13,7 +13,14 @@ describe('Lifecycle', () => {
       });
     }
     await lifecycle.stop();
-    expect(order).toEqual(['doors stops', 'doors stopped', 'log stops', 'log stopped', 'disk stops', 'disk stopped']);
+    expect(order).toEqual([
+      'servers stops',
+      'servers stopped',
+      'log stops',
+      'log stopped',
+      'disk stops',
+      'disk stopped',
+    ]);
   });
 
   test('reports a part that fails to stop, and still stops the others', async () => {
@@ -24,10 +31,10 @@ describe('Lifecycle', () => {
     lifecycle.started('log', () => {
       throw new Error('no');
     });
-    lifecycle.started('doors', () => Promise.reject(new Error('neither')));
+    lifecycle.started('servers', () => Promise.reject(new Error('neither')));
     await lifecycle.stop();
     expect(stopped).toEqual(['disk']);
-    expect(events.of('error').map((event) => event.fields['part'])).toEqual(['doors', 'log']);
+    expect(events.of('error').map((event) => event.fields['part'])).toEqual(['servers', 'log']);
     expect(events.errors()).toEqual(['neither', 'no']);
   });
 

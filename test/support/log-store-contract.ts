@@ -2,7 +2,6 @@ import { BatchKind, readHeader } from '../../src/log/batch';
 import { LogClosedError, LogContinuityError, LogRangeError } from '../../src/log/log-errors';
 import type { LogBoundary, LogStore } from '../../src/log/log-store';
 import { BatchChain, boundaryAfter, readWholeLog } from './batch-chain';
-import { describeTimes } from './log-time-contract';
 
 /** Creates a new, empty log for group 0. The suite closes it. */
 export type MakeLog = () => Promise<LogStore>;
@@ -36,7 +35,6 @@ export function describeLogStore(name: string, make: MakeLog): void {
     describe('appending', () => describeAppending(context));
     describe('becoming durable', () => describeDurability(context));
     describe('reading', () => describeReading(context));
-    describe('searching by time', () => describeTimes(() => log));
     describe('truncating a suffix', () => describeSuffixTruncation(context));
     describe('truncating a prefix', () => describePrefixTruncation(context));
     describe('resetting to a snapshot', () => describeReset(context));

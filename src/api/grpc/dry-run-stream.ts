@@ -4,6 +4,7 @@
  */
 import { join } from 'node:path';
 import { type ServerDuplexStream } from '@grpc/grpc-js';
+import { raceAbort } from '../../platform/waiting';
 import { ApiError, shuttingDown } from '../../service/errors';
 import { type DryRun } from '../../group/node-port';
 import { type GrpcApi, failStream } from './grpc-api';
@@ -40,7 +41,6 @@ class DryRunSession {
   private wake: (() => void) | undefined;
   /** Aborted if the stream ends early. The abort reason is the error. */
   private readonly ending = new AbortController();
-  private idleTimer: NodeJS.Timeout | undefined;
 
   constructor(
     private readonly api: GrpcApi,
@@ -132,23 +132,18 @@ class DryRunSession {
   /** Settles like `work`, but rejects if the stream ends first. `runDryRun` then closes the work in progress. */
   private unlessEnded<T>(work: Promise<T>): Promise<T> {
     const { signal } = this.ending;
-    return new Promise((resolve, reject) => {
-      const onEnd = (): void => reject(signal.reason as Error);
-      signal.addEventListener('abort', onEnd, { once: true });
-      if (signal.aborted) onEnd();
-      work.then(resolve, reject).finally(() => signal.removeEventListener('abort', onEnd));
-    });
+    return raceAbort(work, signal, () => signal.reason as Error);
   }
 
   /** Limits how long the session waits for the caller, because other dry runs may be waiting for the slot. */
   private async withIdleTimeout<T>(work: Promise<T>): Promise<T> {
     const { dryRunIdleMs } = this.api.limits;
     const message = `The caller sent or read nothing for ${dryRunIdleMs} ms; nothing was changed. Start the dry run again.`;
-    this.idleTimer = setTimeout(() => this.ending.abort(new ApiError('DRY_RUN_IDLE', message)), dryRunIdleMs);
+    const idleTimer = setTimeout(() => this.ending.abort(new ApiError('DRY_RUN_IDLE', message)), dryRunIdleMs);
     try {
       return await work;
     } finally {
-      clearTimeout(this.idleTimer);
+      clearTimeout(idleTimer);
     }
   }
 }

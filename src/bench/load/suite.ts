@@ -1,24 +1,17 @@
-import { type CredentialOptions } from '../../client';
 import { type LoadResult } from './closed-loop';
 import { type Counters } from '../metrics-text';
 import { type IdKind } from './row-maker';
-import { Workload } from './workload';
+import { Workload, type WorkloadOptions } from './workload';
 
 const ROWS_PER_BATCH = 8190;
 /** Number of concurrent callers in the initial warm-up. */
 const WARM_UP_IN_FLIGHT = 16;
 
-interface SuiteOptions {
-  readonly addresses: readonly string[];
-  readonly credentials?: CredentialOptions;
+interface SuiteOptions extends WorkloadOptions {
   /** Duration of each step. */
   readonly seconds: number;
-  readonly accounts: number;
   /** Names of the steps to run; all by default. */
   readonly only?: readonly string[] | undefined;
-  readonly signal: AbortSignal;
-  /** Timeout of a call; by default the client's. */
-  readonly timeoutMs?: number;
   /** Called when a step begins. */
   readonly onStep: (name: string) => void;
   /** Called when a step has ended. */

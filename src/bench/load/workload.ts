@@ -9,7 +9,7 @@ const OPEN_BATCH_SIZE = 1_000;
 const COUNTER_HEX_DIGITS = 16;
 const VALUE_BYTES = 128;
 
-interface WorkloadOptions {
+export interface WorkloadOptions {
   readonly addresses: readonly string[];
   /** Number of accounts. */
   readonly accounts: number;

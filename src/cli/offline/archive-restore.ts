@@ -58,7 +58,7 @@ export function restoreFromArchive(options: ArchiveRestoreOptions, printer: Prin
       expectedBytes: 0,
       files: new NodeFiles(),
       nodeName: options.nodeName ?? source.header.nodeName,
-      onProgress: (done, total, label) => printer.progress(done, total, label),
+      onProgress: printer.progress,
       check: ({ elsewhere = [] }) => assertNoStreamIsLost(plan[0].log, elsewhere, givenUp),
     });
     const groups = plan.map(restoredGroup);

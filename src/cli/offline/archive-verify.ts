@@ -15,7 +15,7 @@ export function printArchiveCheck(from: string, options: ArchiveOptions, printer
         if (!damage.has(what)) printer.print({ type: 'damage', what }, `damage: ${what}`);
         damage.add(what);
       },
-      onProgress: (done, total, what) => printer.progress(done, total, what),
+      onProgress: printer.progress,
     });
     const clean = damage.size === 0;
     const range = clean ? restorableRange(groups) : undefined;

@@ -1,12 +1,16 @@
+import { stat } from 'node:fs/promises';
 import { once } from 'node:events';
 import { createReadStream } from 'node:fs';
 import { open, rename, rm, type FileHandle } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { Writable } from 'node:stream';
+import { type RestoreOptions } from '../../offline/restore';
 import { NodeFiles } from '../../platform/node-files';
 import { reasonOf } from '../../platform/error-text';
 import { StartupError } from '../../platform/startup-error';
 import { BackupReader, type BackupHeader } from '../../raft/backup';
+import { BackupError } from '../../raft/backup/backup-format';
+import { type Printer } from './printer';
 
 /** The file name that stands for stdin or stdout. */
 export const STDIO_PATH = '-';
@@ -67,16 +71,10 @@ async function writeToStdout(bytes: AsyncIterable<Buffer>): Promise<BackupHeader
 }
 
 /** Yields the bytes of a backup from a file or from stdin. */
-export async function* backupBytes(
-  source: string,
-  onBytes: (bytes: number) => void,
-): AsyncGenerator<Buffer, void, undefined> {
+async function* backupBytes(source: string): AsyncGenerator<Buffer, void, undefined> {
   const stream = source === STDIO_PATH ? process.stdin : createReadStream(source, { highWaterMark: READ_BYTES });
   try {
-    for await (const piece of stream as AsyncIterable<Buffer>) {
-      onBytes(piece.length);
-      yield piece;
-    }
+    yield* stream as AsyncIterable<Buffer>;
   } catch (error) {
     throw unreadableBackupError(source, error);
   }
@@ -115,4 +113,38 @@ async function writeAll(file: FileHandle, piece: Buffer): Promise<void> {
 
 async function writeOut(stream: Writable, piece: Buffer): Promise<void> {
   if (!stream.write(piece)) await once(stream, 'drain');
+}
+
+/** Opens a backup, and calls `work` with the options for creating a data directory from it. */
+export async function withBackup(
+  { from, dataDir, nodeName }: { readonly from: string; readonly dataDir: string; readonly nodeName?: string },
+  printer: Printer,
+  work: (options: RestoreOptions) => Promise<void>,
+): Promise<void> {
+  const expectedBytes = from === STDIO_PATH ? 0 : await sizeOf(from);
+  try {
+    const source = await BackupReader.open(backupBytes(from));
+    const name = nodeName ?? source.header.nodeName;
+    await work({
+      source,
+      dataDir,
+      expectedBytes,
+      files: new NodeFiles(),
+      nodeName: name,
+      onProgress: printer.progress,
+    });
+  } catch (error) {
+    if (error instanceof BackupError) throw new StartupError(`${from}: ${error.message}`, 1);
+    throw error;
+  } finally {
+    printer.end();
+  }
+}
+
+async function sizeOf(path: string): Promise<number> {
+  try {
+    return (await stat(path)).size;
+  } catch (error) {
+    throw unreadableBackupError(path, error);
+  }
 }

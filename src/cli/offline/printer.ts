@@ -34,9 +34,7 @@ export class Printer {
     this.bar = new ProgressBar(quiet ? undefined : stderr);
   }
 
-  progress(done: number, total: number, what: string): void {
-    this.bar.show(done, total, what);
-  }
+  readonly progress = (done: number, total: number, what: string): void => this.bar.show(done, total, what);
 
   finding(finding: Finding): void {
     const { kind, file, position, what, fromIndex, toIndex } = finding;

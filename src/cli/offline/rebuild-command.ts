@@ -42,7 +42,7 @@ async function run({ dataDir, databaseUrl, ...output }: RebuildOptions, archive?
         dataDir,
         files: new NodeFiles(),
         database,
-        onProgress: (done, total, label) => printer.progress(done, total, label),
+        onProgress: printer.progress,
       },
       archive,
     ),

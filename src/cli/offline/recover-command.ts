@@ -34,7 +34,7 @@ async function run({ dataDir, partitionsFrom = [], forceNewCluster, yes, ...outp
     partitionsFrom,
     files: new NodeFiles(),
     onFinding: (finding) => printer.finding(finding),
-    onProgress: (done, total, label) => printer.progress(done, total, label),
+    onProgress: printer.progress,
     confirm: (survivor) => {
       printer.end();
       process.stderr.write(`${warningFor(survivor)}\n`);

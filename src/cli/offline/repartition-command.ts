@@ -1,12 +1,10 @@
 import { type Command } from 'commander';
 import { MAX_TOKEN_POSITIONS } from '../../group/consistency-token';
-import { NodeFiles } from '../../platform/node-files';
 import { StartupError } from '../../platform/startup-error';
 import { repartition, type Repartitioned } from '../../offline/repartition/repartition';
-import { BackupError, BackupReader } from '../../raft/backup';
-import { backupBytes } from './backup-file';
+import { withBackup } from './backup-file';
 import { addOutputOptions, type OutputOptions, Printer } from './printer';
-import { newClusterLines, sizeOf } from './restore-command';
+import { newClusterLines } from './restore-command';
 
 interface RepartitionOptions extends OutputOptions {
   readonly from: string;
@@ -32,45 +30,20 @@ export function addRepartitionCommand(program: Command): void {
   addOutputOptions(command).action((options: RepartitionOptions) => run(options));
 }
 
-async function run({
-  from,
-  partitions: partitionsOption,
-  dataDir,
-  nodeName,
-  placementKeys,
-  ...output
-}: RepartitionOptions): Promise<void> {
-  const partitions = Number(partitionsOption);
-  if (!/^\d+$/.test(partitionsOption) || partitions < 1 || partitions > MAX_TOKEN_POSITIONS) {
-    throw new StartupError(
-      `--partitions ${partitionsOption}: expected a whole number from 1 to ${MAX_TOKEN_POSITIONS}`,
-      2,
-    );
+async function run(options: RepartitionOptions): Promise<void> {
+  const { dataDir, placementKeys, partitions: text } = options;
+  const partitions = Number(text);
+  if (!/^\d+$/.test(text) || partitions < 1 || partitions > MAX_TOKEN_POSITIONS) {
+    throw new StartupError(`--partitions ${text}: expected a whole number from 1 to ${MAX_TOKEN_POSITIONS}`, 2);
   }
-  const printer = new Printer(output);
-  const expectedBytes = await sizeOf(from);
-  try {
-    const source = await BackupReader.open(backupBytes(from, () => undefined));
-    const result = await repartition({
-      source,
-      dataDir,
-      expectedBytes,
-      partitions,
-      placementKeys,
-      files: new NodeFiles(),
-      nodeName: nodeName ?? source.header.nodeName,
-      onProgress: (done, total, label) => printer.progress(done, total, label),
-    });
+  const printer = new Printer(options);
+  await withBackup(options, printer, async (backup) => {
+    const result = await repartition({ ...backup, partitions, placementKeys });
     printer.print(
-      { type: 'summary', dataDir, oldClusterId: source.header.clusterId, partitions, ...result },
+      { type: 'summary', dataDir, oldClusterId: backup.source.header.clusterId, partitions, ...result },
       [...reportLines(result, partitions), ...newClusterLines(result, dataDir)].join('\n'),
     );
-  } catch (error) {
-    if (error instanceof BackupError) throw new StartupError(`${from}: ${error.message}`, 1);
-    throw error;
-  } finally {
-    printer.end();
-  }
+  });
 }
 
 function reportLines({ ledgers, changedRefusals }: Repartitioned, partitions: number): string[] {

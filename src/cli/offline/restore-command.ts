@@ -1,13 +1,9 @@
-import { stat } from 'node:fs/promises';
 import type { Command } from 'commander';
-import { NodeFiles } from '../../platform/node-files';
-import { StartupError } from '../../platform/startup-error';
 import { restore, type Restored } from '../../offline/restore';
-import { BackupError, BackupReader } from '../../raft/backup';
 import { OptionError } from '../../node/config/units';
 import { addArchiveOptions, isArchive } from './archive-options';
 import { type ArchiveRestoreOptions, restoreFromArchive } from './archive-restore';
-import { backupBytes, STDIO_PATH, unreadableBackupError } from './backup-file';
+import { STDIO_PATH, withBackup } from './backup-file';
 import { addOutputOptions, type OutputOptions, Printer } from './printer';
 
 type RestoreOptions = OutputOptions & ArchiveRestoreOptions;
@@ -37,37 +33,22 @@ async function restoreArchive(options: RestoreOptions): Promise<void> {
   );
 }
 
-async function restoreBackup({ from, dataDir, nodeName, ...options }: RestoreOptions): Promise<void> {
+async function restoreBackup(options: RestoreOptions): Promise<void> {
+  const { dataDir } = options;
   const printer = new Printer(options);
-  const expectedBytes = await sizeOf(from);
   if ((options.until ?? options.acceptLoss ?? options.cluster ?? options.archiveKeyFile) !== undefined) {
     throw new OptionError(
       'restore: --until, --accept-loss, --cluster and --archive-key-file need an archive; a backup is restored whole',
     );
   }
-  try {
-    const source = await BackupReader.open(backupBytes(from, () => undefined));
-    const restored = await restore({
-      source,
-      dataDir,
-      expectedBytes,
-      files: new NodeFiles(),
-      nodeName: nodeName ?? source.header.nodeName,
-      onProgress: (done, total, label) => printer.progress(done, total, label),
-    });
+  await withBackup(options, printer, async (backup) => {
+    const { clusterId, nodeName } = backup.source.header;
+    const restored = await restore(backup);
     printer.print(
-      { type: 'summary', dataDir, oldClusterId: source.header.clusterId, ...restored },
-      [
-        `restored from node ${source.header.nodeName} of cluster ${source.header.clusterId}`,
-        ...newClusterLines(restored, dataDir),
-      ].join('\n'),
+      { type: 'summary', dataDir, oldClusterId: clusterId, ...restored },
+      [`restored from node ${nodeName} of cluster ${clusterId}`, ...newClusterLines(restored, dataDir)].join('\n'),
     );
-  } catch (error) {
-    if (error instanceof BackupError) throw new StartupError(`${from}: ${error.message}`, 1);
-    throw error;
-  } finally {
-    printer.end();
-  }
+  });
 }
 
 export function newClusterLines({ nodeName, clusterId, verified }: Restored, dataDir: string): string[] {
@@ -84,14 +65,4 @@ export function newClusterLines({ nodeName, clusterId, verified }: Restored, dat
 function lostLines(groups: readonly number[]): string[] {
   if (groups.length === 0) return [];
   return [`LOST: ${groups.length} partitions of streams, which were not restored: groups ${groups.join(', ')}`];
-}
-
-/** Returns the size of the backup file, or 0 for stdin, whose size is unknown. */
-export async function sizeOf(path: string): Promise<number> {
-  if (path === STDIO_PATH) return 0;
-  try {
-    return (await stat(path)).size;
-  } catch (error) {
-    throw unreadableBackupError(path, error);
-  }
 }

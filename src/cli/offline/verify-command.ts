@@ -57,7 +57,7 @@ async function verifyData({ dataDir, ...output }: VerifyArguments): Promise<void
       dataDir,
       files: new NodeFiles(),
       onFinding: (finding) => printer.finding(finding),
-      onProgress: (done, total, what) => printer.progress(done, total, what),
+      onProgress: printer.progress,
     }),
   );
   printer.print({ type: 'summary', ...report }, summaryOf(report));
@@ -67,10 +67,9 @@ async function verifyData({ dataDir, ...output }: VerifyArguments): Promise<void
 async function verifyRows({ databaseUrl, dataDir, ...output }: VerifyArguments): Promise<void> {
   const printer = new Printer(output);
   const database = databaseOf(databaseUrl);
-  const onProgress = (done: number, total: number, what: string): void => printer.progress(done, total, what);
   const { checkProjection } = await import('../../offline/projection.js');
   const report = await withDirectoryLock(dataDir, () =>
-    checkProjection({ dataDir, files: new NodeFiles(), database, onProgress }),
+    checkProjection({ dataDir, files: new NodeFiles(), database, onProgress: printer.progress }),
   );
   if (!report) {
     const what = 'There are no rows to compare yet. The node makes them from the log when it runs.';

@@ -10,12 +10,15 @@ import { type RowsOutcome } from '../types';
 /** Interval between checks for calls that have timed out. */
 const SWEEP_INTERVAL_MS = 50;
 
-interface RowSenderOptions {
+export interface RowSenderOptions {
   readonly pipe: BatchPipe;
+  /** Milliseconds on a monotonic clock. */
   readonly now: () => number;
   readonly timers: Timers;
   readonly nextSequence: () => number;
+  /** Maximum number of calls that wait for capacity. Further calls are rejected. */
   readonly maxWaiting: number;
+  /** Called with the consistency token and the last offset of each committed batch. */
   readonly onPosition: (token: string, offset: number) => void;
 }
 

@@ -5,10 +5,10 @@
  */
 import * as args from '../arguments';
 import { appendTraceparent, appendTransfer, beginTransferBatch, type BatchResponse } from './batch-codec';
-import { type Batch, type BatchPipe } from './batch-pipe';
+import { type Batch } from './batch-pipe';
 import { inSpan, startSpan } from '../call-spans';
 import { type CallLimits } from '../caller';
-import { awaitSentWrite, type Timers } from '../environment';
+import { awaitSentWrite } from '../environment';
 import {
   abortedError,
   closedError,
@@ -21,6 +21,7 @@ import {
 import { type Placement, SINGLE_PARTITION } from '../../partitions/account-placement';
 import { ProtobufWriter } from '../../proto/codec/protobuf-writer';
 import { fieldsOf } from '../shape';
+import { type RowSenderOptions } from './row-sender';
 import { WaitQueue } from './wait-queue';
 import { type TransferInput, type TransferOutcome } from '../types';
 import { newTransferId } from '../transfer-ids';
@@ -35,20 +36,11 @@ const MAX_TRACES = 16;
 /** Interval between checks for transfers that have timed out. */
 const SWEEP_INTERVAL_MS = 50;
 
-export interface TransferBatcherOptions {
-  readonly pipe: BatchPipe;
-  /** Milliseconds on a monotonic clock. */
-  readonly now: () => number;
-  readonly timers: Timers;
-  readonly nextSequence: () => number;
+export interface TransferBatcherOptions extends RowSenderOptions {
   /** Returns the number of the ledger's partitions, for which ids are generated. Defaults to 1. */
   readonly placement?: () => Placement;
   /** Maximum number of transfers that are encoded but not yet sent. Further transfers wait for capacity. */
   readonly maxQueued: number;
-  /** Maximum number of transfers that wait for capacity. Further transfers are rejected. */
-  readonly maxWaiting: number;
-  /** Called with the consistency token and the last offset of each committed batch. */
-  readonly onPosition: (token: string, offset: number) => void;
 }
 
 interface PendingTransfer {

@@ -1,5 +1,6 @@
 import { MessageChannel, Worker } from 'node:worker_threads';
 import { NodeError } from '../../errors/node-error';
+import { yieldToEventLoop } from '../../platform/waiting';
 import { type DryRun } from '../node-port';
 import { type AnyDryRunSource, piecesOf } from './dry-run-source';
 import { packFound, transferListOf } from './found-rows';
@@ -70,7 +71,7 @@ export class DryRunThread implements DryRun {
       }
       this.unreadBytes += bytes.length;
       this.post({ type: 'state', partition, bytes }, [bytes.buffer as ArrayBuffer]);
-      await nextTurn();
+      await yieldToEventLoop();
       while (this.unreadBytes > MAX_UNREAD_BYTES && !this.failure) {
         await new Promise<void>((resolve) => (this.wake = resolve));
       }
@@ -178,10 +179,6 @@ async function* piecesOfAll(
   for (const [partition, source] of sources.entries()) {
     for await (const bytes of 'pieces' in source ? source.pieces : piecesOf(source.frames)) yield { partition, bytes };
   }
-}
-
-function nextTurn(): Promise<void> {
-  return new Promise((resolve) => setImmediate(resolve));
 }
 
 function toNodeError(error: unknown): NodeError {

@@ -10,7 +10,7 @@ import { CallError } from '../../raft/transport';
 import type { StateCheck } from './log-tree';
 import { decodeBody, encodeJson, PEER_CALLS, PeerBodyError, type QueryMember } from '../peers/peer-calls';
 
-interface StateComparisonOptions {
+export interface StateComparisonOptions {
   readonly replica: Pick<Replica, 'status'>;
   readonly checks: () => readonly StateCheck[];
   readonly call: QueryMember;

@@ -1,21 +1,13 @@
-import type { NodeId } from '../../raft/core';
-import type { EventLog } from '../../platform/environment';
 import type { Replica } from '../../raft/replica/replica';
-import type { StateCheck } from './log-tree';
-import type { QueryMember } from '../peers/peer-calls';
 import { Quarantine } from './quarantine';
-import { StateComparison } from './state-comparison';
+import { StateComparison, type StateComparisonOptions } from './state-comparison';
 
-interface StateMonitorOptions {
+interface StateMonitorOptions extends Omit<StateComparisonOptions, 'diverged'> {
   readonly replica: Pick<Replica, 'status' | 'isLeader'>;
-  readonly checks: () => readonly StateCheck[];
-  readonly call: QueryMember;
-  readonly nameOf: (id: NodeId) => string;
   /** Starts a leadership transfer. */
   readonly handOver: () => Promise<void>;
   /** Prevents snapshots, which would persist the diverged state. */
   readonly forbidSnapshots: (why: string) => void;
-  readonly events: EventLog;
 }
 
 /** Compares this node's state with that of its peers, and quarantines the node if its state has diverged. */
@@ -24,7 +16,7 @@ export class StateMonitor {
   readonly comparison: StateComparison;
 
   constructor(private readonly options: StateMonitorOptions) {
-    const { replica, checks, call, nameOf, events, forbidSnapshots } = options;
+    const { events, forbidSnapshots } = options;
     const diverged = (why: string): void => {
       events.error(
         { why },
@@ -33,7 +25,7 @@ export class StateMonitor {
       forbidSnapshots(why);
       this.quarantine.enter(why);
     };
-    this.comparison = new StateComparison({ replica, checks, call, nameOf, events, diverged });
+    this.comparison = new StateComparison({ ...options, diverged });
   }
 
   /** Called every second. Never rejects. */

@@ -2,6 +2,7 @@ import type { KeyObject } from 'node:crypto';
 import { NodeError } from '../../errors/node-error';
 import { readHeader } from '../../log/batch';
 import type { LogStore } from '../../log/log-store';
+import { setRecent } from '../../platform/values';
 import type { FetchedBatch } from '../../projection/source';
 import { BLOCK_LEAVES, type MerkleTree, leafOf } from '../../proof/merkle-tree';
 import { signCheckpoint } from '../../proof/checkpoint';
@@ -150,12 +151,7 @@ export class TransferProofs {
   private async leavesOf(block: number): Promise<Buffer[]> {
     const cached = this.leafCache.get(block);
     const leaves = cached && this.options.tree().isBlock(block, cached) ? cached : await this.readLeaves(block);
-    this.leafCache.delete(block);
-    this.leafCache.set(block, leaves);
-    for (const [oldest] of this.leafCache) {
-      if (this.leafCache.size <= MAX_CACHED_BLOCKS) break;
-      this.leafCache.delete(oldest);
-    }
+    setRecent(this.leafCache, block, leaves, MAX_CACHED_BLOCKS);
     return leaves;
   }
 

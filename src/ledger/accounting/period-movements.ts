@@ -1,4 +1,5 @@
 /** Sums the stored transfers by closed period, so that `ledger-node verify` can recompute seals without the projection. */
+import { lastIndexWhere } from '../../log/binary-search';
 import { ATTRIBUTE_INDEX } from '../commands/attribute-values';
 import { type Tables } from '../tables/tables';
 import { TransferExtras } from '../tables/transfer-extras';
@@ -21,21 +22,11 @@ export function periodMovements(tables: Tables): Map<string, PeriodMovements> {
     const book = books[accounts.ledgerOf(transfers.debit(row)) - 1];
     const time =
       transfers.readExtras(row, extras).attributes.at(ATTRIBUTE_INDEX.effectiveTime) || transfers.timestamp(row);
-    const period = book?.movements[firstAbove(book.ends, time)];
+    const period = book?.movements[lastIndexWhere(book.ends, (end) => end <= time) + 1];
     if (!period) continue;
     const [debit, credit] = [accounts.name(transfers.debit(row)), accounts.name(transfers.credit(row))];
     period.set(debit, (period.get(debit) ?? 0n) - moved);
     period.set(credit, (period.get(credit) ?? 0n) + moved);
   }
   return new Map(closed.map(({ code, movements }) => [code, movements]));
-}
-
-function firstAbove(sorted: readonly number[], value: number): number {
-  let [low, high] = [0, sorted.length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((sorted[middle] as number) > value) high = middle;
-    else low = middle + 1;
-  }
-  return low;
 }

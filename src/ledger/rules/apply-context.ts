@@ -74,11 +74,6 @@ export class ApplyContext {
     rows[at + 14] = (rows[at + 14] as number) | (hold << 8);
   }
 
-  /** Call this after `write`. */
-  addFlags(flags: number): void {
-    this.rows[this.at] = word(this.rows, this.at) | (flags << 16);
-  }
-
   /** @param number the condition that failed, counted from 1; 0 if none did */
   setCondition(number: number): void {
     this.rows[this.at + 5] = number << (16 + CONDITION_SHIFT);

@@ -1,21 +1,17 @@
 import { formatAddress } from '../../discovery/address';
 import { isLive, type GossipMember } from '../../discovery/member';
 import { decodeJson, encodeJson, PEER_CALLS } from '../../group/peers/peer-calls';
-import type { EventLog } from '../../platform/environment';
 import type { NodeId } from '../../raft/core';
 import type { NodeConfig } from '../config/node-config';
 import { isLoopback, isWildcard } from '../config/units';
+import { type NeighboursOptions } from '../membership/neighbours';
 import { newestMembers } from '../membership/newest-members';
 
-interface PageUrlsOptions {
+interface PageUrlsOptions extends Omit<NeighboursOptions, 'self'> {
   readonly self: NodeId;
   /** The URL of this node's console, or undefined if other machines cannot reach it. */
   readonly own: string | undefined;
   readonly clusterId: string;
-  readonly members: () => readonly GossipMember[];
-  /** Calls the node at an RPC address. */
-  readonly callAddress: (address: string, method: number, body: Buffer) => Promise<Buffer>;
-  readonly events: Pick<EventLog, 'debug'>;
 }
 
 interface KnownUrl {

@@ -3,7 +3,7 @@
  * are computed anew if the rows were adopted from another cluster, because some rows may have been taken back.
  */
 import { FULL_SCAN_TIMEOUT_MS, type Transaction } from '../database';
-import { yieldToEventLoop } from '../pause';
+import { yieldToEventLoop } from '../../platform/waiting';
 import { GROUPS_ARE_CURRENT, groupTotalsSql, postingsSql } from '../schema/name-groups';
 import { addGroupTotalsSql } from './group-totals';
 import { type NameGroup, NameGroups } from './name-groups';

@@ -1,3 +1,4 @@
+import { type LedgerView } from '../../ledger/reader';
 import { decodeSetChart } from '../../ledger/accounting/accounting-codec';
 import { type SetChartCommand } from '../../ledger/accounting/accounting-commands';
 import { Chart, withChartDefaults } from '../../ledger/accounting/chart';
@@ -5,13 +6,8 @@ import { type Database } from '../database';
 import { NameGroups } from './name-groups';
 
 /** The ledger properties needed to write transfer and account rows. Limits are in minor units; undefined means none. */
-export interface CachedLedger {
-  readonly number: number;
-  readonly code: string;
-  readonly scale: number;
+export interface CachedLedger extends Omit<LedgerView, 'autoOpen' | 'rounding' | 'createdAt' | 'offset'> {
   readonly halfUp: boolean;
-  readonly defaultMinBalance: bigint | undefined;
-  readonly defaultMaxBalance: bigint | undefined;
 }
 
 /** Caches all ledgers, since there are few of them and they never change. */

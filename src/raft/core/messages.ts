@@ -4,7 +4,7 @@ import type { Entry, NodeId, ReadRefusalReason, SnapshotMeta } from './types';
  * Fields common to all messages between peers. `term` is the sender's current term, except that a preVote and its grant
  * carry the term in which the candidate would campaign. Any message may be lost, duplicated, delayed or reordered.
  */
-interface Envelope {
+export interface Envelope {
   readonly from: NodeId;
   readonly to: NodeId;
   readonly term: number;

@@ -1,4 +1,5 @@
 import { ReplicaError, type WriteRefusedError } from './errors';
+import { type ReplicaLimits } from './replica-options';
 
 /** The answer to a proposal that was committed and applied. */
 export interface Applied {
@@ -8,7 +9,7 @@ export interface Applied {
   readonly baseOffset: number;
   /** Log time of its batch, in microseconds since the Unix epoch. */
   readonly time: number;
-  /** The state machine's outcomes: one fixed-size row per record. */
+  /** The state machine's outcomes: one fixed-size row per record. A `Committed` write of plain values has none. */
   readonly outcomes: Buffer;
   /**
    * True if nothing was appended because the records were already in the log, at or before `index`. Their original time
@@ -38,13 +39,7 @@ export interface SharedQueue {
   readonly maxBytes: number;
 }
 
-interface QueueLimits {
-  readonly sharedQueue?: SharedQueue | undefined;
-  readonly batchBytes: number;
-  readonly batchRecords: number;
-  readonly queueBytes: number;
-  readonly queueProposals: number;
-}
+type QueueLimits = Pick<ReplicaLimits, 'sharedQueue' | 'batchBytes' | 'batchRecords' | 'queueBytes' | 'queueProposals'>;
 
 /** Proposals in order of arrival. For group commit, a batch takes as many of the same kind as fit. */
 export class ProposalQueue {

@@ -1,15 +1,11 @@
 import { sealBatch } from '../../log/batch';
 import type { LogStore } from '../../log/log-store';
+import { type LogBoundary } from '../../log/log-store';
 import { EntryKind } from '../core';
 import type { Clock } from '../../platform/environment';
 import type { LogTime } from './log-time';
 
-interface Tail {
-  readonly index: number;
-  readonly hash: Buffer;
-  readonly nextOffset: number;
-  readonly time: number;
-}
+type Tail = Omit<LogBoundary, 'term'>;
 
 const HASH_AT = 128;
 const HASH_BYTES = 32;

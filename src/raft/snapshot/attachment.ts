@@ -46,6 +46,7 @@ export interface AttachmentStore {
 }
 
 const LENGTH_BYTES = 4;
+const ENCODED_LIST = z.array(z.tuple([z.string(), z.number()], z.unknown()));
 /** Valid attachment names. The pattern excludes paths and hidden files. */
 const NAME = /^[0-9a-z][0-9a-z.-]{0,199}$/;
 
@@ -63,32 +64,14 @@ export function decodeAttachments(bytes: Buffer): readonly Attachment[] | undefi
   if (bytes.length < LENGTH_BYTES) return undefined;
   const end = LENGTH_BYTES + bytes.readUInt32LE(0);
   if (end > bytes.length) return undefined;
-  const list = tryParseJson(bytes.toString('utf8', LENGTH_BYTES, end));
-  if (!isList(list)) return undefined;
-  const attachments = list.map(toAttachment);
-  return attachments.every((one) => one !== undefined) ? attachments : undefined;
+  const list = ENCODED_LIST.safeParse(tryParseJson(bytes.toString('utf8', LENGTH_BYTES, end))).data;
+  const attachments = list?.map(([name, length]) => ({ name, bytes: length }));
+  return attachments?.every(isAttachment) ? attachments : undefined;
 }
 
 export function isAttachment({ name, bytes }: Attachment): boolean {
   return NAME.test(name) && Number.isSafeInteger(bytes) && bytes > 0;
 }
 
-function toAttachment(entry: unknown): Attachment | undefined {
-  if (!isList(entry)) return undefined;
-  const [name, bytes] = entry;
-  if (typeof name !== 'string' || typeof bytes !== 'number') return undefined;
-  return isAttachment({ name, bytes }) ? { name, bytes } : undefined;
-}
-
-function isList(value: unknown): value is readonly unknown[] {
-  return Array.isArray(value);
-}
-
-function tryParseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch (error) {
-    if (error instanceof SyntaxError) return undefined;
-    throw error;
-  }
-}
+import { z } from 'zod';
+import { tryParseJson } from '../../platform/values';

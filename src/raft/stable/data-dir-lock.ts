@@ -1,5 +1,6 @@
 import { linkSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { errorCode } from '../../platform/error-text';
 import { makeDirectorySync } from '../../platform/make-directory';
 import { systemProcesses, type ProcessTable } from './process-table';
 
@@ -74,7 +75,7 @@ function createAtomically(path: string, content: string, pid: number): boolean {
     linkSync(temporary, path);
     return true;
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'EEXIST') return false;
+    if (errorCode(error) === 'EEXIST') return false;
     throw error;
   } finally {
     rmSync(temporary, { force: true });
@@ -89,7 +90,7 @@ function removeStale(path: string, stale: string, pid: number): void {
   try {
     renameSync(path, renamed);
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return;
+    if (errorCode(error) === 'ENOENT') return;
     throw error;
   }
   if (readFileSync(renamed, 'utf8') === stale) rmSync(renamed, { force: true });
@@ -100,7 +101,7 @@ function readIfExists(path: string): string | undefined {
   try {
     return readFileSync(path, 'utf8');
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
+    if (errorCode(error) === 'ENOENT') return undefined;
     throw error;
   }
 }

@@ -1,3 +1,4 @@
+import { type Envelope } from '../core/messages';
 import { BatchFormatError, payloadOf, readHeader } from '../../log/batch';
 import { ConfigurationFormatError, decodeConfiguration } from '../core/membership/configuration';
 import type { Message, MessageType } from '../core/messages';
@@ -57,18 +58,13 @@ function readFixed(body: Buffer): FixedFields {
   };
 }
 
-interface Envelope {
-  readonly group: number;
-  readonly from: NodeId;
-  readonly to: NodeId;
-  readonly term: number;
-}
+type GroupEnvelope = Required<Envelope>;
 
 /**
  * Appends and their responses are on the write path, so their fields are listed explicitly. An object spread would take
  * longer than the rest of the decoding.
  */
-function build(type: MessageType, envelope: Envelope, fixed: FixedFields): Message & { readonly group: number } {
+function build(type: MessageType, envelope: GroupEnvelope, fixed: FixedFields): Message & { readonly group: number } {
   const { group, from, to, term } = envelope;
   const { a, b, c, bits, clock } = fixed;
   switch (type) {

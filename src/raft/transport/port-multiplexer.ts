@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import type { Clock, EventLog } from '../../platform/environment';
 import { LogRateLimiter } from '../../platform/log-rate-limiter';
@@ -41,23 +42,10 @@ export class PortMultiplexer {
   /** Resolves to the bound address, with the actual port if 0 was requested. */
   async listen(address: string): Promise<string> {
     const { host, port } = address.endsWith(':0') ? { host: hostOf(address), port: 0 } : splitAddress(address);
-    await new Promise<void>((resolve, reject) => {
-      this.server.once('error', reject);
-      this.server.listen({ host, port }, () => {
-        this.server.off('error', reject);
-        this.server.on('error', (error) => this.options.log.error({ err: error }, 'the RPC port failed'));
-        resolve();
-      });
-    });
+    await once(this.server.listen({ host, port }), 'listening');
+    this.server.on('error', (error) => this.options.log.error({ err: error }, 'the RPC port failed'));
     const bound = this.server.address() as AddressInfo;
     return bound.family === 'IPv6' ? `[${bound.address}]:${bound.port}` : `${bound.address}:${bound.port}`;
-  }
-
-  /** Accepts no more connections. Existing ones stay open. */
-  stopListening(): void {
-    for (const socket of this.silent.keys()) socket.destroy();
-    // Don't wait for the callback of `close`, which only fires after all open connections have ended.
-    this.server.close();
   }
 
   /** Closes the port and all its connections. */

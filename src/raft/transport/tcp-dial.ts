@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 
 const KEEP_ALIVE_MS = 10_000;
@@ -35,13 +36,8 @@ export function isConnectionRefused(failure: Error): boolean {
 /** Opens a TCP connection. Rejects with the operating system's error, or when `signal` is aborted. */
 export async function dialTcp(address: string, signal: AbortSignal): Promise<Socket> {
   const { host, port } = splitAddress(address);
-  return new Promise((resolve, reject) => {
-    const socket = connect({ host, port, signal });
-    socket.once('error', reject);
-    socket.once('connect', () => {
-      socket.off('error', reject);
-      tuneSocket(socket);
-      resolve(socket);
-    });
-  });
+  const socket = connect({ host, port, signal });
+  await once(socket, 'connect');
+  tuneSocket(socket);
+  return socket;
 }

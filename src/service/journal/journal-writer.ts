@@ -1,4 +1,5 @@
 /** Turns transfers into the text of a journal. It runs in the process of a job, since it remembers every account. */
+import { dateText } from '../../text/time-text';
 import { type AccountType } from '../../ledger/accounting/chart';
 import { PatternList } from '../../ledger/accounting/name-pattern';
 import { type PastTransfer } from '../../ledger/history';
@@ -42,7 +43,7 @@ export class JournalWriter {
     const postings = rows.map(({ name, closing }) => [name, -parseMinorUnits(closing, this.scale)] as const);
     return rows.length === 0
       ? ''
-      : this.write({ date: dateOf(time), description: 'opening balances', labels: {}, postings });
+      : this.write({ date: dateText(time), description: 'opening balances', labels: {}, postings });
   }
 
   /** Consecutive transfers of one transaction on one day form one entry. */
@@ -52,7 +53,7 @@ export class JournalWriter {
       const { id, group: transaction, labels = {} } = transfer;
       const moved = parseMinorUnits(transfer.moved, this.scale);
       if (moved === 0n) continue;
-      const date = dateOf(transfer.effectiveTime || transfer.timestamp);
+      const date = dateText(transfer.effectiveTime || transfer.timestamp);
       if (!transaction || transaction !== this.open?.transaction || date !== this.open.entry.date) {
         text += this.endEntry();
         this.open = { transaction, entry: { date, description: transaction || id, labels, postings: [] } };
@@ -96,8 +97,4 @@ export class JournalWriter {
     this.lastDate = entry.date;
     return declarations + this.format.entry(entry);
   }
-}
-
-function dateOf(micros: number): string {
-  return new Date(Math.floor(micros / 1000)).toISOString().slice(0, 10);
 }

@@ -4,6 +4,7 @@
  */
 import { type OutcomeRow } from '../../ledger/commands/outcome-row';
 import { burnsId } from '../../ledger/commands/result-codes';
+import { setRecent } from '../../platform/values';
 import { type Caller } from '../../security/caller';
 import { ApiError } from '../errors';
 import { ItemError } from './item-error';
@@ -53,13 +54,7 @@ export class RefusalQuota {
     if (refusals === 0 || this.perHour === Infinity) return;
     const bucket = this.buckets.get(subject);
     const remaining = (bucket === undefined ? this.perHour : this.remainingIn(bucket)) - refusals;
-    this.buckets.delete(subject);
-    this.buckets.set(subject, { remaining, updatedAt: this.now() });
-    if (this.buckets.size <= MAX_SUBJECTS) return;
-    for (const oldest of this.buckets.keys()) {
-      this.buckets.delete(oldest);
-      break;
-    }
+    setRecent(this.buckets, subject, { remaining, updatedAt: this.now() }, MAX_SUBJECTS);
   }
 
   private remainingIn({ remaining, updatedAt }: Bucket): number {

@@ -3,6 +3,8 @@
  * result never depends on the order of the input. Amounts are in minor units, and positive for money that the bank received.
  */
 
+import { lastIndexWhere } from '../../log/binary-search';
+
 export interface Item {
   readonly amount: bigint;
   /** Microseconds since the Unix epoch. A statement line may have no date. */
@@ -121,18 +123,8 @@ function byAmount<T extends Item>(items: readonly T[], windowMicros: number): Fi
   return ({ amount, time }) => {
     const group = datedByAmount.get(amount) ?? [];
     const [from, to] = time === undefined ? [-Infinity, Infinity] : [time - windowMicros, time + windowMicros];
-    const first = firstFrom(group, from);
+    const first = lastIndexWhere(group, (item) => (item.time as number) < from) + 1;
     const near = group.slice(first, first + 2).filter((one) => (one.time as number) <= to);
     return [...near, ...(undated.get(amount)?.slice(0, 2) ?? [])];
   };
-}
-
-function firstFrom(sorted: readonly Item[], time: number): number {
-  let [low, high] = [0, sorted.length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((sorted[middle]?.time as number) < time) low = middle + 1;
-    else high = middle;
-  }
-  return low;
 }

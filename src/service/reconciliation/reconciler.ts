@@ -1,4 +1,5 @@
 /** The part of a reconciliation that runs in the process of a job: it holds the statement and the transfers, and matches them. */
+import { dateText } from '../../text/time-text';
 import { NodeError } from '../../errors/node-error';
 import { formatMinor } from '../../ledger/commands/amounts';
 import { type PastTransfer } from '../../ledger/history';
@@ -119,7 +120,7 @@ export class Reconciler {
     const amountOf = ({ amount }: { readonly amount: bigint }): string => formatMinor(amount, this.account.scale);
     const rowOf = (line: BankLine): Omit<Lists['only_at_bank'][number], 'doubt'> => ({
       line: line.line,
-      date: line.time === undefined ? null : dateOf(line.time),
+      date: line.time === undefined ? null : dateText(line.time),
       amount: amountOf(line),
       text: line.text.trim(),
     });
@@ -135,12 +136,8 @@ export class Reconciler {
     for (const part of partsOf(onlyInLedger)) {
       yield {
         list: 'only_in_ledger',
-        rows: part.map((one) => ({ transfer: one.id, date: dateOf(one.time), amount: amountOf(one) })),
+        rows: part.map((one) => ({ transfer: one.id, date: dateText(one.time), amount: amountOf(one) })),
       };
     }
   }
-}
-
-function dateOf(micros: number): string {
-  return new Date(Math.floor(micros / 1000)).toISOString().slice(0, 10);
 }

@@ -40,15 +40,9 @@ export interface NewWebhook {
   readonly from: number | undefined;
 }
 
-export interface WebhookView {
-  readonly name: string;
-  readonly url: string;
+export interface WebhookView extends Pick<Webhook, 'name' | 'url' | 'createdAt' | 'createdBy' | 'reason' | 'since'> {
   readonly filter: FilterMessage | undefined;
-  readonly createdAt: number;
-  readonly createdBy: string;
   readonly state: 'active' | 'failing' | 'paused';
-  readonly reason: string;
-  readonly since: number;
   /** For each partition of the ledger, the offset before which all records have been processed. */
   readonly nextOffsets: readonly number[];
   /** Number of unprocessed records, whether or not they match the filter. */

@@ -116,14 +116,11 @@ describe('one port for peers and clients', () => {
     await expect(second.listen(address)).rejects.toThrow(/EADDRINUSE/);
   });
 
-  test('stops listening and leaves the connections that are there alone', async () => {
+  test('closes the open connections when it is closed', async () => {
     const { port, address, peers } = await multiplexer();
     const { socket, closed } = dial(address);
     socket.write(Buffer.of(1));
     await until('the peer is there', () => peers.length === 1);
-    port.stopListening();
-    const late = dial(address);
-    await until('a new one is refused', late.closed);
     expect(closed()).toBe(false);
     await port.close();
     await until('the old one is closed', closed);

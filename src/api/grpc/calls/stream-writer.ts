@@ -1,23 +1,15 @@
 /** Back-pressure and lifetime of streams. */
 import { type ServerDuplexStream, type ServerWritableStream } from '@grpc/grpc-js';
+import { raceAbort } from '../../../platform/waiting';
 
 /**
  * Resolves when the stream can accept more writes. Rejects when `signal` is aborted, because a stream whose reader has
  * disconnected never drains.
  */
 export function drained(call: StreamingCall, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const done = (act: () => void) => (): void => {
-      call.off('drain', onDrain);
-      signal.removeEventListener('abort', onAbort);
-      act();
-    };
-    const onDrain = done(resolve);
-    const onAbort = done(() => reject(new StreamEnded()));
-    call.once('drain', onDrain);
-    signal.addEventListener('abort', onAbort, { once: true });
-    if (signal.aborted) onAbort();
-  });
+  let onDrain: () => void;
+  const drain = new Promise<void>((resolve) => call.once('drain', (onDrain = resolve)));
+  return raceAbort(drain, signal, () => new StreamEnded()).finally(() => call.off('drain', onDrain));
 }
 
 /** Thrown to stop writing when the reader has disconnected or the server is closing. */

@@ -1,5 +1,6 @@
 /** Shutdown and backpressure handling shared by all open-ended server streams. */
 import { type ServerWritableStream } from '@grpc/grpc-js';
+import { raceAbort } from '../../../platform/waiting';
 import { shuttingDown } from '../../../service/errors';
 import { requireDecoded, type GrpcApi, failStream } from '../grpc-api';
 import { drained, lifetimeOf, StreamEnded, type StreamingCall } from './stream-writer';
@@ -61,15 +62,9 @@ export function writeAndFlush<Response>(
   response: Response,
   signal: AbortSignal,
 ): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const onAbort = (): void => reject(new StreamEnded());
-    if (signal.aborted) return onAbort();
-    signal.addEventListener('abort', onAbort, { once: true });
-    call.write(response, () => {
-      signal.removeEventListener('abort', onAbort);
-      resolve();
-    });
-  });
+  if (signal.aborted) return Promise.reject(new StreamEnded());
+  const flushed = new Promise<void>((resolve) => call.write(response, () => resolve()));
+  return raceAbort(flushed, signal, () => new StreamEnded());
 }
 
 /** Counts a stream as in flight until it ends, and fails it when the server stops, so that it cannot delay the stop. */
