@@ -1,7 +1,6 @@
-import { stat } from 'node:fs/promises';
 import { once } from 'node:events';
 import { createReadStream } from 'node:fs';
-import { open, rename, rm, type FileHandle } from 'node:fs/promises';
+import { open, rename, rm, type FileHandle, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { Writable } from 'node:stream';
 import { type RestoreOptions } from '../../offline/restore';
