@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { ClusterProcess } from '../../src/bench/cluster-process';
 import { type LoadResult, runClosedLoop } from '../../src/bench/load/closed-loop';
-import { untilSpread } from '../../src/bench/spread-cluster';
+import { waitForPlacement } from '../../src/bench/spread-cluster';
 import { LedgerClient, partitionOfKey } from '../../src/client';
 import { expectOk } from '../load/client-calls';
 import { bytesWrittenBy, cpuSecondsOf } from '../process-usage';
@@ -48,7 +48,7 @@ export class PartitionedCluster {
     let client: LedgerClient | undefined;
     try {
       client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
-      if (shape.isSpread) await untilSpread(client, shape.nodes, SPREAD_TIMEOUT_MS);
+      if (shape.isSpread) await waitForPlacement(client, shape.nodes, SPREAD_TIMEOUT_MS);
       return await measure(new PartitionedCluster(cluster, client, await openAccounts(client, shape)));
     } catch (error) {
       throw new Error(`The measurement of ${shape.partitions} partitions failed.\n${cluster.logs()}`, { cause: error });

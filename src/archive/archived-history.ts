@@ -47,7 +47,7 @@ export class ArchivedHistory {
 
   /** @param localStart returns the boundary before the first entry that is on the local disk */
   constructor(
-    private readonly own: ArchivedLog,
+    private readonly ownLog: ArchivedLog,
     private readonly localStart: () => LogBoundary,
     private readonly cache = new LogObjectCache(),
   ) {}
@@ -107,12 +107,12 @@ export class ArchivedHistory {
   private async newestSpan(): Promise<Span> {
     const { index, nextOffset, time, hash } = this.localStart();
     const local = { index: index + 1, offset: nextOffset, time, previousHash: hash.toString('hex') };
-    return { log: this.own, first: (await this.own.head())?.first ?? local, lastIndex: Infinity };
+    return { log: this.ownLog, first: (await this.ownLog.head())?.first ?? local, lastIndex: Infinity };
   }
 
   /** Finds the cluster whose archived log has the entry that `next` follows. */
   private async spanBefore(next: Head['first']): Promise<Span | undefined> {
-    const { archive, group } = this.own;
+    const { archive, group } = this.ownLog;
     const lastIndex = next.index - 1;
     let failure: ArchiveError | undefined;
     for (const clusterId of await archive.clusters()) {

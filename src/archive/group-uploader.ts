@@ -73,9 +73,9 @@ export class GroupUploader {
       if (next <= lastIndex) head = await this.uploadObject(head, next, lastIndex);
       if (!head) return;
       next = head.last.index + 1;
-      const until = Math.max(head.completeUntil, head.last.time, next > lastIndex ? completeUntil : 0);
+      const completeTo = Math.max(head.completeUntil, head.last.time, next > lastIndex ? completeUntil : 0);
       const snapshotIndex = Math.max(head.snapshotIndex, this.snapshotIndex);
-      head = { ...head, completeUntil: until, snapshotIndex, ...(next > lastIndex && { streams }) };
+      head = { ...head, completeUntil: completeTo, snapshotIndex, ...(next > lastIndex && { streams }) };
       this.uploader.onStored(await this.log.writeHead(head));
       yield head.last.index;
     } while (next <= lastIndex);

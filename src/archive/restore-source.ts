@@ -24,14 +24,14 @@ export interface GroupPlan extends ArchivedGroup {
 export type RestorePlan = readonly [GroupPlan, ...GroupPlan[]];
 
 /** Returns the only cluster in the archive, or the one that is wanted. Rejects with ArchiveError or StartupError. */
-export async function chooseCluster(archive: Archive, wanted: string | undefined): Promise<string> {
+export async function chooseCluster(archive: Archive, requestedId: string | undefined): Promise<string> {
   const clusters = await archive.clusters();
-  const [only, ...others] = wanted === undefined ? clusters : clusters.filter((id) => id === wanted);
+  const [only, ...others] = requestedId === undefined ? clusters : clusters.filter((id) => id === requestedId);
   if (only !== undefined && others.length === 0) return only;
   if (clusters.length === 0) throw new StartupError(`There is no archive in ${archive.url}`, 2);
   const described: string[] = [];
   for (const id of clusters) described.push(`${id} (${await describeCluster(new ArchivedLog(archive, id, 0))})`);
-  const problem = wanted === undefined ? 'holds several clusters' : `does not hold cluster ${wanted}`;
+  const problem = requestedId === undefined ? 'holds several clusters' : `does not hold cluster ${requestedId}`;
   throw new ArchiveError(`${archive.url} ${problem}. Choose one with --cluster: ${described.join('; ')}`);
 }
 
@@ -53,13 +53,13 @@ export async function requireHead(log: ArchivedLog): Promise<ArchivedGroup> {
 
 /**
  * Chooses the end and the snapshot of each group. Rejects with ArchiveError.
- * @param givenUp the groups of streams that the operator wants to be left out
+ * @param acceptedLoss the groups of streams that the operator wants to be left out
  */
 export async function planRestore(
   archive: Archive,
   clusterId: string,
   until: Until | undefined,
-  givenUp: readonly number[] = [],
+  acceptedLoss: readonly number[] = [],
 ): Promise<RestorePlan> {
   const open = (group: number): Promise<ArchivedGroup> => requireHead(new ArchivedLog(archive, clusterId, group));
   const first = await open(0);
@@ -71,20 +71,20 @@ export async function planRestore(
   const ends = await consistentEnds(partitions, latest);
   const plan: [GroupPlan, ...GroupPlan[]] = [await planGroup(first, ends[0] as PartitionEnd)];
   for (const partition of partitions.slice(1)) plan.push(await planGroup(partition, ends[plan.length] as PartitionEnd));
-  const known = new Set(streamGroupsOf(first.head, limit));
+  const streamGroups = new Set(streamGroupsOf(first.head, limit));
   const lost: number[] = [];
-  for (const group of new Set([...known, ...(await archive.groups(clusterId))])) {
-    if (group < FIRST_STREAM_GROUP || givenUp.includes(group)) continue;
+  for (const group of new Set([...streamGroups, ...(await archive.groups(clusterId))])) {
+    if (group < FIRST_STREAM_GROUP || acceptedLoss.includes(group)) continue;
     const log = new ArchivedLog(archive, clusterId, group);
     const head = await log.head();
-    if (!head && known.has(group)) lost.push(group);
+    if (!head && streamGroups.has(group)) lost.push(group);
     // Any other stream was created after the restore point, or has been deleted. Only the replay shows whether it
     // existed at that point, so `assertNoStreamIsLost` is called again after it.
-    if (head && (known.has(group) || head.first.time < Math.min(limit, first.head.completeUntil))) {
+    if (head && (streamGroups.has(group) || head.first.time < Math.min(limit, first.head.completeUntil))) {
       plan.push(await planGroup({ log, head }, await endBefore({ log, head }, limit)));
     }
   }
-  assertNoStreamIsLost(first.log, lost, givenUp);
+  assertNoStreamIsLost(first.log, lost, acceptedLoss);
   return plan;
 }
 
@@ -92,15 +92,15 @@ export async function planRestore(
  * Throws ArchiveError unless the operator has accepted the loss of all these groups.
  * @param log any log of the cluster
  */
-export function assertNoStreamIsLost(log: ArchivedLog, lost: readonly number[], givenUp: readonly number[]): void {
-  const [first, ...others] = lost.filter((group) => !givenUp.includes(group));
+export function assertNoStreamIsLost(log: ArchivedLog, lost: readonly number[], acceptedLoss: readonly number[]): void {
+  const [first, ...others] = lost.filter((group) => !acceptedLoss.includes(group));
   if (first === undefined) return;
   const { archive, headKey } = new ArchivedLog(log.archive, log.clusterId, first);
   const more = others.length === 0 ? '' : `, nor can ${others.length} more`;
   throw archive.error(
     headKey,
     `is missing or begins after the restore point, so this partition of a stream cannot be restored${more}. ` +
-      `To restore everything else, add --accept-loss ${[...givenUp, first, ...others].join(',')}`,
+      `To restore everything else, add --accept-loss ${[...acceptedLoss, first, ...others].join(',')}`,
   );
 }
 

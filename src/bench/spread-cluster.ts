@@ -9,7 +9,7 @@ const POLL_INTERVAL_MS = 250;
  * partitions than another.
  * @param nodes the number of members that may hold partitions
  */
-export async function untilSpread(
+export async function waitForPlacement(
   client: LedgerClient,
   nodes: number,
   timeoutMs: number,
@@ -22,7 +22,7 @@ export async function untilSpread(
       !moving &&
       holders.length === Math.min(REPLICAS, nodes) &&
       holders.every((name) => first?.nodes.includes(name));
-    const loads = (first?.nodes ?? []).map((name) => others.filter((one) => one.nodes.includes(name)).length);
+    const loads = (first?.nodes ?? []).map((name) => others.filter((other) => other.nodes.includes(name)).length);
     if (loads.length === nodes && others.every(isPlaced) && Math.max(...loads) - Math.min(...loads) <= 1) return others;
     if (performance.now() > deadline)
       throw new Error(

@@ -257,8 +257,8 @@ export class Directory {
 
   /** Called when a response names the leader. */
   handleLeaderHint(name: string): void {
-    const known = this.servers().find((server) => server.isLeader)?.id;
-    if (known === name || known === encodeURIComponent(name) || this.closed) return;
+    const leaderId = this.servers().find((server) => server.isLeader)?.id;
+    if (leaderId === name || leaderId === encodeURIComponent(name) || this.closed) return;
     if (this.options.environment.now() - this.refreshedAt < LEADER_HINT_INTERVAL_MS) return;
     // The response only has the leader's name. The refresh finds its address.
     this.refresh().catch(() => undefined);
@@ -324,26 +324,26 @@ export class Directory {
 }
 
 /**
- * Returns the first server list that satisfies `isGood`, or else the first non-empty one. Rejects if there is neither.
+ * Returns the first server list that satisfies `isAcceptable`, or else the first non-empty one. Rejects if there is neither.
  */
 async function bestServerList(
   requests: readonly Promise<ServerList>[],
-  isGood: (servers: readonly ServerView[]) => boolean,
+  isAcceptable: (servers: readonly ServerView[]) => boolean,
 ): Promise<ServerList> {
-  const firstMatching = (wanted: (servers: readonly ServerView[]) => boolean): Promise<ServerList> =>
+  const firstMatching = (matches: (servers: readonly ServerView[]) => boolean): Promise<ServerList> =>
     Promise.any(
       requests.map(async (item) => {
         const list = await item;
-        if (wanted(list.servers)) return list;
+        if (matches(list.servers)) return list;
         throw new Error('The response lists no usable server.');
       }),
     );
-  const good = firstMatching(isGood);
+  const accepted = firstMatching(isAcceptable);
   const any = firstMatching((servers) => servers.length > 0);
   // Avoid an unhandled rejection, because `any` may reject long before it is awaited.
   any.catch(() => undefined);
   try {
-    return await good;
+    return await accepted;
   } catch {
     // No reachable leader was named, so an election is probably in progress. The server list is still useful.
     return any.catch((error: unknown) => {

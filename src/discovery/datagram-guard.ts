@@ -73,10 +73,10 @@ export class DatagramGuard {
       drops.count(isOwn ? 'own_datagram' : 'address_conflict', { from, sender });
       return false;
     }
-    const own = { clusterId: this.options.clusterId(), clusterName: this.options.clusterName };
-    const conflict = clusterConflict(own, opened);
+    const identity = { clusterId: this.options.clusterId(), clusterName: this.options.clusterName };
+    const conflict = clusterConflict(identity, opened);
     if (conflict === 'id') {
-      drops.count('foreign_cluster', { from, sender, clusterId, ownClusterId: own.clusterId });
+      drops.count('foreign_cluster', { from, sender, clusterId, ownClusterId: identity.clusterId });
       return false;
     }
     if (conflict === 'name') {

@@ -166,9 +166,9 @@ export class HardenedSwim {
    * node will refute its own announcement.
    */
   announceDeparture(hosts: readonly string[], left: boolean): void {
-    const own = this.swim.membership.local.data();
-    const meta: SwimMeta = { tags: own.meta.tags, left };
-    const data = { ...own, meta, state: FAULTY, incarnation: own.incarnation + 1 } as const;
+    const localMember = this.swim.membership.local.data();
+    const meta: SwimMeta = { tags: localMember.meta.tags, left };
+    const data = { ...localMember, meta, state: FAULTY, incarnation: localMember.incarnation + 1 } as const;
     for (const host of hosts) this.swim.net.sendMessages([{ type: UPDATE, data }], host);
   }
 

@@ -74,8 +74,8 @@ export class MemberTable {
    */
   hostsToEvict(): readonly string[] | undefined {
     if (this.entries.size < this.options.maxMembers) return [];
-    const gone = this.hosts('failed', 'left').sort((a, b) => this.goneForMs(b) - this.goneForMs(a));
-    return gone[0] === undefined ? undefined : [gone[0]];
+    const departed = this.hosts('failed', 'left').sort((a, b) => this.goneForMs(b) - this.goneForMs(a));
+    return departed[0] === undefined ? undefined : [departed[0]];
   }
 
   private isSuperseded(member: GossipMember): boolean {

@@ -38,13 +38,13 @@ export type GossipMessage =
 
 export function encodeRecord(record: MemberRecord): Buffer {
   const { tags } = record;
-  const gone = record.state === 'failed' || record.state === 'left';
+  const hasDeparted = record.state === 'failed' || record.state === 'left';
   return Buffer.from(
     JSON.stringify({
       h: record.gossipAddr,
       s: STATES.indexOf(record.state),
       i: record.incarnation,
-      ...(gone ? { a: Math.max(0, Math.round(record.goneForMs)) } : {}),
+      ...(hasDeparted ? { a: Math.max(0, Math.round(record.goneForMs)) } : {}),
       t: {
         c: tags.clusterId,
         i: tags.nodeId,

@@ -59,8 +59,8 @@ export class NameResolver {
   private add(name: string): CacheEntry {
     const [oldest] = this.names.keys();
     if (this.names.size >= MAX_NAMES && oldest !== undefined) this.names.delete(oldest);
-    const fresh: CacheEntry = { address: undefined, refreshAt: -Infinity };
-    this.names.set(name, fresh);
-    return fresh;
+    const entry: CacheEntry = { address: undefined, refreshAt: -Infinity };
+    this.names.set(name, entry);
+    return entry;
   }
 }

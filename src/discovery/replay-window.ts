@@ -85,9 +85,9 @@ export class SenderSessions {
     ) {
       return 'old_session';
     }
-    const fresh: SenderState = { session, window: new ReplayWindow(), lastSeenAt: now };
-    fresh.window.accept(number);
-    this.remember(sender, fresh, now);
+    const state: SenderState = { session, window: new ReplayWindow(), lastSeenAt: now };
+    state.window.accept(number);
+    this.remember(sender, state, now);
     return 'accepted';
   }
 

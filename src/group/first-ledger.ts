@@ -77,8 +77,8 @@ export async function createFirstLedger(
  * Warns if `--dedup-age` had no effect. If the bootstrap members were started with different values, the cluster uses
  * the value of the member that created the ledger.
  */
-function warnIfDedupAgeDiffers(actual: number, wanted: number | undefined, events: EventLog): void {
-  if (wanted === undefined || wanted === actual) return;
+function warnIfDedupAgeDiffers(actual: number, configured: number | undefined, events: EventLog): void {
+  if (configured === undefined || configured === actual) return;
   const age = actual === 0 ? 'for ever' : `for ${actual} ms`;
   events.warn({}, `--dedup-age has no effect: the cluster was created with another value, and remembers ids ${age}`);
 }

@@ -292,10 +292,10 @@ export class GroupRuntime {
    * timeout. Resolves when the transfer is done, or at the deadline.
    */
   async handOverBeforeStop(deadlineMs: number): Promise<void> {
-    const until = this.now() + deadlineMs;
+    const deadline = this.now() + deadlineMs;
     if (!this.replica.isLeader || this.replica.status().configuration.voters.length < 2) return;
     await this.leadership.handOver('', deadlineMs);
-    while (this.replica.isLeader && this.now() < until) await this.leaderSignal.next(HANDOVER_POLL_MS);
+    while (this.replica.isLeader && this.now() < deadline) await this.leaderSignal.next(HANDOVER_POLL_MS);
   }
 
   takeSnapshot(): Promise<number> {
@@ -354,20 +354,20 @@ export class GroupRuntime {
     const submit = (call: IncomingCall) => this.writes.serve(call.body, remainingMs(call.deadline));
     const records = (call: IncomingCall) => peerRecords.serveRecords(this.records, call.body);
     const batches = (call: IncomingCall) => peerRecords.serveBatches(this.projectionFeed, call.body);
-    handle(PEER_CALLS.submit, quarantine.guarded(submit));
+    handle(PEER_CALLS.submit, quarantine.guardHandler(submit));
     const submitTraced = (call: IncomingCall) => this.writes.serveTraced(call.body, remainingMs(call.deadline));
-    handle(PEER_CALLS.submitTraced, quarantine.guarded(submitTraced));
-    handle(PEER_CALLS.records, quarantine.guarded(records));
-    handle(PEER_CALLS.batches, quarantine.guarded(batches));
+    handle(PEER_CALLS.submitTraced, quarantine.guardHandler(submitTraced));
+    handle(PEER_CALLS.records, quarantine.guardHandler(records));
+    handle(PEER_CALLS.batches, quarantine.guardHandler(batches));
     handle(
       PEER_CALLS.position,
-      quarantine.guarded((call: IncomingCall) => servePosition(this, call.body, remainingMs(call.deadline))),
+      quarantine.guardHandler((call: IncomingCall) => servePosition(this, call.body, remainingMs(call.deadline))),
     );
     const sender = new BackupSender(this.backup, this.scheduler);
     const backup = (call: IncomingCall) => sender.serve(call.body, remainingMs(call.deadline));
-    handle(PEER_CALLS.backup, quarantine.guarded(backup));
+    handle(PEER_CALLS.backup, quarantine.guardHandler(backup));
     const replicaCall = (call: IncomingCall) => serveReplicaCall(this, call.body, remainingMs(call.deadline));
-    if (this.id < FIRST_STREAM_GROUP) handle(PEER_CALLS.replica, quarantine.guarded(replicaCall));
+    if (this.id < FIRST_STREAM_GROUP) handle(PEER_CALLS.replica, quarantine.guardHandler(replicaCall));
     handle(PEER_CALLS.checks, async () => this.stateMonitor.comparison.serve());
     handle(PEER_CALLS.changeMember, (call) => this.memberChanges.serve(call.body));
     handle(PEER_CALLS.transferLeadership, (call) => this.leadership.serve(call.body));
@@ -389,7 +389,7 @@ export class GroupRuntime {
       configurations: storage.configurations,
       ...(storage.mayHaveLost && { mayHaveLost: storage.mayHaveLost }),
       saveHardState: (hardState) => data.stable.saveHardState(group, hardState),
-      lossRecovered: () => storage.settleLoss(),
+      lossRecovered: () => storage.clearRecordedLoss(),
       diskFull: () => this.space.full,
       appendCheck: new ProducerCheck(storage.machine, () => this.replica.logMicros()),
       send: (to, message) => transport.send(to, group, message),

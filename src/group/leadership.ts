@@ -65,7 +65,7 @@ export function bestSuccessor(status: CoreStatus): NodeId | undefined {
 }
 
 function voterNamed(status: CoreStatus, name: string): NodeId | undefined {
-  const server = status.configuration.servers.find((known) => known.name === name || known.id === name);
+  const server = status.configuration.servers.find((member) => member.name === name || member.id === name);
   return server && status.configuration.voters.includes(server.id) ? server.id : undefined;
 }
 

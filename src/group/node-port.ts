@@ -350,11 +350,14 @@ export interface AssignedPartition {
 /** One member of a named consumer. The members share the partitions of a stream. */
 export interface ConsumerMembership {
   /**
-   * Resolves to this member's assignment as soon as it differs from `known`. The assignment is empty while other
+   * Resolves to this member's assignment as soon as it differs from `current`. The assignment is empty while other
    * members have all partitions, and when this member has lost contact with the cluster. Rejects with the error that
    * ended the membership, or when `signal` is aborted.
    */
-  assigned(known: readonly AssignedPartition[] | undefined, signal: AbortSignal): Promise<readonly AssignedPartition[]>;
+  assigned(
+    current: readonly AssignedPartition[] | undefined,
+    signal: AbortSignal,
+  ): Promise<readonly AssignedPartition[]>;
   /**
    * Marks all records of the partition before `nextOffset` as processed. The position is committed within about a
    * second.

@@ -84,7 +84,7 @@ class HighestIndexScanner {
   private readonly scanWindow: SegmentWindow;
   private readonly candidates: SegmentWindow;
   /** Position after the last good batch or mark. */
-  private goodEnd = SEGMENT_HEADER_BYTES;
+  private validEnd = SEGMENT_HEADER_BYTES;
   private nonZeroEnd = 0;
 
   constructor(
@@ -102,13 +102,13 @@ class HighestIndexScanner {
       if (isAllZero(bytes, 0, bytes.length)) continue;
       this.nonZeroEnd = start + lastNonZero(bytes);
       for (let at = 0; at + 4 <= bytes.length; at += ALIGNMENT) {
-        if (start + at < this.goodEnd) continue;
+        if (start + at < this.validEnd) continue;
         const magic = bytes.readUInt32LE(at);
         if (magic === BATCH_MAGIC) await this.visitBatch(start + at);
         else if (magic === FLUSH_MARK_MAGIC) this.visitMark(bytes, at, start + at);
       }
     }
-    const unreadable = Math.max(0, this.nonZeroEnd - this.goodEnd);
+    const unreadable = Math.max(0, this.nonZeroEnd - this.validEnd);
     return this.index + Math.ceil(unreadable / BATCH_HEADER_BYTES);
   }
 
@@ -116,7 +116,7 @@ class HighestIndexScanner {
     const header = await intactBatchAt(this.candidates, at);
     if (!header) return;
     this.index = Math.max(this.index, header.index);
-    this.goodEnd = at + header.length;
+    this.validEnd = at + header.length;
   }
 
   /** A flush mark records how many entries follow it, even if they are unreadable. Any segment id is accepted. */
@@ -125,7 +125,7 @@ class HighestIndexScanner {
     const mark = bytes.length - at < FLUSH_MARK_BYTES ? undefined : readFlushMark(bytes, at, id, position);
     if (!mark) return;
     this.index = Math.max(this.index, mark.firstIndex + mark.batches - 1);
-    this.goodEnd = position + FLUSH_MARK_BYTES;
+    this.validEnd = position + FLUSH_MARK_BYTES;
   }
 }
 

@@ -234,8 +234,8 @@ class Recovery {
     if (analysis.verdict === 'cut') {
       const { from, to, lostAcknowledged } = analysis;
       if (lostAcknowledged !== undefined) await recordLoss(this.files, lostAcknowledged);
-      const keep = lostAcknowledged === undefined ? keepCopyIfSpace : keepCopy;
-      const keptAs = await keep(this.files, file, from, to);
+      const saveCopy = lostAcknowledged === undefined ? keepCopyIfSpace : keepCopy;
+      const keptAs = await saveCopy(this.files, file, from, to);
       await this.files.truncate(path, from);
       this.torn = { file: path, position: from, bytes: to - from, ...(keptAs !== undefined && { keptAs }) };
     }

@@ -58,8 +58,8 @@ export class SegmentList {
    * @returns the removed segments, newest first
    */
   takeSuffix(from: number): Segment[] {
-    const keep = Math.max(1, lastIndexWhere(this.segments, (s) => s.firstIndex < from) + 1);
-    return this.segments.splice(keep).reverse();
+    const keepCount = Math.max(1, lastIndexWhere(this.segments, (s) => s.firstIndex < from) + 1);
+    return this.segments.splice(keepCount).reverse();
   }
 
   /**

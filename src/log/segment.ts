@@ -176,8 +176,8 @@ export class SparseIndex {
 
   /** Removes the batches from `from` on. */
   truncateSuffix(from: number): void {
-    const keep = lastIndexWhere(this.indexes, (index) => index < from) + 1;
-    for (const column of [this.indexes, this.offsets, this.positions]) column.length = keep;
+    const keepCount = lastIndexWhere(this.indexes, (index) => index < from) + 1;
+    for (const column of [this.indexes, this.offsets, this.positions]) column.length = keepCount;
   }
 
   /** @returns where to start searching for the entry; undefined if no batch at or before it is in the index */

@@ -119,9 +119,9 @@ class TailAnalyzer {
     return lostAcknowledged === undefined ? cut : { ...cut, lostAcknowledged };
   }
 
-  /** @param goodIndex index of the first good entry after the damage */
-  private damaged(goodIndex: number): TailAnalysis {
-    return { verdict: 'damaged', from: this.scan.endPosition, toIndex: Math.max(this.expected, goodIndex - 1) };
+  /** @param validIndex index of the first good entry after the damage */
+  private damaged(validIndex: number): TailAnalysis {
+    return { verdict: 'damaged', from: this.scan.endPosition, toIndex: Math.max(this.expected, validIndex - 1) };
   }
 
   /** @returns position after the last byte that is not zero; `from` if all bytes from there on are zero */

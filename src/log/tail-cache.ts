@@ -47,9 +47,9 @@ export class TailCache {
       this.restart(from);
       return;
     }
-    const keep = this.head + (from - this.firstIndex);
-    for (let i = keep; i < this.batches.length; i++) this.bytes -= this.batches[i]!.length;
-    this.batches.length = Math.min(this.batches.length, keep);
+    const keepCount = this.head + (from - this.firstIndex);
+    for (let i = keepCount; i < this.batches.length; i++) this.bytes -= this.batches[i]!.length;
+    this.batches.length = Math.min(this.batches.length, keepCount);
   }
 
   truncatePrefix(firstIndex: number): void {

@@ -32,9 +32,9 @@ export function openConsumerCoordinator(
       group.replica.status().configuration.servers.flatMap(({ id }) => (id === group.replica.id ? [] : [id])),
     hasEnded: (node) => transport.hasExited(node),
   });
-  const serve = group.quarantine.guarded((call: IncomingCall) => coordinator.serve(call.body));
+  const serve = group.quarantine.guardHandler((call: IncomingCall) => coordinator.serve(call.body));
   transport.handleInGroup(group.id, PEER_CALLS.consumerHeartbeat, serve);
-  const serveChange = group.quarantine.guarded((call: IncomingCall) => coordinator.serveChange(call.body));
+  const serveChange = group.quarantine.guardHandler((call: IncomingCall) => coordinator.serveChange(call.body));
   transport.handleInGroup(group.id, PEER_CALLS.consumerChange, serveChange);
   transport.handleInGroup(group.id, PEER_CALLS.consumerMembers, () => Promise.resolve(coordinator.serveMembers()));
   return coordinator;

@@ -100,7 +100,7 @@ export class LedgerNode {
   private httpAddr: string | undefined;
   private pageUrl: string | undefined;
   private stopping = false;
-  private readonly stopAsked = new AbortController();
+  private readonly stopRequest = new AbortController();
   private starting: Promise<void> | undefined;
   private removed: () => void = () => undefined;
   /** Resolves when the cluster tells this node that it was removed. */
@@ -228,7 +228,7 @@ export class LedgerNode {
   /** Hands over leadership, finishes pending calls, and closes everything. Never rejects. */
   async stop(): Promise<void> {
     this.stopping = true;
-    this.stopAsked.abort();
+    this.stopRequest.abort();
     // Wait for a start in progress. It ends after its current step, which still needs the parts that are already open.
     await this.starting?.catch(() => undefined);
     await this.archiver?.beginStop();
@@ -386,7 +386,7 @@ export class LedgerNode {
       callers: () => [...this.callers.values()],
       rpcAddr: this.rpcAddr,
       rulesVersion: this.rules.newest,
-      stopAsked: this.stopAsked.signal,
+      stopSignal: this.stopRequest.signal,
       events: this.events,
       random: systemRandom,
       now: () => systemClock.monotonicMs(),
@@ -421,7 +421,7 @@ export class LedgerNode {
         transport: rpc.transport,
         addresses,
         gossip: () => gossip.members(),
-        stopAsked: this.stopAsked.signal,
+        stopSignal: this.stopRequest.signal,
       }),
       events: this.events,
       fatal: this.fatal,
@@ -429,7 +429,7 @@ export class LedgerNode {
       ids: this.parts.ids,
       signingKey: this.key?.privateKey,
       nameOf: (id) => cluster.nameOf(id),
-      onMember: (server) => addresses.named(server),
+      onMember: (server) => addresses.addIfUnknown(server),
       livePeers: () => cluster.livePeers(data.nodeId),
       resumeTraces: this.tracer?.resume,
       openArchive: this.archiver?.opener(number),
@@ -446,7 +446,7 @@ export class LedgerNode {
       livePeers,
       retentionBytes: this.config.retentionBytes,
       alive: () => cluster.alive().add(data.nodeId),
-      mayHold: ({ name }) => !cluster.isNonVoter(name),
+      canHostStreams: ({ name }) => !cluster.isNonVoter(name),
       assertRunning: () => void this.backend.state.running(),
       emptyReader: this.emptyReader,
       onOpen: (opened) => {
@@ -469,7 +469,7 @@ export class LedgerNode {
   private watchPages(data: DataDirectory, rpc: RpcPort, gossip: Gossip): PageUrls {
     const pages = new PageUrls({
       self: data.nodeId,
-      own: this.pageUrl,
+      ownUrl: this.pageUrl,
       clusterId: data.clusterId,
       members: () => gossip.members(),
       callAddress: async (address, method, body) =>
@@ -544,7 +544,7 @@ export class LedgerNode {
       config: this.config,
       data,
       group,
-      remotePartition: (partition) => this.backend.state.elsewhere(partition),
+      remotePartition: (partition) => this.backend.state.remotePartition(partition),
       events: this.events,
     });
     const { projection } = this;
@@ -587,7 +587,7 @@ export class LedgerNode {
 
   private untilStopped(): Promise<never> {
     return new Promise((_resolve, reject) => {
-      this.stopAsked.signal.addEventListener('abort', () =>
+      this.stopRequest.signal.addEventListener('abort', () =>
         reject(new StartupError('stopped before this node had a cluster', 1)),
       );
     });

@@ -28,7 +28,8 @@ export function metricsSource(parts: MeasuredParts): MetricsSource {
       const first = group();
       return first ? [first, ...(others()?.all() ?? [])].map(groupMetricsOf) : [];
     },
-    transferResults: () => transferResultsOf([group(), ...(others()?.all() ?? [])].filter((one) => one !== undefined)),
+    transferResults: () =>
+      transferResultsOf([group(), ...(others()?.all() ?? [])].filter((group) => group !== undefined)),
     consumerLags: () => {
       const first = group();
       if (!first) return [];

@@ -108,7 +108,9 @@ export class NodeMetrics {
     this.addStorageMetrics(source);
     this.addClusterMetrics(source);
     for (const [field, name, help] of GROUP_METRICS) {
-      this.add(name, help, ['group'], () => this.groups.map((one) => [{ group: `${one.group}` }, Number(one[field])]));
+      this.add(name, help, ['group'], () =>
+        this.groups.map((group) => [{ group: `${group.group}` }, Number(group[field])]),
+      );
     }
     this.addCounts(
       'ledger_transfers_total',

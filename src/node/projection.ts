@@ -25,7 +25,7 @@ export interface NodeProjection {
    * @param partition the ledger partition to query
    */
   ask<Q extends HistoryQuery>(
-    question: Q,
+    query: Q,
     needs: AsOf,
     deadlineMs: number,
     partition?: number,
@@ -153,13 +153,13 @@ class LedgerProjection implements NodeProjection {
   }
 
   async ask<Q extends HistoryQuery>(
-    question: Q,
+    query: Q,
     needs: AsOf,
     deadlineMs: number,
     partition = 0,
   ): Promise<HistoryResultOf<Q>> {
     try {
-      return await this.processOf(partition).queryHistory(question, needs, deadlineMs, partition);
+      return await this.processOf(partition).queryHistory(query, needs, deadlineMs, partition);
     } catch (error) {
       throw toNodeError(error);
     }

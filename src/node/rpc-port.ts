@@ -93,10 +93,10 @@ function withTls(
 }
 
 /** Refuses a peer that has this node's own id. The transport has already compared the cluster ids. */
-function admit(peer: Hello, own: Identity): Admission {
-  if (peer.nodeId !== own.nodeId) return ADMITTED;
+function admit(peer: Hello, identity: Identity): Admission {
+  if (peer.nodeId !== identity.nodeId) return ADMITTED;
   return {
     ok: false,
-    reason: `both ends say that they are node ${own.nodeId}: a data directory was copied, or a node was told its own address`,
+    reason: `both ends say that they are node ${identity.nodeId}: a data directory was copied, or a node was told its own address`,
   };
 }

@@ -52,9 +52,9 @@ export class BoundedState {
     const options = idStoreOptions(files, join(folder, 'snapshots'));
     await files.makeDirectory(options.directory);
     const runs = new Set(await files.list(options.directory));
-    const wanted = new WantedIds(options.seed);
-    if (index > 0 && runs.size > 0) await addIdsAfter(index, source, wanted);
-    return new BoundedState({ ...options, ...RUN_SIZE, wanted }, group, index, runs);
+    const wantedIds = new WantedIds(options.seed);
+    if (index > 0 && runs.size > 0) await addIdsAfter(index, source, wantedIds);
+    return new BoundedState({ ...options, ...RUN_SIZE, wanted: wantedIds }, group, index, runs);
   }
 
   /** Waits for the run that is being written, so that the replay cannot get ahead of the disk. */
@@ -75,12 +75,12 @@ export class BoundedState {
 }
 
 /** Damage is ignored here, because the replay reads the same log and reports it. */
-async function addIdsAfter(index: number, source: GroupFiles, wanted: WantedIds): Promise<void> {
+async function addIdsAfter(index: number, source: GroupFiles, wantedIds: WantedIds): Promise<void> {
   const collector = new IdCollector();
   for await (const item of auditLog(source)) {
     if (item.kind !== 'batch' || item.header.index <= index) continue;
     const { kind } = item.header;
-    if (kind === BatchKind.Records || kind === BatchKind.System) wanted.add(collector.collect(chunksOf(item.bytes)));
+    if (kind === BatchKind.Records || kind === BatchKind.System) wantedIds.add(collector.collect(chunksOf(item.bytes)));
   }
   collectGarbage();
 }

@@ -163,11 +163,11 @@ class BackupPartBuilder {
   }
 
   take(): BackedUpEntries {
-    const taken = { batches: this.batches, outcomes: Buffer.concat(this.rows) };
+    const part = { batches: this.batches, outcomes: Buffer.concat(this.rows) };
     this.batches = [];
     this.rows = [];
     this.bytes = 0;
-    return taken;
+    return part;
   }
 }
 

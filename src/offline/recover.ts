@@ -16,7 +16,7 @@ export interface RecoverOptions {
   readonly onFinding: OnFinding;
   readonly onProgress: OnProgress;
   /** Called with a description of the data before anything is changed. Returns whether to continue. */
-  readonly confirm: (survivor: BackupHeader) => Promise<boolean>;
+  readonly confirm: (header: BackupHeader) => Promise<boolean>;
 }
 
 interface Recovered extends Restored {

@@ -40,10 +40,10 @@ class FilesWriter {
       const part = await this.openPart();
       if (!part || !this.file)
         throw new Error(`There are ${piece.length - from} bytes after the last of ${this.parts.length} files.`);
-      const taken = Math.min(piece.length - from, part.bytes - this.at);
-      await this.file.write([piece.subarray(from, from + taken)], this.at);
-      this.at += taken;
-      from += taken;
+      const count = Math.min(piece.length - from, part.bytes - this.at);
+      await this.file.write([piece.subarray(from, from + count)], this.at);
+      this.at += count;
+      from += count;
       if (this.at === part.bytes) await this.endPart();
     }
   }

@@ -35,7 +35,7 @@ const NOT_DONE = resultInfo(ResultCode.PARTITION_UNAVAILABLE);
 
 /** One call that writes to the ledger. */
 export class LedgerWrite {
-  private readonly until: number;
+  private readonly deadline: number;
   private readonly positions: GroupPosition[] = [];
   /** The partitions that have used transfer ids of this call, as learned from claims. See `idKey`. */
   private readonly idOwners = new Map<string, number>();
@@ -51,11 +51,11 @@ export class LedgerWrite {
     private readonly claims: IdClaims,
     private readonly options: WriteOptions,
   ) {
-    this.until = partitions.time.now() + options.deadlineMs;
+    this.deadline = partitions.time.now() + options.deadlineMs;
   }
 
   async submit(commands: readonly Command[]): Promise<CommandResults> {
-    const outcomes = await this.guarded(
+    const outcomes = await this.flagPartialWrite(
       this.partitions.count === 1 ? this.writeUnrouted(commands) : this.writeInRounds(commands, false),
     );
     return { outcomes, offset: this.last.offset, ...this.summary() };
@@ -76,7 +76,7 @@ export class LedgerWrite {
     const outcomes =
       this.partitions.count === 1
         ? (await this.commitRows(0, rows)).outcomes
-        : await this.guarded(this.writeRows(rows));
+        : await this.flagPartialWrite(this.writeRows(rows));
     return { outcomes, ...this.summary() };
   }
 
@@ -196,7 +196,7 @@ export class LedgerWrite {
   private async pauseBetweenRounds(delayMs: number): Promise<boolean> {
     const { partitions } = this;
     // The pause differs between callers, so that two transactions that wait for each other do not meet again.
-    const pauseMs = Math.ceil(delayMs * (1 + (this.until % 1)));
+    const pauseMs = Math.ceil(delayMs * (1 + (this.deadline % 1)));
     if (this.remainingMs() <= pauseMs + MIN_RETRY_DELAY_MS) return false;
     // Later rounds are routed by what the earlier ones have done.
     await partitions.reach(this.positions, this.remainingMs());
@@ -351,7 +351,7 @@ export class LedgerWrite {
   }
 
   /** Once a part of the call is committed, an error must not tell the caller that nothing was done. */
-  private async guarded<T>(work: Promise<T>): Promise<T> {
+  private async flagPartialWrite<T>(work: Promise<T>): Promise<T> {
     try {
       return await work;
     } catch (error) {
@@ -370,7 +370,7 @@ export class LedgerWrite {
   }
 
   private remainingMs(): number {
-    return Math.max(1, this.until - this.partitions.time.now());
+    return Math.max(1, this.deadline - this.partitions.time.now());
   }
 }
 

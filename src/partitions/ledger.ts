@@ -124,7 +124,7 @@ export interface Ledger extends ReadPort, Pick<GroupPort, 'reader' | 'barrier' |
    */
   history<Q extends HistoryQuery>(
     partition: number,
-    question: Q,
+    query: Q,
     needs: AsOf,
     deadlineMs: number,
   ): Promise<HistoryResultOf<Q>>;

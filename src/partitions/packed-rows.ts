@@ -47,17 +47,17 @@ export function splitRows(rows: Buffer, count: number): SplitRows {
 
 /** Copies some rows, and makes their handles local to the partition. */
 export function rowsOf(rows: Buffer, rowIndexes: readonly number[], partition: number): Buffer {
-  const own = Buffer.allocUnsafe(rowIndexes.length * PACKED_ROW_BYTES);
+  const selectedRows = Buffer.allocUnsafe(rowIndexes.length * PACKED_ROW_BYTES);
   rowIndexes.forEach((rowIndex, i) => {
     const at = i * PACKED_ROW_BYTES;
-    rows.copy(own, at, rowIndex * PACKED_ROW_BYTES, (rowIndex + 1) * PACKED_ROW_BYTES);
+    rows.copy(selectedRows, at, rowIndex * PACKED_ROW_BYTES, (rowIndex + 1) * PACKED_ROW_BYTES);
     if (partition === 0) return;
     for (const upper of [DEBIT_PARTITION, CREDIT_PARTITION]) {
       // Make this partition's handles local. A foreign handle gets a nonzero upper half, so it matches no account here.
-      own.writeUInt32LE(own.readUInt32LE(at + upper) === partition ? 0 : partition, at + upper);
+      selectedRows.writeUInt32LE(selectedRows.readUInt32LE(at + upper) === partition ? 0 : partition, at + upper);
     }
   });
-  return own;
+  return selectedRows;
 }
 
 /** Copies a part's outcomes to their positions in the batch's outcomes, and converts the handles to global ones. */

@@ -25,9 +25,9 @@ export function clusterConflict(own: ClusterIdentity, other: ClusterIdentity): '
   if (ownName === otherName) return undefined;
   // A running cluster is given a name through a rolling restart, and must keep working while only some nodes have the
   // name.
-  const isBeingNamed =
+  const isNamePending =
     own.clusterId !== '' && own.clusterId === other.clusterId && (ownName === '' || otherName === '');
-  return isBeingNamed ? undefined : 'name';
+  return isNamePending ? undefined : 'name';
 }
 
 /**

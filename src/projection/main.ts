@@ -92,10 +92,10 @@ async function projectAll(
   );
   // Each projector listens for the signal while it waits.
   setMaxListeners(0, signal);
-  link.setHistoryHandler((group, question, needs, deadlineMs) => {
+  link.setHistoryHandler((group, query, needs, deadlineMs) => {
     const projection = projections.get(group);
     if (!projection) throw new Error(`This process does not project partition ${group}.`);
-    return projection.service.execute(question, needs, deadlineMs);
+    return projection.service.execute(query, needs, deadlineMs);
   });
   try {
     await Promise.all([...projections.values()].map(({ run }) => run(signal)));

@@ -12,7 +12,7 @@ const REPORT_INTERVAL_MS = 25;
 const BLOCKED_REASON = 'a long SQL statement is using the embedded Postgres; it is cancelled at its timeout';
 
 /** Runs a history query. Rejects with a {@link HistoryRefusal}. */
-type HistoryHandler = (group: number, question: HistoryQuery, needs: AsOf, deadlineMs: number) => Promise<object>;
+type HistoryHandler = (group: number, query: HistoryQuery, needs: AsOf, deadlineMs: number) => Promise<object>;
 
 interface PendingFetch {
   readonly request: number;
@@ -151,12 +151,12 @@ export class NodeLink implements PartitionLogs, StatementSupervisor {
   private async handleHistoryQuery({
     request,
     group = this.group,
-    question,
+    query,
     needs,
     deadlineMs,
   }: Extract<ToChild, { type: 'ask' }>): Promise<void> {
     try {
-      const answer = JSON.stringify(await (await this.historyHandler)(group, question, needs, deadlineMs));
+      const answer = JSON.stringify(await (await this.historyHandler)(group, query, needs, deadlineMs));
       this.send({ type: 'answered', request, answer });
     } catch (error) {
       const reason = error instanceof HistoryRefusal ? error.reason : 'FAILED';

@@ -244,7 +244,7 @@ function sslModeOf(value: ParameterLookup, ssl: string | undefined): SslMode | u
     if (ssl === '0' || ssl === 'false') return 'disable';
     return ssl !== undefined || value('sslrootcert') || value('sslcert') ? 'verify-full' : undefined;
   }
-  const sslMode = SSL_MODES.find((each) => each === mode);
+  const sslMode = SSL_MODES.find((name) => name === mode);
   if (sslMode) return sslMode;
   throw new PostgresUrlError(
     `sslmode=${mode.slice(0, MAX_QUOTED_LENGTH)} does not exist: write one of ${SSL_MODES.join(', ')}`,

@@ -139,7 +139,7 @@ export class ProjectionProcess {
    * @throws HistoryRefusal
    */
   async queryHistory<Q extends HistoryQuery>(
-    question: Q,
+    query: Q,
     needs: AsOf,
     deadlineMs: number,
     partition = this.options.config.group,
@@ -153,7 +153,7 @@ export class ProjectionProcess {
       if (child) this.send(child, message);
     };
     this.pacer.suspendPacing();
-    return this.historyQueries.submit(question, needs, deadlineMs, send, partition);
+    return this.historyQueries.submit(query, needs, deadlineMs, send, partition);
   }
 
   start(): void {

@@ -36,7 +36,7 @@ export type ToChild =
       readonly request: number;
       /** The partition to query. A node of an older version, which may start this process, leaves it out. */
       readonly group?: number;
-      readonly question: HistoryQuery;
+      readonly query: HistoryQuery;
       readonly needs: AsOf;
       /** The timeout, in milliseconds from now. */
       readonly deadlineMs: number;

@@ -77,7 +77,7 @@ function labels(value: unknown): unknown {
     throw new RowError(rule);
   }
   const isObject = typeof object === 'object' && object !== null && !Array.isArray(object);
-  if (!isObject || !Object.values(object as object).every((one) => typeof one === 'string')) throw new RowError(rule);
+  if (!isObject || !Object.values(object as object).every((text) => typeof text === 'string')) throw new RowError(rule);
   if (!areWithinLimits(object as Labels)) throw new RowError(rule);
   return object;
 }

@@ -88,7 +88,7 @@ export class LiveCertificates {
     const { ca, cert } = this.current;
     const expiryOf = (file: string, pem: Buffer): CertificateExpiry => ({
       file,
-      expiresAt: Math.min(...certificatesIn(pem).map((one) => Date.parse(one.validTo))),
+      expiresAt: Math.min(...certificatesIn(pem).map((certificate) => Date.parse(certificate.validTo))),
     });
     return [expiryOf(files.cert, cert), ...(ca && files.ca !== undefined ? [expiryOf(files.ca, ca)] : [])];
   }
@@ -101,7 +101,7 @@ export class LiveCertificates {
 
   private noteAuthorityExpiry(): void {
     const now = this.options.now();
-    const times = certificatesIn(this.current.ca ?? EMPTY_BUFFER).map((one) => Date.parse(one.validTo));
+    const times = certificatesIn(this.current.ca ?? EMPTY_BUFFER).map((certificate) => Date.parse(certificate.validTo));
     this.nextAuthorityExpiry = Math.min(...times.filter((time) => time > now));
   }
 

@@ -18,7 +18,7 @@ beforeAll(async () => {
 afterAll(async () => {
   await client.close();
   await cluster.close();
-  expect(cluster.unforeseen).toEqual([]);
+  expect(cluster.unexpectedErrors).toEqual([]);
 });
 
 const pay = { debitAccount: 'Alice', creditAccount: 'Bob', amount: '1' };
@@ -98,7 +98,7 @@ const REFUSED = [
 ];
 
 test.each(REFUSED)('%s is refused by name, and nothing is sent', async (call, field, words) => {
-  const [api] = cluster.doors;
+  const [api] = cluster.apis;
   const before = [api.writes, api.reads];
   const refusal = await call().catch((error) => error);
   expect(refusal).toMatchObject({ code: 'INVALID_ARGUMENT', outcomeUnknown: false, details: { field } });

@@ -25,7 +25,7 @@ afterEach(async () => {
 /** Replaces a server of this cluster with a server of another cluster at the same address. */
 async function replace(api) {
   await api.die();
-  const [stranger] = other.doors;
+  const [stranger] = other.apis;
   await stranger.die();
   stranger.address = api.address;
   await stranger.listen();

@@ -18,7 +18,7 @@ beforeEach(async () => {
 afterEach(async () => {
   await client.close();
   await cluster.close();
-  expect(cluster.unforeseen).toEqual([]);
+  expect(cluster.unexpectedErrors).toEqual([]);
 });
 
 const errorOf = (call) =>
@@ -87,11 +87,11 @@ test('a server error in the middle of a write leaves the outcome unknown', async
   expect(await errorOf(client.transfer(pay))).toMatchObject({ outcomeUnknown: true });
   expect(await errorOf(client.transaction({ transfers: [pay] }))).toMatchObject({ outcomeUnknown: true });
   expect(cluster.shared.posted('B')).toBe('2.00');
-  expect(cluster.unforeseen.splice(0).length).toBeGreaterThan(0);
+  expect(cluster.unexpectedErrors.splice(0).length).toBeGreaterThan(0);
 });
 
 test('a write that no server accepted is reported as not applied, with its id for a retry', async () => {
-  for (const api of cluster.doors) {
+  for (const api of cluster.apis) {
     api.beforeWrite = () => {
       // The retry delay exceeds the caller's timeout, so the call times out between attempts rather than during one.
       throw new NodeError('OVERLOADED', 'Too much waits.', { retryAfterMs: 60_000 });
@@ -157,7 +157,7 @@ describe('a signal', () => {
     ]) {
       expect(await errorOf(call)).toMatchObject({ reason: 'ABORTED', outcomeUnknown: false });
     }
-    expect(cluster.doors.map((api) => api.writes)).toEqual([0, 0]);
+    expect(cluster.apis.map((api) => api.writes)).toEqual([0, 0]);
   });
 
   test('that is aborted while a write is in flight leaves its outcome unknown', async () => {

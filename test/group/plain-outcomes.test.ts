@@ -47,7 +47,7 @@ class Node {
 
   fromPeers: readonly FetchedBatch[] = [];
 
-  get keeper(): OutcomeManager {
+  get manager(): OutcomeManager {
     const { log, outcomes } = this;
     return new OutcomeManager({ log, outcomes, fromPeers: async () => this.fromPeers, events: recordedEvents() });
   }
@@ -148,7 +148,7 @@ async function expectSame(node: Node, applied: readonly Applied[], random: Seede
   });
   for (const [from, to] of [[0, total] as const, ...ranges]) {
     const batches = applied.map(({ batch }) => batch).filter((batch) => overlaps(batch, from, to));
-    const found = await node.keeper.read(from, to - from, batches);
+    const found = await node.manager.read(from, to - from, batches);
     const isSame = found.equals(rows.subarray(from * OUTCOME_ROW_BYTES, to * OUTCOME_ROW_BYTES));
     expect([SEED, from, to, isSame]).toEqual([SEED, from, to, true]);
   }
@@ -166,7 +166,7 @@ function rowsIn(rows: Buffer): number {
 }
 
 async function damageIn(node: Node, batch: Buffer, offset: number, count: number): Promise<OutcomeDamageError> {
-  const error: unknown = await node.keeper.read(offset, count, [batch]).catch((thrown: unknown) => thrown);
+  const error: unknown = await node.manager.read(offset, count, [batch]).catch((thrown: unknown) => thrown);
   if (error instanceof OutcomeDamageError) return error;
   throw new Error('The damage was not found.');
 }
@@ -221,15 +221,15 @@ describe('a chunk of plain transfers', () => {
     for (let byte = 0; byte < OUTCOME_ROW_BYTES; byte++) {
       file.rot(position + byte, 1 << (byte % 8));
       expect((await damageIn(node, batch, baseOffset, COUNT)).offset).toBe(baseOffset);
-      const later = await node.keeper.read(baseOffset + 5, 5, [batch]);
+      const later = await node.manager.read(baseOffset + 5, 5, [batch]);
       expect(later.equals(Buffer.alloc(5 * OUTCOME_ROW_BYTES))).toBe(true);
       file.rot(position + byte, 1 << (byte % 8));
     }
-    expect(await node.keeper.read(baseOffset, COUNT, [batch])).toEqual(rows);
+    expect(await node.manager.read(baseOffset, COUNT, [batch])).toEqual(rows);
     file.write(Buffer.alloc(OUTCOME_ROW_BYTES), position);
-    expect(firstMissingOutcome(batch, await node.keeper.read(baseOffset, COUNT, [batch]))).toBe(0);
+    expect(firstMissingOutcome(batch, await node.manager.read(baseOffset, COUNT, [batch]))).toBe(0);
     node.fromPeers = [{ batch, outcomes: rows }];
-    expect(await node.keeper.repair(node.keeper.damageAt(baseOffset))).toBe(true);
-    expect(await node.keeper.read(baseOffset, COUNT, [batch])).toEqual(rows);
+    expect(await node.manager.repair(node.manager.damageAt(baseOffset))).toBe(true);
+    expect(await node.manager.read(baseOffset, COUNT, [batch])).toEqual(rows);
   });
 });

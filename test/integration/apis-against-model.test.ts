@@ -4,10 +4,10 @@ import { ApiHistory } from './apis-against-model/history';
 import { expectEverywhere } from './apis-against-model/read-back';
 import { testSeed } from '../support/test-seed';
 
-/** Number of calls per history. Set DOORS_CALLS for a longer manual run. */
-const CALLS = Number(process.env['DOORS_CALLS'] ?? 250);
-const SEED = testSeed('DOORS_SEED');
-const REPEAT = `To repeat: DOORS_SEED=${SEED} DOORS_CALLS=${CALLS} npm test -- test/integration/apis-against-model`;
+/** Number of calls per history. Set API_MODEL_CALLS for a longer manual run. */
+const CALLS = Number(process.env['API_MODEL_CALLS'] ?? 250);
+const SEED = testSeed('API_MODEL_SEED');
+const REPEAT = `To repeat: API_MODEL_SEED=${SEED} API_MODEL_CALLS=${CALLS} npm test -- test/integration/apis-against-model`;
 
 describe.each([
   ['1 partition', 1, false],
@@ -47,7 +47,7 @@ describe.each([
     } catch (error) {
       throw new Error(`${error instanceof Error ? error.message : String(error)}\n${REPEAT}`, { cause: error });
     } finally {
-      history.doors.close();
+      history.apis.close();
     }
     const connections = ['call', 'batch', 'rows', 'payment', 'transaction', 'command', 'account'];
     const results = ['ok', 'replayed', 'insufficient_funds', 'linked_transfer_failed'];

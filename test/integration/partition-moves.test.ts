@@ -7,7 +7,7 @@ import { json } from 'node:stream/consumers';
 import { setTimeout as pause } from 'node:timers/promises';
 import { freePorts } from '../../src/bench/free-ports';
 import { NodeProcess } from '../../src/bench/node-process';
-import { untilSpread } from '../../src/bench/spread-cluster';
+import { waitForPlacement } from '../../src/bench/spread-cluster';
 import { LedgerClient } from '../../src/client';
 import { ledger } from '../cli/ledger/run-command';
 import { ClusterProcess } from '../support/cluster-process';
@@ -97,7 +97,7 @@ test(
       await cluster.restart(3);
       await cluster.node(3).until('all partitions', TIMEOUT_MS, async () => heldBy(cluster.node(3)).length === 3);
       expect((await ledger(['--addr', cluster.addresses[0]!, 'partition', 'replicas', '3'])).exitCode).toBe(0);
-      await untilSpread(client, 4, TIMEOUT_MS);
+      await waitForPlacement(client, 4, TIMEOUT_MS);
     });
   },
   TIMEOUT_MS,
@@ -115,7 +115,7 @@ test(
       await cluster.node(0).until('more transfers', TIMEOUT_MS, async () => transfers > before + 20);
       fifth.start();
       sixth.start();
-      await untilSpread(client, 6, TIMEOUT_MS);
+      await waitForPlacement(client, 6, TIMEOUT_MS);
     });
     const copies = (): number => cluster.nodes.flatMap(heldBy).length;
     await sixth.until('the removal of the moved files', TIMEOUT_MS, async () => copies() === 9);
@@ -172,7 +172,7 @@ test(
   async () => {
     await underLoad(async () => {
       for (const name of ['node-2', 'node-4', 'node-6']) await client.removeMember(name);
-      const partitions = await untilSpread(client, 3, TIMEOUT_MS);
+      const partitions = await waitForPlacement(client, 3, TIMEOUT_MS);
       expect(partitions.map(({ nodes }) => nodes.join())).toEqual(Array(3).fill('node-1,node-3,node-5'));
     });
   },

@@ -76,16 +76,16 @@ export class PartitionedScenario extends Scenario {
     if (!sim.options.spread) return;
     await this.finish('change of replication', SETUP_SECONDS, setReplication(sim, REPLICAS));
     // In the other runs, the first faults hit the moves.
-    if (sim.random('spread').chance(0.5)) await this.untilSpread();
+    if (sim.random('spread').chance(0.5)) await this.waitForPlacement();
   }
 
   protected override async gather(): Promise<void> {
     if (!this.sim.options.spread) return;
-    await this.untilSpread();
+    await this.waitForPlacement();
     await this.finish('change of replication', RECOVERY_SECONDS, setReplication(this.sim, ON_ALL_NODES));
   }
 
-  private untilSpread(): Promise<void> {
+  private waitForPlacement(): Promise<void> {
     return this.sim.until('three nodes for every partition', RECOVERY_SECONDS, () => isSpreadEvenly(this.sim));
   }
 

@@ -155,7 +155,7 @@ export class SimProcess {
       rules: machine.rules,
       ids: SMALL_RUNS,
       nameOf: (id) => world.nameOf(id),
-      onMember: (server) => addresses.named(server),
+      onMember: (server) => addresses.addIfUnknown(server),
       livePeers: () => cluster.livePeers(machine.id),
       environment: this.environment,
       createReplica: (options, opened) => this.observedReplica(options, opened),
@@ -210,7 +210,7 @@ export class SimProcess {
       livePeers: () => cluster.livePeers(data.nodeId),
       retentionBytes: world.settings.storage.retentionBytes,
       alive: () => cluster.alive().add(data.nodeId),
-      mayHold: () => true,
+      canHostStreams: () => true,
       assertRunning: () => void service.state.running(),
       emptyReader: EMPTY_READER,
       onOpen: () => undefined,
@@ -272,7 +272,7 @@ export class SimProcess {
       gossip: () => gossip.members(),
       addresses,
       transport,
-      stopAsked: new AbortController().signal,
+      stopSignal: new AbortController().signal,
     });
     return { ...peers, pause: (ms) => life.sleep(ms * MILLISECOND) };
   }

@@ -3,7 +3,18 @@ import { z } from 'zod';
 import { formatMinor } from '../../ledger/commands/amounts';
 import { type LedgerView } from '../../ledger/reader';
 import { type AccountState } from '../../service/ledger/reads';
-import { Decimal, Integer, type Json, Limit, Metadata, Microseconds, named, Text, UserData, view } from './schemas';
+import {
+  Decimal,
+  Integer,
+  type Json,
+  Limit,
+  Metadata,
+  Microseconds,
+  namedSchema,
+  Text,
+  UserData,
+  view,
+} from './schemas';
 import { LabelsJson } from './label-json';
 
 export function formatLimit(minor: bigint | undefined, { scale }: LedgerView): string | null {
@@ -24,14 +35,14 @@ export const BALANCE = view<AccountState>()({
   version: [Integer.describe('Counts the changes of this balance.'), ({ balance }) => balance.version],
 });
 
-export const NamedBalance = named('NamedBalance', z.object({ account: Text, ledger: Text, ...BALANCE.shape }));
+export const NamedBalance = namedSchema('NamedBalance', z.object({ account: Text, ledger: Text, ...BALANCE.shape }));
 
 /** Returns the balance with its account name and ledger code. */
 export function namedBalanceJson(state: AccountState): Json<typeof NamedBalance> {
   return { account: state.account.name, ledger: state.account.ledger.code, ...BALANCE.json(state) };
 }
 
-const BalanceDetails = named('BalanceDetails', z.object(BALANCE.shape));
+const BalanceDetails = namedSchema('BalanceDetails', z.object(BALANCE.shape));
 
 export const ACCOUNT = view<AccountState>()({
   name: [Text, ({ account }) => account.name],

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { type ApiError, invalid } from '../../service/errors';
 import { asObject, invalidJson, type JsonObject } from './body';
 import { quoted } from './query';
-import { named } from './schemas';
+import { namedSchema } from './schemas';
 
 /** Options for `refine` that replace the usual JSON_INVALID error. */
 export function failWith(error: (field: string) => ApiError): { abort: true; params: object } {
@@ -65,7 +65,7 @@ export function requestBody<Shape extends Record<string, z.ZodType>>(
     }
     throw new Error(`The body has an error that belongs to no field: ${result.error?.message}`);
   };
-  return { schema: name === undefined ? schema : named(name, schema), options, parse };
+  return { schema: name === undefined ? schema : namedSchema(name, schema), options, parse };
 }
 
 function withoutNulls(object: JsonObject, shape: Record<string, z.ZodType>): JsonObject {

@@ -4,7 +4,7 @@ import { z } from 'zod';
 export const NAMED_SCHEMAS = z.registry<{ id: string }>();
 
 /** Lists a schema among the components of the OpenAPI document. Generated clients use the name for their type. */
-export function named<Schema extends z.ZodType>(id: string, schema: Schema): Schema {
+export function namedSchema<Schema extends z.ZodType>(id: string, schema: Schema): Schema {
   NAMED_SCHEMAS.add(schema, { id });
   return schema;
 }
@@ -67,7 +67,7 @@ export const POSITION = {
   token: Text.describe('Opaque consistency token. A read with it, on any node, is at least as new as this response.'),
 };
 
-export const ErrorBody = named(
+export const ErrorBody = namedSchema(
   'Error',
   z.object({
     message: Text.describe('A human-readable message.'),

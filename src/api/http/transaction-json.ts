@@ -12,15 +12,15 @@ import { readAt } from '../../service/ledger/reads';
 import { truncateEcho } from '../../service/text/echoed-text';
 import { NamedBalance, namedBalanceJson } from './account-json';
 import { errorReply, ok, replayHeaders, type Reply } from './reply';
-import { ErrorBody, type Json, named, POSITION, Text, view } from './schemas';
+import { ErrorBody, type Json, namedSchema, POSITION, Text, view } from './schemas';
 import { COMPLETED_TRANSFER, TRANSFER_RESULT } from './transfer-json';
 
-const Transaction = named(
+const Transaction = namedSchema(
   'Transaction',
   z.object({ id: Text, result: z.enum(['ok']), transfers: z.array(z.object(COMPLETED_TRANSFER.shape)), ...POSITION }),
 );
 
-const TransactionError = named(
+const TransactionError = namedSchema(
   'TransactionError',
   z.object({
     ...ErrorBody.shape,
@@ -31,7 +31,7 @@ const TransactionError = named(
 
 const ComputedParty = Text.optional().describe('Only for transfers that the ledger has computed.');
 
-const TransactionDryRun = named(
+const TransactionDryRun = namedSchema(
   'TransactionDryRun',
   z.object({
     id: Text,

@@ -34,10 +34,10 @@ export class Latencies {
 }
 
 function bucketOf(microseconds: number): number {
-  const whole = Math.max(0, Math.round(microseconds));
-  if (whole < SUB_BUCKETS) return whole;
-  const exponent = Math.floor(Math.log2(whole)) - Math.log2(SUB_BUCKETS) + 1;
-  const sub = Math.floor(whole / 2 ** exponent);
+  const rounded = Math.max(0, Math.round(microseconds));
+  if (rounded < SUB_BUCKETS) return rounded;
+  const exponent = Math.floor(Math.log2(rounded)) - Math.log2(SUB_BUCKETS) + 1;
+  const sub = Math.floor(rounded / 2 ** exponent);
   return Math.min(SUB_BUCKETS * EXPONENTS - 1, exponent * SUB_BUCKETS + sub);
 }
 

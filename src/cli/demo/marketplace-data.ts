@@ -63,8 +63,12 @@ class Marketplace {
   async open(startMs: number): Promise<void> {
     (await this.client.createLedgers([{ code: LEDGER, scale: 2 }])).forEach(check);
     await this.client.accounting.setChart(LEDGER, { strict: true, accounts: [...CHART] });
-    const own = [BANK, 'tax:payable', 'income:fees', 'expenses:bonuses'];
-    const names = [...own, ...SELLERS.map(payableOf), ...CUSTOMERS.flatMap((name) => [cashOf(name), bonusOf(name)])];
+    const houseAccounts = [BANK, 'tax:payable', 'income:fees', 'expenses:bonuses'];
+    const names = [
+      ...houseAccounts,
+      ...SELLERS.map(payableOf),
+      ...CUSTOMERS.flatMap((name) => [cashOf(name), bonusOf(name)]),
+    ];
     (
       await this.client.openAccounts(names.map((name) => ({ name, ledger: LEDGER, importedTime: micros(startMs) })))
     ).forEach(check);

@@ -90,8 +90,8 @@ export function timeMicros(name: string): (value: string) => number {
 }
 
 /** Parses an option that may be repeated into the list of its values. */
-export function collectRepeated(value: string, earlier: readonly string[] = []): readonly string[] {
-  return [...earlier, value];
+export function collectRepeated(value: string, previous: readonly string[] = []): readonly string[] {
+  return [...previous, value];
 }
 
 /** The options with which accounts and transfers carry the caller's own data. */

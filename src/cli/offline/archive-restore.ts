@@ -44,10 +44,10 @@ export interface ArchiveRestore {
 
 export function restoreFromArchive(options: ArchiveRestoreOptions, printer: Printer): Promise<ArchiveRestore> {
   const until = options.until === undefined ? undefined : parseUntil(options.until);
-  const givenUp = options.acceptLoss?.split(',').map(parseStreamGroup) ?? [];
+  const acceptedLoss = options.acceptLoss?.split(',').map(parseStreamGroup) ?? [];
   return withArchive('--from', options.from, options, async (archive) => {
     const oldClusterId = await chooseCluster(archive, options.cluster);
-    const plan = await planRestore(archive, oldClusterId, until, givenUp);
+    const plan = await planRestore(archive, oldClusterId, until, acceptedLoss);
     for (const { warning: what } of plan) {
       if (what !== undefined) printer.print({ type: 'note', what }, `note: ${what} The restore does without it.`);
     }
@@ -59,7 +59,7 @@ export function restoreFromArchive(options: ArchiveRestoreOptions, printer: Prin
       files: new NodeFiles(),
       nodeName: options.nodeName ?? source.header.nodeName,
       onProgress: printer.progress,
-      check: ({ elsewhere = [] }) => assertNoStreamIsLost(plan[0].log, elsewhere, givenUp),
+      check: ({ elsewhere = [] }) => assertNoStreamIsLost(plan[0].log, elsewhere, acceptedLoss),
     });
     const groups = plan.map(restoredGroup);
     const lines = [`restored cluster ${oldClusterId} from ${archive.url}`, ...groups.map(groupLine)];

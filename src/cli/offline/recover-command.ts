@@ -35,9 +35,9 @@ async function run({ dataDir, partitionsFrom = [], forceNewCluster, yes, ...outp
     files: new NodeFiles(),
     onFinding: (finding) => printer.finding(finding),
     onProgress: printer.progress,
-    confirm: (survivor) => {
+    confirm: (backupHeader) => {
       printer.end();
-      process.stderr.write(`${warningFor(survivor)}\n`);
+      process.stderr.write(`${warningFor(backupHeader)}\n`);
       return yes ? Promise.resolve(true) : askForConfirmation();
     },
   });

@@ -28,7 +28,7 @@ export class Quarantine {
   }
 
   /** Wraps a peer call handler so that it refuses calls while the node is in quarantine. */
-  guarded<C>(handler: (call: C) => Promise<Buffer>): (call: C) => Promise<Buffer> {
+  guardHandler<C>(handler: (call: C) => Promise<Buffer>): (call: C) => Promise<Buffer> {
     return async (call) => {
       if (this.currentReason === undefined) return handler(call);
       throw new CallError('UNAVAILABLE', 'STATE_DIVERGED', this.currentReason, { sent: true });

@@ -48,11 +48,11 @@ export class StateComparison {
 
   /** Called periodically. Never rejects. */
   async step(): Promise<void> {
-    const own = this.options.checks();
-    if (this.busy || (own.at(-1)?.index ?? 0) <= this.lastComparedIndex) return;
+    const local = this.options.checks();
+    if (this.busy || (local.at(-1)?.index ?? 0) <= this.lastComparedIndex) return;
     this.busy = true;
     try {
-      await this.compare(new Map(own.map(({ index, digest }) => [index, digest.toString('hex')])));
+      await this.compare(new Map(local.map(({ index, digest }) => [index, digest.toString('hex')])));
     } catch (error) {
       this.options.events.error({ err: error }, 'the state was not compared with that of the peers; trying again');
     } finally {
@@ -60,7 +60,7 @@ export class StateComparison {
     }
   }
 
-  private async compare(own: Checks): Promise<void> {
+  private async compare(local: Checks): Promise<void> {
     const { id, configuration } = this.options.replica.status();
     const { voters } = configuration;
     const others = voters.filter((voter) => voter !== id);
@@ -69,11 +69,11 @@ export class StateComparison {
     const checksByVoter = new Map<NodeId, Checks>(
       responses.flatMap(([voter, checks]) => (checks ? [[voter, checks]] : [])),
     );
-    if (voters.includes(id)) checksByVoter.set(id, own);
-    for (const index of [...own.keys()].sort((a, b) => a - b)) {
+    if (voters.includes(id)) checksByVoter.set(id, local);
+    for (const index of [...local.keys()].sort((a, b) => a - b)) {
       if (
         index > this.lastComparedIndex &&
-        !this.compareAt(index, own.get(index) as string, checksByVoter, voters.length)
+        !this.compareAt(index, local.get(index) as string, checksByVoter, voters.length)
       )
         return;
     }
@@ -97,7 +97,7 @@ export class StateComparison {
    * Compares the digests at one index. Returns false if too few voters have reported one; the index is then compared
    * again later.
    */
-  private compareAt(index: number, own: string, checksByVoter: ReadonlyMap<NodeId, Checks>, voters: number): boolean {
+  private compareAt(index: number, local: string, checksByVoter: ReadonlyMap<NodeId, Checks>, voters: number): boolean {
     const digests = new Map<string, NodeId[]>();
     for (const [voter, checks] of checksByVoter) {
       const digest = checks.get(index);
@@ -116,7 +116,7 @@ export class StateComparison {
       if (digest === majorityDigest) continue;
       for (const voter of nodes) this.report(voter, index, 'the state of a node differs from that of the majority');
     }
-    if (own !== majorityDigest) this.options.diverged(divergenceMessage(index));
+    if (local !== majorityDigest) this.options.diverged(divergenceMessage(index));
     return true;
   }
 

@@ -74,7 +74,7 @@ const UNKNOWN_POSITION: MemberPosition = {
 /** Proxy for a group of which this node has no open replica. Calls go to the group's members. */
 export class RemoteGroup implements GroupPort {
   /** The most recent position that a member reported. */
-  protected known = UNKNOWN_POSITION;
+  protected lastPosition = UNKNOWN_POSITION;
   private readonly positionChanged: ChangeSignal;
   private readonly now: () => number;
   private polling: Promise<void> | undefined;
@@ -125,7 +125,7 @@ export class RemoteGroup implements GroupPort {
   }
 
   position(): NodePosition {
-    const { appliedIndex, nextOffset } = this.known;
+    const { appliedIndex, nextOffset } = this.lastPosition;
     return { appliedIndex, offset: nextOffset - 1, token: this.tokenFor(appliedIndex) };
   }
 
@@ -135,8 +135,8 @@ export class RemoteGroup implements GroupPort {
 
   async readRecords(from: number, maxBytes: number, deadlineMs: number): Promise<RecordPage> {
     const deadline = this.now() + deadlineMs;
-    if (from >= this.known.nextOffset) await this.queryWithRetries({}, deadlineMs);
-    const { firstOffset, nextOffset } = this.known;
+    if (from >= this.lastPosition.nextOffset) await this.queryWithRetries({}, deadlineMs);
+    const { firstOffset, nextOffset } = this.lastPosition;
     if (from >= nextOffset) return { records: [], firstOffset, nextOffset };
     const remainingMs = Math.max(1, deadline - this.now());
     const local = this.options.local();
@@ -146,7 +146,8 @@ export class RemoteGroup implements GroupPort {
     if (page) return page;
     // Refresh the first offset, because another member may have retained more of its log.
     await this.queryWithRetries({}, Math.max(1, deadline - this.now()));
-    if (from < this.known.firstOffset) return { records: [], firstOffset: this.known.firstOffset, nextOffset };
+    if (from < this.lastPosition.firstOffset)
+      return { records: [], firstOffset: this.lastPosition.firstOffset, nextOffset };
     throw new NodeError(
       'NOT_READY',
       `The records from offset ${from} on exist, but no member of group ${this.options.group} has sent them; try again.`,
@@ -157,7 +158,7 @@ export class RemoteGroup implements GroupPort {
   async waitForOffset(offset: number, signal: AbortSignal): Promise<void> {
     this.waiterCount += 1;
     try {
-      while (this.known.nextOffset <= offset) {
+      while (this.lastPosition.nextOffset <= offset) {
         signal.throwIfAborted();
         this.options.assertRunning();
         this.polling ??= this.pollForRecords().finally(() => (this.polling = undefined));
@@ -173,7 +174,7 @@ export class RemoteGroup implements GroupPort {
   }
 
   leaderId(): NodeId {
-    return this.options.local()?.replica.leaderId ?? this.known.leader;
+    return this.options.local()?.replica.leaderId ?? this.lastPosition.leader;
   }
 
   /** Resolves to the position of another member that has applied everything committed before the call. */
@@ -189,7 +190,7 @@ export class RemoteGroup implements GroupPort {
   /** Long-polls the members for new records, on behalf of all callers of `waitForOffset`. */
   private async pollForRecords(): Promise<void> {
     while (this.waiterCount > 0) {
-      const { nextOffset } = this.known;
+      const { nextOffset } = this.lastPosition;
       try {
         await this.queryWithRetries({ offset: nextOffset }, LONG_POLL_MS);
       } catch (error) {
@@ -203,13 +204,13 @@ export class RemoteGroup implements GroupPort {
 
   private async findLeader(ms: number): Promise<void> {
     const startedAt = this.now();
-    const before = this.known.leader;
+    const before = this.lastPosition.leader;
     try {
       await this.queryOnce({}, QUERY_TIMEOUT_MS);
     } catch (error) {
       if (!(error instanceof NodeError)) throw error;
     }
-    const { leader } = this.known;
+    const { leader } = this.lastPosition;
     if (leader !== '' && leader !== before) return;
     // Wait out the interval, so that a group without a leader is not polled in a tight loop.
     await this.positionChanged.next(Math.max(1, ms - (this.now() - startedAt)));
@@ -265,7 +266,7 @@ export class RemoteGroup implements GroupPort {
   ): Promise<T> {
     const { group, members } = this.options;
     const deadline = this.now() + deadlineMs;
-    const rank = (id: NodeId): number => (id === this.failedMember ? 1 : id === this.known.leader ? -1 : 0);
+    const rank = (id: NodeId): number => (id === this.failedMember ? 1 : id === this.lastPosition.leader ? -1 : 0);
     let lastError: NodeError | undefined;
     for (const member of [...members()].sort((a, b) => rank(a) - rank(b))) {
       const remainingMs = deadline - this.now();
@@ -285,8 +286,8 @@ export class RemoteGroup implements GroupPort {
 
   /** Updates the known position. From a member that is behind, only the leader is taken. */
   protected updatePosition(position: MemberPosition): MemberPosition {
-    const isNewer = position.appliedIndex >= this.known.appliedIndex;
-    this.known = isNewer ? position : { ...this.known, leader: position.leader };
+    const isNewer = position.appliedIndex >= this.lastPosition.appliedIndex;
+    this.lastPosition = isNewer ? position : { ...this.lastPosition, leader: position.leader };
     if (isNewer) this.positionChanged.notify();
     return position;
   }

@@ -56,12 +56,12 @@ export class RemotePartition extends RemoteGroup {
 
   /** The highest index that another member has reported. A local replica must reach it before it serves reads. */
   get reportedIndex(): number {
-    return this.known.appliedIndex;
+    return this.lastPosition.appliedIndex;
   }
 
   /** The members that the partition had when it last reported its position. */
   get memberIds(): readonly NodeId[] {
-    return this.known.members;
+    return this.lastPosition.members;
   }
 
   get hasLedgers(): boolean {
@@ -74,9 +74,9 @@ export class RemotePartition extends RemoteGroup {
   }
 
   override async barrier(consistency: Consistency, deadlineMs: number): Promise<void> {
-    const wanted = consistency.level === 'AT_LEAST' ? decodeToken(this.options.clusterId(), consistency.token) : '';
-    const isReached = typeof wanted !== 'string' && wanted.group === this.options.group;
-    if (!isReached || wanted.index > this.known.appliedIndex) await super.barrier(consistency, deadlineMs);
+    const required = consistency.level === 'AT_LEAST' ? decodeToken(this.options.clusterId(), consistency.token) : '';
+    const isReached = typeof required !== 'string' && required.group === this.options.group;
+    if (!isReached || required.index > this.lastPosition.appliedIndex) await super.barrier(consistency, deadlineMs);
     await this.learnSetup(deadlineMs);
   }
 
@@ -95,7 +95,7 @@ export class RemotePartition extends RemoteGroup {
       await this.queryMembers({}, REFRESH_TIMEOUT_MS);
       await this.learnSetup(REFRESH_TIMEOUT_MS);
     } catch (error) {
-      this.known = { ...this.known, leader: '' };
+      this.lastPosition = { ...this.lastPosition, leader: '' };
       this.options.events.debug({ group: this.options.group, err: error }, 'no member reported its log position');
     } finally {
       this.isRefreshing = false;
@@ -144,7 +144,7 @@ export class RemotePartition extends RemoteGroup {
       try {
         const body = await this.options.call(member, PEER_CALLS.replica, encodeValue(request), deadlineMs);
         const { value, setup, ...position } = decodeValue(body) as ReplicaResponse;
-        this.updatePosition({ ...this.known, ...position });
+        this.updatePosition({ ...this.lastPosition, ...position });
         this.noteSetup(setup);
         return value;
       } catch (error) {
@@ -175,8 +175,8 @@ export class RemotePartition extends RemoteGroup {
     if (!lastOpen) return;
     const { replica, machine } = lastOpen;
     const { appliedIndex } = replica;
-    if (appliedIndex > this.known.appliedIndex) {
-      this.known = { ...this.known, appliedIndex, nextOffset: machine.nextOffset };
+    if (appliedIndex > this.lastPosition.appliedIndex) {
+      this.lastPosition = { ...this.lastPosition, appliedIndex, nextOffset: machine.nextOffset };
       this.noteSetup(setupOf(machine.reader));
     }
     if (lastOpen.isStopped) this.lastOpen = undefined;

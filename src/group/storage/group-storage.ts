@@ -57,7 +57,7 @@ export class GroupStorage {
 
   private constructor(
     private readonly options: GroupStorageOptions,
-    parts: Omit<GroupStorage, 'space' | 'settleLoss' | 'close'>,
+    parts: Omit<GroupStorage, 'space' | 'clearRecordedLoss' | 'close'>,
   ) {
     this.space = options.space;
     this.log = parts.log;
@@ -149,7 +149,7 @@ export class GroupStorage {
   /**
    * Deletes the loss mark, once this node has the lost entries again or it is certain that they were never committed.
    */
-  async settleLoss(): Promise<void> {
+  async clearRecordedLoss(): Promise<void> {
     const { group, data } = this.options;
     await this.log.clearRecordedLoss();
     await retryOnFullDisk(this.space, () => data.stable.saveLossMark(group, undefined));

@@ -71,7 +71,7 @@ export class AccountingRules {
   /** The first seal stays. The state machine has no history to check it against; `ledger-node verify` does that. */
   private seal({ ledger, before, root, accounts, totals }: SealPeriodCommand): Decision {
     const { periods } = this.tables.accounting.of(ledger);
-    const period = periods.find((one) => one.before === before);
+    const period = periods.find((period) => period.before === before);
     if (!period || root.length !== ROOT_BYTES || totals.length !== ACCOUNT_TYPES.length + 1) {
       return ResultCode.MALFORMED_RECORD;
     }

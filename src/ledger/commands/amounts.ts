@@ -50,12 +50,12 @@ export function normaliseAmount(text: string): { text: string } | { error: Amoun
   let end = text.length;
   while (start < point && text[start] === '0') start++;
   while (end > point && text[end - 1] === '0') end--;
-  const whole = text.slice(start, point);
+  const integerPart = text.slice(start, point);
   const fraction = text.slice(point + 1, end);
-  if (whole === '' && fraction === '') return { error: 'amount_must_not_be_zero' };
-  if (whole.length > MAX_DIGITS) return { error: 'amount_too_large' };
-  if (whole.length + fraction.length > MAX_DIGITS) return { error: 'amount_precision' };
-  return { text: (whole === '' ? '0' : whole) + (fraction === '' ? '' : `.${fraction}`) };
+  if (integerPart === '' && fraction === '') return { error: 'amount_must_not_be_zero' };
+  if (integerPart.length > MAX_DIGITS) return { error: 'amount_too_large' };
+  if (integerPart.length + fraction.length > MAX_DIGITS) return { error: 'amount_precision' };
+  return { text: (integerPart === '' ? '0' : integerPart) + (fraction === '' ? '' : `.${fraction}`) };
 }
 
 /** Chooses the error for a text that is too long to be an amount, by looking only at its beginning. */

@@ -26,8 +26,8 @@ export function isConditionValue(text: string): boolean {
 
 /** Returns a negative number, zero or a positive number if `minor` is less than, equal to or above the decimal. */
 export function compareWithDecimal(minor: bigint, scale: number, decimal: string): bigint {
-  const [whole = '', fraction = ''] = decimal.split('.');
-  return minor * 10n ** BigInt(fraction.length) - BigInt(whole + fraction) * 10n ** BigInt(scale);
+  const [integerPart = '', fraction = ''] = decimal.split('.');
+  return minor * 10n ** BigInt(fraction.length) - BigInt(integerPart + fraction) * 10n ** BigInt(scale);
 }
 
 /**

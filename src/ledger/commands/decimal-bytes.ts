@@ -17,7 +17,7 @@ const MAX_TEXT_LENGTH = 128;
 export class DecimalBytes {
   private bytes: Uint8Array = new Uint8Array(0);
   /** The digits before the point, without leading zeros. */
-  private wholeStart = 0;
+  private integerStart = 0;
   private integerEnd = 0;
   /** The digits after the point, without trailing zeros. */
   private fractionStart = 0;
@@ -31,9 +31,9 @@ export class DecimalBytes {
     while (at < end && isDigit(bytes[at])) at++;
     if (at === start) return false;
     this.bytes = bytes;
-    this.wholeStart = start;
+    this.integerStart = start;
     this.integerEnd = at;
-    while (this.wholeStart < this.integerEnd && bytes[this.wholeStart] === ZERO) this.wholeStart++;
+    while (this.integerStart < this.integerEnd && bytes[this.integerStart] === ZERO) this.integerStart++;
     this.fractionStart = this.fractionEnd = at;
     if (at === end) return true;
     if (bytes[at] !== POINT || at + 1 === end) return false;
@@ -51,7 +51,7 @@ export class DecimalBytes {
 
   /** The range of the text without insignificant zeros, which is what `normaliseAmount` returns. */
   get normalisedStart(): number {
-    return Math.min(this.wholeStart, this.integerEnd - 1);
+    return Math.min(this.integerStart, this.integerEnd - 1);
   }
 
   get normalisedEnd(): number {
@@ -60,10 +60,10 @@ export class DecimalBytes {
 
   /** Runs the checks of an amount that do not depend on the ledger's scale. */
   checkAtAnyScale(): ResultCode {
-    const wholeDigits = this.integerEnd - this.wholeStart;
-    if (wholeDigits === 0 && this.fractionDigits === 0) return ResultCode.AMOUNT_MUST_NOT_BE_ZERO;
-    if (wholeDigits > MAX_DIGITS) return ResultCode.AMOUNT_TOO_LARGE;
-    return wholeDigits + this.fractionDigits > MAX_DIGITS ? ResultCode.AMOUNT_PRECISION : ResultCode.OK;
+    const integerDigits = this.integerEnd - this.integerStart;
+    if (integerDigits === 0 && this.fractionDigits === 0) return ResultCode.AMOUNT_MUST_NOT_BE_ZERO;
+    if (integerDigits > MAX_DIGITS) return ResultCode.AMOUNT_TOO_LARGE;
+    return integerDigits + this.fractionDigits > MAX_DIGITS ? ResultCode.AMOUNT_PRECISION : ResultCode.OK;
   }
 
   /**
@@ -72,7 +72,7 @@ export class DecimalBytes {
    */
   readCoefficient(target: Uint32Array, at: number): void {
     target.fill(0, at, at + 4);
-    this.appendDigits(target, at, this.wholeStart, this.integerEnd);
+    this.appendDigits(target, at, this.integerStart, this.integerEnd);
     this.appendDigits(target, at, this.fractionStart, this.fractionEnd);
   }
 
@@ -81,10 +81,10 @@ export class DecimalBytes {
    */
   readMinor(scale: number, halfUp: boolean, target: Uint32Array, at: number): ResultCode {
     const dropped = this.fractionDigits - scale;
-    if (this.integerEnd - this.wholeStart > MAX_DIGITS - scale) return ResultCode.AMOUNT_TOO_LARGE;
+    if (this.integerEnd - this.integerStart > MAX_DIGITS - scale) return ResultCode.AMOUNT_TOO_LARGE;
     if (dropped > 0 && !halfUp) return ResultCode.AMOUNT_PRECISION;
     target.fill(0, at, at + 4);
-    this.appendDigits(target, at, this.wholeStart, this.integerEnd);
+    this.appendDigits(target, at, this.integerStart, this.integerEnd);
     this.appendDigits(target, at, this.fractionStart, dropped > 0 ? this.fractionStart + scale : this.fractionEnd);
     for (let missing = -dropped; missing > 0; missing -= 6) {
       multiplyAdd128(target, at, 10 ** Math.min(missing, 6), 0);

@@ -3,7 +3,7 @@
  *
  * ```
  *  0 u8 result (ResultCode)   1 u8 hold number, upper bits   2 u16 flags   4 u32 ledger number (0: unknown)
- *  8 u48 debit handle (0: no such account)    14 u16 for a leg of a split, its choice of accounts
+ *  8 u48 debit handle (0: no such account)    14 u16 for a leg of a split, the selector of its accounts
  * 16 u48 credit handle                        22 u16 bits 0-9: number of legs; bits 10-15: the condition that failed
  * 24 i64 offset of the record (of the original record for a retry); -1 if it has none
  * 32 u128 amount that was moved, held or released (see the flags), in minor units
@@ -106,7 +106,7 @@ export interface OutcomeRow {
 
 /** The outcome of one leg of a split. */
 export interface LegMark {
-  readonly choice: number;
+  readonly selector: number;
   /** Number of legs in the split. */
   readonly size: number;
   /** Minor units, even if the leg was refused. */
@@ -125,7 +125,7 @@ export function isLegRow(rows: Buffer, at = 0): boolean {
 
 export function readLegMark(rows: Buffer, at = 0): LegMark {
   const size = rows.readUInt16LE(at + LEGS_AND_CONDITION_AT) & LEGS_MASK;
-  return { choice: rows.readUInt16LE(at + CHOICE_AT), size, amount: u128FromBytes(rows, at + 32) };
+  return { selector: rows.readUInt16LE(at + CHOICE_AT), size, amount: u128FromBytes(rows, at + 32) };
 }
 
 /** Overwrites an outcome row with a later outcome of the same transfer. A leg of a split stays marked as one. */
@@ -134,7 +134,7 @@ export function replaceOutcome(row: Buffer, later: Buffer): void {
   later.copy(row);
   if (mark === undefined) return;
   row.writeUInt16LE(row.readUInt16LE(2) | OutcomeFlag.LEG, 2);
-  row.writeUInt16LE(mark.choice, CHOICE_AT);
+  row.writeUInt16LE(mark.selector, CHOICE_AT);
   row.writeUInt16LE(mark.size, LEGS_AND_CONDITION_AT);
 }
 

@@ -68,7 +68,8 @@ const VALIDATION_MESSAGES = {
   batch_too_large: 'A batch has at most 8,190 items.',
   partitions_must_be_same:
     'A transaction that spans several ledger partitions can contain at most 1,000 transfers. Its holds need payers in one partition, and its posts and voids cannot be mixed with other transfers. It can refer only to cross-partition transfers that already exist.',
-  labels_invalid: 'Labels are pairs of text without NUL characters. Each key has 1 to 64 bytes and appears only once.',
+  labels_invalid:
+    'Labels are key-value pairs of strings without NUL characters. Each key has 1 to 64 bytes and appears only once.',
   condition_invalid:
     'A condition names an account and at least one of version, available_gte, posted_gte and posted_lte.',
   send_invalid: 'A send needs 1 to 32 different sources and 1 to 250 destinations, whose shares sum to 100%.',

@@ -80,13 +80,13 @@ export class ApplyContext {
   }
 
   /** Marks the row of an earlier record, `recordsAgo` records back, as one of the `size` legs of a split. */
-  markLeg(recordsAgo: number, choice: number, size: number, amount: bigint): void {
+  markLeg(recordsAgo: number, selector: number, size: number, amount: bigint): void {
     const { rows } = this;
     const at = this.at - recordsAgo * OUTCOME_ROW_WORDS;
     const hasAmount = !isZero128(rows, at + 8);
     if (!hasAmount) fromBigInt128(rows, at + 8, amount);
     rows[at] = word(rows, at) | ((OutcomeFlag.LEG | (hasAmount ? 0 : OutcomeFlag.AMOUNT_IS_REQUESTED)) << 16);
-    rows[at + 3] = choice << 16;
+    rows[at + 3] = selector << 16;
     rows[at + 5] = word(rows, at + 5) | (size << 16);
   }
 

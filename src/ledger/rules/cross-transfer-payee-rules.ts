@@ -65,8 +65,8 @@ export class CrossTransferPayeeRules {
     const transfer = withTextId(command.transfer);
     if (amount <= 0n || amount > MAX_MINOR || !this.decodeReserved(command, transfer)) return false;
     crossTransfers.finishBefore(from, oldest);
-    const known = crossTransfers.incomingAt(from, start);
-    if (known !== undefined) this.replayOutcome(known, context);
+    const existing = crossTransfers.incomingAt(from, start);
+    if (existing !== undefined) this.replayOutcome(existing, context);
     else if (crossTransfers.isFinished(from, start)) this.refuse(ResultCode.PENDING_TRANSFER_NOT_FOUND, 0, context);
     else if (command.isTentative === true && this.wouldOpenPayee(command))
       this.refuse(ResultCode.RECORD_UNUSED, OutcomeFlag.REPLAYED, context);

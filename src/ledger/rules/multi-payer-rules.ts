@@ -53,8 +53,8 @@ export class MultiPayerRules {
     const { digest } = multiPayer as MultiPayerTransaction;
     const start = context.offset;
     if (first !== undefined && first !== group.first) {
-      const known = crossTransfers.openAt(first + start - group.first);
-      if (known?.multiPayer?.digest.equals(digest) === true) this.rules.writeInProgress(known, context);
+      const existing = crossTransfers.openAt(first + start - group.first);
+      if (existing?.multiPayer?.digest.equals(digest) === true) this.rules.writeInProgress(existing, context);
       // The other transaction may yet fail, and this one may be the retry of an earlier one.
       else if (isOrdered === true) context.writeResult(this.rules.waiting.postponeAll());
       else this.refuse(ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS, 0, context);
@@ -136,12 +136,12 @@ export class MultiPayerRules {
     const { group, groupIndex, source } = fields;
     if (!group.isGiven || !fields.isIdValid(group)) return false;
     const ageResult = this.rules.checkAge(source, group, context.time);
-    const known = ageResult === ResultCode.OK ? transactions.find(source, group) : -1;
+    const existing = ageResult === ResultCode.OK ? transactions.find(source, group) : -1;
     if (ageResult !== ResultCode.OK) this.refuse(ageResult, 0, context);
-    else if (known < 0 && !isCrossTransactionId(this.tables, group)) return false;
-    else if (known < 0 || !transactions.hasDigest(known, wordsOf(digest))) {
+    else if (existing < 0 && !isCrossTransactionId(this.tables, group)) return false;
+    else if (existing < 0 || !transactions.hasDigest(existing, wordsOf(digest))) {
       this.refuse(ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS, 0, context);
-    } else if (transactions.failed(known) < 0 || transactions.failed(known) === groupIndex) return false;
+    } else if (transactions.failed(existing) < 0 || transactions.failed(existing) === groupIndex) return false;
     else {
       const flags = OutcomeFlag.REPLAYED | OutcomeFlag.REFUSED_BEFORE;
       this.refuse(ResultCode.LINKED_TRANSFER_FAILED, flags, context);
@@ -158,14 +158,14 @@ export class MultiPayerRules {
     const { transactions, transfers } = this.tables;
     const { group, source } = fields;
     if (!group.isGiven || !fields.isIdValid(group)) return false;
-    const known = transactions.find(source, group);
+    const existing = transactions.find(source, group);
     // Single-partition transactions are stored in the same table, so check that this one is cross-partition. From rules
     // version 4 on, skip that check: any stored transaction makes the id unavailable, and its first row may be in the
     // archive.
     const isMultiPayer =
-      known >= 0 &&
+      existing >= 0 &&
       (this.tables.rulesVersion >= MONEY_FLOWS_VERSION ||
-        transfers.readExtras(transactions.firstRow(known), this.extras).remoteLocation !== undefined);
+        transfers.readExtras(transactions.firstRow(existing), this.extras).remoteLocation !== undefined);
     if (isMultiPayer) this.refuse(ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS, 0, context);
     return isMultiPayer;
   }

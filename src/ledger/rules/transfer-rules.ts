@@ -158,10 +158,10 @@ export class TransferRules {
       tables.transfers.readExtras(plan.referenced, this.extras),
     );
     if (!hasLabels(referenced)) return true;
-    const own = allLabels(fields.labels);
-    const inherited = inheritedFrom(referenced, own);
-    if (hasLabels(inherited)) plan.labels = encodeLabels(own, inherited);
-    return areWithinLimits({ ...inherited, ...own });
+    const labels = allLabels(fields.labels);
+    const inherited = inheritedFrom(referenced, labels);
+    if (hasLabels(inherited)) plan.labels = encodeLabels(labels, inherited);
+    return areWithinLimits({ ...inherited, ...labels });
   }
 
   /**

@@ -67,9 +67,9 @@ export function followUpLegs(
   const parts = amount === undefined ? left : partsOf(order, amount, remainders);
   if (typeof parts === 'number') return parts;
   const legs = parts.flatMap((part, i): Leg[] => {
-    if (part > 0n) return [{ choice: targetChoice(i), amount: part }];
+    if (part > 0n) return [{ selector: targetChoice(i), amount: part }];
     const releasesHold = action === 'post' && !keepRest && left[i] !== 0n;
-    return releasesHold ? [{ choice: targetChoice(i, true), amount: left[i] ?? 0n }] : [];
+    return releasesHold ? [{ selector: targetChoice(i, true), amount: left[i] ?? 0n }] : [];
   });
   // If money passed through an account, it has to come back in the opposite order.
   const payers = new Set(targets.map(({ debit }) => debit));

@@ -39,7 +39,7 @@ export function refusedSend(request: SplitRequest | undefined, result: ResultCod
   if (request?.order.action !== 'send' || !isListed(request, result)) return undefined;
   const transfer = legTransfer(
     request,
-    { choice: sendChoice(0, 0), amount: 0n },
+    { selector: sendChoice(0, 0), amount: 0n },
     { id: request.id, index: 0, size: 0 },
   );
   if (transfer.kind !== 'transfer') return undefined;

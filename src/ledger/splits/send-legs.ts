@@ -50,13 +50,13 @@ function ledgerOf(
   handles: readonly number[],
   missing: Send['sources'],
 ): LedgerEntry | ResultCode {
-  const named = code === '' ? undefined : ledgers.find(code);
+  const namedLedger = code === '' ? undefined : ledgers.find(code);
   for (const { account } of missing) {
-    const policy = named && accounting.openingPolicy(named, account);
+    const policy = namedLedger && accounting.openingPolicy(namedLedger, account);
     if (policy?.isAllowed === false) return ResultCode.ACCOUNT_NOT_IN_CHART;
     if (policy?.autoOpen !== true) return ResultCode.DEBIT_ACCOUNT_NOT_FOUND;
   }
-  const ledger = code === '' ? ledgers.byNumber(accounts.ledgerOf(handles[0] ?? 0)) : named;
+  const ledger = code === '' ? ledgers.byNumber(accounts.ledgerOf(handles[0] ?? 0)) : namedLedger;
   const isInLedger = (handle: number): boolean => handle === 0 || accounts.ledgerOf(handle) === ledger?.number;
   return ledger !== undefined && handles.every(isInLedger) ? ledger : ResultCode.ACCOUNTS_MUST_HAVE_THE_SAME_LEDGER;
 }
@@ -130,7 +130,7 @@ function matchInOrder(offered: bigint[], wanted: readonly bigint[]): Leg[] {
     for (let missing = whole; missing > 0n;) {
       const left = offered[source] ?? 0n;
       const amount = smaller(left, missing);
-      if (amount > 0n) legs.push({ choice: sendChoice(source, destination), amount });
+      if (amount > 0n) legs.push({ selector: sendChoice(source, destination), amount });
       offered[source] = left - amount;
       missing -= amount;
       if (left === amount) source++;

@@ -3,7 +3,7 @@
  *
  * ```
  *  0 16 bytes of the request's digest   16 u48 offset   22 u64 time in µs   30 u8 result   31 u8 failed condition
- * 32 u16 number of legs   34 for each leg: u16 choice, u128 amount; then the encoded labels
+ * 32 u16 number of legs   34 for each leg: u16 selector, u128 amount; then the encoded labels
  * ```
  */
 import { u128FromBytes } from '../commands/amounts';
@@ -37,8 +37,8 @@ export function encodeSplitNote({ digest, labels, offset, time, legs, result, co
   bytes.writeUInt8(result, 30);
   bytes.writeUInt8(condition, 31);
   let at = bytes.writeUInt16LE(legs.length, 32);
-  for (const { choice, amount } of legs) {
-    bytes.writeUInt16LE(choice, at);
+  for (const { selector, amount } of legs) {
+    bytes.writeUInt16LE(selector, at);
     fromBigInt128(amountWords, 0, amount);
     for (let i = 0; i < 4; i++) bytes.writeUInt32LE(word(amountWords, i), at + 2 + 4 * i);
     at += LEG_BYTES;
@@ -50,7 +50,7 @@ export function encodeSplitNote({ digest, labels, offset, time, legs, result, co
 export function decodeSplitNote(bytes: Buffer): SplitNote {
   const legs = Array.from({ length: bytes.readUInt16LE(32) }, (_, i) => {
     const at = HEADER_BYTES + i * LEG_BYTES;
-    return { choice: bytes.readUInt16LE(at), amount: u128FromBytes(bytes, at + 2) };
+    return { selector: bytes.readUInt16LE(at), amount: u128FromBytes(bytes, at + 2) };
   });
   return {
     digest: bytes.subarray(0, NOTE_DIGEST_BYTES),

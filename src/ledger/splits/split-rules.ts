@@ -166,7 +166,7 @@ export class SplitRules {
       return legCommand(request, leg, position, conditions);
     });
     applyRecords(encodeCommands(commands), size);
-    legs.forEach(({ choice, amount }, index) => context.markLeg(size - index, choice, size, amount));
+    legs.forEach(({ selector, amount }, index) => context.markLeg(size - index, selector, size, amount));
   }
 
   /** Ends a split that was refused as a whole or has nothing to move. No transfer exists to check its conditions. */

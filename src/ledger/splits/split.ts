@@ -23,7 +23,7 @@ export const MAX_TARGETS = 1_000;
 /** A transfer that the state machine has computed. */
 export interface Leg {
   /** See `sendChoice` and `targetChoice`. It fits into 16 bits. */
-  readonly choice: number;
+  readonly selector: number;
   /** Minor units. */
   readonly amount: bigint;
 }
@@ -61,20 +61,20 @@ export function legCommand(
   const { order, partitions } = request;
   const transfer = legTransfer(request, leg, position, conditions);
   if (partitions === undefined) return transfer;
-  const to = partitions.to[order.action === 'send' ? leg.choice % 256 : leg.choice >>> 1] ?? 0;
+  const to = partitions.to[order.action === 'send' ? leg.selector % 256 : leg.selector >>> 1] ?? 0;
   return { kind: 'start_crossing', transfer, from: partitions.from, to };
 }
 
 export function legTransfer(
   { id: transaction, order, amount: requested, ledger, code, userData, metadata, effectiveTime, labels }: SplitRequest,
-  { choice, amount: minor }: Leg,
+  { selector, amount: minor }: Leg,
   { id, index, size }: LegPosition,
   conditions?: readonly Condition[],
 ): StartCrossTransferCommand['transfer'] {
   const group = { id: transaction, index, size };
   if (order.action === 'send') {
-    const debit = { name: order.sources[choice >>> 8]?.account ?? '' };
-    const credit = { name: order.destinations[choice % 256]?.account ?? '' };
+    const debit = { name: order.sources[selector >>> 8]?.account ?? '' };
+    const credit = { name: order.destinations[selector % 256]?.account ?? '' };
     return {
       kind: 'transfer',
       id,
@@ -93,8 +93,8 @@ export function legTransfer(
       timeoutMs: order.timeoutMs === 0 ? undefined : order.timeoutMs,
     };
   }
-  const target = order.targets[choice >>> 1];
-  const action = choice % 2 === 1 ? 'void' : order.action;
+  const target = order.targets[selector >>> 1];
+  const action = selector % 2 === 1 ? 'void' : order.action;
   const voidsAll = action === 'void' && (order.action === 'post' || requested === undefined);
   return {
     kind: 'refer',

@@ -67,8 +67,8 @@ export class ArchivedRowCache {
 
   /** @param mayRead whether the row may be read from the archive if it was not preloaded */
   row(row: number, mayRead: boolean): Uint32Array | undefined {
-    const known = this.rows.get(row)?.words;
-    if (known || !mayRead || !this.archive) return known;
+    const cached = this.rows.get(row)?.words;
+    if (cached || !mayRead || !this.archive) return cached;
     let words = this.cached.get(row);
     if (!words) {
       if (this.cached.size >= MAX_CACHED_ROWS) this.cached.clear();
@@ -83,9 +83,9 @@ export class ArchivedRowCache {
    * @param mayRead whether the extras may be read from the archive if they were not preloaded
    */
   extras(row: number, mayRead: boolean): Uint8Array {
-    const known = this.rows.get(row)?.extras ?? (mayRead ? this.archive?.readExtras(row) : undefined);
-    invariant(known !== undefined, 'The extras of archived rows must be looked up before a batch that needs them.');
-    return known;
+    const cached = this.rows.get(row)?.extras ?? (mayRead ? this.archive?.readExtras(row) : undefined);
+    invariant(cached !== undefined, 'The extras of archived rows must be looked up before a batch that needs them.');
+    return cached;
   }
 
   /** Archived rows whose id has these four words. */

@@ -67,7 +67,7 @@ export class NodeBackend implements Backend {
 /** Captures every partition. If one fails, no state is left captured. */
 async function dryRunSources(state: ServingState, deadlineMs: number): Promise<readonly AnyDryRunSource[]> {
   const capture = async (partition: number): Promise<AnyDryRunSource> =>
-    state.elsewhere(partition)?.withReplica(deadlineMs, remoteDryRunSource) ??
+    state.remotePartition(partition)?.withReplica(deadlineMs, remoteDryRunSource) ??
     state.openPartition(partition).machine.dryRunSource();
   const captures = Array.from({ length: state.partitionCount }, (_, partition) => capture(partition));
   const results = await Promise.allSettled(captures);
@@ -81,10 +81,10 @@ function projectionReads(
   projection: () => NodeProjection | undefined,
 ): Pick<Ledger, 'history' | 'readRows'> {
   return {
-    async history(partition, question, needs, deadlineMs) {
+    async history(partition, query, needs, deadlineMs) {
       state.running();
       const rows = projection();
-      if (rows) return rows.ask(question, needs, deadlineMs, partition);
+      if (rows) return rows.ask(query, needs, deadlineMs, partition);
       const message = 'This node keeps no history (--database-url off), or has just started; ask another one.';
       throw new NodeError('NO_PROJECTION', message);
     },

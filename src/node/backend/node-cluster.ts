@@ -140,7 +140,7 @@ export class NodeCluster implements Cluster {
       {
         ledger: [first, ...this.otherPartitions().map((number) => ({ backup: this.backupOf(number, deadlineMs) }))],
         get: (group) => others?.get(group),
-        elsewhere: (group, timeoutMs) =>
+        remoteBackup: (group, timeoutMs) =>
           others?.backupElsewhere(group, timeoutMs) ?? Promise.reject(groupNotFound(group)),
       },
       deadlineMs,
@@ -148,7 +148,7 @@ export class NodeCluster implements Cluster {
   }
 
   private backupOf(partition: number, deadlineMs: number): Pick<GroupBackup, 'prepare'> {
-    const remote = this.state.elsewhere(partition);
+    const remote = this.state.remotePartition(partition);
     if (!remote) return this.state.openPartition(partition).backup;
     return { prepare: () => remote.withReplica(deadlineMs, prepareRemoteBackup) };
   }
@@ -166,7 +166,7 @@ export class NodeCluster implements Cluster {
         ?.replica.status()
         .configuration.servers.map(({ id }) => id) ?? [];
     const partitions = [0, ...this.otherPartitions()].map((partition) => {
-      const members = state.elsewhere(partition)?.memberIds ?? ownMembers(partition);
+      const members = state.remotePartition(partition)?.memberIds ?? ownMembers(partition);
       const assigned = partition === 0 ? members : (first.machine.reader.catalog.group(partition)?.members ?? []);
       const leader = state.leaderOf(partition);
       return {

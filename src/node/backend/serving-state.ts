@@ -18,7 +18,7 @@ export interface MemberParts {
   readonly others?:
     | Pick<
         NodeGroups,
-        'all' | 'get' | 'elsewhere' | 'backupElsewhere' | 'wake' | 'partitions' | 'partitionThatNeeds' | 'isSpread'
+        'all' | 'get' | 'remotePort' | 'backupElsewhere' | 'wake' | 'partitions' | 'partitionThatNeeds' | 'isSpread'
       >
     | undefined;
   readonly partitionCount: number;
@@ -111,25 +111,25 @@ export class ServingState implements PartitionSource {
   }
 
   holds(partition: number): boolean {
-    return this.elsewhere(partition) === undefined;
+    return this.remotePartition(partition) === undefined;
   }
 
   /** Returns the port of a ledger partition that this node reads from other nodes. */
-  elsewhere(partition: number): RemotePartition | undefined {
-    return this.parts?.others?.partitions.elsewhere(partition);
+  remotePartition(partition: number): RemotePartition | undefined {
+    return this.parts?.others?.partitions.remotePartition(partition);
   }
 
   hasLedgers(partition: number): boolean {
-    return this.elsewhere(partition)?.hasLedgers ?? this.reader(partition).ledgers().length > 0;
+    return this.remotePartition(partition)?.hasLedgers ?? this.reader(partition).ledgers().length > 0;
   }
 
   /** The id of a ledger partition's leader, as far as this node knows; empty if it knows none. */
   leaderOf(partition: number): string {
-    return this.elsewhere(partition)?.leaderId() ?? this.runtime(partition)?.replica.leaderId ?? '';
+    return this.remotePartition(partition)?.leaderId() ?? this.runtime(partition)?.replica.leaderId ?? '';
   }
 
   reader(group: number): LedgerReader {
-    return this.elsewhere(group)?.reader ?? this.runtime(group)?.machine.reader ?? this.options.emptyReader;
+    return this.remotePartition(group)?.reader ?? this.runtime(group)?.machine.reader ?? this.options.emptyReader;
   }
 
   onUnknownPlacement(): void {
@@ -143,9 +143,9 @@ export class ServingState implements PartitionSource {
     if (group === FIRST_GROUP) return this.partitionPort(group);
     const { first, others, partitionCount } = this.running();
     // A partition of the ledger exists even if this node has not replayed the catalog that far.
-    if (group < partitionCount) return this.elsewhere(group) ?? this.partitionPort(this.openPartition(group).id);
+    if (group < partitionCount) return this.remotePartition(group) ?? this.partitionPort(this.openPartition(group).id);
     if (!others || !first.machine.reader.catalog.group(group)) throw groupNotFound(group);
-    return others.get(group) ? this.localPort(group) : others.elsewhere(group);
+    return others.get(group) ? this.localPort(group) : others.remotePort(group);
   }
 
   /** Whether this node has caught up with group 0 since it started, and since a snapshot last replaced its state. */

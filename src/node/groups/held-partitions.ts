@@ -31,12 +31,13 @@ export class HeldPartitions {
 
   get areAllHeld(): boolean {
     if (!this.mayLackSome) return true;
-    for (let partition = 1; partition < this.options.count; partition++) if (this.elsewhere(partition)) return false;
+    for (let partition = 1; partition < this.options.count; partition++)
+      if (this.remotePartition(partition)) return false;
     return true;
   }
 
   /** Returns the port to other nodes if this node does not serve the partition itself. */
-  elsewhere(partition: number): RemotePartition | undefined {
+  remotePartition(partition: number): RemotePartition | undefined {
     const mayBeElsewhere = this.mayLackSome && partition > 0 && partition < this.options.count;
     return mayBeElsewhere && !this.serving(partition) ? this.remote(partition) : undefined;
   }
@@ -52,7 +53,7 @@ export class HeldPartitions {
     this.mayLackSome = count > 1 && reader.replication() !== undefined;
     if (!this.mayLackSome) return;
     this.assigned = Array.from({ length: count }, (_, group) => !!reader.catalog.group(group)?.members.includes(self));
-    for (let partition = 1; partition < count; partition++) void this.elsewhere(partition)?.refresh();
+    for (let partition = 1; partition < count; partition++) void this.remotePartition(partition)?.refresh();
   }
 
   /** Wakes all readers that are waiting for a record. */

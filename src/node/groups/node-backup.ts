@@ -19,7 +19,7 @@ interface BackedUpNode {
    */
   readonly get: (group: number) => Pick<GroupRuntime, 'backup'> | undefined;
   /** Gets the backup of a group from another node. Rejects with NodeError. */
-  readonly elsewhere: (group: number, deadlineMs: number) => Promise<RunningBackup>;
+  readonly remoteBackup: (group: number, deadlineMs: number) => Promise<RunningBackup>;
 }
 
 /**
@@ -70,7 +70,7 @@ function placedStreams({ machine }: BackedUpNode['ledger'][0]): readonly number[
  * only just been created or may be moving to another node. Resolves to undefined if the stream has been deleted.
  */
 async function streamBackup(
-  { ledger, get, elsewhere: remoteBackup }: BackedUpNode,
+  { ledger, get, remoteBackup }: BackedUpNode,
   group: number,
   deadlineMs: number,
 ): Promise<RunningBackup | undefined> {

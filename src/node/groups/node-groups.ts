@@ -31,7 +31,7 @@ interface NodeGroupsOptions {
   /** The members that are alive, according to gossip. */
   readonly alive: () => ReadonlySet<NodeId>;
   /** Returns true if a member of the cluster may host streams. */
-  readonly mayHold: (server: Server) => boolean;
+  readonly canHostStreams: (server: Server) => boolean;
   /** Limit for the logs of all these groups together, or undefined for no limit. */
   readonly retentionBytes: number | undefined;
   /** Throws a NodeError if this node is not serving calls. */
@@ -67,7 +67,7 @@ export class NodeGroups {
   private readonly ports = new Map<number, RemoteGroup>();
 
   constructor(private readonly options: NodeGroupsOptions) {
-    const { first, data, alive, mayHold: canHostStreams, events, environment = systemEnvironment } = options;
+    const { first, data, alive, canHostStreams, events, environment = systemEnvironment } = options;
     const { scheduler, maintenance: maintenanceTimers } = environment;
     this.environment = environment;
     this.timers = new IntervalTimers(scheduler);
@@ -162,7 +162,7 @@ export class NodeGroups {
   }
 
   /** Returns the port for a group that is not open on this node. */
-  elsewhere(group: number): GroupPort {
+  remotePort(group: number): GroupPort {
     return this.portTo(group);
   }
 

@@ -102,7 +102,7 @@ export interface Proposal {
   /** Round of the last failed attempt, or 0 if there was none. */
   readonly afterRound: number;
   /** Creates the plan for a new cluster with these members. */
-  readonly fresh: (members: readonly Server[]) => BootstrapPlan;
+  readonly newPlan: (members: readonly Server[]) => BootstrapPlan;
 }
 
 /**
@@ -110,7 +110,7 @@ export interface Proposal {
  * again.
  */
 export async function proposeBootstrap(proposal: Proposal): Promise<Attempt> {
-  const { self, vote, others, quorum, afterRound, fresh } = proposal;
+  const { self, vote, others, quorum, afterRound, newPlan } = proposal;
   const ballot = await vote.newBallot(self.id, afterRound);
   const voters: Voter[] = [
     {
@@ -125,7 +125,7 @@ export async function proposeBootstrap(proposal: Proposal): Promise<Attempt> {
   if (promisers.length < quorum) return { decided: undefined, round: latestRound(ballot, promises) };
   const accepted = promisers.flatMap(({ answer }) => (answer.ok && answer.accepted ? [answer.accepted] : []));
   const latest = accepted.sort((a, b) => compareBallots(a.ballot, b.ballot)).at(-1);
-  const founding = latest?.founding ?? fresh(promisers.map(({ voter }) => voter.server));
+  const founding = latest?.founding ?? newPlan(promisers.map(({ voter }) => voter.server));
   const votes = await collectResponses(
     promisers.map(({ voter }) => voter),
     (voter) => voter.accept(ballot, founding),

@@ -29,7 +29,7 @@ export interface ClusterEntryOptions {
   readonly transport: Pick<PeerTransport, 'handle' | 'callAddress'>;
   /** Members of clusters that have connected to this node. */
   readonly callers: () => readonly Identity[];
-  readonly stopAsked: AbortSignal;
+  readonly stopSignal: AbortSignal;
   readonly events: EventLog;
   readonly random: Random;
   /** Milliseconds on the monotonic clock. */
@@ -83,7 +83,7 @@ export class ClusterEntry {
 
   /** Resolves when this node belongs to a cluster. Rejects with StartupError if it can neither begin nor join one. */
   async enter(): Promise<void> {
-    const { joinService, stopAsked: stopSignal, events } = this.options;
+    const { joinService, stopSignal, events } = this.options;
     const entered = new AbortController();
     const signal = AbortSignal.any([stopSignal, entered.signal]);
     const adoption = joinService.waitForAdoption((clusterId) => this.joinRefusal(clusterId));
@@ -284,9 +284,9 @@ export class ClusterEntry {
   }
 }
 
-function twoClustersError(one: AddressAnswer, other: AddressAnswer): StartupError {
+function twoClustersError(answer: AddressAnswer, other: AddressAnswer): StartupError {
   return new StartupError(
-    `--start-join-addrs leads to two clusters: ${one.address} belongs to ${one.clusterId}, ${other.address} to ${other.clusterId}. ` +
+    `--start-join-addrs leads to two clusters: ${answer.address} belongs to ${answer.clusterId}, ${other.address} to ${other.clusterId}. ` +
       'Remove the address of the wrong one',
     2,
   );

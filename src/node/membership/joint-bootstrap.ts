@@ -130,7 +130,7 @@ export class JointBootstrap {
       others: others.map((server) => this.voter(server)),
       quorum: expected,
       afterRound: this.round,
-      fresh: (members) => ({
+      newPlan: (members) => ({
         clusterId: randomBytes(16).toString('hex'),
         partitions,
         configuration: firstConfiguration(members),

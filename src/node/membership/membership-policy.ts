@@ -49,7 +49,7 @@ export function nextMembershipAction(view: MembershipView): MembershipAction | u
   if (configuration.votersOutgoing.length > 0) return undefined;
   for (const candidate of view.candidates) {
     if (!candidate.alive) continue;
-    const server = configuration.servers.find((known) => known.id === candidate.nodeId);
+    const server = configuration.servers.find((member) => member.id === candidate.nodeId);
     if (server) {
       if (candidate.clusterId === view.clusterId && server.rpcAddr !== candidate.rpcAddr) {
         return { kind: 'update_address', id: server.id, rpcAddr: candidate.rpcAddr };
@@ -66,7 +66,7 @@ function actionForNewNode(view: MembershipView, candidate: Candidate): Membershi
   // The node belongs to another cluster. Gossip should already have dropped it.
   if (candidate.clusterId !== '' && candidate.clusterId !== view.clusterId) return undefined;
   if (view.configuration.removed?.some(({ id }) => id === candidate.nodeId)) return { kind: 'tell_removed', candidate };
-  const nameOwner = view.configuration.servers.find((known) => known.name === candidate.name);
+  const nameOwner = view.configuration.servers.find((member) => member.name === candidate.name);
   if (!nameOwner) return { kind: 'add', candidate, replaces: undefined };
   const gossiped = view.candidates.find((other) => other.nodeId === nameOwner.id);
   if (nameOwner.id === view.self || gossiped?.alive === true) {
@@ -84,7 +84,7 @@ function actionForNewNode(view: MembershipView, candidate: Candidate): Membershi
 function nextPromotion(view: MembershipView): MembershipAction | undefined {
   if (view.configuration.voters.length >= MAX_VOTERS) return undefined;
   for (const id of view.configuration.learners) {
-    const candidate = view.candidates.find((known) => known.nodeId === id);
+    const candidate = view.candidates.find((member) => member.nodeId === id);
     if (candidate?.alive && !candidate.nonVoter && candidate.clusterId === view.clusterId && view.caughtUp(id)) {
       return { kind: 'promote', id };
     }

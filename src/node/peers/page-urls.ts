@@ -10,7 +10,7 @@ import { newestMembers } from '../membership/newest-members';
 interface PageUrlsOptions extends Omit<NeighboursOptions, 'self'> {
   readonly self: NodeId;
   /** The URL of this node's console, or undefined if other machines cannot reach it. */
-  readonly own: string | undefined;
+  readonly ownUrl: string | undefined;
   readonly clusterId: string;
 }
 
@@ -35,7 +35,7 @@ export class PageUrls {
    * be open in a browser.
    */
   of(id: NodeId): string | undefined {
-    return id === this.options.self ? this.options.own : this.urlsByNode.get(id)?.url;
+    return id === this.options.self ? this.options.ownUrl : this.urlsByNode.get(id)?.url;
   }
 
   /** Requests the URL of every node that is new or has restarted. */

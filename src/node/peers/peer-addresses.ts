@@ -20,7 +20,7 @@ export class PeerAddresses {
   ) {}
 
   /** Sets an address from the log, unless one is already known from gossip. */
-  named(server: Server): void {
+  addIfUnknown(server: Server): void {
     if (!this.addressesByNode.has(server.id)) this.set(server.id, server.rpcAddr);
   }
 

@@ -15,12 +15,12 @@ export interface RepairPeersOptions {
   readonly gossip: () => readonly GossipMember[];
   readonly addresses: Pick<PeerAddresses, 'follow'>;
   readonly transport: Pick<PeerTransport, 'call'>;
-  readonly stopAsked: AbortSignal;
+  readonly stopSignal: AbortSignal;
 }
 
 /** Returns the peers that a node knows before it has opened its log, from the stored configuration and from gossip. */
 export function repairPeers(options: RepairPeersOptions): RepairPeers {
-  const { group, config, data, gossip, addresses, transport, stopAsked: stopSignal } = options;
+  const { group, config, data, gossip, addresses, transport, stopSignal } = options;
   const stored = (): readonly Server[] =>
     (data.stable.snapshot(group)?.configuration.servers ?? []).filter(({ id }) => id !== data.nodeId);
   const alive = (): NodeId[] =>

@@ -32,13 +32,13 @@ export function completingWrite(write: LeaderWrite, driver: CrossTransferDriver,
   return async (request, deadlineMs) => {
     const { count, linked } = findStartRecords(request.chunk);
     if (count === 0) return write(request, deadlineMs);
-    const until = now() + deadlineMs;
+    const deadline = now() + deadlineMs;
     driver.assertCapacity(count);
     const committed = await write(request, deadlineMs);
-    const own = linked.filter(({ isDrivenHere }) => isDrivenHere);
-    return own.length === 0 && linked.length === count
+    const drivenHere = linked.filter(({ isDrivenHere }) => isDrivenHere);
+    return drivenHere.length === 0 && linked.length === count
       ? committed
-      : driver.complete(committed, until - now(), transactionRanges(own, committed.outcomes), request.trace);
+      : driver.complete(committed, deadline - now(), transactionRanges(drivenHere, committed.outcomes), request.trace);
   };
 }
 

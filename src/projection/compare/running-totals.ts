@@ -132,9 +132,9 @@ function parseUnits(text: string | null | undefined): bigint {
   if (text === null || text === undefined) return 0n;
   const point = text.indexOf('.');
   const decimals = point < 0 ? '' : text.slice(point + 1);
-  const whole = point < 0 ? text : text.slice(0, point);
-  if (decimals.length <= MAX_SCALE) return BigInt(whole + decimals.padEnd(MAX_SCALE, '0'));
-  const units = BigInt(whole + decimals.slice(0, MAX_SCALE));
+  const integerPart = point < 0 ? text : text.slice(0, point);
+  if (decimals.length <= MAX_SCALE) return BigInt(integerPart + decimals.padEnd(MAX_SCALE, '0'));
+  const units = BigInt(integerPart + decimals.slice(0, MAX_SCALE));
   return /[1-9]/.test(decimals.slice(MAX_SCALE)) ? units + 1n : units;
 }
 

@@ -197,14 +197,14 @@ function requestedAmount(
     return ledger && result === ResultCode.OK ? formatMinor(amount, ledger.scale) : undefined;
   if ('minor' in requested) return ledger ? formatMinor(requested.minor, ledger.scale) : requested.minor;
   if (requested.text.length > MAX_AMOUNT_LENGTH) return undefined;
-  const [whole = '', fraction = ''] = requested.text.split('.');
+  const [integerPart = '', fraction = ''] = requested.text.split('.');
   const accountsFound = result !== ResultCode.DEBIT_ACCOUNT_NOT_FOUND && result !== ResultCode.CREDIT_ACCOUNT_NOT_FOUND;
   if (ledger?.rounding === 'half_up' && accountsFound && fraction.length > ledger.scale) {
     const rounded = minorFromText(requested.text, ledger.scale, 'half_up');
     if ('minor' in rounded) return formatMinor(rounded.minor, ledger.scale);
   }
   const decimals = fraction.padEnd(ledger?.scale ?? 0, '0');
-  return (whole.replace(/^0+(?=\d)/, '') || '0') + (decimals === '' ? '' : `.${decimals}`);
+  return (integerPart.replace(/^0+(?=\d)/, '') || '0') + (decimals === '' ? '' : `.${decimals}`);
 }
 
 /** Returns the columns amount_held, amount_released, hold and expires_at. */

@@ -11,7 +11,7 @@ export interface WholeGroup {
 }
 
 export interface GroupSelection {
-  readonly whole: readonly WholeGroup[];
+  readonly wholeGroups: readonly WholeGroup[];
   /** The groups whose accounts may belong to different rows, or to none. */
   readonly mixed: readonly number[];
   /** Groups with a higher number were created after the selection, so they count as mixed. */
@@ -24,7 +24,7 @@ type Share = 'all' | 'some' | 'none';
 export function selectGroups(groups: readonly Omit<NameGroup, 'ledger'>[], query: SumsQuery): GroupSelection {
   const { pattern, prefix, inTransitPrefix, depth } = query;
   const chart = (query.chart ?? []).map((entry) => entry.split(SEPARATOR));
-  const whole: WholeGroup[] = [];
+  const wholeGroups: WholeGroup[] = [];
   const mixed = [NO_GROUP];
   for (const { number, pattern: own } of groups) {
     const segments = own.split(SEPARATOR);
@@ -39,9 +39,9 @@ export function selectGroups(groups: readonly Omit<NameGroup, 'ledger'>[], query
     const mayBeInTransit = inTransitPrefix !== undefined && shareBeginningWith(segments, inTransitPrefix) !== 'none';
     const isMixed = filters.includes('some') || node.includes(WILDCARD) || shares[entry] === 'some' || mayBeInTransit;
     if (isMixed) mixed.push(number);
-    else whole.push({ number, node: node.join(SEPARATOR), entry });
+    else wholeGroups.push({ number, node: node.join(SEPARATOR), entry });
   }
-  return { whole, mixed, lastKnown: Math.max(NO_GROUP, ...groups.map(({ number }) => number)) };
+  return { wholeGroups, mixed, lastKnown: Math.max(NO_GROUP, ...groups.map(({ number }) => number)) };
 }
 
 function shareMatching(group: readonly string[], pattern: readonly string[]): Share {

@@ -25,7 +25,7 @@ export class PendingHistoryQueries {
 
   /** Sends a query and waits for its result. Rejects with {@link HistoryRefusal}. */
   submit<Q extends HistoryQuery>(
-    question: Q,
+    query: Q,
     needs: AsOf,
     deadlineMs: number,
     send: (message: ToChild) => void,
@@ -46,7 +46,7 @@ export class PendingHistoryQueries {
         type: 'ask',
         request,
         group,
-        question,
+        query,
         needs,
         deadlineMs: deadlineMs * PROCESS_TIMEOUT_FRACTION,
       };

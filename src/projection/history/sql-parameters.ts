@@ -24,7 +24,7 @@ export class Parameters {
   /** With as many colons as the pattern has, no `%` can span two segments. LIKE is much faster than a regular expression. */
   nameMatches(pattern: string): string {
     const segments = pattern.split(SEPARATOR);
-    const like = segments.map((one) => (one === WILDCARD ? '_%' : likeLiteral(one))).join(SEPARATOR);
+    const like = segments.map((segment) => (segment === WILDCARD ? '_%' : likeLiteral(segment))).join(SEPARATOR);
     return `(name LIKE ${this.text(like)} AND ${COLONS} = ${segments.length - 1})`;
   }
 

@@ -92,7 +92,9 @@ function sumsSql(
   const page = isPage ? `ORDER BY name LIMIT ${values.integer(query.limit)}` : '';
   const parts = [
     accountSumsSql(query, ends, method, values),
-    ...(groups && groups.whole.length > 0 ? [groupSumsSql(groups.whole, query, partition, ends, values)] : []),
+    ...(groups && groups.wholeGroups.length > 0
+      ? [groupSumsSql(groups.wholeGroups, query, partition, ends, values)]
+      : []),
   ];
   return `
 WITH selected AS (${selectedAccountsSql(query, groups, ends, values)} ${mayBeCut ? `LIMIT ${maxLookups + 1}` : page})

@@ -27,8 +27,8 @@ export class BalanceUpdates {
   /** Merges in the balances of the next change set. */
   add(balances: readonly ChangedBalance[]): void {
     for (const balance of balances) {
-      const earlier = this.changed.get(balance.handle);
-      this.changed.set(balance.handle, earlier ? { ...balance, versionBefore: earlier.versionBefore } : balance);
+      const previous = this.changed.get(balance.handle);
+      this.changed.set(balance.handle, previous ? { ...balance, versionBefore: previous.versionBefore } : balance);
     }
   }
 

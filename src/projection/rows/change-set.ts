@@ -57,7 +57,7 @@ export class ChangeSet {
   readonly accounts = new ChangedAccounts();
   readonly holds: ChangedHolds;
   readonly crossTransfers = new ChangedCrossTransfers();
-  readonly dated = new DatedTotals();
+  readonly datedTotals = new DatedTotals();
   readonly groups = new GroupTotals();
   readonly labels = new ChangedLabels();
   /** Number of records added, not counting system records, which have no offset. */
@@ -91,7 +91,7 @@ export class ChangeSet {
       accounts,
       changed: this.accounts,
       holds: this.holds,
-      dated: this.dated,
+      datedTotals: this.datedTotals,
       groups: this.groups,
       labels: this.labels,
       accountRows: this.accountRows,
@@ -102,7 +102,7 @@ export class ChangeSet {
       accounts,
       accountRows: this.accountRows,
       transferRows: this.transferRows,
-      known: caches.crossTransfers,
+      cache: caches.crossTransfers,
       changed: this.crossTransfers,
     });
   }
@@ -116,7 +116,7 @@ export class ChangeSet {
   }
 
   get isFull(): boolean {
-    const heapBytes = (this.accounts.size + this.dated.size + this.groups.size) * HEAP_BYTES_PER_UPDATE;
+    const heapBytes = (this.accounts.size + this.datedTotals.size + this.groups.size) * HEAP_BYTES_PER_UPDATE;
     return this.records >= MAX_RECORDS || this.bytes >= MAX_LOG_BYTES || heapBytes >= MAX_HEAP_BYTES;
   }
 

@@ -19,7 +19,7 @@ interface CrossTransferRowsDependencies {
   readonly accounts: AccountCache;
   readonly accountRows: AccountRows;
   readonly transferRows: TransferRows;
-  readonly known: CrossTransferCache;
+  readonly cache: CrossTransferCache;
   readonly changed: ChangedCrossTransfers;
 }
 
@@ -63,7 +63,7 @@ export class CrossTransferRows {
     const { from, multiPayer: spread, to, transfer } = command;
     // A record that only proposes part of a multi-payer transaction has no row here, only in that payer's partition.
     if (spread && !spread.proposal) return;
-    const { changed, known, ledgers, transferRows } = this.dependencies;
+    const { changed, cache, ledgers, transferRows } = this.dependencies;
     const subject = spread?.proposal?.subject ?? writer;
     this.ensureInTransitAccount(outcome.creditHandle, from, to, outcome.ledgerNumber, context);
     if (outcome.result !== ResultCode.TRANSFER_UNDER_WAY) {
@@ -76,7 +76,7 @@ export class CrossTransferRows {
     const amount = outcome.amount > 0n ? outcome.amount : requestedAmount(transfer, scale);
     const crossTransfer = { side: 'payer', from, start: context.offset, transfer, amount, subject } as const;
     const details = { to, id: formatId(transfer.id), ledger: code, scale };
-    known.add(crossTransfer);
+    cache.add(crossTransfer);
     changed.begin(
       { ...crossTransfer, ...details },
       { status: 'trying', result: resultName(outcome.result), place: context },
@@ -90,7 +90,7 @@ export class CrossTransferRows {
     writer: string,
   ): void {
     const { amount, from, ledger, scale, settles = false, start, subject, to, transfer } = command;
-    const { changed, known, transferRows } = this.dependencies;
+    const { changed, cache, transferRows } = this.dependencies;
     this.ensureInTransitAccount(outcome.debitHandle, to, from, outcome.ledgerNumber, context);
     const result = resultName(outcome.result);
     const crossTransfer = { side: 'payee', from, start, transfer, amount, subject } as const;
@@ -103,7 +103,7 @@ export class CrossTransferRows {
     transferRows.transfer(transfer, outcome, context, { kind, remote: 'debit' });
     const state = { status: settles ? 'posted' : 'held', result, place: context } as const;
     changed.begin(started, state);
-    if (!settles) return known.add(crossTransfer);
+    if (!settles) return cache.add(crossTransfer);
     changed.end(crossTransfer, state);
     this.addCaller(crossTransfer, context, writer);
   }
@@ -116,8 +116,8 @@ export class CrossTransferRows {
   ): void {
     // There is no row if another leader has already finished the transfer, or if this decides a proposal.
     if (outcome.debitHandle === 0) return;
-    const { changed, known, transferRows } = this.dependencies;
-    const crossTransfer = known.end('payer', context.group, start);
+    const { changed, cache, transferRows } = this.dependencies;
+    const crossTransfer = cache.end('payer', context.group, start);
     transferRows.transfer(crossTransfer.transfer, outcome, context, {
       kind: 'own',
       remote: 'credit',
@@ -136,8 +136,8 @@ export class CrossTransferRows {
   ): void {
     // The transfer was cancelled before any amount was reserved.
     if (outcome.effect === 'none' && outcome.hold === 0) return;
-    const { changed, known, transferRows } = this.dependencies;
-    const crossTransfer = known.end('payee', command.from, command.start);
+    const { changed, cache, transferRows } = this.dependencies;
+    const crossTransfer = cache.end('payee', command.from, command.start);
     const kind = command.posts ? 'arrival' : 'crossing';
     transferRows.transfer(crossTransfer.transfer, outcome, context, {
       kind,

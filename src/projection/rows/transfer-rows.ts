@@ -59,7 +59,7 @@ interface TransferRowsDependencies {
   readonly accounts: AccountCache;
   readonly changed: ChangedAccounts;
   readonly holds: ChangedHolds;
-  readonly dated: DatedTotals;
+  readonly datedTotals: DatedTotals;
   readonly groups: GroupTotals;
   readonly labels: ChangedLabels;
   readonly accountRows: AccountRows;
@@ -285,7 +285,7 @@ export class TransferRows {
     payer.applyDebit(effect, offset);
     payee.applyCredit(effect, offset);
     if (effectiveTime === undefined || effect.moved === 0) return;
-    this.dependencies.dated.addTransfer(payer, payee, effect.moved, effectiveTime, time);
+    this.dependencies.datedTotals.addTransfer(payer, payee, effect.moved, effectiveTime, time);
   }
 
   /** @param end the status to give a hold that is released without being posted */

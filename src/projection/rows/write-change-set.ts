@@ -30,7 +30,7 @@ export async function writeChangeSet(
     const written = await transaction.copy(target, columns, rows.finish());
     assertCount(target, written, rows.count);
   }
-  const { accounts, crossTransfers, dated, holds } = changeSet;
+  const { accounts, crossTransfers, datedTotals, holds } = changeSet;
   if (accounts.settingsUpdateCount > 0) {
     assertCount('ledger.accounts', await updateAccountSettings(transaction, accounts), accounts.settingsUpdateCount);
   }
@@ -39,7 +39,8 @@ export async function writeChangeSet(
   if (crossTransfers.updates > 0) {
     assertCount('ledger.crossings', await endCrossTransfers(transaction, crossTransfers), crossTransfers.updates);
   }
-  if (dated.size > 0) assertCount('ledger.dated_totals', await addDatedTotals(transaction, dated), dated.size);
+  if (datedTotals.size > 0)
+    assertCount('ledger.dated_totals', await addDatedTotals(transaction, datedTotals), datedTotals.size);
   await changeSet.groups.write(transaction);
   await changeSet.labels.write(transaction, group, loadingPart && `ledger.${loadingPart.name}`);
 }
@@ -123,7 +124,7 @@ async function endCrossTransfers(transaction: Transaction, crossTransfers: Chang
 }
 
 /** Adds to the existing totals, and inserts missing ones. */
-async function addDatedTotals(transaction: Transaction, dated: DatedTotals): Promise<number> {
+async function addDatedTotals(transaction: Transaction, datedTotals: DatedTotals): Promise<number> {
   const { affected } = await transaction.query(
     `INSERT INTO ledger.dated_totals AS t (account, by_effective, level, at, debits, credits)
      SELECT account, by_effective, level, timestamptz 'epoch' + micros * interval '1 microsecond', debits, credits
@@ -131,7 +132,7 @@ async function addDatedTotals(transaction: Transaction, dated: DatedTotals): Pro
                    $6::text::numeric[]) AS d (account, by_effective, level, micros, debits, credits)
      ON CONFLICT (account, by_effective, level, at) DO UPDATE
         SET debits = t.debits + excluded.debits, credits = t.credits + excluded.credits`,
-    dated.arrays(),
+    datedTotals.arrays(),
   );
   return affected;
 }

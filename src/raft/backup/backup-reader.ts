@@ -179,15 +179,15 @@ class ByteQueue {
 
   /** Consumes the next bytes and returns a copy. The result is shorter than `length` only at the end of the stream. */
   async take(length: number): Promise<Buffer> {
-    const taken = Buffer.allocUnsafe(length);
+    const bytes = Buffer.allocUnsafe(length);
     let filled = 0;
     while (filled < length && (await this.fill())) {
       const part = this.buffered.subarray(0, length - filled);
-      filled += part.copy(taken, filled);
+      filled += part.copy(bytes, filled);
       this.buffered = this.buffered.subarray(part.length);
     }
     this.position += filled;
-    return taken.subarray(0, filled);
+    return bytes.subarray(0, filled);
   }
 
   /**

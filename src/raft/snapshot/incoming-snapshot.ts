@@ -39,11 +39,11 @@ export class IncomingSnapshot<T> {
         const message = `bytes ${offset} to ${offset + bytes.length} of ${this.totalBytes} were sent; expected them from ${this.receivedBytes} on`;
         throw new SnapshotError('GAP', message);
       }
-      const fresh = bytes.subarray(this.receivedBytes - offset);
-      if (fresh.length === 0) return;
-      await this.file.write([fresh], this.receivedBytes);
-      this.receivedBytes += fresh.length;
-      this.unsynced += fresh.length;
+      const newBytes = bytes.subarray(this.receivedBytes - offset);
+      if (newBytes.length === 0) return;
+      await this.file.write([newBytes], this.receivedBytes);
+      this.receivedBytes += newBytes.length;
+      this.unsynced += newBytes.length;
       if (this.unsynced < SYNC_EVERY_BYTES) return;
       await this.syncOrAbort(() => this.file.datasync());
       this.unsynced = 0;

@@ -32,9 +32,9 @@ export class SequentialReader {
     while (filled < length) {
       if (this.current.length === 0) await this.swapBlocks();
       if (this.current.length === 0) break;
-      const taken = this.current.copy(this.joined, filled, 0, length - filled);
-      this.current = this.current.subarray(taken);
-      filled += taken;
+      const copied = this.current.copy(this.joined, filled, 0, length - filled);
+      this.current = this.current.subarray(copied);
+      filled += copied;
     }
     return this.joined.subarray(0, filled);
   }

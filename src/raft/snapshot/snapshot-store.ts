@@ -142,7 +142,7 @@ export class SnapshotStore {
    */
   async read(index: number): Promise<SnapshotReader> {
     const snapshot = this.list()
-      .filter((one) => one.meta.index === index)
+      .filter((file) => file.meta.index === index)
       .at(-1);
     if (snapshot === undefined) throw new SnapshotError('MISSING', `There is no snapshot at index ${index}.`);
     return SnapshotReader.open(this.options.files, this.pathOf(snapshot.file));

@@ -51,10 +51,10 @@ export class FrameReader {
       this.at += FRAME_HEADER_BYTES;
       return header;
     }
-    const taken = Math.min(available, FRAME_HEADER_BYTES - this.headerFilled);
-    this.chunk.copy(this.headerBytes, this.headerFilled, this.at, this.at + taken);
-    this.at += taken;
-    this.headerFilled += taken;
+    const count = Math.min(available, FRAME_HEADER_BYTES - this.headerFilled);
+    this.chunk.copy(this.headerBytes, this.headerFilled, this.at, this.at + count);
+    this.at += count;
+    this.headerFilled += count;
     if (this.headerFilled < FRAME_HEADER_BYTES) return undefined;
     this.headerFilled = 0;
     return decodeFrameHeader(this.headerBytes, 0, this.maxFrameBytes);
@@ -63,9 +63,9 @@ export class FrameReader {
   private fillBody(bodyBytes: number): void {
     // Node.js aligns such buffers to 8 bytes, so that packed rows can be read in place.
     if (this.body.length !== bodyBytes) this.body = rarelyCountedBuffer(bodyBytes);
-    const taken = Math.min(this.chunk.length - this.at, bodyBytes - this.bodyFilled);
-    copyInto(this.body, this.bodyFilled, this.chunk.subarray(this.at, this.at + taken));
-    this.at += taken;
-    this.bodyFilled += taken;
+    const count = Math.min(this.chunk.length - this.at, bodyBytes - this.bodyFilled);
+    copyInto(this.body, this.bodyFilled, this.chunk.subarray(this.at, this.at + count));
+    this.at += count;
+    this.bodyFilled += count;
   }
 }

@@ -48,9 +48,9 @@ const EXPONENT = /(\d)([.,])(\d+)E\+?(\d{1,2})$/i;
  * has dropped digits from it.
  */
 function withoutExponent(input: string): string {
-  return input.replace(EXPONENT, (whole, first: string, point: string, digits: string, exponent: string) => {
+  return input.replace(EXPONENT, (integerPart, first: string, point: string, digits: string, exponent: string) => {
     const shift = Number(exponent);
-    return digits.length < shift ? whole : `${first}${digits.slice(0, shift)}${point}${digits.slice(shift)}`;
+    return digits.length < shift ? integerPart : `${first}${digits.slice(0, shift)}${point}${digits.slice(shift)}`;
   });
 }
 
@@ -157,8 +157,8 @@ export class AmountFormat {
     if (number === undefined || !form.test(number) || (before !== undefined && after !== undefined)) {
       return { text: input.trim() };
     }
-    const [whole = '', fraction = ''] = number.split(this.mark === 'comma' ? ',' : '.');
-    const text = normalizeDecimal(`${whole.replace(/\D/g, '')}.${fraction}`);
+    const [integerPart = '', fraction = ''] = number.split(this.mark === 'comma' ? ',' : '.');
+    const text = normalizeDecimal(`${integerPart.replace(/\D/g, '')}.${fraction}`);
     const currency = before ?? after;
     return currency === undefined ? { text } : { text, currency };
   }

@@ -34,8 +34,8 @@ export class DateFormat {
   /** Whether any row has a date. */
   hasAny = false;
   /** Caches the last result, because consecutive rows often have the same date. */
-  private lastRead: { readonly given: string; readonly time: number | string } | undefined;
-  private lastLocal: { readonly given: string; readonly time: number } | undefined;
+  private lastRead: { readonly explicit: string; readonly time: number | string } | undefined;
+  private lastLocal: { readonly explicit: string; readonly time: number } | undefined;
 
   /**
    * @param order the value of `--dates`
@@ -49,8 +49,8 @@ export class DateFormat {
     private readonly acceptsCompactDates: boolean,
   ) {}
 
-  learn(given: string, line: number): void {
-    const text = given.trim().replace(WEEKDAY, '');
+  learn(explicit: string, line: number): void {
+    const text = explicit.trim().replace(WEEKDAY, '');
     this.hasAny ||= text !== '';
     const [, first = '', separator, second = '', year = ''] = NUMERIC_DATE.exec(text) ?? [];
     if (separator === undefined) return;
@@ -86,26 +86,26 @@ export class DateFormat {
   }
 
   /** Returns microseconds since the Unix epoch, or the error message. */
-  read(given: string): number | string {
-    if (this.lastRead?.given !== given) this.lastRead = { given, time: this.parse(given) };
+  read(explicit: string): number | string {
+    if (this.lastRead?.explicit !== explicit) this.lastRead = { explicit, time: this.parse(explicit) };
     return this.lastRead.time;
   }
 
-  private parse(given: string): number | string {
-    const { text, name, zone = this.zone } = splitZone(given.trim().replace(WEEKDAY, ''));
+  private parse(explicit: string): number | string {
+    const { text, name, zone = this.zone } = splitZone(explicit.trim().replace(WEEKDAY, ''));
     if (name !== undefined && !zone) {
-      return `${JSON.stringify(given)} has the zone ${name}, which is unknown or ambiguous: add --time-zone, such as Europe/London`;
+      return `${JSON.stringify(explicit)} has the zone ${name}, which is unknown or ambiguous: add --time-zone, such as Europe/London`;
     }
     const iso = this.iso(text) ?? text;
     return readTime(zone?.withOffset(iso) ?? iso);
   }
 
   /** Returns the wall-clock time in the text, ignoring `--time-zone`, or 0 if the text is not a valid time. */
-  localTime(given: string): number {
-    if (this.lastLocal?.given === given) return this.lastLocal.time;
-    const { text } = splitZone(given.trim().replace(WEEKDAY, ''));
+  localTime(explicit: string): number {
+    if (this.lastLocal?.explicit === explicit) return this.lastLocal.time;
+    const { text } = splitZone(explicit.trim().replace(WEEKDAY, ''));
     const micros = readTime(this.iso(text) ?? text);
-    this.lastLocal = { given, time: typeof micros === 'number' ? micros : 0 };
+    this.lastLocal = { explicit, time: typeof micros === 'number' ? micros : 0 };
     return this.lastLocal.time;
   }
 

@@ -231,7 +231,7 @@ export class HeaderMapping {
     const name = text
       .split('|')
       .map(columnName)
-      .find((each) => this.indexOf(each) >= 0);
+      .find((candidate) => this.indexOf(candidate) >= 0);
     if (name !== undefined) return this.uniqueIndexOf(name);
     throw new UsageError(`import: the file has no column ${text} for ${field}; ${this.describeColumns()}`);
   }

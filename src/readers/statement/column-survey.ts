@@ -126,13 +126,13 @@ export class ColumnSurvey {
       // If the column name gives no hint, a single value such as "D" or "Deposit" could mean anything.
       return new Set(meanings).size === 2 || (TYPE_NAME.test(name) && texts.every((text) => text.length > 1));
     });
-    const outgoingColumns = found.filter(({ words }) => [...words.keys()].some((text) => this.isOut(text)));
+    const outgoingColumns = found.filter(({ words }) => [...words.keys()].some((text) => this.isOutgoing(text)));
     if (outgoingColumns.length > 0) return outgoingColumns.length === 1 ? outgoingColumns[0] : undefined;
     const isAmbiguous = this.columns.some((column) => !found.includes(column) && this.directionAmbiguity(column));
     return isAmbiguous ? undefined : found[0];
   }
 
-  private isOut(text: string): boolean {
+  private isOutgoing(text: string): boolean {
     return this.directions.meaningOf(text) === 'out';
   }
 
@@ -141,14 +141,14 @@ export class ColumnSurvey {
     const isNamed = DIRECTION_NAME.test(name) || TYPE_NAME.test(name);
     if (this.hasMinus) {
       const hasOnlyDirections = !isFreeText && [...words.keys()].every((text) => this.directions.meaningOf(text));
-      const [text, word] = positive.find(([each]) => this.isOut(each)) ?? [];
+      const [text, word] = positive.find(([each]) => this.isOutgoing(each)) ?? [];
       if (!word || !(hasOnlyDirections || DIRECTION_NAME.test(name))) return undefined;
       const advice = `add --map 'direction=${title}' if that column decides, --map debit=COLUMN --charges plus if amounts without a minus went out, or --set direction= if the signs are right`;
       return { lines: word.lines, message: `column ${title} says ${text}, but the amount has no minus: ${advice}` };
     }
     const isPairOfMarks = words.size === 2 && [...words.keys()].every((text) => /^\D{1,2}$/.test(text));
     const unknown = positive.find(([each]) => this.directions.meaningOf(each) !== 'in');
-    const suspect = positive.find(([each]) => each !== '-' && this.isOut(each));
+    const suspect = positive.find(([each]) => each !== '-' && this.isOutgoing(each));
     const [text, word] = suspect ?? (isNamed || isPairOfMarks ? unknown : undefined) ?? [];
     if (!word) return undefined;
     const advice = `add --map 'direction=${title}', with --direction '${text}=out' or =in for each word, or --set direction=in if all money came in`;

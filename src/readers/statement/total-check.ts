@@ -41,7 +41,7 @@ class Scope {
 }
 
 export class TotalCheck {
-  private readonly whole = new Scope();
+  private readonly fileTotals = new Scope();
   private section = new Scope();
   private isSectionClosed = false;
   private waiting: SummaryRow[] = [];
@@ -52,14 +52,14 @@ export class TotalCheck {
 
   /** The sum of the rows so far. */
   get sums(): Sums {
-    return this.whole.counted;
+    return this.fileTotals.counted;
   }
 
   entry(entry: StatementEntry): void {
     if (this.isSectionClosed) this.section = new Scope();
     this.isSectionClosed = false;
     this.isUnsigned ||= entry.texts.has('direction');
-    this.whole.add(entry);
+    this.fileTotals.add(entry);
     this.section.add(entry);
   }
 
@@ -68,16 +68,16 @@ export class TotalCheck {
     this.isUsed = true;
     this.isSectionClosed = true;
     this.waiting.push(total);
-    if (this.section.listed.rows > 0) this.dropMatchedTotals([this.section, this.whole]);
+    if (this.section.listed.rows > 0) this.dropMatchedTotals([this.section, this.fileTotals]);
     if (this.waiting.length > MAX_WAITING) this.finish([]);
   }
 
   /** @param accounts the sums of each account, since a file with several currencies has a total for each */
   finish(accounts: readonly Sums[]): void {
-    this.dropMatchedTotals([this.section, this.whole]);
+    this.dropMatchedTotals([this.section, this.fileTotals]);
     for (const total of this.waiting) {
       if (accounts.some((sums) => this.mismatch(total, sums) === undefined)) continue;
-      this.report(total.line, this.mismatch(total, this.whole.counted) ?? '');
+      this.report(total.line, this.mismatch(total, this.fileTotals.counted) ?? '');
     }
     this.waiting = [];
   }

@@ -143,7 +143,7 @@ export async function proveBalance(
 function closedPeriod(node: Backend, code: string, before: number | undefined): ClosedPeriod {
   const period = node.ledger.reader
     .books(code)
-    .periods.findLast((one) => before === undefined || one.before === before);
+    .periods.findLast((closed) => before === undefined || closed.before === before);
   if (period) return period;
   const which = before === undefined ? 'no closed period' : 'no period that was closed at this time';
   throw new ApiError(

@@ -116,7 +116,7 @@ function chartOfRange({ chart, periods }: Books, { to }: ReportRequest): { chart
 function typedSums(ledger: Ledger, sums: readonly NamedSums[], chart: Chart | undefined): TypedSums[] {
   const own = sums.filter(({ name }) => !isInTransit(ledger, name));
   const rows = merged(
-    own.map((one) => ({ ...one, type: chart?.entries[one.entry]?.type })),
+    own.map((part) => ({ ...part, type: chart?.entries[part.entry]?.type })),
     ({ name, type }) => `${type} ${name}`,
   );
   // Every cross-partition transfer passes through two in-transit accounts, so only their net amounts mean anything.

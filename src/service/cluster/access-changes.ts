@@ -44,7 +44,7 @@ export async function revokeAccessKey(
   context: CallContext,
 ): Promise<void> {
   const name = keyName(text);
-  const key = (await accessKeys(node, context.budget)).find((one) => one.name === name);
+  const key = (await accessKeys(node, context.budget)).find((stored) => stored.name === name);
   const hasAdmin = (without?: string): boolean =>
     context.caller === RESCUE_CALLER || admission.hasAdmin(keyNames(node).filter((other) => other !== without));
   if (key && !hasAdmin(name)) throw lastAdminKeyError(name);

@@ -45,7 +45,7 @@ export async function reverseAcrossPartitions(
   const size = legs.length;
   const commands = legs.map((leg, index) => {
     const conditions = conditionsOfMember(request.conditions, index, size);
-    const position = { id: ids[leg.choice >>> 1] as TransferId, index, size };
+    const position = { id: ids[leg.selector >>> 1] as TransferId, index, size };
     return legTransfer(request, leg, position, conditions.length === 0 ? undefined : conditions);
   });
   if (!refusal) return runTransaction(services, request, commands, isDryRun, context);
@@ -86,7 +86,7 @@ function earlierLegs(
   if (!hasTransfers) return ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS;
   const texts = ids.map(formatId);
   return transaction.members.map(({ transfer }) => ({
-    choice: targetChoice(texts.indexOf(transfer.id)),
+    selector: targetChoice(texts.indexOf(transfer.id)),
     amount: transfer.moved,
   }));
 }

@@ -43,9 +43,9 @@ export async function readHistory<Q extends AccountHistoryQuery>(
     timeoutMs: remainingMs(budget.timeoutMs),
   });
   await withTimeout(ledger.barrier(consistency, budget.workMs), budget.timeoutMs, 'read');
-  const question = await ledger.lookUp(remainingBudget().workMs, buildQuery);
-  if (question.kind !== 'transfers' || question.account !== undefined) {
-    return readFrom(partitionSource(ledger, question), consistency, remainingBudget());
+  const query = await ledger.lookUp(remainingBudget().workMs, buildQuery);
+  if (query.kind !== 'transfers' || query.account !== undefined) {
+    return readFrom(partitionSource(ledger, query), consistency, remainingBudget());
   }
   const { offset, token } = ledger.position();
   const read = (request: PastTransfersQuery): Promise<TransferWindow> =>
@@ -53,8 +53,8 @@ export async function readHistory<Q extends AccountHistoryQuery>(
       ? readAllPartitions(ledger, request, remainingBudget().workMs)
       : readSinglePartition(ledger, request, consistency, remainingBudget());
   const answer = access.grants.allowsAll('read')
-    ? (await read(question)).answer
-    : await readableTransfers(question, {
+    ? (await read(query)).answer
+    : await readableTransfers(query, {
         read,
         readable: (transfers) =>
           ledger.lookUp(remainingBudget().workMs, (reader) =>
@@ -74,7 +74,7 @@ async function readFrom<Q extends AccountHistoryQuery>(
   consistency: Consistency,
   { workMs, timeoutMs }: Budget,
 ): Promise<HistoryRead<Q>> {
-  const minPosition = requiredPosition(source.question, consistency, source.log);
+  const minPosition = requiredPosition(source.query, consistency, source.log);
   const answer = await withTimeout(source.ask(minPosition, workMs), timeoutMs, 'read');
   return { answer, positionAt: (index, offset) => ({ token: source.log.tokenFor(index), offset }) };
 }
@@ -82,14 +82,14 @@ async function readFrom<Q extends AccountHistoryQuery>(
 /** Lists transfers of all accounts in a ledger with one partition. */
 async function readSinglePartition(
   ledger: Ledger,
-  question: PastTransfersQuery,
+  query: PastTransfersQuery,
   consistency: Consistency,
   budget: Budget,
 ): Promise<TransferWindow> {
-  const { answer } = await readFrom(partitionSource(ledger, question), consistency, budget);
+  const { answer } = await readFrom(partitionSource(ledger, query), consistency, budget);
   const placeAfter: TransferWindow['placeAfter'] = (index) => {
     const { effectiveTime, timestamp, offset } = answer.transfers[index] as PastTransfer;
-    return { asOf: answer.asOf, place: { time: question.by === 'posting' ? 0 : (effectiveTime ?? timestamp), offset } };
+    return { asOf: answer.asOf, place: { time: query.by === 'posting' ? 0 : (effectiveTime ?? timestamp), offset } };
   };
   return { answer, placeAfter };
 }
@@ -97,17 +97,17 @@ async function readSinglePartition(
 /** The projection that answers a query, and the log that the query's offsets refer to. */
 interface HistorySource<Q extends AccountHistoryQuery> {
   readonly log: Pick<GroupPort, 'position' | 'tokenFor'>;
-  readonly question: Q;
+  readonly query: Q;
   ask(minPosition: AsOf, deadlineMs: number): Promise<HistoryResultOf<Q>>;
 }
 
 /** Lists transfers of all accounts, merged from all partitions. */
-function readAllPartitions(ledger: Ledger, question: PastTransfersQuery, deadlineMs: number): Promise<TransferWindow> {
+function readAllPartitions(ledger: Ledger, query: PastTransfersQuery, deadlineMs: number): Promise<TransferWindow> {
   const deadline = performance.now() + deadlineMs;
   const minPosition = Array.from({ length: ledger.partitionCount }, (_, partition): AsOf => {
-    return question.after ? ANY_POSITION : { index: ledger.partition(partition).position().appliedIndex, offset: -1 };
+    return query.after ? ANY_POSITION : { index: ledger.partition(partition).position().appliedIndex, offset: -1 };
   });
-  return mergedTransfers(question, ledger.partitionCount, async (partition, request) => {
+  return mergedTransfers(query, ledger.partitionCount, async (partition, request) => {
     const time = Math.max(MIN_QUERY_MS, deadline - performance.now());
     const found = await ledger.history(partition, request, minPosition[partition] ?? ANY_POSITION, time);
     return { ...found, transfers: await withGlobalHandles(ledger, found.transfers, time) };
@@ -118,12 +118,12 @@ function readAllPartitions(ledger: Ledger, question: PastTransfersQuery, deadlin
 function partitionSource<Q extends AccountHistoryQuery>(ledger: Ledger, request: Q): HistorySource<Q> {
   const { account = 0 } = request;
   const partition = partitionOfHandle(account);
-  const question = partition === 0 ? request : { ...request, account: localHandle(account) };
+  const query = partition === 0 ? request : { ...request, account: localHandle(account) };
   return {
     log: ledger.partition(partition),
-    question,
+    query,
     ask: async (minPosition, deadlineMs) => {
-      const answer = await ledger.history(partition, question, minPosition, deadlineMs);
+      const answer = await ledger.history(partition, query, minPosition, deadlineMs);
       if (ledger.partitionCount === 1 || !('transfers' in answer)) return answer;
       return { ...answer, transfers: await withGlobalHandles(ledger, answer.transfers, deadlineMs) };
     },
@@ -147,13 +147,13 @@ function withGlobalHandles(
 }
 
 function requiredPosition(
-  question: AccountHistoryQuery,
+  query: AccountHistoryQuery,
   consistency: Consistency,
   log: Pick<GroupPort, 'position'>,
 ): AsOf {
-  if (question.kind === 'transfers' && question.after) return question.after.asOf;
+  if (query.kind === 'transfers' && query.after) return query.after.asOf;
   const { appliedIndex, offset } = log.position();
-  const requestedOffset = question.kind === 'balance' && 'offset' in question.at ? question.at.offset : -1;
+  const requestedOffset = query.kind === 'balance' && 'offset' in query.at ? query.at.offset : -1;
   if (requestedOffset > offset) {
     const message = `There is no record at offset ${requestedOffset} yet; the last one is at ${offset}.`;
     throw new ApiError('OFFSET_NOT_REACHED', message, { details: { next_offset: String(offset + 1) } });

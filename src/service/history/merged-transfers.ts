@@ -7,7 +7,7 @@ import { invalid } from '../errors';
 import { type TransferWindow } from './readable-transfers';
 
 /** Queries one partition. */
-type QueryPartition = (partition: number, question: PastTransfersQuery) => Promise<PastTransfersResult>;
+type QueryPartition = (partition: number, query: PastTransfersQuery) => Promise<PastTransfersResult>;
 
 interface PartitionTransfer {
   readonly partition: number;
@@ -25,19 +25,17 @@ const UNBOUNDED: AsOf = { index: 0, offset: 2 ** 50 };
  * @returns a page whose `asOf.index` holds the partition of its last transfer; the next query passes that value back
  */
 export async function mergedTransfers(
-  question: PastTransfersQuery,
+  query: PastTransfersQuery,
   count: number,
   queryPartition: QueryPartition,
 ): Promise<TransferWindow> {
-  if (question.fromOffset !== undefined || question.toOffset !== undefined) {
+  if (query.fromOffset !== undefined || query.toOffset !== undefined) {
     const message = 'Each partition of the ledger has its own offsets: specify times or an account.';
     throw invalid('from_offset', 'FILTER_INVALID', message);
   }
   const partitions = Array.from({ length: count }, (_, partition) => partition);
-  const lists = await Promise.all(
-    partitions.map((partition) => readPartitionPage(partition, question, queryPartition)),
-  );
-  const { limit, newestFirst = false } = question;
+  const lists = await Promise.all(partitions.map((partition) => readPartitionPage(partition, query, queryPartition)));
+  const { limit, newestFirst = false } = query;
   const order = newestFirst ? -1 : 1;
   const found = lists.flatMap((list) => list.found);
   found.sort((a, b) => order * (a.time - b.time || a.partition - b.partition || a.past.offset - b.past.offset));
@@ -60,22 +58,22 @@ export async function mergedTransfers(
 /** Reads up to one page of transfers from one partition. */
 async function readPartitionPage(
   partition: number,
-  question: PastTransfersQuery,
+  query: PastTransfersQuery,
   queryPartition: QueryPartition,
 ): Promise<{ readonly found: readonly PartitionTransfer[]; readonly isEnd: boolean }> {
   const found: PartitionTransfer[] = [];
-  let rest: PastTransfersQuery | undefined = resumedQuery(partition, question);
-  while (rest && found.length < question.limit) {
+  let rest: PastTransfersQuery | undefined = resumedQuery(partition, query);
+  while (rest && found.length < query.limit) {
     const { asOf, next, transfers }: PastTransfersResult = await queryPartition(partition, rest);
-    for (const past of transfers) found.push({ partition, time: timeOf(past, question), past });
+    for (const past of transfers) found.push({ partition, time: timeOf(past, query), past });
     rest = next && { ...rest, after: { asOf, place: next } };
   }
   return { found, isEnd: rest === undefined };
 }
 
 /** Translates the merged cursor into a query for one partition that resumes after the previous page. */
-function resumedQuery(partition: number, question: PastTransfersQuery): PastTransfersQuery {
-  const { after, by, newestFirst = false, ...criteria } = question;
+function resumedQuery(partition: number, query: PastTransfersQuery): PastTransfersQuery {
+  const { after, by, newestFirst = false, ...criteria } = query;
   const first = { ...criteria, by, newestFirst };
   if (!after) return first;
   const { time, offset } = after.place;

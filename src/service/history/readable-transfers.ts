@@ -22,18 +22,15 @@ export interface TransferWindow {
 }
 
 export interface ReadableScan {
-  readonly read: (question: PastTransfersQuery) => Promise<TransferWindow>;
+  readonly read: (query: PastTransfersQuery) => Promise<TransferWindow>;
   /** Resolves to whether the caller may read each of the transfers. */
   readonly readable: (transfers: readonly PastTransfer[]) => Promise<readonly boolean[]>;
   /** Checked between windows. If it returns true, time is running out and the page ends early. */
   readonly isLate: () => boolean;
 }
 
-export async function readableTransfers(
-  question: PastTransfersQuery,
-  scan: ReadableScan,
-): Promise<PastTransfersResult> {
-  const { ledger: _l, kinds: _k, results: _r, codes: _c, minAmount: _min, maxAmount: _max, ...range } = question;
+export async function readableTransfers(query: PastTransfersQuery, scan: ReadableScan): Promise<PastTransfersResult> {
+  const { ledger: _l, kinds: _k, results: _r, codes: _c, minAmount: _min, maxAmount: _max, ...range } = query;
   const transfers: PastTransfer[] = [];
   let unfiltered: PastTransfersQuery = { ...range, limit: WINDOW_ROWS };
   let last: HistoryPageToken | undefined;
@@ -42,8 +39,8 @@ export async function readableTransfers(
     const { answer, placeAfter } = await scan.read(unfiltered);
     const isReadable = await scan.readable(answer.transfers);
     for (const [index, transfer] of answer.transfers.entries()) {
-      if (isReadable[index] !== true || !matchesFilters(transfer, question)) continue;
-      const isFull = transfers.length >= question.limit || bytes >= MAX_PAGE_BYTES;
+      if (isReadable[index] !== true || !matchesFilters(transfer, query)) continue;
+      const isFull = transfers.length >= query.limit || bytes >= MAX_PAGE_BYTES;
       if (last && isFull) return { asOf: last.asOf, transfers, next: last.place };
       transfers.push(transfer);
       bytes += ROW_BYTES + transfer.metadata.length;
@@ -58,8 +55,8 @@ export async function readableTransfers(
 }
 
 /** The same filters as FILTERS in projection/history/transfer-windows.ts. */
-function matchesFilters(transfer: PastTransfer, question: PastTransfersQuery): boolean {
-  const { ledger, kinds, results, codes, minAmount, maxAmount } = question;
+function matchesFilters(transfer: PastTransfer, query: PastTransfersQuery): boolean {
+  const { ledger, kinds, results, codes, minAmount, maxAmount } = query;
   const { balancing, result, hold, moved } = transfer;
   const amount = balancing && result === 'ok' ? (hold?.amount ?? moved) : transfer.amount;
   return (

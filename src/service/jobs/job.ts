@@ -36,7 +36,7 @@ export async function* withJob<Kind extends keyof Jobs, T>(
   work: (job: Job<Jobs[Kind]>) => AsyncIterable<T>,
 ): AsyncGenerator<T> {
   const callers = running.get(node) ?? [];
-  if (callers.length >= MAX_JOBS || callers.filter((one) => one === quotaOwner).length >= MAX_JOBS_PER_CALLER) {
+  if (callers.length >= MAX_JOBS || callers.filter((caller) => caller === quotaOwner).length >= MAX_JOBS_PER_CALLER) {
     const limits = `${MAX_JOBS} reconciliations and journal exports at once, and ${MAX_JOBS_PER_CALLER} for one caller`;
     throw new ApiError('ACCOUNTING_BUSY', `A node runs at most ${limits}. Try again when one has ended.`);
   }

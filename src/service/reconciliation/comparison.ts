@@ -40,7 +40,8 @@ export function compare(
   const attempt = (
     moneyIn: MoneyIn,
   ): Matching<BankLine, LedgerTransfer> & { moneyIn: MoneyIn; signed: readonly LedgerTransfer[] } => {
-    const signed = moneyIn === 'credit' ? transfers : transfers.map((one) => ({ ...one, amount: -one.amount }));
+    const signed =
+      moneyIn === 'credit' ? transfers : transfers.map((transfer) => ({ ...transfer, amount: -transfer.amount }));
     return { ...match(lines, signed, days * DAY_MICROS), moneyIn, signed };
   };
   const [first, second] = (sides.length === 0 ? (['credit', 'debit'] as const) : sides).map(attempt);
@@ -51,7 +52,7 @@ export function compare(
     isSideKnown:
       sides.length > 0 || first!.matches.size !== second?.matches.size || (transfers.length === 0 && balance === 0n),
     onlyAtBank: lines.filter((line) => !best.matches.has(line)),
-    onlyInLedger: signed.filter((one) => !matched.has(one) && one.time >= start && one.time < end),
+    onlyInLedger: signed.filter((transfer) => !matched.has(transfer) && transfer.time >= start && transfer.time < end),
     ledgerClosing: best.moneyIn === 'credit' ? balance : -balance,
     datedLater: sumOf([...matched].filter(({ time }) => time >= end)),
   };

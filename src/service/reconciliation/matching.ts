@@ -69,10 +69,10 @@ export function match<Line extends StatementLine, Transfer extends LedgerItem>(
       pair('reference', (items) => byReference(items, true)) ||
       pair('amount', (items) => byAmount(items, windowMicros));
   }
-  return { matches, doubts: doubtsAbout(lines, transfers, windowMicros) };
+  return { matches, doubts: findAmbiguities(lines, transfers, windowMicros) };
 }
 
-function doubtsAbout<Line extends Item>(
+function findAmbiguities<Line extends Item>(
   lines: readonly Line[],
   transfers: readonly Item[],
   windowMicros: number,

@@ -136,7 +136,11 @@ export class Reconciler {
     for (const part of partsOf(onlyInLedger)) {
       yield {
         list: 'only_in_ledger',
-        rows: part.map((one) => ({ transfer: one.id, date: dateText(one.time), amount: amountOf(one) })),
+        rows: part.map((transfer) => ({
+          transfer: transfer.id,
+          date: dateText(transfer.time),
+          amount: amountOf(transfer),
+        })),
       };
     }
   }

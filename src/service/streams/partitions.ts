@@ -107,16 +107,16 @@ export class Partitions {
     return this.node.streams.group(group ?? 0);
   }
 
-  /** @param taken the round-robin counter values that this call has already used, by stream */
-  private nextRoundRobinPartition(stream: CatalogStream | undefined, taken: Map<string, number>): number {
+  /** @param chosen the round-robin counter values that this call has already used, by stream */
+  private nextRoundRobinPartition(stream: CatalogStream | undefined, chosen: Map<string, number>): number {
     if (!stream) return 0;
     const { name } = stream;
-    let counter = taken.get(name);
+    let counter = chosen.get(name);
     if (counter === undefined) {
       counter = this.roundRobin.get(name) ?? 0;
       if (this.roundRobin.size >= MAX_ROUND_ROBIN_STREAMS) this.roundRobin.clear();
       this.roundRobin.set(name, counter + 1);
-      taken.set(name, counter);
+      chosen.set(name, counter);
     }
     return counter % countOf(stream);
   }

@@ -13,7 +13,7 @@ describe('with a cluster', () => {
   });
   afterEach(async () => {
     await cluster.close();
-    expect(cluster.unforeseen).toEqual([]);
+    expect(cluster.unexpectedErrors).toEqual([]);
   });
   const run = (args, stdin) => ledger(['--addr', cluster.addresses.join(','), ...args], { stdin });
 

@@ -9,7 +9,7 @@ beforeEach(async () => {
 
 afterEach(async () => {
   await cluster.close();
-  expect(cluster.unforeseen).toEqual([]);
+  expect(cluster.unexpectedErrors).toEqual([]);
 });
 
 const signup = (args, options) => ledger(['--addr', cluster.addresses.join(','), 'signup', ...args], options);

@@ -27,7 +27,7 @@ const OF_THE_MODEL = [
 ];
 
 export async function start(history: ApiHistory): Promise<void> {
-  const { doors, model } = history;
+  const { apis: doors, model } = history;
   const usd = {
     code: 'USD',
     scale: 2,
@@ -78,7 +78,7 @@ export async function changeAccount(history: ApiHistory): Promise<void> {
 }
 
 async function open(history: ApiHistory, name: string, ledgerCode: string): Promise<void> {
-  const { draw, doors } = history;
+  const { draw, apis: doors } = history;
   const min = draw.one(['0', '-50'])!;
   const said = draw.named(name);
   const node = history.node();
@@ -107,7 +107,7 @@ async function update(
   max: string | undefined,
   closed: boolean | undefined,
 ): Promise<string | undefined> {
-  const { draw, doors } = history;
+  const { draw, apis: doors } = history;
   const at = history.node();
   if (draw.below(2) === 0) {
     const change =

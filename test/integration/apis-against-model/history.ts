@@ -24,7 +24,7 @@ const OF_PAYMENTS: Readonly<Record<string, string>> = {
 export class ApiHistory {
   readonly model = new Model();
   readonly draw: Draw;
-  readonly doors: Apis;
+  readonly apis: Apis;
   /** Counts how often each API was used and each result occurred. */
   readonly tally = new Map<string, number>();
   /** The offset of the next record. The log must contain only the records that this test requested. */
@@ -43,7 +43,7 @@ export class ApiHistory {
     readonly partitions: number,
   ) {
     this.draw = new Draw(seed);
-    this.doors = new Apis(cluster, this.draw, (name) => this.handles.get(name) ?? 0);
+    this.apis = new Apis(cluster, this.draw, (name) => this.handles.get(name) ?? 0);
   }
 
   async run(calls: number): Promise<void> {
@@ -59,7 +59,7 @@ export class ApiHistory {
 
   /** Picks the node for the next call. */
   node(): number {
-    return this.draw.below(this.doors.cluster.nodes.length);
+    return this.draw.below(this.apis.cluster.nodes.length);
   }
 
   count(what: string): void {
@@ -139,16 +139,16 @@ export class ApiHistory {
   }
 
   private ask(server: string, node: number, units: readonly Unit[], rows: readonly Row[]): Promise<Answer[]> {
-    const { doors } = this;
-    if (server === 'call') return doors.call(node, units);
-    if (server === 'batch') return doors.batch(node, units);
-    if (server === 'rows') return doors.rows(node, rows);
-    return server === 'command' ? doors.command(node, units[0]!) : doors.http(node, units[0]!);
+    const { apis } = this;
+    if (server === 'call') return apis.call(node, units);
+    if (server === 'batch') return apis.batch(node, units);
+    if (server === 'rows') return apis.rows(node, rows);
+    return server === 'command' ? apis.command(node, units[0]!) : apis.http(node, units[0]!);
   }
 
   private async learnHandles(): Promise<void> {
     for (const { name } of this.model.facts.accounts.slice(this.handles.size)) {
-      const { json } = await this.doors.request(0, 'GET', `/api/v1/accounts/${encodeURIComponent(name)}`);
+      const { json } = await this.apis.request(0, 'GET', `/api/v1/accounts/${encodeURIComponent(name)}`);
       this.handles.set(name, Number(json['handle']));
       if (this.partitions === 1) expectEqual(this.handles.get(name), this.account(name), `the handle of ${name}`);
     }
@@ -203,7 +203,7 @@ export class ApiHistory {
     const command = commands[bound];
     if (command === undefined || !('id' in command)) return;
     const id = command.id.kind === 'text' ? command.id.text : command.id.bytes.toString('hex');
-    const { transfer } = await this.doors.grpc.at(node).unary(LEDGER.GetTransfer, { id }, 60_000);
+    const { transfer } = await this.apis.grpc.at(node).unary(LEDGER.GetTransfer, { id }, 60_000);
     this.time = Number(transfer?.timestamp);
   }
 

@@ -16,7 +16,7 @@ const WITH_ROWS = 0;
 type Json = Readonly<Record<string, unknown>>;
 
 export async function expectEverywhere(history: ApiHistory): Promise<void> {
-  const { doors } = history;
+  const { apis: doors } = history;
   for (const [node] of doors.cluster.nodes.entries()) {
     await expectBalances(history, node);
     if (history.partitions > 1) continue;
@@ -38,7 +38,7 @@ function decimal(minor: bigint, { ledger: { scale } }: ModelAccount): string {
   return minor < 0n ? `-${text}` : text;
 }
 
-async function expectBalances({ doors, model }: ApiHistory, node: number): Promise<void> {
+async function expectBalances({ apis: doors, model }: ApiHistory, node: number): Promise<void> {
   const known = model.facts.accounts;
   const { balances } = await doors.grpc
     .at(node)
@@ -73,7 +73,7 @@ async function expectBalances({ doors, model }: ApiHistory, node: number): Promi
   });
 }
 
-async function expectTransfer({ doors, draw, model, partitions }: ApiHistory, id: string): Promise<void> {
+async function expectTransfer({ apis: doors, draw, model, partitions }: ApiHistory, id: string): Promise<void> {
   const known = normaliseId(id);
   const remembered = known && model.facts.transfers.get(keyOf(known));
   const node = draw.below(doors.cluster.nodes.length);
@@ -137,7 +137,7 @@ function expectParties(
 }
 
 /** Reads the lists page by page. Any node with a projection could serve a page, but this cluster has only one. */
-async function expectLists({ doors, model, partitions }: ApiHistory): Promise<void> {
+async function expectLists({ apis: doors, model, partitions }: ApiHistory): Promise<void> {
   const found: string[] = [];
   let token = '';
   do {
@@ -157,7 +157,7 @@ async function expectLists({ doors, model, partitions }: ApiHistory): Promise<vo
 }
 
 async function expectPast(
-  { doors, draw }: ApiHistory,
+  { apis: doors, draw }: ApiHistory,
   offset: number,
   posted: ReadonlyMap<string, bigint>,
 ): Promise<void> {
@@ -173,7 +173,7 @@ async function expectPast(
   );
 }
 
-async function expectStatement({ doors }: ApiHistory, account: ModelAccount): Promise<void> {
+async function expectStatement({ apis: doors }: ApiHistory, account: ModelAccount): Promise<void> {
   const path = `/api/v1/accounts/${encodeURIComponent(account.name)}/statement?page_size=1000`;
   const { json } = await doors.request(WITH_ROWS, 'GET', path);
   const entries = json['entries'] as { change: string }[];

@@ -64,7 +64,7 @@ class SimulatedVoters {
       others: others.map((other) => this.voter(other)),
       quorum: this.quorum,
       afterRound: round,
-      fresh: (members) => {
+      newPlan: (members) => {
         this.clusters += 1;
         const clusterId = this.clusters.toString(16).padStart(32, '0');
         return { clusterId, partitions: 1, configuration: firstConfiguration(members) };

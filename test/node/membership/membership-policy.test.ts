@@ -74,7 +74,7 @@ describe('nextMembershipAction', () => {
       expect(refusal).toMatchObject({
         kind: 'refuse',
         candidate: newcomer,
-        namesake: { id: idOf(2), rpcAddr: rpcOf(2) },
+        nameOwner: { id: idOf(2), rpcAddr: rpcOf(2) },
         reason: expect.stringContaining(`a node named "node-2" is alive in this cluster at ${rpcOf(2)}`) as string,
       });
     });

@@ -19,7 +19,7 @@ describe('PageUrls', () => {
     members = [gossiped(1), gossiped(2), gossiped(3)];
     pages = new PageUrls({
       self: idOf(1),
-      own: 'http://127.0.0.1:8001',
+      ownUrl: 'http://127.0.0.1:8001',
       clusterId: CLUSTER,
       members: () => members,
       callAddress: async (address) => {

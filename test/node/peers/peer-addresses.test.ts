@@ -30,9 +30,9 @@ describe('PeerAddresses', () => {
   const server = (number: number, rpcAddr = rpcOf(number)) => ({ id: idOf(number), name: nameOf(number), rpcAddr });
 
   test("uses the log's addresses until gossip arrives, and does not list the node itself", () => {
-    for (const one of servers) addresses.named(one);
+    for (const one of servers) addresses.addIfUnknown(one);
     expect(links.now()).toEqual({ [idOf(2)]: rpcOf(2), [idOf(3)]: rpcOf(3) });
-    addresses.named(server(2, '127.0.0.1:7'));
+    addresses.addIfUnknown(server(2, '127.0.0.1:7'));
     expect(links.open.get(idOf(2))).toBe(rpcOf(2));
   });
 
@@ -40,7 +40,7 @@ describe('PeerAddresses', () => {
     const moved = gossiped(2, { incarnation: 2, gossipAddr: '127.0.0.1:5', tags: { rpcAddr: '127.0.0.1:7' } });
     addresses.follow(servers, [gossiped(1), gossiped(2), moved, gossiped(3, { state: 'failed' })], CLUSTER);
     expect(links.now()).toEqual({ [idOf(2)]: '127.0.0.1:7', [idOf(3)]: rpcOf(3) });
-    addresses.named(server(2));
+    addresses.addIfUnknown(server(2));
     expect(links.open.get(idOf(2))).toBe('127.0.0.1:7');
   });
 

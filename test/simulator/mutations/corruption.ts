@@ -23,7 +23,7 @@ export const CORRUPTION_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: JUDGEMENT,
-        original: `return { verdict: 'damaged', from: this.scan.endPosition, toIndex: Math.max(this.expected, goodIndex - 1) };`,
+        original: `return { verdict: 'damaged', from: this.scan.endPosition, toIndex: Math.max(this.expected, validIndex - 1) };`,
         replacement: `return this.cut(this.size);`,
       },
     ],

@@ -29,14 +29,14 @@ export function lifetimeOf(
   call: StreamingCall,
   ...outer: readonly AbortSignal[]
 ): { signal: AbortSignal; release: () => void } {
-  const own = new AbortController();
-  const end = (): void => own.abort();
+  const lifetime = new AbortController();
+  const end = (): void => lifetime.abort();
   call.once('cancelled', end);
   call.once('close', end);
   for (const signal of outer) signal.addEventListener('abort', end, { once: true });
   if (outer.some(({ aborted }) => aborted) || call.cancelled) end();
   return {
-    signal: own.signal,
+    signal: lifetime.signal,
     release: () => {
       call.off('cancelled', end);
       call.off('close', end);

@@ -34,7 +34,9 @@ export class ProduceGroup implements GroupHandler<ProduceRequest, ProduceRespons
     const [to] = await partitions.choose([destinationOf(first, records[0])], context.budget);
     const places = await this.appends.append(to!, records, context);
     let next = 0;
-    return checked.map((one) => (one instanceof FailedCall ? one : produceResponse(places[next++]!, to!.partition)));
+    return checked.map((record) =>
+      record instanceof FailedCall ? record : produceResponse(places[next++]!, to!.partition),
+    );
   }
 }
 

@@ -30,9 +30,9 @@ export class TransferGroup implements GroupHandler<PlainTransfers, CreateTransfe
     const { outcomes, token, baseOffset } = await this.api.transfers.submitPlain(requests, context);
     let end = 0;
     return requests.map(({ count, transaction }) => {
-      const own = outcomes.slice(end, (end += count));
-      const groups = transaction === '' ? [] : [transactionResult({ id: transaction, first: 0, count }, own)];
-      return { results: own.map(transferResult), position: { token, offset: baseOffset + end - 1 }, groups };
+      const ownOutcomes = outcomes.slice(end, (end += count));
+      const groups = transaction === '' ? [] : [transactionResult({ id: transaction, first: 0, count }, ownOutcomes)];
+      return { results: ownOutcomes.map(transferResult), position: { token, offset: baseOffset + end - 1 }, groups };
     });
   }
 }

@@ -22,7 +22,7 @@ import { CONSISTENCY, consistencyOf, LABEL_FILTER, optionalText, PAGE, wholeNumb
 import { ok, replayHeaders, type Reply } from '../reply';
 import { failWith, requestBody } from '../request-body';
 import { type HttpRequest, route, type Services } from '../route';
-import { type Json, named, NextPageToken, POSITION } from '../schemas';
+import { type Json, namedSchema, NextPageToken, POSITION } from '../schemas';
 import { labelFilterOf } from '../../../service/ledger/label-items';
 import { labelChangeField, labelChangeFields, labelPairs, labelsField, labelsInQuery } from '../label-json';
 
@@ -75,7 +75,7 @@ const AccountUpdate = requestBody(
   { errorOrder: ['min_balance', 'max_balance'], example: { closed: true, max_balance: null } },
 );
 
-const Account = named(
+const Account = namedSchema(
   'Account',
   z.object({
     ...ACCOUNT.shape,
@@ -86,7 +86,7 @@ const Account = named(
   }),
 );
 
-export const AccountPage = named(
+export const AccountPage = namedSchema(
   'AccountPage',
   z.object({ accounts: z.array(z.object(ACCOUNT.shape)), next_page_token: NextPageToken, ...POSITION }),
 );

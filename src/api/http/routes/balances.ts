@@ -11,7 +11,7 @@ import { MOMENT, parseMoment } from '../history-query';
 import { CONSISTENCY, consistencyOf } from '../query';
 import { ok } from '../reply';
 import { route } from '../route';
-import { Decimal, Limit, named, POSITION, Text } from '../schemas';
+import { Decimal, Limit, namedSchema, POSITION, Text } from '../schemas';
 import { readAccount } from './accounts';
 import { getPastBalance, PAST_BALANCE } from './history';
 
@@ -30,7 +30,7 @@ function eachAmount<T>(value: T): Record<(typeof AMOUNTS)[number], T> {
 
 const NO_BALANCE = { ledger: null, ...eachAmount(null), version: 0 };
 
-const Balances = named(
+const Balances = namedSchema(
   'Balances',
   z.object({
     balances: z
@@ -40,7 +40,7 @@ const Balances = named(
   }),
 );
 
-const Balance = named(
+const Balance = namedSchema(
   'Balance',
   z
     .object(PAST_BALANCE.shape)

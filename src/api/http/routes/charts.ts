@@ -8,7 +8,7 @@ import { CONSISTENCY, consistencyOf } from '../query';
 import { ok } from '../reply';
 import { requestBody } from '../request-body';
 import { route } from '../route';
-import { named, POSITION, Text } from '../schemas';
+import { namedSchema, POSITION, Text } from '../schemas';
 
 export const AccountType = z.enum(ACCOUNT_TYPES);
 const LIMIT = 'The limit of new accounts: a decimal, or `none` or null for no limit. If omitted, that of the ledger.';
@@ -37,7 +37,7 @@ const Entry = z.object({
   min_balance: Text,
   max_balance: Text,
 });
-export const Chart = named('Chart', z.object({ strict: z.boolean(), accounts: z.array(Entry), ...POSITION }));
+export const Chart = namedSchema('Chart', z.object({ strict: z.boolean(), accounts: z.array(Entry), ...POSITION }));
 
 export const CHART_ROUTES = [
   route('POST /api/v1/ledgers/{code}/chart', {

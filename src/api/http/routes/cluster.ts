@@ -10,7 +10,7 @@ import { optionalText } from '../query';
 import { ok } from '../reply';
 import { requestBody } from '../request-body';
 import { route } from '../route';
-import { Integer, Microseconds, named, Text, view } from '../schemas';
+import { Integer, Microseconds, namedSchema, Text, view } from '../schemas';
 
 const MEMBER = view<MemberView>()({
   name: [Text, (member) => member.name],
@@ -55,7 +55,7 @@ const WriteSeconds = z
   .object({ bounds: z.array(Seconds), counts: z.array(Integer), sum: Seconds })
   .describe('Latency histogram of requests with transfers. Counts are per bucket; the last is above all bounds.');
 
-export const Cluster = named(
+export const Cluster = namedSchema(
   'Cluster',
   z.object({
     cluster_id: Text,
@@ -73,7 +73,7 @@ export const Cluster = named(
   }),
 );
 
-export const Access = named(
+export const Access = namedSchema(
   'Access',
   z.object({
     subject: Text.describe('Identity of the caller; empty without credentials.'),
@@ -84,7 +84,10 @@ export const Access = named(
 );
 
 const NewLeader = field.text().default('').describe('Name of the new leader. If omitted, the leader chooses one.');
-const Snapshot = named('Snapshot', z.object({ index: Integer.describe('Index of the last entry in the snapshot.') }));
+const Snapshot = namedSchema(
+  'Snapshot',
+  z.object({ index: Integer.describe('Index of the last entry in the snapshot.') }),
+);
 
 export const CLUSTER_ROUTES = [
   route('GET /api/v1/cluster', {
@@ -120,7 +123,10 @@ export const CLUSTER_ROUTES = [
     summary: 'Transfer leadership to another node',
     permission: everything('admin'),
     body: requestBody('LeaderRequest', { node: NewLeader }, { example: { node: 'node-2' } }),
-    responses: { 200: ['The new leader.', named('Leader', z.object({ leader: Text }))], 422: 'That node cannot lead.' },
+    responses: {
+      200: ['The new leader.', namedSchema('Leader', z.object({ leader: Text }))],
+      422: 'That node cannot lead.',
+    },
     handle: async ({ body, budget }, { node }) => ok({ leader: await changeLeader(node.cluster, body.node, budget) }),
   }),
   route('POST /api/v1/cluster/snapshots', {

@@ -20,7 +20,7 @@ import {
   type Json,
   Limit,
   Microseconds,
-  named,
+  namedSchema,
   NextPageToken,
   POSITION,
   Text,
@@ -68,10 +68,10 @@ const STATEMENT_LINE = view<PastTransfer>()({
   labels: [LabelsJson, (past) => past.labels ?? {}],
 });
 
-const RangeBalance = named('PastBalance', z.object(PAST_BALANCE.shape)).optional();
+const RangeBalance = namedSchema('PastBalance', z.object(PAST_BALANCE.shape)).optional();
 const PAGE_FIELDS = { opening: RangeBalance, closing: RangeBalance, next_page_token: NextPageToken, ...POSITION };
 const Entries = z.array(z.object({ ...STATEMENT_LINE.shape, ...ENTRY.shape }));
-export const Statement = named(
+export const Statement = namedSchema(
   'Statement',
   z.object({ account: Text, ledger: Text, entries: Entries, ...PAGE_FIELDS }),
 );
@@ -89,7 +89,7 @@ export const HISTORY_ROUTES = [
     permission: READ_LIST,
     query: { ...RANGE, ...TRANSFER_FILTERS },
     responses: {
-      200: ['One page.', named('TransferPage', z.object({ transfers: z.array(ListedTransfer), ...PAGE_FIELDS }))],
+      200: ['One page.', namedSchema('TransferPage', z.object({ transfers: z.array(ListedTransfer), ...PAGE_FIELDS }))],
       ...ERRORS,
     },
     async handle(request, { node, limits }) {

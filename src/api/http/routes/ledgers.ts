@@ -17,7 +17,7 @@ import * as field from '../fields';
 import { ok, replayHeaders } from '../reply';
 import { type BodyOf, requestBody } from '../request-body';
 import { route } from '../route';
-import { Integer, Limit, Microseconds, named, POSITION, Text, view } from '../schemas';
+import { Integer, Limit, Microseconds, namedSchema, POSITION, Text, view } from '../schemas';
 
 /** Rounding modes, indexed by their number in ledger.proto. */
 const ROUNDINGS = ['reject', 'half_up'];
@@ -50,7 +50,7 @@ const LEDGER = view<LedgerView>()({
   created_at: [Microseconds, (ledger) => ledger.createdAt],
 });
 
-export const Ledgers = named(
+export const Ledgers = namedSchema(
   'Ledgers',
   z.object({
     ledgers: z.array(
@@ -79,7 +79,7 @@ export const LEDGER_ROUTES = [
     permission: NEW_LEDGERS,
     body: LedgerRequest,
     responses: {
-      201: ['The ledger.', named('Ledger', z.object({ ...LEDGER.shape, ...POSITION }))],
+      201: ['The ledger.', namedSchema('Ledger', z.object({ ...LEDGER.shape, ...POSITION }))],
       409: 'A ledger with this code exists with different settings.',
     },
     async handle(request, { node, limits }) {

@@ -5,9 +5,9 @@ import { CREDENTIALS, NOTHING } from '../../../security/permissions/call-permiss
 import { ANY_PARAMETERS } from '../query';
 import { ok, text } from '../reply';
 import { route } from '../route';
-import { named, Text } from '../schemas';
+import { namedSchema, Text } from '../schemas';
 
-const Status = named(
+const Status = namedSchema(
   'Status',
   z.object({
     status: z.enum(['ok', 'unavailable']),

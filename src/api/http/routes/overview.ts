@@ -8,10 +8,10 @@ import { parseTime } from '../history-query';
 import { optionalText } from '../query';
 import { ok } from '../reply';
 import { route } from '../route';
-import { Decimal, Integer, Microseconds, named, Text } from '../schemas';
+import { Decimal, Integer, Microseconds, namedSchema, Text } from '../schemas';
 import { STORED_TRANSFER } from '../transfer-json';
 
-export const SearchResults = named(
+export const SearchResults = namedSchema(
   'SearchResults',
   z.object({
     accounts: z.array(z.object(ACCOUNT.shape)).describe(`At most ${MAX_MATCHES}.`),
@@ -21,7 +21,7 @@ export const SearchResults = named(
   }),
 );
 
-export const Activity = named(
+export const Activity = namedSchema(
   'Activity',
   z.object({
     days: z
@@ -47,7 +47,7 @@ const Sample = z.object({
   free_bytes: Integer.nullable(),
 });
 
-export const MetricsHistory = named('MetricsHistory', z.object({ node: Text, samples: z.array(Sample) }));
+export const MetricsHistory = namedSchema('MetricsHistory', z.object({ node: Text, samples: z.array(Sample) }));
 
 export const OVERVIEW_ROUTES = [
   route('GET /api/v1/search', {

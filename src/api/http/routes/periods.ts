@@ -10,10 +10,10 @@ import { CONSISTENCY, consistencyOf, optionalText } from '../query';
 import { ok, replayHeaders } from '../reply';
 import { requestBody } from '../request-body';
 import { route } from '../route';
-import { Decimal, Integer, Microseconds, named, POSITION, Text, view } from '../schemas';
+import { Decimal, Integer, Microseconds, namedSchema, POSITION, Text, view } from '../schemas';
 import { AccountType } from './charts';
 
-const Seal = named(
+const Seal = namedSchema(
   'Seal',
   z.object({
     cluster: Text,
@@ -39,12 +39,12 @@ const PERIOD = view<PeriodView>()({
   totals_salt: [Text.nullable(), ({ totalsSalt }) => totalsSalt?.toString('hex') ?? null],
 });
 
-export const ClosedPeriods = named(
+export const ClosedPeriods = namedSchema(
   'ClosedPeriods',
   z.object({ periods: z.array(z.object(PERIOD.shape)), ...POSITION }),
 );
 
-const BalanceProof = named(
+const BalanceProof = namedSchema(
   'BalanceProof',
   z.object({
     format: Text,
@@ -70,7 +70,10 @@ export const PERIOD_ROUTES = [
     permission: NEW_LEDGERS,
     body: CloseRequest,
     responses: {
-      201: ['The closed period.', named('ClosedPeriod', z.object({ ledger: Text, ...PERIOD.shape, ...POSITION }))],
+      201: [
+        'The closed period.',
+        namedSchema('ClosedPeriod', z.object({ ledger: Text, ...PERIOD.shape, ...POSITION })),
+      ],
       422: 'There is no such ledger, the time is in the future, or a later period is closed.',
     },
     async handle(request, { node }) {

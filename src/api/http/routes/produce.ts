@@ -13,7 +13,7 @@ import * as field from '../fields';
 import { ok, replayHeaders, type Reply } from '../reply';
 import { type BodyOf, requestBody, UNKNOWN_FIELDS } from '../request-body';
 import { type HttpRequest, route, type Services } from '../route';
-import { Integer, type Json, named } from '../schemas';
+import { Integer, type Json, namedSchema } from '../schemas';
 
 /** Maximum number of records per request. A body of 1 MiB cannot hold this many unless they are empty. */
 const MAX_RECORDS = 80_000;
@@ -36,11 +36,11 @@ const NewRecord = requestBody(
   { errorOrder: [UNKNOWN_FIELDS, 'value', 'value_base64', 'key', 'key_base64', 'idempotency_key'] },
 );
 
-const RecordPlace = named(
+const RecordPlace = namedSchema(
   'RecordPlace',
   z.object({ partition: Integer, offset: Integer, replayed: z.boolean().optional() }),
 );
-const Produced = named('Produced', z.object({ records: z.array(RecordPlace) }));
+const Produced = namedSchema('Produced', z.object({ records: z.array(RecordPlace) }));
 
 const PRODUCE = {
   permission: on('the stream', 'produce'),

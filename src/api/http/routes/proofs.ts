@@ -7,7 +7,7 @@ import { checkpointOf, consistencyProofOf, headOf, proofOf } from '../../../serv
 import { CONSISTENCY, consistencyOf, PARTITION, wholeNumber } from '../query';
 import { ok, text } from '../reply';
 import { route } from '../route';
-import { Integer, type Json, named, Text } from '../schemas';
+import { Integer, type Json, namedSchema, Text } from '../schemas';
 
 const HEAD = {
   cluster: Text,
@@ -21,9 +21,9 @@ const HEAD = {
   signature: Text,
 };
 
-const Head = named('Head', z.object(HEAD));
+const Head = namedSchema('Head', z.object(HEAD));
 
-export const Proof = named(
+export const Proof = namedSchema(
   'Proof',
   z.object({
     format: Text,
@@ -36,7 +36,7 @@ export const Proof = named(
   }),
 );
 
-const ConsistencyProof = named(
+const ConsistencyProof = namedSchema(
   'ConsistencyProof',
   z.object({
     format: Text,

@@ -8,7 +8,7 @@ import { DEFAULT_DAYS, MAX_DAYS, reconcile, type ReconciliationPart } from '../.
 import { parseTime } from '../history-query';
 import { CONSISTENCY, consistencyOf, enumParameter, optionalText, wholeNumber } from '../query';
 import { route } from '../route';
-import { Decimal, Integer, named, POSITION, Text } from '../schemas';
+import { Decimal, Integer, namedSchema, POSITION, Text } from '../schemas';
 
 const SIDES = ['debit', 'credit'] as const;
 const LINE = {
@@ -18,7 +18,7 @@ const LINE = {
   text: Text,
 };
 
-export const Reconciliation = named(
+export const Reconciliation = namedSchema(
   'Reconciliation',
   z
     .object({

@@ -7,12 +7,12 @@ import { MOMENT, parseMoment, parseTime, parseTimeBasis } from '../history-query
 import { CONSISTENCY, consistencyOf, optionalText, wholeNumber } from '../query';
 import { ok } from '../reply';
 import { route, type Route } from '../route';
-import { Decimal, Integer, named, POSITION, Text } from '../schemas';
+import { Decimal, Integer, namedSchema, POSITION, Text } from '../schemas';
 import { AccountType } from './charts';
 
 const LEDGER = { ledger: Text.meta({ description: 'Code of the ledger.', examples: ['USD'] }) };
 
-export const Totals = named(
+export const Totals = namedSchema(
   'Totals',
   z.object({
     ledger: Text,
@@ -25,7 +25,7 @@ export const Totals = named(
   }),
 );
 
-const ReportRow = named(
+const ReportRow = namedSchema(
   'ReportRow',
   z.object({
     name: Text,
@@ -41,7 +41,7 @@ const ReportRow = named(
   }),
 );
 
-export const Report = named(
+export const Report = namedSchema(
   'Report',
   z.object({
     ledger: Text,

@@ -5,7 +5,7 @@ import { sagasOf } from '../../../service/ledger/sagas';
 import { CONSISTENCY, consistencyOf, optionalText, PARTITION, wholeNumber } from '../query';
 import { ok } from '../reply';
 import { route } from '../route';
-import { Decimal, Integer, Microseconds, named, POSITION, Text } from '../schemas';
+import { Decimal, Integer, Microseconds, namedSchema, POSITION, Text } from '../schemas';
 
 const STATUSES = ['trying', 'posting', 'cancelling', 'held', 'refused', 'posted', 'cancelled', 'voided', 'expired'];
 
@@ -26,7 +26,7 @@ const Saga = z.object({
   subject: Text,
 });
 
-export const Sagas = named('Sagas', z.object({ sagas: z.array(Saga), ...POSITION }));
+export const Sagas = namedSchema('Sagas', z.object({ sagas: z.array(Saga), ...POSITION }));
 
 export const SAGA_ROUTES = [
   route('GET /api/v1/sagas', {

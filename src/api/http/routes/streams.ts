@@ -15,7 +15,7 @@ import * as field from '../fields';
 import { ok } from '../reply';
 import { requestBody } from '../request-body';
 import { type Route, route } from '../route';
-import { Integer, Microseconds, named, Text, view } from '../schemas';
+import { Integer, Microseconds, namedSchema, Text, view } from '../schemas';
 
 const StreamRequest = requestBody(
   'StreamRequest',
@@ -61,15 +61,15 @@ const CONSUMER_POSITION = view<ConsumerPosition>()({
   next_offset: [Integer.describe('All records before it have been processed.'), ({ nextOffset }) => nextOffset],
 });
 
-export const Streams = named('Streams', z.object({ streams: z.array(z.object(STREAM.shape)) }));
+export const Streams = namedSchema('Streams', z.object({ streams: z.array(z.object(STREAM.shape)) }));
 const Positions = z.array(z.object(CONSUMER_POSITION.shape));
-export const StreamDescription = named(
+export const StreamDescription = namedSchema(
   'StreamDescription',
   z.object({ ...STREAM.shape, partitions: z.array(z.object(PARTITION.shape)), positions: Positions }),
 );
-export const Consumers = named('Consumers', z.object({ positions: Positions }));
-const ResetPositions = named('ResetPositions', z.object({ positions: Positions }));
-const DeletedConsumer = named('DeletedConsumer', z.object({ deleted: Text }));
+export const Consumers = namedSchema('Consumers', z.object({ positions: Positions }));
+const ResetPositions = namedSchema('ResetPositions', z.object({ positions: Positions }));
+const DeletedConsumer = namedSchema('DeletedConsumer', z.object({ deleted: Text }));
 
 export const STREAM_ROUTES = [
   route('POST /api/v1/streams', {
@@ -78,7 +78,7 @@ export const STREAM_ROUTES = [
     permission: CHANGE_STREAM,
     body: StreamRequest,
     responses: {
-      201: ['The stream.', named('Stream', z.object(STREAM.shape))],
+      201: ['The stream.', namedSchema('Stream', z.object(STREAM.shape))],
       409: 'The stream exists with a different number of partitions.',
     },
     handle: async (request, { node }) => ok(STREAM.json(await createStream(node, request.body, request)), 201),
@@ -106,7 +106,7 @@ export const STREAM_ROUTES = [
     summary: 'Delete a stream with all its records',
     permission: CHANGE_STREAM,
     responses: {
-      200: ['The stream was deleted.', named('DeletedStream', z.object({ deleted: Text }))],
+      200: ['The stream was deleted.', namedSchema('DeletedStream', z.object({ deleted: Text }))],
       404: 'There is no such stream.',
     },
     async handle(request, { node }) {

@@ -24,7 +24,7 @@ import { CONSISTENCY, consistencyOf } from '../query';
 import { ok } from '../reply';
 import { type BodyOf, requestBody } from '../request-body';
 import { type HttpRequest, type Route, route, type Services } from '../route';
-import { Integer, Microseconds, named, POSITION, Text } from '../schemas';
+import { Integer, Microseconds, namedSchema, POSITION, Text } from '../schemas';
 import { FLOW_FIELDS, flowFieldsOf, SendBody, sendFieldsOf } from '../send-json';
 import {
   committedReply,
@@ -91,7 +91,7 @@ const FollowUpRequest = requestBody(
   { required: ['request_id'], example: { request_id: 'sale-1-refund', amount: '5.00' } },
 );
 
-const StoredTransaction = named(
+const StoredTransaction = namedSchema(
   'StoredTransaction',
   z.object({
     id: Text,
@@ -206,7 +206,7 @@ function membersOf({ body, json }: HttpRequest<BodyOf<typeof TransactionRequest>
   return parseTransfers(body.transfers ?? []).map((transfer, i) => ({
     ...transfer,
     group: body.id,
-    labels: [...shared.filter(({ key }) => !transfer.labels.some((own) => own.key === key)), ...transfer.labels],
+    labels: [...shared.filter(({ key }) => !transfer.labels.some((label) => label.key === key)), ...transfer.labels],
     group_conditions: i === 0 ? conditions : [],
   }));
 }

@@ -10,7 +10,7 @@ import * as field from '../fields';
 import { ok } from '../reply';
 import { requestBody } from '../request-body';
 import { route } from '../route';
-import { Integer, type Json, named, POSITION } from '../schemas';
+import { Integer, type Json, namedSchema, POSITION } from '../schemas';
 import { ListedTransfer, parseTransfers, TRANSFER_RESULT } from '../transfer-json';
 
 const BatchRequest = requestBody(
@@ -25,7 +25,7 @@ const BatchResult = z.object({
   replayed: z.boolean().describe('The result is that of an earlier request, so nothing changed this time.'),
 });
 
-const TransferBatch = named('TransferBatch', z.object({ results: z.array(BatchResult), ...POSITION }));
+const TransferBatch = namedSchema('TransferBatch', z.object({ results: z.array(BatchResult), ...POSITION }));
 
 export const TRANSFER_BATCH_ROUTES = [
   route('POST /api/v1/transfer-batches', {

@@ -28,7 +28,7 @@ import { type Backend } from '../../../service/backend';
 import { CONSISTENCY, consistencyOf } from '../query';
 import { errorReply, ok, replayHeaders, type Reply } from '../reply';
 import { type HttpRequest, type Route, route, type Services } from '../route';
-import { Decimal, type ErrorBody, EXAMPLE_ID, type Json, named, POSITION, Text } from '../schemas';
+import { Decimal, type ErrorBody, EXAMPLE_ID, type Json, namedSchema, POSITION, Text } from '../schemas';
 import {
   COMPLETED_TRANSFER,
   FOLLOW_UP_FIELDS,
@@ -57,9 +57,12 @@ const TransferUpdate = requestBody(
   { required: ['labels'], example: { labels: { order: '1234', note: null } } },
 );
 
-const Payment = named('Payment', z.object({ request_id: Text, from: Text, amount: Decimal, to: Text }));
-const DoneTransfer = named('DoneTransfer', z.object({ ...COMPLETED_TRANSFER.shape, token: POSITION.token }));
-export const TransferView = named('TransferView', z.object({ ...STORED_TRANSFER.shape, as_of: z.object(POSITION) }));
+const Payment = namedSchema('Payment', z.object({ request_id: Text, from: Text, amount: Decimal, to: Text }));
+const DoneTransfer = namedSchema('DoneTransfer', z.object({ ...COMPLETED_TRANSFER.shape, token: POSITION.token }));
+export const TransferView = namedSchema(
+  'TransferView',
+  z.object({ ...STORED_TRANSFER.shape, as_of: z.object(POSITION) }),
+);
 
 const COMPLETED = 'Completed, by this request or by an identical earlier one.';
 const REFUSALS = {
@@ -75,7 +78,7 @@ export const TRANSFER_ROUTES = [
     permission: BOTH_ACCOUNTS,
     body: TransferRequest,
     idempotencyKey: 'request_id',
-    responses: { 201: [COMPLETED, named('Transfer', z.union([Payment, DoneTransfer]))], ...REFUSALS },
+    responses: { 201: [COMPLETED, namedSchema('Transfer', z.union([Payment, DoneTransfer]))], ...REFUSALS },
     handle: createTransfer,
   }),
   route('GET /api/v1/transfers/{request_id}', {

@@ -17,7 +17,7 @@ import * as field from '../fields';
 import { ok } from '../reply';
 import { type BodyOf, failWith, requestBody, UNKNOWN_FIELDS } from '../request-body';
 import { type Route, route } from '../route';
-import { Integer, Microseconds, named, Text, view } from '../schemas';
+import { Integer, Microseconds, namedSchema, Text, view } from '../schemas';
 
 /** A webhook sends any records that it is configured for, without further checks. */
 const permission = everything('admin');
@@ -86,8 +86,8 @@ const WEBHOOK = view<WebhookView>()({
   ],
 });
 
-export const Webhooks = named('Webhooks', z.object({ webhooks: z.array(z.object(WEBHOOK.shape)) }));
-const NewWebhook = named(
+export const Webhooks = namedSchema('Webhooks', z.object({ webhooks: z.array(z.object(WEBHOOK.shape)) }));
+const NewWebhook = namedSchema(
   'NewWebhook',
   z.object({ name: Text, secret: Text.describe('The secret that signs deliveries. It is shown only once.') }),
 );
@@ -156,7 +156,7 @@ function changeRoute(
     summary,
     permission,
     responses: {
-      200: [`The webhook was ${done}.`, named(schema, z.object({ [done]: Text }))],
+      200: [`The webhook was ${done}.`, namedSchema(schema, z.object({ [done]: Text }))],
       404: 'There is no such webhook.',
     },
     async handle(request, { node }) {

@@ -104,14 +104,14 @@ function addReconcileCommand(program: Command, session: () => Session): void {
 
 async function listLedgers(session: Session): Promise<void> {
   const ledgers = await session.withClient((client) => client.accounting.ledgers());
-  const rows = ledgers.map((one) => [
-    one.code,
-    one.scale,
-    one.autoOpen,
-    one.rounding,
-    one.defaultMinBalance ?? 'none',
-    one.defaultMaxBalance ?? 'none',
-    one.closedBefore === undefined ? undefined : timeText(one.closedBefore),
+  const rows = ledgers.map((ledger) => [
+    ledger.code,
+    ledger.scale,
+    ledger.autoOpen,
+    ledger.rounding,
+    ledger.defaultMinBalance ?? 'none',
+    ledger.defaultMaxBalance ?? 'none',
+    ledger.closedBefore === undefined ? undefined : timeText(ledger.closedBefore),
   ]);
   const head = ['ledger', 'scale', 'auto open', 'rounding', 'min balance', 'max balance', 'closed before'];
   session.output.list({ ledgers }, head, rows);

@@ -125,13 +125,13 @@ async function runFlow(
   output.list(
     { ...outcome, dryRun, balances: balances.map(balanceJson) },
     ['id', 'from', 'to', dryRun ? 'would be' : 'result', 'moved', 'held'],
-    transfers.map((one) => [
-      one.id,
-      one.from,
-      one.to,
-      one.result,
-      amountCell(one.amountMoved),
-      amountCell(one.amountHeld),
+    transfers.map((leg) => [
+      leg.id,
+      leg.from,
+      leg.to,
+      leg.result,
+      amountCell(leg.amountMoved),
+      amountCell(leg.amountHeld),
     ]),
   );
   if (dryRun && !output.json) printBalances(output, { balances });
@@ -147,10 +147,10 @@ async function lookup(session: Session, id: string, options: ConsistencyOptions)
   const { position, ...found } = await session.withClient((client) =>
     client.getTransaction(id, { consistency: consistencyOf(options) }),
   );
-  const transfers = found.transfers.map((one) => ({
-    ...one,
-    hold: one.hold ?? null,
-    metadata: one.metadata.toString('base64'),
+  const transfers = found.transfers.map((leg) => ({
+    ...leg,
+    hold: leg.hold ?? null,
+    metadata: leg.metadata.toString('base64'),
   }));
   if (output.json) return output.document({ ...found, transfers, asOf: position });
   output.record({}, [
@@ -166,11 +166,11 @@ async function lookup(session: Session, id: string, options: ConsistencyOptions)
   output.list(
     {},
     ['id', 'from', 'to', 'amount', 'held', 'posted', 'reversed'],
-    transfers.map((one) => [
-      one.id,
-      one.debitAccount,
-      one.creditAccount,
-      ...[one.amount, one.held, one.posted, one.reversed].map(amountCell),
+    transfers.map((leg) => [
+      leg.id,
+      leg.debitAccount,
+      leg.creditAccount,
+      ...[leg.amount, leg.held, leg.posted, leg.reversed].map(amountCell),
     ]),
   );
 }

@@ -123,7 +123,7 @@ class Shell {
       token: this.token,
       observe: (token: string) => (this.token = mergedToken(this.token, token) ?? token),
     };
-    const status = await this.runCommand([...givenOptions(this.program), ...words], {
+    const status = await this.runCommand([...explicitOptions(this.program), ...words], {
       ...this.terminal,
       stdin: Readable.from([Buffer.from(input)]),
       signal: this.command.signal,
@@ -139,7 +139,7 @@ class Shell {
 }
 
 /** Returns the global options that the shell was started with, whether they came before or after the word `shell`. */
-function givenOptions(program: Command): string[] {
+function explicitOptions(program: Command): string[] {
   return program.options.flatMap((option) => {
     if (option.long === undefined || program.getOptionValueSource(option.attributeName()) !== 'cli') return [];
     return option.isBoolean()

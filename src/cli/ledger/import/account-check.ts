@@ -69,7 +69,7 @@ async function absentLedgers(
   const accounts = candidates.map((ledger) => ({ name: uuidV7(), ledger }));
   const outcome = await client.dryRun({ accounts });
   const absent = new Set(candidates.filter((_, i) => outcome.accounts[i]?.result === 'ledger_not_found'));
-  for (const code of codes.filter((each) => absent.has(each))) {
+  for (const code of codes.filter((code) => absent.has(code))) {
     const upper = code.toUpperCase();
     const advice = absent.has(upper) ? '' : `; did you mean ${upper}? Add --set ledger=${upper}`;
     errors.add(first.get(code) ?? 0, `ledger_not_found: There is no ledger ${code}${advice}`);

@@ -69,8 +69,8 @@ export class RefusedRows {
   private preamble(header: Buffer | undefined): string {
     const mark = this.hasByteOrderMark ? '\ufeff' : '';
     if (!header || !this.table) return mark;
-    const own = [...REFUSED_ROW_COLUMNS, ''].join(this.separator);
-    return `${mark}${formatLine(this.table)}${own}${this.escapeFormulas(header.toString('utf8'))}\n`;
+    const ownHeader = [...REFUSED_ROW_COLUMNS, ''].join(this.separator);
+    return `${mark}${formatLine(this.table)}${ownHeader}${this.escapeFormulas(header.toString('utf8'))}\n`;
   }
 
   close(): void {

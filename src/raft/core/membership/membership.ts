@@ -43,7 +43,7 @@ export class Membership {
 
   /** Removes the configurations from `index` on. Returns whether that changed the current one. */
   truncateFrom(index: number): boolean {
-    const kept = this.history.filter((known) => known.index < index);
+    const kept = this.history.filter((entry) => entry.index < index);
     invariant(
       kept.length > 0,
       () => `Cannot truncate from entry ${index}: the configuration in entry ${this.history[0]?.index} is committed.`,
@@ -64,7 +64,7 @@ export class Membership {
 
   /** The configuration after the entry at `index`, which must not be below the last compaction. */
   at(index: number): Configuration {
-    const found = this.history.findLast((known) => known.index <= index);
+    const found = this.history.findLast((entry) => entry.index <= index);
     invariant(
       found !== undefined,
       () => `The configuration at entry ${index} is not kept; the oldest one is from entry ${this.history[0]?.index}.`,
@@ -78,8 +78,8 @@ export class Membership {
    * removal (4.2.2).
    */
   isVoterSince(commit: number, id: NodeId): boolean {
-    const committed = this.history.findLastIndex((known) => known.index <= commit);
-    return this.history.slice(Math.max(0, committed)).some((known) => isVoter(known.configuration, id));
+    const committed = this.history.findLastIndex((entry) => entry.index <= commit);
+    return this.history.slice(Math.max(0, committed)).some((entry) => isVoter(entry.configuration, id));
   }
 
   private get latest(): ConfigurationEntry {

@@ -120,9 +120,9 @@ class OfxReader {
 
 /** OFX has no thousands separators, and allows a decimal comma. */
 function decimalOf(text: string, line: number): string {
-  const [, sign, whole = '', fraction = ''] = /^([+-]?) *(\d*)(?:[.,](\d*))?$/.exec(text) ?? [];
-  if (whole === '' && fraction === '') throw new BankFileError(line, `${JSON.stringify(text)} is not an amount`);
-  return `${sign === '-' ? '-' : ''}${whole || '0'}${fraction === '' ? '' : `.${fraction}`}`;
+  const [, sign, integerPart = '', fraction = ''] = /^([+-]?) *(\d*)(?:[.,](\d*))?$/.exec(text) ?? [];
+  if (integerPart === '' && fraction === '') throw new BankFileError(line, `${JSON.stringify(text)} is not an amount`);
+  return `${sign === '-' ? '-' : ''}${integerPart || '0'}${fraction === '' ? '' : `.${fraction}`}`;
 }
 
 function dateOf(text: string, line: number): string {

@@ -92,9 +92,9 @@ function hasSameAmountAndTime(view: TransferView, { amount = '0', effectiveTime 
  * @param view the existing transfer, or undefined if the caller may not read it, which implies that it belongs to
  * another account
  */
-function isForeign(view: TransferView | undefined, transfer: NamedTransfer, own: string): boolean {
+function isForeign(view: TransferView | undefined, transfer: NamedTransfer, ownAccount: string): boolean {
   if (!view) return true;
-  if ([view.debitAccount, view.creditAccount].includes(normaliseName(own) ?? own)) return false;
+  if ([view.debitAccount, view.creditAccount].includes(normaliseName(ownAccount) ?? ownAccount)) return false;
   // An identical row under a different account name means that the same file is being imported again, and must not be
   // paid twice.
   return !hasSameAmountAndTime(view, transfer) || !view.metadata.equals(transfer.metadata ?? Buffer.alloc(0));

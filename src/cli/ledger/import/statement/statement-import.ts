@@ -62,12 +62,12 @@ export class CheckedStatement implements CheckedFile {
     const { namespace, table } = this.passes.reader;
     const { contentIdSample, lastLine } = this.scanned.check;
     if (namespace === undefined || !contentIdSample || table?.statement?.isBankFile === true) return;
-    const earlier = await EarlierImport.find(client, namespace, lastLine, contentIdSample);
-    if (!earlier) return;
-    this.passes = this.passes.with(this.passes.file, earlier);
+    const earlierImport = await EarlierImport.find(client, namespace, lastLine, contentIdSample);
+    if (!earlierImport) return;
+    this.passes = this.passes.with(this.passes.file, earlierImport);
     // The first pass matches the rows, and the second finds the unmatched ones.
     for (const isMatched of [false, true]) {
-      for await (const rows of this.passes.rows()) if (isMatched) await earlier.markConflicts(rows);
+      for await (const rows of this.passes.rows()) if (isMatched) await earlierImport.markConflicts(rows);
     }
     const advice = 'keep this namespace for every export that overlaps with it';
     this.notes.push(`an earlier release imported a file with --derive-ids ${namespace}; ${advice}`);
