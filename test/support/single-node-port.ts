@@ -191,7 +191,7 @@ export class SingleNodePort implements GroupPort, Streams, Cluster {
     };
     return this.dryRuns.begin(request, {
       barrier: () => this.barrier(request.consistency, request.deadlineMs),
-      sources: () => [{ hashSeed: 0, frames: this.state.snapshot(), ...nothing }],
+      sources: async () => [{ hashSeed: 0, frames: this.state.snapshot(), close: () => undefined, ...nothing }],
       position: () => this.position(),
     });
   }
