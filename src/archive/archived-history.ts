@@ -9,7 +9,7 @@ import { type LogObject, type LogObjectName, withOutcomes } from './log-object';
 interface Span {
   readonly log: ArchivedLog;
   readonly first: Head['first'];
-  /** The cluster's later entries are not part of this history, because a restore went back to this one. */
+  /** The last entry of the span. The cluster may have archived later entries, but a restore discarded them. */
   readonly lastIndex: number;
 }
 

@@ -114,7 +114,7 @@ export class ArchivedLog {
     return found;
   }
 
-  /** @param lastIndex the last archived entry, if it is known. It names the last object if that one is missing. */
+  /** Finds the object that contains an entry. `lastIndex`, the last archived entry, is used only in the error. */
   async objectWith(index: number, lastIndex?: number): Promise<LogObjectName> {
     let next: LogObjectName | undefined;
     let seen = 0;

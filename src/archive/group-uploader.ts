@@ -8,7 +8,7 @@ import { type ArchivedLog, type Head } from './archived-log';
 import { ArchivedSnapshots, type ReadPart } from './archived-snapshots';
 import { encodeEntry, encodeLogObjectStart } from './log-object';
 
-/** What an uploader reads from a group on this node. */
+/** The log and snapshots of a local group, as the uploader reads them. */
 export interface UploadSource {
   /** The first index from which this node or a peer has the log. */
   firstAvailableIndex(): Promise<number>;

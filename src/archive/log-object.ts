@@ -16,7 +16,7 @@ import { type BatchHeader, readHeader, verifyBatch } from '../log/batch';
 import { boundaryAfter, continuityViolation } from '../log/continuity';
 import { type FetchedBatch } from '../projection/source';
 
-/** What the name of a log object says. Times are in microseconds since the Unix epoch. */
+/** The fields encoded in the name of a log object. Times are in microseconds since the Unix epoch. */
 export interface LogObjectName {
   readonly firstIndex: number;
   readonly lastIndex: number;

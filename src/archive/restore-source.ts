@@ -12,7 +12,7 @@ import { ArchivedSnapshots, type SnapshotManifest } from './archived-snapshots';
 import { withOutcomes } from './log-object';
 import { type ArchivedGroup, consistentEnds, endBefore, timeLimit, timeText, type Until } from './restore-point';
 
-/** What is restored of one group. */
+/** The snapshot and the range of the log that are restored for one group. */
 export interface GroupPlan extends ArchivedGroup {
   readonly end: PartitionEnd;
   /** Undefined if the log is replayed from its first entry. */

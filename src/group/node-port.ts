@@ -320,7 +320,7 @@ export interface GroupPort {
   continuation?(from: number, to: number, deadlineMs: number): Promise<Continuation>;
 }
 
-/** What a read has returned, and the position of the state that it saw. */
+/** The result of a read, and the log position of the state that it saw. */
 export interface ReadResult<T> {
   readonly value: T;
   readonly position: NodePosition;

@@ -210,7 +210,7 @@ export interface PastTransfer extends Omit<TransferView, StoredOnlyFields> {
   readonly refersTo?: string;
   readonly group?: string;
   readonly hold?: PastHold;
-  /** What a pending transfer put on hold, before any later change. */
+  /** The amount that a pending transfer put on hold, before any later change. */
   readonly held?: string;
   /** The hold that this transfer posted, voided or adjusted. */
   readonly changedHold?: PastHold;

@@ -89,7 +89,7 @@ export class LedgerState {
   private readonly catalogRules: CatalogRules;
   private readonly webhookRules: WebhookRules;
   private readonly positionRules: PositionRules;
-  /** These are created lazily, because a node may host a thousand stream partitions, which never need them. */
+  /** The rules are created lazily, because a node may host a thousand stream partitions, which never need them. */
   private moneyRules: MoneyRules | undefined;
   private idCollector: IdCollector | undefined;
   private hasher: StateHasher | undefined;

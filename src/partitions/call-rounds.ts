@@ -61,7 +61,10 @@ export function nextRound(units: readonly Unit[], router: LedgerRoutes): readonl
 /** Routes a call whose commands all have a direct route, so that one round without claims writes it. */
 export function directRoutes(commands: readonly Command[], router: LedgerRoutes): readonly Route[] | undefined {
   const routes: Route[] = [];
-  /** Parts of the ids of cross-partition transfers. A transfer that may reuse such an id has to wait for that one. */
+  /**
+   * Parts of the ids of cross-partition transfers. A transfer that may reuse such an id has to wait until the cross-
+   * partition transfer has ended.
+   */
   const crossing = new Set<number>();
   for (const command of commands) {
     const route = router.directRoute(command);

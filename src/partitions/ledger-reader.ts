@@ -168,8 +168,8 @@ export class PartitionedReader implements LedgerReader {
   }
 
   /**
-   * Combines what the payers' partitions know of a transaction. While only some of them have posted their transfers, the
-   * transaction is not found.
+   * Combines the parts of a transaction from the payers' partitions. The transaction is not found until every payer has
+   * posted its transfers.
    */
   transactionById(id: TransferId): TransactionView | undefined {
     const parts = this.partitions().flatMap((partition): TransactionView[] => {

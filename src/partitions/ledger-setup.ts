@@ -23,7 +23,7 @@ export function lacksLedgers(partitionZero: LedgerReader, partition: LedgerReade
   );
 }
 
-/** What a partition lacks of the ledgers of partition 0. */
+/** The ledger definitions that partition 0 has and another partition still lacks. */
 export interface MissingSetup {
   readonly ledgers: readonly LedgerView[];
   readonly dedupAgeMs: number;
@@ -46,7 +46,7 @@ export async function copyLedgers(
   deadlineMs: number,
 ): Promise<Pick<GroupPosition, 'index'> | undefined> {
   let position = await createLedgers(missing, to, deadlineMs);
-  // One at a time, because a chart is large.
+  // The commands are submitted one at a time, because a chart is large.
   for (const command of missing.books) {
     const chunk = encodeValues(RecordType.Ledger, [encodeCommand(command)]);
     const { index, outcomes } = await to.submit({ type: 1, kind: 'records', chunk, count: 1, subject: '' }, deadlineMs);

@@ -70,7 +70,7 @@ export interface SessionOptions {
   readonly openExtraConnection?: (() => Promise<Database>) | undefined;
   /** Hooks that run before and after the migration, for a schema on which other views depend. */
   readonly onMigration?: MigrationSteps | undefined;
-  /** The log. With it, the rows of the cluster that this one was restored from are adopted. */
+  /** The log. If it is given, the rows of the cluster from which this cluster was restored are adopted. */
   readonly source?: ProjectionSource | undefined;
 }
 

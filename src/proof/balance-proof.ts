@@ -62,7 +62,7 @@ export interface BalanceProof {
   readonly seal: SignedSeal;
 }
 
-/** What a valid proof shows. */
+/** The facts that a valid proof establishes. */
 export interface ProvenBalance extends Pick<SealStatement, 'ledger' | 'before' | 'nodeId'> {
   readonly account: string;
   readonly balance: string;

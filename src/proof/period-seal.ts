@@ -14,7 +14,7 @@ import { BLOCK_LEAVES, HASH_BYTES, MerkleTree, sha256 } from './merkle-tree';
 
 const ZERO = Buffer.of(0);
 
-/** What a seal depends on besides the balances. */
+/** The inputs of a seal other than the balances. */
 export interface SealParameters {
   readonly salt: Buffer;
   readonly chart: Chart | undefined;

@@ -53,7 +53,7 @@ export class PolicyFreshness {
     const { last } = this;
     const own = this.isCurrent() ? undefined : this.catchUp(timeoutMs);
     if (!own && !last) return undefined;
-    // The failure of an earlier confirmation is reported to the write that waits for that one.
+    // The failure of an earlier confirmation is reported to the write that was waiting for it, and is ignored here.
     const confirmed = Promise.allSettled([last, own]).then(() => {
       if (this.last === confirmed) this.last = undefined;
       return own;

@@ -33,7 +33,7 @@ export const wholeNumber = z.int(NOT_WHOLE).min(0, NOT_WHOLE);
 /** An integer for a 64-bit field of a proto message, which holds it as text. */
 export const wholeNumberAsText = wholeNumber.transform(String).default('0');
 
-/** It is text because JSON numbers are not exact beyond 2^53. */
+/** User data is sent as text, because JSON numbers are not exact beyond 2^53. */
 export const userData = text('42')
   .refine(
     (value) => /^\d{1,20}$/.test(value) && BigInt(value) < 1n << 64n,

@@ -36,7 +36,7 @@ export interface Services {
 export interface HttpRequest<Body = unknown, Params = object> extends CallContext {
   /** Percent-decoded parts of the path, by their name in the pattern. */
   readonly params: Params;
-  /** It has only parameters that the route declares, within the length limit. The handler reads their values. */
+  /** The query string, already checked for undeclared and overlong parameters. The handler validates the values. */
   readonly query: URLSearchParams;
   /** The validated body. */
   readonly body: Body;

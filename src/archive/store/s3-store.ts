@@ -30,7 +30,8 @@ export class S3Store implements ObjectStore {
     { region, sessionToken, ...key }: BucketAccess,
   ) {
     const { endpoint } = location;
-    // The SDK warns that its future versions need a newer Node.js. This one is pinned, so operators cannot act on that.
+    // The SDK warns that its future versions need a newer Node.js. Its version is pinned, so operators cannot act on
+    // that.
     process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??= 'true';
     // Credentials, region and defaults mode are all explicit, so the SDK never asks an instance metadata service.
     this.client = new S3Client({

@@ -38,7 +38,7 @@ export interface ArchiveRestore {
   readonly restored: Restored;
   readonly oldClusterId: string;
   readonly groups: readonly RestoredGroup[];
-  /** What was restored, for people. */
+  /** A human-readable summary of the restore. */
   readonly lines: readonly string[];
 }
 

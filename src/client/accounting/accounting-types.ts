@@ -17,7 +17,7 @@ export interface LedgerInfo {
   readonly closedBefore: number | undefined;
 }
 
-/** What an entry leaves out is taken from the ledger's own settings. */
+/** An entry of a chart. Omitted fields take their values from the ledger's own settings. */
 export interface ChartEntryInput {
   /** An account name in which `*` stands for one segment between colons, such as `sellers:*:payable`. */
   readonly pattern: string;

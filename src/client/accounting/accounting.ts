@@ -34,7 +34,7 @@ import { reconcileRequest, reconciliationOf } from './reconciliation-messages';
 const ACCOUNTING = clientDefinition('ledger.v1.Accounting');
 const NO_LIMIT = 'none';
 
-/** What these calls need of their client. */
+/** The parts of the client that the accounting calls use. */
 interface AccountingHost {
   readonly caller: Caller;
   readonly seen: SeenPosition;

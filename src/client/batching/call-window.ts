@@ -13,7 +13,7 @@ interface CallWindowOptions {
   readonly timers: Timers;
 }
 
-/** Limits the number of calls in flight. Further calls wait in order, and nothing of them is encoded or sent. */
+/** Limits the number of calls in flight. Further calls wait in order, and are not encoded or sent until their turn. */
 export class CallWindow {
   private readonly waiting: WaitQueue;
   private inFlight = 0;

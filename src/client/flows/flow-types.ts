@@ -73,9 +73,9 @@ export interface FlowTransfer extends Omit<TransferOutcome, 'token'> {
 
 /** The totals are empty if the transaction was refused or spans several ledgers. */
 export interface TransactionTotals {
-  /** What is still on hold. */
+  /** The amount that is still on hold. */
   readonly held: string;
-  /** What was moved, directly or by posting a hold. Reversals do not reduce it. */
+  /** The amount that was moved, directly or by posting a hold. Reversals do not reduce it. */
   readonly posted: string;
   readonly reversed: string;
 }

@@ -18,7 +18,7 @@ export interface ReplicaRequest {
   readonly minIndex: number;
 }
 
-/** What every write needs to know about a partition. Both values only ever grow. */
+/** The setup state that a write checks before it uses a partition. Neither value ever decreases. */
 export interface SetupProgress {
   readonly rulesVersion: number;
   readonly hasLedgers: boolean;

@@ -51,7 +51,7 @@ export interface RemoteGroupOptions {
 
 const QUERY_TIMEOUT_MS = 1_000;
 const RETRY_DELAY_MS = 25;
-/** The share of the remaining time that one member gets, so that one that hangs does not use up all of it. */
+/** The fraction of the remaining time that each member gets to respond, so that a hung member cannot use it all. */
 const ATTEMPT_FRACTION = 1 / 3;
 /** How long a member waits for the next record before it responds. */
 const LONG_POLL_MS = 10_000;

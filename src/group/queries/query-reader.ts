@@ -118,8 +118,8 @@ function chartOf(data: ChartData | undefined): StoredChart | undefined {
 }
 
 /**
- * The transfers in flight change with every batch, so queries about single ones would be outdated by the time they are
- * answered. One query copies all of them instead.
+ * The transfers in flight change with every batch, so a query for a single transfer would be outdated when it is
+ * answered. This view copies all of them with one query instead.
  */
 class QueryInFlight implements InFlightView {
   private indexed: { readonly copy: InFlightCopy; readonly table: CrossTransferTable } | undefined;

@@ -2,7 +2,7 @@ import { NodeError } from '../../errors/node-error';
 import { type ScheduleOnce } from '../change-signal';
 
 interface SessionsOptions<T> {
-  /** What the sessions are for, in the plural, for error messages. */
+  /** A plural noun that names the sessions in error messages. */
   readonly name: string;
   readonly limit: number;
   /** A session ends if it is not used for this long, because its caller may have failed. */

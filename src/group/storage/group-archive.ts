@@ -15,7 +15,7 @@ export interface GroupHistory {
   indexOfOffset(offset: number): Promise<number | undefined>;
 }
 
-/** What a group needs from the archive. See src/archive. */
+/** The interface through which a group uses the archive. See src/archive. */
 export interface GroupArchive {
   /** The last entry that is known to be archived. Retention keeps everything after it. */
   readonly archivedIndex: () => number;

@@ -11,7 +11,7 @@ export async function prepareRemoteBackup(call: CallReplica, deadlineMs: number)
   const number = await call('prepareBackup', [], deadlineMs);
   const notifyLeader = (name: 'keepBackup' | 'endBackup'): Promise<void> =>
     call(name, [number], CALL_TIMEOUT_MS).catch((error: unknown) => {
-      // The replica ends a backup that it does not hear of, and the next read of it then fails.
+      // A failed call can be ignored: the replica ends an idle backup by itself, and the next read then reports that.
       if (!(error instanceof NodeError)) throw error;
     });
   const keeping = setInterval(() => void notifyLeader('keepBackup'), KEEP_INTERVAL_MS).unref();

@@ -55,7 +55,7 @@ export class MultiPayerRules {
     if (first !== undefined && first !== group.first) {
       const existing = crossTransfers.openAt(first + start - group.first);
       if (existing?.multiPayer?.digest.equals(digest) === true) this.rules.writeInProgress(existing, context);
-      // The other transaction may yet fail, and this one may be the retry of an earlier one.
+      // The other transaction may still fail, and the current transaction may be a retry of an earlier attempt.
       else if (isOrdered === true) context.writeResult(this.rules.waiting.postponeAll());
       else this.refuse(ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS, 0, context);
       return true;

@@ -33,7 +33,8 @@ export class ReversalRules {
       isLocal || (incoming < 0 && remote.isHere === true)
         ? transfers.find(transfers.hashOf(fields.reverses.words, 0), fields.source, fields.reverses)
         : -1;
-    // In a transaction that spans partitions, a transfer within this one is reversed through the in-transit account too.
+    // In a transaction that spans partitions, even a transfer within this partition is reversed through the in-transit
+    // account.
     const isThroughTransit = !isLocal && local >= 0;
     const row = isThroughTransit && accounts.isInTransit(transfers.credit(local)) ? -1 : Math.max(incoming, local);
     if (row < 0) return ResultCode.REVERSED_TRANSFER_NOT_FOUND;

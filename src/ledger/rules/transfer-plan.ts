@@ -37,7 +37,7 @@ export class TransferPlan {
   remote: RemoteSide | undefined;
   /** True if `amount` is in minor units even if an account was not found, because another partition did that lookup. */
   isInMinorUnits = false;
-  /** What earlier transfers of a cross-partition transaction have reserved for the payer, in minor units. */
+  /** The amount that earlier transfers of a cross-partition transaction have reserved for the payer, in minor units. */
   allowance = 0n;
 
   constructor(private readonly decimal: DecimalBytes) {}

@@ -186,7 +186,7 @@ export class TransferRules {
     if (fields.importedTime > time) return ResultCode.IMPORTED_TIME_IN_FUTURE;
     const refersToHold = (fields.flags & RESOLVING_FLAGS) !== 0;
     const amountResult = refersToHold ? this.holds.check(fields, plan, time) : this.checkAmount(fields);
-    // The ledger of a transfer that refers to another one is known only now.
+    // The ledger of a post, void or reversal is known only now, after its target was found.
     if (amountResult === ResultCode.OK && this.isInClosedPeriod(fields)) return ResultCode.PERIOD_CLOSED;
     // The limits were checked when the hold was made, so only an increase has to be checked again.
     if (amountResult !== ResultCode.OK || (refersToHold && !this.increasesHold(fields))) return amountResult;

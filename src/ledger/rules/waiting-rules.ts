@@ -82,7 +82,7 @@ export class WaitingRules {
     return this.isActive && findClaim(this.tables.transfers, id, isTransaction)?.isElsewhere === true;
   }
 
-  /** Whether a transfer with this result could get another one, or move more, once the transfers in flight have ended. */
+  /** Whether a transfer's result or amount could change once the transfers in flight have ended. */
   dependsOnTransfersInFlight(result: ResultCode, fields: TransferFields, plan: TransferPlan): boolean {
     if (result === ResultCode.OK) return plan.isBalancing && this.isCappedByTemporaryHold(fields, plan);
     if (result === ResultCode.INSUFFICIENT_FUNDS) {

@@ -13,7 +13,7 @@ export interface Claim {
   readonly generation: number;
   /** The partition that received the id in that move. */
   readonly owner: number;
-  /** Whether that is another partition than this one. */
+  /** Whether `owner` is another partition. */
   readonly isElsewhere: boolean;
 }
 

@@ -138,8 +138,9 @@ export class CrossTransferTable {
   /** Total amount of the undecided reversals, by the row of the transfer that they reverse. */
   private readonly undecidedReversals = new Map<number, bigint>();
   readonly proposals = new ProposalTable();
-  /** The undecided transfers that have started here, and the incoming ones that are on hold. */
+  /** The holds of the undecided transfers that started in this partition. */
   readonly outgoingHolds = new TemporaryHolds<OpenCrossTransfer>();
+  /** The reservations of the incoming transfers that are on hold. */
   readonly incomingReservations = new TemporaryHolds<IncomingCrossTransfer>();
   /** For each partition, the highest offset that the sender of a step applied here had seen; see seen-offsets.ts. */
   readonly dependencies = new Map<number, number>();

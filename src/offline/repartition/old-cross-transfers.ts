@@ -29,7 +29,7 @@ interface UndecidedTransfer {
   readonly started?: OutcomeRow | undefined;
 }
 
-/** What to replay for a step. */
+/** The effects of one step that have to be replayed. */
 export interface StepEffects {
   /** The name of an account that the step opened. Other records may use it before the transfer is replayed. */
   readonly opened?: string | undefined;

@@ -48,7 +48,10 @@ const scratch = { range: new CommandRange(), reader: new WireReader(), fields: n
 interface LinkedRecord {
   /** Index of the record in the chunk. */
   readonly at: number;
-  /** False for a transfer that another partition proposed. That one reports the result of the whole transaction. */
+  /**
+   * False for a transfer that another partition proposed, because that partition reports the result of the whole
+   * transaction.
+   */
   readonly isDrivenHere: boolean;
   /** The size of the transaction that begins with this record, or 0. For a split, only the outcome tells. */
   readonly size: number;

@@ -20,7 +20,7 @@ export interface Proposal extends CrossTransferView {
   readonly multiPayer: MultiPayerInfo;
 }
 
-/** What the driver of a multi-payer transaction needs to know about the partition that decides it. */
+/** The partition that decides a multi-payer transaction, as the transaction's driver sees it. */
 export interface Coordinator {
   readonly partition: number;
   /** Returns the start offset of the oldest transfer that this partition has not finished. */
@@ -47,7 +47,7 @@ export class MultiPayerPreparation {
   readonly begun: (AppliedRecord | undefined)[];
   private readonly isOrdered: boolean;
   private readonly reservations: Reservations;
-  /** What the transfers that are reserved so far pay to and take from each account. Holds do neither. */
+  /** The net amount that each account receives from the transfers reserved so far. Holds are not counted. */
   private readonly received = new Map<string, bigint>();
   private readonly paid = new Map<string, bigint>();
 

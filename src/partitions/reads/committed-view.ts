@@ -12,7 +12,7 @@ import { globalHandle, localHandle, partitionOfHandle } from '../account-placeme
 import { PartitionedReader } from '../ledger-reader';
 import { decodeTransferCommand } from '../../ledger/commands/command-codec';
 
-/** What has to be added to the totals of a transfer's two accounts in one partition. */
+/** The amounts to add to the totals of a transfer's two accounts in one partition. */
 interface Correction {
   readonly debit: number;
   readonly pending: bigint;
@@ -21,7 +21,10 @@ interface Correction {
   readonly isHidden: boolean;
 }
 
-/** Valid for one turn of the event loop, in which no replica lacks a record that another one depends on. */
+/**
+ * The view is valid for one turn of the event loop, during which every replica has the records that the others depend
+ * on.
+ */
 export class CommittedView extends PartitionedReader {
   /** Whether the read has looked up a transfer or transaction that is in flight, so that it has to be repeated. */
   mustWait = false;

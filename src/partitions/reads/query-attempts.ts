@@ -10,7 +10,7 @@ interface Partitions {
   holds?(partition: number): boolean;
 }
 
-/** What an attempt has returned or thrown. */
+/** The result of an attempt, or the error that it threw. */
 export type Attempt<T> = { readonly value: T } | { readonly error: unknown };
 
 export function resultOf<T>(attempt: Attempt<T>): T {

@@ -20,7 +20,7 @@ interface Recording {
 /** A replica that does not answer in this time is given up, and the caller starts over. */
 const STEP_TIMEOUT_MS = 2_000;
 
-/** Whether no state depends on a record that another one lacks. */
+/** Whether the states are consistent, meaning that every record that one state depends on is included in the others. */
 export function isConsistent(states: ReadonlyMap<number, StateVersion>): boolean {
   return [...states].every(([partition, { nextOffset }]) => neededIn(partition, states.values()) <= nextOffset);
 }

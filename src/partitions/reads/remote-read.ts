@@ -19,7 +19,7 @@ interface RemoteReadOptions {
   readonly remainingMs: () => number;
 }
 
-/** One read that shows one state of the ledger, on a node that lacks some partitions. */
+/** A read of one consistent state of the ledger, made by a node that does not hold every partition. */
 export class RemoteRead {
   private readonly attempts: QueryAttempts;
   private readonly awaited: Set<number>;

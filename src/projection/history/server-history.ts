@@ -44,7 +44,7 @@ export class ServerHistory implements HistoryDatabase {
       name: 'ledger-node history',
       settings: SETTINGS,
       connectTimeoutMs: CONNECT_TIMEOUT_MS,
-      // The server enforces the statement timeout itself. This one covers a server that stops responding.
+      // The server enforces the statement timeout itself. The response timeout covers a server that stops responding.
       responseTimeoutMs: 2 * STATEMENT_TIMEOUT_MS,
     });
     this.scans = new PostgresPool(url, {

@@ -78,7 +78,7 @@ function sumRowOf(row: TextRow): SumRow {
   };
 }
 
-/** It is one statement, so that the totals, the transfers and the checkpoint come from one snapshot. */
+/** Builds a single statement, so that the totals, the transfers and the checkpoint come from one snapshot. */
 function sumsSql(
   query: SumsQuery,
   partition: number,

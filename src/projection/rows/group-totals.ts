@@ -37,7 +37,7 @@ const ADD_SQL = addGroupTotalsSql(
           AS d (span, micros, name_group, is_dated, opened, first_postings, debits, credits)`,
 );
 
-/** What one change set adds to `ledger.group_totals`. */
+/** The amounts that one change set adds to `ledger.group_totals`. */
 export class GroupTotals {
   private readonly totals = new Map<string, Total>();
   /** The row that each group used last, which saves building a key for nearly every transfer. */

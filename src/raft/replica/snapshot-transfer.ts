@@ -176,7 +176,7 @@ export class SnapshotTransfer {
     const snapshot = await withCallErrors(
       this.options.store.beginReceive(meta, bytes, (whole) => this.requireAttachments(whole)),
     );
-    // If another sender has begun meanwhile, the last one wins.
+    // If another sender has begun a transfer in the meantime, the most recent transfer replaces it.
     await this.suspendIncoming();
     this.incoming = { from: call.from, meta, snapshot };
     return u64(snapshot.received);

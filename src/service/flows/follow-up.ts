@@ -56,7 +56,7 @@ async function attempt(
   if (request.amount !== undefined) positiveDecimalOf(request.amount, 'amount', undefined);
   if (request.keep_rest && (action !== 'post' || request.amount === undefined))
     throw fieldError('keep_rest_invalid', 'keep_rest');
-  // The holds of a transaction never change, but a reversal has to know all posts of them.
+  // The holds of a transaction never change, but a reversal must see every post of those holds, so it catches up first.
   const { access, budget } = context;
   if (action === 'reverse' || !(await ledger.lookUp(budget.workMs, (reader) => reader.transactionById(transaction))))
     await knownState(ledger, budget).catchUp();

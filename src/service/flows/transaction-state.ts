@@ -11,9 +11,9 @@ import { fieldError } from './split-request';
 
 /** Decimals at the ledger's scale. */
 export interface Totals {
-  /** What is still on hold. */
+  /** The amount that is still on hold. */
   readonly held: string;
-  /** What was moved, directly or by posting a hold. Reversals do not reduce it. */
+  /** The amount that was moved, directly or by posting a hold. Reversals do not reduce it. */
   readonly posted: string;
   readonly reversed: string;
 }
@@ -46,7 +46,7 @@ export function transactionNotFound(): ApiError {
   );
 }
 
-/** Returns the transfers that moved the money of this one: itself, or the posts of its hold. */
+/** Returns the transfers that moved a transfer's money: the transfer itself, or the posts of its hold. */
 export function paymentsOf(reader: LedgerReader, transfer: TransferView): TransferView[] {
   const { hold } = transfer;
   const ids = [...(hold?.changedBy ?? []), ...(hold?.resolvedBy === undefined ? [] : [hold.resolvedBy])];

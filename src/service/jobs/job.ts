@@ -13,7 +13,7 @@ import { type JobCall, type JobReply, type Jobs } from './job-protocol';
 
 const JOB_HEAP_MIB = 768;
 const MAX_JOBS = 3;
-/** One caller cannot take all places. */
+/** This limit keeps one caller from occupying all job slots. */
 const MAX_JOBS_PER_CALLER = 2;
 const MAX_MINUTES = { journal: 60, reconciliation: 10 } as const;
 const MAX_STDERR_CHARACTERS = 8_192;

@@ -2,7 +2,10 @@ import { formatMinor } from '../../ledger/commands/amounts';
 import { type JournalEntry, type JournalFormat, type JournalLedger } from './journal-format';
 
 const TYPE_CODES = { asset: 'A', liability: 'L', equity: 'E', income: 'R', expense: 'X' } as const;
-/** What would end an account name, start a comment, or mark a status or a virtual posting. `%` is the escape itself. */
+/**
+ * Characters that would end an account name, start a comment, or mark a status or a virtual posting. `%` is the escape
+ * character.
+ */
 const SPECIAL_IN_NAMES = /[%;\p{C}]|^[\s*!#([]|\s$|\s(?=\s)|[^\S ]/gu;
 /** A comma ends a tag, and brackets in a comment would set a date. */
 const SPECIAL_IN_TEXTS = /[%;|,[\]\p{C}]|[^\S ]|^[\s*!(]/gu;

@@ -1,4 +1,7 @@
-/** What a journal consists of, independent of the program that reads it. Amounts are debits minus credits, in minor units. */
+/**
+ * The elements of a journal, independent of the program that reads it. Amounts are debits minus credits, in minor
+ * units.
+ */
 import { type AccountType } from '../../ledger/accounting/chart';
 
 export const JOURNAL_FORMATS = ['hledger', 'beancount'] as const;

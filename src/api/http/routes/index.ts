@@ -25,7 +25,7 @@ import { TRANSFER_BATCH_ROUTES } from './transfer-batches';
 import { TRANSFER_ROUTES } from './transfers';
 import { WEBHOOK_ROUTES } from './webhooks';
 
-/** It is built on first use, so that a node starts sooner. */
+/** The OpenAPI document. It is built on first use, so that a node starts sooner. */
 let document: string | undefined;
 
 export const ROUTES: readonly Route[] = [

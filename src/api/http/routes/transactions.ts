@@ -71,7 +71,7 @@ const TransactionRequest: typeof AnyTransaction = {
   parse: (value) => ((asObject(value)['send'] ?? null) === null ? TransferList : AnyTransaction).parse(value),
 };
 
-/** Fields that `transfers` have for themselves. */
+/** Top-level fields that only a send accepts. In a list of `transfers`, each transfer has its own. */
 const SEND_ONLY = ['kind', 'timeout_ms', 'code', 'user_data', 'metadata', 'effective_time'];
 
 const FollowUpRequest = requestBody(
