@@ -81,6 +81,12 @@ function median(numbers) {
   return [...numbers].sort((a, b) => a - b)[Math.floor(numbers.length / 2)] ?? Number.NaN;
 }
 
+/** The box keeps its last matches until it has been empty for longer than its pause after typing. */
+async function clearSearch(page) {
+  await page.getByRole('combobox', { name: 'Search' }).fill('');
+  await page.waitForTimeout(400);
+}
+
 async function measure(history: LargeHistory, page, rounds: number) {
   const table = [];
   for (const [title, ...target] of pagesOf(history)) {
@@ -93,7 +99,7 @@ async function measure(history: LargeHistory, page, rounds: number) {
       await page.evaluate(requestsSince);
       drawn.push(await page.evaluate(timePage, target));
       await untilLoaded(page);
-      if (target[2] !== undefined) await page.getByRole('combobox', { name: 'Search' }).fill('');
+      if (target[2] !== undefined) await clearSearch(page);
       for (const [url, duration] of await page.evaluate(requestsSince)) {
         const path = new URL(url).pathname.replace('/api/v1', '').replace(/^(\/(?:accounts|transfers))\/[^/]+/, '$1/…');
         requests.set(path, [...(requests.get(path) ?? []), duration]);

@@ -19,21 +19,22 @@ const MAX_WINDOW_ROWS = 4_096;
 /** Approximate size limit of a page, so that pages of transfers with long metadata have fewer rows. */
 const PAGE_BYTES = 1024 * 1024;
 const ROW_BYTES = 400;
-/** The number of windows in which a list looks for a common label before it turns to the label index. */
-const MAX_WINDOWS_FOR_LABELS = 10;
+/** The number of windows in which a scan looks for a common label before it turns to the label index. */
+const MAX_WINDOWS_FOR_LABELS = 5;
 
 /** The state of one index scan: the matching rows that it has buffered, and how far it has read. */
 class ScanCursor {
   private rows: TextRow[] = [];
   private scanLimit: number;
+  private windows = 0;
   /** The position up to which the scan has read, or undefined once it has reached its end. */
   private scannedTo: ListCursor | undefined;
 
   constructor(
     private readonly database: HistoryDatabase,
     private readonly group: number,
-    private readonly scan: IndexScan,
-    private readonly query: PastTransfersQuery,
+    private scan: IndexScan,
+    private query: PastTransfersQuery,
     { visible, start, undatedCursor: undated, until }: QueryRange,
   ) {
     this.scanLimit = Math.max(INITIAL_WINDOW_ROWS, query.limit + 1);
@@ -62,7 +63,9 @@ class ScanCursor {
   }
 
   /** True once the scan has read at least one window for this page. */
-  hasRead = false;
+  get hasRead(): boolean {
+    return this.windows > 0;
+  }
 
   /** The position up to which the scan has read, or undefined once it has reached its end. */
   get horizon(): ListCursor | undefined {
@@ -75,10 +78,18 @@ class ScanCursor {
     const size = { scanLimit: this.scanLimit, resultLimit: this.query.limit + 1 };
     const bounds = { ...this.bounds, after: this.scannedTo };
     const window = await readWindow(this.database, this.group, this.scan, this.query, bounds, size);
-    this.hasRead = true;
+    if (++this.windows === MAX_WINDOWS_FOR_LABELS && this.query.labels) this.turnToLabelIndex();
     this.rows.push(...window.rows);
     this.scannedTo = window.scannedTo;
     if (window.rows.length < size.resultLimit) this.scanLimit = Math.min(MAX_WINDOW_ROWS, this.scanLimit * 4);
+  }
+
+  /** A scan of one side of an account keeps to that side, because another scan reads the other one. */
+  private turnToLabelIndex(): void {
+    const { index } = this.scan;
+    if (index === 'ids') return;
+    if (index === 'debit' || index === 'credit') this.query = { ...this.query, side: index };
+    this.scan = { ...this.scan, index: 'labels' };
   }
 }
 
@@ -91,24 +102,8 @@ export async function queryTransfers(
 ): Promise<PastTransfersResult | undefined> {
   const range = await resolveQueryRange(database, group, query);
   if (!range) return undefined;
-  const { labels, ...withoutLabels } = query;
-  if (labels && !query.ids && (await areLabelsCommon(database, labels))) {
-    let windows = 0;
-    const isOver = (): boolean => ++windows > MAX_WINDOWS_FOR_LABELS || isLate();
-    const page = await readPage(database, group, query, range, planScans(withoutLabels), isOver);
-    if (windows <= MAX_WINDOWS_FOR_LABELS) return page;
-  }
-  return readPage(database, group, query, range, planScans(query), isLate);
-}
-
-async function readPage(
-  database: HistoryDatabase,
-  group: number,
-  query: PastTransfersQuery,
-  range: QueryRange,
-  scans: readonly IndexScan[],
-  isLate: () => boolean,
-): Promise<PastTransfersResult> {
+  const usesLabelIndex = query.labels !== undefined && !(await areLabelsCommon(database, query.labels));
+  const scans = planScans(query, usesLabelIndex);
   const sources = scans.map((scan) => new ScanCursor(database, group, scan, query, range));
   const rangeBalances = await readRangeBalances(database, group, query, range);
   const page = new Page(query, rangeBalances?.runningBalance);
@@ -174,10 +169,16 @@ class Page {
   }
 }
 
-function planScans(query: PastTransfersQuery): IndexScan[] {
-  const { account, by, ids, labels, newestFirst = false, side } = query;
+function planScans(query: PastTransfersQuery, usesLabelIndex: boolean): IndexScan[] {
+  const { account, by, ids, newestFirst = false, side } = query;
   const sides = (['debit', 'credit'] as const).filter((name) => side === undefined || side === name);
-  const indexes: IndexScan['index'][] = ids ? ['ids'] : labels ? ['labels'] : account === undefined ? ['all'] : sides;
+  const indexes: IndexScan['index'][] = ids
+    ? ['ids']
+    : usesLabelIndex
+      ? ['labels']
+      : account === undefined
+        ? ['all']
+        : sides;
   const orders = by === 'posting' ? [false] : [false, true];
   return indexes.flatMap((name) =>
     orders.map((hasEffectiveTime) => ({

@@ -73,8 +73,8 @@ class Books {
         id: { kind: 'uuid', bytes: uuid(5_000_000 + 100 * round + n) },
         amount: { minor: BigInt(1 + below(1000)) },
         ledger: 'SUMS',
-        debit: { name: this.opened[payer].name },
-        credit: { name: this.opened[payee].name },
+        debit: { name: this.opened[payer]!.name },
+        credit: { name: this.opened[payee]!.name },
         code: 0,
         userData: 0n,
         metadata: Buffer.alloc(0),
@@ -102,7 +102,7 @@ class Books {
   sums(query: SumsQuery): string[] {
     const { pattern, prefix = '', afterName = '', by, from = -1, to = Infinity, lastOffset = Infinity } = query;
     const timeOf = (posting: Posting) => (by === 'posting' ? posting.time : posting.effective);
-    const rows = new Map<string, bigint[]>();
+    const rows = new Map<string, [bigint, bigint, bigint, bigint]>();
     for (const { name, offset, time } of this.opened) {
       if (!name.startsWith(prefix) || name <= afterName) continue;
       if (pattern !== undefined && new PatternList([pattern]).indexOf(name) < 0) continue;
@@ -122,7 +122,7 @@ class Books {
   }
 
   randomRanges(): Partial<SumsQuery>[] {
-    const any = () => this.postings[below(this.postings.length)];
+    const any = () => this.postings[below(this.postings.length)]!;
     const times = (of: 'time' | 'effective') => [any()[of], any()[of] + 1].sort((a, b) => a - b);
     const [[first, last], [from, to]] = [times('time'), times('effective')];
     return [
