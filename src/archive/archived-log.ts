@@ -40,7 +40,7 @@ const HEAD = z.object({
   completeUntil: COUNT,
   /** The offsets in other partitions that the archived entries depend on. */
   needed: SEEN_OFFSETS,
-  /** The index of the newest archived snapshot. This and `streams` make it possible to notice that objects are gone. */
+  /** The index of the newest archived snapshot. Together with `streams`, it lets a reader detect missing objects. */
   snapshotIndex: COUNT.default(0),
   /** The streams in the catalog, which only group 0 has. The groups of a stream have consecutive numbers. */
   streams: z.array(z.object({ firstGroup: COUNT, partitions: COUNT, createdAt: COUNT })).default([]),

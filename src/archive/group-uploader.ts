@@ -93,7 +93,7 @@ export class GroupUploader {
     try {
       const { index, term, nextOffset, time, hash, attachments: needed = [] } = reader.meta;
       for (const attachment of needed.filter(({ name }) => !this.archivedAttachments.has(name))) {
-        // All later snapshots share this upload, so it must not be damaged.
+        // Later snapshots reuse this upload, so the file is verified first.
         await attachments.checkChecksums(attachment.name);
         await this.uploadFile(attachment, (...part) => attachments.read(attachment.name, ...part));
         this.archivedAttachments.add(attachment.name);

@@ -17,7 +17,7 @@ export interface GroupPlan extends ArchivedGroup {
   readonly end: PartitionEnd;
   /** Undefined if the log is replayed from its first entry. */
   readonly snapshot: SnapshotManifest | undefined;
-  /** Names a lost or damaged snapshot that the restore can do without. */
+  /** Describes a lost or damaged snapshot that the restore does not need. */
   readonly warning: string | undefined;
 }
 

@@ -23,7 +23,7 @@ export interface ClusterOptions {
   readonly nodes: number;
   /** How many of the last nodes get --non-voter. */
   readonly nonVoters?: number;
-  /** How many of the last nodes are not started yet. */
+  /** The number of nodes, counted from the last, that are not started with the cluster. */
   readonly spares?: number;
   /** Flags for every node, such as `['--snapshot-bytes', '1MiB']`. */
   readonly flags?: readonly string[];

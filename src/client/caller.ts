@@ -148,7 +148,7 @@ export class Caller {
     return this.batchedInWindow(window, deadline, plan, method, request);
   }
 
-  /** Makes attempts until the call ends, and then returns its place in the window. */
+  /** Makes attempts until the call ends, and then releases its slot in the window. */
   private async batchedInWindow<Response>(
     window: CallWindow,
     deadline: number,

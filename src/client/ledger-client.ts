@@ -1181,7 +1181,10 @@ const CHECK_WEBHOOKS: RetryAdvice = {
 };
 const CHECK_MEMBERS: RetryAdvice = { advice: 'Check the result with members().' };
 
-/** If the write fails, adds advice to its error on how to retry it. Frequent calls create the advice only then. */
+/**
+ * If the write fails, adds retry advice to its error. The advice may be a function, so that it is built only on
+ * failure.
+ */
 function adviseOnFailure<T>(call: Promise<T>, advice: RetryAdvice | (() => RetryAdvice)): Promise<T> {
   return call.catch((error: unknown) => {
     if (!(error instanceof LedgerError)) throw error;

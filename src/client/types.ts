@@ -576,9 +576,9 @@ export interface StatementEntry {
 export interface ListedTransfer extends TransferView {
   /** Present only if the list was filtered by `account`. */
   readonly entry: StatementEntry | undefined;
-  /** For a successful pending transfer: what it put on hold, before any later change. */
+  /** For a successful pending transfer, the amount that it put on hold, before any later change. */
   readonly amountHeld?: string;
-  /** For a successful post, void or adjustment: its hold. */
+  /** For a successful post, void or adjustment, the hold that it changed. */
   readonly changedHold?: HoldView;
   /** Set if a post or void left the rest of its hold open. */
   readonly keepRest?: true;

@@ -307,7 +307,7 @@ export interface GroupPort {
    */
   withReplica?<T>(deadlineMs: number, work: (call: CallReplica, deadlineMs: number) => Promise<T>): Promise<T>;
 
-  /** The signed head of the log that this node has applied, or else that of a node that holds the partition. */
+  /** Returns the signed head of this node's log, or of another node's log if this node does not hold the partition. */
   head?(): SignedHead | Promise<SignedHead>;
   /** Proves that the transfer with this id, whose record is at `offset`, is in the log. */
   prove?(id: string, offset: number, kind: ProofKind): Promise<TransferProof>;

@@ -49,7 +49,10 @@ export interface CrossTransferState {
   readonly multiPayer: MultiPayerInfo | undefined;
   /** For a proposal: the refusal that the payee's account is known to cause. A proposal stores it in place of an amount. */
   readonly payeeRefusal: ResultCode | undefined;
-  /** For a proposal: see StartCrossTransferCommand. A proposal stores this in place of the amount on hold. */
+  /**
+   * Whether the transfers of a proposal are ordered; see StartCrossTransferCommand. The flag is stored in the field of
+   * the amount on hold.
+   */
   readonly isOrdered: boolean;
 }
 

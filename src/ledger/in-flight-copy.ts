@@ -18,7 +18,9 @@ export function originKey(from: number, start: number): string {
   return `${from} ${start}`;
 }
 
-/** @param handles the accounts whose incoming holds are copied. All others are left out, because holds can be many */
+/**
+ * @param handles the accounts whose incoming holds are copied. Other holds are omitted, because there can be very many.
+ */
 export function copyInFlight(
   { crossTransfers }: Tables,
   reader: Pick<InFlightReader, 'hold'>,

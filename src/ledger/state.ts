@@ -131,7 +131,7 @@ export class LedgerState {
     return this.tables.rulesVersion;
   }
 
-  /** For metrics only: unlike the reader's counts, these include numbers that can differ between nodes. */
+  /** The counts for metrics. Unlike the reader's counts, they include numbers that can differ between nodes. */
   get transfersByResult(): ArrayLike<number> {
     return this.tables.transfersByResult;
   }

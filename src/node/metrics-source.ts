@@ -6,7 +6,7 @@ import type { NodeGroups } from './groups/node-groups';
 import type { GroupMetrics, MetricsSource } from './metrics';
 import type { NodeProjection } from './projection';
 
-/** The values that the node provides ready to use. */
+/** The metrics that the node provides directly, without any computation here. */
 type DirectValue = 'archive' | 'cluster' | 'certificateEnds' | 'callsRefused' | 'writeTimes' | 'webhookPosts';
 
 interface MeasuredParts extends Pick<MetricsSource, DirectValue> {

@@ -16,7 +16,7 @@ export interface RestoreOptions {
   readonly onProgress: OnProgress;
   /** The approximate size of the source; 0 if unknown. */
   readonly expectedBytes: number;
-  /** Throws to refuse the result, which is then removed. */
+  /** Checks the restored directory. If it throws, the directory is removed. */
   readonly check?: (verified: VerifyReport) => void;
 }
 

@@ -19,7 +19,10 @@ export function scratchMachine(files: FileSystem, snapshots: string, group = 0):
   return machineWith(IdStore.readOnly(options), options.seed, group);
 }
 
-/** Like `scratchMachine`, for a state that is only read. No id can be looked up in its runs, which saves their indexes. */
+/**
+ * Like `scratchMachine`, for a state that is only inspected. Its runs are not indexed, so ids cannot be looked up in
+ * them.
+ */
 export function inspectionMachine(files: FileSystem, snapshots: string): LedgerMachine {
   const options = idStoreOptions(files, snapshots);
   return machineWith(IdStore.readOnly({ ...options, wanted: new WantedIds(options.seed) }), options.seed, 0);

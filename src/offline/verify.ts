@@ -15,7 +15,7 @@ interface VerifyOptions {
   /** The caller must hold the lock on this directory: see withDirectoryLock. */
   readonly dataDir: string;
   readonly files: FileSystem;
-  /** Allows temporary files in the directory, with which the memory of the replay does not grow with the log. */
+  /** Allows temporary files in the directory, so that the replay's memory does not grow with the log. */
   readonly mayWrite?: boolean;
   readonly onFinding: OnFinding;
   readonly onProgress: OnProgress;

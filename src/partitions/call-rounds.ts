@@ -62,8 +62,8 @@ export function nextRound(units: readonly Unit[], router: LedgerRoutes): readonl
 export function directRoutes(commands: readonly Command[], router: LedgerRoutes): readonly Route[] | undefined {
   const routes: Route[] = [];
   /**
-   * Parts of the ids of cross-partition transfers. A transfer that may reuse such an id has to wait until the cross-
-   * partition transfer has ended.
+   * Parts of the ids of cross-partition transfers. A transfer that may reuse such an id has to wait until the earlier
+   * transfer has ended.
    */
   const crossing = new Set<number>();
   for (const command of commands) {

@@ -22,7 +22,7 @@ export interface PartitionStates {
   reader(partition: number): LedgerReader;
   /** Called before an account is placed while partition 0 is still empty. A node throws, because it may be behind. */
   onUnknownPlacement?(): void;
-  /** Whether the router leaves it to claims to find the ids that this partition has used. */
+  /** Whether the router uses claims, rather than lookups, to find the ids that this partition has used. */
   reliesOnClaims?(partition: number): boolean;
 }
 import { commonLabels } from '../ledger/transaction-views';

@@ -450,7 +450,8 @@ export class LedgerRoutes {
     const dependsOnOrder =
       transfers.some(({ credit }) => payers.has(nameOf(credit))) ||
       transfers.slice(0, -1).some(({ credit }) => this.accountOf(credit)?.maxBalance !== undefined);
-    // A retry is recognized only on the route of the first attempt, when the limits may have been different.
+    // A retry is recognized only on the route of its first attempt, which was chosen when the limits may have been
+    // different.
     const mayBeRetry =
       id && this.takesAlternative?.(id) && this.reader.inFlightIn(routes[0]?.partition ?? 0).isUsed(id, true);
     return mayBeRetry ? !dependsOnOrder : dependsOnOrder;

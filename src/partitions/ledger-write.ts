@@ -125,7 +125,8 @@ export class LedgerWrite {
   private async writeInRounds(commands: readonly Command[], isRetry: boolean): Promise<readonly Outcome[]> {
     const { partitions } = this;
     if (partitions.lacksFirstLedger()) {
-      // Otherwise a partition would refuse the commands because it does not know their ledger, and burn their ids.
+      // Without catching up, a partition would refuse the commands because it lacks their ledger, and their ids would
+      // be used up.
       await partitions.catchUp(this.remainingMs());
       await this.copyLedgers();
       await partitions.reach(this.positions, this.remainingMs());
@@ -218,7 +219,7 @@ export class LedgerWrite {
     const { unused, shared } = await this.route([], (router) => {
       const ids = round.flatMap((unit) => unit.ids).filter((one) => !isAtHome(one));
       const used = new Set(ids.filter((one) => router.isUsedIn(one.id, one.isTransaction, one.partition)));
-      // All payers of a transaction have used its id, but only the first one has the right to it.
+      // Every payer's partition has stored the transaction's id, but only the first payer's partition owns it.
       return {
         unused: ids.filter((one) => !used.has(one)),
         shared: [...used].filter((one) => isRetry && one.isTransaction),

@@ -31,7 +31,7 @@ export class PartitionSet {
   private allHaveLedgers = false;
   /** Set while a read is being attempted with answers from other nodes. */
   attempts: QueryAttempts | undefined;
-  /** Whether that read is a lookup in a ledger that has no unclaimed ids. */
+  /** Whether the current read is a lookup in a ledger in which every id was claimed before it was used. */
   private reliesOnClaims = false;
 
   constructor(

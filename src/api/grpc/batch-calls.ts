@@ -51,7 +51,7 @@ interface BatchedMethod extends ServedMethod {
 interface OpenCall {
   readonly call: BatchedCall;
   readonly method: BatchedMethod;
-  /** Cleared once the handler has it, so that the handler decides how long it stays in memory. */
+  /** The decoded request. It is cleared when the handler receives it, so that only the handler keeps it in memory. */
   request: unknown;
   /** Whether the method's group handler has decoded the request. */
   readonly isForGroup: boolean;

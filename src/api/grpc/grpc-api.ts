@@ -51,9 +51,9 @@ export interface CallFailure {
 
 export class GrpcApi {
   readonly calls = new InFlightCalls();
-  /** For unary calls, which are combined with concurrent ones. */
+  /** The writer for unary calls, which combines concurrent calls into one chunk. */
   readonly transfers: TransferWrites;
-  /** For the batches of a stream, which the client has combined already. */
+  /** The writer for the batches of a stream, which the client has already combined. */
   readonly batches: TransferWrites;
   readonly partitions: Partitions;
   readonly time: FeedClock = systemFeedClock;

@@ -71,7 +71,10 @@ function getServers(api: GrpcApi): GetServersResponse {
   };
 }
 
-/** Returns none if every server holds every partition, because clients then do better with larger batches. */
+/**
+ * Returns an empty list if every server holds every partition, because clients are then faster with fewer, larger
+ * batches.
+ */
 function partitionLeaders(api: GrpcApi, servers: number): string[] {
   const { partitions = [] } = api.node.cluster.status({ placement: true }).placement ?? {};
   return partitions.some(({ nodes }) => nodes.length < servers) ? partitions.map(({ leader }) => leader) : [];

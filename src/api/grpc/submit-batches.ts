@@ -153,7 +153,7 @@ async function submitRows(api: GrpcApi, request: SubmitBatchRequest, context: Ca
   const count = rows.length / PACKED_ROW_BYTES;
   if (count > api.limits.batchItems)
     throw invalid('rows', 'BATCH_TOO_LARGE', tooManyItemsMessage(count, api.limits.batchItems));
-  // This is a lookup like the one for messages, so that neither kind of batch overtakes the other.
+  // Packed rows wait for a lookup just as messages do, so that neither kind of batch overtakes the other.
   const dedupAgeMs = await api.node.ledger.lookUp(context.budget.workMs, (reader) => reader.dedupAgeMs());
   const failure = validateRows(rows) ?? (dedupAgeMs > 0 ? findRowWithoutTimestamp(rows) : undefined);
   if (failure !== undefined) {

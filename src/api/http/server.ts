@@ -209,7 +209,8 @@ class HttpApi {
       await sendParts(reply, response, this.stop.signal);
     } catch (error) {
       const apiError = toApiError(error, describeRequest(request), this.options.onUnexpectedError);
-      // Once the status is sent, only a missing end of the body can tell the reader that it is incomplete.
+      // After the status has been sent, closing the connection is the only way to tell the reader that the body is
+      // incomplete.
       if (response.headersSent) response.destroy();
       else this.respond(errorReply(apiError, errorHeaders(apiError)), limited);
     }

@@ -56,7 +56,7 @@ export class S3Store implements ObjectStore {
       parts.reduce((at, part) => at + copyInto(buffer, at, part), 0);
       const command = new PutObjectCommand({ ...this.objectAt(key), Body: buffer.subarray(0, bytes) });
       await this.client.send(command, { abortSignal });
-      // After a failure, a socket may still be sending from the buffer.
+      // The buffer is reused only after a success, because after a failure a socket may still be sending from it.
       if (isReused) this.freeBuffers.push(buffer);
     });
   }

@@ -46,7 +46,10 @@ export interface Batch {
 
 export interface BatchPipeOptions {
   readonly directory: Directory;
-  /** The partition of the ledger whose leader gets the batches. The default is 0, whose leader is that of the cluster. */
+  /**
+   * The ledger partition whose leader receives the batches. The default is partition 0, which the cluster's leader
+   * leads.
+   */
   readonly partition?: number;
   readonly maxInFlight: number;
   readonly now: () => number;

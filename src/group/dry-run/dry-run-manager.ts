@@ -20,7 +20,7 @@ export interface DryRunOptions {
 /** The node whose state is copied. */
 interface DryRunNode {
   barrier(): Promise<void>;
-  /** Captures all partitions. Those on this node are captured in the event loop turn of the call, like `position`. */
+  /** Captures the state of all partitions. Local partitions are captured synchronously, so they match `position`. */
   sources(): Promise<readonly AnyDryRunSource[]>;
   position(): NodePosition;
 }

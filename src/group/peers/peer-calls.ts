@@ -298,7 +298,10 @@ export function decodeBody<T>(schema: z.ZodType<T>, body: Buffer): T {
   throw new PeerBodyError(`A peer sent a JSON body whose "${issue?.path.join('.')}" is invalid: ${issue?.message}`);
 }
 
-/** The part of the response to `identify` that every version sends. Those without `rulesVersion` support only version 1. */
+/**
+ * The part of the response to `identify` that every release sends. A node that omits `rulesVersion` supports only
+ * version 1.
+ */
 export const PEER_IDENTITY = z.object({ nodeId: z.string(), rulesVersion: z.int().default(1) });
 
 /** Reads a u64 that must fit into a number. */

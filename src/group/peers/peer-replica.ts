@@ -67,7 +67,10 @@ export async function serveReplicaCall(
   }
 }
 
-/** Keeps the replica's own refusals, such as that of a proof. Any other failure means that another replica may succeed. */
+/**
+ * Passes on a refusal by the replica, such as a refused proof. Any other failure becomes NOT_READY, because another
+ * replica may succeed.
+ */
 export function replicaCallError(error: unknown, partition: number): NodeError {
   if (!(error instanceof CallError) && !(error instanceof PeerBodyError)) throw error;
   if (error instanceof CallError && error.remote && error.code !== 'UNAVAILABLE' && isReason(error.reason))

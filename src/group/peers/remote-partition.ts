@@ -30,7 +30,9 @@ const REFRESH_TIMEOUT_MS = 2_000;
  * highest index that this node has heard of: every answer comes from a state that is at least that recent.
  */
 export class RemotePartition extends RemoteGroup {
-  /** This node's replica, while it catches up or moves away. It is kept until its last position has been noted. */
+  /**
+   * This node's replica while it is catching up or being removed. It is kept until its last position has been recorded.
+   */
   private lastOpen: GroupRuntime | undefined;
   private isRefreshing = false;
   private setup: SetupProgress = { rulesVersion: 0, hasLedgers: false };
@@ -154,7 +156,7 @@ export class RemotePartition extends RemoteGroup {
     return call as CallReplica;
   }
 
-  /** Every response of a replica reports its setup. An empty script asks for one until the partition has caught up with partition 0. */
+  /** Fetches the partition's setup state with an empty script, until that state has caught up with partition 0. */
   private async learnSetup(deadlineMs: number): Promise<void> {
     const { rulesVersion, hasLedgers } = this.setup;
     if (hasLedgers && rulesVersion >= this.first().rulesVersion()) return;
@@ -169,7 +171,7 @@ export class RemotePartition extends RemoteGroup {
     };
   }
 
-  /** Reads that this node has served from its own replica count as well. */
+  /** Records the position of this node's own replica, so that later remote reads do not return older state. */
   private noteLocalPosition(): void {
     const { lastOpen } = this;
     if (!lastOpen) return;

@@ -19,7 +19,7 @@ export interface ReplicaInterface {
   record(script: Script): number;
   /** Resolves to the recorded states, which include everything that was committed before the call. */
   stopRecording(number: number, deadlineMs: number): Promise<readonly StateVersion[]>;
-  /** Returns the answers in one of the recorded states, and drops the recording. */
+  /** Returns the answers for one of the recorded states, and discards the recording. */
   recorded(number: number, version: number): ScriptAnswers;
   dropRecording(number: number): void;
 
@@ -42,7 +42,7 @@ export interface ReplicaInterface {
 
   /** See PreparedBackup. */
   prepareBackup(): Promise<number>;
-  /** Keeps the backup from ending while the caller reads those of other partitions. */
+  /** Keeps the backup from timing out while the caller reads the backups of other partitions. */
   keepBackup(number: number): void;
   backupEnd(number: number, deadlineMs: number): Promise<LogEnd>;
   /** Resolves to the first entries of the range. */

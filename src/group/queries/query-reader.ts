@@ -16,8 +16,8 @@ import { type AnswerOf, type ArgumentsOf, type ChartData, type QueryName } from 
 /** Where a QueryReader gets its answers. */
 export interface AnswerSource {
   /**
-   * Returns the answer to a query. If it is not known yet, the source may note the query and return the placeholder, so
-   * that the caller goes on to its other queries. Without a placeholder it throws.
+   * Returns the answer to a query. If the answer is not known yet, the source records the query and returns the
+   * placeholder, so that the caller can continue with its other queries. It throws if there is no placeholder.
    */
   answer<Name extends QueryName>(
     name: Name,
@@ -75,7 +75,9 @@ export class QueryReader implements LedgerReader {
   account: LedgerReader['account'] = (name) => this.source.answer('account', [name], NOT_FOUND);
   accountByHandle: LedgerReader['accountByHandle'] = (handle) =>
     this.source.answer('accountByHandle', [handle], NOT_FOUND);
-  /** Has no placeholder, because an empty page would make the caller ask for a page of every later partition. */
+  /**
+   * This query has no placeholder, because an empty page would make the caller request a page of every later partition.
+   */
   accountsFrom: LedgerReader['accountsFrom'] = (handle, limit, code) =>
     this.source.answer('accountsFrom', [handle, limit, code ?? null]);
   transferById: LedgerReader['transferById'] = (id) => this.source.answer('transferById', [formatId(id)], NOT_FOUND);

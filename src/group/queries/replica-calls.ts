@@ -213,7 +213,7 @@ export class ReplicaCalls implements ReplicaInterface {
       if (isStopped) continue;
       const answers = versions.length * (versions[0]?.answers.size ?? 0);
       const isTooLong = versions.length >= MAX_RECORDED_VERSIONS || answers > MAX_RECORDED_ANSWERS;
-      // A snapshot has skipped states, one of which the caller may need.
+      // Installing a snapshot skips states, and the caller may need one of those states.
       const hasGap = versions.at(-1)?.appliedIndex !== this.#options.replica.appliedIndex - 1;
       if (isTooLong || hasGap) this.#recordings.end(number);
       else versions.push(this.ask(script));

@@ -41,7 +41,10 @@ const QUERIES = {
 } satisfies Record<string, (reader: LedgerReader, ...args: never[]) => unknown>;
 
 type Queries = typeof QUERIES & {
-  /** Is answered last, because it includes the incoming holds of the accounts whose balances were asked for. */
+  /**
+   * This query is answered last, because its answer includes the incoming holds of the accounts whose balances were
+   * requested.
+   */
   readonly inFlight: (reader: LedgerReader) => InFlightCopy;
 };
 export type QueryName = keyof Queries;
@@ -135,7 +138,9 @@ function answerAll(reader: LedgerReader, queries: readonly string[], withBalance
   return answers;
 }
 
-/** Leaves out the accounts of a full page, because a filtered list needs the balances of only a few of them. */
+/**
+ * Returns the accounts in an answer. A full page is skipped, because a filtered list needs only a few of its balances.
+ */
 function accountsIn(name: QueryName, args: readonly unknown[], answer: unknown): readonly AccountView[] {
   if (name === 'account' || name === 'accountByHandle') return [answer as AccountView];
   const page = name === 'accountsFrom' ? (answer as readonly AccountView[]) : [];

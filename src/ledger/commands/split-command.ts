@@ -64,7 +64,7 @@ export interface SplitRequest {
   readonly partitions?: { readonly from: number; readonly to: readonly number[] } | undefined;
   /** Whether the request is postponed while cross-partition transfers in flight may change its legs. */
   readonly mayWait?: boolean | undefined;
-  /** Whether a send that is refused as a whole appears in the history. See splits/refused-send.ts. */
+  /** Whether a send that is refused as a whole is shown in the history. See splits/refused-send.ts. */
   readonly listsRefusal?: boolean | undefined;
 }
 

@@ -13,8 +13,8 @@ export interface Replication {
   /** REPLICAS or ON_ALL_NODES. */
   readonly replicas: number;
   /**
-   * Whether the setting is older than the first ledger. Then partition 0 has no accounts, and every id was claimed before
-   * it was used. This never changes afterwards.
+   * Whether the setting was made before the first ledger was created. In that case partition 0 has no accounts, and
+   * every id was claimed before it was used. The value never changes.
    */
   readonly isFromStart: boolean;
 }

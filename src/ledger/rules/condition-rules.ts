@@ -69,8 +69,8 @@ export class ConditionRules {
   }
 
   /**
-   * Sums what the undecided cross-partition transfers, or those of one transaction, are about to debit. Without this, two
-   * of them could both meet a lower bound that they break together.
+   * Sums the pending debits of the undecided cross-partition transfers, or of one transaction. Without this sum, two
+   * transfers could each meet a lower bound that they violate together.
    */
   private leaving(handle: number, only?: string): bigint {
     let sum = 0n;

@@ -141,7 +141,9 @@ export class Posting {
       : limit - posted - accounts.creditsPending(handle);
   }
 
-  /** Like `mayDebit` or `mayCredit`, if the transaction first moves `allowance` in the other direction. */
+  /**
+   * Like `mayDebit` or `mayCredit`, but assumes that the transaction first moves `allowance` in the other direction.
+   */
   mayMove(handle: number, side: 'debit' | 'credit', amount: Uint32Array, allowance: bigint): boolean {
     const headroom = this.headroom(handle, side);
     return headroom === undefined || headroom + allowance >= toBigInt128(amount, 0);

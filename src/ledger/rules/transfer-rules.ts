@@ -43,7 +43,7 @@ export interface RemotePayee extends RemoteSide {
   readonly refusal?: ResultCode | undefined;
   /** See `TransferPlan.allowance`. */
   readonly allowance?: bigint | undefined;
-  /** Whether the payee is in this partition after all, as it can be in a transaction. */
+  /** Whether the payee is in this partition, which is possible for a transfer of a cross-partition transaction. */
   readonly isHere?: boolean | undefined;
 }
 

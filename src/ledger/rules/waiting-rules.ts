@@ -36,13 +36,13 @@ export class WaitingRules {
     return ResultCode.PARTITION_UNAVAILABLE;
   }
 
-  /** Makes a split or a proposal wait, and with it the rest of its call. */
+  /** Postpones a split or a proposal, together with the rest of its call. */
   postponeAll(): ResultCode {
     this.isBlocking = this.blocksAll = true;
     return ResultCode.PARTITION_UNAVAILABLE;
   }
 
-  /** Returns what the account gets back if all of its transfers in flight fail, or void their holds. */
+  /** Returns the amount that the account gets back if all of its transfers in flight fail or void their holds. */
   heldInFlight(handle: number): bigint {
     const { crossTransfers, holds } = this.tables;
     let sum = 0n;
@@ -51,7 +51,10 @@ export class WaitingRules {
     return sum;
   }
 
-  /** Whether a transaction in flight holds more of a limited account than it takes in the end, because it also pays it. */
+  /**
+   * Whether a transaction in flight both credits and debits an account with a limit, and so holds more than its net
+   * debit.
+   */
   isPassingMoneyOn(handle: number): boolean {
     const { accounts, crossTransfers, limits } = this.tables;
     if (!accounts.hasHolds(handle) || limits.minimum(accounts.limitsOf(handle)) === undefined) return false;

@@ -54,7 +54,10 @@ function assertWithinLimits(tables: Tables, handle: number): void {
   );
 }
 
-/** A multi-payer transaction may hold more than a limit allows, by as much as it moves in the other direction first. */
+/**
+ * Returns the amounts by which multi-payer transactions may exceed a limit, which equal what they first move in the
+ * other direction.
+ */
 function passingThrough({ crossTransfers }: Tables, handle: number): { received: bigint; paid: bigint } {
   let [received, paid] = [0n, 0n];
   for (const { multiPayer, moved } of crossTransfers.outgoingHolds.of(handle).keys()) if (multiPayer) paid += moved;

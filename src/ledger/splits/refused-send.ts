@@ -10,12 +10,15 @@ function isListed({ listsRefusal }: SplitRequest, result: ResultCode): boolean {
   return listsRefusal === true && result !== ResultCode.OK && result !== ResultCode.PARTITION_UNAVAILABLE;
 }
 
-/** Empty if there are several, because the payee of a share must not learn the whole amount. */
+/** Returns the payee, or an empty name if there are several, because the payee of a share must not learn the total. */
 function payeeOf({ destinations: [first, second] }: Send): string {
   return second === undefined ? (first?.account ?? '') : '';
 }
 
-/** Writes the outcome of a split without legs. A listed one names its accounts, so that their statements can show it. */
+/**
+ * Writes the outcome of a split without legs. If the refusal is shown in the history, the outcome names the accounts,
+ * so that it appears in their statements.
+ */
 export function writeWithoutLegs(
   tables: Tables,
   request: SplitRequest,

@@ -52,7 +52,10 @@ const UUID_BYTES = 16;
 const PARTITION_BYTES = 4;
 const DIGEST_BYTES = 32;
 
-/** The functions that use these are synchronous and keep no reference to them. */
+/**
+ * A shared reader and writer. Sharing is safe because the functions that use them are synchronous and keep no
+ * reference.
+ */
 const scratch = { reader: new WireReader(), writer: new WireWriter() };
 
 export function writeSplit(out: WireWriter, { id, index, size, request }: SplitCommand): void {

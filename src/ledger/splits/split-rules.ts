@@ -135,7 +135,9 @@ export class SplitRules {
     notes.add(NoteKind.SPLIT, key.id.words, encodeSplitNote(note));
   }
 
-  /** Whether cross-partition transfers in flight may change what a send can pay, or what the holds have left. */
+  /**
+   * Whether cross-partition transfers in flight may change the amount that a send can pay, or that the holds have left.
+   */
   private mustWait(request: SplitRequest, legs: readonly Leg[] | ResultCode): boolean {
     const { order, mayWait } = request;
     const { tables } = this;

@@ -129,7 +129,7 @@ export class CrossTransferTable {
    * all recently deleted entries, which is too slow to do for every record.
    */
   private readonly firstIncoming = new Map<number, number>();
-  /** The start offset of the oldest open transfer when it was last looked up, for the same reason. */
+  /** The cached start offset of the oldest open transfer, which is slow to look up in the map. */
   private firstOpen = -1;
 
   /** Pending holds by hold number, and the numbers of incoming holds by origin (partition and start offset). */
@@ -339,7 +339,7 @@ export class CrossTransferTable {
   finishBefore(from: number, oldest: number): void {
     if (oldest > (this.finishedBefore.get(from) ?? -1)) {
       this.finishedBefore.set(from, oldest);
-      // This visits every response, so it must not happen for every record.
+      // This call visits every stored response, so it is made only when the offset has advanced.
       this.proposals.finishBefore(from, oldest);
     }
     const rows = this.incomingByPartition.get(from);

@@ -29,7 +29,9 @@ import { highWord, joinSigned, joinWords, lowWord, toBigInt128, word } from '../
 const INDEX_BLOCK = 64;
 /** No transfer has the id, but another row has the same hash, which may be a claim of the id; see claim-rows.ts. */
 export const MAY_BE_CLAIMED = -2;
-/** The bits of Row.OFFSET_HIGH_RESULT_FLAGS of which none is set if a transfer moved exactly its amount. */
+/**
+ * The flag bits in Row.OFFSET_HIGH_RESULT_FLAGS that are all clear if a transfer moved exactly its requested amount.
+ */
 const NOT_PLAIN_BITS =
   (0xff << 16) |
   ((TransferFlag.PENDING | TransferFlag.VOID | TransferFlag.ADJUST | TransferFlag.BALANCING) <<

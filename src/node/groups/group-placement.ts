@@ -93,7 +93,10 @@ export function spreadPlacements(
   return move ? [move] : [];
 }
 
-/** Reduces a group that has too many members to the live ones that have the fewest of the reduced groups. */
+/**
+ * Returns a move that shrinks a group with too many members. It keeps the live members that hold the fewest groups that
+ * were already shrunk.
+ */
 function thinningMove(
   groups: readonly PlacedGroup[],
   nodes: readonly NodeId[],

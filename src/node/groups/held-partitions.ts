@@ -20,7 +20,9 @@ interface HeldPartitionsOptions {
  * enough: a new one starts empty, and one that is moving away no longer gets the log.
  */
 export class HeldPartitions {
-  /** False while every node has every partition. A partition that is not open is then simply not ready. */
+  /**
+   * False while every node holds every partition. In that case, a partition that is not open is reported as not ready.
+   */
   private mayLackSome = false;
   private assigned: readonly boolean[] = [];
   private readonly remotes: RemotePartition[] = [];

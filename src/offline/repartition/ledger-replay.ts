@@ -185,7 +185,7 @@ export class LedgerReplay {
         // Every node finds the ids that the new partitions have used in its own replicas.
         break;
       case 'set_replication':
-        // The new partitions are on all nodes at first, and partition 0 has accounts.
+        // The setting is not replayed, because the new partitions start on all nodes and partition 0 has accounts.
         break;
       case 'place_group':
         // The new cluster places its own ledger partitions.

@@ -195,7 +195,7 @@ function isRestAccepted(
 ): boolean {
   const own = transfers.get(keyOf(partition, start));
   const { index = 0, size = 1 } = own?.transfer.group ?? {};
-  // The first decision has already waited for all of them.
+  // The first decision of a transaction waits for all of its transfers, so later decisions check only their own.
   const count = index === 0 ? size : 1;
   return Array.from({ length: count }, (_, i) => transfers.get(keyOf(partition, start + i))).every(
     (one) => one?.isAccepted,

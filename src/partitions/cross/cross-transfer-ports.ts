@@ -53,7 +53,9 @@ interface LinkedRecord {
    * transaction.
    */
   readonly isDrivenHere: boolean;
-  /** The size of the transaction that begins with this record, or 0. For a split, only the outcome tells. */
+  /**
+   * The size of the transaction that begins with this record, or 0. The size of a split is known only from its outcome.
+   */
   readonly size: number;
 }
 

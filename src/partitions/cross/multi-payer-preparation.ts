@@ -43,7 +43,7 @@ type Start = Encoded<StartCrossTransferCommand>;
  * Under rules version 3, there is one round, in which nothing is tentative.
  */
 export class MultiPayerPreparation {
-  /** The response of each payer's partition that can no longer change. */
+  /** The final response of each payer's partition, once it has arrived. */
   readonly begun: (AppliedRecord | undefined)[];
   private readonly isOrdered: boolean;
   private readonly reservations: Reservations;

@@ -48,7 +48,7 @@ export class Reservations {
     return firstFailureOf(reservations, results);
   }
 
-  /** Makes the reservations that were deferred. They fail only if another call has opened such an account meanwhile. */
+  /** Makes the deferred reservations. They fail only if another call has opened a payee's account in the meantime. */
   *openPayees(): StepSequence<Failure | undefined> {
     return firstFailureOf(this.deferred, yield* resultsOf(this.deferred));
   }

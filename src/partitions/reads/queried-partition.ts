@@ -18,23 +18,23 @@ interface QueriedPartitionOptions {
   readonly partition: number;
   readonly port: () => GroupPort;
   readonly first: () => LedgerReader;
-  /** Given for a lookup, which accepts outdated accounts. Without it, all answers come from one state. */
+  /** The cache for lookups, which accept outdated accounts. Without it, all answers come from one state. */
   readonly recent?: RecentAccounts | undefined;
 }
 
 interface Step {
   readonly chunk: Buffer;
   readonly queries: Set<string>;
-  /** Undefined unless the last script had the same chunks up to this one. */
+  /** The answers from the last script, or undefined if that script had different chunks up to this step. */
   readonly known: ScriptAnswers['steps'][number] | undefined;
 }
 
-/** Ends an attempt that cannot go on without an answer. */
+/** Thrown to end an attempt that cannot continue without an answer. */
 export class MissingAnswer extends Error {}
 
 /**
- * One partition, as one synchronous read sees it. The read is attempted repeatedly. An attempt that asks something new
- * gets a placeholder and is discarded, and the next one has the answers.
+ * One partition, as seen by a synchronous read that is attempted repeatedly. A new query gets a placeholder, and that
+ * attempt is discarded. The next attempt has the answers.
  */
 export class QueriedPartition implements AnswerSource {
   readonly partition: number;

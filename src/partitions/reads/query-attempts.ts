@@ -36,7 +36,7 @@ export class QueryAttempts {
     return [...this.partitions.values()].filter(({ known }) => known !== undefined);
   }
 
-  /** The partitions of which the last attempt lacked answers. */
+  /** The partitions for which the last attempt lacked answers. */
   get incomplete(): readonly QueriedPartition[] {
     return [...this.partitions.values()].filter(({ isIncomplete }) => isIncomplete);
   }
@@ -60,7 +60,7 @@ export class QueryAttempts {
     return queried;
   }
 
-  /** Returns undefined if `read` lacked an answer, whatever it made of the placeholder. */
+  /** Runs `read` once. Returns undefined if it lacked an answer, even if it returned or threw something. */
   attempt<T>(read: () => T): Attempt<T> | undefined {
     for (const queried of this.partitions.values()) queried.beginAttempt();
     let attempt: Attempt<T>;

@@ -4,7 +4,7 @@ import { partitionOfHandle } from '../account-placement';
 import { unitsOf } from '../call-rounds';
 import { type PartitionedReader } from '../ledger-reader';
 
-/** Each one takes several round trips, and every round trip repeats the steps before it. */
+/** Each cross-partition transfer takes several round trips, and every round trip repeats the earlier steps. */
 export const MAX_REMOTE_CROSSINGS = 50;
 
 /** Refuses a dry run that is too long for a node that has to send its steps to other nodes. */

@@ -9,7 +9,7 @@ import { COLONS, type Parameters } from './sql-parameters';
 
 /**
  * How past balances are found. `lookup` costs a few index lookups for each account. `scan` reads all later transfers
- * once and takes them back, which is faster for very many accounts.
+ * once and subtracts them, which is faster for very many accounts.
  */
 export type PastBalances = 'lookup' | 'scan';
 
@@ -76,7 +76,10 @@ interface PastTotals {
   readonly join: string;
 }
 
-/** By effective time, dated transfers are taken out by their posting time and put back by their effective time. */
+/**
+ * For totals by effective time, transfers with an explicit effective time are subtracted by posting time and added by
+ * effective time.
+ */
 function lookedUpTotals({ offset, effective }: RangeEnd, alias: string): PastTotals {
   const total = (side: string): string =>
     `(CASE WHEN a.as_of_offset <= ${offset} THEN a.${side}_posted ELSE coalesce(${alias}.${side}_posted, 0) END` +

@@ -34,7 +34,8 @@ export function groupSumsSql(
 function countsSql(query: SumsQuery, end: RangeEnd | undefined, numbers: string): string[] | undefined {
   const balances = `FROM ledger.balances WHERE name_group = ANY (${numbers})`;
   if (query.withPostings) {
-    // A back-dated transfer can precede an account's first posting, so only the account's own row can tell.
+    // A back-dated transfer can precede an account's first posting, so the count has to come from the accounts' own
+    // rows.
     if (end?.effective === undefined) return undefined;
     return [`SELECT name_group, count(*) ${balances} AND first_effective < (SELECT ${end.effective})`];
   }

@@ -4,7 +4,10 @@ import { offsetBefore } from './sql-fragments';
 import { type Parameters } from './sql-parameters';
 
 export interface RangeEnd {
-  /** The last offset before this end. By effective time, it only applies to transfers without an explicit one. */
+  /**
+   * The last offset before this end. In a query by effective time, it applies only to transfers without an explicit
+   * effective time.
+   */
   readonly offset: string;
   /** The exclusive limit for explicit effective times; undefined for a query by posting time. */
   readonly effective: string | undefined;

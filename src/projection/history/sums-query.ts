@@ -39,7 +39,7 @@ export async function querySums(
   maxLookups = MAX_LOOKED_UP_ACCOUNTS,
 ): Promise<SumsResult | undefined> {
   let plan: Plan = { groups: await readGroups(database, partition, query), method: 'lookup' };
-  // Each repetition gives up one of the two shortcuts.
+  // Each retry disables one of the two optimizations.
   for (;;) {
     const values = new Parameters();
     const rows = await database.scan(sumsSql(query, partition, plan, maxLookups, values), values.values);

@@ -10,7 +10,10 @@ import { type Queries } from '../database';
 export const NO_GROUP = 0;
 export const MAX_NAME_GROUPS = 10_000;
 const MAX_SEGMENTS = 12;
-/** The number of different segments that are kept after the same beginning. A segment with a digit is usually an id. */
+/**
+ * The maximum number of different segments that are kept after a common prefix. A segment with a digit is usually an
+ * id.
+ */
 const MAX_BRANCHES = { words: 64, ids: 8 };
 
 export interface NameGroup {

@@ -94,7 +94,7 @@ class ExportConverter {
     this.time = time || this.time;
     const transaction = this.transactionOf(row['transaction'] ?? '');
     if (kind === 'expiry') return { id: expiryId(hold), kind: 'void', pending_id: hold };
-    // An adjustment has neither if it only set a timeout that no longer applies.
+    // An adjustment has neither an amount nor a timeout if it only set a timeout that no longer applies.
     if (kind === 'adjust' && !row['amount'] && !row['timeout_ms']) return undefined;
     return pickNonEmpty({ ...row, transaction, kind: kind === 'reversal' ? 'plain' : (kind ?? '') }, TRANSFER_FIELDS);
   }

@@ -49,8 +49,8 @@ export async function reverseAcrossPartitions(
     return legTransfer(request, leg, position, conditions.length === 0 ? undefined : conditions);
   });
   if (!refusal) return runTransaction(services, request, commands, isDryRun, context);
-  // Only the transfer that failed was stored. The whole first answer can be repeated while the amount divides as it did
-  // then. With that transfer among them, the transfers cannot succeed.
+  // Only the failed transfer was stored. The original response can be reproduced as long as the amount still divides in
+  // the same way, and the stored failure guarantees that the transfers are refused again.
   if (!commands.some(({ id }) => formatId(id) === refused.id)) return refusal;
   const repeated = await runTransaction(services, request, commands, isDryRun, context);
   return infoOf(repeated.outcome).name === infoOf(refusal.outcome).name ? repeated : refusal;

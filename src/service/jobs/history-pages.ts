@@ -1,4 +1,6 @@
-/** Reads the history for a job, which cannot leave it to its caller to repeat one query. */
+/**
+ * Reads the history for a job. Failed queries are retried here, because the job's caller cannot repeat a single query.
+ */
 import { readTransferPage } from '../history/history-answers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { NodeError } from '../../errors/node-error';

@@ -17,7 +17,7 @@ const MAX_JOBS = 3;
 const MAX_JOBS_PER_CALLER = 2;
 const MAX_MINUTES = { journal: 60, reconciliation: 10 } as const;
 const MAX_STDERR_CHARACTERS = 8_192;
-/** The same path leads there from the sources and from the build. */
+/** This relative path works both from the sources and from the build. */
 const PROGRAM = join(__dirname, '..', '..', '..', 'dist', 'service', 'jobs', 'job-main.js');
 
 /** The callers of the running jobs of each node. */
@@ -47,7 +47,8 @@ export async function* withJob<Kind extends keyof Jobs, T>(
     leave();
     throw error;
   });
-  // The place is freed when the process ends, so a caller that stops reading keeps it only until the time limit.
+  // The job's slot is freed when its process ends, so a caller that stops reading occupies it only until the time
+  // limit.
   const job = new Job<Jobs[Kind]>(kind, folder, signal, leave);
   try {
     yield* work(job);

@@ -58,7 +58,7 @@ function evaluate(
     const decided = mergeOutcomes(candidates, results, 'transfers');
     return { outcomes: decided, balances: balancesOf(new Set(handlesIn(decided)), reader, before) };
   });
-  // The refusal below is logged, so it must not follow from missing data.
+  // Missing remote data is fetched first, because the refusal below is logged and must not be caused by a placeholder.
   ledger.prefetch(() => undefined);
   // A replayed or refused item can involve accounts that the request does not name, so the error must not reveal them.
   const { grants } = access;

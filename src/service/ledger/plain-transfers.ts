@@ -52,7 +52,7 @@ export class PlainTransferReader {
   private readonly reader = new WireReader();
   private readonly decimal = new DecimalBytes();
   private readonly uuid = Buffer.alloc(16);
-  /** Where the payer's name of the current transfer is, and the transaction's id of the first one. */
+  /** The positions in the request of the current transfer's payer name, and of the first transfer's transaction id. */
   private readonly debit = { start: 0, length: 0 };
   private readonly group = { start: 0, length: 0 };
 

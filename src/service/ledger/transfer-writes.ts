@@ -54,7 +54,8 @@ export class TransferWrites {
   /** Submits the transfers of several requests as one chunk. `mayTransferAll` and `isValid` must have returned true. */
   async submitPlain(requests: readonly PlainTransfers[], context: CallContext): Promise<RecordResults> {
     const { access, budget } = context;
-    // Other transfers wait for a lookup and for their authorization. These do the same, so that they overtake none.
+    // Other transfers wait for a lookup and for authorization. Plain transfers wait in the same way, so that they
+    // cannot overtake them.
     await this.ledger.lookUp(budget.workMs, () => undefined);
     this.quota.admit(context.quotaOwner);
     const confirmation = access.confirm(budget.workMs);

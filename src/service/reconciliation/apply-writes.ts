@@ -20,7 +20,7 @@ import { type Lists, type MoneyIn, type ReconciledAccount, type Write } from './
 
 /** This many bookings with the longest text fit into one batch. */
 const WRITES_AT_ONCE = 250;
-/** How many runs may have had a line refused with a result that uses up its id. */
+/** The maximum number of ids that are tried for a line. A run whose booking is refused may use up one id. */
 const MAX_ATTEMPTS = 20;
 
 interface Target {
@@ -108,7 +108,7 @@ async function bookLines(
   }
 }
 
-/** A refusal of this very attempt does not count, so that it is reported and the next run tries again. */
+/** A refusal in the current run is not counted, so that it is reported and the next run tries again. */
 function isIdUsedUp(reader: LedgerReader, id: TransferId, outcome: OutcomeRow | ItemError, account: string): boolean {
   if (isOk(outcome)) return false;
   const isReplayed = !(outcome instanceof ItemError) && outcome.replayed;
@@ -124,7 +124,7 @@ function transferOf(
 ): Transfer {
   const isDebit = amount > 0n === (moneyIn === 'debit');
   return {
-    // The second id is the one that `ledger import` takes if another account has the first.
+    // Later ids are scoped by account, as in `ledger import` when another account has already used the plain id.
     id: attempt === 0 ? id : scopedId(account.name, id + '\n'.repeat(attempt - 1)),
     debit_account: isDebit ? account.name : book,
     credit_account: isDebit ? book : account.name,

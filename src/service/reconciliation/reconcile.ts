@@ -61,7 +61,7 @@ interface Subject extends ReconciledAccount {
 /** The summary comes first, and then the lists, one after the other. */
 export type ReconciliationPart = { readonly summary: Summary; readonly position: ReadPosition } | ListPart;
 
-/** A request that cannot be served fails before the first part, and all writes are done by then. */
+/** Yields the result in parts. All writes are done, and any refusal is thrown, before the first part. */
 export async function* reconcile(
   { node, transfers }: Services,
   request: ReconcileRequest,

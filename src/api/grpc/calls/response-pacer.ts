@@ -20,7 +20,8 @@ export class ResponsePacer {
   }
 
   private nextIteration(): void {
-    // A long queue moves faster, so that it cannot grow when calls arrive at a higher rate than the minimum.
+    // More responses are admitted from a long queue, so that the queue cannot grow without bound when calls arrive
+    // quickly.
     const admitted = this.waiting.splice(0, Math.max(RESPONSES_PER_ITERATION, this.waiting.length >>> 3));
     this.sent = Math.min(admitted.length, RESPONSES_PER_ITERATION);
     if (this.sent > 0) this.defer(() => this.nextIteration());

@@ -8,7 +8,7 @@ import { balanceOut, decodeConsistency } from '../ledger-codec';
 
 export function balanceGroup(ledger: Ledger): GroupHandler<GetBalanceRequest, GetBalanceResponseOut> {
   return {
-    // With several partitions, one that is slow or down would hold up the reads of the others.
+    // Reads are grouped only with a single partition. Otherwise a slow partition would delay the reads of the others.
     canJoin: (first, next) =>
       first.at === null &&
       next.at === null &&

@@ -16,7 +16,8 @@ export class TransferGroup implements GroupHandler<PlainTransfers, CreateTransfe
     const { limits, transfers } = this.api;
     const plain = transfers.mayTransferAll(access) ? this.reader.read(bytes) : undefined;
     if (plain === undefined || !transfers.isValid(plain)) return undefined;
-    // No call may be refused for the size of the others.
+    // Only small calls are grouped, so that a full group stays within the batch limits and no call fails because of the
+    // others.
     const isSmall =
       plain.count * MAX_GROUP_CALLS <= limits.batchItems && plain.records.length * MAX_GROUP_CALLS <= limits.batchBytes;
     return isSmall ? plain : undefined;

@@ -183,7 +183,8 @@ function followUpRoute(action: FollowUp['action'], summary: string): Route {
     responses: { ...TRANSACTION_RESPONSES, 404: 'There is no such transaction.' },
     async handle(request, { node: { ledger }, transfers }) {
       const { request_id: id, amount, keep_rest, dry_run } = request.body;
-      // The service calls this field `id`, which here is the parameter of the path.
+      // The id is validated here, because the service would report the error for `id`, which in this route is a path
+      // parameter.
       if (normaliseId(id) === undefined) throw fieldError('id_invalid', 'request_id');
       const order = {
         ...flowFieldsOf(request.body),
