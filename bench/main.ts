@@ -10,7 +10,7 @@ import { Command, CommanderError } from 'commander';
 import { STEP_NAMES } from '../src/bench/load/suite';
 import { EXIT_USAGE, parseInteger, parseNames, parseSeconds, usage, usageError } from './arguments';
 import { measureAccounting } from './accounting';
-import { measureArchive } from './archive';
+import { measureArchive } from './archive/measure';
 import { measureDisk } from './ceilings/disk';
 import { measureGrpc } from './ceilings/grpc';
 import { runCluster } from './cluster-run';
@@ -36,6 +36,7 @@ const QUICK_SECONDS = 1;
 const START_SECONDS = 4;
 /** Many short rounds, since the differences are smaller than the noise of a shared machine. */
 const LARGE_STATE_ROUNDS = { rounds: 15, seconds: 2 };
+const ARCHIVE_ROUND_SECONDS = 5;
 const CATCH_UP_SECONDS = 15;
 const CATCH_UP_TIMEOUT_SECONDS = 1_800;
 /** Number of concurrent callers in the --partitions benchmark. */
@@ -154,14 +155,14 @@ function addArchiveCommand(program: Command, actionFor: ActionFactory): void {
   const run = (options: { url?: string; rounds: string; transfers: string }, signal: AbortSignal): Promise<string> => {
     const rounds = parseInteger('--rounds', options.rounds, 0, 100);
     const transfers = parseInteger('--transfers', options.transfers, 0, 50_000_000);
-    return measureArchive({ url: options.url, rounds, seconds: LARGE_STATE_ROUNDS.seconds, transfers, signal, onStep });
+    return measureArchive({ url: options.url, rounds, seconds: ARCHIVE_ROUND_SECONDS, transfers, signal, onStep });
   };
   program
     .command('archive')
     .description('throughput of packed rows with and without an archive, and time and memory of a restore')
     .option('--url <url>', 'the archive (default: a temporary folder)')
-    .option('--rounds <n>', 'rounds with and without an archive; 0 skips them', '15')
-    .option('--transfers <n>', 'restore this many transfers, and ten times as many; 0 skips that', '5000000')
+    .option('--rounds <n>', 'rounds with and without an archive; 0 skips them', '6')
+    .option('--transfers <n>', 'restore this many transfers, and ten times as many; 0 skips that', '1000000')
     .action(actionFor(run));
 }
 

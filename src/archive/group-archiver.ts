@@ -65,7 +65,7 @@ export class GroupArchiver {
   /** Must be called about once a second. */
   dueJobs(): readonly ArchiveJob[] {
     const { intervalMs, hasRetention, now } = this.options;
-    const { id, log } = this.group;
+    const { id, log, snapshots } = this.group;
     if (!this.isLeader || !this.isBehind) this.currentAt = now();
     if (!this.isLeader) {
       this.uploadedAt = -Infinity;
@@ -76,8 +76,13 @@ export class GroupArchiver {
     const isTime = now() - this.uploadedAt >= intervalMs && (this.isBehind || id < FIRST_STREAM_GROUP);
     // Under load, entries are uploaded while they are still in the log's cache.
     const isLarge = log.stats().bytes - this.bytesAtUpload >= LOG_OBJECT_BYTES;
+    // A member that joins from a snapshot lacks the entries before it, and the members that have them may then leave.
+    const isBeforeSnapshot = this.archivedIndex < (snapshots.newest?.meta.index ?? 0);
     const hasSnapshot = this.archivedIndex > 0 && this.uploader.hasNewSnapshot;
-    return [...(isTime || isLarge ? (['log'] as const) : []), ...(hasSnapshot ? (['snapshot'] as const) : [])];
+    return [
+      ...(isTime || isLarge || isBeforeSnapshot ? (['log'] as const) : []),
+      ...(hasSnapshot ? (['snapshot'] as const) : []),
+    ];
   }
 
   async run(job: ArchiveJob): Promise<void> {

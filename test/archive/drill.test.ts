@@ -18,6 +18,7 @@ import { testSize } from '../support/test-size';
 import { fillLog, firstIndexes, restoreInto, SHORT_RETENTION, TIMEOUT_MS, withNode } from './restored-node';
 
 const ACCOUNTS = Array.from({ length: 6 }, (_, i) => `account-${i}`);
+const PARTITIONS = [1, 4];
 const FAULT_ROUNDS = testSize(1, 10);
 const DRILL_TIMEOUT_MS = 5 * TIMEOUT_MS * FAULT_ROUNDS;
 
@@ -45,7 +46,7 @@ function startLoad(
       const isDone = async () => (await client.transfers(round)).every(({ result }) => result === 'ok');
       await eventually('a round of payments', isDone);
       sent.push(...round);
-      await setTimeout(300);
+      await setTimeout(1_000);
     }
   })();
   return { sent, stop: () => ((isStopped = true), running) };
@@ -100,32 +101,48 @@ async function newDatabase(name: string): Promise<string> {
   return Object.assign(new URL(postgres.url), { pathname: `/${name}` }).href;
 }
 
-/** Kills the leader, and then the S3 server, while the log grows beyond its retention limit. */
-async function injectFaults(cluster: ClusterProcess, client: LedgerClient): Promise<void> {
+async function killLeader({ cluster, client }: Running): Promise<void> {
   await fillLog(client, 2);
   const leader = await cluster.leader();
   await cluster.kill9(leader);
   await cluster.restart(leader);
-  await s3.kill9();
+}
+
+/** Grows the log beyond its retention limit while the S3 server is down. Returns an index that is not archived. */
+async function outgrowRetention({ client }: Running): Promise<number> {
   const { commitIndex } = (await client.status()).find(({ status }) => status)!.status!.groups[0]!;
   await fillLog(client, 4);
   const isFailing = async () =>
     (await client.status()).some(({ status }) => status?.archive.startsWith('failing: s3://'));
   await eventually('the failure in the status', isFailing);
   expect(Math.max(...(await firstIndexes(client)))).toBeLessThanOrEqual(commitIndex + 2);
-  await s3.restart();
+  return commitIndex + 2;
+}
+
+async function untilDropped({ client }: Running, index: number): Promise<void> {
   await eventually(
     'retention on every node',
     async () => {
       await fillLog(client, 0.25);
       await setTimeout(300);
-      return Math.min(...(await firstIndexes(client))) > commitIndex + 2;
+      return Math.min(...(await firstIndexes(client))) > index;
     },
     TIMEOUT_MS,
   );
 }
 
+/** The clusters share the outage of the S3 server, because it accepts no writes for 15 seconds after a restart. */
+async function injectFaults(clusters: readonly Running[]): Promise<void> {
+  await Promise.all(clusters.map(killLeader));
+  await s3.kill9();
+  const unarchived = await Promise.all(clusters.map(outgrowRetention));
+  await s3.restart();
+  await Promise.all(clusters.map((running, i) => untilDropped(running, unarchived[i]!)));
+}
+
 describeUnless(S3_MISSING, 'a cluster that archives to S3', () => {
+  const lost = new Map<number, { readonly drill: Drill; readonly past: Past }>();
+
   beforeAll(async () => {
     Object.assign(process.env, S3_ENVIRONMENT);
     folder = mkdtempSync(join(tmpdir(), 'ledger-drill-'));
@@ -137,17 +154,41 @@ describeUnless(S3_MISSING, 'a cluster that archives to S3', () => {
     rmSync(folder, { recursive: true, force: true });
   }, TIMEOUT_MS);
 
-  test.each([1, 4])(
+  test(
+    'keeps working while its leader and the S3 server are killed, and archives a bad import',
+    async () => {
+      const drills: Drill[] = [];
+      for (const partitions of PARTITIONS) drills.push(new Drill(partitions, await newDatabase(`rows_${partitions}`)));
+      try {
+        const clusters = await Promise.all(drills.map((drill) => drill.start()));
+        for (let round = 0; round < FAULT_ROUNDS; round++) await injectFaults(clusters);
+        const pasts = await Promise.all(drills.map((drill, i) => drill.makeBadImport(clusters[i]!)));
+        drills.forEach((drill, i) => lost.set(drill.partitions, { drill, past: pasts[i]! }));
+      } finally {
+        await Promise.all(drills.map((drill) => drill.loseEverything()));
+      }
+    },
+    DRILL_TIMEOUT_MS,
+  );
+
+  test.each(PARTITIONS)(
     'with %i partitions comes back to the moment before a bad import',
     async (partitions) => {
-      const drill = new Drill(partitions, await newDatabase(`rows_${partitions}`));
-      const past = await drill.runAndLoseEverything();
+      const { drill, past } = lost.get(partitions)!;
       await drill.restoreBeforeImport(past);
       await drill.restoreAmidPayments(past);
     },
     DRILL_TIMEOUT_MS,
   );
 });
+
+interface Running {
+  readonly cluster: ClusterProcess;
+  readonly client: LedgerClient;
+  /** Talks to the node that has the rows. */
+  readonly reader: LedgerClient;
+  readonly load: ReturnType<typeof startLoad>;
+}
 
 interface Past {
   readonly clusterId: string;
@@ -163,9 +204,10 @@ class Drill {
   private readonly key: readonly string[];
   private readonly url: string;
   private readonly flags: readonly string[];
+  private readonly cleanups: (() => Promise<unknown>)[] = [];
 
   constructor(
-    private readonly partitions: number,
+    readonly partitions: number,
     private readonly database: string,
   ) {
     this.key = partitions > 1 ? ['--archive-key-file', join(folder, 'key')] : [];
@@ -173,38 +215,49 @@ class Drill {
     this.flags = ['--archive-url', this.url, '--archive-interval', '1s', ...this.key, ...SHORT_RETENTION];
   }
 
-  async runAndLoseEverything(): Promise<Past> {
+  async start(): Promise<Running> {
     const flags = [...this.flags, ...STEADY, '--partitions', String(this.partitions)];
     const cluster = await ClusterProcess.start({ nodes: 3, databases: [this.database, 'off', 'off'], flags });
+    this.cleanups.push(() => cluster.close());
     const client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS });
     const reader = await LedgerClient.connect({ addresses: cluster.addresses.slice(0, 1), timeoutMs: TIMEOUT_MS });
-    try {
-      await client.openAccounts(ACCOUNTS.map((name) => ({ name, ledger: 'USD', minBalance: null })));
-      const early = Array.from({ length: 36 }, (_, n) => payment(n));
-      await client.transfers(early);
-      await changeEarlierRows(client, 1);
-      const load = startLoad(client, early);
-      for (let round = 0; round < FAULT_ROUNDS; round++) await injectFaults(cluster, client);
-      await load.stop();
-      await changeEarlierRows(client, 2);
-      const before = { books: await books(reader), proof: await provenPayment(client) };
-      const bad = await client.transfers(load.sent.slice(0, 30).map((one) => ({ ...one, id: `bad ${one.id}` })));
-      expect(bad.map(({ result }) => result)).toEqual(Array(30).fill('ok'));
-      await books(reader);
-      const times = await this.batchTimes();
-      await eventually(
-        'the import in the archive',
-        async () => {
-          const { stdout } = await runCommand(['verify', '--from', this.url, '--json', ...this.key]);
-          return Date.parse((JSON.parse(stdout) as { until: string }).until) * 1_000 > times.importedAt;
-        },
-        TIMEOUT_MS,
-      );
-      return { clusterId: client.clusterId, sent: load.sent, ...before, ...times };
-    } finally {
-      await Promise.all([client.close(), reader.close()]);
-      await cluster.close();
+    this.cleanups.push(() => Promise.all([client.close(), reader.close()]));
+    await client.openAccounts(ACCOUNTS.map((name) => ({ name, ledger: 'USD', minBalance: null })));
+    const early = Array.from({ length: 36 }, (_, n) => payment(n));
+    await client.transfers(early);
+    await changeEarlierRows(client, 1);
+    const load = startLoad(client, early);
+    // A failure of the load is reported by `makeBadImport`.
+    this.cleanups.push(() => Promise.allSettled([load.stop()]));
+    return { cluster, client, reader, load };
+  }
+
+  async makeBadImport({ cluster, client, reader, load }: Running): Promise<Past> {
+    await load.stop();
+    await changeEarlierRows(client, 2);
+    const before = { books: await books(reader), proof: await provenPayment(client) };
+    const bad = await client.transfers(load.sent.slice(0, 30).map((one) => ({ ...one, id: `bad ${one.id}` })));
+    expect(bad.map(({ result }) => result)).toEqual(Array(30).fill('ok'));
+    await books(reader);
+    const times = await this.batchTimes();
+    // Each run of `verify` costs seconds, so the metrics are asked first.
+    for (const node of cluster.nodes) {
+      await eventually('the uploads', async () => /^ledger_archive_lag_seconds 0$/m.test(await node.metrics()));
     }
+    await eventually(
+      'the import in the archive',
+      async () => {
+        const { stdout } = await runCommand(['verify', '--from', this.url, '--json', ...this.key]);
+        return Date.parse((JSON.parse(stdout) as { until: string }).until) * 1_000 > times.importedAt;
+      },
+      TIMEOUT_MS,
+    );
+    return { clusterId: client.clusterId, sent: load.sent, ...before, ...times };
+  }
+
+  /** Stops the nodes and deletes their disks. */
+  async loseEverything(): Promise<void> {
+    for (const cleanup of this.cleanups.splice(0).reverse()) await cleanup();
   }
 
   /** With several partitions, the second time is one at which a transfer between two of them is in flight. */

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { freePorts } from '../../src/bench/free-ports';
 import { NodeProcess } from '../../src/bench/node-process';
-import { LedgerClient } from '../../src/client';
+import { type CredentialOptions, LedgerClient } from '../../src/client';
 import { runCommand } from '../cli/node-command';
 
 export const TIMEOUT_MS = 180_000;
@@ -34,13 +34,14 @@ export async function withNode(
   name: string,
   flags: readonly string[],
   work: (client: LedgerClient, node: NodeProcess) => Promise<void>,
+  credentials: CredentialOptions = {},
 ): Promise<void> {
   const [rpc = '', gossip = '', http = ''] = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
   const node = new NodeProcess(name, { rpc, gossip, http }, folder, flags, { first: [], again: [] });
   node.start();
   try {
     await node.untilReady(TIMEOUT_MS);
-    const client = await LedgerClient.connect({ addresses: [rpc], timeoutMs: TIMEOUT_MS });
+    const client = await LedgerClient.connect({ ...credentials, addresses: [rpc], timeoutMs: TIMEOUT_MS });
     await work(client, node).finally(() => client.close());
   } catch (error) {
     throw new Error(`The test failed with this log of ${name}:\n${node.log(3_000)}`, { cause: error });

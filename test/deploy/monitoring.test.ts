@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -27,8 +27,9 @@ test('each alert has a runbook that exists', () => {
 let node, prometheus, folder, address;
 
 async function start() {
-  node = await DevNode.start();
   folder = mkdtempSync(join(tmpdir(), 'ledger-prometheus-'));
+  mkdirSync(join(folder, 'archive'));
+  node = await DevNode.start({ flags: ['--archive-url', join(folder, 'archive'), '--archive-interval', '1s'] });
   address = `127.0.0.1:${(await freePorts(1))[0]}`;
   const config = {
     global: { scrape_interval: '1s', evaluation_interval: '1s' },
@@ -92,6 +93,15 @@ describeWith('prometheus', 'a Prometheus with the alerts and the dashboard', () 
     const used = [...alerts, ...targets].flatMap(({ expr }) => expr.match(/\b(ledger|process|nodejs)_\w+/g) ?? []);
     const unknown = used.filter((name) => !offered.includes(`# TYPE ${name.replace(/_bucket$/, '')} `));
     expect(unknown).toEqual([]);
+  });
+
+  test('notices an archive that is gone', async () => {
+    renameSync(join(folder, 'archive'), join(folder, 'unmounted'));
+    // The alert fires after three minutes, and is pending until then.
+    const raised = await until('the alert', async () => {
+      return (await ask('alerts')).alerts.find(({ labels }) => labels.alertname === 'LedgerArchiveIsBehind');
+    });
+    expect(raised.annotations.summary).toContain('The archive of ledger is failing or behind');
   });
 
   test('notices a node that is gone', async () => {

@@ -15,13 +15,21 @@ export class DevNode {
     readonly http: string,
   ) {}
 
-  static async start({ hasDatabase = false } = {}): Promise<DevNode> {
+  static async start({ hasDatabase = false, flags = [] as readonly string[] } = {}): Promise<DevNode> {
     const [rpc, gossip, http] = (await freePorts(3)).map((port) => `127.0.0.1:${port}`) as [string, string, string];
     const addresses = ['--rpc-addr', rpc, '--bind-addr', gossip, '--http-addr', http];
     const program = join(ROOT, 'dist', 'cli', 'ledger-node.js');
     const child = spawn(
       process.execPath,
-      [program, '--dev', ...(hasDatabase ? [] : ['--database-url', 'off']), '--log-level', 'warn', ...addresses],
+      [
+        program,
+        '--dev',
+        ...(hasDatabase ? [] : ['--database-url', 'off']),
+        '--log-level',
+        'warn',
+        ...addresses,
+        ...flags,
+      ],
       {
         stdio: ['ignore', 'ignore', 'inherit'],
       },

@@ -60,6 +60,9 @@ export class S3Server {
       '-ip=127.0.0.1',
       '-ip.bind=127.0.0.1',
       '-master.telemetry=false',
+      // After a restart, the only master waits for this long before it elects itself.
+      '-master.electionTimeout=500ms',
+      '-master.heartbeatInterval=100ms',
       '-s3.port.iceberg=0',
       '-master.volumeSizeLimitMB=256',
       '-volume.max=64',
