@@ -86,10 +86,9 @@ describe.each(KINDS)('a projection into %s', (kind) => {
   test(
     `has every sum of its transfers compared, and a wrong one is named (${REPEAT})`,
     async () => {
-      // The totals of name groups are computed from the damaged rows, so they may differ too.
       const damaged = async (sql: string): Promise<string[]> => {
         await withDatabase(async (database) => expect((await database.query(sql)).affected).toBe(1));
-        return (await differences()).filter((text) => !text.startsWith('The totals of name group'));
+        return differences();
       };
       const [offset, column] = await withDatabase(async (database) => {
         const { rows } = await database.query(

@@ -22,7 +22,10 @@ const ACCOUNTS_SQL = `
     LEFT JOIN (${earliestSql('credit')}) c ON c.account = a.handle
    WHERE a.handle ${IS_IN_PAGE} AND b.account ${IS_IN_PAGE}`;
 
-/** Does nothing if an older release wrote the last rows, because reports do not use the groups then. */
+/**
+ * Does nothing if an older release wrote the last rows, because reports do not use the groups then. It also does nothing
+ * if other rows differ, because the expected totals are computed from them.
+ */
 export async function compareNameGroups(
   queries: Queries,
   partition: number,
@@ -33,7 +36,7 @@ export async function compareNameGroups(
     `SELECT greatest(log_offset / ${SPAN_OFFSETS}, 0) AS last FROM ledger.checkpoint c
       WHERE partition = ${partition} AND ${GROUPS_ARE_CURRENT}`,
   );
-  if (!rows[0]) return;
+  if (!rows[0] || differences.count > 0) return;
   for (let first = 1; first <= accounts; first += ACCOUNTS_PER_QUERY)
     await compareAccounts(queries, first, differences);
   const lastSpan = Number(rows[0]['last']);
