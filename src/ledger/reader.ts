@@ -29,7 +29,7 @@ import { RefKind, REMOTE_LOCATION_BYTES, TransferExtras } from './tables/transfe
 import { Row, RowFlag } from './tables/transfer-row';
 import { hasLabels, type Labels } from './labels/labels';
 import { labelsOfAccount, labelsOfTransfer } from './labels/stored-labels';
-import { findTransaction, type StoredTransaction } from './transaction-views';
+import { crossTransactionIdOf, findTransaction, type StoredTransaction } from './transaction-views';
 import { type AttributeKey, attributesByKey, type TransferAttributes } from './commands/transfer-attributes';
 import { ATTRIBUTE_INDEX } from './commands/attribute-values';
 import { InFlightReader } from './in-flight-reader';
@@ -597,7 +597,7 @@ export class StateReader implements LedgerReader {
       reversedBy: this.reversalsOf(row),
       timeoutMs: extras.timeout,
       ...attributesByKey(({ key }) => extras.attributes.at(ATTRIBUTE_INDEX[key]) || undefined),
-      group: extras.group === 0 ? undefined : this.transactionId(extras.group - 1),
+      group: extras.group === 0 ? crossTransactionIdOf(this.tables, row) : this.transactionId(extras.group - 1),
       subject: this.tables.subjects.name(transfers.subject(row)),
     };
   }

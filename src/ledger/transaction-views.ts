@@ -4,7 +4,7 @@ import { ResultCode } from './commands/result-codes';
 import { idFieldsOf } from './commands/transfer-fields';
 import { allLabels, includesLabels, type Labels, ownPart } from './labels/labels';
 import { decodeSplitNote } from './splits/split-note';
-import { NoteKind } from './tables/note-table';
+import { noteKey, NoteKind } from './tables/note-table';
 import { type Tables } from './tables/tables';
 import { TransferExtras } from './tables/transfer-extras';
 
@@ -33,6 +33,11 @@ export function encodeMember(row: number, index: number, size: number): Buffer {
   bytes.writeUInt16LE(index, 4);
   bytes.writeUInt16LE(size, 6);
   return bytes;
+}
+
+/** Returns the id of the cross-partition transaction that the transfer in `row` belongs to, if there is one. */
+export function crossTransactionIdOf({ notes }: Tables, row: number): string | undefined {
+  return notes.count === 0 ? undefined : notes.find(NoteKind.TRANSACTION_OF_TRANSFER, noteKey(row))?.toString();
 }
 
 /** Returns the labels that all of the given sets have. */

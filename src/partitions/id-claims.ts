@@ -42,6 +42,8 @@ interface Step {
 /** A chain is this long only if an id was refused in many partitions, or while callers compete for it. */
 const MAX_STEPS = 256;
 const MAX_CLAIMS_PER_WRITE = 4_096;
+/** Claims wait this long for the response to the previous chunk. A busy leader must not get more chunks for being slow. */
+const LINGER_MS = 1_000;
 /** The other partitions activate new rules shortly after partition 0. */
 const RULES_POLL_MS = 20;
 
@@ -94,8 +96,8 @@ export class IdClaims {
     steps.push(...used.flatMap((wanted) => follow(wanted, wanted.partition, 0)));
     for (let round = 0; steps.length > 0 && round < MAX_STEPS; round++) {
       steps = (await this.submit(steps, remainingMs())).flatMap(([{ wanted, command }, outcome]) => {
-        if (outcome?.result !== ResultCode.OK) {
-          denials.set(wanted, denialOf(outcome?.result ?? ResultCode.PARTITION_UNAVAILABLE, command));
+        if (outcome.result !== ResultCode.OK) {
+          denials.set(wanted, denialOf(outcome.result, command));
           return [];
         }
         const { debitHandle: owner, creditHandle: generation } = outcome;
@@ -106,18 +108,15 @@ export class IdClaims {
     return denials;
   }
 
-  /** A step has no outcome if the deadline passes first. */
-  private async submit(
-    steps: readonly Step[],
-    deadlineMs: number,
-  ): Promise<readonly (readonly [Step, OutcomeRow | undefined])[]> {
+  private async submit(steps: readonly Step[], deadlineMs: number): Promise<readonly (readonly [Step, OutcomeRow])[]> {
     const writes = this.partitions.all.flatMap((partition) => {
       const own = steps.filter(({ command }) => command.from === partition);
       return Array.from({ length: Math.ceil(own.length / MAX_CLAIMS_PER_WRITE) }, async (_, i) => {
         const some = own.slice(i * MAX_CLAIMS_PER_WRITE, (i + 1) * MAX_CLAIMS_PER_WRITE);
         const submitted = this.batcherFor(partition).submit(some.map(({ command }) => encodeCommand(command)));
         const applied = await withTimeout(this.partitions.time, deadlineMs, submitted);
-        return some.map((step, at) => [step, applied?.[at] && decodeOutcomeRow(applied[at].outcome)] as const);
+        if (!applied) throw notClaimed(partition);
+        return applied.map(({ outcome }, at) => [some[at] as Step, decodeOutcomeRow(outcome)] as const);
       });
     });
     return (await Promise.all(writes)).flat();
@@ -132,10 +131,15 @@ export class IdClaims {
     const known = this.batchers.get(partition);
     if (known) return known;
     const target = (): CrossTransferPartition => partitionOf(partitions.port(partition), 'system');
-    const batcher = new CrossTransferBatcher(partition, target, undefined, partitions.time);
+    const batcher = new CrossTransferBatcher(partition, target, undefined, partitions.time, LINGER_MS);
     this.batchers.set(partition, batcher);
     return batcher;
   }
+}
+
+function notClaimed(partition: number): NodeError {
+  const message = `Partition ${partition}, which has an id of this write, did not respond in time. The write was not done; try again.`;
+  return new NodeError('NO_LEADER', message, { retryAfterMs: 500 });
 }
 
 function denialOf(result: ResultCode, { from, isTransaction }: ClaimIdCommand): Denial {

@@ -85,7 +85,14 @@ export class LedgerDryRun {
     const results = this.runSteps(resultsToDecide(started, referenceTo, supportsClaims));
     const decisions = started.map((crossTransfer, i): CrossTransferCommand => {
       const finishes = settlesAtOnce(crossTransfer);
-      return { kind: 'decide_crossing', start: crossTransfer.start, result: results[i] as ResultCode, finishes };
+      const namesTransaction = supportsClaims && crossTransfer.group !== undefined;
+      return {
+        kind: 'decide_crossing',
+        start: crossTransfer.start,
+        result: results[i] as ResultCode,
+        finishes,
+        namesTransaction,
+      };
     });
     const decided = decisions.length > 0 ? Buffer.from(this.applyIn(first.partition, decisions)) : rows;
     const posts = results.every((result) => result === ResultCode.OK);

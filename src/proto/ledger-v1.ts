@@ -583,6 +583,7 @@ export interface DecideCrossing<N = string> {
   result: number;
   finishes: boolean;
   keeps_id_free: boolean;
+  names_transaction: boolean;
 }
 
 export interface DecideCrossingOut {
@@ -590,6 +591,7 @@ export interface DecideCrossingOut {
   result?: number;
   finishes?: boolean;
   keeps_id_free?: boolean;
+  names_transaction?: boolean;
 }
 
 export interface DeleteConsumer {

@@ -136,6 +136,15 @@ const STATES: Readonly<Record<string, (state: LedgerState) => void>> = {
     ]);
     expect(reader.transferById({ kind: 'text', text: 'done1' })).toMatchObject({ result: 0, subject: 'zoë' });
   },
+  'ordered-transactions-decider': ({ reader }) => {
+    const open = reader.crossTransferStarts().map((start) => reader.crossTransfer(start));
+    expect(open.filter((one) => one?.kind === 'proposal').map((one) => one?.isOrdered)).toEqual([true, true]);
+    expect(reader.transferById({ kind: 'text', text: 'in' })).toMatchObject({ result: 0, group: 'done' });
+  },
+  'ordered-transactions-payers': ({ reader }) => {
+    expect(reader.balance(reader.account('d')!.handle)).toMatchObject({ posted: 500n, debitsPending: 5_500n });
+    expect(reader.transferById({ kind: 'text', text: 'cancelled' })).toBeUndefined();
+  },
   'crossing-holds-payers': (state) => {
     expect(holdEnds(state)).toEqual([
       [100n, 'pending', undefined],

@@ -134,7 +134,7 @@ export function crossTransferCommands(command: TransferCommand): Command[] {
     { ...proposed, isCancelled: true },
     { kind: 'reserve_crossing', ...place, to: 3, transfer: command, ...payer },
     { kind: 'reserve_crossing', ...place, to: 3, transfer: command, ...payer, isTentative: true, allowance: 5n },
-    { kind: 'decide_crossing', start: 2 ** 40, result: 6, keepsIdFree: true },
+    { kind: 'decide_crossing', start: 2 ** 40, result: 6, keepsIdFree: true, namesTransaction: true },
     { kind: 'reserve_crossing', ...place, to: 3, transfer: command, ...payer, settles: true },
     { kind: 'decide_crossing', start: 2 ** 40, result: 6 },
     { kind: 'decide_crossing', start: 2 ** 40, result: 0, finishes: true },

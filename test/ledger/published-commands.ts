@@ -141,8 +141,8 @@ function publishedCrossTransfer(command: CrossTransferCommand): object {
       };
     }
     case 'decide_crossing': {
-      const { kind, keepsIdFree, ...rest } = command;
-      return { [kind]: { ...rest, keeps_id_free: keepsIdFree } };
+      const { kind, keepsIdFree, namesTransaction, ...rest } = command;
+      return { [kind]: { ...rest, keeps_id_free: keepsIdFree, names_transaction: namesTransaction } };
     }
     case 'resolve_crossing': {
       const { kind, amount, transfer, ...rest } = command;

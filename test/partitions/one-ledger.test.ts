@@ -258,6 +258,12 @@ describe('a transaction', () => {
     expect(await balances('a', middle, 'c')).toEqual(['5000/0/0', '0/0/0', '25000/0/0']);
   });
 
+  test.each(['a', 'd'])('is named by a lookup of its transfers, if the second payer is %s', async (payer) => {
+    await resultsOf(pay('one', 'a', 'c'), pay('two', payer, 'b'));
+    const groups = ['one', 'two'].map((id) => partitions.ledger.reader.transferById(normaliseId(id)!)?.group);
+    expect(groups).toEqual(['order', 'order']);
+  });
+
   test('lets an account receive what an earlier transfer has made room for', async () => {
     await partitions.submit(update('d', { max: '100' }));
     expect(await resultsOf(pay('out', 'd', 'c', '40'), pay('in', 'a', 'd', '40'))).toEqual(['ok', 'ok']);

@@ -293,10 +293,10 @@ const CROSS_TRANSFER_FIELDS = {
 } as const;
 /** The fields of the steps that order the transfers of a transaction. */
 const OrderField = { TENTATIVE: 100, ALLOWANCE: 101, FOLLOWS: 102, CANCELLED: 103, ORDERED: 104 } as const;
-const KEEPS_ID_FREE_FIELD = 100;
+const DecideField = { KEEPS_ID_FREE: 100, NAMES_TRANSACTION: 101 } as const;
 const START_TYPES = `${'bnnnbbbn'.padEnd(99, '-')}nbnnn`;
 const RESERVE_TYPES = `${'nnnnbbnbbn'.padEnd(99, '-')}nb`;
-const DECIDE_TYPES = `${'nnn'.padEnd(99, '-')}n`;
+const DECIDE_TYPES = `${'nnn'.padEnd(99, '-')}nn`;
 const OFFSET_BYTES = 8;
 const DIGEST_BYTES = 32;
 
@@ -348,7 +348,8 @@ function writeCrossTransferCommand(out: WireWriter, command: CrossTransferComman
     out.uint(1, command.start);
     out.uint(2, command.result);
     out.bool(3, command.finishes === true);
-    out.bool(KEEPS_ID_FREE_FIELD, command.keepsIdFree === true);
+    out.bool(DecideField.KEEPS_ID_FREE, command.keepsIdFree === true);
+    out.bool(DecideField.NAMES_TRANSACTION, command.namesTransaction === true);
   } else if (command.kind === 'finish_crossings') {
     const starts = Buffer.alloc(OFFSET_BYTES * command.starts.length);
     command.starts.forEach((start, i) => starts.writeBigUInt64LE(BigInt(start), OFFSET_BYTES * i));
@@ -764,7 +765,8 @@ function decodeDecideCrossTransfer(message: MessageFields): DecideCrossTransferC
   const [start, result] = [message.number(1), message.number(2)];
   const command: Writable<DecideCrossTransferCommand> = { kind: 'decide_crossing', start, result };
   if (message.number(3) !== 0) command.finishes = true;
-  if (message.number(KEEPS_ID_FREE_FIELD) !== 0) command.keepsIdFree = true;
+  if (message.number(DecideField.KEEPS_ID_FREE) !== 0) command.keepsIdFree = true;
+  if (message.number(DecideField.NAMES_TRANSACTION) !== 0) command.namesTransaction = true;
   return command;
 }
 

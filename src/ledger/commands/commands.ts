@@ -383,6 +383,8 @@ export interface DecideCrossTransferCommand {
   readonly finishes?: boolean;
   /** Whether a refusal leaves the id of the transaction unused. Requires rules version 4. */
   readonly keepsIdFree?: boolean | undefined;
+  /** Whether the id of the transaction is stored with the transfer, for lookups. Requires rules version 4. */
+  readonly namesTransaction?: boolean | undefined;
 }
 
 export interface SettleCrossTransferCommand extends CrossTransferOrigin {

@@ -19,7 +19,7 @@ export function usesMoneyFlows(command: Command): boolean {
     case 'settle_crossing':
       return command.hold !== undefined;
     case 'decide_crossing':
-      return command.keepsIdFree === true;
+      return command.keepsIdFree === true || command.namesTransaction === true;
     default:
       return false;
   }

@@ -31,7 +31,7 @@ import { type Posting } from './posting';
 import { MultiPayerRules } from './multi-payer-rules';
 import { type TransferRules } from './transfer-rules';
 import { decodeLabels, type Labels, ownPart } from '../labels/labels';
-import { NoteKind } from '../tables/note-table';
+import { noteKey, NoteKind } from '../tables/note-table';
 import { encodeMember } from '../transaction-views';
 import { TransactionIdRules } from './transaction-id-rules';
 import { digestOfEncoded } from '../commands/transaction-digest';
@@ -295,7 +295,7 @@ export class CrossTransferPayerRules {
     if (!posts && !usesExistingHold(started.kind))
       this.posting.release(crossTransfer.debit, crossTransfer.credit, rules.plan.moved, true);
     const { hold } = rules.plan;
-    if (posts || burnsId(result)) this.store(result, crossTransfer, context);
+    if (posts || burnsId(result)) this.store(result, crossTransfer, command, context);
     if (crossTransfer.multiPayer) multiPayer.storeTransaction(fields, crossTransfer.multiPayer.digest, result, context);
     const decision = { result, offset: context.offset, time: context.time };
     const decided = finishes && hold === crossTransfer.hold ? crossTransfer : { ...crossTransfer, hold, decision };
@@ -325,7 +325,12 @@ export class CrossTransferPayerRules {
     );
   }
 
-  private store(result: ResultCode, { subject }: OpenCrossTransfer, context: ApplyContext): void {
+  private store(
+    result: ResultCode,
+    { subject }: OpenCrossTransfer,
+    { namesTransaction }: DecideCrossTransferCommand,
+    context: ApplyContext,
+  ): void {
     const { fields, tables } = this;
     const row = tables.transfers.count;
     this.rules.storeDecided(result, fields, subject, context);
@@ -335,6 +340,8 @@ export class CrossTransferPayerRules {
       fields.group.words,
       encodeMember(row, fields.groupIndex, fields.groupSize),
     );
+    if (namesTransaction === true)
+      tables.notes.add(NoteKind.TRANSACTION_OF_TRANSFER, noteKey(row), Buffer.from(fields.transactionId));
   }
 
   /**

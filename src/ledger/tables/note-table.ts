@@ -19,6 +19,8 @@ export const NoteKind = {
   REPLICATION: 20,
   /** The permanent refusal of a cross-partition transaction that this partition decided. The key is the transaction's id. */
   TRANSACTION_REFUSAL: 30,
+  /** The id of a cross-partition transfer's transaction, as text. The key is the transfer's row. */
+  TRANSACTION_OF_TRANSFER: 31,
   /** Present if accounts are placed by their placement keys. The key is 0, and the value is empty. */
   PLACEMENT_KEYS: 70,
 } as const;

@@ -49,6 +49,7 @@ export class CrossTransferBatcher {
     /** Undefined for records that depend on no other partition. */
     private readonly partitions: SeenPartitions | undefined,
     private readonly time: CrossTransferClock,
+    private readonly lingerMs = LINGER_MS,
   ) {}
 
   /** Rejects like `CrossTransferPartition.submit`. The records may have been applied even then. */
@@ -56,7 +57,7 @@ export class CrossTransferBatcher {
     return new Promise((resolve, reject) => {
       this.waiting.push({ records, traces, resolve, reject });
       if (this.waiting.length > 1) return;
-      this.cancelFlushTimer = this.time.after(this.sent === 0 ? 0 : LINGER_MS, () => this.flush());
+      this.cancelFlushTimer = this.time.after(this.sent === 0 ? 0 : this.lingerMs, () => this.flush());
     });
   }
 

@@ -342,7 +342,12 @@ export class CrossTransferDriver implements SeenPartitions {
       resultsToDecide(crossTransfers, (start) => this.referenceTo(start), supportsClaims),
     );
     const decided = await this.submitWithRetries(this.options.partition, () =>
-      crossTransfers.map(({ start }, i) => ({ kind: 'decide_crossing', start, result: results[i] as ResultCode })),
+      crossTransfers.map(({ start, group }, i) => ({
+        kind: 'decide_crossing',
+        start,
+        result: results[i] as ResultCode,
+        namesTransaction: supportsClaims && group !== undefined,
+      })),
     );
     return decided?.some(isAlreadyFinished) === true ? undefined : decided;
   }

@@ -97,8 +97,12 @@ export class MultiPayerTransaction {
     });
     const steps = open.flatMap(({ at, to, reference }): Step[] => {
       const result = decodeOutcomeRow((decided[at] as AppliedRecord).outcome).result;
+      const namesTransaction = this.proposals[at]?.isOrdered;
       return [
-        { partition: reference.from, record: () => ({ kind: 'decide_crossing', start: reference.start, result }) },
+        {
+          partition: reference.from,
+          record: () => ({ kind: 'decide_crossing', start: reference.start, result, namesTransaction }),
+        },
         { partition: to, record: () => ({ kind: 'settle_crossing', ...reference, posts }) },
       ];
     });
