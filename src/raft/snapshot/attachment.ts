@@ -1,3 +1,6 @@
+import { z } from 'zod';
+import { tryParseJson } from '../../platform/values';
+
 /**
  * A file that a snapshot refers to. It never changes, and its name identifies its content, so that several snapshots
  * and nodes can have the same attachment.
@@ -72,6 +75,3 @@ export function decodeAttachments(bytes: Buffer): readonly Attachment[] | undefi
 export function isAttachment({ name, bytes }: Attachment): boolean {
   return NAME.test(name) && Number.isSafeInteger(bytes) && bytes > 0;
 }
-
-import { z } from 'zod';
-import { tryParseJson } from '../../platform/values';
