@@ -13,6 +13,7 @@ import {
 import { commandValue, recordValue } from '../ledger/commands/record-value';
 import { FIRST_GROUP } from '../node/data/data-directory';
 import { ConfigurationFormatError, decodeConfiguration, type Configuration } from '../raft/core';
+import { groupFolder } from '../raft/stable/group-folders';
 import type { Finding } from './finding';
 import { LedgerCodeMap } from './ledger-codes';
 import { auditLog, listSegments, type SegmentStart, type SegmentFileInfo } from './log-audit';
@@ -77,7 +78,7 @@ class Dump {
   }
 
   async *items(): AsyncGenerator<DumpItem, void, undefined> {
-    const folder = join(this.options.dataDir, 'groups', String(this.group));
+    const folder = groupFolder(this.options.dataDir, this.group);
     await this.codes.loadFromSnapshots(this.files, await listSnapshotFiles(this.files, join(folder, 'snapshots')));
     const { segments, findings } = await listSegments(this.files, join(folder, 'log'));
     yield* findings;

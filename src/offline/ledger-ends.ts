@@ -3,6 +3,7 @@ import type { FileSystem } from '../platform/files';
 import { StartupError } from '../platform/startup-error';
 import type { SeenOffset } from '../ledger/commands/seen-offsets';
 import { consistentCut, dependentEntry, type DependentEntry, type PartitionLog } from '../partitions/consistent-cut';
+import { groupFolder } from '../raft/stable/group-folders';
 import type { OnFinding } from './finding';
 import { auditLog, listSegments } from './log-audit';
 
@@ -40,14 +41,14 @@ export async function findConsistentEnds(
     const last = logs[group]?.lastIndex ?? 0;
     if (lastIndex === last) continue;
     const what = `Entries ${lastIndex + 1} to ${last} of partition ${group} are left out: they depend on entries that this node does not have.`;
-    report({ kind: 'note', file: join(dataDir, 'groups', String(group), 'log'), position: 0, what });
+    report({ kind: 'note', file: join(groupFolder(dataDir, group), 'log'), position: 0, what });
   }
   return ends.map(({ lastIndex }) => lastIndex);
 }
 
 /** Reads the end of a partition's log and its dependencies. Damage is reported later, when the log is copied. */
 async function readPartitionLog(files: FileSystem, dataDir: string, group: number): Promise<TrackedLog> {
-  const { segments } = await listSegments(files, join(dataDir, 'groups', String(group), 'log'));
+  const { segments } = await listSegments(files, join(groupFolder(dataDir, group), 'log'));
   let [lastIndex, nextOffset] = [0, 0];
   const following: DependentEntry[] = [];
   const needed = new Map<number, number>();

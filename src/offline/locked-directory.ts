@@ -1,5 +1,5 @@
-import { NodeFiles } from '../platform/node-files';
 import { join } from 'node:path';
+import { NodeFiles } from '../platform/node-files';
 import { FileSystemError } from '../platform/files';
 import { StartupError } from '../platform/startup-error';
 import { DataDirInUseError, DataDirLock } from '../raft/stable';

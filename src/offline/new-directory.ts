@@ -23,6 +23,7 @@ import { EMPTY_CONFIGURATION, encodeConfiguration, type Server } from '../raft/c
 import { systemClock } from '../platform/environment';
 import { SnapshotReader, SnapshotStore, type StoredSnapshot } from '../raft/snapshot';
 import { LevelStableStore, type StableStore } from '../raft/stable';
+import { groupFolder } from '../raft/stable/group-folders';
 import { splitIntoFiles } from './split-into-files';
 
 const NODE_ID_BYTES = 8;
@@ -96,7 +97,7 @@ class GroupWriter {
 
   constructor(private readonly options: GroupWriterOptions) {
     this.group = options.source.header.group;
-    this.folder = join(options.dataDir, 'groups', String(this.group));
+    this.folder = groupFolder(options.dataDir, this.group);
   }
 
   /** @returns the index of the entry that makes this node the only voter */

@@ -6,6 +6,7 @@ import type { FileSystem } from '../platform/files';
 import { firstCorruptOutcome, OUTCOME_ROW_BYTES } from '../ledger/commands/outcome-row';
 import type { FetchResult, FetchedBatch, ProjectionSource } from '../projection/source';
 import { StartupError } from '../platform/startup-error';
+import { groupFolder } from '../raft/stable/group-folders';
 import type { OnProgress } from './finding';
 import { auditLog, findCommitIndex, listSegments, type LogItem, type SegmentFileInfo } from './log-audit';
 import { OutcomeFileReader } from './outcome-file-reader';
@@ -43,7 +44,7 @@ export class ProjectionLog implements ProjectionSource {
     openHistory?: (localStart: LogBoundary) => GroupHistory,
   ): Promise<ProjectionLog> {
     const files = new ReadOnlyFiles(baseFiles);
-    const folder = join(dataDir, 'groups', String(group), 'log');
+    const folder = join(groupFolder(dataDir, group), 'log');
     const { segments } = await listSegments(files, folder);
     const first = segments[0]?.firstIndex ?? 1;
     const start = first === 1 ? undefined : await startOfLog(files, group, segments);

@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import { type BatchHeader, readHeader } from '../log/batch';
 import type { FileSystem } from '../platform/files';
+import { groupFolder } from '../raft/stable/group-folders';
 import type { OnProgress } from './finding';
 import { auditLog, listSegments, type SegmentFileInfo } from './log-audit';
 import { ReadOnlyFiles } from './read-only-files';
@@ -45,8 +46,10 @@ export class ProjectionReplay {
   ): Promise<ProjectionReplay> {
     const files = new ReadOnlyFiles(options.files);
     const { group } = options;
-    const folder = join(options.dataDir, 'groups', String(group));
+    const folder = groupFolder(options.dataDir, group);
     const { segments } = await listSegments(files, join(folder, 'log'));
+    const startingWith = (machine: Machine, appliedIndex: number): ProjectionReplay =>
+      new ProjectionReplay(files, group, segments, targetIndex, options.onProgress, machine, appliedIndex);
     const first = segments[0]?.firstIndex ?? 1;
     const snapshots = join(folder, 'snapshots');
     const snapshotFiles = first === 1 && start === 'oldest' ? [] : await listSnapshotFiles(files, snapshots);
@@ -58,25 +61,9 @@ export class ProjectionReplay {
       const snapshot = await auditSnapshot(files, snapshotFile, owner, () => undefined);
       if (!snapshot) continue;
       const machine = await restoreMachine(files, snapshot);
-      return new ProjectionReplay(
-        files,
-        group,
-        segments,
-        targetIndex,
-        options.onProgress,
-        machine,
-        snapshot.meta.index,
-      );
+      return startingWith(machine, snapshot.meta.index);
     }
-    return new ProjectionReplay(
-      files,
-      group,
-      segments,
-      targetIndex,
-      options.onProgress,
-      scratchMachine(files, snapshots, group),
-      0,
-    );
+    return startingWith(scratchMachine(files, snapshots, group), 0);
   }
 
   /**

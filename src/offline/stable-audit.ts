@@ -16,6 +16,7 @@ import {
   StableStoreError,
   type VoteState,
 } from '../raft/stable';
+import { groupFolder } from '../raft/stable/group-folders';
 import { decodeSlot, SLOT_BYTES } from '../raft/stable/vote-slot';
 import { NodeFiles } from '../platform/node-files';
 import type { OnFinding } from './finding';
@@ -51,7 +52,7 @@ export async function auditStable(
   report: OnFinding,
 ): Promise<StableRecords> {
   await auditDatabaseFiles(files, join(dataDir, STABLE_DIRECTORY), report);
-  const voteFile = join(dataDir, 'groups', String(group), 'vote');
+  const voteFile = join(groupFolder(dataDir, group), 'vote');
   const copy = await mkdtemp(join(tmpdir(), 'ledger-stable-'));
   try {
     await copyStable(files, dataDir, copy, voteFile);
@@ -148,6 +149,6 @@ export async function groupsWithLog(
   groups: readonly number[],
 ): Promise<readonly number[]> {
   const found: number[] = [];
-  for (const group of groups) if (await files.exists(join(dataDir, 'groups', String(group), 'log'))) found.push(group);
+  for (const group of groups) if (await files.exists(join(groupFolder(dataDir, group), 'log'))) found.push(group);
   return found;
 }

@@ -1,5 +1,6 @@
-import { SealAudit } from './seal-audit';
 import { join } from 'node:path';
+import { groupFolder } from '../raft/stable/group-folders';
+import { SealAudit } from './seal-audit';
 import type { FileSystem } from '../platform/files';
 import { FIRST_GROUP } from '../node/data/data-directory';
 import { BoundedState } from './bounded-state';
@@ -75,7 +76,7 @@ export async function verifyDirectory(options: VerifyOptions): Promise<VerifyRep
     if (group !== FIRST_GROUP) groups.push((await verify(group)).report);
   }
   seals.check(
-    join(dataDir, 'groups', String(FIRST_GROUP), 'log'),
+    join(groupFolder(dataDir, FIRST_GROUP), 'log'),
     Math.max(1, first.stable.identity?.partitions ?? 1),
     report,
   );
@@ -122,7 +123,7 @@ class GroupVerifier {
   async run(): Promise<GroupResult> {
     const { group } = this;
     const { dataDir } = this.options;
-    const folder = join(dataDir, 'groups', String(group));
+    const folder = groupFolder(dataDir, group);
     const stable = await auditStable(this.files, dataDir, group, (finding) => this.report(finding));
     const snapshotFiles = await listSnapshotFiles(this.files, join(folder, 'snapshots'));
     const { segments, findings } = await listSegments(this.files, join(folder, 'log'));
@@ -199,7 +200,7 @@ class GroupVerifier {
     const outcomes = new OutcomeFileReader(files);
     const report: OnFinding = (finding) => this.report(finding);
     const { group, start, seals } = this;
-    const directory = join(this.options.dataDir, 'groups', String(group), 'snapshots');
+    const directory = join(groupFolder(this.options.dataDir, group), 'snapshots');
     const replay = new Replay({ files, group, directory, snapshots, start, committed, outcomes, report, seals });
     try {
       for await (const item of auditLog({ files, group, segments })) {

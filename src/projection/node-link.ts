@@ -133,8 +133,7 @@ export class NodeLink implements PartitionLogs, StatementSupervisor {
       (rows) => this.send({ type: 'readDone', number, ...rows }),
       (error: unknown) => {
         const reason = error instanceof ReadRefusedError ? error.reason : 'unavailable';
-        const message = messageOf(error);
-        this.send({ type: 'readFailed', number, reason, message });
+        this.send({ type: 'readFailed', number, reason, message: messageOf(error) });
       },
     );
   }
@@ -160,8 +159,7 @@ export class NodeLink implements PartitionLogs, StatementSupervisor {
       this.send({ type: 'answered', request, answer });
     } catch (error) {
       const reason = error instanceof HistoryRefusal ? error.reason : 'FAILED';
-      const message = messageOf(error);
-      this.send({ type: 'notAnswered', request, reason, message });
+      this.send({ type: 'notAnswered', request, reason, message: messageOf(error) });
     }
   }
 

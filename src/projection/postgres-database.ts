@@ -1,5 +1,6 @@
 import { DatabaseError } from 'pg';
 import { from as copyFrom } from 'pg-copy-streams';
+import { asError } from '../platform/error-text';
 import { StatementError } from './bounded-rows';
 import {
   copyStatement,
@@ -215,7 +216,7 @@ export class PostgresDatabase implements Database {
     } catch (error) {
       if (error instanceof StatementError) throw error;
       if (error instanceof DatabaseError && !SESSION_ENDING_CODES.test(error.code ?? '')) throw error;
-      this.lost ??= error instanceof Error ? error : new Error(String(error));
+      this.lost ??= asError(error);
       throw new DatabaseLostError(`The connection to Postgres is lost: ${errorMessageOf(error)}.`, { cause: error });
     } finally {
       clearTimeout(timer);

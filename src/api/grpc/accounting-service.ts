@@ -1,5 +1,4 @@
 /** The handlers of ledger.v1.Accounting. */
-import { type ReportRequest } from '../../service/accounting/reports';
 import { type UntypedServiceImplementation } from '@grpc/grpc-js';
 import { ACCOUNT_TYPES, type AccountType } from '../../ledger/accounting/chart';
 import { formatMinor } from '../../ledger/commands/amounts';
@@ -8,7 +7,7 @@ import * as wire from '../../proto/ledger-v1';
 import { type ChartEntrySpec, getChart, setChart, type StoredChartSpec } from '../../service/accounting/charts';
 import { type ListedLedger, listLedgers } from '../../service/accounting/ledger-list';
 import { closePeriod, listClosedPeriods, type PeriodView, proveBalance } from '../../service/accounting/periods';
-import { readReport, REPORT_KINDS, type ReportRow } from '../../service/accounting/reports';
+import { readReport, REPORT_KINDS, type ReportRequest, type ReportRow } from '../../service/accounting/reports';
 import { readTotals } from '../../service/accounting/totals';
 import { invalid } from '../../service/errors';
 import { type Read } from '../../service/ledger/reads';

@@ -1,6 +1,6 @@
 /** `cluster.v1.Cluster`: the service for operators. */
-import { type Cluster } from '../../service/backend';
 import { type handleUnaryCall, type UntypedServiceImplementation } from '@grpc/grpc-js';
+import { type Cluster } from '../../service/backend';
 import {
   type ListPartitionsResponse,
   type MembersResponse,

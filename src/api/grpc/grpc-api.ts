@@ -2,9 +2,14 @@
  * State and helpers shared by all gRPC methods: the node, limits, deadlines, response metadata, and the count of
  * in-flight calls that a graceful shutdown waits for.
  */
-import { type UntypedServiceImplementation } from '@grpc/grpc-js';
+import {
+  type handleUnaryCall,
+  Metadata,
+  type ServerUnaryCall,
+  type ServerWritableStream,
+  type UntypedServiceImplementation,
+} from '@grpc/grpc-js';
 import { type UnaryMethods } from '../../proto/methods-v1';
-import { type handleUnaryCall, Metadata, type ServerUnaryCall, type ServerWritableStream } from '@grpc/grpc-js';
 import { Malformed } from '../../proto/malformed';
 import { encodeRpcStatus, STATUS_DETAILS_KEY } from '../../proto/rpc-status';
 import { type Access } from '../../security/access';

@@ -1,5 +1,4 @@
 /** `ledger.v1.Ledger`: ledgers, accounts, transfers, balances. */
-import { checkedId, readTransfer } from '../../service/ledger/readable';
 import { type UntypedServiceImplementation } from '@grpc/grpc-js';
 import { normaliseName } from '../../ledger/commands/identifiers';
 import { type CreateTransfersResponse } from '../../proto/ledger-v1';
@@ -9,7 +8,7 @@ import { accountPage, checkPage } from '../../service/ledger/account-pages';
 import { type CallContext } from '../../service/call-context';
 import { dryRun } from '../../service/ledger/dry-run';
 import { invalid } from '../../service/errors';
-import { readableAccount, findReadableAccount } from '../../service/ledger/readable';
+import { checkedId, findReadableAccount, readableAccount, readTransfer } from '../../service/ledger/readable';
 import { portOfAccount, readAt } from '../../service/ledger/reads';
 import { sagasOf } from '../../service/ledger/sagas';
 import { checkCount, submitItems } from '../../service/ledger/submit-items';

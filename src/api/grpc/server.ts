@@ -2,10 +2,10 @@
  * The gRPC server, with the log, ledger, cluster, health and reflection services. It does not listen itself: clients
  * and peers share a port, and the listener on that port hands over the client sockets.
  */
-import { waitAtMost } from '../../platform/waiting';
-import { accountingService } from './accounting-service';
 import { type Socket } from 'node:net';
 import { logVerbosity, type Server, ServerCredentials, type ServerOptions, setLogVerbosity } from '@grpc/grpc-js';
+import { waitAtMost } from '../../platform/waiting';
+import { accountingService } from './accounting-service';
 import { serverDefinition } from '../../proto/load';
 import { type Admission } from '../../security/admission';
 import { type CallTracer } from '../../service/call-trace';

@@ -1,6 +1,6 @@
 /** Reads request bodies within a size limit and parses them as JSON. */
-import { isObject } from '../../platform/values';
 import { type IncomingMessage } from 'node:http';
+import { isObject } from '../../platform/values';
 import { ApiError } from '../../service/errors';
 import { type Lease } from '../../service/limits/lease';
 import { JsonTextError, parseJson } from '../../service/text/json-text';

@@ -2,8 +2,8 @@
  * Server-sent events (HTML Living Standard, 9.2). Comments keep the connection alive through proxies; a reader that accepts
  * nothing for a minute is disconnected.
  */
-import { drained } from './streamed-reply';
 import { type ServerResponse } from 'node:http';
+import { drained } from './streamed-reply';
 import { type ApiError, shuttingDown } from '../../service/errors';
 import { type Lease } from '../../service/limits/lease';
 

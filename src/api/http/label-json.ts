@@ -1,6 +1,6 @@
 /** Labels and conditions in request bodies, query parameters and responses. */
-import { definedFields, isObject } from '../../platform/values';
 import { z } from 'zod';
+import { definedFields, isObject } from '../../platform/values';
 import { type LabelChange } from '../../ledger/labels/labels';
 import { type Condition, type Label } from '../../proto/ledger-v1';
 import * as field from './fields';
@@ -71,10 +71,8 @@ export const conditionsField = field.listOf(ConditionBody).optional().describe('
 
 export function parseConditions(conditions: readonly unknown[] | undefined): Condition[] {
   if (conditions === undefined) return [];
-  return field
-    .parseList(ConditionBody, conditions, 'if')
-    .map(({ account, version, ...bounds }) => ({
-      account,
-      ...definedFields({ version: version?.toString(), ...bounds }),
-    }));
+  return field.parseList(ConditionBody, conditions, 'if').map(({ account, version, ...bounds }) => ({
+    account,
+    ...definedFields({ version: version?.toString(), ...bounds }),
+  }));
 }

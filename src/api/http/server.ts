@@ -1,6 +1,5 @@
 /** The HTTP server: REST, health, metrics, the OpenAPI document and the console. */
-import { once } from 'node:events';
-import { setMaxListeners } from 'node:events';
+import { once, setMaxListeners } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { type AddressInfo, type Socket } from 'node:net';
 import { type Access } from '../../security/access';

@@ -1,7 +1,7 @@
+import { Command, CommanderError } from 'commander';
 import { programVersion } from '../../node/version';
 import { addAccountingCommands } from './commands/accounting';
 import { addReportCommands } from './commands/reports';
-import { Command, CommanderError } from 'commander';
 
 import { ExitCode, failureOf, redactUsage } from '../failure';
 import { addAccountCommands } from './commands/accounts';

@@ -13,10 +13,10 @@ export type ReconcileFlags = ImportOptions & Omit<ReconcileOptions, 'profile'> &
 export async function runReconcile(session: Session, file: string, flags: ReconcileFlags): Promise<void> {
   const { account, days, moneyIn, apply, book, format, sheet, deriveIds } = flags;
   if (book !== undefined && !apply) throw new UsageError('reconcile: --book writes transfers, so it needs --apply');
-  const { baseProfile: named, flags: fileOptions } = profileFromOptions(flags);
+  const { baseProfile, flags: fileOptions } = profileFromOptions(flags);
   const { terminal } = session;
   const statement = await readBytes(terminal, 'reconcile', file, MAX_STATEMENT_BYTES);
-  const profile = flags.profile === undefined ? undefined : named;
+  const profile = flags.profile === undefined ? undefined : baseProfile;
   const optionEntries = Object.entries({ days, moneyIn, apply, book, format, sheet, deriveIds, profile, fileOptions });
   const options = {
     ...Object.fromEntries(optionEntries.filter(([, value]) => value !== undefined)),

@@ -1,5 +1,4 @@
 import { once } from 'node:events';
-import { join } from 'node:path';
 import type { Command } from 'commander';
 import { decodeLedgerRecord, type LedgerRecord } from '../../client/streams/ledger-record';
 import { NodeFiles } from '../../platform/node-files';
@@ -8,6 +7,7 @@ import { type DumpedEntry, type DumpedRecord, type DumpItem, dumpLog } from '../
 import { withDirectoryLock } from '../../offline/locked-directory';
 import { REDACTED, redactUrl } from '../../platform/redact';
 import { StartupError } from '../../platform/startup-error';
+import { groupFolder } from '../../raft/stable/group-folders';
 import { timeText } from '../ledger/output';
 import { LEDGER_RECORD, recordJson } from '../record-json';
 import { addOutputOptions, type OutputOptions, Printer } from './printer';
@@ -47,7 +47,7 @@ async function dump({ dataDir, from, group, showSecrets, ...output }: DumpComman
   // No progress is needed if the entries themselves are printed to the terminal.
   const bar = new ProgressBar(output.quiet === true || process.stdout.isTTY ? undefined : process.stderr);
   await withDirectoryLock(dataDir, async () => {
-    if (!(await new NodeFiles().exists(join(dataDir, 'groups', String(group))))) {
+    if (!(await new NodeFiles().exists(groupFolder(dataDir, group)))) {
       throw new StartupError(`${dataDir} has no group ${group}; see its folder "groups"`, 2);
     }
     for await (const item of dumpLog({ dataDir, from, group, files: new NodeFiles() })) {

@@ -1,6 +1,5 @@
-import { decodeBody, encodeJson } from '../../group/peers/peer-calls';
 import { isLive, type GossipMember } from '../../discovery/member';
-import { PEER_CALLS } from '../../group/peers/peer-calls';
+import { decodeBody, encodeJson, PEER_CALLS } from '../../group/peers/peer-calls';
 import type { EventLog } from '../../platform/environment';
 import type { NodeId } from '../../raft/core';
 import { type Introduction, INTRODUCTION, type Requester } from './introduction';

@@ -1,4 +1,5 @@
 /** Posts, voids or reverses a whole transaction (docs/money-flows.md). */
+import { setTimeout as pause } from 'node:timers/promises';
 import { normaliseId, type TransferId } from '../../ledger/commands/identifiers';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { type LedgerReader, type TransactionView, type TransferView } from '../../ledger/reader';
@@ -14,7 +15,6 @@ import { reverseAcrossPartitions, wasOvertaken } from './cross-partition-reversa
 import { type FlowResult, type FlowServices, refusedFlow, runSplit } from './run-flow';
 import { fieldError, positiveDecimalOf, sharedFieldsOf } from './split-request';
 import { paymentsOf, transactionNotFound } from './transaction-state';
-import { setTimeout as pause } from 'node:timers/promises';
 
 type Action = FollowUp['action'];
 
@@ -127,7 +127,7 @@ function usableTransaction(reader: LedgerReader, access: Access, action: Action,
 function targetsOf(reader: LedgerReader, action: Action, { members }: TransactionView): Found[] {
   const found = members.flatMap(({ index: leg, transfer }) => {
     const transfers = action === 'reverse' ? paymentsOf(reader, transfer) : transfer.hold ? [transfer] : [];
-    return transfers.map((one) => ({ leg, transfer: one }));
+    return transfers.map((target) => ({ leg, transfer: target }));
   });
   if (found.length > MAX_TARGETS) {
     const message = `The transaction has ${found.length} transfers to ${action}; at most ${MAX_TARGETS} are possible at once. Use the ids of its transfers instead.`;

@@ -1,4 +1,5 @@
 /** Waits for the next record, with a timeout. */
+import { systemScheduleOnce } from '../../group/change-signal';
 import { type GroupPort } from '../../group/node-port';
 
 /** The clock that a record feed uses. The simulator supplies its own. */
@@ -9,14 +10,7 @@ export interface FeedClock {
   after(ms: number, task: () => void): () => void;
 }
 
-export const systemFeedClock: FeedClock = {
-  now: () => performance.now(),
-  after: (ms, task) => {
-    const timer = setTimeout(task, ms);
-    timer.unref();
-    return () => clearTimeout(timer);
-  },
-};
+export const systemFeedClock: FeedClock = { now: () => performance.now(), after: systemScheduleOnce };
 
 /**
  * Resolves to true when the record at `offset` exists, or to false after `ms` milliseconds. Rejects when `signal` is

@@ -1,6 +1,5 @@
 /** Validates requests for transfer lists and statements and turns them into history queries. */
 import { definedFields } from '../../platform/values';
-import { checkedId } from '../ledger/readable';
 import { type HistoryPoint, type TimeBasis, type PastTransfersQuery } from '../../ledger/history';
 import { normaliseAmount } from '../../ledger/commands/amounts';
 import { formatId, isLedgerCode } from '../../ledger/commands/identifiers';
@@ -11,7 +10,7 @@ import { type ApiError, errorForResult, invalid, refusalInfo } from '../errors';
 import { type Limits } from '../../group/limits';
 import { checkedPageSize } from '../page-token';
 import { encodeHistoryPageToken, decodeHistoryPageToken } from './history-page-token';
-import { readableAccount } from '../ledger/readable';
+import { checkedId, readableAccount } from '../ledger/readable';
 import { type AccountState } from '../ledger/reads';
 import { type Label } from '../../proto/ledger-v1';
 import { labelFilterOf } from '../ledger/label-items';

@@ -1,8 +1,8 @@
 /**
  * Reads the history for a job. Failed queries are retried here, because the job's caller cannot repeat a single query.
  */
-import { readTransferPage } from '../history/history-answers';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { readTransferPage } from '../history/history-answers';
 import { NodeError } from '../../errors/node-error';
 import { DEFAULT_LIMITS } from '../../group/limits';
 import { type Consistency } from '../../group/node-port';

@@ -1,8 +1,7 @@
 /** Checks which accounts and transfers the caller may read. Call these in the same event-loop turn as the lookup. */
-import { type TransferView } from '../../ledger/reader';
 import { type ReadPort, type Consistency } from '../../group/node-port';
 import { normaliseId, normaliseName, type TransferId } from '../../ledger/commands/identifiers';
-import { type AccountView, type LedgerReader, type LedgerView } from '../../ledger/reader';
+import { type AccountView, type LedgerReader, type LedgerView, type TransferView } from '../../ledger/reader';
 import { type Access } from '../../security/access';
 import { accountObject, objectInAnyLedger } from '../../security/permissions/objects';
 import { type CallContext } from '../call-context';

@@ -1,5 +1,4 @@
 /** `/api/v1/accounts`: opens, updates, shows and lists accounts. */
-import { valid } from '../../../service/ledger/item-error';
 import { z } from 'zod';
 import { type OpenAccountCommand, type UpdateAccountCommand } from '../../../ledger/commands/command-codec';
 import { normaliseName } from '../../../ledger/commands/identifiers';
@@ -11,7 +10,7 @@ import { openAccountCommand, updateAccountCommand } from '../../../service/ledge
 import { accountPage, checkPage } from '../../../service/ledger/account-pages';
 import { type CallContext } from '../../../service/call-context';
 import { errorForResult, invalid, notFound } from '../../../service/errors';
-import { singleOutcome, ItemError } from '../../../service/ledger/item-error';
+import { ItemError, singleOutcome, valid } from '../../../service/ledger/item-error';
 import { readableAccount } from '../../../service/ledger/readable';
 import { type AccountState, portOfAccount, type Read, readAt, stateOf } from '../../../service/ledger/reads';
 import { refuseItem, submitItems } from '../../../service/ledger/submit-items';

@@ -1,6 +1,6 @@
 /** Historical balances, statements and lists of transfers (docs/history.md). */
-import { readPastBalance, readTransferPage, type TransferPage } from '../../../service/history/history-answers';
 import { z } from 'zod';
+import { readPastBalance, readTransferPage, type TransferPage } from '../../../service/history/history-answers';
 import { type HistoryPoint, type PastBalance, type PastTransfer } from '../../../ledger/history';
 import { csvBalance, csvEntry, csvHeader } from '../../../service/history/statement-csv';
 import { type Limits } from '../../../group/limits';

@@ -1,15 +1,14 @@
 /** `/api/v1/ledgers`: creates and lists ledgers. */
-import { valid } from '../../../service/ledger/item-error';
+import { z } from 'zod';
 import { listLedgers } from '../../../service/accounting/ledger-list';
 import { CONSISTENCY, consistencyOf } from '../query';
-import { z } from 'zod';
 import { type LedgerView } from '../../../ledger/reader';
 import { ResultCode, resultInfo } from '../../../ledger/commands/result-codes';
 import { type LedgerSpec } from '../../../proto/ledger-v1';
 import { NEW_LEDGERS, READ_LIST } from '../../../security/permissions/call-permissions';
 import { createLedgerCommand } from '../../../service/ledger/account-item';
 import { errorForResult, refusalInfo } from '../../../service/errors';
-import { singleOutcome } from '../../../service/ledger/item-error';
+import { singleOutcome, valid } from '../../../service/ledger/item-error';
 import { readAt } from '../../../service/ledger/reads';
 import { submitItems } from '../../../service/ledger/submit-items';
 import { formatLimit } from '../account-json';

@@ -1,7 +1,6 @@
 /** `/api/v1/transfers`: single payments, and their posts, voids and reversals. */
-import { valid } from '../../../service/ledger/item-error';
-import { checkedId, readTransfer } from '../../../service/ledger/readable';
 import { z } from 'zod';
+import { checkedId, readTransfer } from '../../../service/ledger/readable';
 import { formatMinor, MAX_SCALE, minorFromRest, normaliseAmount } from '../../../ledger/commands/amounts';
 import { type TransferCommand } from '../../../ledger/commands/command-codec';
 import {
@@ -19,7 +18,7 @@ import { BOTH_ACCOUNTS, READ_EITHER_ACCOUNT } from '../../../security/permission
 import { type CallContext } from '../../../service/call-context';
 import { type Budget } from '../../../service/deadline';
 import { type ApiError, errorForResult, refusalInfo } from '../../../service/errors';
-import { infoOf, singleOutcome, ItemError } from '../../../service/ledger/item-error';
+import { infoOf, ItemError, singleOutcome, valid } from '../../../service/ledger/item-error';
 import { catchUp, readAt } from '../../../service/ledger/reads';
 import { refuseItem, type SubmittedItems } from '../../../service/ledger/submit-items';
 import { commandFromParts, transferCommand, type TransferItem } from '../../../service/ledger/transfer-item';
