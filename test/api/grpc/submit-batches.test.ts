@@ -66,6 +66,16 @@ describe('SubmitBatches', () => {
     expect(port.posted('Alice')).toBe('0.03');
   });
 
+  test('keeps the order of batches of rows, of plain transfers and of other transfers', async () => {
+    const pay = { debit_account: 'funds', credit_account: 'Alice', amount: '1' };
+    const plain = (id: string) => ({ transfers: [{ id, ...pay }] });
+    const labelled = (id: string) => ({ transfers: [{ id, ...pay, labels: [{ key: 'order', value: '7' }] }] });
+    const batches = [labelled('a'), plain('b'), { rows: range(1, 1) }, plain('c'), labelled('d')];
+    batches.forEach((batch, sequence) => stream.call.write({ sequence, ...batch }));
+    const responses = await stream.first(batches.length);
+    expect(responses.map((response) => response.base_offset)).toEqual(['2', '3', '4', '5', '6']);
+  });
+
   test('lists refused rows and replayed rows separately', async () => {
     stream.call.write({ sequence: 1, rows: range(1, 2) });
     stream.call.write({
