@@ -35,7 +35,7 @@ export class LedgerMachine implements StateMachine {
   /** Index of the batch whose ids were looked up last. */
   private preparedIndex = 0;
   private pendingLookup: Promise<void> | undefined;
-  private entries = new LogTree();
+  private currentTree = new LogTree();
 
   constructor(
     private readonly outcomes: Pick<OutcomeStore, 'write' | 'sync'> & Partial<Pick<OutcomeStore, 'backlog'>>,
@@ -61,7 +61,7 @@ export class LedgerMachine implements StateMachine {
 
   /** Don't cache the tree: a snapshot may replace it. */
   get logTree(): LogTree {
-    return this.entries;
+    return this.currentTree;
   }
 
   /** The offset after the last applied record. */
@@ -106,7 +106,7 @@ export class LedgerMachine implements StateMachine {
 
   apply(batch: Buffer, header: BatchHeader): Buffer {
     const outcomes = this.decide(batch, header);
-    this.entries.append(header, outcomes, (number) => this.state.sliceHash(number));
+    this.currentTree.append(header, outcomes, (number) => this.state.sliceHash(number));
     return outcomes;
   }
 
@@ -178,7 +178,7 @@ export class LedgerMachine implements StateMachine {
   }
 
   snapshot(): Iterable<Buffer> {
-    return concatenated(this.entries.capture(), this.state.snapshot());
+    return concatenated(this.currentTree.capture(), this.state.snapshot());
   }
 
   attachments(): readonly Attachment[] {
@@ -215,7 +215,7 @@ export class LedgerMachine implements StateMachine {
       const rest = treeReader.take(chunk);
       if (rest.length > 0) reader.push(rest);
     }
-    const entries = treeReader.finish();
+    const currentTree = treeReader.finish();
     const state = new LedgerState(reader.finish());
     this.rules.check(state.rulesVersion, `A snapshot at offset ${at.nextOffset} uses`);
     if (state.nextOffset !== at.nextOffset) {
@@ -225,7 +225,7 @@ export class LedgerMachine implements StateMachine {
     }
     this.state = state;
     this.preparedIndex = 0;
-    this.entries = entries;
+    this.currentTree = currentTree;
     this.records = at.nextOffset;
   }
 
@@ -249,7 +249,7 @@ export class LedgerMachine implements StateMachine {
 
   /** Root of the tree over all applied entries, in hexadecimal. Nodes that have applied the same entries have the same root. */
   get logTreeRoot(): string {
-    return this.entries.tree.root().toString('hex');
+    return this.currentTree.tree.root().toString('hex');
   }
 
   /** SHA-256 of the state in hexadecimal. Nodes that have applied the same batches have the same hash. */

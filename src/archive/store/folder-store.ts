@@ -44,7 +44,7 @@ export class FolderStore implements ObjectStore {
   }
 
   async list(folder: string, after: string): Promise<readonly string[]> {
-    const names = (await this.entries(folder)).filter((entry) => entry.isFile()).map(({ name }) => name);
+    const names = (await this.readFolder(folder)).filter((entry) => entry.isFile()).map(({ name }) => name);
     return names
       .filter((name) => name > after && !name.endsWith(TEMPORARY_SUFFIX))
       .sort()
@@ -52,7 +52,7 @@ export class FolderStore implements ObjectStore {
   }
 
   async folders(folder: string): Promise<readonly string[]> {
-    return (await this.entries(folder)).filter((entry) => entry.isDirectory()).map(({ name }) => name);
+    return (await this.readFolder(folder)).filter((entry) => entry.isDirectory()).map(({ name }) => name);
   }
 
   /** File operations cannot be aborted, and no file stays open. */
@@ -93,7 +93,7 @@ export class FolderStore implements ObjectStore {
     return this.directWrites.writeBlocks(takeBytes(parts, blocks.to), 0, write).finally(() => file.close());
   }
 
-  private async entries(folder: string): Promise<Dirent[]> {
+  private async readFolder(folder: string): Promise<Dirent[]> {
     const read = () => this.unlessMissing(readdir(join(this.root, folder), { withFileTypes: true }));
     return (await this.run(folder, 'listed', read)) ?? [];
   }

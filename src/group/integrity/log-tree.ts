@@ -75,7 +75,7 @@ export class LogTreeReader {
   private head = Buffer.alloc(0);
   private body: Buffer[] = [];
   private missingBytes = 0;
-  private entries: number | undefined;
+  private entryCount: number | undefined;
 
   /**
    * Consumes the tree's bytes and returns the rest of the chunk, which belongs to the ledger. Throws
@@ -83,13 +83,13 @@ export class LogTreeReader {
    */
   take(chunk: Buffer): Buffer {
     let rest = chunk;
-    if (this.entries === undefined) {
+    if (this.entryCount === undefined) {
       const missingBytes = HEAD_BYTES - this.head.length;
       this.head = Buffer.concat([this.head, rest.subarray(0, missingBytes)]);
       rest = rest.subarray(missingBytes);
       if (this.head.length < HEAD_BYTES) return rest;
-      this.entries = readEntryCount(this.head);
-      this.missingBytes = MerkleTree.capturedHashCount(this.entries) * HASH_BYTES;
+      this.entryCount = readEntryCount(this.head);
+      this.missingBytes = MerkleTree.capturedHashCount(this.entryCount) * HASH_BYTES;
     }
     // Copy the bytes, since the caller may reuse the chunk.
     const treeBytes = Buffer.from(rest.subarray(0, this.missingBytes));
@@ -99,10 +99,10 @@ export class LogTreeReader {
   }
 
   finish(): LogTree {
-    if (this.entries === undefined || this.missingBytes > 0) {
+    if (this.entryCount === undefined || this.missingBytes > 0) {
       throw new SnapshotFormatError('The snapshot is incomplete: it ends within the log tree.');
     }
-    return new LogTree(MerkleTree.restore(this.entries, Buffer.concat(this.body)));
+    return new LogTree(MerkleTree.restore(this.entryCount, Buffer.concat(this.body)));
   }
 }
 
@@ -113,8 +113,8 @@ function readEntryCount(head: Buffer): number {
       `The snapshot does not begin with a log tree of version ${VERSION}. Another version of this program wrote it; run that one.`,
     );
   }
-  const entries = Number(head.readBigUInt64LE(8));
-  if (entries > MAX_ENTRIES)
-    throw new SnapshotFormatError(`The snapshot claims to have a log of ${entries} entries, which is impossible.`);
-  return entries;
+  const entryCount = Number(head.readBigUInt64LE(8));
+  if (entryCount > MAX_ENTRIES)
+    throw new SnapshotFormatError(`The snapshot claims to have a log of ${entryCount} entries, which is impossible.`);
+  return entryCount;
 }

@@ -191,10 +191,10 @@ function withinSizeLimit(proof: TransferProof): TransferProof {
   );
 }
 
-function headBeyondLog(size: number, entries: number): NodeError {
+function headBeyondLog(size: number, entryCount: number): NodeError {
   return new NodeError(
     'HEAD_BEYOND_LOG',
-    `The log has ${entries} entries, but the head has ${size}. The head is of another log, or entries were lost.`,
+    `The log has ${entryCount} entries, but the head has ${size}. The head is of another log, or entries were lost.`,
   );
 }
 

@@ -113,7 +113,7 @@ export class TransactionRules {
       const fields = this.member(body, i);
       const { id, source } = fields;
       const row = fields.isIdValid(id) ? transfers.find(transfers.hashOf(id.words, 0), source, id) : -1;
-      if (row >= 0 && !this.rules.repeats.hasSameLabels(row, fields)) return false;
+      if (row >= 0 && !this.rules.repeatRules.hasSameLabels(row, fields)) return false;
     }
     return true;
   }
@@ -247,8 +247,8 @@ export class TransactionRules {
     const first = transactions.firstRow(transaction);
     const offset = transactions.offset(transaction);
     for (let i = 0; i < transactions.size(transaction); i++) {
-      if (failed < 0) this.rules.repeats.replayOutcome(first + i, context);
-      else if (failed === i) this.rules.repeats.replayOutcome(first, context);
+      if (failed < 0) this.rules.repeatRules.replayOutcome(first + i, context);
+      else if (failed === i) this.rules.repeatRules.replayOutcome(first, context);
       else {
         const refused = OutcomeFlag.REPLAYED | OutcomeFlag.REFUSED_BEFORE;
         context.write(ResultCode.LINKED_TRANSFER_FAILED, refused, 0, 0, undefined);

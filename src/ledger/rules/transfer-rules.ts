@@ -56,7 +56,7 @@ export class TransferRules {
   readonly decimal = new DecimalBytes();
   readonly validator: TransferValidator;
   readonly holds: HoldRules;
-  readonly repeats: RepeatRules;
+  readonly repeatRules: RepeatRules;
   readonly conditions: ConditionRules;
   readonly waiting: WaitingRules;
   /** Set by `decide`: the row of the original transfer with this id, or -1 if the id is new. */
@@ -82,7 +82,7 @@ export class TransferRules {
     this.reversals = new ReversalRules(tables);
     this.conditions = new ConditionRules(tables);
     this.waiting = new WaitingRules(tables);
-    this.repeats = new RepeatRules(tables, this.decimal);
+    this.repeatRules = new RepeatRules(tables, this.decimal);
     this.crossTransferRepeats = new CrossTransferRepeats(tables, this.decimal);
   }
 
@@ -123,7 +123,7 @@ export class TransferRules {
     this.hash = tables.transfers.hashOf(fields.id.words, 0);
     this.originalRow = tables.transfers.find(this.hash, fields.source, fields.id);
     if (this.originalRow >= 0)
-      return this.repeats.compare(this.originalRow, fields, validator.debit, validator.credit, validator.ledger);
+      return this.repeatRules.compare(this.originalRow, fields, validator.debit, validator.credit, validator.ledger);
     this.inProgress = this.crossTransferRepeats.find(this.hash, fields.id);
     if (this.inProgress !== undefined) return this.crossTransferRepeats.compare(this.inProgress, fields, validator);
     const { waiting } = this;
@@ -404,6 +404,6 @@ export class TransferRules {
   /** Rule 2: writes the original outcome, or a refusal if the transfer differs from the original with this id. */
   private writeRetryOutcome(difference: ResultCode, context: ApplyContext): void {
     if (difference !== ResultCode.OK) return this.writeRefusal(difference, context);
-    this.repeats.replayOutcome(this.originalRow, context);
+    this.repeatRules.replayOutcome(this.originalRow, context);
   }
 }

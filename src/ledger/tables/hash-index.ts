@@ -116,9 +116,9 @@ export class HashIndex {
     }
   }
 
-  private assignSegment(segment: Segment, first: number, entries: number): void {
-    this.directory.fill(segment, first, first + entries);
-    this.slots.fill(segment.slots, first, first + entries);
+  private assignSegment(segment: Segment, first: number, entryCount: number): void {
+    this.directory.fill(segment, first, first + entryCount);
+    this.slots.fill(segment.slots, first, first + entryCount);
   }
 }
 

@@ -405,8 +405,8 @@ export class CrossTransferDriver implements SeenPartitions {
     timeoutMs = Infinity,
   ): Promise<readonly AppliedRecord[] | undefined> {
     const { events, time } = this.options;
-    const until = time.now() + timeoutMs;
-    for (let wait = MIN_BACKOFF_MS; this.isDriving && time.now() < until; wait = nextBackoff(wait)) {
+    const deadline = time.now() + timeoutMs;
+    for (let wait = MIN_BACKOFF_MS; this.isDriving && time.now() < deadline; wait = nextBackoff(wait)) {
       try {
         const steps = records();
         return await this.batcherFor(partition).submit(steps.map(encodeCommand), this.tracesOf(steps));

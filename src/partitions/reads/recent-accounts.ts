@@ -14,16 +14,16 @@ type Generation = Map<number, Map<string | number, AccountView>>;
 export class RecentAccounts {
   private current: Generation = new Map();
   private previous: Generation = new Map();
-  private entries = 0;
+  private entryCount = 0;
   private startedAt = -Infinity;
 
   /** Forgets the accounts that are too old. */
   expire(now: number): void {
     const ageMs = now - this.startedAt;
-    if (ageMs < MAX_AGE_MS && this.entries < MAX_ENTRIES) return;
+    if (ageMs < MAX_AGE_MS && this.entryCount < MAX_ENTRIES) return;
     this.previous = ageMs < 2 * MAX_AGE_MS ? this.current : (new Map() as Generation);
     this.current = new Map();
-    this.entries = 0;
+    this.entryCount = 0;
     this.startedAt = now;
   }
 
@@ -36,7 +36,7 @@ export class RecentAccounts {
     if (account.closed) return;
     const accounts = this.current.get(partition) ?? new Map<string | number, AccountView>();
     this.current.set(partition, accounts.set(account.name, account).set(account.handle, account));
-    this.entries += 2;
+    this.entryCount += 2;
   }
 
   clear(): void {

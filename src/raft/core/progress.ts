@@ -85,12 +85,12 @@ export class Progress {
   }
 
   /** Records an append that was sent and ends at `lastIndex`. */
-  sent(lastIndex: number, bytes: number, entries: number, commit: number): void {
+  sent(lastIndex: number, bytes: number, entryCount: number, commit: number): void {
     this.sentCommit = Math.max(this.sentCommit, commit);
     this.mustSend = false;
     if (this.state === 'probe') {
       this.probeSent = true;
-    } else if (entries > 0) {
+    } else if (entryCount > 0) {
       this.inflights.add(lastIndex, bytes);
       this.next = lastIndex + 1;
     }
