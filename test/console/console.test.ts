@@ -293,13 +293,16 @@ function lists(): void {
       .waitFor();
   });
 
-  test('a send that was refused as a whole is found by its id', async () => {
-    const parties = { from: [{ account: 'sellers:b:payable' }], to: [{ account: 'bank:eur' }] };
-    await client.send({ id: 'too-much', amount: '999', ...parties });
+  test('a split payment that was refused as a whole is listed, found by its id and explained', async () => {
+    const to = ['bank:eur', 'income:fees'].map((account) => ({ account, share: '50%' }));
+    await client.send({ id: 'too-much', amount: '999', from: [{ account: 'sellers:b:payable' }], to });
+    await visit('transactions?result=refused');
+    await row(/^too-much.*Insufficient funds sellers:b:payable Not recorded/).waitFor();
     await page.getByRole('combobox', { name: 'Search' }).fill('too-much');
     await page.keyboard.press('Enter');
-    await heading('too-much Refused');
-    await page.getByText('Insufficient funds.').waitFor();
+    await heading('999.00 EUR Refused');
+    await page.getByText('had 3.00 EUR available').waitFor();
+    expect(await accessibilityViolations(page)).toEqual([]);
   });
 
   test('an account is found by a part of its name, and exports its statement', async () => {

@@ -1,6 +1,7 @@
 import { csvLine } from '../../src/console/format/csv';
 import { formatAmount, half, negate, sum } from '../../src/console/format/money';
 import { decodeBase64 } from '../../src/console/format/text';
+import { formatDuration } from '../../src/console/format/time';
 import { sampleTimes } from '../../src/console/operations/sample-times';
 
 test('amounts beyond the precision of a float are added, halved and grouped exactly', () => {
@@ -22,4 +23,13 @@ test('a chart of metrics has a place for the samples that no node took, for at m
   expect(sampleTimes([20e6, 5e6, 20e6])).toEqual([5e6, 10e6, 15e6, 20e6]);
   expect(sampleTimes([0, 86_400e6])).toHaveLength(720);
   expect(sampleTimes([])).toEqual([]);
+});
+
+test('a duration is shown exactly, in the largest unit that fits', () => {
+  expect([604_800_000, 3_600_000, 90_000, 1_500].map(formatDuration)).toEqual([
+    '7 days',
+    '1 hour',
+    '90 seconds',
+    '1,500 milliseconds',
+  ]);
 });

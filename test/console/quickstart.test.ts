@@ -9,14 +9,14 @@ const PATIENCE = 120_000;
 async function startQuickstart() {
   const quickstart = spawn(process.execPath, ['scripts/quickstart.mjs'], { stdio: ['ignore', 'pipe', 'inherit'] });
   let said = '';
-  await new Promise((resolve, reject) => {
+  await new Promise<void>((resolve, reject) => {
     quickstart.once('exit', () => reject(new Error(`The quickstart has ended:\n${said}`)));
     quickstart.stdout.on('data', (part) => {
       said += part;
       if (said.includes('Ctrl-C')) resolve();
     });
   });
-  return { quickstart, url: /node-1 .* HTTP (\S+)/.exec(said)[1] };
+  return { quickstart, url: /node-1 .* HTTP (\S+)/.exec(said)![1] };
 }
 
 let quickstart, url;

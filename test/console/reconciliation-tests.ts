@@ -31,6 +31,18 @@ export function reconciliation(): void {
     await page.getByRole('alert').filter({ hasText: 'line 3' }).waitFor();
   });
 
+  test('the options tell the node how to read an unusual file', async () => {
+    await activate(page.getByText('Options for reading'));
+    await enter(field('Order in dates'), 'Day');
+    await enter(field('Decimal mark'), 'Comma');
+    await enter(field('Meaning of columns'), 'effective_time=When, amount=Sum');
+    await activate(field('Ignore unknown columns'), 'Space');
+    await compare('When;Branch;Sum\n01/02/2020;North;1.500\n');
+    await page.getByText('0 of 1 line matched.').waitFor();
+    expect(await rowsOf('Only at the bank')).toEqual([expect.stringMatching(/1 Feb 2020[^]*\+1,500.00 EUR/)]);
+    await page.reload();
+  });
+
   test('a statement is compared with an account, and the difference is explained', async () => {
     await compare(STATEMENT);
     await untilFocused(page.getByRole('status').filter({ hasText: '2 of 3 lines matched. Nothing was changed.' }));

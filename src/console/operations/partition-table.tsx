@@ -2,6 +2,7 @@
 import { type ClusterState } from '../api/cluster-monitor';
 import { type Cluster } from '../api/types';
 import { formatCount } from '../format/text';
+import { Empty } from '../ui/states';
 import { type Column, LongTable } from '../ui/table';
 import { Badge } from '../ui/values';
 import { nextOffsetOf, nodeStatus } from './health';
@@ -47,5 +48,12 @@ export function PartitionTable({ state }: { state: ClusterState }) {
       },
     },
   ];
-  return <LongTable label="Partitions" columns={columns} rows={state.cluster?.partitions ?? []} />;
+  return (
+    <LongTable
+      label="Partitions"
+      columns={columns}
+      rows={state.cluster?.partitions ?? []}
+      empty={<Empty title="This node does not know the partitions yet" />}
+    />
+  );
 }

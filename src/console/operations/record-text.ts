@@ -1,7 +1,7 @@
 /** Puts the fields of a log record into words. */
 import { formatAmount, isZero } from '../format/money';
 import { decodeBase64, sentenceCase } from '../format/text';
-import { formatTime } from '../format/time';
+import { formatDuration, formatTime } from '../format/time';
 import { shortId } from '../ui/values';
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -34,6 +34,7 @@ const NAMES: Readonly<Record<string, string>> = {
   to: 'to partition',
   start: 'started at offset',
   hold: 'hold at offset',
+  timeout_ms: 'timeout',
   amount_minor: 'minor units',
   amount_moved: 'moved',
   amount_held: 'held',
@@ -61,7 +62,9 @@ function valueText(name: string, value: unknown, ledger: unknown): string {
     return Object.entries(value)
       .map(([key, label]) => `${key}=${String(label)}`)
       .join(', ');
+  if (value === true) return 'yes';
   const text = String(value);
+  if (name === 'timeout_ms') return formatDuration(Number(text));
   if (TIMES.test(name) && /^\d+$/.test(text)) return formatTime(Number(text) / 1_000);
   if (name === 'amount_minor') return formatAmount(text);
   if (name.startsWith('amount')) return [formatAmount(text), ledger].join(' ').trim();

@@ -119,9 +119,11 @@ export function ReconcileView() {
         </Comparison>
       )}
       {!error && !isBusy && !compared && (
-        <Empty title="No statement yet">
-          Choose a CSV, Excel, CAMT.053, MT940 or OFX file. Comparing changes nothing in the ledger.
-        </Empty>
+        <Card>
+          <Empty title="No statement yet">
+            Choose a CSV, Excel, CAMT.053, MT940 or OFX file. Comparing changes nothing in the ledger.
+          </Empty>
+        </Card>
       )}
     </>
   );

@@ -27,8 +27,8 @@ async function lookUp(text: string): Promise<Pick<SearchResults, 'accounts' | 't
   return { accounts: account ? [account] : [], transfers: transfer ? [transfer] : [] };
 }
 
-/** A send that was refused as a whole has no transfers, so only its exact id finds it. */
-async function findWithoutTransfers(id: string): Promise<Match[]> {
+/** Finds a transaction that the projection lacks, or any transaction on a node without a projection. */
+async function lookUpTransaction(id: string): Promise<Match[]> {
   // A browser would resolve an id of dots alone as a relative path.
   if (/^[.]+$/.test(id) || new TextEncoder().encode(id).length > MAX_ID_BYTES) return [];
   const found = await getIfExists<{ result: string }>(apiPath(['transactions', id]));
@@ -67,7 +67,7 @@ async function find(text: string): Promise<Match[]> {
       ),
     })),
   ];
-  if (!matches.some(({ title }) => title === text)) matches.push(...(await findWithoutTransfers(text)));
+  if (!matches.some(({ title }) => title === text)) matches.push(...(await lookUpTransaction(text)));
   if (/^[^=]+=/.test(text))
     matches.push({
       href: link(['transactions'], { label: text }),

@@ -3,6 +3,7 @@ import { type Transfer } from '../api/types';
 import { useAsync } from '../api/use-loaded';
 import { isZero } from '../format/money';
 import { decodeBase64, formatCount } from '../format/text';
+import { formatDuration } from '../format/time';
 import { link } from '../shell/router';
 import { Card, type Fact, Facts, Page } from '../ui/layout';
 import { Loading } from '../ui/states';
@@ -40,18 +41,23 @@ const LEG_COLUMNS: readonly Column<Transfer>[] = [
 
 function transferFacts(transfer: Transfer): Fact[] {
   const { request_id: id, transaction, ledger, imported_time: imported, timeout_ms: timeout, metadata } = transfer;
+  // A send that was refused as a whole is listed like a transfer, but it is its own transaction and has no proof.
+  const isSend = transaction === id;
   return [
-    ['Transaction', transaction !== null && <Id id={transaction} href={link(['transactions', transaction])} />],
+    [
+      'Transaction',
+      transaction !== null && !isSend && <Id id={transaction} href={link(['transactions', transaction])} />,
+    ],
     ['Hold', transferLink(transfer.pending_id)],
     ['Refund of', transferLink(transfer.reverses)],
     ['Balancing, up to', transfer.balancing && <Amount value={transfer.amount} ledger={ledger} />],
-    ['Timeout', timeout !== null && `${formatCount(timeout / 1_000)} s`],
+    ['Timeout', timeout !== null && formatDuration(timeout)],
     ['Imported time', imported !== null && <Time micros={imported} withSeconds />],
     ['Code', transfer.code],
     ['User data', transfer.user_data],
     ['Metadata', decodeBase64(metadata)],
     ['Log offset', formatCount(transfer.offset)],
-    ['Proof', <a href={link(['transfers', id, 'proof'])}>View proof</a>],
+    ['Proof', !isSend && <a href={link(['transfers', id, 'proof'])}>View proof</a>],
   ];
 }
 

@@ -1,5 +1,5 @@
 import { type ComponentChildren } from 'preact';
-import { useEffect, useRef } from 'preact/hooks';
+import { useEffect } from 'preact/hooks';
 
 interface PageProps {
   readonly title: string;
@@ -82,13 +82,8 @@ export function Tabs({
   label: string;
   tabs: readonly { title: string; href: string; isCurrent: boolean }[];
 }) {
-  const bar = useRef<HTMLElement>(null);
-  // On a phone, the bar scrolls sideways.
-  useEffect(() => {
-    bar.current!.querySelector('[aria-current]')?.scrollIntoView({ block: 'nearest', inline: 'center' });
-  }, []);
   return (
-    <nav class="tabs" ref={bar} aria-label={label}>
+    <nav class="tabs" aria-label={label}>
       {tabs.map(({ title, href, isCurrent }) => (
         <a key={title} href={href} aria-current={isCurrent ? 'page' : undefined}>
           {title}

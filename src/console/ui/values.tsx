@@ -107,7 +107,9 @@ export function Name({ name }: { name: string }) {
   );
 }
 
+/** The name is empty for the payee of a refused send that had several. */
 export function AccountLink({ name }: { name: string }) {
+  if (name === '') return <span class="muted">Not recorded</span>;
   return (
     <a class="account" href={link(['accounts', name])}>
       <Name name={name} />
