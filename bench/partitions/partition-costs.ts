@@ -10,6 +10,8 @@ export interface PartitionCostOptions extends Rounds {
 }
 
 const ACCOUNTS = 1_000;
+/** Each node of the larger cluster sees only a share of the transfers, so V8 takes longer to optimize its code. */
+const WIDE_ROUND_FACTOR = 3;
 const IN_FLIGHT = 4_096;
 const FEW_CROSS: Mix = { crossShare: 0.1, inFlight: IN_FLIGHT };
 const MOST_CROSS: Mix = { crossShare: 0.75, inFlight: IN_FLIGHT };
@@ -58,7 +60,7 @@ export function measurePartitionCosts(options: PartitionCostOptions): Promise<st
       onStep(wideName);
       const [wide = []] = await PartitionedCluster.use(
         { nodes: wideNodes, partitions: wideNodes, accounts: ACCOUNTS, isSpread: true },
-        (cluster) => alternate([[cluster, FEW_CROSS]], options),
+        (cluster) => alternate([[cluster, FEW_CROSS]], { ...options, seconds: WIDE_ROUND_FACTOR * options.seconds }),
       );
       measured.push(measuredRow(wideName, wide));
       ratios.push(

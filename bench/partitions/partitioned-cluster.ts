@@ -43,7 +43,8 @@ export class PartitionedCluster {
   /** Starts a cluster, passes it to `measure`, and stops it. */
   static async use<T>(shape: ClusterShape, measure: (cluster: PartitionedCluster) => Promise<T>): Promise<T> {
     const flags = ['--log-level', 'warn', '--partitions', String(shape.partitions)];
-    if (shape.isSpread) flags.push('--partition-replicas', '3');
+    // Many nodes on a few cores answer each other late, which must not cause elections during the measurement.
+    if (shape.isSpread) flags.push('--partition-replicas', '3', '--election-timeout', '5s-10s');
     const cluster = await ClusterProcess.start({ nodes: shape.nodes, database: 'off', flags });
     let client: LedgerClient | undefined;
     try {

@@ -8,7 +8,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { freePorts } from '../../src/bench/free-ports';
 import { NodeProcess } from '../../src/bench/node-process';
 import { waitForPlacement } from '../../src/bench/spread-cluster';
-import { LedgerClient } from '../../src/client';
+import { LedgerClient, partitionOfKey } from '../../src/client';
 import { ledger } from '../cli/ledger/run-command';
 import { ClusterProcess } from '../support/cluster-process';
 import { pinnedClient } from '../support/pinned-client';
@@ -41,6 +41,12 @@ afterAll(async () => {
   await client?.close();
   await cluster?.close();
 });
+
+/** The number of requests with transfers that clients have sent to the node. */
+async function requestsAt({ addresses }: NodeProcess): Promise<number> {
+  const view = await (await fetch(`http://${addresses.http}/api/v1/cluster`)).json();
+  return (view as { write_seconds: { counts: number[] } }).write_seconds.counts.reduce((sum, count) => sum + count);
+}
 
 async function balancesFrom(from: LedgerClient): Promise<Map<string, number>> {
   const { balances } = await from.balances(ACCOUNTS);
@@ -121,6 +127,26 @@ test(
     await sixth.until('the removal of the moved files', TIMEOUT_MS, async () => copies() === 9);
     const old = { id: 'payment-0', debitAccount: ACCOUNTS[5]!, creditAccount: ACCOUNTS[6]!, amount: '1' };
     expect((await client.transfer(old)).result).toBe('exists_with_different_debit_account');
+  },
+  TIMEOUT_MS,
+);
+
+test(
+  "the client sends each transfer to the leader of its payer's partition",
+  async () => {
+    const reachesLeader = async (partition: number): Promise<boolean> => {
+      const { leader } = (await client.partitions()).partitions[partition]!;
+      const node = cluster.nodes.find(({ name }) => name === leader);
+      if (!node) return false;
+      const before = await requestsAt(node);
+      // The transfer is refused, which leaves the balances as they are.
+      const debitAccount = ACCOUNTS.find((name) => partitionOfKey(name, PARTITIONS) === partition)!;
+      await client.transfer({ debitAccount, creditAccount: 'nobody', amount: '1' });
+      return (await requestsAt(node)) > before;
+    };
+    // The client may not know the newest leaders yet.
+    for (const partition of [1, 2, 3])
+      await cluster.node(0).until('a transfer at the leader', TIMEOUT_MS, () => reachesLeader(partition));
   },
   TIMEOUT_MS,
 );

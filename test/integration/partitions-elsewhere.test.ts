@@ -112,6 +112,8 @@ test('small, wide and streamed dry runs give the results of the node that holds 
   const small = await fromBoth((from) => from.dryRun({ accounts, transfers: named(few) }));
   const expected = ['ok', 'ok', 'insufficient_funds', 'exists_with_different_debit_account'];
   expect(small.transfers.map(({ result }) => result)).toEqual(expected);
+  const both = named([pay(bank, shop), pay(other, near)]).map((transfer) => ({ ...transfer, transaction: 'trial' }));
+  expect((await fromBoth((from) => from.dryRun({ transfers: both }))).transfers[1]?.result).toBe('ok');
   const many = named(Array.from({ length: 60 }, () => pay(bank, fresh)));
   const wide = await fromBoth((from) => from.dryRun({ accounts, transfers: many }));
   expect(wide.balances.find(({ account }) => account === fresh)?.posted).toBe('60.00');

@@ -8,3 +8,8 @@ test('simulated clusters with one and with two partitions keep their guarantees 
   expect(totalOf(text, 'acknowledged transfers')).toBeGreaterThan(0);
   expect(totalOf(text, 'transfers done by the clients of partitions')).toBeGreaterThan(0);
 });
+
+test('a simulated cluster of five nodes keeps them with each partition on three nodes', async () => {
+  const text = await simulateCleanly('--seed', 2, '--nodes', 5, '--partitions', 3, '--spread', '--seconds', 3);
+  expect(totalOf(text, 'transfers done by the clients of partitions')).toBeGreaterThan(0);
+});
