@@ -2,3 +2,6 @@
 export class ArchiveError extends Error {
   override readonly name = 'ArchiveError';
 }
+
+/** An object is encrypted, and no key was given. */
+export class MissingKeyError extends ArchiveError {}

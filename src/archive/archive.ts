@@ -13,7 +13,7 @@ import { crc32 } from 'node:zlib';
 import { type z } from 'zod';
 import { Keyring, KeyringError, NONCE_BYTES } from '../discovery/keyring';
 import { StartupError } from '../platform/startup-error';
-import { ArchiveError } from './archive-error';
+import { ArchiveError, MissingKeyError } from './archive-error';
 import { type ArchiveLocation, describeLocation } from './store/archive-url';
 import { FolderStore } from './store/folder-store';
 import { LIST_PAGE_SIZE, type ObjectStore } from './store/object-store';
@@ -117,7 +117,9 @@ export class Archive {
     const version = bytes.readUInt16LE(4);
     if (version !== VERSION) throw this.error(key, `has format ${version}; it is damaged, or needs a newer program`);
     const isEncrypted = bytes.readUInt16LE(6) !== 0;
-    if (isEncrypted && !this.keyring) throw this.error(key, 'is encrypted; give its key with --archive-key-file');
+    if (isEncrypted && !this.keyring) {
+      throw new MissingKeyError(`${this.url}${key} is encrypted; give its key with --archive-key-file.`);
+    }
     // Otherwise anyone who can write to the store could replace an encrypted object with a plain one.
     if (!isEncrypted && this.keyring) throw this.error(key, 'is not encrypted, although --archive-key-file is given');
     const label = labelOf(bytes.subarray(0, PREFACE_BYTES), key);

@@ -3,7 +3,7 @@ import { type BatchHeader } from '../log/batch';
 import { boundaryAfter, continuityViolation } from '../log/continuity';
 import { type LogBoundary } from '../log/log-store';
 import { type Archive } from './archive';
-import { ArchiveError } from './archive-error';
+import { ArchiveError, MissingKeyError } from './archive-error';
 import { ArchivedLog, type Head, streamGroupsOf } from './archived-log';
 import { ArchivedSnapshots } from './archived-snapshots';
 import { type LogObjectName } from './log-object';
@@ -146,7 +146,8 @@ class GroupVerifier {
     try {
       await step();
     } catch (error) {
-      if (!(error instanceof ArchiveError)) throw error;
+      // Without the key nothing can be checked, which does not mean that the archive is damaged.
+      if (!(error instanceof ArchiveError) || (error instanceof MissingKeyError && !this.head)) throw error;
       this.report(error);
     }
   }

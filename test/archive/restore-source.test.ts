@@ -111,8 +111,9 @@ async function withRestored(
   path: string,
   until: Until | undefined,
   work: (client: LedgerClient, plan: RestorePlan) => Promise<void>,
+  givenUp: readonly number[] = [],
 ): Promise<void> {
-  const plan = await planRestore(await open(path), clusterId, until);
+  const plan = await planRestore(await open(path), clusterId, until, givenUp);
   const nodes = new NodesInProcess();
   try {
     const quiet = { files: new NodeFiles(), onProgress: () => undefined, expectedBytes: 0 };
@@ -154,6 +155,15 @@ test('a stream that was created just before the restore point is restored empty'
   await withRestored(live, { time: streamCreatedAt + 1 }, async (client) => {
     expect(await client.stream('kept').produce('first')).toMatchObject({ offset: 0 });
   });
+}, 600_000);
+
+test('a stream that was left out can be deleted and created again', async () => {
+  const recreate = async (client: LedgerClient): Promise<void> => {
+    await client.deleteStream('kept');
+    await client.createStream('kept');
+    expect(await client.stream('kept').produce('first')).toMatchObject({ offset: 0 });
+  };
+  await withRestored(live, undefined, recreate, [65_536]);
 }, 600_000);
 
 const STREAM = '65536';

@@ -27,3 +27,10 @@ test.each([
   }
   expect(amounts).toEqual([150n]);
 });
+
+test('an encrypted archive is not reported as damaged if only its key is lacking', async () => {
+  const archive = new Archive(new FolderStore(join(__dirname, 'format-1', 'encrypted')), 'encrypted/', undefined);
+  const observer = { onDamage: () => undefined, onProgress: () => undefined };
+  const verifying = verifyArchive(archive, await chooseCluster(archive, undefined), observer);
+  await expect(verifying).rejects.toThrow('give its key with --archive-key-file');
+});
