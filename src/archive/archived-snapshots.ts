@@ -59,7 +59,7 @@ export class ArchivedSnapshots {
         break;
       }
     } catch (error) {
-      // The restore does not need the later snapshot.
+      // The damaged manifest belongs to a later snapshot, which the restore does not need, so it is only reported.
       if (error instanceof ArchiveError) return error.message;
       throw error;
     }

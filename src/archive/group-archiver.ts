@@ -76,7 +76,8 @@ export class GroupArchiver {
     const isTime = now() - this.uploadedAt >= intervalMs && (this.isBehind || id < FIRST_STREAM_GROUP);
     // Under load, entries are uploaded while they are still in the log's cache.
     const isLarge = log.stats().bytes - this.bytesAtUpload >= LOG_OBJECT_BYTES;
-    // A member that joins from a snapshot lacks the entries before it, and the members that have them may then leave.
+    // Entries that a snapshot covers are archived promptly. A member that joins from the snapshot never receives them,
+    // and the members that have them could leave the group.
     const isBeforeSnapshot = this.archivedIndex < (snapshots.newest?.meta.index ?? 0);
     const hasSnapshot = this.archivedIndex > 0 && this.uploader.hasNewSnapshot;
     return [

@@ -132,8 +132,8 @@ export class RestoreSource implements BackupSource {
   ) {
     this.group = plan[at] as GroupPlan;
     const { log, head, end, snapshot } = this.group;
-    const before = snapshot?.last ?? INITIAL_BOUNDARY;
-    const { index, term } = before;
+    const startBoundary = snapshot?.last ?? INITIAL_BOUNDARY;
+    const { index, term } = startBoundary;
     this.header = {
       ...end,
       clusterId: log.clusterId,
@@ -144,7 +144,7 @@ export class RestoreSource implements BackupSource {
       configuration: EMPTY_CONFIGURATION,
       partitions: head.partitions,
       createdAt: head.completeUntil,
-      before,
+      before: startBoundary,
       commitIndex: end.lastIndex,
       snapshot: snapshot && { index, term, bytes: snapshot.file.bytes, attachments: snapshot.attachments },
     };

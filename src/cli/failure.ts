@@ -60,10 +60,10 @@ function describe(error: unknown): Failure {
 function failureOfCall(error: LedgerError): Failure {
   const { code, id, message, outcomeUnknown, reason } = error;
   if (reason === ClientReason.INVALID_ARGUMENT) return { line: message, exitCode: ExitCode.USAGE };
-  const repeat = outcomeUnknown && id !== undefined ? ` ${retryAdvice(id)}` : '';
+  const retryHint = outcomeUnknown && id !== undefined ? ` ${retryAdvice(id)}` : '';
   const noCluster = (code === 'UNAVAILABLE' || code === 'DEADLINE_EXCEEDED') && !REJECTED_READ_REASONS.has(reason);
   return {
-    line: `${reason.toLowerCase()}: ${message}${repeat}`,
+    line: `${reason.toLowerCase()}: ${message}${retryHint}`,
     exitCode: noCluster ? ExitCode.NO_CLUSTER : ExitCode.REFUSED,
   };
 }

@@ -109,8 +109,8 @@ export class Caller {
   }
 
   /**
-   * Like `call`, but each attempt is sent together with the concurrent ones for the same server.
-   * @param request the encoded request, which takes little memory while the call waits and serves all attempts
+   * Like `call`, but each attempt is batched with other concurrent calls to the same server.
+   * @param request the encoded request. It is reused for every attempt, and takes less memory than a message object
    */
   batched<Response>(plan: CallPlan, method: Method<Response>, request: Buffer): Promise<Response> {
     const { directory, now } = this.options;

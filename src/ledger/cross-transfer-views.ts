@@ -41,7 +41,10 @@ export interface CrossTransferState {
   readonly group: TransactionRange | undefined;
   /** The offset at which the pending transfer started, or for the proposal of a reversal, the reversed transfer. */
   readonly holdStart: number;
-  /** Start offsets of the unfinished transfers that changed the same hold before this one was decided, oldest first. */
+  /**
+   * The start offsets of unfinished changes to the same hold, oldest first. Only changes that were decided before this
+   * transfer are included.
+   */
   readonly earlierChanges: readonly number[];
   /** Undefined until the transfer is decided. */
   readonly decision: CrossTransferDecision | undefined;

@@ -66,7 +66,10 @@ export interface LedgerBatch {
   readonly count?: number;
 }
 
-/** The commands, besides transfers and their starts and reservations, that can be undone and are therefore allowed in a dry run. */
+/**
+ * Commands that can be undone and are therefore allowed in a dry run. Transfers, and the start and reserve steps of
+ * cross-partition transfers, are allowed too but are not listed here.
+ */
 const UNDOABLE_COMMANDS: ReadonlySet<Command['kind']> = new Set<Command['kind']>([
   'open_account',
   'decide_crossing',

@@ -262,10 +262,11 @@ export class OutcomeStore {
   private firstRun(): PendingRows[] {
     const run: PendingRows[] = [];
     for (const next of this.pending) {
-      const before = run.at(-1);
+      const previous = run.at(-1);
       if (
-        before &&
-        (next.segment !== before.segment || next.offset !== before.offset + before.rows.length / OUTCOME_ROW_BYTES)
+        previous &&
+        (next.segment !== previous.segment ||
+          next.offset !== previous.offset + previous.rows.length / OUTCOME_ROW_BYTES)
       )
         break;
       run.push(next);

@@ -38,8 +38,8 @@ export function placementKeyOf(name: string): string {
 /** @param name a normalized account name */
 export function partitionOfAccount(name: string, { partitions: count, hasKeys, skipsFirst }: Placement): number {
   if (count === 1) return 0;
-  const own = name.startsWith(IN_TRANSIT_PREFIX) ? Number(IN_TRANSIT.exec(name)?.[1] ?? count) : count;
-  if (own < count) return own;
+  const transitPartition = name.startsWith(IN_TRANSIT_PREFIX) ? Number(IN_TRANSIT.exec(name)?.[1] ?? count) : count;
+  if (transitPartition < count) return transitPartition;
   const first = skipsFirst ? 1 : 0;
   return first + partitionOfKey(hasKeys ? placementKeyOf(name) : name, count - first);
 }

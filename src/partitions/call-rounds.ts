@@ -58,12 +58,15 @@ export function nextRound(units: readonly Unit[], router: LedgerRoutes): readonl
   return round;
 }
 
-/** Routes a call whose commands all have a direct route, so that one round without claims writes it. */
+/**
+ * Returns the routes of a call that can be written in one round without claiming ids. Returns undefined if any command
+ * has no direct route.
+ */
 export function directRoutes(commands: readonly Command[], router: LedgerRoutes): readonly Route[] | undefined {
   const routes: Route[] = [];
   /**
-   * Parts of the ids of cross-partition transfers. A transfer that may reuse such an id has to wait until the earlier
-   * transfer has ended.
+   * Four bytes of the id of each cross-partition transfer so far. A later transfer with the same bytes may be reusing
+   * the id, so it has to wait until the earlier transfer has ended.
    */
   const crossing = new Set<number>();
   for (const command of commands) {

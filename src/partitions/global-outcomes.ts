@@ -16,7 +16,7 @@ const ABOUT_TRANSACTION: ReadonlySet<ResultCode> = new Set([
 type WritableRow = { -readonly [Key in keyof OutcomeRow]: OutcomeRow[Key] };
 
 /**
- * @param row may be changed in place, because a copy would cost more than its routing
+ * @param row may be changed in place, because copying it would be the most expensive step
  * @param reader the combined view of all partitions
  */
 export function withGlobalHandles(

@@ -42,7 +42,10 @@ interface Step {
 /** A chain is this long only if an id was refused in many partitions, or while callers compete for it. */
 const MAX_STEPS = 256;
 const MAX_CLAIMS_PER_WRITE = 4_096;
-/** Claims wait this long for the response to the previous chunk. A busy leader must not get more chunks for being slow. */
+/**
+ * How long new claims wait for the response to the previous chunk before they are sent anyway. The wait is long, so
+ * that a slow leader is not sent even more chunks.
+ */
 const LINGER_MS = 1_000;
 /** The other partitions activate new rules shortly after partition 0. */
 const RULES_POLL_MS = 20;
@@ -75,9 +78,10 @@ export class IdClaims {
   }
 
   /**
-   * Gets each id for the partition that wants it. Resolves to the ids that were denied.
-   * @param isRetry whether a partition has postponed these transfers, perhaps because it had given their ids away
-   * @param used ids that their partitions have used. They are denied only if such a partition has given them away.
+   * Claims each id for the partition that wants to use it. Resolves to the ids that were denied.
+   * @param isRetry whether a partition has postponed these transfers, perhaps because it no longer owned their ids
+   * @param used ids that the wanting partition has used before. Such an id is denied only if another partition has
+   * claimed it since then
    */
   async claim(
     ids: readonly WantedId[],
@@ -110,9 +114,9 @@ export class IdClaims {
 
   private async submit(steps: readonly Step[], deadlineMs: number): Promise<readonly (readonly [Step, OutcomeRow])[]> {
     const writes = this.partitions.all.flatMap((partition) => {
-      const own = steps.filter(({ command }) => command.from === partition);
-      return Array.from({ length: Math.ceil(own.length / MAX_CLAIMS_PER_WRITE) }, async (_, i) => {
-        const some = own.slice(i * MAX_CLAIMS_PER_WRITE, (i + 1) * MAX_CLAIMS_PER_WRITE);
+      const partitionSteps = steps.filter(({ command }) => command.from === partition);
+      return Array.from({ length: Math.ceil(partitionSteps.length / MAX_CLAIMS_PER_WRITE) }, async (_, i) => {
+        const some = partitionSteps.slice(i * MAX_CLAIMS_PER_WRITE, (i + 1) * MAX_CLAIMS_PER_WRITE);
         const submitted = this.batcherFor(partition).submit(some.map(({ command }) => encodeCommand(command)));
         const applied = await withTimeout(this.partitions.time, deadlineMs, submitted);
         if (!applied) throw notClaimed(partition);
@@ -123,8 +127,8 @@ export class IdClaims {
   }
 
   /**
-   * Concurrent calls share their claims' chunks. An entry has either system records or others, so claims that arrive one
-   * by one between transfers would give each of them an entry and a sync of its own.
+   * Returns the batcher that combines the claims of concurrent calls into one chunk. Claims are system records, which
+   * cannot share a log entry with transfers, so each unbatched claim would cost its own entry and sync.
    */
   private batcherFor(partition: number): CrossTransferBatcher {
     const { partitions } = this;

@@ -31,7 +31,10 @@ export interface Route {
   readonly split?: SplitRequest;
   /** The global handle of a cross-partition transfer's payee, if the router has looked it up. */
   readonly payeeHandle?: number | undefined;
-  /** Set for a transaction that is routed with or without proposals, depending on its accounts' limits. */
+  /**
+   * Set if the transaction has two possible routes, with and without proposals. The choice depends on the limits of its
+   * accounts.
+   */
   readonly hasAlternative?: boolean;
 }
 
@@ -185,8 +188,8 @@ export class LedgerRoutes {
   private routeUnit(unit: readonly Command[]): readonly Routed[] {
     const [first] = unit;
     if (first?.kind === 'split' && first.request) return this.split(unit as readonly SplitCommand[], first.request);
-    const own = unit.map((command) => this.routeOf(command));
-    const routes = unitSize(first) > 0 ? this.routeTransaction(own) : own;
+    const commandRoutes = unit.map((command) => this.routeOf(command));
+    const routes = unitSize(first) > 0 ? this.routeTransaction(commandRoutes) : commandRoutes;
     const refusal = routes.every(isRoute) ? conditionRefusal(routes, this.reader) : undefined;
     return refusal === undefined ? routes : refuseTransaction(routes, 0, refusal);
   }

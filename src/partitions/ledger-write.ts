@@ -158,7 +158,10 @@ export class LedgerWrite {
     return outcomes;
   }
 
-  /** A transaction whose id is in use may be the retry of one that took the other route. */
+  /**
+   * Tries a transaction on its alternative route if its id is already in use. It may be a retry, and a retry is
+   * recognized only on the route that the first attempt took.
+   */
   private rerouteIfUnrecognized(
     { first, commands, routes: [route], ids: [wanted] }: RoutedUnit,
     outcomes: Outcome[],
@@ -196,7 +199,8 @@ export class LedgerWrite {
   /** Resolves to false if there is no time for another round. */
   private async pauseBetweenRounds(delayMs: number): Promise<boolean> {
     const { partitions } = this;
-    // The pause differs between callers, so that two transactions that wait for each other do not meet again.
+    // The length of the pause differs between callers, so that two transactions that block each other do not retry at
+    // the same moment.
     const pauseMs = Math.ceil(delayMs * (1 + (this.deadline % 1)));
     if (this.remainingMs() <= pauseMs + MIN_RETRY_DELAY_MS) return false;
     // Later rounds are routed by what the earlier ones have done.
@@ -230,15 +234,15 @@ export class LedgerWrite {
     const claimed: RoutedUnit[] = [];
     let isWaiting = false;
     for (const unit of round) {
-      const own = unit.ids.flatMap((id) => denials.get(id) ?? []);
+      const unitDenials = unit.ids.flatMap((id) => denials.get(id) ?? []);
       for (const one of unit.ids) {
         const denial = denials.get(one);
         if (denial?.kind === 'used') this.idOwners.set(idKey(one.id, false), denial.partition);
       }
-      const refusal = own.find((denial) => denial.kind === 'refused' && !mustRepeat(denial.result));
+      const refusal = unitDenials.find((denial) => denial.kind === 'refused' && !mustRepeat(denial.result));
       if (refusal?.kind === 'refused')
         outcomes.fill(resultInfo(refusal.result), unit.first, unit.first + unit.commands.length);
-      else if (own.length > 0) isWaiting = true;
+      else if (unitDenials.length > 0) isWaiting = true;
       else if (!isWaiting) claimed.push(unit);
     }
     return claimed;

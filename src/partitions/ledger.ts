@@ -85,14 +85,14 @@ export interface Ledger extends ReadPort, Pick<GroupPort, 'reader' | 'barrier' |
   /** Returns the state of one partition, with local handles. The same rules apply as to `reader`. */
   readerOf(partition: number): LedgerReader;
   /**
-   * Calls `read` with `reader`, and fetches what it asks of the partitions that this node lacks. These may lag like any
-   * replica. Only the names, handles and ledgers of their accounts are reliable after a barrier.
+   * Calls `read` with `reader`, and fetches any data that it needs from partitions on other nodes. That data may be
+   * outdated: even after a barrier, only the name, handle and ledger of a remote account are reliable.
    */
   lookUp<T>(deadlineMs: number, read: (reader: LedgerReader) => T): Promise<T>;
   /**
-   * Inside the callback of `read` or `lookUp`: makes sure that everything that `touch` reads is known before the callback
-   * goes on. This saves round trips, and keeps the rest from seeing missing data. Does nothing if this node holds all
-   * partitions.
+   * Call this inside the callback of `read` or `lookUp` to fetch all the data that `touch` reads at once. This saves
+   * round trips, and the rest of the callback runs only when that data is available. Does nothing if this node holds
+   * all partitions.
    */
   prefetch(touch: (reader: LedgerReader) => void): void;
 

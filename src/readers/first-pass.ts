@@ -17,7 +17,7 @@ export interface ScanContext {
   readonly folder: string;
   /** Whether an earlier run has already checked the file. */
   readonly isResumed?: boolean;
-  /** The flags outside the profile that only a statement can have, by name. */
+  /** The flags that apply only to bank statements and are not part of the profile, by name. */
   readonly statementFlags?: Readonly<Record<string, unknown>>;
   /** Whether these rows all belong to ledgers in which `1.500` means one and a half. */
   readonly haveThreeDecimals: (owners: readonly AmountOwner[]) => Promise<boolean>;

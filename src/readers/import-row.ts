@@ -22,7 +22,7 @@ export interface NamedTransfer {
   readonly importedTime?: number;
 }
 
-/** Likewise for the client's `AccountInput`. */
+/** The account fields that the columns of a file can set. They match the client's `AccountInput`. */
 export interface NamedAccount {
   readonly name: string;
   readonly ledger: string;

@@ -98,8 +98,8 @@ export function checkTlsMaterial(material: TlsMaterial, expected: TlsExpectation
     fail('ca', 'it contains no authority (CA:TRUE). Give the certificate of the issuer, not one that it has issued');
   }
   if (use !== 'peer') return;
-  const own = leaf.toLegacyObject();
-  const problem = peerCertificateProblem(own, nodeName, own);
+  const leafFields = leaf.toLegacyObject();
+  const problem = peerCertificateProblem(leafFields, nodeName, leafFields);
   if (problem !== undefined) fail('cert', `${problem}. ${renewalAdvice}`);
   if (!isSignedBy(leaf, chain.slice(1), authorities)) {
     const advice = 'If an intermediate authority signed it, append its certificate to this file';

@@ -153,7 +153,7 @@ async function submitRows(api: GrpcApi, request: SubmitBatchRequest, context: Ca
   const count = rows.length / PACKED_ROW_BYTES;
   if (count > api.limits.batchItems)
     throw invalid('rows', 'BATCH_TOO_LARGE', tooManyItemsMessage(count, api.limits.batchItems));
-  // Packed rows wait for a lookup just as messages do, so that neither kind of batch overtakes the other.
+  // Batches of transfer messages also await a lookup. Doing the same for packed rows keeps both kinds in order.
   const dedupAgeMs = await api.node.ledger.lookUp(context.budget.workMs, (reader) => reader.dedupAgeMs());
   const failure = validateRows(rows) ?? (dedupAgeMs > 0 ? findRowWithoutTimestamp(rows) : undefined);
   if (failure !== undefined) {

@@ -67,7 +67,7 @@ export function refuseUnknownParameters(query: URLSearchParams, { once, lists }:
 
 /** Maximum number of characters in a parameter other than a token. */
 const MAX_PARAMETER_LENGTH = 1024;
-/** These contain an import profile. */
+/** Query parameters that can contain a whole import profile, and may therefore be longer than others. */
 const PROFILE_PARAMETERS = ['profile', 'options'];
 
 /** Refuses path and query parameters that are longer than any valid one, before a handler looks at them. */

@@ -314,7 +314,7 @@ class HttpApi {
         services,
       );
     });
-    // The parts are authorized as they are made.
+    // A streamed reply checks the caller's permissions itself, while it produces its parts.
     if ('parts' in reply) return { ...reply, lease, access };
     await access.checkBeforeResponse();
     return 'follow' in reply ? { ...reply, lease, access } : limited.encode(reply);

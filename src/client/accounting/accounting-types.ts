@@ -111,7 +111,10 @@ export interface BalanceProofOptions extends CallOptions {
 /** Options of `ledger import` by the names of their flags, such as `{ dates: 'dmy', map: { amount: 'Betrag' } }`. */
 export type FileOptions = Readonly<Record<string, unknown>>;
 
-/** The timeout limits the search for a working server. The server limits the reconciliation itself. */
+/**
+ * Options of `reconcile`. The timeout applies only to finding a working server. The reconciliation itself runs under
+ * the server's time limit.
+ */
 export interface ReconcileOptions extends CallOptions {
   /** How many days apart a line and a transfer may be to match by amount. Default: 3. */
   readonly days?: number;

@@ -19,7 +19,7 @@ interface Lane {
  */
 export class TransferLanes {
   private readonly main: Lane;
-  /** By partition. Partition 0 has the main lane. */
+  /** The lane of each partition, by number. Partition 0 uses `main` instead. */
   private readonly lanes = new Map<number, Lane>();
   private isClosing = false;
 

@@ -17,7 +17,7 @@ export interface DryRunSource extends PartitionSetup, Pick<RowArchive, 'readRow'
 
 /** Like DryRunSource, for a state on another node. */
 export interface RemoteDryRunSource extends PartitionSetup, Pick<DryRunSource, 'lookUp' | 'close'> {
-  /** Each piece has its own memory. */
+  /** The state, in pieces. No two pieces share a buffer. */
   readonly pieces: AsyncIterable<Uint8Array>;
   readRow(row: number): Promise<Uint32Array>;
   readExtras(row: number): Promise<Uint8Array>;

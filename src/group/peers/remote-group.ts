@@ -204,14 +204,14 @@ export class RemoteGroup implements GroupPort {
 
   private async findLeader(ms: number): Promise<void> {
     const startedAt = this.now();
-    const before = this.lastPosition.leader;
+    const previousLeader = this.lastPosition.leader;
     try {
       await this.queryOnce({}, QUERY_TIMEOUT_MS);
     } catch (error) {
       if (!(error instanceof NodeError)) throw error;
     }
     const { leader } = this.lastPosition;
-    if (leader !== '' && leader !== before) return;
+    if (leader !== '' && leader !== previousLeader) return;
     // Wait out the interval, so that a group without a leader is not polled in a tight loop.
     await this.positionChanged.next(Math.max(1, ms - (this.now() - startedAt)));
   }

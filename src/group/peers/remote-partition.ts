@@ -156,7 +156,10 @@ export class RemotePartition extends RemoteGroup {
     return call as CallReplica;
   }
 
-  /** Fetches the partition's setup state with an empty script, until that state has caught up with partition 0. */
+  /**
+   * Fetches the partition's setup state, unless the partition is already known to have ledgers and the rules version of
+   * partition 0. An empty script is enough, because every response includes that state.
+   */
   private async learnSetup(deadlineMs: number): Promise<void> {
     const { rulesVersion, hasLedgers } = this.setup;
     if (hasLedgers && rulesVersion >= this.first().rulesVersion()) return;

@@ -11,7 +11,7 @@ export interface LogEnd {
   readonly nextOffset: number;
 }
 
-/** A `number` identifies a session that an earlier call has begun. */
+/** The calls that a replica serves. A parameter named `number` identifies a session that an earlier call began. */
 export interface ReplicaInterface {
   ask(script: Script): ScriptAnswers;
 

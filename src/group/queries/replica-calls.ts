@@ -48,7 +48,7 @@ const RECORDING_IDLE_MS = 5_000;
 const MAX_RECORDED_ANSWERS = 500_000;
 const MAX_RECORDED_VERSIONS = 2_000;
 const MAX_COPIES = 4;
-/** Longer than a dry run may last. */
+/** The idle timeout of a copy. It exceeds the maximum duration of a dry run. */
 const COPY_IDLE_MS = 11 * 60_000;
 const BACKUP_IDLE_MS = 60_000;
 const BACKUP_PIECE_BYTES = 1 << 20;
@@ -75,7 +75,7 @@ export class ReplicaCalls implements ReplicaInterface {
       name: 'backups',
       limit: 1,
       idleMs: BACKUP_IDLE_MS,
-      // Closing only releases a file that was read.
+      // A failure to close is ignored, because the file was only read.
       onEnd: ({ prepared }) => void Promise.allSettled([prepared.close()]),
       ...shared,
     });

@@ -313,7 +313,10 @@ export interface StartCrossTransferCommand {
    * at the same point as for a local payee. Requires rules version 4.
    */
   readonly payeeRefusal?: ResultCode | undefined;
-  /** For a proposal: whether the other fields below may be used. All of them require rules version 4. */
+  /**
+   * For a proposal: whether the transfers of its transaction are checked in order. Only then may the fields below be
+   * used. This field and those below require rules version 4.
+   */
   readonly isOrdered?: boolean | undefined;
   /**
    * A tentative transfer starts only if it is accepted and opens no account. Otherwise nothing changes, and its result is
@@ -322,7 +325,7 @@ export interface StartCrossTransferCommand {
   readonly isTentative?: boolean | undefined;
   /** For a tentative transfer: the offset of an earlier proposal that must have started in this partition. */
   readonly follows?: number | undefined;
-  /** If the transfer has not started yet, it fails with LINKED_TRANSFER_FAILED. */
+  /** Cancels the transfer: if it has not started yet, it fails with LINKED_TRANSFER_FAILED. */
   readonly isCancelled?: boolean | undefined;
   /** What earlier transfers of the transaction have reserved for the payer, in minor units. */
   readonly allowance?: bigint | undefined;

@@ -9,7 +9,10 @@ const PREFIX_BYTES = 2;
 const HEX_DIGITS = Buffer.from('0123456789abcdef');
 const HYPHEN = 0x2d;
 
-/** Returns a copy of an encoded `ledger.v1.TransferCommand` whose id is a text. The id is always the first field. */
+/**
+ * Copies an encoded `ledger.v1.TransferCommand`, and converts a binary UUID in its id field to text. The id is always
+ * the first field.
+ */
 export function withTextId(transfer: Buffer): Buffer {
   const rest = PREFIX_BYTES + UUID_BYTES;
   if (transfer[0] !== UUID_TAG || transfer[1] !== UUID_BYTES || transfer.length < rest) return Buffer.from(transfer);

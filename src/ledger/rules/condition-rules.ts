@@ -69,8 +69,9 @@ export class ConditionRules {
   }
 
   /**
-   * Sums the pending debits of the undecided cross-partition transfers, or of one transaction. Without this sum, two
+   * Sums the amounts that undecided cross-partition transfers are about to debit from an account. Without this sum, two
    * transfers could each meet a lower bound that they violate together.
+   * @param only restricts the sum to the transfers of this transaction
    */
   private leaving(handle: number, only?: string): bigint {
     let sum = 0n;

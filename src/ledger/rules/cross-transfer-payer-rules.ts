@@ -139,7 +139,8 @@ export class CrossTransferPayerRules {
     const savepoint = this.tables.begin();
     const result = this.decideStart(command, context);
     const isSkipped = rules.originalRow < 0 && this.isSkipped(command, proposal, result);
-    // The decision may have opened an in-transit account, which the outcome of a skipped transfer does not report.
+    // A skipped transfer is rolled back, because checking it may have opened an in-transit account that its outcome
+    // would not report.
     if (isSkipped) this.tables.rollBack(savepoint);
     else this.tables.commit(savepoint);
     if (isSkipped && command.isCancelled !== true)

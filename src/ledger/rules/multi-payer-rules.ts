@@ -55,7 +55,8 @@ export class MultiPayerRules {
     if (first !== undefined && first !== group.first) {
       const existing = crossTransfers.openAt(first + start - group.first);
       if (existing?.multiPayer?.digest.equals(digest) === true) this.rules.writeInProgress(existing, context);
-      // The other transaction may still fail, and the current transaction may be a retry of an earlier attempt.
+      // A different transaction with this id is in progress. Wait for it instead of refusing, because it may still fail
+      // and this one may be a valid retry.
       else if (isOrdered === true) context.writeResult(this.rules.waiting.postponeAll());
       else this.refuse(ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS, 0, context);
       return true;

@@ -127,8 +127,8 @@ export class Posting {
   }
 
   /**
-   * Returns what an account can still pay or receive within its limit, or undefined if it has none. This is negative while
-   * a cross-partition transaction passes more money through the account than the limit would allow in one direction.
+   * Returns how much more an account can pay or receive before it reaches its limit, or undefined if it has no limit.
+   * The result can be negative while a cross-partition transaction both credits and debits the account.
    */
   headroom(handle: number, side: 'debit' | 'credit'): bigint | undefined {
     const { accounts, limits } = this.tables;

@@ -212,8 +212,8 @@ export class RepeatRules {
   }
 
   /**
-   * Whether the original transfer was for the full amount of the referenced transfer, which is what a command without
-   * an amount requests.
+   * Whether the stored transfer in `row` used the full amount of the hold or transfer that it refers to. A retry
+   * without an amount asks for the full amount, so it matches only in that case.
    */
   private isFullAmount(row: number, fields: TransferFields): boolean {
     const { holds, transfers } = this.tables;

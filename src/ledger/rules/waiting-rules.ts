@@ -52,8 +52,8 @@ export class WaitingRules {
   }
 
   /**
-   * Whether a transaction in flight both credits and debits an account with a limit, and so holds more than its net
-   * debit.
+   * Whether the account has a minimum balance and is both credited and debited by one transaction in flight. The amount
+   * on hold is then larger than what the transaction will take from the account in the end.
    */
   isPassingMoneyOn(handle: number): boolean {
     const { accounts, crossTransfers, limits } = this.tables;
@@ -121,8 +121,9 @@ export class WaitingRules {
   private isCappedByTemporaryHold(fields: TransferFields, { debit, amount, moved }: TransferPlan): boolean {
     const outgoing = this.tables.crossTransfers.outgoingHolds.of(debit);
     if (outgoing.size === 0 || !this.isActive || toBigInt128(moved, 0) === toBigInt128(amount, 0)) return false;
-    const own = fields.transactionId;
-    for (const transaction of outgoing.values()) if (own === '' || transaction !== own) return true;
+    const ownTransactionId = fields.transactionId;
+    for (const transaction of outgoing.values())
+      if (ownTransactionId === '' || transaction !== ownTransactionId) return true;
     return false;
   }
 

@@ -55,8 +55,8 @@ function assertWithinLimits(tables: Tables, handle: number): void {
 }
 
 /**
- * Returns the amounts by which multi-payer transactions may exceed a limit, which equal what they first move in the
- * other direction.
+ * Returns the amounts that multi-payer transactions in flight are paying into and out of an account. The account may
+ * temporarily exceed its limits by these amounts.
  */
 function passingThrough({ crossTransfers }: Tables, handle: number): { received: bigint; paid: bigint } {
   let [received, paid] = [0n, 0n];

@@ -35,8 +35,9 @@ export function writeWithoutLegs(
 }
 
 /**
- * Returns the transfer that stands for a split without legs in the history, if it is listed. It has the id of the send,
- * and its payer is the first source. Its transaction has size 0, which tells it from a real transfer.
+ * Builds the transfer that represents a refused send in the history, or returns undefined if the send is not listed.
+ * The transfer has the send's id, and its payer is the first source. A transaction size of 0 distinguishes it from a
+ * real transfer.
  */
 export function refusedSend(request: SplitRequest | undefined, result: ResultCode): TransferCommand | undefined {
   if (request?.order.action !== 'send' || !isListed(request, result)) return undefined;

@@ -251,7 +251,7 @@ export class TransferTable {
     return this.readExtras(row, this.scratch).moved;
   }
 
-  /** Calls `visit` with the accounts and the result of `moved` for every row, including those in the archive. */
+  /** Calls `visit` with the two accounts and the moved amount of every row, including the archived rows. */
   forEachMovement(visit: (debit: number, credit: number, moved: bigint) => void): void {
     let row = 0;
     for (const words of this.archive?.scan?.() ?? []) {

@@ -86,12 +86,12 @@ export class NodeCluster implements Cluster {
   async transferLeadership(name: string, deadlineMs: number): Promise<string> {
     const { first: group } = this.state.running();
     const deadline = performance.now() + deadlineMs;
-    const before = group.replica.leaderId;
+    const previousLeader = group.replica.leaderId;
     await group.leadership.handOver(name, deadlineMs);
     for (;;) {
       const { leaderId } = group.replica;
       const isTargetLeader = leaderId === name || this.leaderName() === name;
-      if (leaderId !== '' && (leaderId !== before || isTargetLeader)) return this.leaderName() ?? leaderId;
+      if (leaderId !== '' && (leaderId !== previousLeader || isTargetLeader)) return this.leaderName() ?? leaderId;
       if (performance.now() >= deadline) {
         const message = 'No other node took leadership over in time; try again.';
         throw new NodeError('TRANSFER_NOT_DONE', message);

@@ -46,10 +46,10 @@ export async function openStable(options: StableDirectoryOptions): Promise<Stabl
     if (!doubtfulVote) return opened;
     const location = `${doubtfulVote.file} from byte ${doubtfulVote.position} on${problems.map(describeProblem).join('')}`;
     if (!knowsPeers(opened, config)) throw votesLostError(location, doubtfulVote.why);
-    const before = opened.identity?.nodeId;
+    const previousNodeId = opened.identity?.nodeId;
     await opened.reincarnate(newNodeId());
     events.warn(
-      { ...doubtfulVote, before, nodeId: opened.identity?.nodeId },
+      { ...doubtfulVote, before: previousNodeId, nodeId: opened.identity?.nodeId },
       'this node no longer knows how it voted: it continues as a new node of the same name, and the cluster replaces the old one with it',
     );
     return opened;

@@ -94,8 +94,8 @@ export function spreadPlacements(
 }
 
 /**
- * Returns a move that shrinks a group with too many members. It keeps the live members that hold the fewest groups that
- * were already shrunk.
+ * Returns a move that shrinks a group with too many members to REPLICAS. It prefers to keep live members, and among
+ * those the least loaded. Only groups with at most REPLICAS members count as load.
  */
 function thinningMove(
   groups: readonly PlacedGroup[],

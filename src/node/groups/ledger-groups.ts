@@ -84,9 +84,9 @@ export class LedgerGroups {
     this.busy = true;
     try {
       for (let partition = 1; partition < count; partition++) {
-        const own = group(partition);
-        if (!own || !(isOnAllNodes ? first : own).replica.isLeader) continue;
-        const [zero, reader] = [first.machine.reader, own.machine.reader];
+        const localGroup = group(partition);
+        if (!localGroup || !(isOnAllNodes ? first : localGroup).replica.isLeader) continue;
+        const [zero, reader] = [first.machine.reader, localGroup.machine.reader];
         if (lacksLedgers(zero, reader)) await copyLedgers(missingSetup(zero, reader), port(partition), TIMEOUT_MS);
       }
     } catch (error) {

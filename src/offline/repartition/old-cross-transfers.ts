@@ -98,7 +98,8 @@ export class OldCrossTransfers {
     const [proposed, started] = [this.proposals.get(key), this.undecided.get(key)];
     this.proposals.delete(key);
     this.undecided.delete(key);
-    // The decisions of the proposals are the commit point, and are in the order in which the transfers depend on each other.
+    // A transfer is replayed when its proposal is decided. That is the commit point, and these decisions are logged in
+    // dependency order.
     if (proposed?.started && outcome.result === ResultCode.OK) {
       proposed.isReplayed = true;
       const amountMoved = isPending(proposed.transfer) ? 0n : proposed.started.amount;

@@ -12,9 +12,10 @@ const { EXISTS, EXISTS_WITH_DIFFERENT_TRANSFERS, LINKED_TRANSFER_FAILED, OK } = 
 const { PARTITION_UNAVAILABLE, PENDING_TRANSFER_NOT_FOUND, TRANSFER_UNDER_WAY } = ResultCode;
 
 /**
- * Determines the result to decide for each transfer. It is ignored if a decision is already in the log.
- * @param begun undefined for a transfer that was not attempted, or whose partition has not responded
- * @param refusal the refusal of a payee, all of whose predecessors have started
+ * Determines the result to submit as each transfer's decision. A decision that is already in the log takes precedence.
+ * @param begun the outcome of each transfer's start; undefined if it was not attempted or its partition has not
+ * responded
+ * @param refusal set if a payee refused a transfer after all earlier transfers had started
  * @param isOrdered false if the transfers were checked at the same time, as under rules version 3
  */
 export function resultsOf(

@@ -39,7 +39,8 @@ export class MultiPayerTransaction {
     const preparation = new MultiPayerPreparation(this.proposals, this.coordinator);
     const refusal = yield* preparation.run();
     const { begun } = preparation;
-    // These responses show whether the whole transaction was executed before.
+    // If a transfer has already ended, collect a response for every other transfer too. Together, the responses show
+    // whether the whole transaction was executed before.
     if (begun.some((record) => record && !isOpen(record))) yield* preparation.cancelOthers(true);
     const isOrdered = this.proposals.every((proposal) => proposal.isOrdered);
     const decided = yield* this.decide(resultsOf(begun, refusal, isOrdered), begun, isOrdered);
@@ -51,7 +52,8 @@ export class MultiPayerTransaction {
       posts || begun.every(isReplay)
         ? undefined
         : decided.map((record, i) => this.refusalOf(i, record, begun[i], flags));
-    // The cleanup has to wait for a partition that is down. Any other refusal is reported when nothing is left of it.
+    // If a partition is down, the refusal is reported at once, because the cleanup has to wait for that partition. Any
+    // other refusal is reported after the cleanup.
     const isEarly = decided.some((record) => hasResult(record, ResultCode.PARTITION_UNAVAILABLE));
     if (refusals && isEarly) reply(refusals);
     // A partition that timed out may have started its transfer, or may still do so. Wait for it, so that its transfer

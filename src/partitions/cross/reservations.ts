@@ -53,7 +53,10 @@ export class Reservations {
     return firstFailureOf(this.deferred, yield* resultsOf(this.deferred));
   }
 
-  /** Only a transfer that names its ledger opens accounts. A later transfer of the account needs it to be open. */
+  /**
+   * Makes a reservation tentative if it might open the payee's account, which requires the transfer to name its ledger.
+   * The exception is an account that a later transfer uses, because that transfer needs the account to be open.
+   */
   private firstAttemptOf(reservation: Reservation): Step {
     const { at, partition, record } = reservation;
     const transfer = this.transfers[at];
@@ -65,7 +68,8 @@ export class Reservations {
 
 /**
  * Returns the result to decide for each transfer, after asking the payees' partitions if necessary.
- * @param started a transfer, or those that have started of a transaction whose payers are all in one partition
+ * @param started either a single transfer, or the started transfers of a transaction whose payers are all in one
+ * partition
  */
 export function* resultsToDecide(
   started: readonly CrossTransferView[],

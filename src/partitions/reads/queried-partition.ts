@@ -18,14 +18,20 @@ interface QueriedPartitionOptions {
   readonly partition: number;
   readonly port: () => GroupPort;
   readonly first: () => LedgerReader;
-  /** The cache for lookups, which accept outdated accounts. Without it, all answers come from one state. */
+  /**
+   * A cache of recently read accounts. It is set only for lookups, which tolerate slightly outdated data. Other reads
+   * omit it, so that all their answers come from the same state.
+   */
   readonly recent?: RecentAccounts | undefined;
 }
 
 interface Step {
   readonly chunk: Buffer;
   readonly queries: Set<string>;
-  /** The answers from the last script, or undefined if that script had different chunks up to this step. */
+  /**
+   * The replica's most recent answers for this step. Undefined if the dry run's chunks, up to and including this step,
+   * have changed since those answers were fetched.
+   */
   readonly known: ScriptAnswers['steps'][number] | undefined;
 }
 

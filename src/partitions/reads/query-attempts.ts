@@ -23,8 +23,8 @@ export class QueryAttempts {
   private readonly partitions = new Map<number, QueriedPartition>();
 
   /**
-   * @param recent given for a lookup, which reads this node's replicas directly. Otherwise they are queried too, so that
-   * their answers stay the same while those of other nodes are fetched
+   * @param recent set only for a lookup, which reads this node's replicas directly. Other reads go through queries even
+   * for local replicas, so that the local answers do not change while remote answers are fetched
    */
   constructor(
     private readonly source: Partitions,

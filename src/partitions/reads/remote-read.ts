@@ -72,7 +72,7 @@ export class RemoteRead {
     await this.attempts.fetch(incomplete, remainingMs());
   }
 
-  /** Resolves to false if it has to be repeated. */
+  /** Fetches answers that form a consistent cut. Resolves to false if the caller has to try again. */
   private async cut(): Promise<boolean> {
     const { set, consistency, remainingMs } = this.options;
     const isStale = consistency.level === 'STALE';

@@ -1,4 +1,4 @@
-/** Sums accounts one by one, for those that a query cannot take as part of a whole name group. */
+/** Sums accounts one by one. This is needed for accounts whose name group the query cannot sum as a whole. */
 import { SEPARATOR } from '../../ledger/accounting/name-pattern';
 import { type SumsQuery } from '../../ledger/history';
 import { postingsSql } from '../schema/name-groups';

@@ -66,9 +66,9 @@ function shareOfSegments(
 ): Share {
   let share: Share = 'all';
   for (const [i, segment] of wanted.entries()) {
-    const own = group[i] as string;
-    if (isCertain(own, segment, i)) continue;
-    if (own !== WILDCARD) return 'none';
+    const groupSegment = group[i] as string;
+    if (isCertain(groupSegment, segment, i)) continue;
+    if (groupSegment !== WILDCARD) return 'none';
     share = 'some';
   }
   return share;

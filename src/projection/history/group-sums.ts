@@ -30,7 +30,10 @@ export function groupSumsSql(
         ON g.number = p.name_group`;
 }
 
-/** Returns queries whose counts add up to the accounts of each group, or undefined if the first postings count them. */
+/**
+ * Returns queries whose results add up to the number of accounts in each group. Returns undefined if that number can be
+ * taken from the count of first postings instead.
+ */
 function countsSql(query: SumsQuery, end: RangeEnd | undefined, numbers: string): string[] | undefined {
   const balances = `FROM ledger.balances WHERE name_group = ANY (${numbers})`;
   if (query.withPostings) {

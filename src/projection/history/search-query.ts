@@ -18,7 +18,10 @@ const HAS_LABEL = `labels IS NOT NULL AND EXISTS (
 const IS_RECENT = `partition = ${GROUP}
   AND log_offset > (SELECT log_offset - ${MAX_SEARCHED_RECORDS} FROM ledger.checkpoint WHERE partition = ${GROUP})`;
 
-/** The label index finds a whole value in a transfer of any age, but it needs the key. The newest transfers show the keys in use. */
+/**
+ * The labels that the search text may stand for. The label index covers transfers of any age, but needs a key as well
+ * as a value. So the text is tried as `key=value`, and as the value of each key that recent transfers use.
+ */
 const WHOLE_LABELS = `
   SELECT jsonb_build_object(split_part($2::text, '=', 1), substr($2::text, strpos($2::text, '=') + 1)) AS labels
   UNION

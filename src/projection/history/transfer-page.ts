@@ -84,7 +84,10 @@ class ScanCursor {
     if (window.rows.length < size.resultLimit) this.scanLimit = Math.min(MAX_WINDOW_ROWS, this.scanLimit * 4);
   }
 
-  /** A scan of one side of an account keeps to that side, because another scan reads the other one. */
+  /**
+   * Switches the scan to the label index. A scan of an account's debits or credits stays restricted to that side,
+   * because another scan reads the other side.
+   */
   private turnToLabelIndex(): void {
     const { index } = this.scan;
     if (index === 'ids') return;

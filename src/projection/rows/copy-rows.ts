@@ -87,9 +87,9 @@ export class CopyRows {
   numeric(minor: bigint | number, scale: number): void {
     this.reserve(4 + NUMERIC_MAX_BYTES);
     this.remainingFields--;
-    const before = this.at;
-    const end = writeNumeric(this.buffer, before + 4, minor, scale);
-    this.writeUint32(end - before - 4);
+    const startPosition = this.at;
+    const end = writeNumeric(this.buffer, startPosition + 4, minor, scale);
+    this.writeUint32(end - startPosition - 4);
     this.at = end;
   }
 

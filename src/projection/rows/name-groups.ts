@@ -1,7 +1,7 @@
 /**
- * Puts accounts with similar names into groups, such as `sellers:*:payable`. A segment becomes `*` once the names before
- * it have many different continuations. The choice only affects how fast reports are: any group is correct as long as
- * the name matches its pattern.
+ * Puts accounts with similar names into groups, such as `sellers:*:payable`. A segment becomes `*` once many different
+ * segments have been seen after the same prefix. The grouping affects only the speed of reports: any group is correct
+ * as long as the name matches its pattern.
  */
 import { SEPARATOR, WILDCARD } from '../../ledger/accounting/name-pattern';
 import { type Queries } from '../database';

@@ -52,7 +52,10 @@ ${STATEMENT_WITH_LABELS}
 ${BALANCES_WITH_LABELS}
 `;
 
-/** History queries run with bitmap scans disabled, but a GIN index can only be read that way. A null limit gives all rows. */
+/**
+ * Defines a function that finds transfers by label. It enables bitmap scans, which the GIN index on labels requires and
+ * which history queries otherwise disable. If `max_rows` is null, it returns all matches.
+ */
 export const TRANSFERS_WITH_LABELS = `
 CREATE FUNCTION ledger.transfers_with_labels(wanted jsonb, max_rows bigint)
 RETURNS TABLE (log_offset bigint, effective_time timestamptz)

@@ -87,14 +87,15 @@ function disagreement(newest: SlotRecord, older: Slot, level: LevelVote): string
   // The slot that is written next may be torn, but only while the database is ahead.
   if (older.kind !== 'valid' && level.sequence === sequence + 1) return undefined;
   if (older.kind === 'damaged') return `a slot of the vote file is unreadable: ${older.why}`;
-  const before = older.kind === 'empty' ? 0 : older.record.sequence;
-  if (before !== sequence - 1) return `the vote file holds votes ${before} and ${sequence}, which are not consecutive`;
+  const olderSequence = older.kind === 'empty' ? 0 : older.record.sequence;
+  if (olderSequence !== sequence - 1)
+    return `the vote file holds votes ${olderSequence} and ${sequence}, which are not consecutive`;
   if (
     older.kind === 'valid' &&
-    level.sequence === before &&
+    level.sequence === olderSequence &&
     !isSameHardState(level.hardState, older.record.hardState)
   ) {
-    return `the database and the vote file disagree about vote ${before}`;
+    return `the database and the vote file disagree about vote ${olderSequence}`;
   }
   return undefined;
 }

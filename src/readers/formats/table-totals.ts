@@ -31,8 +31,8 @@ export class TableTotals {
   private readonly whole = new Map<string, Decimal>();
   private readonly section = new Map<string, Decimal>();
   /**
-   * Lines that define an account with a name like "Total". They are recognized because their limits don't equal the
-   * sums.
+   * Lines that look like a total but define an account, such as one named "Total". A line counts as an account if its
+   * limits differ from the sums of the rows above it.
    */
   readonly dataLines = new Set<number>();
   readonly notes: string[] = [];

@@ -151,8 +151,8 @@ export class StatementReader {
 
   private entryOf({ texts }: TableRow, line: number, filter?: 'by-status' | 'by-filter'): StatementEntry {
     const { rules, observer } = this.options;
-    const own = texts.get('own_account');
-    if (own === undefined) throw new RowError('own_account is missing');
+    const ownAccount = texts.get('own_account');
+    if (ownAccount === undefined) throw new RowError('own_account is missing');
     if (this.header.has('direction') && !texts.has('direction') && !texts.has('debit') && !texts.has('credit')) {
       texts = rules.directions.isUserDefined('')
         ? new Map([...texts, ['direction', '']])
@@ -182,7 +182,7 @@ export class StatementReader {
       currency,
       line,
       account,
-      own,
+      own: ownAccount,
       texts,
       balance,
       isCounted,
@@ -280,8 +280,8 @@ export class StatementReader {
 
 function accountKey(texts: FieldTexts): string {
   const number = texts.get('bank_account');
-  const own = texts.get('own_account') ?? '';
-  return number === undefined ? own : `${own}\n${number}\n${texts.get('currency') ?? ''}`;
+  const ownAccount = texts.get('own_account') ?? '';
+  return number === undefined ? ownAccount : `${ownAccount}\n${number}\n${texts.get('currency') ?? ''}`;
 }
 
 type Movement = Required<Pick<NamedTransfer, 'debitAccount' | 'creditAccount' | 'amount'>>;

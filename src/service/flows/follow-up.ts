@@ -133,7 +133,7 @@ function targetsOf(reader: LedgerReader, action: Action, { members }: Transactio
     const message = `The transaction has ${found.length} transfers to ${action}; at most ${MAX_TARGETS} are possible at once. Use the ids of its transfers instead.`;
     throw invalid('transaction', 'BATCH_TOO_LARGE', message);
   }
-  // Later posts come last, so that a retry finds the earlier ones in the same places.
+  // Posts are sorted from oldest to newest, so that a new post does not change the positions that a retry relies on.
   const orderOf = ({ transfer }: Found, key: 'timestamp' | 'offset'): number =>
     transfer.kind === 'post' ? transfer[key] : -1;
   return found.sort(

@@ -24,7 +24,7 @@ async function answer({ method, argument }: JobCall): Promise<JobReply> {
 
 exitWithNode({ controlPipe: CONTROL_PIPE_FD, graceMs: ORPHAN_GRACE_MS });
 process.on('message', (call: JobCall) => void answer(call).then((reply) => process.connected && process.send?.(reply)));
-// The node removes the folder itself, unless it was killed.
+// Normally the node removes the folder. This handler covers the case in which the node was killed.
 process.on('disconnect', () => {
   rmSync(folder, { recursive: true, force: true });
   process.exit();

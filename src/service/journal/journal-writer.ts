@@ -75,7 +75,7 @@ export class JournalWriter {
       ?.name;
   }
 
-  /** Returns an empty text after the last assertion. */
+  /** Returns the next part of the balance assertions, or an empty string when none are left. */
   assertions(): string {
     if (this.lastDate === undefined) return '';
     this.remaining ??= this.format.assertions(this.lastDate, this.balances)[Symbol.iterator]();

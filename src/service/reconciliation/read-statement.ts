@@ -21,16 +21,19 @@ import { type StatementLine } from './matching';
 import { type ReadingOptions, type ReconciledAccount } from './reconciliation-types';
 import { comparable, referencesIn } from './references';
 
-/** The lines are kept in memory. */
+/** Maximum number of rows in a statement. The limit is needed because all of them are kept in memory. */
 const MAX_ROWS = 200_000;
-/** Titles, headers and balances do not count as rows. */
+/** Extra allowance for titles, headers and balances, which do not count towards MAX_ROWS. */
 const MAX_OTHER_ROWS = 1_000;
-/** An error message of the API has at most 512 characters. */
+/** Only a few errors are listed, because an error message of the API has at most 512 characters. */
 const MAX_ERRORS_SHOWN = 3;
 const GZIP_MAGIC = 0x1f8b;
-/** The node ends the process of a job, so the readers need no signal. */
+/** The readers require an abort signal. This one never fires, because the node cancels a job by ending its process. */
 const { signal } = new AbortController();
-/** The readers need another account for each line. Only `--book` decides where a line really goes. */
+/**
+ * The statement readers require a counter account for each line, so they get this dummy name. Lines are really booked
+ * against the account that `--book` names.
+ */
 const PLACEHOLDER = 'reconcile:unmatched';
 
 export interface BankLine extends StatementLine {

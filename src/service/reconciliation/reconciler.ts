@@ -26,7 +26,7 @@ import {
 } from './reconciliation-types';
 import { comparable } from './references';
 
-/** A line can match by reference a transfer that is dated this many days before or after the statement. */
+/** A match by reference may use a transfer that is dated up to this many days before or after the statement. */
 const REFERENCE_DAYS = 60;
 const MAX_TRANSFERS = 500_000;
 

@@ -40,7 +40,10 @@ export class ProduceGroup implements GroupHandler<ProduceRequest, ProduceRespons
   }
 }
 
-/** A record that may be refused as a duplicate or out of sequence is not plain, because its chunk would fail with it. */
+/**
+ * Whether a record has no idempotency key and no producer. Other records can be refused as duplicates or as out of
+ * sequence, which would fail every record in the same chunk.
+ */
 function isPlain({ idempotency_key: idempotencyKey, producer_id: producer }: ProduceRequest): boolean {
   return idempotencyKey === '' && producer === '0';
 }

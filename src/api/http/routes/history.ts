@@ -179,9 +179,9 @@ async function getStatement(
 function csvReply({ answer, nextPageToken, position }: TransferPage, query: URLSearchParams): Reply<string> {
   const { opening, closing, transfers } = answer;
   const isFirst = !query.has('page_token');
-  const before = opening ? csvBalance('opening', opening.posted) : '';
-  const after = closing ? csvBalance('closing', closing.posted) : '';
-  const [top, bottom] = parseNewestFirst(query) ? [after, before] : [before, after];
+  const openingLine = opening ? csvBalance('opening', opening.posted) : '';
+  const closingLine = closing ? csvBalance('closing', closing.posted) : '';
+  const [top, bottom] = parseNewestFirst(query) ? [closingLine, openingLine] : [openingLine, closingLine];
   const lines = transfers.map((past) => {
     const { side = '', change = '', pendingChange = '', balance } = past.entry ?? {};
     const effectiveTime = past.effectiveTime ?? past.timestamp;

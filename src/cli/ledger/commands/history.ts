@@ -140,10 +140,10 @@ async function printCsv(session: Session, pages: AsyncIterable<TransferPage>, ne
   let bottom: string | undefined;
   for await (const { closing, opening, transfers } of pages) {
     if (bottom === undefined) {
-      const before = opening ? csvBalance('opening', opening.posted) : '';
-      const after = closing ? csvBalance('closing', closing.posted) : '';
-      stdout.write(csvHeader() + (newestFirst ? after : before));
-      bottom = newestFirst ? before : after;
+      const openingLine = opening ? csvBalance('opening', opening.posted) : '';
+      const closingLine = closing ? csvBalance('closing', closing.posted) : '';
+      stdout.write(csvHeader() + (newestFirst ? closingLine : openingLine));
+      bottom = newestFirst ? openingLine : closingLine;
     }
     for (const transfer of transfers) stdout.write(csvLineOf(transfer));
   }
