@@ -195,6 +195,20 @@ describe('a read', () => {
   });
 });
 
+test("a hold of a transaction can be posted before the payee's partition has settled it", async () => {
+  const settle = partitions.holdBack(2, 'settle_crossing');
+  const held = partitions.results(...linked('order', pending({ id: 'hold', from: 'a', to: 'c', amount: '5' })));
+  await settle.arrived;
+  const repeated = partitions.holdBack(2, 'settle_crossing');
+  const posted = partitions.results(post({ id: 'post', to: 'hold', amount: '2' }));
+  await repeated.arrived;
+  expect(await balances('a', 'c')).toEqual(['9800/0/0', '10200/0/0']);
+  repeated.release();
+  expect(await posted).toEqual(['ok']);
+  settle.release();
+  expect([await held, await balances('a', 'c')]).toEqual([['ok'], ['9800/0/0', '10200/0/0']]);
+});
+
 describe('a refusal', () => {
   test('is never caused by the hold of a transfer that fails, and the call keeps its order', async () => {
     await partitions.submit(update('b', { max: '100' }));

@@ -355,10 +355,11 @@ export class CrossTransferDriver implements SeenPartitions {
   private async settle(crossTransfer: CrossTransferView, posts: boolean): Promise<GroupPosition | undefined> {
     const { start, to } = crossTransfer;
     const { partition: from } = this.options;
-    // The payee's partition must see the changes of a hold in order, so unfinished earlier ones are repeated first.
+    // The payee's partition must see a hold and its changes in order, so the unfinished earlier steps are repeated first.
+    const holdStarts = endsHold(crossTransfer) || crossTransfer.kind === 'increase' ? [crossTransfer.holdStart] : [];
     const records = (): CrossTransferStep[] => {
       const ledger = this.options.ledger();
-      const changes = posts ? (ledger.crossTransfer(start)?.earlierChanges ?? []) : [];
+      const changes = posts ? [...holdStarts, ...(ledger.crossTransfer(start)?.earlierChanges ?? [])] : [];
       const steps = [...changes.flatMap((earlier) => ledger.crossTransfer(earlier) ?? []), crossTransfer];
       return steps.flatMap((step) => settlementOf(step, this.referenceTo(step.start), posts) ?? []);
     };

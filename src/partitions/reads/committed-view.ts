@@ -7,7 +7,11 @@ import { type TransferId } from '../../ledger/commands/identifiers';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { type HeldAmount } from '../../ledger/in-flight-reader';
 import { type BalanceView, type TransferView, type TransactionView } from '../../ledger/reader';
-import { type OpenCrossTransfer, usesExistingHold } from '../../ledger/tables/cross-transfer-table';
+import {
+  type IncomingCrossTransfer,
+  type OpenCrossTransfer,
+  usesExistingHold,
+} from '../../ledger/tables/cross-transfer-table';
 import { globalHandle, localHandle, partitionOfHandle } from '../account-placement';
 import { PartitionedReader } from '../ledger-reader';
 import { decodeTransferCommand } from '../../ledger/commands/command-codec';
@@ -77,7 +81,10 @@ export class CommittedView extends PartitionedReader {
         if (transfer.holdStart === 0 || transfer.kind === 'proposal' || !this.isCommitted(from, transfer)) continue;
         const key = `${from} ${transfer.holdStart}`;
         const payee = this.inFlightIn(transfer.to);
-        const hold = changed.get(key) ?? payee.incomingHold(from, transfer.holdStart);
+        const hold =
+          changed.get(key) ??
+          payee.incomingHold(from, transfer.holdStart) ??
+          reservedHold(payee.incomingAt(from, transfer.holdStart));
         if (!hold || payee.hasSettled(from, transfer.start)) continue;
         // The payee's partition has reserved an increase, so it is among the incoming transfers.
         const correction = transfer.kind === 'increase' ? undefined : holdChange(hold, transfer);
@@ -100,6 +107,11 @@ export class CommittedView extends PartitionedReader {
     if (multiPayer) return this.partitions().some((partition) => this.inFlightIn(partition).hasCommitted(multiPayer));
     return group === undefined && this.inFlightIn(to).incomingAt(from, start)?.status === 'posted';
   }
+}
+
+/** The hold of a transaction can change for the payer while the payee's partition has only reserved it. */
+function reservedHold(incoming: IncomingCrossTransfer | undefined): HeldAmount | undefined {
+  return incoming?.status === 'held' ? incoming : undefined;
 }
 
 /** The correction for an amount that is on hold only until its transfer is decided. */

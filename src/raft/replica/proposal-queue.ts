@@ -1,3 +1,4 @@
+import { EntryKind } from '../core';
 import { ReplicaError, type WriteRefusedError } from './errors';
 import { type ReplicaLimits } from './replica-options';
 
@@ -41,6 +42,8 @@ export interface SharedQueue {
 
 type QueueLimits = Pick<ReplicaLimits, 'sharedQueue' | 'batchBytes' | 'batchRecords' | 'queueBytes' | 'queueProposals'>;
 
+const RECORD_KINDS: ReadonlySet<number> = new Set([EntryKind.records, EntryKind.system]);
+
 /** Proposals in order of arrival. For group commit, a batch takes as many of the same kind as fit. */
 export class ProposalQueue {
   private waiting: Proposal[] = [];
@@ -73,25 +76,34 @@ export class ProposalQueue {
     this.count(proposal.chunk.length);
   }
 
-  /** Takes the proposals for the next batch. */
+  /**
+   * Takes the proposals for the next batch. Records and system records may overtake each other, because none of them has
+   * been answered yet. Otherwise a queue in which the two alternate would need one batch and one sync for each.
+   */
   take(): Proposal[] {
     const taken: Proposal[] = [];
+    const overtaken: Proposal[] = [];
     let bytes = 0;
     let records = 0;
     for (let next = this.waiting[this.head]; next; next = this.waiting[this.head]) {
       const first = taken[0];
-      if (first) {
-        if (next.kind !== first.kind) break;
-        if (bytes + next.chunk.length > this.limits.batchBytes || records + next.count > this.limits.batchRecords)
-          break;
-      }
+      const isOtherKind = first !== undefined && next.kind !== first.kind;
+      if (isOtherKind && !(RECORD_KINDS.has(first.kind) && RECORD_KINDS.has(next.kind))) break;
+      const fits =
+        bytes + next.chunk.length <= this.limits.batchBytes && records + next.count <= this.limits.batchRecords;
+      if (first && !isOtherKind && !fits) break;
       this.head += 1;
       this.count(-next.chunk.length);
       if (next.settled) continue;
+      if (isOtherKind) {
+        overtaken.push(next);
+        continue;
+      }
       taken.push(next);
       bytes += next.chunk.length;
       records += next.count;
     }
+    if (overtaken.length > 0) this.putBack(overtaken);
     this.compact();
     return taken;
   }

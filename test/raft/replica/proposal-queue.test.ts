@@ -30,12 +30,10 @@ describe('ProposalQueue', () => {
     for (const count of [5, 3, 1]) push({ count });
     expect(queue.take().map(({ count }) => count)).toEqual([5, 3]);
     expect(queue.take()).toHaveLength(1);
-    for (const kind of [0, 0, 3, 0]) push({ kind });
-    expect([queue.take(), queue.take(), queue.take()].map((batch) => batch.map(({ kind }) => kind))).toEqual([
-      [0, 0],
-      [3],
-      [0],
-    ]);
+    // Records and system records overtake each other, but not a change of the rules version.
+    for (const kind of [0, 3, 0, 3, 4, 0]) push({ kind });
+    const batches = Array.from({ length: 4 }, () => queue.take().map(({ kind }) => kind));
+    expect([batches, queue.size, queue.queuedBytes]).toEqual([[[0, 0], [3, 3], [4], [0]], 0, 0]);
   });
 
   test('a proposal that is larger than a batch is sent alone', () => {
