@@ -10,7 +10,7 @@ import { CatchUpThrottle } from '../raft/replica/catch-up-throttle';
 import { ensureReserveFile } from '../platform/reserve-file';
 import type { Scheduler } from '../platform/environment';
 import { Replica } from '../raft/replica/replica';
-import type { SharedQueue } from '../raft/replica/proposal-queue';
+import type { SharedQueue } from '../raft/replica/replica-options';
 import {
   DEFAULT_REPLICA_LIMITS,
   type ReplicaListener,

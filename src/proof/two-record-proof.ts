@@ -10,10 +10,13 @@
  * ```
  */
 
-import { type TransferProof } from './transfer-proof';
-
 /** The fields of a proof that differ from record to record. */
-type RecordProof = Omit<TransferProof, 'id' | 'head'>;
+interface RecordProof {
+  readonly batch: Buffer;
+  readonly record: number;
+  readonly outcomes: Buffer;
+  readonly path: readonly Buffer[];
+}
 
 const MAGIC = Buffer.from('LNS1', 'latin1');
 const HEADER_BYTES = 20;

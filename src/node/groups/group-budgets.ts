@@ -1,5 +1,5 @@
 import type { GroupRuntime } from '../../group/group-runtime';
-import type { SharedQueue } from '../../raft/replica/proposal-queue';
+import type { SharedQueue } from '../../raft/replica/replica-options';
 
 type BudgetedGroup = Pick<GroupRuntime, 'id' | 'log'>;
 

@@ -34,12 +34,6 @@ export interface Proposal {
   settled: boolean;
 }
 
-/** A byte count and limit that several queues share. */
-export interface SharedQueue {
-  bytes: number;
-  readonly maxBytes: number;
-}
-
 type QueueLimits = Pick<ReplicaLimits, 'sharedQueue' | 'batchBytes' | 'batchRecords' | 'queueBytes' | 'queueProposals'>;
 
 const RECORD_KINDS: ReadonlySet<number> = new Set([EntryKind.records, EntryKind.system]);

@@ -4,8 +4,13 @@ import type { Configuration, HardState, LogPosition, Message, NodeId, SnapshotMe
 import type { AppendCheck } from './append-check';
 import type { ConfigurationAt } from './entries';
 import type { Clock, EventLog, Random, Scheduler } from '../../platform/environment';
-import type { SharedQueue } from './proposal-queue';
 import type { StateMachine } from './state-machine';
+
+/** A byte count and limit that several queues share. */
+export interface SharedQueue {
+  bytes: number;
+  readonly maxBytes: number;
+}
 
 /** Timeouts and intervals, counted in ticks of `tickMs`. */
 export interface ReplicaTiming {
