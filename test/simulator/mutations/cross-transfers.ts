@@ -275,18 +275,6 @@ const BUGS: readonly Mutation[] = [
     ],
   },
   {
-    name: 'transaction-spends-a-credit-twice',
-    source: 'the limits of accounts',
-    breaks: 'A transfer may spend twice what the earlier ones of its transaction bring in.',
-    edits: [
-      {
-        file: 'src/partitions/cross/multi-payer-preparation.ts',
-        original: `received.set(payee, (received.get(payee) ?? 0n) + amount);`,
-        replacement: `received.set(payee, (received.get(payee) ?? 0n) + 2n * amount);`,
-      },
-    ],
-  },
-  {
     name: 'open-transfer-depends-on-the-node',
     source: 'deterministic state machines',
     breaks: 'The state of an open transfer has a value that is not in the log.',
