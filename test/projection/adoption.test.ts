@@ -88,6 +88,21 @@ describe('a restored cluster', () => {
     TIMEOUT_MS,
   );
 
+  test(
+    'adopts a partition that has no records yet',
+    async () => {
+      const [old, restored] = [new History(), new History()];
+      for (const history of [old, old, old, restored]) history.appendRestore(history);
+      await project(old, CLUSTER);
+      restored.appendRestore(old);
+      restored.appendCommands(ledger('USD', 2, {}));
+      await project(restored, RESTORED);
+      const { rows } = await withDatabase((database) => database.query('SELECT code FROM ledger.ledgers'));
+      expect(rows).toEqual([{ code: 'USD' }]);
+    },
+    TIMEOUT_MS,
+  );
+
   async function expectRefusal(old: History, restored: History, reason: string): Promise<void> {
     await project(old, CLUSTER);
     const before = await withDatabase((database) => dumpRows(database, 'ledger'));

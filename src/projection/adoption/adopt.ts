@@ -2,13 +2,15 @@
  * A restored or recovered cluster has a new id, but its log begins with that of the old cluster. It adopts the old
  * cluster's rows if they are provably made from that shared log, and takes back those that the log does not have.
  */
-import { BatchKind, type BatchHeader } from '../../log/batch';
+import { BatchKind, type BatchHeader, NO_HASH } from '../../log/batch';
 import { type ProjectorIdentity, readCheckpoint, type StoredCheckpoint } from '../checkpoint';
 import { type Database, type Queries } from '../database';
 import { type ProjectionSource } from '../source';
 import { LogSearch } from './log-search';
 import { rewind } from './rewind';
 import { messageOf } from '../../platform/error-text';
+
+const START_OF_LOG = { index: 0, baseOffset: 0, count: 0, time: 0, hash: NO_HASH };
 
 /**
  * Does nothing if the database is empty or already belongs to this cluster. The caller must hold the projector lock.
@@ -59,6 +61,8 @@ async function findLastSharedEntry(
   if (restoredAt === 1 || restoredAt > commitIndex || !(await isRestoreEntry(log, restoredAt))) {
     throw new Error('This cluster was not restored from that one after the last of these rows was written.');
   }
+  // A partition without records has no batch to compare, but also no rows to lose. It is projected from the start again.
+  if (stored.offset < 0) return { ...(await log.header(restoredAt)), ...START_OF_LOG };
   const firstUnshared = await log.first(restoredAt - 1, async (header) => {
     const next = await nextWithRecords(log, header, restoredAt);
     return next === undefined || !(await isProjected(database, next));

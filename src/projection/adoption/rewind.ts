@@ -7,7 +7,7 @@ import { FULL_SCAN_TIMEOUT_MS, type Transaction } from '../database';
 import { type LogSearch } from './log-search';
 
 /**
- * @param to the last entry that the rows keep; it must have records
+ * @param to the last entry that the rows keep; it must have records, or be the start of the log
  * @param oldClusterId names the table that keeps a copy of the transfers that are taken back
  */
 export async function rewind(
