@@ -79,6 +79,30 @@ test('concurrent transactions and sends share a chunk, and each is applied or re
   expect(cluster.shared.posted('B')).toBe('18.00');
 });
 
+test('concurrent sends keep their order and their own legs, whether or not they are grouped', async () => {
+  const send = { amount: '4', from: [{ account: 'A' }], to: [{ account: 'B' }] };
+  const to = [
+    { account: 'B', share: '25%' },
+    { account: 'B', share: 'remaining' },
+  ];
+  const invalid = client.send({ ...send, amount: '0.001' });
+  const calls = [
+    client.send({ ...send, id: 'parts', to }),
+    client.send(send),
+    client.send({ ...send, if: [{ account: 'B', postedGte: '13' }] }),
+    client.send({ ...send, id: 'parts', to }),
+    client.send({ ...send, if: [{ account: 'B', postedGte: '18' }] }),
+    client.send({ ...send, dryRun: true }),
+  ];
+  await expect(invalid).rejects.toThrow('amount: ');
+  const outcomes = await Promise.all(calls);
+  expect(outcomes.map(({ result }) => result)).toEqual(['ok', 'ok', 'ok', 'ok', 'condition_failed', 'ok']);
+  const amounts = outcomes.slice(0, 4).map(({ transfers }) => transfers.map(({ amountMoved }) => amountMoved));
+  expect(amounts).toEqual([['1.00', '3.00'], ['4.00'], ['4.00'], ['1.00', '3.00']]);
+  expect(outcomes[3]).toMatchObject({ id: 'parts', replayed: true });
+  expect(cluster.shared.posted('B')).toBe('13.00');
+});
+
 test('transactions keep their order, whether or not they have only plain transfers', async () => {
   const labelled = { ...pay, labels: { order: '7' } };
   const kinds = [pay, pay, labelled, pay, labelled, labelled, pay];

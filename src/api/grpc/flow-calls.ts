@@ -39,7 +39,7 @@ export function flowCalls(api: GrpcApi): UnaryHandlers<'partial'> {
   };
 }
 
-function flowOut({ id, outcome, legs, balances, position }: FlowResult): TransactionResponseOut {
+export function flowOut({ id, outcome, legs, balances, position }: FlowResult): TransactionResponseOut {
   const transfers = legs.map((leg) => {
     const [debit_account, credit_account] = partiesOf(leg);
     return { id: formatId(leg.command.id), debit_account, credit_account, result: transferResult(leg.outcome) };

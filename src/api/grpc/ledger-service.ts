@@ -14,6 +14,7 @@ import { sagasOf } from '../../service/ledger/sagas';
 import { checkCount, submitItems } from '../../service/ledger/submit-items';
 import { type TransferBatch, transferBatch } from '../../service/ledger/transfer-batch';
 import { balanceGroup } from './groups/balance-group';
+import { SendGroup } from './groups/send-group';
 import { TransferGroup } from './groups/transfer-group';
 import { batchCalls } from './batch-calls';
 import { type GrpcApi, type UnaryHandlers } from './grpc-api';
@@ -39,6 +40,7 @@ import { flowCalls } from './flow-calls';
 
 export function ledgerService(api: GrpcApi): UntypedServiceImplementation {
   api.groupHandlers.set('CreateTransfers', new TransferGroup(api));
+  api.groupHandlers.set('Send', new SendGroup(api));
   api.groupHandlers.set('GetBalance', balanceGroup(api.node.ledger));
   return {
     ...api.unaryMethods(writes(api)),

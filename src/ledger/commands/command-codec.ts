@@ -231,7 +231,7 @@ function writeTransfer(out: WireWriter, command: TransferCommand | ReferringComm
   if (debit !== undefined && 'handle' in debit) out.uint(Field.DEBIT_HANDLE, debit.handle);
   if (credit !== undefined && 'handle' in credit) out.uint(Field.CREDIT_HANDLE, credit.handle);
   if (amount !== undefined && 'text' in amount) out.string(Field.AMOUNT, amount.text);
-  if (amount !== undefined && 'minor' in amount) out.bytes(Field.AMOUNT_MINOR, u128ToBytes(amount.minor));
+  if (amount !== undefined && 'minor' in amount) writeMinor(out, amount.minor);
   out.string(Field.LEDGER, command.ledger);
   out.uint(Field.CODE, command.code);
   out.uint(Field.USER_DATA, command.userData);
@@ -254,6 +254,14 @@ function writeTransfer(out: WireWriter, command: TransferCommand | ReferringComm
   const { labels, inheritedLabels, conditions } = command;
   if (labels ?? inheritedLabels) out.bytes(Field.LABELS, encodeLabels(labels, inheritedLabels));
   if (conditions !== undefined && conditions.length > 0) out.bytes(Field.CONDITIONS, encodeConditions(conditions));
+}
+
+/** Nearly all amounts fit into one word, and those are written without a temporary buffer. */
+function writeMinor(out: WireWriter, minor: bigint): void {
+  if (minor < 0n || minor > 0xffff_ffffn) return out.bytes(Field.AMOUNT_MINOR, u128ToBytes(minor));
+  out.beginBytes(Field.AMOUNT_MINOR, 16);
+  out.word(Number(minor));
+  for (let i = 1; i < 4; i++) out.word(0);
 }
 
 const HOLD_ACTION_FLAGS = { post: TransferFlag.POST, void: TransferFlag.VOID, adjust: TransferFlag.ADJUST } as const;

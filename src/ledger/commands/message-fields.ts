@@ -15,7 +15,9 @@ const ENTRIES_PER_FIELD = 3;
  */
 export class MessageFields {
   private source = EMPTY;
-  private entries: number[] = [];
+  /** Only the first `used` entries are valid, so that an instance can be reused without allocating. */
+  private readonly entries: number[] = [];
+  private used = 0;
 
   /**
    * @param types one letter per field, starting with field 1: `b` for bytes, `n` for a number
@@ -23,13 +25,13 @@ export class MessageFields {
    */
   read(bytes: Uint8Array, start: number, end: number, types: string): boolean {
     this.source = Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
-    this.entries = [];
+    this.used = 0;
     reader.reset(bytes, start, end);
     while (reader.next()) {
       const { field, type } = reader;
       const expected = types[field - 1];
-      if (expected === 'b' && type === WireType.BYTES) this.entries.push(field, reader.start, reader.length);
-      else if (expected === 'n' && type === WireType.VARINT) this.entries.push(field, reader.low, reader.high);
+      if (expected === 'b' && type === WireType.BYTES) this.add(field, reader.start, reader.length);
+      else if (expected === 'n' && type === WireType.VARINT) this.add(field, reader.low, reader.high);
       else return false;
     }
     return !reader.malformed;
@@ -48,7 +50,7 @@ export class MessageFields {
   /** Passes each value of a repeated field to `decode` without copying it. */
   decodeAll<T>(field: number, decode: (bytes: Buffer, start: number, end: number) => T): T[] {
     const values: T[] = [];
-    for (let at = 0; at < this.entries.length; at += ENTRIES_PER_FIELD) {
+    for (let at = 0; at < this.used; at += ENTRIES_PER_FIELD) {
       if (this.entries[at] === field)
         values.push(decode(this.source, this.first(at), this.first(at) + this.second(at)));
     }
@@ -80,7 +82,7 @@ export class MessageFields {
 
   text(field: number): string {
     const at = this.find(field);
-    return textOf(this.source, this.first(at), this.first(at) + this.second(at));
+    return at < 0 ? '' : textOf(this.source, this.first(at), this.first(at) + this.second(at));
   }
 
   long(field: number): bigint {
@@ -98,9 +100,17 @@ export class MessageFields {
     return fields.every((field) => Number.isSafeInteger(this.number(field)));
   }
 
+  private add(field: number, first: number, second: number): void {
+    const { entries, used } = this;
+    entries[used] = field;
+    entries[used + 1] = first;
+    entries[used + 2] = second;
+    this.used = used + ENTRIES_PER_FIELD;
+  }
+
   /** Returns the position of a field's last value, because in protobuf the last value wins. Negative if there is none. */
   private find(field: number): number {
-    let at = this.entries.length - ENTRIES_PER_FIELD;
+    let at = this.used - ENTRIES_PER_FIELD;
     while (at >= 0 && this.entries[at] !== field) at -= ENTRIES_PER_FIELD;
     return at;
   }

@@ -245,7 +245,13 @@ export class WireWriter {
     this.varint(field * 8 + type);
   }
 
+  /** Most tags and lengths take one byte. This method is small enough to be inlined. */
   private varint(value: number | bigint): void {
+    if (typeof value === 'number' && value >= 0 && value < 0x80) this.byte(value);
+    else this.longVarint(value);
+  }
+
+  private longVarint(value: number | bigint): void {
     this.ensureCapacity(10);
     let small = typeof value === 'number' && value <= 0x7fff_ffff ? value : 0;
     if (small !== value) {

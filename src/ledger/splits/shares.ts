@@ -6,6 +6,12 @@ export interface Fraction {
   readonly denominator: bigint;
 }
 
+/** A share that has been read. */
+export interface Share extends Fraction {
+  /** The ratio in lowest terms, as it is stored in the log. */
+  readonly text: string;
+}
+
 /** The share that takes what the other shares leave. */
 export const REMAINING = 'remaining';
 
@@ -13,7 +19,7 @@ const PERCENTAGE = /^(\d{1,3})(?:\.(\d{1,9}))?%$/;
 const RATIO = /^(\d{1,12})\/(\d{1,12})$/;
 
 /** A program uses the same few shares again and again, and reading one takes several bigint divisions. */
-const knownShares = new Map<string, Fraction>();
+const knownShares = new Map<string, Share>();
 const MAX_KNOWN_SHARES = 1_000;
 /** The last result of `weightsOf`, which the next send is likely to need again. */
 let latest: { readonly shares: readonly string[]; readonly weights: readonly bigint[] | undefined } = {
@@ -22,21 +28,24 @@ let latest: { readonly shares: readonly string[]; readonly weights: readonly big
 };
 
 /** Reads `85%`, `2.9%` or `1/3` in lowest terms. Returns undefined for other text, and for a share above 1. */
-export function parseShare(text: string): Fraction | undefined {
-  const fraction = knownShares.get(text) ?? readShare(text);
+export function parseShare(text: string): Share | undefined {
+  const known = knownShares.get(text);
+  if (known !== undefined) return known;
+  const share = readShare(text);
   if (knownShares.size >= MAX_KNOWN_SHARES) knownShares.clear();
-  if (fraction !== undefined) knownShares.set(text, fraction);
-  return fraction;
+  if (share !== undefined) knownShares.set(text, share);
+  return share;
 }
 
-function readShare(text: string): Fraction | undefined {
+function readShare(text: string): Share | undefined {
   const [, whole, decimals = ''] = PERCENTAGE.exec(text) ?? [];
   const [, above = '0', below = '0'] = RATIO.exec(text) ?? [];
   const numerator = BigInt(whole === undefined ? above : whole + decimals);
   const denominator = whole === undefined ? BigInt(below) : 100n * 10n ** BigInt(decimals.length);
   if (denominator === 0n || numerator > denominator) return undefined;
   const divisor = greatestCommonDivisor(numerator, denominator);
-  return { numerator: numerator / divisor, denominator: denominator / divisor };
+  const [top, bottom] = [numerator / divisor, denominator / divisor];
+  return { numerator: top, denominator: bottom, text: `${top}/${bottom}` };
 }
 
 /**
@@ -84,7 +93,9 @@ export function divide(amount: bigint, weights: readonly bigint[]): bigint[] {
 }
 
 export function sumOf(amounts: readonly bigint[]): bigint {
-  return amounts.reduce((sum, amount) => sum + amount, 0n);
+  let sum = 0n;
+  for (const amount of amounts) sum += amount;
+  return sum;
 }
 
 export function smaller(a: bigint, b: bigint): bigint {

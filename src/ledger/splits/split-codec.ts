@@ -53,10 +53,15 @@ const PARTITION_BYTES = 4;
 const DIGEST_BYTES = 32;
 
 /**
- * A shared reader and writer. Sharing is safe because the functions that use them are synchronous and keep no
+ * Shared readers and a writer. Sharing is safe because the functions that use them are synchronous and keep no
  * reference.
  */
-const scratch = { reader: new WireReader(), writer: new WireWriter() };
+const scratch = {
+  reader: new WireReader(),
+  writer: new WireWriter(),
+  request: new MessageFields(),
+  item: new MessageFields(),
+};
 
 export function writeSplit(out: WireWriter, { id, index, size, request }: SplitCommand): void {
   if (id.kind !== 'uuid') throw new RangeError('The id of a leg must be a UUID.');
@@ -93,10 +98,8 @@ function writeComparedFields(out: WireWriter, request: SplitRequest): void {
     out.string(Field.TRANSACTION, formatId(order.transaction));
     return out.bool(Field.KEEP_REST, order.keepRest);
   }
-  for (const { account, max } of order.sources) out.nested(Field.SOURCES, writeTexts, [account, max]);
-  for (const { account, amount, share } of order.destinations) {
-    out.nested(Field.DESTINATIONS, writeTexts, [account, amount, share]);
-  }
+  for (const source of order.sources) out.nested(Field.SOURCES, writeSource, source);
+  for (const destination of order.destinations) out.nested(Field.DESTINATIONS, writeDestination, destination);
   out.bool(Field.PENDING, order.isPending);
   out.uint(Field.TIMEOUT_MS, order.timeoutMs);
 }
@@ -114,12 +117,21 @@ function writeRequest(out: WireWriter, request: SplitRequest): void {
   out.bool(Field.LISTS_REFUSAL, request.listsRefusal === true);
 }
 
-function writeTexts(out: WireWriter, texts: readonly (string | undefined)[]): void {
-  for (let i = 0; i < texts.length; i++) out.string(i + 1, texts[i] ?? '');
+function writeSource(out: WireWriter, { account, max = '' }: Source): void {
+  out.string(1, account);
+  out.string(2, max);
+}
+
+function writeDestination(out: WireWriter, { account, amount = '', share = '' }: Destination): void {
+  out.string(1, account);
+  out.string(2, amount);
+  out.string(3, share);
 }
 
 function writeTarget(out: WireWriter, { id, debit, credit, leg }: Target): void {
-  writeTexts(out, [formatId(id), debit, credit]);
+  out.string(1, formatId(id));
+  out.string(2, debit);
+  out.string(3, credit);
   out.uint(4, leg);
 }
 
@@ -145,7 +157,7 @@ export function decodeSplit(bytes: Uint8Array, start: number, end: number): Spli
 }
 
 function readRequest(bytes: Uint8Array, start: number, end: number): SplitRequest | undefined {
-  const message = new MessageFields();
+  const message = scratch.request;
   const isReadable =
     message.read(bytes, start, end, FIELD_TYPES) &&
     message.isText(Field.ID, Field.TRANSACTION, Field.LEDGER) &&
@@ -200,7 +212,7 @@ function readList<T>(
   types: string,
   read: (message: MessageFields) => T | undefined,
 ): T[] | undefined {
-  const message = new MessageFields();
+  const message = scratch.item;
   const list = parent.decodeAll(field, (bytes, start, end) =>
     message.read(bytes, start, end, types) ? read(message) : undefined,
   );

@@ -53,6 +53,12 @@ export async function runSplit(
   isDryRun: boolean,
   context: CallContext,
 ): Promise<FlowResult> {
+  const records = splitRecords(request);
+  return splitResult(request, records, await apply(services, records, isDryRun, context));
+}
+
+/** Returns the records that a split reserves. */
+export function splitRecords(request: SplitRequest): readonly SplitCommand[] {
   const size = maxLegsOf(request.order);
   const records: SplitCommand[] = [];
   const derive = idDeriver(request.id);
@@ -65,7 +71,15 @@ export async function runSplit(
       request: index === 0 ? request : undefined,
     });
   }
-  const { outcomes, balances, position } = await apply(services, records, isDryRun, context);
+  return records;
+}
+
+/** Reads the legs of a split from the outcomes of its records. */
+export function splitResult(
+  request: SplitRequest,
+  records: readonly SplitCommand[],
+  { outcomes, balances, position }: Applied,
+): FlowResult {
   const explained = outcomes.map((outcome) =>
     outcome instanceof ItemError ? outcome : withFailedCondition(outcome, request.conditions),
   );

@@ -3,7 +3,14 @@ import { isLedgerCode, normaliseName } from '../../ledger/commands/identifiers';
 import { type LedgerReader, type LedgerView } from '../../ledger/reader';
 import { MAX_TIMEOUT_MS } from '../../ledger/rules/transfer-validator';
 import { parseShare, REMAINING, weightsOf } from '../../ledger/splits/shares';
-import { type Destination, MAX_DESTINATIONS, MAX_SOURCES, type Send, type Source } from '../../ledger/splits/split';
+import {
+  type Destination,
+  MAX_DESTINATIONS,
+  MAX_SOURCES,
+  type Send,
+  type Source,
+  type SplitRequest,
+} from '../../ledger/splits/split';
 import { type SendDestination, type SendRequest } from '../../proto/ledger-v1';
 import { type Access } from '../../security/access';
 import { type CallContext } from '../call-context';
@@ -14,12 +21,15 @@ import { decimalOf, fieldError, positiveDecimalOf, sharedFieldsOf } from './spli
 /** The amount that stands for everything that the sources have available. */
 const ALL = 'all';
 
+type CheckedFields = ReturnType<typeof sharedFieldsOf>;
+
+interface CheckedOrder {
+  readonly order: Send;
+  readonly amount: string | undefined;
+}
+
 export async function send(services: FlowServices, request: SendRequest, context: CallContext): Promise<FlowResult> {
-  const { reader } = services.ledger;
-  const shared = sharedFieldsOf(request, reader);
-  checkLength(request.from, MAX_SOURCES, 'from');
-  checkLength(request.to, MAX_DESTINATIONS, 'to');
-  if (request.ledger !== '' && !isLedgerCode(request.ledger)) throw fieldError('ledger_code_invalid', 'ledger');
+  const shared = checkedFieldsOf(request, services.ledger.reader);
   const findLedger = (): Promise<LedgerView | undefined> =>
     services.ledger.lookUp(context.budget.workMs, (state) => ledgerOf(request, state, context.access));
   const foundLedger = await findLedger();
@@ -27,24 +37,45 @@ export async function send(services: FlowServices, request: SendRequest, context
   // This node may not have applied the opening of the accounts yet.
   if (foundLedger === undefined) await knownState(services.ledger, context.budget).catchUp();
   const ledger = foundLedger ?? (await findLedger());
-  const { order, amount } = ledger === foundLedger ? checked : orderOf(request, ledger);
-  const split = Object.assign(shared, { order, amount, ledger: ledger?.code ?? request.ledger, listsRefusal: true });
-  return runSplit(services, split, request.dry_run, context);
+  const ordered = ledger === foundLedger ? checked : orderOf(request, ledger);
+  return runSplit(services, splitOf(shared, ordered, ledger?.code ?? request.ledger), request.dry_run, context);
+}
+
+/**
+ * Validates a send as `send` does, but without waiting. Returns undefined if the reader does not know its ledger.
+ * @param reader must contain all accounts
+ */
+export function knownSend(request: SendRequest, reader: LedgerReader, access: Access): SplitRequest | undefined {
+  const shared = checkedFieldsOf(request, reader);
+  const ledger = ledgerOf(request, reader, access);
+  return ledger && splitOf(shared, orderOf(request, ledger), ledger.code);
+}
+
+/** Validates what does not depend on the ledger. */
+function checkedFieldsOf(request: SendRequest, reader: LedgerReader): CheckedFields {
+  const shared = sharedFieldsOf(request, reader);
+  checkLength(request.from, MAX_SOURCES, 'from');
+  checkLength(request.to, MAX_DESTINATIONS, 'to');
+  if (request.ledger !== '' && !isLedgerCode(request.ledger)) throw fieldError('ledger_code_invalid', 'ledger');
+  return shared;
+}
+
+function splitOf(shared: CheckedFields, { order, amount }: CheckedOrder, ledger: string): SplitRequest {
+  const { id, code, userData, metadata, effectiveTime, labels, conditions } = shared;
+  return { id, order, amount, ledger, code, userData, metadata, effectiveTime, labels, conditions, listsRefusal: true };
 }
 
 /** An account that the caller may not use counts as missing, so that no error reveals its ledger. */
 function ledgerOf({ ledger, from, to }: SendRequest, reader: LedgerReader, { grants }: Access): LedgerView | undefined {
   if (ledger !== '') return reader.ledger(ledger);
-  for (const [side, parties] of [
-    ['debit', from],
-    ['credit', to],
-  ] as const) {
+  const ledgerAmong = (parties: readonly { account: string }[], side: 'debit' | 'credit'): LedgerView | undefined => {
     for (const { account: name } of parties) {
       const account = reader.account(normaliseName(name) ?? '');
       if (account && grants.allowsAccount(side, account)) return account.ledger;
     }
-  }
-  return undefined;
+    return undefined;
+  };
+  return ledgerAmong(from, 'debit') ?? ledgerAmong(to, 'credit');
 }
 
 function checkLength(list: readonly unknown[], limit: number, field: string): void {
@@ -53,7 +84,7 @@ function checkLength(list: readonly unknown[], limit: number, field: string): vo
   }
 }
 
-function orderOf(request: SendRequest, ledger: LedgerView | undefined): { order: Send; amount: string | undefined } {
+function orderOf(request: SendRequest, ledger: LedgerView | undefined): CheckedOrder {
   const amount = request.amount === ALL ? undefined : positiveDecimalOf(request.amount, 'amount', ledger);
   const sources = sourcesOf(request, ledger);
   const destinations = request.to.map((destination, i) =>
@@ -105,11 +136,11 @@ function destinationOf(
       'A share is a percentage such as 2.9%, a ratio such as 1/3, or "remaining".',
     );
   }
-  return { account, amount, share: `${fraction.numerator}/${fraction.denominator}` };
+  return { account, amount, share: fraction.text };
 }
 
 function checkShares(destinations: readonly Destination[], amount: string | undefined): void {
-  const shares = destinations.flatMap(({ share }) => share ?? []);
+  const shares = destinations.map(({ share }) => share).filter((share) => share !== undefined);
   if (shares.length === 0 && amount === undefined) {
     throw fieldError('send_invalid', 'to', 'To send everything, at least one destination needs a share.');
   }

@@ -1,5 +1,5 @@
 /** Validates the fields that sends and follow-ups of transactions have in common. Errors name the field. */
-import { minorFromText, normaliseAmount } from '../../ledger/commands/amounts';
+import { amountErrorAt, normaliseAmount } from '../../ledger/commands/amounts';
 import { isPlausibleMicros } from '../../ledger/commands/time-numbers';
 import { type ValidationErrorName } from '../../ledger/commands/result-codes';
 import { type LedgerReader, type LedgerView } from '../../ledger/reader';
@@ -46,9 +46,8 @@ export function sharedFieldsOf(
  */
 export function decimalOf(text: string, field: string, ledger: LedgerView | undefined): string {
   const amount = normaliseAmount(text);
-  const minor =
-    'error' in amount || ledger === undefined ? amount : minorFromText(amount.text, ledger.scale, ledger.rounding);
-  if ('error' in minor && minor.error !== 'amount_must_not_be_zero') throw fieldError(minor.error, field);
+  const error = 'error' in amount ? amount.error : ledger && amountErrorAt(amount.text, ledger.scale, ledger.rounding);
+  if (error !== undefined && error !== 'amount_must_not_be_zero') throw fieldError(error, field);
   return 'error' in amount ? '0' : amount.text;
 }
 

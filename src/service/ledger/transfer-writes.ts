@@ -15,6 +15,9 @@ import { countIdConsumingRefusals, type RefusalQuota } from './refusal-quota';
 import { checkBytes, knownState, type SubmittedItems, submitItems, writeOptions } from './submit-items';
 import { type PackedResult, type RecordResults, type Ledger } from '../../partitions/ledger';
 
+/** The log records of one request. */
+export type EncodedRequest = Readonly<Pick<PlainTransfers, 'records' | 'count'>>;
+
 /** Submits transfers for every API, within the caller's refusal quota. */
 export class TransferWrites {
   /** The smallest scale among the ledgers that have been seen so far. Ledgers never change. */
@@ -51,8 +54,8 @@ export class TransferWrites {
     return places <= this.minScale && reader.dedupAgeMs() === 0;
   }
 
-  /** Submits the transfers of several requests as one chunk. `mayTransferAll` and `isValid` must have returned true. */
-  async submitPlain(requests: readonly PlainTransfers[], context: CallContext): Promise<RecordResults> {
+  /** Submits the valid transfers or sends of several requests as one chunk. `mayTransferAll` must have returned true. */
+  async submitPlain(requests: readonly EncodedRequest[], context: CallContext): Promise<RecordResults> {
     const { access, budget } = context;
     // Other transfers wait for a lookup and for authorization. Plain transfers wait in the same way, so that they
     // cannot overtake them.

@@ -2,12 +2,22 @@
  * Consecutive calls of a BatchCalls message that one handler answers together. They share one check of the caller's
  * permission for the method, one timer, and one wait for the leader. Each call still has its own result.
  */
+import { type Limits } from '../../../group/limits';
 import { type Access } from '../../../security/access';
 import { type CallContext } from '../../../service/call-context';
+import { type EncodedRequest } from '../../../service/ledger/transfer-writes';
 
 /** Limits of a group, which keep its records within one chunk and its work within a short turn of the event loop. */
 export const MAX_GROUP_CALLS = 256;
 export const MAX_GROUPED_REQUEST_BYTES = 1024;
+
+/**
+ * Only small writes are grouped, so that a full group stays within the batch limits and no call fails because of the
+ * others.
+ */
+export function isSmallWrite({ count, records }: EncodedRequest, limits: Limits): boolean {
+  return count * MAX_GROUP_CALLS <= limits.batchItems && records.length * MAX_GROUP_CALLS <= limits.batchBytes;
+}
 
 /** The error of one call in a group. */
 export class FailedCall {

@@ -5,7 +5,7 @@ import { type CallContext } from '../../../service/call-context';
 import { PlainTransferReader, PlainTransfers } from '../../../service/ledger/plain-transfers';
 import { type GrpcApi } from '../grpc-api';
 import { transactionResult, transferResult } from '../ledger-codec';
-import { type GroupHandler, MAX_GROUP_CALLS } from './call-group';
+import { type GroupHandler, isSmallWrite } from './call-group';
 
 export class TransferGroup implements GroupHandler<PlainTransfers, CreateTransfersResponseOut> {
   private readonly reader = new PlainTransferReader({ transfers: 1, sequence: 0 });
@@ -15,12 +15,7 @@ export class TransferGroup implements GroupHandler<PlainTransfers, CreateTransfe
   decode(bytes: Buffer, access: Access): PlainTransfers | undefined {
     const { limits, transfers } = this.api;
     const plain = transfers.mayTransferAll(access) ? this.reader.read(bytes) : undefined;
-    if (plain === undefined || !transfers.isValid(plain)) return undefined;
-    // Only small calls are grouped, so that a full group stays within the batch limits and no call fails because of the
-    // others.
-    const isSmall =
-      plain.count * MAX_GROUP_CALLS <= limits.batchItems && plain.records.length * MAX_GROUP_CALLS <= limits.batchBytes;
-    return isSmall ? plain : undefined;
+    return plain && transfers.isValid(plain) && isSmallWrite(plain, limits) ? plain : undefined;
   }
 
   canJoin(first: object, next: object): boolean {
