@@ -114,11 +114,11 @@ export class NodeArchiver {
   /** Tries for a short time to upload the rest of the log, since the whole cluster may be stopping. */
   async stop(): Promise<void> {
     this.stopTicking?.();
-    const behind = (): ArchivedGroup[] => this.ledAtStop.filter(({ archiver }) => archiver.isBehind);
-    await this.finishUploads(behind(), (archiver) => archiver.flush());
+    const laggingGroups = (): ArchivedGroup[] => this.ledAtStop.filter(({ archiver }) => archiver.isBehind);
+    await this.finishUploads(laggingGroups(), (archiver) => archiver.flush());
     this.stopped.abort();
     this.options.archive.close();
-    if (behind().length > 0) {
+    if (laggingGroups().length > 0) {
       this.options.events.warn({}, 'the newest entries are not archived yet; the next leader uploads them');
     }
   }

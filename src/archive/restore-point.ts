@@ -73,8 +73,8 @@ async function firstEntry(
     if (!header) throw log.archive.error(log.keyOf(name), 'does not have the entries that its name promises');
     if (header.index > name.firstIndex || header.index <= head.first.index) return header;
     // The entry before it must be seen, or a missing object could move the result.
-    const before: LogObjectName = await log.objectWith(header.index - 1);
-    if (before.lastIndex >= header.index || isInOrBefore(before)) name = before;
+    const previousObject: LogObjectName = await log.objectWith(header.index - 1);
+    if (previousObject.lastIndex >= header.index || isInOrBefore(previousObject)) name = previousObject;
     else return header;
   }
 }

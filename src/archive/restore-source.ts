@@ -72,19 +72,19 @@ export async function planRestore(
   const plan: [GroupPlan, ...GroupPlan[]] = [await planGroup(first, ends[0] as PartitionEnd)];
   for (const partition of partitions.slice(1)) plan.push(await planGroup(partition, ends[plan.length] as PartitionEnd));
   const streamGroups = new Set(streamGroupsOf(first.head, limit));
-  const lost: number[] = [];
+  const lostGroups: number[] = [];
   for (const group of new Set([...streamGroups, ...(await archive.groups(clusterId))])) {
     if (group < FIRST_STREAM_GROUP || acceptedLoss.includes(group)) continue;
     const log = new ArchivedLog(archive, clusterId, group);
     const head = await log.head();
-    if (!head && streamGroups.has(group)) lost.push(group);
+    if (!head && streamGroups.has(group)) lostGroups.push(group);
     // Any other stream was created after the restore point, or has been deleted. Only the replay shows whether it
     // existed at that point, so `assertNoStreamIsLost` is called again after it.
     if (head && (streamGroups.has(group) || head.first.time < Math.min(limit, first.head.completeUntil))) {
       plan.push(await planGroup({ log, head }, await endBefore({ log, head }, limit)));
     }
   }
-  assertNoStreamIsLost(first.log, lost, acceptedLoss);
+  assertNoStreamIsLost(first.log, lostGroups, acceptedLoss);
   return plan;
 }
 
@@ -96,10 +96,10 @@ export function assertNoStreamIsLost(log: ArchivedLog, lost: readonly number[], 
   const [first, ...others] = lost.filter((group) => !acceptedLoss.includes(group));
   if (first === undefined) return;
   const { archive, headKey } = new ArchivedLog(log.archive, log.clusterId, first);
-  const more = others.length === 0 ? '' : `, nor can ${others.length} more`;
+  const suffix = others.length === 0 ? '' : `, nor can ${others.length} more`;
   throw archive.error(
     headKey,
-    `is missing or begins after the restore point, so this partition of a stream cannot be restored${more}. ` +
+    `is missing or begins after the restore point, so this partition of a stream cannot be restored${suffix}. ` +
       `To restore everything else, add --accept-loss ${[...acceptedLoss, first, ...others].join(',')}`,
   );
 }

@@ -72,9 +72,9 @@ function voterNamed(status: CoreStatus, name: string): NodeId | undefined {
 function cannotHandOver(name: string, refusal: string): NodeError {
   const to = name === '' ? 'another voter' : `"${name}"`;
   const hasNoCandidate = name === '' && refusal === 'not_a_voter';
-  const why = hasNoCandidate ? 'no other voter has answered recently' : refusal.replaceAll('_', ' ');
+  const explanation = hasNoCandidate ? 'no other voter has answered recently' : refusal.replaceAll('_', ' ');
   return new NodeError(
     refusal === 'not_leader' ? 'NOT_LEADER' : 'NOT_A_VOTER',
-    `Leadership cannot be handed over to ${to} (${why}); see the voters with "ledger members".`,
+    `Leadership cannot be handed over to ${to} (${explanation}); see the voters with "ledger members".`,
   );
 }

@@ -256,11 +256,11 @@ export class IdStore {
    */
   async removeOrphans(needed: ReadonlySet<string>): Promise<void> {
     const { files, directory } = this.options;
-    const kept = new Set([...needed, ...this.attachments().map(({ name }) => name)]);
-    for (const { name } of this.archived.indexList) kept.add(indexFile(name));
+    const keptNames = new Set([...needed, ...this.attachments().map(({ name }) => name)]);
+    for (const { name } of this.archived.indexList) keptNames.add(indexFile(name));
     for (const file of await files.list(directory)) {
       const isRunOrIndex = (parseRunFileName(file) ?? parseIndexFileName(file)) !== undefined;
-      if (isRunOrIndex && !kept.has(file)) await files.unlink(join(directory, file));
+      if (isRunOrIndex && !keptNames.has(file)) await files.unlink(join(directory, file));
     }
   }
 

@@ -44,12 +44,12 @@ export class IndexWriter {
     for (let at = 0; at < entries.length;) {
       const blockInBuffer = Math.floor(this.entries / BLOCK_ENTRIES) % BLOCKS_PER_WRITE;
       const inBlock = this.entries % BLOCK_ENTRIES;
-      const taken = Math.min(BLOCK_ENTRIES - inBlock, (entries.length - at) / 2);
+      const takenCount = Math.min(BLOCK_ENTRIES - inBlock, (entries.length - at) / 2);
       // The machine is little-endian, like the file; see words.ts.
-      this.writeBuffer.set(entries.subarray(at, at + 2 * taken), blockInBuffer * BLOCK_WORDS + 2 * inBlock);
-      at += 2 * taken;
-      this.entries += taken;
-      if (blockInBuffer === BLOCKS_PER_WRITE - 1 && inBlock + taken === BLOCK_ENTRIES) await this.flushBuffer();
+      this.writeBuffer.set(entries.subarray(at, at + 2 * takenCount), blockInBuffer * BLOCK_WORDS + 2 * inBlock);
+      at += 2 * takenCount;
+      this.entries += takenCount;
+      if (blockInBuffer === BLOCKS_PER_WRITE - 1 && inBlock + takenCount === BLOCK_ENTRIES) await this.flushBuffer();
     }
   }
 

@@ -94,8 +94,12 @@ async function writeBlocks(
   for (let row = source.first; row < end;) {
     let filled = 0;
     const blockExtras: Buffer[] = [];
-    const before = extrasAt;
-    for (; filled < writeBuffer.length && extrasAt - before < EXTRAS_BYTES_PER_WRITE && row < end; row += CHAIN_ROWS) {
+    const previousExtrasAt = extrasAt;
+    for (
+      ;
+      filled < writeBuffer.length && extrasAt - previousExtrasAt < EXTRAS_BYTES_PER_WRITE && row < end;
+      row += CHAIN_ROWS
+    ) {
       const unit = source.unit(row);
       const { words, extras } = unit instanceof Promise ? await unit : unit;
       const bytes = new Uint8Array(words.buffer, words.byteOffset, CHAIN_ROWS * ROW_BYTES);
@@ -109,9 +113,9 @@ async function writeBlocks(
       extrasAt += extras.length + EXTRAS_CRC_BYTES;
     }
     await file.write([writeBuffer.subarray(0, filled)], at);
-    if (blockExtras.length > 0) await file.write(blockExtras, extrasStart + before);
+    if (blockExtras.length > 0) await file.write(blockExtras, extrasStart + previousExtrasAt);
     at += filled;
-    unsynced += filled + extrasAt - before;
+    unsynced += filled + extrasAt - previousExtrasAt;
     if (unsynced < SYNC_EVERY_BYTES) continue;
     await file.datasync();
     unsynced = 0;

@@ -134,7 +134,10 @@ export class LedgerState {
     return this.tables.rulesVersion;
   }
 
-  /** The counts for metrics. Unlike the reader's counts, they include numbers that can differ between nodes. */
+  /**
+   * The number of transfers by result, for metrics. Unlike the reader's counts, it includes the result codes that are
+   * counted only in memory, so it can differ between nodes.
+   */
   get transfersByResult(): ArrayLike<number> {
     return this.tables.transfersByResult;
   }

@@ -333,6 +333,6 @@ export function isOrphan(name: string, names: ReadonlySet<string>): boolean {
 
 function headerDamageError(file: string): LogDamageError {
   const first = firstIndexOf(basename(file)) ?? 0;
-  const what = 'A segment cannot be truncated, because its header cannot be read.';
-  return new LogDamageError({ file, position: 0, fromIndex: first, toIndex: first }, what);
+  const description = 'A segment cannot be truncated, because its header cannot be read.';
+  return new LogDamageError({ file, position: 0, fromIndex: first, toIndex: first }, description);
 }

@@ -38,11 +38,13 @@ export async function keepCopy(
   to: number,
 ): Promise<string | undefined> {
   if (from === to) return undefined;
-  const kept = (await files.files.list(files.directory)).filter((name) => COPY_NAME_PATTERN.test(name)).sort(byNumber);
-  while (kept.length >= MAX_COPIES) await files.removeFile(join(files.directory, kept.shift()!));
+  const existingCopies = (await files.files.list(files.directory))
+    .filter((name) => COPY_NAME_PATTERN.test(name))
+    .sort(byNumber);
+  while (existingCopies.length >= MAX_COPIES) await files.removeFile(join(files.directory, existingCopies.shift()!));
   const path = join(
     files.directory,
-    `${basename(source.path)}.torn-${kept.length === 0 ? 1 : numberOf(kept.at(-1)!) + 1}`,
+    `${basename(source.path)}.torn-${existingCopies.length === 0 ? 1 : numberOf(existingCopies.at(-1)!) + 1}`,
   );
   const copy = await files.files.open(path, 'create');
   try {

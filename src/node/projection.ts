@@ -136,8 +136,8 @@ class LedgerProjection implements NodeProjection {
     const statuses = this.partitions.map((partition) => ({ partition, ...this.statusOf(partition) }));
     const paused = statuses.find(({ state }) => state === 'paused');
     if (paused) {
-      const where = this.partitions.length > 1 ? `partition ${paused.partition}: ` : '';
-      return { state: `paused: ${where}${paused.why}`, lagRecords };
+      const location = this.partitions.length > 1 ? `partition ${paused.partition}: ` : '';
+      return { state: `paused: ${location}${paused.why}`, lagRecords };
     }
     return { state: statuses.every(({ state }) => state === 'running') ? 'running' : 'starting', lagRecords };
   }

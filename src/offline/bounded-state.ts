@@ -46,8 +46,8 @@ export class BoundedState {
   /** Resolves to undefined if the group has no state from which its log can be replayed. */
   static async open(source: GroupFiles): Promise<BoundedState | undefined> {
     const { files, folder, group, segments, snapshotFiles } = source;
-    const before = (segments[0]?.firstIndex ?? Infinity) - 1;
-    const index = before === 0 ? 0 : snapshotFiles.find((snapshot) => snapshot.index >= before)?.index;
+    const indexBeforeLog = (segments[0]?.firstIndex ?? Infinity) - 1;
+    const index = indexBeforeLog === 0 ? 0 : snapshotFiles.find((snapshot) => snapshot.index >= indexBeforeLog)?.index;
     if (index === undefined) return undefined;
     const options = idStoreOptions(files, join(folder, 'snapshots'));
     await files.makeDirectory(options.directory);

@@ -225,12 +225,12 @@ function assertLogIsComplete(
   end: number,
 ): void {
   if (end !== Infinity && (last.index !== end || before.index > end)) {
-    const what = `${dataDir}: the ledger partitions have no consistent end point within their retained logs`;
-    throw new StartupError(`${what}. Use the directory of another node`, 1);
+    const description = `${dataDir}: the ledger partitions have no consistent end point within their retained logs`;
+    throw new StartupError(`${description}. Use the directory of another node`, 1);
   }
   if (before.index === 0 || (snapshot && snapshot.meta.index >= before.index)) return;
-  const what = `${dataDir}: the log begins with entry ${before.index + 1}, and no readable snapshot covers what comes before it`;
-  throw new StartupError(what, 1);
+  const description = `${dataDir}: the log begins with entry ${before.index + 1}, and no readable snapshot covers what comes before it`;
+  throw new StartupError(description, 1);
 }
 
 function buildBackupHeader(

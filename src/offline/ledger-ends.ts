@@ -33,8 +33,8 @@ export async function findConsistentEnds(
   const ends = consistentCut(logs);
   for (const { partition, nextOffset } of logs.flatMap(({ needed }) => needed)) {
     if ((ends[partition]?.nextOffset ?? 0) >= nextOffset) continue;
-    const what = `${dataDirs[partition]} is too far behind in ledger partition ${partition}, compared with the other partitions`;
-    throw new StartupError(`${what}. Use the directory of another node`, 1);
+    const description = `${dataDirs[partition]} is too far behind in ledger partition ${partition}, compared with the other partitions`;
+    throw new StartupError(`${description}. Use the directory of another node`, 1);
   }
   for (const [group, dataDir] of dataDirs.entries()) {
     const lastIndex = ends[group]?.lastIndex ?? 0;

@@ -14,8 +14,8 @@ export async function withDirectoryLock<T>(dataDir: string, work: () => Promise<
   const files = new NodeFiles();
   const hasEntry = (name: string): Promise<boolean> => files.exists(join(dataDir, name)).catch(falseIfNotDirectory);
   if (!(await hasEntry('stable')) && !(await hasEntry('groups'))) {
-    const what = `${dataDir} is not the data directory of a node: it contains neither "stable" nor "groups"`;
-    throw new StartupError(what, EXIT_USAGE);
+    const description = `${dataDir} is not the data directory of a node: it contains neither "stable" nor "groups"`;
+    throw new StartupError(description, EXIT_USAGE);
   }
   const lock = acquireLock(dataDir);
   try {

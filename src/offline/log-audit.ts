@@ -38,9 +38,9 @@ interface SegmentListing {
 export async function listSegments(files: FileSystem, directory: string): Promise<SegmentListing> {
   const names = await listIfExists(files, directory);
   const findings: Finding[] = [];
-  const lost = recordedLoss(names);
-  if (lost !== undefined) {
-    const what = `An earlier start cut off entries up to ${lost} that may have been acknowledged, and the node has not got them back from a leader yet.`;
+  const lostIndex = recordedLoss(names);
+  if (lostIndex !== undefined) {
+    const what = `An earlier start cut off entries up to ${lostIndex} that may have been acknowledged, and the node has not got them back from a leader yet.`;
     findings.push({ kind: 'note', file: directory, position: 0, what });
   }
   if (names.includes(RESET_MARKER_FILE)) {

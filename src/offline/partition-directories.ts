@@ -35,8 +35,8 @@ export async function groupDirectories(
     (group) => !found.has(group),
   );
   if (missing.length > 0) {
-    const what = `these partitions of the ledger are not in ${[dataDir, ...otherDirs].join(' or ')}: ${missing.join(', ')}`;
-    throw new StartupError(`${what}. Add the directories of nodes that hold them, with --partitions-from`, 1);
+    const description = `these partitions of the ledger are not in ${[dataDir, ...otherDirs].join(' or ')}: ${missing.join(', ')}`;
+    throw new StartupError(`${description}. Add the directories of nodes that hold them, with --partitions-from`, 1);
   }
   return new Map([...found].sort(([a], [b]) => a - b));
 }

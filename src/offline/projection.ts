@@ -46,9 +46,9 @@ export async function rebuildProjection(options: ProjectionOptions, archive?: Ar
   const { clusterId, nodeName, partitions } = await readIdentity(files, dataDir);
   const elsewhere = await partitionsElsewhere(files, dataDir, partitions);
   if (elsewhere.length > 0) {
-    const what = `these partitions of the ledger are not in ${dataDir}: ${elsewhere.join(', ')}`;
+    const description = `these partitions of the ledger are not in ${dataDir}: ${elsewhere.join(', ')}`;
     throw new StartupError(
-      `${what}. Start the node with an empty database instead, which it fills from the other nodes`,
+      `${description}. Start the node with an empty database instead, which it fills from the other nodes`,
       1,
     );
   }

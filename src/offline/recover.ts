@@ -39,8 +39,8 @@ export async function recover(options: RecoverOptions): Promise<Recovered | unde
   const directory = resolve(dataDir);
   const keptAs = directory + OLD_DIRECTORY_SUFFIX;
   if (!(await files.exists(directory)) && (await files.exists(keptAs))) {
-    const what = `an earlier recovery was interrupted: rename ${keptAs} back to ${directory} and try again`;
-    throw new StartupError(what, 2);
+    const description = `an earlier recovery was interrupted: rename ${keptAs} back to ${directory} and try again`;
+    throw new StartupError(description, 2);
   }
   if (await files.exists(keptAs)) {
     throw new StartupError(

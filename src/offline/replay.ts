@@ -167,12 +167,12 @@ export class Replay {
       const offset = header.baseOffset + row;
       const missing = countMissingRows(stored, derived, at);
       const others = missing > 1 ? `, like those of the next ${missing - 1}` : '';
-      const what = missing > 0 ? `is missing${others}` : 'differs from a replay of the log';
+      const description = missing > 0 ? `is missing${others}` : 'differs from a replay of the log';
       row += Math.max(0, missing - 1);
       this.options.report({
         kind: 'damage',
         ...outcomes.locate(offset),
-        what: `The outcome of the record at offset ${offset} (entry ${header.index}, byte ${position} of its segment) ${what}.`,
+        what: `The outcome of the record at offset ${offset} (entry ${header.index}, byte ${position} of its segment) ${description}.`,
       });
     }
   }

@@ -186,8 +186,8 @@ export class SegmentAudit {
     if (tailResult.verdict !== 'cut') return undefined;
     const bytes = tailResult.to - tailResult.from;
     if (tailResult.lostAcknowledged !== undefined) {
-      const what = `${defect ?? 'The data after the last intact entry cannot be read.'} It was complete before and may have been acknowledged; the next start cuts it off.`;
-      return this.damage(position, what, end.index + 1, tailResult.lostAcknowledged);
+      const description = `${defect ?? 'The data after the last intact entry cannot be read.'} It was complete before and may have been acknowledged; the next start cuts it off.`;
+      return this.damage(position, description, end.index + 1, tailResult.lostAcknowledged);
     }
     const what = `${bytes} bytes of a write that a crash or power failure interrupted. They were never acknowledged; the next start cuts them off.`;
     return { kind: 'torn', file: segment.file.path, position, what };
@@ -205,7 +205,7 @@ export class SegmentAudit {
       const last =
         segment.nextFirstIndex === undefined ? expectedIndex : Math.max(expectedIndex, segment.nextFirstIndex - 1);
       const hasGap = segment.nextFirstIndex !== undefined && expectedIndex < segment.nextFirstIndex;
-      const what =
+      const description =
         defect ??
         (hasGap
           ? `The segment ends with entry ${expectedIndex - 1}, but the next one begins with ${segment.nextFirstIndex}.`
@@ -213,17 +213,17 @@ export class SegmentAudit {
       const isPastLastEntry = segment.nextFirstIndex !== undefined && expectedIndex >= segment.nextFirstIndex;
       return {
         finding: isPastLastEntry
-          ? this.damage(nonZeroPosition, what)
-          : this.damage(this.position, what, expectedIndex, last),
+          ? this.damage(nonZeroPosition, description)
+          : this.damage(this.position, description, expectedIndex, last),
         continues: false,
       };
     }
     const { header, position } = intact;
-    const what = defect ?? 'A flush mark cannot be read.';
+    const description = defect ?? 'A flush mark cannot be read.';
     const finding =
       header.index > expectedIndex
-        ? this.damage(this.position, what, expectedIndex, header.index - 1)
-        : this.damage(Math.min(nonZeroPosition, position), what);
+        ? this.damage(this.position, description, expectedIndex, header.index - 1)
+        : this.damage(Math.min(nonZeroPosition, position), description);
     this.mark = undefined;
     this.position = position;
     if (this.end?.index !== header.index - 1 || !this.end.hash.equals(header.previousHash)) {
@@ -245,8 +245,8 @@ export class SegmentAudit {
     const bytes = await this.window.view(this.position, length);
     if (!bytes || !hasValidCrc(bytes, 0, length)) return;
     const { path } = this.segment.file;
-    const what = `${path} has a batch at byte ${this.position} that this program cannot read: ${cause.message}`;
-    throw new LogVersionError(`${what} Use the program that wrote it.`, { cause });
+    const description = `${path} has a batch at byte ${this.position} that this program cannot read: ${cause.message}`;
+    throw new LogVersionError(`${description} Use the program that wrote it.`, { cause });
   }
 }
 

@@ -130,15 +130,17 @@ class GroupVerifier {
     for (const finding of findings) this.report(finding);
     this.totalBytes = [...snapshotFiles, ...segments].reduce((sum, { bytes }) => sum + bytes, 0);
     const { files, mayWrite = false } = this.options;
-    const bounded = mayWrite ? await BoundedState.open({ files, folder, group, segments, snapshotFiles }) : undefined;
-    this.start = bounded;
+    const boundedState = mayWrite
+      ? await BoundedState.open({ files, folder, group, segments, snapshotFiles })
+      : undefined;
+    this.start = boundedState;
     const snapshots = await this.snapshots(snapshotFiles, stable);
     this.checkPointer(stable, snapshotFiles, join(folder, 'snapshots'));
     if (segments.length === 0 && stable.groups.includes(group)) this.reportNoLog(join(folder, 'log'), stable);
     const logCommitIndex = await findCommitIndex({ files: this.files, group, segments });
     const committed = Math.max(snapshots.at(-1)?.meta.index ?? 0, logCommitIndex);
     const { catalog, ...replayed } = await this.verifyLog(segments, snapshots, committed);
-    await bounded?.removeTemporaryFiles();
+    await boundedState?.removeTemporaryFiles();
     this.checkBeginning(snapshots, segments);
     this.checkEnd(join(folder, 'log'), stable, snapshots);
     const { batches, records, firstIndex, lastIndex } = this;
@@ -162,11 +164,11 @@ class GroupVerifier {
     const verified: VerifiedSnapshot[] = [];
     const owner = { clusterId: identity?.clusterId, group: this.group };
     for (const place of snapshotFiles) {
-      const into = place.index === this.start?.index ? this.start.machine : undefined;
-      const snapshot = await auditSnapshot(this.files, place, owner, (finding) => this.report(finding), into);
+      const targetMachine = place.index === this.start?.index ? this.start.machine : undefined;
+      const snapshot = await auditSnapshot(this.files, place, owner, (finding) => this.report(finding), targetMachine);
       if (snapshot) verified.push(snapshot);
-      else if (into) {
-        await into.close();
+      else if (targetMachine) {
+        await targetMachine.close();
         this.start = undefined;
       }
       this.reportProgress(place.bytes, 'snapshots');
@@ -186,9 +188,9 @@ class GroupVerifier {
 
   /** A missing log is damage, unless the node was stopped during its first start. */
   private reportNoLog(file: string, { identity, pointer }: StableRecords): void {
-    const fresh = identity?.clusterId === '' || pointer === undefined || pointer.index === 0;
+    const isNew = identity?.clusterId === '' || pointer === undefined || pointer.index === 0;
     const what = 'The log has no segments.';
-    this.report({ kind: fresh ? 'note' : 'damage', file, position: 0, what });
+    this.report({ kind: isNew ? 'note' : 'damage', file, position: 0, what });
   }
 
   private async verifyLog(

@@ -116,11 +116,11 @@ export class IdClaims {
     const writes = this.partitions.all.flatMap((partition) => {
       const partitionSteps = steps.filter(({ command }) => command.from === partition);
       return Array.from({ length: Math.ceil(partitionSteps.length / MAX_CLAIMS_PER_WRITE) }, async (_, i) => {
-        const some = partitionSteps.slice(i * MAX_CLAIMS_PER_WRITE, (i + 1) * MAX_CLAIMS_PER_WRITE);
-        const submitted = this.batcherFor(partition).submit(some.map(({ command }) => encodeCommand(command)));
+        const portion = partitionSteps.slice(i * MAX_CLAIMS_PER_WRITE, (i + 1) * MAX_CLAIMS_PER_WRITE);
+        const submitted = this.batcherFor(partition).submit(portion.map(({ command }) => encodeCommand(command)));
         const applied = await withTimeout(this.partitions.time, deadlineMs, submitted);
         if (!applied) throw notClaimed(partition);
-        return applied.map(({ outcome }, at) => [some[at] as Step, decodeOutcomeRow(outcome)] as const);
+        return applied.map(({ outcome }, at) => [portion[at] as Step, decodeOutcomeRow(outcome)] as const);
       });
     });
     return (await Promise.all(writes)).flat();

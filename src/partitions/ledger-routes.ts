@@ -335,10 +335,10 @@ export class LedgerRoutes {
 
   /** If the command names an account that does not exist, returns a partition whose rules report that account. */
   private partitionReportingMissing({ debit, credit }: ReferringCommand): number | undefined {
-    const given = [debit, credit].filter((ref) => ref !== undefined);
+    const givenAccounts = [debit, credit].filter((ref) => ref !== undefined);
     const isMissing = (ref: AccountRef): boolean =>
       !this.accountOf(ref) && !('name' in ref && this.mayBeOpened.has(ref.name));
-    return given[0] && given.some(isMissing) ? this.partitionOf(given[0]) : undefined;
+    return givenAccounts[0] && givenAccounts.some(isMissing) ? this.partitionOf(givenAccounts[0]) : undefined;
   }
 
   /** Returns the refusal for a command that names other accounts than those of the transfer that it refers to. */

@@ -183,13 +183,13 @@ class NodeFile implements RandomAccessFile {
   }
 
   private async writeLarge(parts: readonly Buffer[], position: number, blocks: Range, fd: number): Promise<void> {
-    const before = blocks.from - position;
-    await this.writeCached(takeBytes(parts, before), position);
-    const inBlocks = takeBytes(dropBytes(parts, before), blocks.to - blocks.from);
+    const leadingBytes = blocks.from - position;
+    await this.writeCached(takeBytes(parts, leadingBytes), position);
+    const inBlocks = takeBytes(dropBytes(parts, leadingBytes), blocks.to - blocks.from);
     const written = await this.directWrites.writeBlocks(inBlocks, blocks.from, (bytes, at) =>
       run<number>('write', this.path, (done) => fs.write(fd, bytes, 0, bytes.length, at, done)),
     );
-    await this.writeCached(dropBytes(parts, before + written), blocks.from + written);
+    await this.writeCached(dropBytes(parts, leadingBytes + written), blocks.from + written);
   }
 
   private async writeCached(parts: readonly Buffer[], position: number): Promise<void> {

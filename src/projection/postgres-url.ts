@@ -279,8 +279,8 @@ function readParameterFile(parameter: Parameter, path: string): string {
   try {
     return readFileSync(path, 'utf8');
   } catch (error) {
-    const why = messageOf(error);
-    throw new PostgresUrlError(`the file of ${parameter} cannot be read: ${why}`, { cause: error });
+    const explanation = messageOf(error);
+    throw new PostgresUrlError(`the file of ${parameter} cannot be read: ${explanation}`, { cause: error });
   }
 }
 

@@ -260,8 +260,8 @@ export class ProjectionProcess {
     else {
       if (stderrTail) this.options.onCrash?.(stderrTail);
       const detail = stderrTail ? `: ${extractCrashMessage(stderrTail)}` : '';
-      const why = `its process ended (${exitReason}) and is started again in ${wait} ms${detail}`;
-      this.setStateOfAll('paused', why);
+      const explanation = `its process ended (${exitReason}) and is started again in ${wait} ms${detail}`;
+      this.setStateOfAll('paused', explanation);
     }
     this.restartTimer = setTimeout(() => this.spawn(), wait);
   }

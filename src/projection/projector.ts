@@ -125,8 +125,8 @@ export class Projector {
         ahead = fetched.nextOffset - 1 - changeSet.lastOffset;
         // Request the next batches now, so that the node responds while the database is writing.
         feed.request(changeSet.lastIndex + 1);
-        const more: boolean = changeSet.lastIndex < fetched.commitIndex && fetched.batches.length > 0;
-        fetched = more && !session.isFull(changeSet) ? await feed.take(signal, BATCHING_WAIT_MS) : undefined;
+        const hasMore: boolean = changeSet.lastIndex < fetched.commitIndex && fetched.batches.length > 0;
+        fetched = hasMore && !session.isFull(changeSet) ? await feed.take(signal, BATCHING_WAIT_MS) : undefined;
       }
       return changeSet;
     };

@@ -122,16 +122,16 @@ export class Access {
    * permissions.
    */
   watch(): { readonly lost: AbortSignal; readonly release: () => void } {
-    const lost = new AbortController();
+    const accessLost = new AbortController();
     const release = maintenanceTimers.every(IDLE_CHECK_MS, () => {
       try {
         this.revalidate();
       } catch (error) {
         release();
-        lost.abort(error);
+        accessLost.abort(error);
       }
     });
-    return { lost: lost.signal, release };
+    return { lost: accessLost.signal, release };
   }
 
   mayRead(account: AccountToAuthorize): boolean {

@@ -129,10 +129,10 @@ export class LiveCertificates {
     for (const { expiresAt, file } of this.ends()) {
       const days = Math.floor((expiresAt - now) / DAY_MS);
       if (days >= WARN_DAYS) continue;
-      const when = expiresAt <= now ? 'has expired' : `expires in ${days} days`;
+      const expiryText = expiresAt <= now ? 'has expired' : `expires in ${days} days`;
       this.options.events.warn(
         { file, ends: new Date(expiresAt).toISOString() },
-        `a certificate ${when}: replace the file; the node loads it without a restart`,
+        `a certificate ${expiryText}: replace the file; the node loads it without a restart`,
       );
     }
   }

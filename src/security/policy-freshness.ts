@@ -51,12 +51,12 @@ export class PolicyFreshness {
   /** See PolicySource.confirm. Confirmations resolve in the order of the calls, so that a stream's batches keep their order. */
   confirm(timeoutMs: number): Promise<void> | undefined {
     const { last } = this;
-    const own = this.isCurrent() ? undefined : this.catchUp(timeoutMs);
-    if (!own && !last) return undefined;
+    const ownCatchUp = this.isCurrent() ? undefined : this.catchUp(timeoutMs);
+    if (!ownCatchUp && !last) return undefined;
     // The failure of an earlier confirmation is reported to the write that was waiting for it, and is ignored here.
-    const confirmed = Promise.allSettled([last, own]).then(() => {
+    const confirmed = Promise.allSettled([last, ownCatchUp]).then(() => {
       if (this.last === confirmed) this.last = undefined;
-      return own;
+      return ownCatchUp;
     });
     this.last = confirmed;
     return confirmed;

@@ -145,6 +145,6 @@ export function toApiError(error: unknown, where: string, onUnexpectedError: OnU
 
 /** Truncates the text and replaces unpaired surrogates, so that it is safe in a header. */
 function sanitizeMessage(message: string): string {
-  const short = message.length > MAX_MESSAGE ? `${message.slice(0, MAX_MESSAGE)}…` : message;
-  return short.replace(/\p{Surrogate}/gu, '\ufffd');
+  const truncated = message.length > MAX_MESSAGE ? `${message.slice(0, MAX_MESSAGE)}…` : message;
+  return truncated.replace(/\p{Surrogate}/gu, '\ufffd');
 }

@@ -119,8 +119,8 @@ class ConsumerCall {
   private requireSent(partition: number, next: number): void {
     const sent = this.sent.get(partition);
     if (sent !== undefined && next <= sent) return;
-    const what = sent === undefined ? 'nothing' : `only records before offset ${sent}`;
-    const message = `This call has sent ${what} of partition ${partition}, so offset ${next} cannot be committed.`;
+    const description = sent === undefined ? 'nothing' : `only records before offset ${sent}`;
+    const message = `This call has sent ${description} of partition ${partition}, so offset ${next} cannot be committed.`;
     throw invalid('done', 'POSITION_INVALID', message);
   }
 

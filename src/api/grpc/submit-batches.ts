@@ -158,8 +158,8 @@ async function submitRows(api: GrpcApi, request: SubmitBatchRequest, context: Ca
   const failure = validateRows(rows) ?? (dedupAgeMs > 0 ? findRowWithoutTimestamp(rows) : undefined);
   if (failure !== undefined) {
     const info = refusalInfo(failure.error);
-    const where = failure.row === undefined ? '' : `Row ${failure.row}: `;
-    throw errorForResult(info, failure.row === undefined ? 'rows' : `rows[${failure.row}]`, where + info.message);
+    const location = failure.row === undefined ? '' : `Row ${failure.row}: `;
+    throw errorForResult(info, failure.row === undefined ? 'rows' : `rows[${failure.row}]`, location + info.message);
   }
   checkBytes(rows.length, api.limits, 'rows');
   const committed = await api.batches.submitRows(rows, context);

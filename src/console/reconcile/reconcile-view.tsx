@@ -69,12 +69,12 @@ function useComparison() {
     if (next.compared) focusAfterRender(() => document.querySelector('.comparison .notice'));
   };
   const compare = async (form: HTMLFormElement): Promise<void> => {
-    const own = ++attempt.current;
+    const thisAttempt = ++attempt.current;
     setState({ isBusy: true });
     const next = await readUpload(new FormData(form))
       .then(async (upload): Promise<State> => ({ compared: { upload, result: await reconcile(upload) } }))
       .catch((error: Error): State => ({ error }));
-    if (own === attempt.current) show(next);
+    if (thisAttempt === attempt.current) show(next);
   };
   return { ...state, clear, show, compare };
 }

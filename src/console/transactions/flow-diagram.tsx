@@ -14,11 +14,11 @@ function Accounts({ transfers, side }: { transfers: readonly Transfer[]; side: S
   return (
     <ul aria-label={side === 'from' ? 'Payers' : 'Payees'} class={side}>
       {distinct(transfers.map((transfer) => transfer[side])).map((name) => {
-        const own = transfers.filter((transfer) => transfer[side] === name);
+        const accountTransfers = transfers.filter((transfer) => transfer[side] === name);
         return (
           <li key={name}>
             <AccountLink name={name} />
-            <Amount value={sum(own.map(amountOf))} ledger={own[0]!.ledger} />
+            <Amount value={sum(accountTransfers.map(amountOf))} ledger={accountTransfers[0]!.ledger} />
           </li>
         );
       })}
@@ -36,9 +36,11 @@ export function FlowDiagram({ transfers }: { transfers: readonly Transfer[] }) {
   const names = { from: distinct(transfers.map(({ from }) => from)), to: distinct(transfers.map(({ to }) => to)) };
   const height = ROW_HEIGHT * Math.max(names.from.length, names.to.length);
   const topOf = (transfer: Transfer, side: Side): number => {
-    const own = transfers.filter((other) => other[side] === transfer[side]);
+    const accountTransfers = transfers.filter((other) => other[side] === transfer[side]);
     const middle = (height / names[side].length) * (names[side].indexOf(transfer[side]) + 0.5);
-    return middle - stacked(own) / 2 + stacked(own.slice(0, own.indexOf(transfer)));
+    return (
+      middle - stacked(accountTransfers) / 2 + stacked(accountTransfers.slice(0, accountTransfers.indexOf(transfer)))
+    );
   };
   const band = (transfer: Transfer): string => {
     const [left, right, width] = [topOf(transfer, 'from'), topOf(transfer, 'to'), thickness(transfer)];

@@ -59,14 +59,14 @@ export function amountOf({ amount, amount_moved: moved, hold, balancing }: Trans
 /** Sums what the payers gave in each ledger. Money that only passes through an account counts once. */
 export function totalsOf(transfers: readonly Transfer[]): { ledger: string | null; amount: string }[] {
   return distinct(transfers.map(({ ledger }) => ledger)).map((ledger) => {
-    const own = transfers.filter((transfer) => transfer.ledger === ledger);
+    const ledgerTransfers = transfers.filter((transfer) => transfer.ledger === ledger);
     const given = new Map<string, string>();
-    for (const transfer of own) {
+    for (const transfer of ledgerTransfers) {
       given.set(transfer.from, sum([given.get(transfer.from) ?? '0', amountOf(transfer)]));
       given.set(transfer.to, sum([given.get(transfer.to) ?? '0', negate(amountOf(transfer))]));
     }
     const net = [...given.values()].filter(isPositive);
-    return { ledger, amount: sum(net.length > 0 ? net : own.map(amountOf)) };
+    return { ledger, amount: sum(net.length > 0 ? net : ledgerTransfers.map(amountOf)) };
   });
 }
 

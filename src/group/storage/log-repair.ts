@@ -95,14 +95,14 @@ export class LogRepair {
     for (;;) {
       if (!(await fetched.fetch(from, to, damage.fromIndex))) return false;
       try {
-        const before = fetched.get(damage.fromIndex - 1);
+        const precedingEntry = fetched.get(damage.fromIndex - 1);
         await repairSegment({
           dir,
           files,
           group,
           damage,
           batches: fetched.from(damage.fromIndex),
-          ...(before && { before: boundaryAfter(readHeader(before)) }),
+          ...(precedingEntry && { before: boundaryAfter(readHeader(precedingEntry)) }),
           committed: fetched.commit,
         });
         return true;

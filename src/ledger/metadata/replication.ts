@@ -27,9 +27,9 @@ export function replicationOf({ notes }: Tables): Replication | undefined {
 
 export function setReplication({ replicas }: SetReplicationCommand, tables: Tables, context: ApplyContext): void {
   if (replicas !== REPLICAS && replicas !== ON_ALL_NODES) return context.writeResult(MetadataResult.MALFORMED);
-  const before = replicationOf(tables);
-  if (replicas !== (before?.replicas ?? ON_ALL_NODES)) {
-    const isFromStart = before?.isFromStart ?? tables.ledgers.count === 0;
+  const previous = replicationOf(tables);
+  if (replicas !== (previous?.replicas ?? ON_ALL_NODES)) {
+    const isFromStart = previous?.isFromStart ?? tables.ledgers.count === 0;
     tables.notes.add(NoteKind.REPLICATION, noteKey(0), Uint8Array.of(replicas, isFromStart ? 1 : 0));
   }
   context.writeResult(MetadataResult.OK);

@@ -352,9 +352,9 @@ export class CrossTransferPayerRules {
    */
   private checkHolds(crossTransfer: OpenCrossTransfer, proposed: ResultCode, time: number): ResultCode {
     const { group, start } = crossTransfer;
-    const own = this.checkHold(crossTransfer, time);
-    if (own !== ResultCode.OK || group === undefined || proposed !== ResultCode.OK)
-      return own === ResultCode.OK ? proposed : own;
+    const holdResult = this.checkHold(crossTransfer, time);
+    if (holdResult !== ResultCode.OK || group === undefined || proposed !== ResultCode.OK)
+      return holdResult === ResultCode.OK ? proposed : holdResult;
     if (this.memberAt(start - 1, group)?.decision !== undefined) return proposed;
     const members = Array.from({ length: group.size }, (_, i) => this.memberAt(group.first + i, group));
     const waiting = members

@@ -124,8 +124,8 @@ function updateRows(hash: Hash, table: PagedRows): void {
 }
 
 function bytesInLastPage(table: PagedRows): number {
-  const before = Math.max(0, table.pages.length - 1) << table.pageShift;
-  return (table.rows - before) * table.wordsPerRow * 4;
+  const rowsBeforeLastPage = Math.max(0, table.pages.length - 1) << table.pageShift;
+  return (table.rows - rowsBeforeLastPage) * table.wordsPerRow * 4;
 }
 
 /** Adds nothing while there are no consumers and no webhooks. */

@@ -84,8 +84,8 @@ export class ServingState implements PartitionSource {
     if (this.isStopping) throw stoppingError();
     const { parts } = this;
     if (!parts || !this.isOpen) {
-      const why = parts ? 'is starting' : 'does not belong to a cluster yet';
-      throw notReadyError(`This node ${why}; ask another one, or try again.`);
+      const explanation = parts ? 'is starting' : 'does not belong to a cluster yet';
+      throw notReadyError(`This node ${explanation}; ask another one, or try again.`);
     }
     parts.first.quarantine.assertNotQuarantined();
     return parts;

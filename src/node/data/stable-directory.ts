@@ -71,8 +71,8 @@ async function openUnlessDamaged(
     store = await LevelStableStore.open({ dataDir, files });
   } catch (error) {
     if (!(error instanceof StableStoreError)) throw error;
-    const where = problems[0] ? describeProblem(problems[0]) : ` (${join(dataDir, STABLE)} from byte 0 on)`;
-    if (error.code === 'UNREADABLE' || error.code === 'IDENTITY_LOST') return `${error.message}${where}`;
+    const location = problems[0] ? describeProblem(problems[0]) : ` (${join(dataDir, STABLE)} from byte 0 on)`;
+    if (error.code === 'UNREADABLE' || error.code === 'IDENTITY_LOST') return `${error.message}${location}`;
     throw new StartupError(`${dataDir}: ${error.message} (${error.code})`, 1);
   }
   if (store.identity?.clusterId !== '' || !(await ownerFromVoteFiles(files, dataDir))) return store;

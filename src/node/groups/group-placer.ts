@@ -158,7 +158,7 @@ export class GroupPlacer {
     const { replica, events } = this.options;
     const [first] = placements;
     if (!first || !replica.isLeader) return;
-    const before = this.membersBefore(first);
+    const previousMembers = this.membersBefore(first);
     const records = placements.map(({ group, members }) => encodeCommand({ kind: 'place_group', group, members }));
     const chunk = encodeValues(RecordType.Ledger, records);
     try {
@@ -167,11 +167,11 @@ export class GroupPlacer {
       this.unknownUpTo = replica.status().lastIndex;
       throw error;
     }
-    if (before.length === 0) {
+    if (previousMembers.length === 0) {
       events.info({ groups: placements.length, first: first.group }, 'placed new groups');
       return;
     }
     this.lastMovedGroup = first.group;
-    events.info({ group: first.group, from: before, to: first.members }, 'moving a group');
+    events.info({ group: first.group, from: previousMembers, to: first.members }, 'moving a group');
   }
 }

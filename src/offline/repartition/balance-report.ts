@@ -29,8 +29,8 @@ export function compareAccounts(before: LedgerReader, after: LedgerReader): read
     const expected = fingerprint(account, oldBalance);
     const found = newAccount && balance ? fingerprint(newAccount, balance) : 'missing';
     if (found !== expected) {
-      const what = `the account "${account.name}" would be ${found} in the new partitions, but is ${expected} in the backup`;
-      throw new StartupError(`${what}. Stop all writes, and make a new backup`, 1);
+      const description = `the account "${account.name}" would be ${found} in the new partitions, but is ${expected} in the backup`;
+      throw new StartupError(`${description}. Stop all writes, and make a new backup`, 1);
     }
     const sum = sums.get(account.ledger.code);
     if (!sum) continue;

@@ -64,9 +64,9 @@ export class LedgerReplay {
       );
     }
     if (this.crossTransfers.undecidedCount === 0) return;
-    const what = `${this.crossTransfers.undecidedCount} cross-partition transfers were in flight when the backup was made`;
+    const description = `${this.crossTransfers.undecidedCount} cross-partition transfers were in flight when the backup was made`;
     throw new StartupError(
-      `${what}. Stop all writes, wait until "ledger saga list" is empty, and make a new backup`,
+      `${description}. Stop all writes, wait until "ledger saga list" is empty, and make a new backup`,
       1,
     );
   }

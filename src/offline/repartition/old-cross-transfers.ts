@@ -194,8 +194,8 @@ function isRestAccepted(
   partition: number,
   start: number,
 ): boolean {
-  const own = transfers.get(keyOf(partition, start));
-  const { index = 0, size = 1 } = own?.transfer.group ?? {};
+  const currentTransfer = transfers.get(keyOf(partition, start));
+  const { index = 0, size = 1 } = currentTransfer?.transfer.group ?? {};
   // The first decision of a transaction waits for all of its transfers, so later decisions check only their own.
   const count = index === 0 ? size : 1;
   return Array.from({ length: count }, (_, i) => transfers.get(keyOf(partition, start + i))).every(

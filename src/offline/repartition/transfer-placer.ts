@@ -262,8 +262,8 @@ export class TransferPlacer {
 
 export function assertNotReserved(name: string): void {
   if (!isReservedName(name)) return;
-  const what = `the account "${name}" cannot be moved: names that begin with "in-transit:" are reserved in a ledger with several partitions`;
-  throw new StartupError(what, 1);
+  const description = `the account "${name}" cannot be moved: names that begin with "in-transit:" are reserved in a ledger with several partitions`;
+  throw new StartupError(description, 1);
 }
 
 function assertSameOutcome({ command, outcome }: DecidedTransfer, newOutcome: OutcomeRow): void {

@@ -211,8 +211,8 @@ export class CrossTransferDriver implements SeenPartitions {
     }
     for (const [to, all] of standalone) {
       for (let at = 0; at < all.length; at += MAX_STANDALONE_PER_RUN) {
-        const some = all.slice(at, at + MAX_STANDALONE_PER_RUN);
-        this.startRun(some, (reply) => this.runStandalone(to, some, reply));
+        const portion = all.slice(at, at + MAX_STANDALONE_PER_RUN);
+        this.startRun(portion, (reply) => this.runStandalone(to, portion, reply));
       }
     }
   }

@@ -194,8 +194,8 @@ export class LogComparison {
       if (transfer === undefined) continue;
       const { offset, outcome } = event;
       const { creditHandle, debitHandle } = outcome;
-      const after = [totals.of(debitHandle), totals.of(creditHandle)] as const;
-      rows.push({ offset, values: transferColumns(event, transfer, context, reader, after, step) });
+      const totalsAfter = [totals.of(debitHandle), totals.of(creditHandle)] as const;
+      rows.push({ offset, values: transferColumns(event, transfer, context, reader, totalsAfter, step) });
       if (!changesBalances(outcome, step !== undefined)) continue;
       totals.undo(outcome);
       for (const handle of [debitHandle, creditHandle]) {

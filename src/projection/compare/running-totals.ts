@@ -76,13 +76,13 @@ function checkRunningTotals(
     );
     return;
   }
-  const before = sums.get(account.handle) ?? ZERO_TOTALS;
+  const previousTotals = sums.get(account.handle) ?? ZERO_TOTALS;
   const moved = parseUnits(row['amount_moved']);
   const pending = parseUnits(row['amount_held']) - parseUnits(row['amount_released']);
   const expected: Totals = {
-    ...before,
-    [`${side}s`]: before[`${side}s`] + moved,
-    [`${side}s_pending`]: before[`${side}s_pending`] + pending,
+    ...previousTotals,
+    [`${side}s`]: previousTotals[`${side}s`] + moved,
+    [`${side}s_pending`]: previousTotals[`${side}s_pending`] + pending,
   };
   const found = { ...ZERO_TOTALS };
   for (const total of TOTALS) found[total] = parseUnits(row[`${party}_${total}`]);

@@ -15,12 +15,12 @@ export function groupSumsSql(
   values: Parameters,
 ): string {
   const numbers = integersSql(groups.map(({ number }) => number));
-  const before = (limit: RangeEnd | undefined): string => totalsBeforeSql(limit, numbers, partition);
+  const totalsBefore = (limit: RangeEnd | undefined): string => totalsBeforeSql(limit, numbers, partition);
   const counts = countsSql(query, end, numbers);
   const parts = [
     `SELECT name_group, ${counts === undefined ? 'first_postings' : '0'} AS accounts, 0 AS opening, debits, credits
-       FROM (${before(end)}) e`,
-    ...(start ? [`SELECT name_group, 0, credits - debits, -debits, -credits FROM (${before(start)}) s`] : []),
+       FROM (${totalsBefore(end)}) e`,
+    ...(start ? [`SELECT name_group, 0, credits - debits, -debits, -credits FROM (${totalsBefore(start)}) s`] : []),
     ...(counts ?? []).map((count) => `SELECT *, 0, 0, 0 FROM (${count} GROUP BY 1) n`),
   ];
   return `

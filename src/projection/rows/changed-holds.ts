@@ -52,11 +52,11 @@ export class ChangedHolds {
   }
 
   change(number: number, added: bigint, scale: number, expiresAt: number | undefined): void {
-    const before = this.changes.get(number);
+    const previous = this.changes.get(number);
     this.changes.set(number, {
-      added: (before?.added ?? 0n) + added,
+      added: (previous?.added ?? 0n) + added,
       scale,
-      expiresAt: expiresAt ?? before?.expiresAt,
+      expiresAt: expiresAt ?? previous?.expiresAt,
     });
   }
 

@@ -51,7 +51,7 @@ export class NameGroups {
     if (segments.length > MAX_SEGMENTS || segments.includes('')) return NO_GROUP;
     const isFull = this.count >= MAX_NAME_GROUPS;
     let branch = this.root.children.get(ledger);
-    const kept = segments.map((segment, i) => {
+    const patternSegments = segments.map((segment, i) => {
       const limit = i > 0 && /\d/.test(segment) ? MAX_BRANCHES.ids : MAX_BRANCHES.words;
       const isKept = branch?.children.has(segment) === true || (!isFull && (branch?.children.size ?? 0) < limit);
       branch = branch?.children.get(isKept ? segment : WILDCARD);
@@ -59,7 +59,7 @@ export class NameGroups {
     });
     const existing = branch?.group ?? NO_GROUP;
     if (existing !== NO_GROUP || isFull) return existing;
-    const group = { number: this.count + 1, ledger, pattern: kept.join(SEPARATOR) };
+    const group = { number: this.count + 1, ledger, pattern: patternSegments.join(SEPARATOR) };
     this.add(group);
     onNewGroup(group);
     return group.number;

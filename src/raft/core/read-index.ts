@@ -45,9 +45,9 @@ export function startReadRound(r: RaftState): void {
 
 /** Answers the rounds that a quorum has confirmed. A single voter is its own quorum. */
 export function confirmReads(r: RaftState): void {
-  const leaderRound = r.reads.newestRound;
-  if (leaderRound === 0) return;
-  const upTo = quorumIndex(r.configuration, (id) => (id === r.id ? leaderRound : (r.progress.get(id)?.readRound ?? 0)));
+  const own = r.reads.newestRound;
+  if (own === 0) return;
+  const upTo = quorumIndex(r.configuration, (id) => (id === r.id ? own : (r.progress.get(id)?.readRound ?? 0)));
   for (const round of r.reads.confirmed(upTo)) {
     for (const read of round.reads) answer(r, read, round.index, '');
   }

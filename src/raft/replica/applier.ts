@@ -128,10 +128,10 @@ export class Applier {
 
   expire(now: number): void {
     if (this.waiters.length === 0) return;
-    const late = this.waiters.filter((waiter) => waiter.deadlineAt <= now);
-    if (late.length === 0) return;
+    const expired = this.waiters.filter((waiter) => waiter.deadlineAt <= now);
+    if (expired.length === 0) return;
     this.waiters = this.waiters.filter((waiter) => waiter.deadlineAt > now);
-    for (const waiter of late) {
+    for (const waiter of expired) {
       waiter.reject(
         new ReplicaError(
           'NO_LEADER',

@@ -89,11 +89,11 @@ export class CatchUpThrottle {
   private debtOf(peer: NodeId): Debt {
     const at = this.clock.monotonicMs();
     const { logGrowthBytes } = this;
-    const before = this.debts.get(peer);
-    if (before === undefined) return { bytes: 0, at, logGrowthBytes };
+    const previousDebt = this.debts.get(peer);
+    if (previousDebt === undefined) return { bytes: 0, at, logGrowthBytes };
     const paid =
-      ((at - before.at) * this.bytesPerSecond) / MS_PER_SECOND +
-      LOG_GROWTH_FACTOR * (logGrowthBytes - before.logGrowthBytes);
-    return { bytes: Math.max(0, before.bytes - paid), at, logGrowthBytes };
+      ((at - previousDebt.at) * this.bytesPerSecond) / MS_PER_SECOND +
+      LOG_GROWTH_FACTOR * (logGrowthBytes - previousDebt.logGrowthBytes);
+    return { bytes: Math.max(0, previousDebt.bytes - paid), at, logGrowthBytes };
   }
 }

@@ -170,8 +170,8 @@ export function verifyTrailer(trailer: Buffer, found: Totals, at: number): void 
 
 /** @param at position of the damage in the file */
 export function damagedError(reason: string, at?: number): SnapshotError {
-  const where = at === undefined ? '' : ` at byte ${at}`;
-  return new SnapshotError('DAMAGED', `The snapshot is damaged${where}: ${reason}.`);
+  const location = at === undefined ? '' : ` at byte ${at}`;
+  return new SnapshotError('DAMAGED', `The snapshot is damaged${location}: ${reason}.`);
 }
 
 function headerChecksum(header: Buffer): number {

@@ -112,8 +112,8 @@ export class SnapshotStore {
     if (error.code !== 'DAMAGED') return;
     const { files, directory } = this.options;
     try {
-      const before = (await files.list(directory)).filter((name) => name.endsWith(DAMAGED_SUFFIX));
-      for (const old of before.slice(0, Math.max(0, before.length + 1 - MAX_DAMAGED)))
+      const damagedFiles = (await files.list(directory)).filter((name) => name.endsWith(DAMAGED_SUFFIX));
+      for (const old of damagedFiles.slice(0, Math.max(0, damagedFiles.length + 1 - MAX_DAMAGED)))
         await files.unlink(join(directory, old));
       await this.publish(this.pathOf(file), file + DAMAGED_SUFFIX);
     } catch (cause) {

@@ -76,8 +76,11 @@ export class GroupVotes {
     if (this.failure) throw this.failure;
     const { recovery, file, storage } = this;
     if (recovery.kind === 'doubtful' || file === undefined) {
-      const why = recovery.kind === 'doubtful' ? recovery.why : 'the store is closed';
-      throw new StableStoreError('VOTE_DOUBTFUL', `This node must not vote: ${why}. It needs a new incarnation.`);
+      const explanation = recovery.kind === 'doubtful' ? recovery.why : 'the store is closed';
+      throw new StableStoreError(
+        'VOTE_DOUBTFUL',
+        `This node must not vote: ${explanation}. It needs a new incarnation.`,
+      );
     }
     assertFollows(recovery.hardState, hardState);
     if (hardState.term === recovery.hardState.term && hardState.vote === recovery.hardState.vote) return;

@@ -88,8 +88,8 @@ export class InboundPeers {
   private ensureCapacity(remote: string): boolean {
     if (this.count < this.limits.maxInboundConnections) return true;
     const [oldest] = this.handshakes;
-    const what = oldest ? 'gave up the oldest handshake with a peer' : 'refused a peer';
-    this.warnings.warn({ remote }, `${what}: ${this.count} connections are open already`);
+    const description = oldest ? 'gave up the oldest handshake with a peer' : 'refused a peer';
+    this.warnings.warn({ remote }, `${description}: ${this.count} connections are open already`);
     if (!oldest) return false;
     this.handshakes.delete(oldest);
     oldest.destroy();

@@ -136,9 +136,9 @@ export class AmountFormat {
     }
     if (ambiguous && !point && !comma) {
       const digits = ambiguous.text.replace(/[.,]/, '');
-      const plain = ambiguous.text.replace(',', '.');
+      const withDecimalPoint = ambiguous.text.replace(',', '.');
       throw new UsageError(
-        `import: line ${ambiguous.line}: ${ambiguous.text} could be ${digits} or ${plain}; ${advice}`,
+        `import: line ${ambiguous.line}: ${ambiguous.text} could be ${digits} or ${withDecimalPoint}; ${advice}`,
       );
     }
     this.mark = comma ? 'comma' : 'point';

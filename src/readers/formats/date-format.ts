@@ -17,8 +17,8 @@ const CLOCK = /^(\d{1,2})(:\d\d(?::\d\d(?:[.,]\d+)?)?) *([AP])\.?M\.?( *[+-]\d\d
 
 /** Returns whether a cell looks like a date, in any field order, rather than free text. */
 export function looksLikeDate(text: string): boolean {
-  const bare = text.replace(WEEKDAY, '');
-  return /^\d+(?:[-/.]\d|T\d|[-/.]?$| \d)/.test(bare) || DATE_WITH_MONTH_NAME.test(bare);
+  const withoutWeekday = text.replace(WEEKDAY, '');
+  return /^\d+(?:[-/.]\d|T\d|[-/.]?$| \d)/.test(withoutWeekday) || DATE_WITH_MONTH_NAME.test(withoutWeekday);
 }
 
 interface Example {

@@ -62,8 +62,13 @@ function replacedFields(profile: ImportProfile, flags: ImportProfile): ReadonlyS
   const replaced = [...mapped.keys()].flatMap((field) => [field, ...(ALTERNATIVES[field] ?? [])]);
   // If the amount is mapped to the net column, the fee has already been deducted from it.
   const isNet = listOf(profile.map?.['net'] ?? []).some((name) => mapped.get('amount')?.includes(columnName(name)));
-  const own = flags['own-account'] === undefined ? [] : ['own_account'];
-  return new Set([...replaced, ...Object.keys(flags.set ?? {}).map(columnName), ...(isNet ? ['fee'] : []), ...own]);
+  const ownAccountFields = flags['own-account'] === undefined ? [] : ['own_account'];
+  return new Set([
+    ...replaced,
+    ...Object.keys(flags.set ?? {}).map(columnName),
+    ...(isNet ? ['fee'] : []),
+    ...ownAccountFields,
+  ]);
 }
 
 /**
@@ -115,7 +120,7 @@ export function profileForBankFile(table: ImportProfile, named: ImportProfile, f
 }
 
 export function mappingOf(profile: ImportProfile): MappingRules {
-  const own = profile['own-account'];
+  const ownAccount = profile['own-account'];
   const set = Object.entries(profile.set ?? {}).map(([field, text]) => [columnName(field), text] as const);
   const map = Object.entries(profile.map ?? {});
   return {
@@ -128,7 +133,7 @@ export function mappingOf(profile: ImportProfile): MappingRules {
       ]),
     ),
     optional: new Set(map.filter(([, columns]) => listOf(columns).includes('')).map(([field]) => columnName(field))),
-    set: new Map(own === undefined ? set : [...set, ['own_account', own]]),
+    set: new Map(ownAccount === undefined ? set : [...set, ['own_account', ownAccount]]),
     only: conditionsOf(profile.only),
     skip: conditionsOf(profile.skip),
     ignoresColumns: profile['ignore-columns'] === true,

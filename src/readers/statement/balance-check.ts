@@ -94,10 +94,10 @@ export class BalanceCheck {
         `the opening balance is ${formatDecimal(opening.value)}, but the rows need ${formatDecimal(impliedOpening)}`,
       );
     }
-    const before = impliedOpening.plus(anchor.sum);
+    const balanceBefore = impliedOpening.plus(anchor.sum);
     const moved = sum.minus(anchor.sum);
-    const sums = `${formatDecimal(before)} in line ${anchor.line} and ${formatDecimal(moved)} since then make ${formatDecimal(impliedOpening.plus(sum))}`;
-    const isMirrored = value.equals(before.minus(moved));
+    const sums = `${formatDecimal(balanceBefore)} in line ${anchor.line} and ${formatDecimal(moved)} since then make ${formatDecimal(impliedOpening.plus(sum))}`;
+    const isMirrored = value.equals(balanceBefore.minus(moved));
     const hint = isMirrored
       ? '. Either the direction is wrong, or the column has what you owe (--map owed=COLUMN)'
       : '';

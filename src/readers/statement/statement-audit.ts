@@ -49,9 +49,9 @@ class LineList {
   }
 
   note(description: string): string[] {
-    const more = this.count > this.first.length ? ` and ${this.count - this.first.length} more` : '';
+    const suffix = this.count > this.first.length ? ` and ${this.count - this.first.length} more` : '';
     const lines = this.first.sort((a, b) => a - b).join(', ');
-    return this.count === 0 ? [] : [`${description}: line${this.count > 1 ? 's' : ''} ${lines}${more}`];
+    return this.count === 0 ? [] : [`${description}: line${this.count > 1 ? 's' : ''} ${lines}${suffix}`];
   }
 }
 

@@ -170,8 +170,8 @@ export class StatementReader {
     const isCounted = omission
       ? (isInBalance(evidence) ?? (omission === 'by-filter' && booked === true))
       : booked !== false;
-    const after = balance ?? (isCounted ? before?.plus(amounts.net) : before);
-    if (after) this.setBalance(account, after);
+    const balanceAfter = balance ?? (isCounted ? before?.plus(amounts.net) : before);
+    if (balanceAfter) this.setBalance(account, balanceAfter);
     const reason = omission ?? (isCounted ? undefined : 'unbooked');
     // Spreading the amounts into the entry would make a large import several times slower.
     const { gross, fee, net, currency } = amounts;

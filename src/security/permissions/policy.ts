@@ -283,23 +283,23 @@ function readLines(text: string, model: Model, isBuiltInModel: boolean): void {
   if (lines.length > MAX_LINES) throw new PolicyError(`A policy has at most ${MAX_LINES} lines, not ${lines.length}.`);
   for (const [at, line] of lines.entries()) {
     if (/^\s*(#|$)/.test(line)) continue;
-    const where = `Line ${at + 1} of the policy, ${JSON.stringify(line)}`;
-    const before = kinds.map(([, { policy }]) => policy.length);
+    const location = `Line ${at + 1} of the policy, ${JSON.stringify(line)}`;
+    const lengthsBefore = kinds.map(([, { policy }]) => policy.length);
     try {
       Helper.loadPolicyLine(line, model);
     } catch (error) {
-      throw new PolicyError(`${where}, cannot be read: ${clauseOf(error)}.`, { cause: error });
+      throw new PolicyError(`${location}, cannot be read: ${clauseOf(error)}.`, { cause: error });
     }
-    const [kind, assertion] = kinds.find(([, { policy }], i) => policy.length > (before[i] ?? 0)) ?? [];
+    const [kind, assertion] = kinds.find(([, { policy }], i) => policy.length > (lengthsBefore[i] ?? 0)) ?? [];
     if (kind === undefined || !assertion) {
-      throw new PolicyError(`${where}, must begin with ${kinds.map(([name]) => name).join(' or ')}.`);
+      throw new PolicyError(`${location}, must begin with ${kinds.map(([name]) => name).join(' or ')}.`);
     }
     const fields = assertion.policy.at(-1) ?? [];
     const expectedFields = kind.startsWith('g') ? assertion.value.split(',').length : assertion.tokens.length;
     if (fields.length !== expectedFields || fields.includes('')) {
-      throw new PolicyError(`${where}, must have ${expectedFields} fields after "${kind}", none of them empty.`);
+      throw new PolicyError(`${location}, must have ${expectedFields} fields after "${kind}", none of them empty.`);
     }
-    if (isBuiltInModel && kind === 'p') checkPermissionLine(fields, where);
+    if (isBuiltInModel && kind === 'p') checkPermissionLine(fields, location);
   }
 }
 

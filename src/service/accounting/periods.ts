@@ -145,10 +145,10 @@ function closedPeriod(node: Backend, code: string, before: number | undefined): 
     .books(code)
     .periods.findLast((closed) => before === undefined || closed.before === before);
   if (period) return period;
-  const which = before === undefined ? 'no closed period' : 'no period that was closed at this time';
+  const description = before === undefined ? 'no closed period' : 'no period that was closed at this time';
   throw new ApiError(
     'PERIOD_NOT_FOUND',
-    `The ledger ${code} has ${which}. \`ledger period list ${code}\` lists the closes.`,
+    `The ledger ${code} has ${description}. \`ledger period list ${code}\` lists the closes.`,
   );
 }
 

@@ -114,9 +114,9 @@ function chartOfRange({ chart, periods }: Books, { to }: ReportRequest): { chart
 
 /** Merges the partitions into one row for each name and type. */
 function typedSums(ledger: Ledger, sums: readonly NamedSums[], chart: Chart | undefined): TypedSums[] {
-  const own = sums.filter(({ name }) => !isInTransit(ledger, name));
+  const withoutInTransit = sums.filter(({ name }) => !isInTransit(ledger, name));
   const rows = merged(
-    own.map((part) => ({ ...part, type: chart?.entries[part.entry]?.type })),
+    withoutInTransit.map((part) => ({ ...part, type: chart?.entries[part.entry]?.type })),
     ({ name, type }) => `${type} ${name}`,
   );
   // Every cross-partition transfer passes through two in-transit accounts, so only their net amounts mean anything.

@@ -78,7 +78,7 @@ export async function setAccessPolicy(
   if (Buffer.byteLength(policy) > POLICY_MAX_BYTES) {
     throw invalid('policy', 'POLICY_TOO_LARGE', `A policy has at most ${POLICY_MAX_BYTES} bytes.`);
   }
-  const before = await accessPolicy(node, context.budget);
+  const previousPolicy = await accessPolicy(node, context.budget);
   try {
     admission.checkPolicy(policy, (name) => keyNames(node).includes(name));
   } catch (error) {
@@ -87,7 +87,7 @@ export async function setAccessPolicy(
   }
   await submitChange(node, { kind: 'set_access_policy', policy }, context);
   if (admission.hasAdmin(keyNames(node))) return;
-  await undo(node, { kind: 'set_access_policy', policy: before }, context);
+  await undo(node, { kind: 'set_access_policy', policy: previousPolicy }, context);
   const message = 'The last admin key of the new policy was revoked concurrently, so the old policy stays in force.';
   throw invalid('policy', 'POLICY_INVALID', message);
 }

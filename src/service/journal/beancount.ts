@@ -18,8 +18,8 @@ function quoted(text: string): string {
 
 /** A component begins with a capital letter or a digit, and continues with letters, digits and dashes. */
 function component(segment: string): string {
-  const plain = segment.replaceAll(/[^A-Za-z0-9]+/g, '-').replace(/^-/, '') || 'X';
-  return plain.charAt(0).toUpperCase() + plain.slice(1);
+  const sanitized = segment.replaceAll(/[^A-Za-z0-9]+/g, '-').replace(/^-/, '') || 'X';
+  return sanitized.charAt(0).toUpperCase() + sanitized.slice(1);
 }
 
 /** Writes Beancount's format. It restricts account names, so each `open` directive keeps the real name as metadata. */

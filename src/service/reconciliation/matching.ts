@@ -124,7 +124,7 @@ function byAmount<T extends Item>(items: readonly T[], windowMicros: number): Fi
     const group = datedByAmount.get(amount) ?? [];
     const [from, to] = time === undefined ? [-Infinity, Infinity] : [time - windowMicros, time + windowMicros];
     const first = lastIndexWhere(group, (item) => (item.time as number) < from) + 1;
-    const near = group.slice(first, first + 2).filter((one) => (one.time as number) <= to);
-    return [...near, ...(undated.get(amount)?.slice(0, 2) ?? [])];
+    const nearby = group.slice(first, first + 2).filter((one) => (one.time as number) <= to);
+    return [...nearby, ...(undated.get(amount)?.slice(0, 2) ?? [])];
   };
 }

@@ -132,7 +132,7 @@ export function streamNotFound(name: string): ApiError {
 }
 
 function partitionNotFound(stream: CatalogStream | undefined, partition: number, count = countOf(stream)): ApiError {
-  const which = stream ? `The stream "${stream.name}"` : 'The default stream';
+  const description = stream ? `The stream "${stream.name}"` : 'The default stream';
   const numbers = count === 1 ? 'only partition 0' : `the partitions 0 to ${count - 1}`;
-  return notFound('PARTITION_NOT_FOUND', `${which} has ${numbers}, and no partition ${partition}.`);
+  return notFound('PARTITION_NOT_FOUND', `${description} has ${numbers}, and no partition ${partition}.`);
 }

@@ -203,8 +203,8 @@ function checkedUrl(node: Backend, text: string): string {
   }
   const host = url.hostname.replace(/^\[|\]$/g, '');
   if (new AllowedTargets(node.streams.webhookTargets ?? NO_TARGETS).mayAllow(host)) return url.href;
-  const what = isIP(host) === 0 ? 'name' : 'address';
-  const message = `The nodes send nothing to the ${what} ${host}. Allow it with --webhook-allow on every node.`;
+  const description = isIP(host) === 0 ? 'name' : 'address';
+  const message = `The nodes send nothing to the ${description} ${host}. Allow it with --webhook-allow on every node.`;
   throw new ApiError('WEBHOOK_NOT_ALLOWED', message);
 }
 

@@ -207,10 +207,10 @@ function accountRows(account: AccountView): [string, Cell][] {
  * pending or available amounts.
  */
 export function balanceRows(balance: BalanceView, when: 'now' | 'posting' | 'effective' = 'now'): [string, Cell][] {
-  const hasLimit = when !== 'effective';
+  const showsAvailable = when !== 'effective';
   return [
     ['posted', balance.posted],
-    ['available', hasLimit ? (balance.available ?? 'no limit') : undefined],
+    ['available', showsAvailable ? (balance.available ?? 'no limit') : undefined],
     ['debits posted', balance.debitsPosted],
     ['credits posted', balance.creditsPosted],
     ['debits pending', balance.debitsPending || undefined],

@@ -37,25 +37,25 @@ export function addWebhookCommands(program: Command, session: () => Session): vo
     .description('list the webhooks with their state and lag')
     .option('--full-urls', FULL_URLS_HELP, false)
     .action((flags: ShowFlags) => list(session(), flags));
-  const one = (name: string, description: string): Command =>
+  const webhookCommand = (name: string, description: string): Command =>
     webhook.command(name).description(description).argument('<name>', 'webhook name');
-  one('describe', 'show a webhook, including its last error')
+  webhookCommand('describe', 'show a webhook, including its last error')
     .option('--full-urls', FULL_URLS_HELP, false)
     .action((name: string, flags: ShowFlags) => describe(session(), name, flags));
-  one('pause', 'stop deliveries until the webhook is resumed').action((name: string) =>
+  webhookCommand('pause', 'stop deliveries until the webhook is resumed').action((name: string) =>
     change(session(), 'paused', name),
   );
-  one('resume', 'resume deliveries from where they were paused').action((name: string) =>
+  webhookCommand('resume', 'resume deliveries from where they were paused').action((name: string) =>
     change(session(), 'resumed', name),
   );
-  one('rotate-secret', 'replace the signing secret and print the new one, which is shown only once')
+  webhookCommand('rotate-secret', 'replace the signing secret and print the new one, which is shown only once')
     .option(
       '--overlap <duration>',
       'how long to keep signing with the old secret too; 0 stops immediately (default: 1d)',
       parseOverlap,
     )
     .action((name: string, { overlap }: { overlap?: number }) => rotate(session(), name, overlap));
-  one('delete', 'delete a webhook').action((name: string) => change(session(), 'deleted', name));
+  webhookCommand('delete', 'delete a webhook').action((name: string) => change(session(), 'deleted', name));
 }
 
 async function create(session: Session, name: string, url: string, flags: CreateFlags): Promise<void> {

@@ -30,14 +30,14 @@ export async function storedLegacyIds(streams: StreamAPI, stream: string, subjec
   });
   if (last === null || legacyIdOf(last) === undefined) return ids;
   const first = Math.max(1, last.seq - MAX_MESSAGES + 1);
-  const since = last.time.getTime() - MAX_AGE_MS;
+  const cutoffMs = last.time.getTime() - MAX_AGE_MS;
   let bytes = 0;
   for (let newest = last.seq; newest >= first && bytes < MAX_BYTES; newest -= CONCURRENT_READS) {
     const length = Math.min(CONCURRENT_READS, newest - first + 1);
     const reads = Array.from({ length }, (_, i) => streams.getMessage(stream, { seq: newest - i }));
     for (const message of await Promise.all(reads)) {
       if (message === null) continue;
-      if (message.time.getTime() < since) return ids;
+      if (message.time.getTime() < cutoffMs) return ids;
       bytes += message.data.length;
       const id = message.subject === subject ? legacyIdOf(message) : undefined;
       if (id !== undefined) ids.add(id);

@@ -76,8 +76,8 @@ export class StatementReader {
     this.next = undefined;
     if (next.done === true || this.linesRead - this.line >= MAX_STATEMENT_LINES) {
       if (!this.discard()) return false;
-      const where = next.done === true ? 'at the end of the input' : `after ${MAX_STATEMENT_LINES} lines`;
-      throw new UsageError(`the statement is not finished ${where}; a quote or a parenthesis may be open`);
+      const location = next.done === true ? 'at the end of the input' : `after ${MAX_STATEMENT_LINES} lines`;
+      throw new UsageError(`the statement is not finished ${location}; a quote or a parenthesis may be open`);
     }
     this.linesRead++;
     this.text = this.text === '' ? next.value : `${this.text}\n${next.value}`;

@@ -136,10 +136,10 @@ export class RaftLog {
     const first = this.pending[0];
     if (first === undefined || from < first.index) {
       // The replica's log may still show entries that a pending truncation removes.
-      const below = first === undefined ? maxCount : Math.min(maxCount, first.index - from);
-      const cached = this.view.cachedEntries(from, maxBytes, below);
+      const countLimit = first === undefined ? maxCount : Math.min(maxCount, first.index - from);
+      const cached = this.view.cachedEntries(from, maxBytes, countLimit);
       invariant(
-        cached === undefined || (cached[0]?.index === from && cached.length <= below),
+        cached === undefined || (cached[0]?.index === from && cached.length <= countLimit),
         () => `Entries from ${from} on were requested, but the log returned entries from ${cached?.[0]?.index} on.`,
       );
       return cached;

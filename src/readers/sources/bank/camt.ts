@@ -26,9 +26,10 @@ class StatementChild {
   ) {}
 
   add(path: string, text: string): void {
-    const before = this.texts.get(path);
-    if (before !== undefined && before.length < MAX_TEXT_LENGTH) this.texts.set(path, `${before} ${text}`);
-    else if (before === undefined && this.texts.size < MAX_PATHS) this.texts.set(path, text);
+    const previousText = this.texts.get(path);
+    if (previousText !== undefined && previousText.length < MAX_TEXT_LENGTH)
+      this.texts.set(path, `${previousText} ${text}`);
+    else if (previousText === undefined && this.texts.size < MAX_PATHS) this.texts.set(path, text);
   }
 
   /** Returns the text at the first of these paths that exists. */
