@@ -103,7 +103,7 @@ export class CallBatcher {
   ): Promise<Response> {
     return new Promise((resolve, reject) => {
       const call = { method, bytes, deadline, traceparent: span?.traceparent ?? '', resolve, reject };
-      if (this.queue.push(call as PendingCall) === 1) this.options.timers.soon(() => this.flush());
+      if (this.queue.push(call) === 1) this.options.timers.soon(() => this.flush());
     });
   }
 

@@ -48,8 +48,9 @@ export class TransferWrites {
   /** Whether the transfers pass the checks that depend on the ledger's settings, whichever ledger they are in. */
   isValid({ places }: PlainTransfers): boolean {
     const { reader } = this.ledger;
-    for (let next; (next = reader.ledgerByNumber(this.ledgersSeen + 1)); this.ledgersSeen++) {
+    for (let next = reader.ledgerByNumber(this.ledgersSeen + 1); next; next = reader.ledgerByNumber(next.number + 1)) {
       this.minScale = Math.min(this.minScale, next.scale);
+      this.ledgersSeen = next.number;
     }
     return places <= this.minScale && reader.dedupAgeMs() === 0;
   }
