@@ -107,7 +107,7 @@ class History {
     await untilArchived(cluster);
     await workload.client.takeSnapshot();
     await cluster.node(0).until('the snapshot in the archive', TIMEOUT_MS, async () => {
-      const [{ snapshot, end }] = await planRestore(this.archive, workload.client.clusterId!, undefined);
+      const [{ snapshot, end }] = await planRestore(this.archive, workload.client.clusterId, undefined);
       if (snapshot?.last.nextOffset !== end.nextOffset) return false;
       const bytes = [snapshot.file, ...snapshot.attachments].reduce((sum, file) => sum + file.bytes, 0);
       this.snapshot = { bytes, historyBytes: this.bytes };

@@ -10,12 +10,12 @@ import { CatchUpThrottle } from '../raft/replica/catch-up-throttle';
 import { ensureReserveFile } from '../platform/reserve-file';
 import type { Scheduler } from '../platform/environment';
 import { Replica } from '../raft/replica/replica';
-import type { SharedQueue } from '../raft/replica/replica-options';
 import {
   DEFAULT_REPLICA_LIMITS,
   type ReplicaListener,
   type ReplicaOptions,
   type ReplicaTiming,
+  type SharedQueue,
 } from '../raft/replica/replica-options';
 import type { SnapshotTransfer } from '../raft/replica/snapshot-transfer';
 import type { UnreadLog } from '../raft/replica/unread-log';

@@ -6,7 +6,7 @@ import { type AccessKeys } from '../security/access-keys';
 import { Admission } from '../security/admission';
 import { Authentication } from '../security/authentication';
 import { type IssuerOptions } from '../security/issuer-options';
-import { IssuerTokens } from '../security/issuer-tokens';
+import { type IssuerTokens } from '../security/issuer-tokens';
 import { IssuedKeys } from '../security/issued-keys';
 import { type AccessState, PolicyFreshness } from '../security/policy-freshness';
 import { withRescueKey } from '../security/rescue-key';
