@@ -74,7 +74,10 @@ export class BoundedState {
   }
 }
 
-/** Damage is ignored here, because the replay reads the same log and reports it. */
+/**
+ * Adds the ids in the log after `index` to `wantedIds`. Damage is ignored here, because the replay reads the same log
+ * and reports it.
+ */
 async function addIdsAfter(index: number, source: GroupFiles, wantedIds: WantedIds): Promise<void> {
   const collector = new IdCollector();
   for await (const item of auditLog(source)) {

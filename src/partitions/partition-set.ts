@@ -31,7 +31,10 @@ export class PartitionSet {
   private allHaveLedgers = false;
   /** Set while a read is being attempted with answers from other nodes. */
   attempts: QueryAttempts | undefined;
-  /** Whether the current read is a lookup in a ledger in which every id was claimed before it was used. */
+  /**
+   * True during a lookup if this ledger has always claimed ids before using them. The router then learns from the
+   * claims whether a remote partition has used an id, instead of querying that partition.
+   */
   private reliesOnClaims = false;
 
   constructor(

@@ -58,7 +58,10 @@ export class FolderStore implements ObjectStore {
   /** File operations cannot be aborted, and no file stays open. */
   close(): void {}
 
-  /** NodeFiles is not used for this, because it makes some calls synchronously, and a mount that hangs would block them. */
+  /**
+   * Writes and syncs a new file. It does not use NodeFiles, whose synchronous calls would block the process if a mount
+   * hangs.
+   */
   private async writeDurably(path: string, parts: readonly Buffer[]): Promise<void> {
     const file = await open(path, 'wx', 0o600);
     try {

@@ -108,7 +108,8 @@ async function commit({ id, content, request }: Review): Promise<void> {
         { cause: error },
       );
     }
-    // Other errors, such as a rate limit, say nothing about an earlier attempt.
+    // Forget the id only after the ledger has refused the request (422). After any other error, such as a rate limit,
+    // an earlier attempt may have been applied, so a retry must use the same id.
     if (error instanceof CallError && error.status === 422) forgetId(content);
     throw error;
   }

@@ -5,7 +5,10 @@ import { type ApplyContext } from '../rules/apply-context';
 import { type Tables } from '../tables/tables';
 import { legTransfer, type Send, sendChoice, type SplitRequest } from './split';
 
-/** A send that is postponed is submitted again, and only its final result is of interest. */
+/**
+ * Whether a refused send appears in the history. A postponed send does not, because it is submitted again and only its
+ * final result matters.
+ */
 function isListed({ listsRefusal }: SplitRequest, result: ResultCode): boolean {
   return listsRefusal === true && result !== ResultCode.OK && result !== ResultCode.PARTITION_UNAVAILABLE;
 }

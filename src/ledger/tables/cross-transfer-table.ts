@@ -358,7 +358,10 @@ export class CrossTransferTable {
   }
 }
 
-/** A proposal holds no amount and does not reserve the transfer's id, because both belong to the payer's partition. */
+/**
+ * Whether this is an undecided transfer other than a proposal. A proposal holds no amount and does not reserve the
+ * transfer's id, because the payer's partition does both.
+ */
 function isUndecidedTransfer({ decision, kind }: OpenCrossTransfer): boolean {
   return decision === undefined && kind !== 'proposal';
 }

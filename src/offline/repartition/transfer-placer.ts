@@ -143,7 +143,10 @@ export class TransferPlacer {
     return true;
   }
 
-  /** In a transaction that spans partitions, even a transfer within one of them is a cross-partition transfer. */
+  /**
+   * Whether the command refers to a transfer that is stored as a cross-partition transfer. That includes a transfer
+   * within one partition if its transaction spans several.
+   */
   private refersToCrossTransfer({ command }: DecidedTransfer): boolean {
     if (command.kind !== 'refer') return false;
     const { reader } = this.ledger;

@@ -25,7 +25,10 @@ export function chartRows(records: readonly DecidedRecord[]): ExpectedRow[] {
   );
 }
 
-/** This also covers a chart that was set before the oldest record of a trimmed log. */
+/**
+ * Compares the newest chart of each ledger with the state. This also covers a chart that was set before the oldest
+ * record of a trimmed log.
+ */
 export async function compareCurrentCharts(
   queries: Queries,
   reader: LedgerReader,

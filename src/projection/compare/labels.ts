@@ -40,7 +40,7 @@ SELECT t.log_offset, t.id, t.labels::text, c.payer_partition, c.start_offset
   JOIN ledger.transfers t ON t.partition = $1::text::integer AND t.log_offset = o.log_offset
   LEFT JOIN ledger.crossings c ON c.id = t.id AND c.side = 'payee' AND c.ended_offset = t.log_offset`;
 
-/** A transfer whose id the ledger has forgotten is not compared. */
+/** Compares the current labels of transfers with the state. It skips transfers whose ids the ledger has forgotten. */
 export async function compareCurrentLabels(
   queries: Queries,
   group: number,

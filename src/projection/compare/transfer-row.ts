@@ -120,7 +120,10 @@ export function transferColumns(
   ];
 }
 
-/** Labels that were taken from another transfer of this partition are not in the record, so labels.ts compares them. */
+/**
+ * Returns the labels that a row should begin with. Returns undefined if they were inherited from another transfer of
+ * this partition, because the record does not contain them. labels.ts compares those.
+ */
 function firstLabels({ labels, inheritedLabels }: AnyTransfer, { inheritsLabels }: OutcomeRow): Expected {
   return inheritsLabels ? undefined : labelsText(inheritedLabels ? { ...inheritedLabels, ...labels } : labels);
 }

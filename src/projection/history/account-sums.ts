@@ -77,8 +77,8 @@ interface PastTotals {
 }
 
 /**
- * For totals by effective time, transfers with an explicit effective time are subtracted by posting time and added by
- * effective time.
+ * Returns SQL that looks up an account's totals at one end of the range. For totals by effective time, transfers with
+ * an explicit effective time are subtracted by posting time and added by effective time.
  */
 function lookedUpTotals({ offset, effective }: RangeEnd, alias: string): PastTotals {
   const total = (side: string): string =>

@@ -52,7 +52,10 @@ function countsSql(query: SumsQuery, end: RangeEnd | undefined, numbers: string)
   ];
 }
 
-/** A subquery, unlike a join, keeps the planner from reading all balances. */
+/**
+ * Returns SQL for the name group of an account. It is a subquery, because with a join the planner may read all
+ * balances.
+ */
 function groupOf(account: string): string {
   return `(SELECT b.name_group FROM ledger.balances b WHERE b.account = ${account})`;
 }

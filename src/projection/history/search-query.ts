@@ -22,7 +22,7 @@ const IS_RECENT = `partition = ${GROUP}
  * The labels that the search text may stand for. The label index covers transfers of any age, but needs a key as well
  * as a value. So the text is tried as `key=value`, and as the value of each key that recent transfers use.
  */
-const WHOLE_LABELS = `
+const CANDIDATE_LABELS_SQL = `
   SELECT jsonb_build_object(split_part($2::text, '=', 1), substr($2::text, strpos($2::text, '=') + 1)) AS labels
   UNION
   (SELECT DISTINCT jsonb_build_object(jsonb_object_keys(labels), $2::text)
@@ -39,7 +39,7 @@ UNION ALL
    UNION
    (SELECT id, group_id, log_offset FROM ledger.transfers
      WHERE partition = ${GROUP} AND id IS NOT NULL AND log_offset = ANY (ARRAY(
-       SELECT t.log_offset FROM (${WHOLE_LABELS}) w, ledger.transfers_with_labels(w.labels, $3::text::bigint) t ${LIMIT})))
+       SELECT t.log_offset FROM (${CANDIDATE_LABELS_SQL}) w, ledger.transfers_with_labels(w.labels, $3::text::bigint) t ${LIMIT})))
    UNION
    (SELECT id, group_id, log_offset FROM ledger.transfers
      WHERE ${IS_RECENT} AND id IS NOT NULL AND (${contains('coalesce(group_id, id)')} OR ${HAS_LABEL})

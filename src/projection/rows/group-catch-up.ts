@@ -46,7 +46,9 @@ export async function catchUpGroups(transaction: Transaction, partition: number)
   );
 }
 
-/** Handles are consecutive, and the accounts without a group are the newest ones. */
+/**
+ * Assigns a name group to each account that has none. These are the newest accounts, so their handles form one range.
+ */
 async function groupNewAccounts(transaction: Transaction): Promise<void> {
   const groups = new NameGroups();
   await groups.load(transaction);

@@ -36,7 +36,10 @@ interface Signed {
   readonly text: string;
 }
 
-/** East Asian input methods type digits and signs in full width. Normalising all text would also turn ² into a digit. */
+/**
+ * Converts the full-width digits and signs of East Asian input methods to their usual forms. Other characters are left
+ * alone, because normalising would also turn ² into a digit.
+ */
 function withNarrowForms(text: string): string {
   return text.replace(/[\uff01-\uff5e\uffe5]+/g, (wide) => wide.normalize('NFKC'));
 }

@@ -44,7 +44,10 @@ export interface TransferPage {
   readonly position: ReadPosition;
 }
 
-/** Only the first page needs the caller's consistency level, because the page token fixes the position of the others. */
+/**
+ * Reads one page of transfers. Only the first page uses the caller's consistency level, because the page token fixes
+ * the position of later pages.
+ */
 export async function readTransferPage(
   ledger: Ledger,
   query: CheckedTransferQuery,

@@ -144,7 +144,10 @@ export class PlainTransferReader {
     return true;
   }
 
-  /** Accepts only ASCII without blanks or control characters, which normalising leaves as it is. */
+  /**
+   * Copies a text field. Returns false unless it is ASCII without blanks or control characters, which needs no
+   * normalising.
+   */
   private writeText(out: WireWriter, field: number, maxBytes: number): boolean {
     const { bytes, start, length } = this.reader;
     if (length === 0 || length > maxBytes) return false;
@@ -153,7 +156,7 @@ export class PlainTransferReader {
     return true;
   }
 
-  /** Accepts only amounts that are not too large at any scale. */
+  /** Copies the amount. Returns false if it is invalid, or could be too large at some scale. */
   private writeAmount(out: WireWriter, plain: PlainTransfers): boolean {
     const { decimal } = this;
     const { bytes, start, length } = this.reader;

@@ -66,7 +66,7 @@ function transactionSpans(items: readonly Transfer[]): ParsedSpan[] {
   return spans;
 }
 
-/** Two spellings of a UUID mean the same transaction. */
+/** Returns the id in canonical form, so that two spellings of a UUID name the same transaction. */
 function canonicalId(text: string, parsed: TransferId | undefined): string {
   return parsed === undefined ? truncateEcho(text) : formatId(parsed);
 }

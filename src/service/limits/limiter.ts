@@ -24,8 +24,8 @@ export type CallClass = 'health' | 'public' | 'operations' | 'ordinary';
 const HEALTH_CHECKS = new Set(['grpc.health.v1.Health/Check', 'GET /healthz', 'GET /readyz']);
 const OPERATIONS = /^(cluster\.v1\.Cluster\/|GET \/metrics$|\w+ \/api\/v1\/cluster(\/|$))/;
 /**
- * Maximum number of health checks in flight. They finish at once unless the caller stalls, so the oldest is aborted at
- * the limit.
+ * Maximum number of health checks in flight. At the limit, the oldest one is aborted: a check normally finishes at
+ * once, so an old one belongs to a stalled caller.
  */
 const MAX_HEALTH_CHECKS = 1024;
 /** Idle callers are pruned once this many callers are tracked, or twice as many as remained after the last pruning. */

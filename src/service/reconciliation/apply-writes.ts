@@ -70,15 +70,19 @@ export async function applyWrites(
   return applied;
 }
 
-/** The other account of a transfer may belong to another caller, or the transfer may have no space for a label. */
+/**
+ * Whether an error affects only one transfer rather than the whole run: the transfer's other account belongs to another
+ * caller, or the transfer has no space for another label.
+ */
 function concernsOneTransfer(error: unknown): error is ApiError | RefusedError {
   if (error instanceof RefusedError) return error.reason === 'NOT_PERMITTED';
   return error instanceof ApiError && error.reason === 'LABELS_TOO_LARGE';
 }
 
 /**
- * An id may have been used up by a refusal such as `insufficient_funds`, or by the statement of another account. The line
- * then gets the next id of a fixed sequence. Neither condition can change, so concurrent runs cannot book a line twice.
+ * Books each line as a transfer. If the line's id was used up, by a refusal such as `insufficient_funds` or by the
+ * statement of another account, the line gets the next id of a fixed sequence. An id stays used up forever, so
+ * concurrent runs arrive at the same id and cannot book a line twice.
  */
 async function bookLines(
   { ledger, transfers }: FlowServices,

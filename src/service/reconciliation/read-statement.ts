@@ -110,7 +110,10 @@ function profilesToTry({ account, reading }: Upload): GivenProfile[] {
   return [{ baseProfile, flags: asStatement }, ...withBankProfile, { baseProfile, flags }];
 }
 
-/** The text is never taken for a path, because callers must not read the node's files. */
+/**
+ * Returns the built-in profile with this name, or parses the text as a profile. The text is never treated as a path,
+ * because callers must not read the node's files.
+ */
 function profileOf(text: string): ImportProfile {
   if (text === '') return {};
   const profile = BUILT_IN_PROFILES.get(text) ?? (/[:{]/.test(text) ? parseProfile(text, 'profile') : undefined);
