@@ -25,7 +25,10 @@ export class TransferPlan {
   hold = 0;
   /** Row of the transfer that is reversed; -1 if there is none. */
   reversed = -1;
-  /** Row of the previous reversal of the same transfer, or of the previous change of the same hold, plus 1; else 0. */
+  /**
+   * One plus the row of the previous reversal of the same transfer, or of the previous change of the same hold. It is 0
+   * if there is no such row.
+   */
   previousReversal = 0;
   /** Row of the transfer that this one refers to; -1 if there is none. */
   referenced = -1;

@@ -32,7 +32,10 @@ export function sendChoice(source: number, destination: number): number {
   return source * 256 + destination;
 }
 
-/** @param voids whether the hold is voided although the request is a post, because its part of the amount is zero */
+/**
+ * Encodes the index of a target and a flag in one number.
+ * @param voids true if this hold is voided instead of posted, which happens when its share of a post's amount is zero
+ */
 export function targetChoice(target: number, voids = false): number {
   return target * 2 + (voids ? 1 : 0);
 }

@@ -271,8 +271,8 @@ export class NodeGroups {
   }
 
   /**
-   * Also checks the name: a node that has lost its votes keeps its log under a new id, and until that id is added, the
-   * group lists the node only under its name.
+   * Whether the group lists neither this node's id nor its name. The name matters because a node that has lost its
+   * votes keeps its log but gets a new id. Until that id is added, only the name identifies the node in the group.
    */
   private async hasLeft(group: number): Promise<boolean> {
     const { nodeId, nodeName } = this.options.data;

@@ -124,7 +124,10 @@ function belongsToOwner(record: SlotRecord, owner: Owner): boolean {
   );
 }
 
-/** A new incarnation is written to the database first. A crash after that leaves the vote file of the previous one. */
+/**
+ * Whether the vote file belongs to an earlier incarnation. This happens if the node crashed after it wrote a new
+ * incarnation to the database, but before it updated the vote file.
+ */
 function isFromEarlierIncarnation(slots: Slots, owner: Owner): boolean {
   const records = validRecords(slots);
   return records.length > 0 && records.every(({ incarnation }) => incarnation < owner.incarnation);

@@ -26,8 +26,8 @@ export class FailedCall {
 
 export interface GroupHandler<Request, Response> {
   /**
-   * Decodes a request into a form that only `handle` accepts, even if the call stays alone. Returns undefined to have it
-   * decoded as usual.
+   * An optional custom decoder. A request that it decodes always goes to `handle`, even if no other call joins it.
+   * Returns undefined if the request should be decoded in the usual way.
    * @param access the permissions of the stream
    */
   decode?(bytes: Buffer, access: Access): Request | undefined;

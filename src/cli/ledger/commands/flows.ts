@@ -97,7 +97,7 @@ function flowInput(options: CommonOptions): FlowRequest {
   return { ...commonInput(options), id: options.id ?? uuidV7(), dryRun: options.dryRun === true };
 }
 
-/** Splits at the last `=`, so an account whose name contains one needs another at its end. */
+/** Splits `ACCOUNT=PART` at the last `=`. To give the account `a=b` without a part, the user must write `a=b=`. */
 function splitParty(text: string): [account: string, part: string] {
   const at = text.lastIndexOf('=');
   return at < 0 ? [text, ''] : [text.slice(0, at), text.slice(at + 1)];
