@@ -40,7 +40,7 @@ describe('the command', () => {
     const text = await simulateCleanly('--seeds', 9, '--minutes', 1e-9, '--seconds', 2, '--only', 'clock');
     // Activating newer rules is not a fault: a simulated cluster starts with the first version, and its members support
     // later ones. Quiescence is not a fault either.
-    const allowed = ['clock set', 'snapshot installed', 'rules switched on', 'member rests'];
+    const allowed = ['clock set', 'snapshot installed', 'rules switched on', 'member became quiescent'];
     expect(faultsIn(text).filter((kind) => !allowed.includes(kind))).toEqual([]);
     expect(totalOf(text, 'seeds')).toBe(1);
   });

@@ -246,24 +246,24 @@ function wholeTransactions(): void {
   });
 }
 
+/** The amounts do not divide evenly among the legs. */
+const PARTS = ['0.01', '0.03', '7.77', '13.01', '19.99', '23.23'];
+const cents = (amounts: readonly string[]): number[] => amounts.map((amount) => Math.round(100 * Number(amount)));
+const sum = (amounts: readonly string[]): number => cents(amounts).reduce((total, one) => total + one, 0);
+const answerOf = ({ result, transfers }: FlowOutcome) => ({
+  result,
+  legs: transfers.map(({ id, from, to, amountMoved }) => [id, from, to, amountMoved]),
+});
+
+/** Makes each request twice at the same time, and once more afterwards. Returns the answers, which must agree. */
+async function eachThreeTimes(amounts: readonly string[], call: (amount: string) => Promise<FlowOutcome>) {
+  const all = () => Promise.all(amounts.map(async (amount) => answerOf(await call(amount))));
+  const [first, second] = await Promise.all([all(), all()]);
+  expect([second, await all()]).toEqual([first, first]);
+  return first;
+}
+
 function concurrentParts(): void {
-  /** The amounts do not divide evenly among the legs. */
-  const PARTS = ['0.01', '0.03', '7.77', '13.01', '19.99', '23.23'];
-  const cents = (amounts: readonly string[]): number[] => amounts.map((amount) => Math.round(100 * Number(amount)));
-  const sum = (amounts: readonly string[]): number => cents(amounts).reduce((total, one) => total + one, 0);
-  const answerOf = ({ result, transfers }: FlowOutcome) => ({
-    result,
-    legs: transfers.map(({ id, from, to, amountMoved }) => [id, from, to, amountMoved]),
-  });
-
-  /** Makes each request twice at the same time, and once more afterwards. Returns the answers, which must agree. */
-  async function eachThreeTimes(amounts: readonly string[], call: (amount: string) => Promise<FlowOutcome>) {
-    const all = () => Promise.all(amounts.map(async (amount) => answerOf(await call(amount))));
-    const [first, second] = await Promise.all([all(), all()]);
-    expect([second, await all()]).toEqual([first, first]);
-    return first;
-  }
-
   test('refund what was asked for, and the last refund clears every leg', async () => {
     const { client } = running;
     const { id, order, balances } = await marketplace();
