@@ -1,4 +1,5 @@
 /** Entry point of the worker thread that {@link exitWithNode} starts. */
+import { rmSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { workerData } from 'node:worker_threads';
 import { type ControlPipeMessage } from './cancellations';
@@ -7,14 +8,19 @@ import { type OrphanWatchData } from './orphan-watch';
 /** The grace period is counted in timer ticks, not clock time, so that time spent suspended does not use it up. */
 const GRACE_TICKS = 30;
 
-const { controlPipe, graceMs, cancellations } = workerData as OrphanWatchData;
+const { controlPipe, graceMs, folder, cancellations } = workerData as OrphanWatchData;
 const forward = (message: ControlPipeMessage): void => cancellations?.postMessage(message);
 
 function killAfterGracePeriod(): void {
   forward('closed');
   let ticks = 0;
   setInterval(() => {
-    if (++ticks >= GRACE_TICKS) process.kill(process.pid, 'SIGKILL');
+    if (++ticks < GRACE_TICKS) return;
+    try {
+      if (folder !== undefined) rmSync(folder, { recursive: true, force: true });
+    } finally {
+      process.kill(process.pid, 'SIGKILL');
+    }
   }, graceMs / GRACE_TICKS);
 }
 

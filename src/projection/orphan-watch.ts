@@ -6,6 +6,8 @@ export interface OrphanWatchData {
   readonly controlPipe: number;
   /** Time between the node's exit and the killing of this process. */
   readonly graceMs: number;
+  /** A temporary folder that is removed before the process is killed. */
+  readonly folder?: string;
   /** Receives the messages that the node writes to the pipe, and a notice when it closes. See {@link Cancellations}. */
   readonly cancellations?: MessagePort;
 }

@@ -31,6 +31,14 @@ export async function withInput<T>(
   }
 }
 
+interface TableOptions {
+  readonly sheetName: string | undefined;
+  readonly folder: string;
+  readonly signal: AbortSignal;
+  /** The maximum size of a converted sheet. */
+  readonly maxBytes?: number;
+}
+
 /**
  * Converts a workbook to CSV in `folder`, and leaves any other file as it is.
  * @param name what error messages call the file
@@ -38,15 +46,11 @@ export async function withInput<T>(
 export async function tableOf(
   path: string,
   name: string,
-  {
-    sheetName,
-    folder,
-    signal,
-  }: { readonly sheetName: string | undefined; readonly folder: string; readonly signal: AbortSignal },
+  { sheetName, folder, signal, maxBytes }: TableOptions,
 ): Promise<{ path: string; sheet: WrittenSheet | undefined }> {
   if (await isZip(path)) {
     const csv = join(folder, 'sheet.csv');
-    return { path: csv, sheet: await writeSheetAsCsv(path, sheetName, csv, signal) };
+    return { path: csv, sheet: await writeSheetAsCsv(path, sheetName, csv, signal, maxBytes) };
   }
   if (sheetName !== undefined) throw new UsageError(`--sheet: ${name} is not a workbook (.xlsx); omit the option`);
   return { path, sheet: undefined };

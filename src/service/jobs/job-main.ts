@@ -22,7 +22,7 @@ async function answer({ method, argument }: JobCall): Promise<JobReply> {
   }
 }
 
-exitWithNode({ controlPipe: CONTROL_PIPE_FD, graceMs: ORPHAN_GRACE_MS });
+exitWithNode({ controlPipe: CONTROL_PIPE_FD, graceMs: ORPHAN_GRACE_MS, folder });
 process.on('message', (call: JobCall) => void answer(call).then((reply) => process.connected && process.send?.(reply)));
 // Normally the node removes the folder. This handler covers the case in which the node was killed.
 process.on('disconnect', () => {

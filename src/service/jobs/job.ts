@@ -49,11 +49,13 @@ export async function* withJob<Kind extends keyof Jobs, T>(
   });
   // The job's slot is freed when its process ends, so a caller that stops reading occupies it only until the time
   // limit.
-  const job = new Job<Jobs[Kind]>(kind, folder, signal, leave);
+  let job: Job<Jobs[Kind]> | undefined;
   try {
+    job = new Job<Jobs[Kind]>(kind, folder, signal, leave);
     yield* work(job);
   } finally {
-    await job.close();
+    if (job) await job.close();
+    else leave();
     await rm(folder, { recursive: true, force: true });
   }
 }

@@ -1,5 +1,5 @@
 /** Reads a statement with the readers and checks of `ledger import`, and keeps the lines of one account. */
-import { createReadStream, createWriteStream, readFileSync, statSync } from 'node:fs';
+import { createReadStream, createWriteStream, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip } from 'node:zlib';
@@ -62,8 +62,8 @@ export async function readStatement(upload: Upload, folder: string): Promise<Sta
       sheetName,
       folder,
       signal,
+      maxBytes: MAX_STATEMENT_BYTES,
     });
-    if (statSync(path).size > MAX_STATEMENT_BYTES) throw tooLarge(`${MAX_STATEMENT_BYTES} bytes when it is unpacked`);
     const form = { isSheet: sheet !== undefined, format: upload.reading.format || undefined, folder, signal };
     return await firstThatFits(profilesToTry(upload), (overrides) => readWith(overrides, { ...upload, path }, form));
   } catch (error) {

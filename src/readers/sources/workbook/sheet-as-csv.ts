@@ -15,12 +15,16 @@ export interface WrittenSheet {
   readonly hiddenRows: { readonly count: number; readonly first: number };
 }
 
-/** @param sheetName the sheet to convert (default: the first visible sheet) */
+/**
+ * @param sheetName the sheet to convert (default: the first visible sheet)
+ * @param maxBytes the maximum size of the CSV file
+ */
 export async function writeSheetAsCsv(
   workbook: string,
   sheetName: string | undefined,
   csv: string,
   signal: AbortSignal,
+  maxBytes = MAX_UNPACKED_BYTES,
 ): Promise<WrittenSheet> {
   let archive: Archive | undefined;
   try {
@@ -28,7 +32,7 @@ export async function writeSheetAsCsv(
     const parts = await readParts(archive);
     const sheet = sheetNamed(parts.sheets, sheetName);
     const rows = new SheetRows(parts);
-    await pipeline(linesOf(archive, sheet, rows), createWriteStream(csv), { signal });
+    await pipeline(linesOf(archive, sheet, rows, maxBytes), createWriteStream(csv), { signal });
     const others = parts.sheets.filter((other) => other !== sheet && !other.isHidden).map(({ name }) => name);
     return { name: sheet.name, others, hiddenRows: rows.hidden };
   } catch (error) {
@@ -49,7 +53,12 @@ function sheetNamed(sheets: readonly SheetEntry[], sheetName: string | undefined
   throw new UsageError(`--sheet: there is no ${JSON.stringify(sheetName)}; the workbook has ${names}`);
 }
 
-async function* linesOf(archive: Archive, sheet: SheetEntry, rows: SheetRows): AsyncGenerator<string> {
+async function* linesOf(
+  archive: Archive,
+  sheet: SheetEntry,
+  rows: SheetRows,
+  maxBytes: number,
+): AsyncGenerator<string> {
   let width = 0;
   let length = 0;
   const csvOf = (cells: readonly string[]): string => {
@@ -59,8 +68,9 @@ async function* linesOf(archive: Archive, sheet: SheetEntry, rows: SheetRows): A
   };
   for await (const _ of visitXml(await archive.read(sheet.file), rows)) {
     const text = rows.take().map(csvOf).join('');
-    length += text.length;
-    if (length > MAX_UNPACKED_BYTES) throw new WorkbookError('its rows are too wide');
+    length += Buffer.byteLength(text);
+    if (length > maxBytes)
+      throw new WorkbookError(`its rows are too wide or too many for the limit of ${maxBytes} bytes`);
     if (text !== '') yield text;
   }
 }

@@ -89,6 +89,14 @@ test.each<[string, string, RegExp]>([
   await expect(csvOf(sheet(rows))).rejects.toThrow(why);
 });
 
+test('the conversion of a sheet stops at the given size', async () => {
+  await writeWorkbook(at('wide.xlsx'), sheet('<row><c r="XFD1"><v>1</v></c></row><row><c><v>2</v></c></row>'));
+  const { signal } = new AbortController();
+  await expect(writeSheetAsCsv(at('wide.xlsx'), undefined, at('x.csv'), signal, 20_000)).rejects.toThrow(
+    /limit of 20000 bytes/,
+  );
+});
+
 test('a workbook that unpacks to more than the limit is refused before it is unpacked', async () => {
   await writeWorkbook(at('bomb.xlsx'), sheet('<row/>'));
   const bytes = readFileSync(at('bomb.xlsx'));
