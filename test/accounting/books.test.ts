@@ -328,6 +328,38 @@ describe.each([
     });
   });
 
+  test('a line is not booked if an earlier run matched it to a transfer of a distant date', async () => {
+    await client.openAccounts([{ name: 'safe', ledger: 'EUR', minBalance: null }]);
+    const effectiveTime = Date.UTC(2024, 3, 15) * 1000;
+    await client.transfer({ debitAccount: 'costs', creditAccount: 'safe', amount: '100', effectiveTime });
+    const statement = Buffer.from('Date,Description,Amount\n2024-08-01,Late payment,100.00\n');
+    expect(await upload('safe/reconcile?apply=true&days=120', statement)).toMatchObject({ applied: { labelled: 1 } });
+    expect(await upload('safe/reconcile?apply=true&book=costs&money_in=credit', statement)).toMatchObject({
+      applied: { booked: 0 },
+      matched: [{ line: 2, by: 'earlier' }],
+    });
+    expect((await client.balance('safe')).posted).toBe('100.00');
+  });
+
+  test('the refund of a reconciled payment is matched to its own line, although it inherits the label', async () => {
+    await client.openAccounts([{ name: 'drawer', ledger: 'EUR', minBalance: null }]);
+    const may = (day: number) => Date.UTC(2024, 4, day) * 1000;
+    const { id } = await client.transfer({
+      debitAccount: 'costs',
+      creditAccount: 'drawer',
+      amount: '40',
+      effectiveTime: may(2),
+    });
+    const path = 'drawer/reconcile?apply=true&book=costs&money_in=credit';
+    const paid = 'Date,Description,Amount\n2024-05-02,Payment,40.00\n';
+    expect(await upload(path, paid)).toMatchObject({ applied: { labelled: 1, booked: 0 } });
+    expect((await client.reverse(id, { effectiveTime: may(9) })).result).toBe('ok');
+    const refunded = `${paid}2024-05-09,Refund,-40.00\n`;
+    expect(await upload(path, refunded)).toMatchObject({ applied: { labelled: 1, booked: 0 } });
+    expect(await upload(path, refunded)).toMatchObject({ matched: [{ by: 'earlier' }, { by: 'earlier' }] });
+    expect((await client.balance('drawer')).posted).toBe('0.00');
+  });
+
   if (partitions === 1) {
     test('a caller runs two jobs at once, and a job that is abandoned frees its place', async () => {
       const abandoned = new AbortController();

@@ -3,6 +3,7 @@ import { SeededRandom } from '../support/seeded-random';
 import { testSeed } from '../support/test-seed';
 
 const WINDOW = 3;
+const PERIOD = { start: 0, end: 40 };
 const line = (id: string, amount: number, time: number | undefined, ...references: string[]) => ({
   id,
   amount: BigInt(amount),
@@ -16,7 +17,7 @@ const transfer = (id: string, amount: number, time: number, ...references: strin
 });
 
 function summary(lines, transfers): Record<string, string> {
-  const { matches, doubts } = match<any, any>(lines, transfers, WINDOW);
+  const { matches, doubts } = match<any, any>(lines, transfers, WINDOW, PERIOD);
   const textOf = (one) =>
     matches.has(one) ? `${matches.get(one)!.transfer.id} by ${matches.get(one)!.by}` : (doubts.get(one) ?? 'none');
   return Object.fromEntries(lines.map((one) => [one.id, textOf(one)]));
@@ -51,6 +52,16 @@ test('the amount, its sign and the window must agree', () => {
   expect(summary(lines, transfers)).toEqual({ a: 'none', b: 'none', c: 'amount_differs' });
 });
 
+test('a line that may already be reconciled is in doubt, so that it is not booked again', () => {
+  const reconciled = (time: number) => [{ ...transfer('x', 100, time), reconciledWith: 'a' }];
+  expect(summary([line('a', 102, 0)], reconciled(0))).toEqual({ a: 'amount_differs' });
+  expect(summary([line('a-with-another-id', 100, 1)], reconciled(0))).toEqual({
+    'a-with-another-id': 'several_candidates',
+  });
+  // An equal payment of the previous statement is no reason for doubt.
+  expect(summary([line('b', 100, 0)], reconciled(-1))).toEqual({ b: 'none' });
+});
+
 test('the result depends on no order, and a second run after storing it finds nothing new', () => {
   const seed = testSeed('MATCHING_SEED');
   const random = new SeededRandom(seed);
@@ -61,7 +72,7 @@ test('the result depends on no order, and a second run after storing it finds no
       const [lines, transfers] = ['l', 't'].map((side) => Array.from({ length: 25 }, (_, i) => item(side + i))) as any;
       const first = summary(lines, transfers);
       expect(summary(lines.toReversed(), transfers.toReversed())).toEqual(first);
-      for (const [one, found] of match<any, any>(lines, transfers, WINDOW).matches)
+      for (const [one, found] of match<any, any>(lines, transfers, WINDOW, PERIOD).matches)
         found.transfer.reconciledWith = one.id;
       const stored = Object.entries(first).map(([id, text]) => [id, text.replace(/by \w+/, 'by earlier')]);
       expect(summary(lines, transfers)).toEqual(Object.fromEntries(stored));

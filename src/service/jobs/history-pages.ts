@@ -50,7 +50,7 @@ export async function retrying<T>({ signal, access }: JobContext, query: () => P
 /** Yields the pages of the successful transfers in the order of effective time, all from one state of the ledger. */
 export async function* transferPages(
   ledger: Ledger,
-  filter: Pick<TransferListRequest, 'fromTime' | 'toTime'> & ({ account: string } | { ledger: string }),
+  filter: Pick<TransferListRequest, 'fromTime' | 'toTime' | 'labels'> & ({ account: string } | { ledger: string }),
   consistency: Consistency,
   context: JobContext,
 ): AsyncGenerator<readonly PastTransfer[]> {

@@ -14,7 +14,7 @@ import { type Job, type JobContext } from '../jobs/job';
 import { infoOf, ItemError } from '../ledger/item-error';
 import { atLeast, readAt } from '../ledger/reads';
 import { transferCommand } from '../ledger/transfer-item';
-import { reconciledLabel } from './reconciled-label';
+import { DISTANT_LABEL, reconciledLabel } from './reconciled-label';
 import { type Reconciler } from './reconciler';
 import { type Lists, type MoneyIn, type ReconciledAccount, type Write } from './reconciliation-types';
 
@@ -48,9 +48,10 @@ export async function applyWrites(
   await job.call('planWrites', target.book !== '');
   for (let writes: Write[]; (writes = await job.call('takeWrites', WRITES_AT_ONCE)).length > 0;) {
     const step = { ...context, receivedAt: performance.now() };
-    const label = async ({ line, id, transfer }: Exclude<Write, Booking>): Promise<void> => {
+    const label = async ({ line, id, transfer, isDistant }: Exclude<Write, Booking>): Promise<void> => {
+      const labels = [{ key, value: id }, ...(isDistant ? [DISTANT_LABEL] : [])];
       try {
-        await labelTransfer(services, { id: transfer, labels: [{ key, value: id }], delete_labels: [] }, step);
+        await labelTransfer(services, { id: transfer, labels, delete_labels: [] }, step);
         applied.labelled++;
       } catch (error) {
         if (!concernsOneTransfer(error)) throw error;

@@ -8,6 +8,7 @@ export const DAY_MICROS = 86_400_000_000;
 
 export interface LedgerTransfer extends LedgerItem {
   readonly id: string;
+  readonly labelSuffix: string;
 }
 
 export interface Comparison extends Matching<BankLine, LedgerTransfer> {
@@ -42,7 +43,7 @@ export function compare(
   ): Matching<BankLine, LedgerTransfer> & { moneyIn: MoneyIn; signed: readonly LedgerTransfer[] } => {
     const signed =
       moneyIn === 'credit' ? transfers : transfers.map((transfer) => ({ ...transfer, amount: -transfer.amount }));
-    return { ...match(lines, signed, days * DAY_MICROS), moneyIn, signed };
+    return { ...match(lines, signed, days * DAY_MICROS, { start, end }), moneyIn, signed };
   };
   const [first, second] = (sides.length === 0 ? (['credit', 'debit'] as const) : sides).map(attempt);
   const { signed, ...best } = second && second.matches.size > first!.matches.size ? second : first!;

@@ -38,10 +38,12 @@ const MAX_ROUNDS = 20;
 /** Up to two candidates of an item, which is enough to tell none, one and several apart. */
 type Finder<T> = (item: Item) => readonly T[];
 
+/** @param period the times that the statement covers; the end is exclusive */
 export function match<Line extends StatementLine, Transfer extends LedgerItem>(
   allLines: readonly Line[],
   allTransfers: readonly Transfer[],
   windowMicros: number,
+  period: { readonly start: number; readonly end: number },
 ): Matching<Line, Transfer> {
   const matches = new Map<Line, { transfer: Transfer; by: MatchedBy }>();
   const earlier = new Map(allTransfers.map((transfer) => [transfer.reconciledWith, transfer]));
@@ -69,7 +71,14 @@ export function match<Line extends StatementLine, Transfer extends LedgerItem>(
       pair('reference', (items) => byReference(items, true)) ||
       pair('amount', (items) => byAmount(items, windowMicros));
   }
-  return { matches, doubts: findAmbiguities(lines, transfers, windowMicros) };
+  // A transfer of this period that was reconciled with a line which the statement lacks may belong to one of its lines,
+  // because another export of the same statement can give that line another id.
+  const orphans = [...earlier.values()].filter(
+    ({ reconciledWith, time }) => reconciledWith !== undefined && time >= period.start && time < period.end,
+  );
+  const doubts = findAmbiguities(lines, [...transfers, ...orphans], windowMicros);
+  for (const line of lines) if (earlier.has(line.id)) doubts.set(line, 'amount_differs');
+  return { matches, doubts };
 }
 
 function findAmbiguities<Line extends Item>(

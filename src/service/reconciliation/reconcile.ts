@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { type Consistency } from '../../group/node-port';
 import { PatternList } from '../../ledger/accounting/name-pattern';
 import { normaliseName } from '../../ledger/commands/identifiers';
-import { type PastBalanceQuery } from '../../ledger/history';
+import { type PastBalanceQuery, type PastTransfer } from '../../ledger/history';
 import { type LedgerReader } from '../../ledger/reader';
 import { type Ledger } from '../../partitions/ledger';
 import { parseMinorUnits } from '../../projection/history/number-parsing';
@@ -21,6 +21,7 @@ import { requireMoneyFlows } from '../ledger/require-rules';
 import { type TransferWrites } from '../ledger/transfer-writes';
 import { applyWrites } from './apply-writes';
 import { partsOf } from './list-parts';
+import { DISTANT_LABEL, reconciledLabel } from './reconciled-label';
 import { type Reconciler, type StatementRange } from './reconciler';
 import {
   type Balances,
@@ -148,6 +149,15 @@ async function compareWithLedger(
 ): Promise<{ moneyIn: MoneyIn; balances: Balances }> {
   for await (const page of transferPages(ledger, { account: name, fromTime, toTime }, LATEST, context)) {
     await job.call('addTransfers', page);
+  }
+  const distant = { account: name, labels: [DISTANT_LABEL], fromTime: undefined, toTime: undefined };
+  const isMissing = ({ effectiveTime, timestamp, labels = {} }: PastTransfer): boolean => {
+    const time = effectiveTime || timestamp;
+    const wasRead = time >= (fromTime ?? -Infinity) && time < (toTime ?? Infinity);
+    return !wasRead && Object.hasOwn(labels, reconciledLabel(name));
+  };
+  for await (const page of transferPages(ledger, distant, LATEST, context)) {
+    await job.call('addTransfers', page.filter(isMissing));
   }
   const query: PastBalanceQuery = { kind: 'balance', account: handle, at: { time: end - 1, by: 'effective' } };
   const { answer } = await retrying(context, () => readHistory(ledger, LATEST, context, () => query));

@@ -3,9 +3,23 @@ import { createHash } from 'node:crypto';
 export const LABEL_PREFIX = 'reconciled:';
 const MAX_LABEL_KEY_BYTES = 64;
 
+/**
+ * Marks a transfer that is dated far from its statement line. A run reads only the transfers near its statement's dates, so
+ * without this label it would miss the match and book the line again.
+ */
+export const DISTANT_LABEL = { key: LABEL_PREFIX, value: 'distant date' } as const;
+
 /** A transfer between two bank accounts is on both statements, so the label names the account. */
 export function reconciledLabel(account: string): string {
   const key = LABEL_PREFIX + account;
   if (Buffer.byteLength(key) <= MAX_LABEL_KEY_BYTES) return key;
   return LABEL_PREFIX + createHash('sha256').update(account).digest('hex').slice(0, 32);
+}
+
+/**
+ * Returns the text that follows the id of the statement line in a transfer's label. A post or reversal inherits the labels
+ * of the transfer that it refers to, so a label that is meant for it has to name it.
+ */
+export function labelSuffix({ id, refersTo }: { readonly id: string; readonly refersTo?: string }): string {
+  return refersTo === undefined ? '' : ` for ${id}`;
 }

@@ -15,7 +15,7 @@ import {
 } from './comparison';
 import { partsOf } from './list-parts';
 import { type BankLine, readStatement, type Statement, type Upload } from './read-statement';
-import { LABEL_PREFIX, reconciledLabel } from './reconciled-label';
+import { LABEL_PREFIX, labelSuffix, reconciledLabel } from './reconciled-label';
 import {
   type Balances,
   type ListPart,
@@ -63,16 +63,20 @@ export class Reconciler {
   addTransfers(page: readonly PastTransfer[]): void {
     const { name, scale } = this.account;
     const label = reconciledLabel(name);
-    for (const { id, group = '', labels = {}, creditAccount, moved, effectiveTime, timestamp } of page) {
+    for (const transfer of page) {
+      const { id, group = '', labels = {}, creditAccount, moved, effectiveTime, timestamp } = transfer;
       const amount = parseMinorUnits(moved, scale);
       if (amount === 0n) continue;
       const values = Object.entries(labels).flatMap(([key, value]) => (key.startsWith(LABEL_PREFIX) ? [] : [value]));
+      const suffix = labelSuffix(transfer);
+      const stored = Object.hasOwn(labels, label) ? labels[label] : undefined;
       this.transfers.push({
         id,
+        labelSuffix: suffix,
         amount: creditAccount === name ? amount : -amount,
         time: effectiveTime || timestamp,
         references: [id, group, ...values].map(comparable).filter(Boolean),
-        reconciledWith: Object.hasOwn(labels, label) ? labels[label] : undefined,
+        reconciledWith: stored?.endsWith(suffix) ? stored.slice(0, stored.length - suffix.length) : undefined,
       });
     }
     if (this.transfers.length <= MAX_TRANSFERS) return;
@@ -97,9 +101,10 @@ export class Reconciler {
       const message = `Nothing shows on which side ${this.account.name} books money that comes in. Give --money-in debit or credit.`;
       throw new NodeError('MONEY_IN_REQUIRED', message, { field: 'money_in' });
     }
-    const labelled = [...matches].flatMap(([{ line, id }, { transfer, by }]) =>
-      by === 'earlier' ? [] : { line, id, transfer: transfer.id },
-    );
+    const labelled = [...matches].flatMap(([{ line, id, time = Infinity }, { transfer, by }]) => {
+      const isDistant = Math.abs(time - transfer.time) >= REFERENCE_DAYS * DAY_MICROS;
+      return by === 'earlier' ? [] : { line, id: id + transfer.labelSuffix, transfer: transfer.id, isDistant };
+    });
     this.writes = [
       ...labelled,
       ...unbooked.map(({ line, id, amount, time, text }) => ({ line, id, amount, time, text })),

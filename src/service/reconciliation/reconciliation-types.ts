@@ -58,5 +58,6 @@ export type ListPart = { [Name in keyof Lists]: { readonly list: Name; readonly 
 
 /** Stores a match in a label of the transfer, or books a line that has no candidate. */
 export type Write = { readonly line: number; readonly id: string } & (
-  { readonly transfer: string } | { readonly amount: bigint; readonly time: number | undefined; readonly text: string }
+  | { readonly transfer: string; readonly isDistant: boolean }
+  | { readonly amount: bigint; readonly time: number | undefined; readonly text: string }
 );
