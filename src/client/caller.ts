@@ -79,6 +79,17 @@ interface FailedAttempt {
 /** No attempt is started with less time left than this, because it could not succeed. */
 const MIN_ATTEMPT_MS = 2;
 
+interface WriteOutcome {
+  readonly result: string;
+}
+
+const UNDER_WAY = 'transfer_under_way';
+const UNAVAILABLE = 'partition_unavailable';
+
+function isUndecided({ result }: WriteOutcome): boolean {
+  return result === UNDER_WAY || result === UNAVAILABLE;
+}
+
 export class Caller {
   private closed = false;
   private readonly batchers = new WeakMap<ServerConnection, CallBatcher>();
@@ -132,6 +143,43 @@ export class Caller {
         },
         (error: unknown) => this.batchedInWindow(window, deadline, plan, method, request, { connection, error }),
       );
+  }
+
+  /**
+   * Repeats an idempotent write while its result says that it is still waiting for a partition. The server knows only the
+   * timeout of one attempt, so it gives such a result long before the call's own timeout. The result is returned once there
+   * is no time for another full attempt.
+   */
+  untilDecided<Outcome extends WriteOutcome>(
+    limits: CallLimits,
+    write: (limits: CallLimits) => Promise<Outcome>,
+  ): Promise<Outcome> {
+    const deadline = this.options.now() + limits.timeoutMs;
+    return write(limits).then((outcome) =>
+      isUndecided(outcome) ? this.repeatUndecided(deadline, limits, write, outcome) : outcome,
+    );
+  }
+
+  private async repeatUndecided<Outcome extends WriteOutcome>(
+    deadline: number,
+    { signal }: CallLimits,
+    write: (limits: CallLimits) => Promise<Outcome>,
+    first: Outcome,
+  ): Promise<Outcome> {
+    const { attemptTimeoutMs, now, timers } = this.options;
+    let outcome = first;
+    while (isUndecided(outcome) && deadline - now() >= MIN_BACKOFF_MS + attemptTimeoutMs) {
+      // Once the write has started, a later attempt must not report that nothing was done.
+      const hasStarted = outcome.result === UNDER_WAY;
+      try {
+        await unlessAborted(sleep(timers, MIN_BACKOFF_MS), signal);
+        const next = await write({ timeoutMs: deadline - now(), signal });
+        if (!hasStarted || next.result !== UNAVAILABLE) outcome = next;
+      } catch (error) {
+        throw hasStarted && error instanceof LedgerError ? unknownOutcome(error) : error;
+      }
+    }
+    return outcome;
   }
 
   private async batchedLater<Response>(

@@ -98,16 +98,22 @@ export class LedgerCalls {
     options: Timed<CallOptions>,
   ): Promise<TransactionOutcome> {
     // An async function would keep the transfers in memory while the call waits.
-    return this.batchedWrite(options, TRANSACTION_METHOD, encodeTransaction(id, transfers, ids)).then((response) => {
-      this.seen.observe(response.token, response.offset);
-      return transactionOutcome(response, id, ids);
-    });
+    const request = encodeTransaction(id, transfers, ids);
+    return this.caller.untilDecided(options, (limits) =>
+      this.batchedWrite(limits, TRANSACTION_METHOD, request).then((response) => {
+        this.seen.observe(response.token, response.offset);
+        return transactionOutcome(response, id, ids);
+      }),
+    );
   }
 
   async send(id: string, input: SendInput, options: Timed<CallOptions>): Promise<FlowOutcome> {
-    const response = await this.batchedWrite(options, LEDGER.Send, LEDGER.Send.requestSerialize(sendOut(id, input)));
-    this.recordPosition(response.position);
-    return flowOutcome(response);
+    const request = LEDGER.Send.requestSerialize(sendOut(id, input));
+    return this.caller.untilDecided(options, async (limits) => {
+      const response = await this.batchedWrite(limits, LEDGER.Send, request);
+      this.recordPosition(response.position);
+      return flowOutcome(response);
+    });
   }
 
   async followUp(
@@ -118,9 +124,11 @@ export class LedgerCalls {
     options: Timed<CallOptions>,
   ): Promise<FlowOutcome> {
     const request = followUpOut(id, transaction, input);
-    const response = await this.write(options, LEDGER[method], request);
-    this.recordPosition(response.position);
-    return flowOutcome(response);
+    return this.caller.untilDecided(options, async (limits) => {
+      const response = await this.write(limits, LEDGER[method], request);
+      this.recordPosition(response.position);
+      return flowOutcome(response);
+    });
   }
 
   async getTransaction(id: string, options: Timed<ReadOptions>): Promise<TransactionView> {
@@ -295,7 +303,7 @@ export class LedgerCalls {
   }
 
   private batchedWrite<Response>(
-    { signal, timeoutMs }: Timed<CallOptions>,
+    { signal, timeoutMs }: CallLimits,
     method: Method<Response>,
     request: Buffer,
   ): Promise<Response> {

@@ -487,7 +487,7 @@ export class LedgerNode {
     return new LedgerGroups({
       count,
       group: (partition) => this.backend.state.runtime(partition),
-      port: (partition) => this.backend.ledger.partition(partition),
+      port: (partition) => this.backend.state.stepPort(partition),
       emptyReader: this.emptyReader,
       scheduler: systemScheduler,
       events: this.events,

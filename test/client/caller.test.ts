@@ -58,3 +58,31 @@ describe('a call that times out', () => {
     await expect(answer).rejects.toMatchObject({ reason: ClientReason.OUTCOME_UNKNOWN, outcomeUnknown: true });
   });
 });
+
+describe('a write that waits for a partition', () => {
+  /** Each attempt takes as long as a server waits, and then gives the next of the responses. */
+  function writeWith(timeoutMs: number, responses: (string | LedgerError)[]): Promise<{ result: string }> {
+    return caller.untilDecided({ timeoutMs }, async () => {
+      time += 48_000;
+      const response = responses.shift() ?? 'ok';
+      if (typeof response !== 'string') throw response;
+      return { result: response };
+    });
+  }
+
+  test('is repeated until it is decided', async () => {
+    const responses = ['partition_unavailable', 'transfer_under_way', 'insufficient_funds'];
+    expect(await writeWith(600_000, responses)).toEqual({ result: 'insufficient_funds' });
+  });
+
+  test('keeps its result if there is no time for another attempt', async () => {
+    expect(await writeWith(100_000, ['partition_unavailable'])).toEqual({ result: 'partition_unavailable' });
+  });
+
+  test('never reports that nothing was done once it has started', async () => {
+    const responses = ['transfer_under_way', 'partition_unavailable'];
+    expect(await writeWith(150_000, responses)).toEqual({ result: 'transfer_under_way' });
+    const refusal = new ErrorOfCalls('PERMISSION_DENIED', 'NOT_ALLOWED', 'The policy has changed.');
+    await expect(writeWith(600_000, ['transfer_under_way', refusal])).rejects.toMatchObject({ outcomeUnknown: true });
+  });
+});

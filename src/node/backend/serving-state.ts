@@ -148,6 +148,16 @@ export class ServingState implements PartitionSource {
     return others.get(group) ? this.localPort(group) : others.remotePort(group);
   }
 
+  /**
+   * Returns the port for the steps of cross-partition transfers. A joining node receives the partitions one at a time, and
+   * may lead the first before it has the last. No other node can drive its transfers, so it forwards their steps.
+   */
+  stepPort(partition: number): Pick<GroupPort, 'submit'> {
+    const { others, partitionCount } = this.running();
+    const isNotOpenYet = partition < partitionCount && this.holds(partition) && !this.runtime(partition);
+    return isNotOpenYet && others ? others.remotePort(partition) : this.port(partition);
+  }
+
   /** Whether this node has caught up with group 0 since it started, and since a snapshot last replaced its state. */
   hasCaughtUp(): boolean {
     return this.caughtUpState?.deref() === this.reader(FIRST_GROUP);
