@@ -26,7 +26,7 @@ export class MoneyRules {
     this.accounting = new AccountingRules(tables);
     this.transfers = new TransferRules(tables, this.accounts, posting);
     this.transactions = new TransactionRules(tables, this.transfers);
-    this.splits = new SplitRules(tables, this.transfers);
+    this.splits = new SplitRules(tables, this.transfers, this.transactions);
     this.claims = new ClaimRules(tables, this.transfers);
     this.packed = new PackedRules(tables, posting, this.transfers);
     this.crossTransfers = new CrossTransferRules(tables, this.accounts, posting, this.transfers);

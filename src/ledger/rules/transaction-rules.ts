@@ -5,6 +5,7 @@ import { decodeTransfer } from '../commands/transfer-codec';
 import { IdKind, TransferFields, TransferFlag } from '../commands/transfer-fields';
 import { WireReader } from '../commands/wire';
 import { compare128 } from '../commands/words';
+import { invariant } from '../invariant';
 import { sameBytes } from '../tables/byte-arena';
 import { MONEY_FLOWS_VERSION, type Tables } from '../tables/tables';
 import { type ApplyContext } from './apply-context';
@@ -15,7 +16,7 @@ import { isCrossTransactionId } from '../in-flight-reader';
 
 const LENGTH_BYTES = 4;
 /** The first transfers of a transaction stay decoded. Later ones are decoded each time that they are needed. */
-const DECODED_MEMBERS = 8;
+export const DECODED_MEMBERS = 8;
 
 /**
  * Rules for transactions, in which either all transfers are applied or none (see docs/rules-of-money.md). The records
@@ -47,7 +48,34 @@ export class TransactionRules {
    */
   apply(body: Buffer, at: number, remaining: number, context: ApplyContext): number {
     const size = this.readMembers(body, at, remaining);
-    if (size === 0) return 0;
+    if (size > 0) this.decide(body, size, context);
+    return size;
+  }
+
+  /**
+   * Applies a transaction of at most DECODED_MEMBERS transfers that have no records of their own.
+   * @param setFields fills in a transfer, whose ranges refer to `body`, and the same valid transaction id each time
+   */
+  applyComputed(
+    body: Buffer,
+    size: number,
+    context: ApplyContext,
+    setFields: (fields: TransferFields, index: number) => void,
+  ): void {
+    this.content.begin();
+    for (let i = 0; i < size; i++) {
+      const fields = this.decoded[i];
+      invariant(fields !== undefined, 'All transfers of a computed transaction must stay decoded.');
+      fields.clear(body);
+      fields.groupIndex = i;
+      fields.groupSize = size;
+      setFields(fields, i);
+      this.content.add(fields);
+    }
+    this.decide(body, size, context);
+  }
+
+  private decide(body: Buffer, size: number, context: ApplyContext): void {
     const { rules, tables } = this;
     const digest = this.content.digest();
     const fields = this.member(body, 0);
@@ -62,7 +90,6 @@ export class TransactionRules {
       this.refuseAll(size, ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS, context);
     } else if (this.hasSameLabels(body, existing)) this.replayOutcomes(existing, context);
     else this.refuseAll(size, ResultCode.EXISTS_WITH_DIFFERENT_LABELS, context);
-    return size;
   }
 
   /** Checks that the transaction is complete and computes its digest. Returns its size, or 0 if it is not valid. */

@@ -17,22 +17,20 @@ export function sendLegs(
   extraOf?: (handle: number) => bigint,
 ): readonly Leg[] | ResultCode {
   const handles = send.sources.map(({ account }) => tables.accounts.findText(account));
-  const ledger = ledgerOf(
-    tables,
-    request.ledger,
-    handles,
-    send.sources.filter((_, i) => handles[i] === 0),
-  );
+  const missing = handles.includes(0) ? send.sources.filter((_, i) => handles[i] === 0) : [];
+  const ledger = ledgerOf(tables, request.ledger, handles, missing);
   if (typeof ledger === 'number') return ledger;
-  const limits = optionalAmounts([request.amount, ...send.sources.map(({ max }) => max)], ledger);
-  if (typeof limits === 'number') return limits;
-  const [requested, ...maxima] = limits;
+  const requested = optionalMinor(ledger, request.amount);
+  if (typeof requested === 'number') return requested;
+  const capacities: (bigint | undefined)[] = [];
+  for (const { account, max: maxText } of send.sources) {
+    const max = optionalMinor(ledger, maxText);
+    if (typeof max === 'number') return max;
+    const handle = handles[capacities.length] ?? 0;
+    const available = availableIn(tables, handle, ledger, account, extraOf?.(handle) ?? 0n);
+    capacities.push(available === undefined || max === undefined ? (available ?? max) : smaller(available, max));
+  }
   if (requested === 0n) return ResultCode.AMOUNT_MUST_NOT_BE_ZERO;
-  const capacities = handles.map((handle, i) => {
-    const extra = extraOf?.(handle) ?? 0n;
-    const [available, max] = [availableIn(tables, handle, ledger, send.sources[i]?.account ?? '', extra), maxima[i]];
-    return available === undefined || max === undefined ? (available ?? max) : smaller(available, max);
-  });
   if (requested === undefined && capacities.includes(undefined)) return ResultCode.SOURCE_UNLIMITED;
   const total = requested ?? sumOf(capacities.map((capacity) => capacity ?? 0n));
   if (total === 0n) return [];
@@ -87,17 +85,8 @@ export function minorIn(ledger: Pick<LedgerEntry, 'scale' | 'halfUp'>, text: str
   return converted.error === 'amount_precision' ? ResultCode.AMOUNT_PRECISION : ResultCode.AMOUNT_TOO_LARGE;
 }
 
-function optionalAmounts(
-  texts: readonly (string | undefined)[],
-  ledger: LedgerEntry,
-): (bigint | undefined)[] | ResultCode {
-  const amounts: (bigint | undefined)[] = [];
-  for (const text of texts) {
-    const amount = text === undefined ? undefined : minorIn(ledger, text);
-    if (typeof amount === 'number') return amount;
-    amounts.push(amount);
-  }
-  return amounts;
+function optionalMinor(ledger: LedgerEntry, text: string | undefined): bigint | undefined | ResultCode {
+  return text === undefined ? undefined : minorIn(ledger, text);
 }
 
 /** Fixed amounts are taken first, and the shares divide the rest. */
@@ -107,19 +96,24 @@ function amountsOf(
   ledger: LedgerEntry,
   sendsAll: boolean,
 ): bigint[] | ResultCode {
-  const fixed = optionalAmounts(
-    destinations.map(({ amount }) => amount),
-    ledger,
-  );
-  if (typeof fixed === 'number') return fixed;
-  const rest = total - sumOf(fixed.map((amount) => amount ?? 0n));
+  const fixed: (bigint | undefined)[] = [];
+  const shares: string[] = [];
+  let rest = total;
+  for (const destination of destinations) {
+    const amount = optionalMinor(ledger, destination.amount);
+    if (typeof amount === 'number') return amount;
+    if (amount !== undefined) rest -= amount;
+    fixed.push(amount);
+    shares.push(destination.share ?? '0/1');
+  }
   if (rest < 0n) return sendsAll ? ResultCode.INSUFFICIENT_FUNDS : ResultCode.SEND_AMOUNTS_MISMATCH;
   if (!fixed.includes(undefined)) {
     return rest === 0n ? fixed.map((amount) => amount ?? 0n) : ResultCode.SEND_AMOUNTS_MISMATCH;
   }
-  const weights = weightsOf(destinations.map(({ share }) => share ?? '0/1'));
+  const weights = weightsOf(shares);
   if (weights === undefined) return ResultCode.SEND_AMOUNTS_MISMATCH;
-  return divide(rest, weights).map((part, i) => fixed[i] ?? part);
+  const parts = divide(rest, weights);
+  return rest === total ? parts : parts.map((part, i) => fixed[i] ?? part);
 }
 
 /** Each leg empties a source or fills a destination, so there are fewer legs than sources and destinations together. */

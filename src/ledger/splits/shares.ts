@@ -85,6 +85,7 @@ export function divide(amount: bigint, weights: readonly bigint[]): bigint[] {
   const total = sumOf(weights);
   const parts = weights.map((weight) => (amount * weight) / total);
   let leftover = amount - sumOf(parts);
+  if (leftover === 0n) return parts;
   return parts.map((part, i) => {
     if (leftover === 0n || weights[i] === 0n) return part;
     leftover -= 1n;

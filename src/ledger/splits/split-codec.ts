@@ -24,7 +24,7 @@ import {
 const ACTIONS = ['send', 'post', 'void', 'reverse'] as const;
 
 /** Field numbers of `ledger.v1.SplitRequest`. */
-const Field = {
+export const Field = {
   ID: 1,
   ACTION: 2,
   AMOUNT: 3,
@@ -79,7 +79,12 @@ export function requestDigest(request: SplitRequest): Buffer {
   const { writer } = scratch;
   writer.clear();
   writeComparedFields(writer, request);
-  const text = hash('sha256', writer.finish(), 'binary');
+  return digestOf(writer.finish());
+}
+
+/** Hashes the encoded fields that `requestDigest` covers. */
+export function digestOf(comparedFields: Uint8Array): Buffer {
+  const text = hash('sha256', comparedFields, 'binary');
   const digest = Buffer.allocUnsafe(DIGEST_BYTES);
   for (let i = 0; i < DIGEST_BYTES; i++) digest[i] = text.charCodeAt(i);
   return digest;
@@ -135,8 +140,16 @@ function writeTarget(out: WireWriter, { id, debit, credit, leg }: Target): void 
   out.uint(4, leg);
 }
 
-/** Returns undefined if the record is malformed. */
-export function decodeSplit(bytes: Uint8Array, start: number, end: number): SplitCommand | undefined {
+/**
+ * Returns undefined if the record is malformed.
+ * @param read decodes the request
+ */
+export function decodeSplit<Bytes extends Uint8Array>(
+  bytes: Bytes,
+  start: number,
+  end: number,
+  read: (bytes: Bytes, start: number, end: number) => SplitRequest | undefined = readRequest,
+): SplitCommand | undefined {
   const { reader } = scratch;
   reader.reset(bytes, start, end);
   let index = 0;
@@ -149,14 +162,14 @@ export function decodeSplit(bytes: Uint8Array, start: number, end: number): Spli
     if (field === 1 && length === UUID_BYTES) id = { kind: 'uuid', bytes: copyOf(bytes, at, at + length) };
     else if (field === 2) index = reader.value;
     else if (field === 3) size = reader.value;
-    else if (field !== 4 || (request = readRequest(bytes, at, at + length)) === undefined) return undefined;
+    else if (field !== 4 || (request = read(bytes, at, at + length)) === undefined) return undefined;
   }
   if (reader.malformed || id === undefined || index >= size) return undefined;
   if (request === undefined) return index === 0 ? undefined : { kind: 'split', id, index, size };
   return index === 0 && size === maxLegsOf(request.order) ? { kind: 'split', id, index, size, request } : undefined;
 }
 
-function readRequest(bytes: Uint8Array, start: number, end: number): SplitRequest | undefined {
+export function readRequest(bytes: Uint8Array, start: number, end: number): SplitRequest | undefined {
   const message = scratch.request;
   const isReadable =
     message.read(bytes, start, end, FIELD_TYPES) &&
@@ -248,6 +261,6 @@ function optionalText(message: MessageFields, field: number): string | undefined
   return message.text(field) || undefined;
 }
 
-function isAmount(text: string | undefined): boolean {
+export function isAmount(text: string | undefined): boolean {
   return text === undefined || text === '0' || 'text' in normaliseAmount(text);
 }

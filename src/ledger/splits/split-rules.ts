@@ -2,9 +2,11 @@ import { CommandRange, encodeCommands, LogRecordField } from '../commands/comman
 import { conditionsOfMember } from '../commands/conditions';
 import { OutcomeFlag } from '../commands/outcome-row';
 import { burnsId, ResultCode } from '../commands/result-codes';
-import { idFieldsOf, type IdSource } from '../commands/transfer-fields';
+import { idFieldsOf, IdKind, type IdSource } from '../commands/transfer-fields';
+import { invariant } from '../invariant';
 import { encodeLabels } from '../labels/labels';
 import { type ApplyContext } from '../rules/apply-context';
+import { type TransactionRules } from '../rules/transaction-rules';
 import { type TransferRules } from '../rules/transfer-rules';
 import { NoteKind } from '../tables/note-table';
 import { type Tables } from '../tables/tables';
@@ -13,14 +15,17 @@ import { followUpLegs, remaindersOf } from './follow-up-legs';
 import { writeWithoutLegs } from './refused-send';
 import { sendLegs } from './send-legs';
 import { type Leg, legCommand, type SplitCommand, type SplitRequest } from './split';
-import { decodeSplit, requestDigest } from './split-codec';
+import { decodeSplit, readRequest, requestDigest } from './split-codec';
 import { decodeSplitNote, encodeSplitNote, NOTE_DIGEST_BYTES, type SplitNote } from './split-note';
+import { isStoredSend, readStoredSend, setLegFields, storedDigest, type StoredSend } from './stored-send';
 
 const LENGTH_BYTES = 4;
 const NO_BYTES = Buffer.alloc(0);
 
 /** A split whose records are all present. */
 interface Split {
+  /** The body of the chunk that contains the records. */
+  readonly body: Buffer;
   readonly request: SplitRequest;
   readonly records: readonly SplitCommand[];
   readonly key: IdSource;
@@ -38,6 +43,7 @@ export class SplitRules {
   constructor(
     private readonly tables: Tables,
     private readonly rules: TransferRules,
+    private readonly transactionRules: TransactionRules,
   ) {}
 
   /**
@@ -70,7 +76,8 @@ export class SplitRules {
       const start = next + LENGTH_BYTES;
       next = start + body.readUInt32LE(next);
       range.find(body, start, next);
-      const record = range.field === LogRecordField.SPLIT ? decodeSplit(body, range.start, range.end) : undefined;
+      const record =
+        range.field === LogRecordField.SPLIT ? decodeSplit(body, range.start, range.end, readAnyRequest) : undefined;
       if (record?.index !== records.length || record.size > remaining) return undefined;
       if (record.index > 0 && record.size !== size) return undefined;
       records.push(record);
@@ -79,7 +86,8 @@ export class SplitRules {
     const request = records[0]?.request;
     if (request === undefined) return undefined;
     const labels = request.labels === undefined ? NO_BYTES : encodeLabels(request.labels);
-    return { request, records, key: idFieldsOf(request.id), digest: requestDigest(request), labels };
+    const digest = isStoredSend(request) ? storedDigest(request, body) : requestDigest(request);
+    return { body, request, records, key: idFieldsOf(request.id), digest, labels };
   }
 
   /**
@@ -159,16 +167,26 @@ export class SplitRules {
   }
 
   private applyLegs(split: Split, legs: readonly Leg[], context: ApplyContext, applyRecords: ApplyRecords): void {
-    const { request, records } = split;
+    const { request } = split;
     const size = legs.length;
-    const commands = legs.map((leg, index) => {
-      const position = { id: (records[index] as SplitCommand).id, index, size };
-      const conditions =
-        request.conditions.length === 0 ? undefined : conditionsOfMember(request.conditions, index, size);
-      return legCommand(request, leg, position, conditions);
-    });
-    applyRecords(encodeCommands(commands), size);
+    if (isStoredSend(request)) this.applyStoredLegs(split, request, legs, context);
+    else applyRecords(encodeLegs(split, legs), size);
     legs.forEach(({ selector, amount }, index) => context.markLeg(size - index, selector, size, amount));
+  }
+
+  private applyStoredLegs(
+    { body, key, records }: Split,
+    send: StoredSend,
+    legs: readonly Leg[],
+    context: ApplyContext,
+  ): void {
+    this.transactionRules.applyComputed(body, legs.length, context, (fields, index) => {
+      const id = records[index]?.id;
+      invariant(id?.kind === 'uuid', 'Each leg of a split has a record with a UUID.');
+      fields.id.kind = IdKind.UUID;
+      for (let i = 0; i < 4; i++) fields.id.words[i] = id.bytes.readUInt32LE(4 * i);
+      setLegFields(fields, send, key.id, legs[index] as Leg);
+    });
   }
 
   /** Ends a split that was refused as a whole or has nothing to move. No transfer exists to check its conditions. */
@@ -199,4 +217,19 @@ export class SplitRules {
     writeWithoutLegs(this.tables, request, result, context);
     context.nextRecord();
   }
+}
+
+function readAnyRequest(bytes: Buffer, start: number, end: number): SplitRequest | undefined {
+  return readStoredSend(bytes, start, end) ?? readRequest(bytes, start, end);
+}
+
+function encodeLegs({ request, records }: Split, legs: readonly Leg[]): Buffer {
+  const size = legs.length;
+  const commands = legs.map((leg, index) => {
+    const position = { id: (records[index] as SplitCommand).id, index, size };
+    const conditions =
+      request.conditions.length === 0 ? undefined : conditionsOfMember(request.conditions, index, size);
+    return legCommand(request, leg, position, conditions);
+  });
+  return encodeCommands(commands);
 }

@@ -28,7 +28,6 @@ export type NoteKind = (typeof NoteKind)[keyof typeof NoteKind];
 
 const NOTE_WORDS = 7;
 const NOTE_PAGE_SHIFT = 12;
-const KEY_WORDS = 4;
 
 const Word = {
   KEY: 0,
@@ -125,12 +124,11 @@ export class NoteTable {
   }
 
   private hashOfRow(row: number): number {
-    const at = this.rows.startOf(row);
-    return this.hashOf(this.wordOf(row, Word.KIND), this.rows.pageOf(row).subarray(at, at + KEY_WORDS));
+    return this.hashOf(this.wordOf(row, Word.KIND), this.rows.pageOf(row), this.rows.startOf(row) + Word.KEY);
   }
 
-  private hashOf(kind: number, key: Uint32Array): number {
-    return hashWords(word(key, 0), word(key, 1), word(key, 2), word(key, 3), this.seed ^ kind);
+  private hashOf(kind: number, key: Uint32Array, at = 0): number {
+    return hashWords(word(key, at), word(key, at + 1), word(key, at + 2), word(key, at + 3), this.seed ^ kind);
   }
 
   private wordOf(row: number, at: number): number {
