@@ -129,7 +129,7 @@ describe('Leadership', () => {
       const refusal = world.leadership.serve(encodeJson({ name: nameOf(9) }));
       await expect(refusal).rejects.toBeInstanceOf(CallError);
       await expect(refusal).rejects.toMatchObject({ code: 'FAILED_PRECONDITION', reason: 'NOT_A_VOTER' });
-      await expect(world.leadership.serve(encodeJson({ name: 7 }))).rejects.toThrow('is not a string');
+      await expect(world.leadership.serve(encodeJson({ name: 7 }))).rejects.toThrow('"name" is invalid');
     });
   });
 });

@@ -33,6 +33,7 @@ const LOCAL = ['context add', 'context list', 'context remove', 'completion', 'e
 const FOR_ANY_AUTHENTICATED: Readonly<Record<string, string>> = {
   keys: '',
   members: '',
+  'partition list': '',
   'proof checkpoint': '',
   'proof consistency': 'head.json',
   'proof head': '',
@@ -66,6 +67,7 @@ const WITH_PERMISSIONS: Readonly<Record<string, string>> = {
   'lookup-transaction': 't1',
   'member add': 'node-2',
   'member remove': 'node-2',
+  'partition replicas': 'all',
   'period close': '--ledger USD --before 2020-01-01',
   'period list': '--ledger USD',
   'policy get': '',
