@@ -60,6 +60,9 @@ const STATES: Readonly<Record<string, (state: LedgerState) => void>> = {
     }
     expect(reader.counts().transfersByResult[ResultCode.INSUFFICIENT_FUNDS]).toBe(1);
   },
+  'partition-replicas': ({ reader }) => {
+    expect(reader.replication()).toEqual({ replicas: 3, isFromStart: true });
+  },
   catalog: ({ reader: { catalog } }) => {
     expect(catalog.streams()).toEqual([
       {
