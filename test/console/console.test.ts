@@ -130,6 +130,7 @@ function actions(): void {
   test('a hold shows its amount, and is captured in part and then voided', async () => {
     await visit('');
     await activate(link('View holds'));
+    await heading('Transactions');
     await row(/On hold 129.90 EUR/).waitFor();
     expect(await table('Transactions').locator('.badge:visible').allTextContents()).toEqual(['On hold', 'On hold']);
     await activate(
