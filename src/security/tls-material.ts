@@ -46,12 +46,10 @@ export async function readTlsFiles(use: TlsUse, files: TlsFiles): Promise<TlsMat
       throw new TlsFileError(use, part, file, `cannot be read: ${(error as Error).message}`);
     }
   };
-  const [cert, key, ca] = await Promise.all([
-    read('cert', files.cert),
-    read('key', files.key),
-    files.ca === undefined ? undefined : read('ca', files.ca),
-  ]);
-  return ca === undefined ? { cert, key } : { cert, key, ca };
+  // The files are read in order, so that the error always names the same file if several are unreadable.
+  const cert = await read('cert', files.cert);
+  const key = await read('key', files.key);
+  return files.ca === undefined ? { cert, key } : { cert, key, ca: await read('ca', files.ca) };
 }
 
 /** The options for a TLS server or client. The material must have passed `checkTlsMaterial`. */
