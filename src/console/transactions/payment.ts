@@ -17,7 +17,7 @@ export interface Payment {
   /** The captures, voids and changes of its holds. */
   readonly holdEvents: readonly Transfer[];
   readonly refunds: readonly Transfer[];
-  /** Of a transaction that captures, voids or refunds: the transfer that its first transfer refers to. */
+  /** If the transaction captures, voids or refunds, this is the transfer that its first transfer refers to. */
   readonly origin: Transfer | undefined;
 }
 
