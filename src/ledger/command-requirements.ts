@@ -1,4 +1,7 @@
-/** The rules version and the kind of record that each command needs. A command without them is malformed. */
+/**
+ * The rules version and the kind of record that each command needs. A command that does not meet these requirements is
+ * malformed.
+ */
 import { type Command } from './commands/command-codec';
 import {
   ACCESS_CONTROL_VERSION,
@@ -13,7 +16,7 @@ import {
 
 interface Requirement {
   readonly since: number;
-  /** A system record has no offset, so log consumers cannot see it. */
+  /** Whether the command is written as a system record, which has no offset and is invisible to log consumers. */
   readonly isSystemRecord: boolean;
 }
 
@@ -44,13 +47,16 @@ const REQUIREMENTS: { readonly [Kind in Command['kind']]?: Requirement } = {
   settle_crossing: regular(CROSS_TRANSFERS_VERSION),
   resolve_crossing: regular(CROSS_TRANSFERS_VERSION),
   finish_crossings: regular(CROSS_TRANSFERS_VERSION),
-  // The projection needs the outcomes of these.
+  // The accounting commands are regular records, because the projection needs their outcomes.
   set_chart: regular(ACCOUNTING_VERSION),
   close_period: regular(ACCOUNTING_VERSION),
   seal_period: regular(ACCOUNTING_VERSION),
 };
 
-/** @param offset the record's offset, which is negative for a system record */
+/**
+ * Whether a command of this kind is allowed under the rules version and in this kind of record.
+ * @param offset the record's offset, which is negative for a system record
+ */
 export function meetsRequirements(kind: Command['kind'], rulesVersion: number, offset: number): boolean {
   const required = REQUIREMENTS[kind];
   return required === undefined || (rulesVersion >= required.since && required.isSystemRecord === offset < 0);

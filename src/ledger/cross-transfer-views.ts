@@ -39,7 +39,10 @@ export interface CrossTransferState {
   readonly subject: string;
   /** The transaction that the transfer belongs to. All of its transfers are posted or cancelled together. */
   readonly group: TransactionRange | undefined;
-  /** The offset at which the pending transfer started, or for the proposal of a reversal, the reversed transfer. */
+  /**
+   * The start offset of the pending transfer that this one refers to. For a proposed reversal, it is the start offset
+   * of the reversed transfer.
+   */
   readonly holdStart: number;
   /**
    * The start offsets of unfinished changes to the same hold, oldest first. Only changes that were decided before this
@@ -50,11 +53,14 @@ export interface CrossTransferState {
   readonly decision: CrossTransferDecision | undefined;
   /** Set if the transfer belongs to a multi-payer transaction. */
   readonly multiPayer: MultiPayerInfo | undefined;
-  /** For a proposal: the refusal that the payee's account is known to cause. A proposal stores it in place of an amount. */
+  /**
+   * For a proposal: the reason why the payee's account would refuse the transfer, if known. It is stored in the
+   * proposal's amount field.
+   */
   readonly payeeRefusal: ResultCode | undefined;
   /**
-   * Whether the transfers of a proposal are ordered; see StartCrossTransferCommand. The flag is stored in the field of
-   * the amount on hold.
+   * Whether the transfers of a proposed transaction are checked in order; see StartCrossTransferCommand. A proposal has
+   * no amount on hold, so that field stores this flag.
    */
   readonly isOrdered: boolean;
 }
@@ -114,7 +120,10 @@ export function crossTransferState(tables: Tables, crossTransfer: OpenCrossTrans
   };
 }
 
-/** A change is finished only after all earlier ones are settled, so the search ends at the first finished one. */
+/**
+ * Returns the start offsets of the unfinished earlier changes to a transfer's hold. A change finishes only after all
+ * earlier ones are settled, so the search ends at the first finished change.
+ */
 function earlierChangesOf(
   { crossTransfers, holds, transfers }: Tables,
   { hold, decision }: OpenCrossTransfer,

@@ -45,14 +45,14 @@ export interface PastTransfersQuery {
   /** If set, only transfers of the account with this handle are listed, each with the resulting balance. */
   readonly account?: number;
   readonly side?: 'debit' | 'credit';
-  /** Canonical ids. */
+  /** If set, only the transfers with these canonical ids are listed. */
   readonly ids?: readonly string[];
   readonly ledger?: string;
   readonly kinds?: readonly string[];
-  /** Names of results; all if undefined. */
+  /** If set, only transfers with these results are listed. */
   readonly results?: readonly string[];
   readonly codes?: readonly number[];
-  /** Only transfers that have all of these labels now are listed. */
+  /** If set, only transfers that currently have all of these labels are listed. */
   readonly labels?: Labels;
   /**
    * Inclusive bounds as decimals. They apply to the requested amount, or to the actual amount of a balancing transfer.
@@ -77,7 +77,7 @@ export interface PastTransfersQuery {
 export interface SumsQuery {
   readonly kind: 'sums';
   readonly ledger: string;
-  /** Each of these three selects accounts by name. */
+  /** This field and the next two select accounts by name. */
   readonly pattern?: string;
   readonly prefix?: string;
   readonly name?: string;
@@ -95,11 +95,14 @@ export interface SumsQuery {
   readonly to?: number;
   /** Ends the range with this record, instead of at `to`. */
   readonly lastOffset?: number;
-  /** Groups names by their first segments. Undefined gives each account a row, and 0 gives one row to all. */
+  /**
+   * The number of leading name segments by which accounts are grouped. Undefined returns one row per account, and 0
+   * returns a single row.
+   */
   readonly depth?: number;
   /** The patterns of the chart. */
   readonly chart?: readonly string[];
-  /** Maximum number of rows. If there are more, the result has one row too many, and its sums may be incomplete. */
+  /** Maximum number of rows. If there are more, the result has `limit` + 1 rows, and its sums may be incomplete. */
   readonly limit: number;
 }
 
@@ -116,7 +119,7 @@ export interface SumRow {
 
 export interface SumsResult {
   readonly asOf: AsOf;
-  /** In the byte order of the names. */
+  /** The sums, sorted by the bytes of their names. */
   readonly sums: readonly SumRow[];
 }
 
@@ -143,7 +146,7 @@ export interface ActivityResult {
 export interface SearchQuery {
   readonly kind: 'search';
   readonly text: string;
-  /** Applies to accounts and to transfers separately. */
+  /** Maximum number of matches. The limit applies to accounts and to transfers separately. */
   readonly limit: number;
 }
 
@@ -159,7 +162,7 @@ export type HistoryQuery = AccountHistoryQuery | SumsQuery | ActivityQuery | Sea
 export interface PastBalance {
   readonly debitsPosted: string;
   readonly creditsPosted: string;
-  /** Null for queries by effective time, because holds have no effective time. */
+  /** The pending debits. Null for queries by effective time, because holds have no effective time. */
   readonly debitsPending: string | null;
   readonly creditsPending: string | null;
   readonly posted: string;
@@ -198,7 +201,7 @@ export interface PastHold {
 type StoredOnlyFields =
   'ledger' | 'moved' | 'result' | 'userData' | 'metadata' | 'refersTo' | 'group' | 'hold' | 'crossTransfer' | 'labels';
 
-/** A transfer as the projection has it. The id of an expiry is empty. */
+/** A transfer as it is stored in the projection. The id of an expiry is empty. */
 export interface PastTransfer extends Omit<TransferView, StoredOnlyFields> {
   /** Code of the ledger; empty if unknown. */
   readonly ledger: string;

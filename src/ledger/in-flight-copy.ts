@@ -19,6 +19,7 @@ export function originKey(from: number, start: number): string {
 }
 
 /**
+ * Copies the in-flight transfers of a partition.
  * @param handles the accounts whose incoming holds are copied. Other holds are omitted, because there can be very many.
  */
 export function copyInFlight(

@@ -33,7 +33,7 @@ export class InFlightReader {
     return this.tables.rulesVersion >= PARTITION_GUARANTEES_VERSION;
   }
 
-  /** For each partition, the offset before which this state may depend on its records. */
+  /** For each other partition, an offset such that this state depends only on that partition's earlier records. */
   get dependencies(): ReadonlyMap<number, number> {
     return this.tables.crossTransfers.dependencies;
   }
@@ -75,7 +75,9 @@ export class InFlightReader {
     return this.tables.crossTransfers.openAt(start);
   }
 
-  /** Like `LedgerReader.crossTransfer`, without decoding the transfer. Only this partition's own driver needs it. */
+  /**
+   * Like `LedgerReader.crossTransfer`, but does not decode the transfer. Only this partition's driver uses this method.
+   */
   stateAt(start: number): CrossTransferState | undefined {
     const open = this.openAt(start);
     return open && crossTransferState(this.tables, open);
@@ -111,7 +113,10 @@ export class InFlightReader {
 
 let lastId: { readonly id: TransferId; readonly fields: IdSource } | undefined;
 
-/** Remembers its last result, because the router asks every partition about the same id. */
+/**
+ * Converts an id to the form that the tables look up. The last result is cached, because the router asks every
+ * partition about the same id.
+ */
 function fieldsOf(id: TransferId): IdSource {
   if (lastId?.id !== id) lastId = { id, fields: idFieldsOf(id) };
   return lastId.fields;

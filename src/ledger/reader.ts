@@ -90,7 +90,7 @@ export interface BalanceView {
 export interface TransferView extends TransferAttributes {
   /** The id in canonical form. */
   readonly id: string;
-  /** 0 if the account did not exist when the transfer was refused. */
+  /** Handle of the debit account; 0 if the account did not exist when the transfer was refused. */
   readonly debitHandle: number;
   readonly creditHandle: number;
   /**
@@ -112,7 +112,10 @@ export interface TransferView extends TransferAttributes {
   /** Microseconds since the Unix epoch. */
   readonly timestamp: number;
   readonly result: ResultCode;
-  /** An expiry means that the ledger released a hold that timed out. It has no id, so it appears only in lists. */
+  /**
+   * The kind of transfer. `expiry` means that the ledger released a hold that timed out. An expiry has no id, so it
+   * appears only in lists.
+   */
   readonly kind: 'plain' | 'pending' | 'post' | 'void' | 'reversal' | 'adjust' | 'expiry';
   readonly balancing: boolean;
   /** Canonical id of the transfer that this one posts, voids or reverses. */
@@ -151,8 +154,8 @@ export interface HoldView {
   readonly amount: bigint;
   readonly status: 'pending' | 'posted' | 'voided' | 'expired';
   /**
-   * Microseconds since the Unix epoch; undefined if the hold never expires. From this time on it cannot be posted, even
-   * while its status is still pending.
+   * Expiry time in microseconds since the Unix epoch; undefined if the hold never expires. From this time on the hold
+   * cannot be posted, even while its status is still pending.
    */
   readonly expiresAt: number | undefined;
   /** Canonical ids of the transfer that created the hold and of the one that posted or voided it. */
@@ -176,7 +179,7 @@ export interface LedgerCounts {
 /** The cluster's streams and the placement of their partitions. The catalog is empty in every group except group 0. */
 export interface CatalogReader {
   stream(name: string): CatalogStream | undefined;
-  /** In the order of creation. */
+  /** Returns the streams in the order of creation. */
   streams(): readonly CatalogStream[];
   group(number: number): CatalogPartition | undefined;
   /** All groups except group 0: the partitions of all streams, and ledger partitions 1 and up. */
@@ -191,7 +194,7 @@ export interface CatalogReader {
   /** All consumers of the stream. */
   consumers(stream: string): readonly ConsumerPositions[];
   webhook(name: string): Webhook | undefined;
-  /** In the order of creation. */
+  /** Returns the webhooks in the order of creation. */
   webhooks(): readonly Webhook[];
   /** Increases with every change to streams and groups. It is local to this node and is reset by a restart. */
   readonly revision: number;
@@ -221,7 +224,7 @@ export interface LedgerReader {
   inFlightCopy(handles: ReadonlySet<number>): InFlightCopy;
   ledger(code: string): LedgerView | undefined;
   ledgerByNumber(number: number): LedgerView | undefined;
-  /** In the order of creation. */
+  /** Returns the ledgers in the order of creation. */
   ledgers(): readonly LedgerView[];
   /** The chart of accounts and the closed periods of a ledger. */
   books(code: string): Books;
@@ -251,10 +254,13 @@ export interface LedgerReader {
   dedupAgeMs(): number;
   /** Whether accounts are placed by the keys in their names. Only partition 0 stores this. */
   hasPlacementKeys(): boolean;
-  /** Undefined if every node has always had every partition. Only partition 0 stores this. */
+  /**
+   * Returns the replication setting, or undefined if every node has always had every partition. Only partition 0 stores
+   * this setting.
+   */
   replication(): Replication | undefined;
   counts(): LedgerCounts;
-  /** In the order of creation. */
+  /** Returns the access keys in the order of creation. */
   accessKeys(): readonly AccessKey[];
   /** @param hash SHA-256 of the key */
   accessKey(hash: Buffer): AccessKey | undefined;
@@ -326,7 +332,7 @@ export class StateReader implements LedgerReader {
     const { accounts, arena } = this.tables;
     const handle = accounts.findText(name);
     if (handle === 0) return undefined;
-    // An ASCII name is exactly the stored one, which therefore need not be decoded.
+    // An ASCII name is identical to the stored name, so the stored bytes need not be decoded.
     const isAscii = arena.lengthOf(accounts.nameRef(handle)) === name.length;
     return this.accountView(handle, isAscii ? name : accounts.name(handle));
   }

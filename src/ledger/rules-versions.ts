@@ -35,12 +35,15 @@ export const RULES_VERSIONS: readonly RulesVersion[] = [
   },
 ];
 
-/** A log or snapshot needs rules that this program does not know. Ignoring them would lead to a different state. */
+/**
+ * Thrown if a log or snapshot needs rules that this program does not know. Ignoring them would lead to a different
+ * state.
+ */
 export class RulesVersionError extends Error {
   override readonly name = 'RulesVersionError';
 }
 
-/** The versions of the rules that a node supports. Tests pass their own. */
+/** The versions of the rules that a node supports. Tests can supply their own list of versions. */
 export class Rules {
   readonly newest: number;
 
@@ -80,7 +83,9 @@ export function encodeRulesVersion(version: number): Buffer {
   return payload;
 }
 
-/** Returns 0 if the payload is too short. Switching to version 0 has no effect. */
+/**
+ * Decodes the payload of a version entry. Returns 0 if the payload is too short; switching to version 0 has no effect.
+ */
 export function decodeRulesVersion(payload: Buffer): number {
   return payload.length >= VERSION_BYTES ? payload.readUInt32LE(0) : 0;
 }

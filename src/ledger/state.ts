@@ -48,9 +48,9 @@ import { type TransferTable } from './tables/transfer-table';
 import { labelTransfer } from './labels/label-rules';
 import { readSeenOffsets } from './commands/seen-offsets';
 
-/** In a chunk of width 0 each record is preceded by its length. */
+/** Size of the length prefix of each record in a chunk of width 0. */
 const LENGTH_BYTES = 4;
-/** Hashing one slice of the state takes about a third of a millisecond. */
+/** Size of one slice of the state, which takes about a third of a millisecond to hash. */
 const SLICE_BYTES = 256 << 10;
 const MICROS_PER_MS = 1000;
 
@@ -240,14 +240,14 @@ export class LedgerState {
     return periodMovements(this.tables);
   }
 
-  /** The state as it is now. Batches that are applied while the snapshot is being read don't change it. */
+  /** Returns a snapshot of the current state. Batches that are applied while it is being read don't change it. */
   snapshot(): Iterable<Buffer> {
     return writeSnapshot(this.tables);
   }
 
   /**
-   * While a batch is applied, only rows in memory are used. Otherwise the result could depend on what each node happens
-   * to have in its archive.
+   * Restricts lookups to the rows in memory while a batch is applied. Otherwise the result could depend on what each
+   * node happens to have in its archive.
    */
   private stopReadingArchive(): void {
     const { transfers } = this.tables;
@@ -355,8 +355,8 @@ export class LedgerState {
   }
 
   /**
-   * If the records do not form a valid transaction, only the first is refused here, and the caller continues with the
-   * next.
+   * Applies a transaction and returns its number of records. If the records do not form a valid transaction, only the
+   * first is refused here, and the caller continues with the next.
    */
   private applyTransaction(bytes: Buffer, at: number, remaining: number): number {
     const applied = this.rules.transactions.apply(bytes, at, remaining, this.context);
@@ -400,7 +400,7 @@ export class LedgerState {
       'A dry run supports only transfers and commands that open accounts.',
     );
     if (command === undefined) return this.refuseMalformed();
-    // `applyCommand` has dealt with these.
+    // `applyCommand` has already handled the valid commands of these kinds.
     if (command.kind === 'split' || command.kind === 'start_crossing' || command.kind === 'reserve_crossing')
       return this.refuseMalformed();
     if (this.tables.rulesVersion < MONEY_FLOWS_VERSION && usesMoneyFlows(command)) return this.refuseMalformed();
@@ -458,7 +458,10 @@ export class LedgerState {
     context.nextRecord();
   }
 
-  /** Once there is a ledger, ids and accounts may exist that depend on these settings, so they no longer change. */
+  /**
+   * Applies a cluster setting. Settings cannot change once a ledger exists, because ids and accounts may depend on
+   * them.
+   */
   private applySetting(command: Extract<Command, { kind: 'use_placement_keys' | 'set_dedup_age' }>): void {
     const { context, tables } = this;
     if (tables.ledgers.count === 0) {

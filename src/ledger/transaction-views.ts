@@ -15,9 +15,9 @@ export interface StoredTransaction<Transfer> {
   readonly result: ResultCode;
   /** The labels that all of its transfers were sent with. */
   readonly labels: Labels;
-  /** Number of transfers. A successful transaction has fewer members here if some payers are in other partitions. */
+  /** Number of transfers, including those whose payers are in other partitions and which `members` omits. */
   readonly size: number;
-  /** In order. A refused transaction has at most the transfer that failed. */
+  /** The transfers in order. For a refused transaction, this has at most the transfer that failed. */
   readonly members: readonly { readonly index: number; readonly transfer: Transfer }[];
   readonly offset: number;
   /** Microseconds since the Unix epoch. */
@@ -40,7 +40,7 @@ export function crossTransactionIdOf({ notes }: Tables, row: number): string | u
   return notes.count === 0 ? undefined : notes.find(NoteKind.TRANSACTION_OF_TRANSFER, noteKey(row))?.toString();
 }
 
-/** Returns the labels that all of the given sets have. */
+/** Returns the labels that are common to all of the given sets. */
 export function commonLabels([first = {}, ...others]: readonly Labels[]): Labels {
   const isCommon = ([key, value]: [string, string]): boolean =>
     others.every((labels) => includesLabels(labels, { [key]: value }));

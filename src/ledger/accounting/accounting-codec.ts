@@ -60,7 +60,7 @@ function encodeEntry({ pattern, type, autoOpen, defaultMinBalance, defaultMaxBal
   return out.finish();
 }
 
-/** Reads a message whose first field is text. */
+/** Reads a message whose first field is a string. Returns undefined if the message is malformed. */
 function readMessage(bytes: Uint8Array, types: string): MessageFields | undefined {
   const message = new MessageFields();
   return message.read(bytes, 0, bytes.length, types) && message.isText(1) ? message : undefined;

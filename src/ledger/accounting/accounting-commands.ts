@@ -1,7 +1,7 @@
 /** The commands for charts of accounts and closed periods. They are ordinary records, and require rules version 4. */
 import { type ChartDefinition } from './chart';
 
-/** Replaces the chart of a ledger. Partition 0 gets it first, and the other partitions get copies. */
+/** Replaces the chart of a ledger. Partition 0 gets the chart first, and the other partitions get copies. */
 export interface SetChartCommand extends ChartDefinition {
   readonly kind: 'set_chart';
   readonly ledger: string;

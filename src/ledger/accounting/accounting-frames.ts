@@ -1,5 +1,5 @@
 /**
- * The books of a ledger in a snapshot are a sequence of protobuf messages, in the order in which they came about:
+ * The books of a ledger in a snapshot are a sequence of protobuf messages, in the order in which they were created:
  *
  * ```
  * a chart:          { 1 SetChart, 2 the limit rows of its entries, u32 each }

@@ -17,7 +17,7 @@ export const MAX_CLOSED_PERIODS = 10_000;
 export const SALT_BYTES = 32;
 const ROOT_BYTES = 32;
 
-/** `replayed` means that the state already is as the command asks. */
+/** The result of an accounting command. `replayed` means that the command would change nothing, as for a retry. */
 type Decision = ResultCode | 'replayed';
 
 /** Applies the commands for charts and closed periods. They have no ids, so a retry is recognised by its content. */
@@ -42,7 +42,8 @@ export class AccountingRules {
     const { chart } = accounting.of(ledger.code);
     const isCopy = command.revision !== 0;
     if (chart && (isCopy ? command.revision <= chart.revision : isSameChart(command, chart))) return 'replayed';
-    // Rows of the limit table are never freed, so entries share the rows that the ledger or its last chart has.
+    // Rows of the limit table are never freed, so new entries reuse the rows of the ledger's defaults and of its
+    // previous chart if the limits are equal.
     const rows = new Set([ledger.defaultLimits, ...(chart?.limitRows ?? [])]);
     const distinctLimits = new Map([...rows].map((row) => [`${limits.minimum(row)} ${limits.maximum(row)}`, row]));
     const limitRows = command.entries.map(({ defaultMinBalance: min, defaultMaxBalance: max }) => {
@@ -60,7 +61,7 @@ export class AccountingRules {
     const { chart, periods } = this.tables.accounting.of(ledger);
     if (periods.some((period) => period.before === before)) return 'replayed';
     if (before < (periods.at(-1)?.before ?? 0)) return ResultCode.PERIOD_CLOSED;
-    // This also means that a transfer without an effective time can never fall into a closed period.
+    // Refusing future times also ensures that a transfer without an effective time never falls into a closed period.
     if (before > time) return ResultCode.CLOSE_TIME_IN_FUTURE;
     if (periods.length >= MAX_CLOSED_PERIODS) return ResultCode.TOO_MANY_CLOSED_PERIODS;
     const closed = { before, closedAt: time, offset, salt, chart, seal: undefined };
@@ -68,7 +69,10 @@ export class AccountingRules {
     return ResultCode.OK;
   }
 
-  /** The first seal stays. The state machine has no history to check it against; `ledger-node verify` does that. */
+  /**
+   * Stores the seal of a closed period. An existing seal is never replaced. The state machine has no history to check
+   * the seal against, so `ledger-node verify` does that.
+   */
   private seal({ ledger, before, root, accounts, totals }: SealPeriodCommand): Decision {
     const { periods } = this.tables.accounting.of(ledger);
     const period = periods.find((period) => period.before === before);

@@ -54,7 +54,7 @@ export class AccountingTable {
     return this.byLedger.get(ledger) ?? NO_BOOKS;
   }
 
-  /** In the order of each ledger's first chart or close. */
+  /** Returns the books of all ledgers, in the order of each ledger's first chart or closed period. */
   all(): readonly (readonly [ledger: string, books: Books])[] {
     return [...this.byLedger];
   }
@@ -64,7 +64,10 @@ export class AccountingTable {
     this.changes++;
   }
 
-  /** Transfers with an earlier effective time are refused. Returns 0 if no period is closed. */
+  /**
+   * Returns the end of the ledger's last closed period, or 0 if no period is closed. Transfers with an earlier
+   * effective time are refused.
+   */
   closedBefore(ledger: LedgerEntry): number {
     return this.of(ledger.code).periods.at(-1)?.before ?? 0;
   }

@@ -2,7 +2,7 @@
 import { MAX_MINOR } from '../commands/amounts';
 import { isNamePattern, PatternList } from './name-pattern';
 
-/** In the order of `ledger.v1.AccountType`, whose numbers start at 1. */
+/** The account types, in the order of `ledger.v1.AccountType`, whose numbers start at 1. */
 export const ACCOUNT_TYPES = ['asset', 'liability', 'equity', 'income', 'expense'] as const;
 export type AccountType = (typeof ACCOUNT_TYPES)[number];
 
@@ -36,7 +36,7 @@ export class Chart implements ChartDefinition {
     this.patterns = new PatternList(entries.map(({ pattern }) => pattern));
   }
 
-  /** Returns -1 if no entry matches. */
+  /** Returns the index of the first entry that matches the name, or -1 if none does. */
   indexOf(name: string): number {
     return this.patterns.indexOf(name);
   }
@@ -68,7 +68,10 @@ function isValidEntry({ pattern, defaultMinBalance: min = 0n, defaultMaxBalance:
   return isNamePattern(pattern) && min <= 0n && min >= -MAX_MINOR && max >= 0n && max <= MAX_MINOR;
 }
 
-/** Assets and expenses grow with debits. The other types grow with credits, as the ledger's own balances do. */
+/**
+ * Returns a balance with the sign that is usual for the account type. Assets and expenses grow with debits. The other
+ * types grow with credits, as the ledger's own balances do.
+ */
 export function onNormalSide(type: AccountType | undefined, creditsMinusDebits: bigint): bigint {
   return type === 'asset' || type === 'expense' ? -creditsMinusDebits : creditsMinusDebits;
 }

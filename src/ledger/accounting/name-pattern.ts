@@ -4,7 +4,10 @@ import { NAME_MAX_BYTES } from '../commands/identifiers';
 export const SEPARATOR = ':';
 export const WILDCARD = '*';
 
-/** A `*` must be a whole segment, so that `sell*` is refused instead of silently matching nothing. */
+/**
+ * Whether the text is a valid name pattern. A `*` must be a whole segment, so that `sell*` is refused instead of
+ * silently matching nothing.
+ */
 export function isNamePattern(pattern: string): boolean {
   const bytes = Buffer.byteLength(pattern);
   if (bytes === 0 || bytes > NAME_MAX_BYTES || pattern.includes('\0')) return false;
@@ -19,7 +22,7 @@ export class PatternList {
     this.patterns = patterns.map((pattern) => pattern.split(SEPARATOR));
   }
 
-  /** Returns -1 if no pattern matches. */
+  /** Returns the index of the first pattern that matches the name, or -1 if none does. */
   indexOf(name: string): number {
     const segments = name.split(SEPARATOR);
     return this.patterns.findIndex(

@@ -14,7 +14,7 @@ export const MAX_SCALE = 18;
 export const MAX_MINOR = 10n ** 38n - 1n;
 
 const POWERS_OF_TEN = Array.from({ length: MAX_SCALE + 1 }, (_, exponent) => 10n ** BigInt(exponent));
-/** Zero at each scale. */
+/** The text of the amount zero, for each scale. */
 const ZEROS = Array.from({ length: MAX_SCALE + 1 }, (_, scale) => (0).toFixed(scale));
 
 export type Rounding = 'reject' | 'half_up';
@@ -22,17 +22,20 @@ export type Rounding = 'reject' | 'half_up';
 type AmountError = Extract<ValidationErrorName, `amount_${string}`>;
 
 const PLAIN_DECIMAL = /^\d+(?:\.\d+)?$/;
-/** A plain decimal that is not zero and needs no normalising. */
+/** Matches a plain decimal that is not zero and is already normalised. */
 const NORMALISED_DECIMAL = /^(?:[1-9]\d*|(?:0|[1-9]\d*)\.\d*[1-9])$/;
 const SIGNED_DECIMAL = /^(-?)(\d+(?:\.\d+)?)$/;
 /**
- * The REST endpoint also accepts a sign, a point at either end and an exponent, but no hexadecimal numbers or
- * "Infinity".
+ * Matches the amounts that the REST endpoint accepts: decimals with an optional sign and exponent, whose point may be
+ * at either end. Hexadecimal numbers and "Infinity" do not match.
  */
 const WITH_EXPONENT = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?$/i;
-/** Longer text is refused without being parsed, to limit the work per request. */
+/** Maximum length of an amount's text. Longer text is refused without being parsed, to limit the work per request. */
 const MAX_TEXT_LENGTH = 128;
-/** Text length limit for the REST endpoint, which rounds. It fits the exact digits of any floating-point number. */
+/**
+ * Maximum length of an amount's text at the REST endpoint, which rounds amounts. The limit is large enough for the
+ * exact digits of any floating-point number.
+ */
 const MAX_REST_TEXT_LENGTH = 2048;
 
 /**
@@ -104,7 +107,8 @@ export function minorFromRest(
 ): { minor: bigint; text: string } | { error: AmountError } {
   assertScale(scale);
   if (text.length > MAX_REST_TEXT_LENGTH) return { error: errorOfLongText(text) };
-  // Most amounts are plain decimals that need no rounding, and decimal.js would be a tenth of the cost of their request.
+  // Try the fast conversion first. Most amounts are plain decimals that need no rounding, and parsing them with
+  // decimal.js would take a tenth of the request's time.
   const exact = minorFromText(text, scale, 'reject');
   if ('minor' in exact) return { minor: exact.minor, text: formatMinor(exact.minor, scale) };
   const trimmed = text.trim();
@@ -121,7 +125,7 @@ function minorFromDecimal(
   scale: number,
   rounding: Rounding,
 ): { minor: bigint } | { error: AmountError } {
-  // This must come first, because a number with an exponent of millions would take too long to write out.
+  // Check the size first, because a number with an exponent in the millions would take too long to format.
   if (value.greaterThanOrEqualTo(new ExactDecimal(10).pow(MAX_DIGITS - scale))) return { error: 'amount_too_large' };
   const rounded = value.toDecimalPlaces(scale, Decimal.ROUND_HALF_UP);
   if (rounding === 'reject' && !rounded.equals(value)) return { error: 'amount_precision' };

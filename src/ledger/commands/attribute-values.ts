@@ -12,7 +12,7 @@ export const ATTRIBUTE_INDEX = Object.fromEntries(TRANSFER_ATTRIBUTES.map(({ key
  */
 export class AttributeValues {
   private readonly values = new Float64Array(TRANSFER_ATTRIBUTES.length);
-  /** If this is true, all values are 0. */
+  /** True if the transfer has no attributes, in which case all values are 0. */
   isEmpty = true;
 
   clear(): void {
@@ -31,7 +31,10 @@ export class AttributeValues {
     this.isEmpty = false;
   }
 
-  /** Returns the result for a repeated id whose attributes differ from these, or OK if they are the same. */
+  /**
+   * Compares the attributes of a retry with those of the original transfer. Returns the result code for the first
+   * difference, or OK if they are the same.
+   */
   compare(other: AttributeValues): ResultCode {
     if (this.isEmpty && other.isEmpty) return ResultCode.OK;
     return TRANSFER_ATTRIBUTES.find((_, i) => this.at(i) !== other.at(i))?.conflict ?? ResultCode.OK;

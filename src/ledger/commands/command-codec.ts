@@ -90,7 +90,7 @@ export function encodeCommand(command: Command | EncodedStep): Buffer {
   return record.finish();
 }
 
-/** Most commands are transfers of about this size. */
+/** The typical size of an encoded command. Most commands are transfers of about this size. */
 const USUAL_RECORD_BYTES = 128;
 
 /** Encodes the body of a chunk of type 1 and width 0, in which each record is preceded by its length. */
@@ -256,7 +256,7 @@ function writeTransfer(out: WireWriter, command: TransferCommand | ReferringComm
   if (conditions !== undefined && conditions.length > 0) out.bytes(Field.CONDITIONS, encodeConditions(conditions));
 }
 
-/** Nearly all amounts fit into one word, and those are written without a temporary buffer. */
+/** Writes an amount in minor units. Nearly all amounts fit into one 32-bit word and need no temporary buffer. */
 function writeMinor(out: WireWriter, minor: bigint): void {
   if (minor < 0n || minor > 0xffff_ffffn) return out.bytes(Field.AMOUNT_MINOR, u128ToBytes(minor));
   out.beginBytes(Field.AMOUNT_MINOR, 16);
@@ -299,7 +299,7 @@ const CROSS_TRANSFER_FIELDS = {
   finish_crossings: LogRecordField.FINISH_CROSSINGS,
   resolve_crossing: LogRecordField.RESOLVE_CROSSING,
 } as const;
-/** The fields of the steps that order the transfers of a transaction. */
+/** Field numbers of the options that make the transfers of a cross-partition transaction start in order. */
 const OrderField = { TENTATIVE: 100, ALLOWANCE: 101, FOLLOWS: 102, CANCELLED: 103, ORDERED: 104 } as const;
 const DecideField = { KEEPS_ID_FREE: 100, NAMES_TRANSACTION: 101 } as const;
 const START_TYPES = `${'bnnnbbbn'.padEnd(99, '-')}nbnnn`;
@@ -331,7 +331,7 @@ function writeSharedOrderFields(out: WireWriter, { isTentative, allowance }: Sha
   if (allowance !== undefined) out.bytes(OrderField.ALLOWANCE, u128ToBytes(allowance));
 }
 
-/** Returns false if the fields are malformed. */
+/** Reads the ordering fields that start and reserve steps share into `command`. Returns false if they are malformed. */
 function readSharedOrderFields(message: MessageFields, command: Writable<SharedOrderFields>): boolean {
   const allowance = message.bytes(OrderField.ALLOWANCE);
   if (message.number(OrderField.TENTATIVE) !== 0) command.isTentative = true;
@@ -394,12 +394,13 @@ export class CommandRange {
   field = 0;
   start = 0;
   end = 0;
-  /** Whether the record says how far its sender had seen other partitions; see seen-offsets.ts. */
+  /** Whether the record lists the offsets up to which its sender had read other partitions; see seen-offsets.ts. */
   hasSeenOffsets = false;
   private readonly reader = new WireReader();
 
   /**
-   * A record is invalid if it has no command, two commands, an outcome or an unknown field. SEEN fields do not count.
+   * Finds the command in a record. The record is invalid if it has no command, two commands, an outcome or an unknown
+   * field. SEEN fields are ignored.
    */
   find(bytes: Uint8Array, start: number, end: number): void {
     const reader = this.reader;
@@ -439,7 +440,9 @@ function isCommandField(field: number): boolean {
   return isCrossTransfer || isCatalogField(field) || isWebhookField(field) || isAccountingField(field);
 }
 
-/** Decoding is synchronous and keeps no reference to these, so all calls share them. */
+/**
+ * Scratch objects that all calls share. This is safe because decoding is synchronous and keeps no reference to them.
+ */
 const scratch = { range: new CommandRange(), reader: new WireReader(), fields: new TransferFields() };
 
 /** Decodes a LogRecord that has no outcome. Returns undefined if it contains no valid command. */
@@ -458,8 +461,8 @@ export function decodeCommand(bytes: Uint8Array): Command | undefined {
 }
 
 /**
- * Returns undefined if the transfer is malformed, or if it lacks an account or amount and does not refer to another
- * transfer that supplies them.
+ * Decodes a `ledger.v1.TransferCommand`. Returns undefined if it is malformed, or if it lacks an account or amount and
+ * does not refer to another transfer that supplies them.
  */
 export function decodeTransferCommand(
   bytes: Uint8Array,
@@ -524,7 +527,10 @@ function actionOf(flags: number): ReferringCommand['action'] {
   return (flags & TransferFlag.ADJUST) === 0 ? 'reverse' : 'adjust';
 }
 
-/** Assigns the fields one by one, because spreading objects is slow, and every cross-partition step decodes a transfer. */
+/**
+ * Adds the optional fields to a decoded transfer. They are assigned one by one, because spreading objects is slow and
+ * every cross-partition step decodes a transfer.
+ */
 function withOptionalFields<T extends Writable<TransferCommand> | Writable<ReferringCommand>>(
   command: T,
   fields: TransferFields,
@@ -700,7 +706,7 @@ function withDecodedTransfer(
   const transfer = step && decodeCrossTransferRequest(step.transfer, 0, step.transfer.length);
   if (!step || !transfer) return undefined;
   const command: Writable<StartCrossTransferCommand | ReserveCrossTransferCommand> = { ...step, transfer };
-  // The offset 0 is not written.
+  // Protobuf omits a field whose value is 0, so a reversal without this field refers to offset 0.
   if (command.kind === 'start_crossing' && transfer.kind === 'refer' && transfer.action === 'reverse')
     command.reversed ??= 0;
   return command;

@@ -22,7 +22,10 @@ export interface CreateLedgerCommand {
   readonly defaultMaxBalance: bigint | undefined;
 }
 
-/** `default` is the ledger's default limit. `given` has a decimal, with no more places than the ledger's scale. */
+/**
+ * A balance limit in a command. `default` selects the ledger's default limit. `given` has a decimal with no more places
+ * than the ledger's scale.
+ */
 export type LimitSpec =
   { readonly kind: 'default' } | { readonly kind: 'none' } | { readonly kind: 'given'; readonly text: string };
 
@@ -63,7 +66,7 @@ export interface LabelTransferCommand {
   readonly origin?: { readonly partition: number; readonly start: number } | undefined;
 }
 
-/** A normalised decimal, or minor units. */
+/** An amount, given either as a normalised decimal or in minor units. */
 export type AmountSpec = { readonly text: string } | { readonly minor: bigint };
 
 /** The position of a transfer in a transaction. The records of a transaction are consecutive and in a single chunk. */
@@ -112,8 +115,8 @@ export interface ReferringCommand extends CommonFields {
   readonly debit: AccountRef | undefined;
   readonly credit: AccountRef | undefined;
   /**
-   * Undefined selects the full amount. A void has an amount only with `keepRest`. For an adjustment, this is the amount
-   * that is to be on hold.
+   * The amount, or undefined for the full amount. A void has an amount only with `keepRest`. For an adjustment, this is
+   * the new amount of the hold.
    */
   readonly amount: AmountSpec | undefined;
   /** For a post or a void with an amount: whether the rest stays on hold. */
@@ -288,7 +291,7 @@ export interface ProposalRef {
   /** The coordinating partition, and the offset of the proposal in its log. */
   readonly partition: number;
   readonly start: number;
-  /** All transfers that the coordinating partition started before this offset have finished. */
+  /** The coordinating partition has finished all transfers that it started before this offset. */
   readonly oldest: number;
   /** The caller that requested the transfer, or empty if the caller was not authenticated. */
   readonly subject: string;
@@ -309,8 +312,8 @@ export interface StartCrossTransferCommand {
   /** For a transaction whose payers are all in one partition: its `transactionDigest`. Requires rules version 4. */
   readonly transactionDigest?: Buffer | undefined;
   /**
-   * The refusal that the payee's account causes, if the sender of this record has read that account. The rules report it
-   * at the same point as for a local payee. Requires rules version 4.
+   * The reason why the payee's account would refuse the transfer, if the sender of this record has read that account.
+   * The rules report this refusal at the same point as for a local payee. Requires rules version 4.
    */
   readonly payeeRefusal?: ResultCode | undefined;
   /**
@@ -327,7 +330,7 @@ export interface StartCrossTransferCommand {
   readonly follows?: number | undefined;
   /** Cancels the transfer: if it has not started yet, it fails with LINKED_TRANSFER_FAILED. */
   readonly isCancelled?: boolean | undefined;
-  /** What earlier transfers of the transaction have reserved for the payer, in minor units. */
+  /** The amount that earlier transfers of the transaction have reserved for the payer, in minor units. */
   readonly allowance?: bigint | undefined;
 }
 
@@ -341,7 +344,9 @@ export interface ClaimIdCommand {
   readonly from: number;
   /** The partition that wants the id. */
   readonly to: number;
-  /** How often the id had moved when it reached `from`, as far as the sender knows. */
+  /**
+   * The number of times that the id had moved between partitions when it reached `from`, as far as the sender knows.
+   */
   readonly generation: number;
 }
 
@@ -369,11 +374,11 @@ export interface ReserveCrossTransferCommand extends CrossTransferOrigin {
    */
   readonly settles?: boolean;
   /**
-   * If the payee is accepted but would have to be opened, nothing changes, and the result is RECORD_UNUSED. This and the
-   * next field require rules version 4.
+   * A tentative reservation never opens the payee's account. If it would have to, nothing changes and the result is
+   * RECORD_UNUSED. This field and the next require rules version 4.
    */
   readonly isTentative?: boolean | undefined;
-  /** What earlier transfers of the transaction take from the payee, in minor units. */
+  /** The amount that earlier transfers of the transaction take from the payee, in minor units. */
   readonly allowance?: bigint | undefined;
 }
 
@@ -394,7 +399,10 @@ export interface SettleCrossTransferCommand extends CrossTransferOrigin {
   readonly kind: 'settle_crossing';
   /** True posts the amount on hold, and false releases it. */
   readonly posts: boolean;
-  /** Set if this transfer increases a hold. It is the start offset of the pending transfer in the payer's partition. */
+  /**
+   * Set if this transfer increases a hold. The value is the start offset of the pending transfer in the payer's
+   * partition.
+   */
   readonly hold?: number | undefined;
 }
 
@@ -424,8 +432,8 @@ export type CrossTransferCommand =
   | FinishCrossTransfersCommand;
 
 /**
- * The start or the reservation of a transfer, with the encoded `ledger.v1.TransferCommand`. Every node applies these steps
- * for every cross-partition transfer, so they pass the bytes on instead of decoding and encoding them again.
+ * A start or reserve step whose transfer is still an encoded `ledger.v1.TransferCommand`. Every node applies these
+ * steps for every cross-partition transfer, so the bytes are passed on instead of being decoded and encoded again.
  */
 export type Encoded<Step extends StartCrossTransferCommand | ReserveCrossTransferCommand> = Omit<Step, 'transfer'> & {
   readonly transfer: Buffer;

@@ -5,16 +5,19 @@ import { WireWriter } from './wire';
 /** Maximum number of conditions in one request. */
 export const MAX_CONDITIONS = 32;
 
-/** In the order of their numbers on the wire. `version` is checked before the transfer, and the others after it. */
+/**
+ * The kinds of conditions, in the order of their protobuf numbers. `version` is checked before the transfer is applied,
+ * and the others after it.
+ */
 export const CONDITION_TESTS = ['version', 'available_gte', 'posted_gte', 'posted_lte'] as const;
 export type ConditionTest = (typeof CONDITION_TESTS)[number];
 
 export interface Condition {
   readonly account: string;
   readonly test: ConditionTest;
-  /** A decimal, which may be negative. For `version`, it is a whole number. */
+  /** The value to compare with: a decimal, which may be negative, or a whole number for `version`. */
   readonly value: string;
-  /** Position in the request, counted from 1, by which the outcome names the condition that failed. */
+  /** The condition's position in the request, counted from 1. An outcome uses it to say which condition failed. */
   readonly number: number;
 }
 

@@ -10,7 +10,7 @@ const POINT = 46;
 const ZERO = 48;
 const NINE = 57;
 const FIVE = 53;
-/** Longer text is never a valid amount. */
+/** Maximum length of a decimal. Longer text is never a valid amount. */
 const MAX_TEXT_LENGTH = 128;
 
 /** A decimal that was found in a record's bytes. Instances are reused. */
@@ -23,7 +23,7 @@ export class DecimalBytes {
   private fractionStart = 0;
   private fractionEnd = 0;
 
-  /** @returns false if the bytes are not a plain decimal */
+  /** Locates the significant digits of a decimal. Returns false if the bytes are not a plain decimal. */
   scan(bytes: Uint8Array, start: number, length: number): boolean {
     if (length === 0 || length > MAX_TEXT_LENGTH) return false;
     const end = start + length;
@@ -49,7 +49,7 @@ export class DecimalBytes {
     return this.fractionEnd - this.fractionStart;
   }
 
-  /** The range of the text without insignificant zeros, which is what `normaliseAmount` returns. */
+  /** The start of the text without its insignificant zeros, which is the form that `normaliseAmount` returns. */
   get normalisedStart(): number {
     return Math.min(this.integerStart, this.integerEnd - 1);
   }
@@ -113,7 +113,7 @@ function isDigit(byte: number | undefined): boolean {
   return byte !== undefined && byte >= ZERO && byte <= NINE;
 }
 
-/** 10^38 = 0x4b3b4ca8_5a86c47a_098a2240_00000000: the result of rounding 38 nines up. */
+/** Whether the value is 10^38 (0x4b3b4ca8_5a86c47a_098a2240_00000000), which results from rounding 38 nines up. */
 function isTenToThe38(words: Uint32Array, at: number): boolean {
   return (
     words[at] === 0 && words[at + 1] === 0x098a2240 && words[at + 2] === 0x5a86c47a && words[at + 3] === 0x4b3b4ca8

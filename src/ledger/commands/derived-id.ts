@@ -14,7 +14,7 @@ export function idDeriver(transaction: TransferId): (part: number | string) => T
   const prefix = `${formatId(transaction)}\n`;
   const timeMs = timeOfIdMs(transaction);
   return (part) => {
-    // A string with one character for each byte is much cheaper to create than a Buffer.
+    // Get the digest as a string with one character per byte, which is much cheaper to create than a Buffer.
     const digest = hash('sha256', `${prefix}${part}`, 'binary');
     const bytes = Buffer.allocUnsafe(UUID_BYTES);
     for (let i = 0; i < UUID_BYTES; i++) bytes[i] = digest.charCodeAt(i);

@@ -15,7 +15,7 @@ const ID_WORDS = 4;
  * the origin key of a reversed cross-partition transfer.
  */
 const MAX_IDS_PER_RECORD = 5;
-/** The commands besides transfers that look up ids. */
+/** The commands other than transfers whose rules look up ids. */
 const OTHER_COMMANDS: ReadonlySet<number> = new Set([
   LogRecordField.SPLIT,
   LogRecordField.LABEL_TRANSFER,
@@ -74,7 +74,7 @@ export class IdCollector {
       this.addId(fields.id);
       this.addId(fields.pending);
       this.addId(fields.reverses);
-      // The claims of a transaction's id are stored among the transfers.
+      // Claims on a transaction's id are stored in the transfer table, so that id has to be looked up too.
       this.addId(fields.group);
     }
   }
@@ -102,7 +102,7 @@ export class IdCollector {
     writeOriginKey(partition, start, this.words.subarray(this.used, (this.used += ID_WORDS)));
   }
 
-  /** Invalid ids are skipped, because a transfer with an invalid id is refused without a lookup. */
+  /** Adds an id to the result. Invalid ids are skipped, because their transfers are refused without a lookup. */
   private addId(id: IdFields): void {
     if (id.kind === IdKind.NONE || !this.fields.isIdValid(id)) return;
     this.words.set(id.words, this.used);

@@ -52,7 +52,10 @@ export function timeOfIdMs(id: TransferId): number | undefined {
   return micros === undefined ? undefined : Math.floor(micros / 1000);
 }
 
-/** @param words the 16 bytes of a UUID in the order of its text, as little-endian words */
+/**
+ * Returns the creation time of a version 7 UUID in microseconds, or undefined for any other UUID.
+ * @param words the 16 bytes of a UUID in the order of its text, as little-endian words
+ */
 function timeOfUuid(words: Uint32Array): number | undefined {
   const first = swapBytes(word(words, 0));
   const second = swapBytes(word(words, 1));
@@ -69,7 +72,7 @@ function timeOfUlid(text: string): number | undefined {
     if (digit < 0) return undefined;
     if (i < ULID_TIME_DIGITS) ms = ms * 32 + digit;
   }
-  // The ten digits have 50 bits, but a time has only 48.
+  // The ten digits can encode 50 bits, but a valid ULID time has only 48.
   return ms < 2 ** 48 ? ms * 1000 : undefined;
 }
 

@@ -7,8 +7,9 @@ export const NAME_MAX_BYTES = 128;
 /** Maximum length of a name before white space is trimmed, in UTF-16 code units. */
 const PADDED_NAME_MAX_LENGTH = 4096;
 /**
- * NFC composes at most three UTF-16 code units into two bytes, so longer text can never become a valid name. It is
- * refused early because normalising takes time quadratic in the number of combining marks.
+ * Maximum length of a name before Unicode normalisation. NFC composes at most three UTF-16 code units into two bytes,
+ * so longer text can never become a valid name. Such text is refused early, because normalising takes time quadratic in
+ * the number of combining marks.
  */
 const DECOMPOSED_NAME_MAX_LENGTH = 2 * NAME_MAX_BYTES;
 
@@ -29,7 +30,7 @@ const HEX_VALUES = Int8Array.from({ length: 128 }, (_, code) =>
   HEX_DIGITS.indexOf(String.fromCharCode(code).toLowerCase()),
 );
 const LONE_SURROGATE = /\p{Surrogate}/u;
-/** ASCII without blanks or control characters, which normalising leaves as it is. */
+/** Matches ASCII text without spaces or control characters, which normalising does not change. */
 const VISIBLE_ASCII = /^[!-~]+$/;
 const LEDGER_CODE = /^[A-Za-z0-9_.-]{1,32}$/;
 const STREAM_NAME = /^[A-Za-z0-9_.-]{1,128}$/;
@@ -49,7 +50,7 @@ export function parseUuid(text: string): Buffer | undefined {
   return bytes;
 }
 
-/** Parses the usual form in one pass. No other accepted form has 36 characters. */
+/** Parses the usual hyphenated form of a UUID in one pass. No other accepted form has 36 characters. */
 function parseHyphenatedUuid(text: string): Buffer | undefined {
   const bytes = Buffer.allocUnsafe(16);
   for (let i = 0, at = 0; i < 16; i++, at += 2) {
@@ -73,7 +74,7 @@ export function readUuidBytes(source: Uint8Array, start: number, length: number,
   return !isReservedUuid(target);
 }
 
-/** The value of a character that is known to be one of 0-9, a-f and A-F. */
+/** Returns the value of a hexadecimal digit. The character must be one of 0-9, a-f and A-F. */
 function hexDigit(code: number): number {
   return code <= 0x39 ? code - 0x30 : (code | 0x20) - 0x57;
 }
@@ -86,7 +87,8 @@ export function formatUuid(bytes: Uint8Array): string {
     uuidCodes[at] = HEX_DIGITS.charCodeAt(byte >>> 4);
     uuidCodes[at + 1] = HEX_DIGITS.charCodeAt(byte & 0x0f);
   }
-  // Concatenating the parts would allocate a string for each, and another one when the result is first read.
+  // Build the string in one call. Concatenation would allocate a string for each part, and one more when the result is
+  // first read.
   return String.fromCharCode(...uuidCodes);
 }
 
@@ -94,7 +96,10 @@ function isAfterHyphen(byteIndex: number): boolean {
   return byteIndex === 4 || byteIndex === 6 || byteIndex === 8 || byteIndex === 10;
 }
 
-/** The nil and max UUIDs are reserved, because many programs use them to mean "no id" (RFC 9562, 5.9 and 5.10). */
+/**
+ * Whether this is the nil or the max UUID. Both are reserved, because many programs use them to mean "no id" (RFC 9562,
+ * 5.9 and 5.10).
+ */
 function isReservedUuid(bytes: Uint8Array): boolean {
   const first = bytes[0];
   return (first === 0 || first === 0xff) && bytes.every((byte) => byte === first);
@@ -115,9 +120,9 @@ export function formatId(id: TransferId): string {
   return id.kind === 'uuid' ? formatUuid(id.bytes) : id.text;
 }
 
-/** Returns a text that is unique for the id, for use in a Map. It is several times cheaper than `formatId`. */
+/** Returns a string that is unique to the id, for use as a Map key. This is several times cheaper than `formatId`. */
 export function mapKeyOf(id: TransferId): string {
-  // A UUID has 16 characters here, all below U+0100, so no text id can have the same key.
+  // The key of a UUID has only characters below U+0100, so the prefix keeps the key of a text id distinct from it.
   return id.kind === 'uuid' ? id.bytes.toString('latin1') : `\u0100${id.text}`;
 }
 

@@ -1,4 +1,6 @@
-/** Signed 64-bit little-endian integers as numbers, for offsets and times in snapshots. An offset may be -1. */
+/**
+ * Writes a number as a signed 64-bit little-endian integer, for offsets and times in snapshots. An offset may be -1.
+ */
 
 export function writeInteger(bytes: Buffer, value: number, at: number): void {
   bytes.writeBigInt64LE(BigInt(value), at);

@@ -20,6 +20,7 @@ export class MessageFields {
   private used = 0;
 
   /**
+   * Reads the fields of a message.
    * @param types one letter per field, starting with field 1: `b` for bytes, `n` for a number
    * @returns false if there is an unknown field or a field has the wrong type
    */
@@ -95,7 +96,7 @@ export class MessageFields {
     return joinWords(this.first(at), this.second(at));
   }
 
-  /** Whether these fields are safe integers. */
+  /** Whether the values of these fields are safe integers. */
   areSafeIntegers(...fields: number[]): boolean {
     return fields.every((field) => Number.isSafeInteger(this.number(field)));
   }
@@ -128,7 +129,7 @@ export class MessageFields {
   }
 }
 
-/** Up to these lengths, a loop is faster than a call into C++. */
+/** Up to these lengths, copying bytes or decoding text in a loop is faster than a call into C++. */
 const SHORT_BYTES = 24;
 const SHORT_TEXT = 6;
 

@@ -52,7 +52,8 @@ export const OutcomeFlag = {
   /** A hold of this amount was released without moving any money. */
   RELEASES: 0x80,
   /**
-   * Used only on disk: this row of a chunk's first transfer represents the whole chunk. See group/storage/plain-outcomes.ts.
+   * Used only on disk, in the row of a chunk's first transfer: that row represents all transfers of the chunk. See
+   * group/storage/plain-outcomes.ts.
    */
   FOR_CHUNK: 0x100,
   /** The record changed a hold that stays open. */
@@ -88,7 +89,7 @@ export interface OutcomeRow {
   readonly offset: number;
   /** The amount that was moved, held or released; see `effect`. */
   readonly amount: bigint;
-  /** `amount` if it was moved, 0 if it was held or released. */
+  /** Equal to `amount` if the amount was moved, and 0 if it was held or released. */
   readonly amountMoved: bigint;
   readonly timestamp: number;
   readonly scale: number;
@@ -109,7 +110,7 @@ export interface LegMark {
   readonly selector: number;
   /** Number of legs in the split. */
   readonly size: number;
-  /** Minor units, even if the leg was refused. */
+  /** The amount of the leg in minor units. It is set even if the leg was refused. */
   readonly amount: bigint;
 }
 
@@ -128,7 +129,10 @@ export function readLegMark(rows: Buffer, at = 0): LegMark {
   return { selector: rows.readUInt16LE(at + CHOICE_AT), size, amount: u128FromBytes(rows, at + 32) };
 }
 
-/** Overwrites an outcome row with a later outcome of the same transfer. A leg of a split stays marked as one. */
+/**
+ * Overwrites an outcome row with a later outcome of the same transfer. If the row is marked as the leg of a split, the
+ * mark is kept.
+ */
 export function replaceOutcome(row: Buffer, later: Buffer): void {
   const mark = isLegRow(row) ? readLegMark(row) : undefined;
   later.copy(row);

@@ -67,7 +67,7 @@ export function recordValue(
   invariant(isOutcomeRowSet(outcomes, at), 'A record can only be returned after its outcome is known.');
   const row = decodeOutcomeRow(outcomes, at);
   const record = new WireWriter();
-  // These bytes may not be a protobuf message, so they go into a field of type bytes.
+  // The bytes of a malformed record may not be a protobuf message, so they go into a field of type bytes.
   if (row.result === ResultCode.MALFORMED_RECORD) record.message(LogRecordField.UNDECODABLE, bytes);
   else if (width === PACKED_ROW_BYTES) record.raw(encodePackedCommand(bytes));
   else record.raw(bytes);
@@ -87,7 +87,7 @@ export function commandOfRecordValue(value: Buffer): Command | undefined {
   return decodeCommand(record.finish());
 }
 
-/** Like {@link recordValue}, but with the command only, because the outcome is not known. */
+/** Like {@link recordValue}, but for a record whose outcome is not known. The value contains only the command. */
 export function commandValue(width: number, bytes: Buffer): Buffer {
   return width === PACKED_ROW_BYTES ? encodePackedCommand(bytes) : bytes;
 }

@@ -10,9 +10,11 @@ export type ResultGrpcCode =
   'OK' | 'INVALID_ARGUMENT' | 'ALREADY_EXISTS' | 'NOT_FOUND' | 'FAILED_PRECONDITION' | 'UNAVAILABLE';
 
 export interface ResultInfo {
-  /** The `ResultCode` in lower case, the same in gRPC and HTTP. `ErrorInfo.reason` has it in upper case. */
+  /**
+   * The name of the `ResultCode` in lower case, as both gRPC and HTTP report it. `ErrorInfo.reason` is in upper case.
+   */
   readonly name: string;
-  /** One sentence; empty for `ok`. */
+  /** A one-sentence description of the result; empty for `ok`. */
   readonly message: string;
   readonly grpc: ResultGrpcCode;
   readonly http: number;
@@ -281,7 +283,7 @@ export function resultName(code: ResultCode): string {
   return resultInfo(code).name;
 }
 
-/** Returns undefined for a validation error, which has no code, and for an unknown name. */
+/** Returns the code of a result name, or undefined for an unknown name or a validation error, which has no code. */
 export function resultCodeByName(name: string): ResultCode | undefined {
   return CODE_BY_NAME.get(name);
 }

@@ -26,11 +26,14 @@ export interface Send {
   readonly sources: readonly Source[];
   readonly destinations: readonly Destination[];
   readonly isPending: boolean;
-  /** 0 if the holds never expire. */
+  /** The timeout of the holds in milliseconds; 0 if they never expire. */
   readonly timeoutMs: number;
 }
 
-/** A transfer to post, void or reverse, with the accounts of the new transfer, which the caller was authorized for. */
+/**
+ * A transfer to post, void or reverse. The accounts are those of the new transfer, and the caller has been authorized
+ * to use them.
+ */
 export interface Target {
   readonly id: TransferId;
   /** Index in the original transaction. A hold that was posted in parts has several targets with the same index. */
@@ -42,7 +45,10 @@ export interface Target {
 export interface FollowUp {
   readonly action: 'post' | 'void' | 'reverse';
   readonly transaction: TransferId;
-  /** In log order, so that a retry that finds more targets has the earlier ones at the same positions. */
+  /**
+   * The transfers to post, void or reverse. They are in log order, so that the earlier ones keep their positions if a
+   * retry finds more.
+   */
   readonly targets: readonly Target[];
   readonly keepRest: boolean;
 }
@@ -51,7 +57,7 @@ export interface SplitRequest {
   /** Id of the new transaction. */
   readonly id: TransferId;
   readonly order: Send | FollowUp;
-  /** A normalised decimal; undefined for everything that is available or left. */
+  /** The amount as a normalised decimal, or undefined for everything that is available or remaining. */
   readonly amount: string | undefined;
   readonly ledger: string;
   readonly code: number;
@@ -68,10 +74,10 @@ export interface SplitRequest {
   readonly listsRefusal?: boolean | undefined;
 }
 
-/** One of the records that a split reserves. */
+/** One of the log records that a split reserves for its legs. */
 export interface SplitCommand {
   readonly kind: 'split';
-  /** The transfer id that the leg gets if this record is used for a leg. */
+  /** The transfer id of the leg, if this record becomes a leg. */
   readonly id: TransferId;
   readonly index: number;
   /** Number of reserved records. */

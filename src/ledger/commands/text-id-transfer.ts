@@ -4,7 +4,7 @@ import { WireType } from './wire';
 const UUID_TAG = Field.ID * 8 + WireType.BYTES;
 const TEXT_TAG = Field.TEXT_ID * 8 + WireType.BYTES;
 const [UUID_BYTES, UUID_CHARACTERS] = [16, 36];
-/** The tag and the length of a field. */
+/** The size of a field's tag and length. */
 const PREFIX_BYTES = 2;
 const HEX_DIGITS = Buffer.from('0123456789abcdef');
 const HYPHEN = 0x2d;
@@ -17,7 +17,7 @@ export function withTextId(transfer: Buffer): Buffer {
   const rest = PREFIX_BYTES + UUID_BYTES;
   if (transfer[0] !== UUID_TAG || transfer[1] !== UUID_BYTES || transfer.length < rest) return Buffer.from(transfer);
   const copy = Buffer.allocUnsafe(transfer.length + UUID_CHARACTERS - UUID_BYTES);
-  // This also copies the old id, which the text then overwrites.
+  // The copy includes the old binary id, which is then overwritten with the text form.
   copy.set(transfer, UUID_CHARACTERS - UUID_BYTES);
   copy[0] = TEXT_TAG;
   copy[1] = UUID_CHARACTERS;

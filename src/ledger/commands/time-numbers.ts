@@ -7,8 +7,8 @@
 export const EARLIEST_TIME = 5_097_600_000_000;
 
 /**
- * Some programs use 1, 2, 3… just to order transfers. These are allowed, because no real time is this small in any
- * unit.
+ * Some programs use 1, 2, 3… as times, just to order transfers. Numbers up to this one are allowed, because no real
+ * time is this small in any unit.
  */
 const MAX_ORDINAL = 999;
 
@@ -23,7 +23,7 @@ export function isPlausibleMicros(micros: number): boolean {
   return micros > MAX_COMPACT_TIME || micros < MIN_COMPACT_TIME || !isCompactTime(micros);
 }
 
-/** Whether 14 digits are a date and time, rather than a moment in August 1970. */
+/** Whether a 14-digit number looks like a date and time (YYYYMMDDhhmmss) rather than microseconds in August 1970. */
 function isCompactTime(digits: number): boolean {
   const part = (from: number, size: number): number => Math.floor(digits / 10 ** from) % 10 ** size;
   const isDay = part(8, 2) >= 1 && part(8, 2) <= 12 && part(6, 2) >= 1 && part(6, 2) <= 31;

@@ -33,7 +33,7 @@ export const Field = {
   CONDITIONS: 41,
 } as const;
 
-/** The last of the fields that the bit masks below cover. */
+/** The highest field number that the bit masks below cover. */
 const LAST_FIELD = Field.GROUP_SIZE;
 /** Bit n is set if field n is a VARINT. All others are BYTES. */
 const VARINT_FIELDS =

@@ -28,7 +28,7 @@ export const TransferFlag = {
 } as const;
 /** The flags that determine a transfer's kind. At most one of them may be set. */
 export const KIND_FLAGS = TransferFlag.PENDING | TransferFlag.POST | TransferFlag.VOID | TransferFlag.ADJUST;
-/** The kinds that refer to a hold. */
+/** The flags of the transfer kinds that refer to a hold. */
 export const RESOLVING_FLAGS = TransferFlag.POST | TransferFlag.VOID | TransferFlag.ADJUST;
 export const KNOWN_FLAGS = KIND_FLAGS | TransferFlag.BALANCING | TransferFlag.KEEP_REST;
 /** The flags that require rules version 4. */

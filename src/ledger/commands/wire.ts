@@ -114,7 +114,7 @@ export class WireWriter {
     return this.used;
   }
 
-  /** Starts again, and overwrites what `finish` has returned. */
+  /** Empties the writer for reuse. Later writes overwrite the bytes that `finish` has returned. */
   clear(): void {
     this.used = 0;
   }
@@ -245,7 +245,7 @@ export class WireWriter {
     this.varint(field * 8 + type);
   }
 
-  /** Most tags and lengths take one byte. This method is small enough to be inlined. */
+  /** Writes a varint. Most tags and lengths take one byte, and this method is small enough to be inlined. */
   private varint(value: number | bigint): void {
     if (typeof value === 'number' && value >= 0 && value < 0x80) this.byte(value);
     else this.longVarint(value);

@@ -12,7 +12,10 @@ if (new Uint8Array(Uint32Array.of(1).buffer)[0] !== 1) {
   throw new Error('The ledger needs a little-endian machine, but this one is big-endian.');
 }
 
-/** Reads a word at an index that is known to be in range, which `noUncheckedIndexedAccess` cannot know. */
+/**
+ * Reads a word at an index that the caller knows to be in range, without the check that `noUncheckedIndexedAccess`
+ * would require.
+ */
 export function word(array: Uint32Array, at: number): number {
   return array[at] as number;
 }
@@ -113,7 +116,7 @@ export function decimalOf128(array: Uint32Array, at: number): string {
 
 /** Writes a non-negative bigint below 2^128. */
 export function fromBigInt128(array: Uint32Array, at: number, value: bigint): void {
-  // Each operation on a bigint allocates, and nearly all amounts fit into one word.
+  // Most amounts fit into one word. Handling them separately avoids bigint operations, each of which allocates.
   if (value <= 0xffff_ffffn) {
     array[at] = Number(value);
     array[at + 1] = array[at + 2] = array[at + 3] = 0;

@@ -11,7 +11,7 @@ export const MAX_LABELS = 32;
 export const LABEL_KEY_MAX_BYTES = 64;
 /** Maximum size of all keys and values together. */
 export const LABELS_MAX_BYTES = 2048;
-/** Protobuf adds at most eight bytes to each pair. */
+/** Maximum size of encoded labels. Protobuf adds at most eight bytes to each pair. */
 export const ENCODED_LABELS_MAX_BYTES = LABELS_MAX_BYTES + 8 * MAX_LABELS;
 
 export const NO_LABELS: Labels = Object.freeze({});
@@ -23,13 +23,19 @@ const INHERITED_TAG = INHERITED * 8 + WireType.BYTES;
 
 const LONE_SURROGATE = /\p{Surrogate}/u;
 
-/** The labels that a request gave, and those that came from the transfer that it refers to. They share no key. */
+/**
+ * A transfer's labels: those that its request set, and those inherited from the transfer that it refers to. No key is
+ * in both sets.
+ */
 export interface StoredLabels {
   readonly own: Labels;
   readonly inherited: Labels;
 }
 
-/** Postgres cannot store U+0000, and JavaScript programs would lose a key named `__proto__`. */
+/**
+ * Whether a label can be stored. Postgres cannot store U+0000, and JavaScript programs would lose a key named
+ * `__proto__`.
+ */
 function isValidPair([key, value]: readonly [string, string | null]): boolean {
   const isStorable = (text: string): boolean => !text.includes('\0') && !LONE_SURROGATE.test(text);
   const hasValidKey = key !== '' && key !== '__proto__' && Buffer.byteLength(key) <= LABEL_KEY_MAX_BYTES;
@@ -66,7 +72,7 @@ export function includesLabels(labels: Labels | undefined, requiredLabels: Label
   return Object.entries(requiredLabels).every(([key, value]) => labels?.[key] === value);
 }
 
-/** The keys are sorted, so that equal labels have equal bytes. */
+/** Encodes labels as a `ledger.v1.Labels`. The keys are sorted, so that equal labels have equal bytes. */
 export function encodeLabels(own: Labels = NO_LABELS, inherited: Labels = NO_LABELS): Buffer {
   const out = new WireWriter();
   for (const key of Object.keys(own).sort()) out.nested(OWN, writePair, [key, own[key] ?? '']);
@@ -109,13 +115,13 @@ function readPair(bytes: Uint8Array, start: number, end: number): [string, strin
   return reader.malformed ? undefined : pair;
 }
 
-/** Returns the own and the inherited labels together. The bytes must be valid. */
+/** Decodes the own and the inherited labels into one object. The bytes must be valid. */
 export function allLabels(bytes: Uint8Array | undefined): Labels {
   const labels = bytes === undefined || bytes.length === 0 ? undefined : decodeLabels(bytes);
   return labels === undefined ? NO_LABELS : { ...labels.inherited, ...labels.own };
 }
 
-/** Returns the part of encoded labels that the request gave, which is what a retry is compared with. */
+/** Returns the encoded labels that the request set, without the inherited ones. A retry is compared with this part. */
 export function ownPart(bytes: Uint8Array): Uint8Array {
   if (bytes.length === 0) return bytes;
   const reader = new WireReader();

@@ -1,13 +1,13 @@
 /**
  * Finds and changes the current labels of accounts and transfers. A transfer's row keeps the labels that it was sent
- * with, because rows never change and retries are compared with them. Later changes are notes.
+ * with, because rows never change and retries are compared with them. Later changes are stored in the note table.
  */
 import { NoteKind, noteKey } from '../tables/note-table';
 import { type Tables } from '../tables/tables';
 import { type TransferExtras } from '../tables/transfer-extras';
 import { allLabels, areWithinLimits, encodeLabels, type LabelChange, type Labels, withChange } from './labels';
 
-/** Every view of an account needs its labels, so their key is not allocated each time. */
+/** A reusable lookup key. Every view of an account needs its labels, so this saves an allocation per view. */
 const accountKey = noteKey(0);
 
 export function labelsOfAccount({ notes }: Tables, handle: number): Labels {
@@ -17,7 +17,10 @@ export function labelsOfAccount({ notes }: Tables, handle: number): Labels {
   return allLabels(notes.find(NoteKind.ACCOUNT_LABELS, key) ?? notes.find(NoteKind.FIRST_ACCOUNT_LABELS, key));
 }
 
-/** @param extras the extras of the transfer in `row` */
+/**
+ * Returns the current labels of the transfer in `row`.
+ * @param extras the extras of the transfer in `row`
+ */
 export function labelsOfTransfer({ notes }: Tables, row: number, extras: TransferExtras): Labels {
   const changed = notes.count === 0 ? undefined : notes.find(NoteKind.TRANSFER_LABELS, noteKey(row));
   return allLabels(changed ?? extras.labels);
@@ -29,7 +32,10 @@ export function changedLabels(current: Labels, change: LabelChange): Labels | un
   return areWithinLimits(changed) ? changed : undefined;
 }
 
-/** Stores nothing if the labels stay the same, so that retries take no memory. */
+/**
+ * Stores the new labels of an account or transfer. Nothing is stored if they are unchanged, so that retries take no
+ * memory.
+ */
 export function storeLabels({ notes }: Tables, kind: NoteKind, number: number, before: Labels, after: Labels): void {
   const bytes = encodeLabels(after);
   if (!bytes.equals(encodeLabels(before))) notes.add(kind, noteKey(number), bytes);

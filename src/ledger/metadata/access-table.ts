@@ -24,7 +24,7 @@ export class AccessTable {
     return this.byName.size;
   }
 
-  /** In the order of creation. */
+  /** Returns the access keys in the order of creation. */
   keys(): readonly AccessKey[] {
     return [...this.byName.values()];
   }

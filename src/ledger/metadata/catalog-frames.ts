@@ -16,7 +16,8 @@ const FRAME_BYTES = 64 << 10;
 const Field = { NEXT_GROUP: 1, STREAM: 2, GROUP: 3 } as const;
 
 /**
- * Returns no frames for an empty catalog, so that the state and its hash are the same as under earlier rules versions.
+ * Encodes the catalog as snapshot frames. An empty catalog has no frames, so that the state and its hash are the same
+ * as under earlier rules versions.
  */
 export function encodeCatalog(catalog: CatalogTable): readonly Buffer[] {
   if (catalog.isEmpty) return [];

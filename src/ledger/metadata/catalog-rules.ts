@@ -20,7 +20,7 @@ export class CatalogRules {
     private readonly positions: PositionTable,
   ) {}
 
-  /** The command is idempotent, so it can be retried if its outcome is unknown. */
+  /** Creates a stream. The command is idempotent, so it can be retried if its outcome is unknown. */
   createStream({ name, partitions }: CreateStreamCommand, context: ApplyContext): void {
     const { catalog } = this;
     if (!isStreamName(name) || !(partitions >= 1 && partitions <= MAX_STREAM_PARTITIONS)) {
@@ -43,7 +43,10 @@ export class CatalogRules {
     context.writeResult(MetadataResult.OK);
   }
 
-  /** A ledger partition is added to the catalog by its first placement. A stream's partition must already be there. */
+  /**
+   * Assigns a Raft group to nodes. A ledger partition is added to the catalog by its first placement, whereas a
+   * stream's partition must already be in the catalog.
+   */
   placeGroup({ group, members }: PlaceGroupCommand, context: ApplyContext): void {
     const { catalog } = this;
     const sorted = [...new Set(members)].sort();

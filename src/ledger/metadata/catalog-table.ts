@@ -1,4 +1,7 @@
-/** Lower group numbers are reserved for ledger partitions, whose numbers are fixed when the cluster is created. */
+/**
+ * The first group number for streams. Lower numbers are reserved for ledger partitions, whose numbers are fixed when
+ * the cluster is created.
+ */
 export const FIRST_STREAM_GROUP = 65_536;
 
 /** The default stream. Its single partition is the log of group 0. */
@@ -24,7 +27,7 @@ export interface CatalogPartition {
 
 export interface CatalogStream {
   readonly name: string;
-  /** In order, beginning with partition 0. */
+  /** The stream's partitions in order, beginning with partition 0. */
   readonly partitions: readonly CatalogPartition[];
   /** Microseconds since the Unix epoch. */
   readonly createdAt: number;
@@ -72,7 +75,7 @@ export class CatalogTable {
     return name === DEFAULT_STREAM ? 1 : this.byName.get(name)?.partitions;
   }
 
-  /** In the order of creation. */
+  /** Returns the streams in the order of creation. */
   streams(): readonly CatalogStream[] {
     return Array.from(this.byName.values(), (entry) => this.viewOf(entry));
   }
@@ -81,7 +84,7 @@ export class CatalogTable {
     return this.byGroup.get(number);
   }
 
-  /** In the order in which the groups were added to the catalog. */
+  /** Returns the groups in the order in which they were added to the catalog. */
   groups(): readonly CatalogPartition[] {
     return [...this.byGroup.values()];
   }
@@ -114,7 +117,7 @@ export class CatalogTable {
     this.revision++;
   }
 
-  /** In the order of creation, for snapshots. */
+  /** Returns the stream entries for a snapshot, in the order of creation. */
   entries(): readonly StreamEntry[] {
     return [...this.byName.values()];
   }

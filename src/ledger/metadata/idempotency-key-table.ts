@@ -5,10 +5,12 @@ const PAGE_BYTES = 64 << 10;
 /** Size of an entry's header: u64 offset, u64 time, u8 length of the key. */
 const HEADER_BYTES = 17;
 const KEY_MAX_BYTES = 255;
-/** 48 bits are enough to detect accidental reuse of a key, and fit exactly into a JavaScript number. */
+/**
+ * Size of a record digest. 48 bits are enough to detect accidental reuse of a key, and fit into a JavaScript number.
+ */
 const DIGEST_BYTES = 6;
 
-/** Identifies the content of an encoded record. Never 0, which stands for an unknown digest. */
+/** Returns a digest of an encoded record. The result is never 0, which stands for an unknown digest. */
 export function recordDigest(record: Buffer): number {
   return createHash('sha256').update(record).digest().readUIntLE(0, DIGEST_BYTES) || 1;
 }
@@ -63,7 +65,7 @@ export class IdempotencyKeyTable {
     return this.pageAt(address).digests.readUIntLE(digestAt(address % PAGE_BYTES), DIGEST_BYTES);
   }
 
-  /** Keys of more than 255 bytes are ignored. The API never accepts such a key. */
+  /** Adds a key. Keys of more than 255 bytes are ignored, but the API never accepts such a key. */
   add(key: string, offset: number, time: number, digest: number): void {
     while (this.pages[0] && this.pages[0].time < time - this.retentionMicros) this.drop(this.pages.shift()!);
     const keyBytes = Buffer.from(key, 'utf8');

@@ -2,7 +2,7 @@ import { ResultCode } from '../commands/result-codes';
 
 /**
  * The results of the commands for streams, consumers, webhooks and access keys. An outcome row stores a result as a
- * number that nodes compare with each other, so these keep the numbers that rules version 3 gave them.
+ * number that nodes compare with each other, so these results keep the numbers that rules version 3 gave them.
  */
 export const MetadataResult = {
   OK: ResultCode.OK,
@@ -10,8 +10,8 @@ export const MetadataResult = {
   /** No stream, group, consumer, webhook or access key has this name. */
   UNKNOWN_NAME: ResultCode.ACCOUNT_NOT_FOUND,
   NAME_TAKEN: ResultCode.EXISTS,
-  /** There are as many streams, groups, positions, webhooks or access keys as the limit allows. */
+  /** The limit on the number of streams, groups, positions, webhooks or access keys has been reached. */
   TOO_MANY: ResultCode.LIMIT_VIOLATED,
-  /** Another member of the consumer has been assigned the partition since. */
+  /** The partition has since been assigned to another member of the consumer. */
   STALE_EPOCH: ResultCode.EXISTS,
 } as const;

@@ -9,7 +9,7 @@ export interface ConsumerPositions {
   readonly offsets: Float64Array;
 }
 
-/** The positions of consumers. Only group 0 has any. */
+/** The positions of consumers. This table is empty in every group except group 0. */
 export class PositionTable {
   private readonly byStream = new Map<string, Map<string, ConsumerPositions>>();
   /** Total number of positions, summed over all consumers. */

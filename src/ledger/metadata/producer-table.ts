@@ -29,7 +29,7 @@ export interface ProducerState {
  */
 export class ProducerTable {
   readonly keys = new IdempotencyKeyTable(PRODUCER_RETENTION_MICROS);
-  /** Ordered by the time of each producer's last record. */
+  /** The producers by id, ordered by the time of each producer's last record. */
   private readonly byId = new Map<bigint, ProducerState>();
 
   get isEmpty(): boolean {

@@ -1,11 +1,14 @@
-/** How many nodes hold each partition of the ledger. Only partition 0 stores this, and it is always on all nodes. */
+/**
+ * How many nodes hold each partition of the ledger. Only partition 0 stores this setting, and that partition is always
+ * on all nodes.
+ */
 import { type SetReplicationCommand } from '../commands/commands';
 import { type ApplyContext } from '../rules/apply-context';
 import { noteKey, NoteKind } from '../tables/note-table';
 import { type Tables } from '../tables/tables';
 import { MetadataResult } from './metadata-result';
 
-/** More replicas would make writes slower without surviving many more failures. */
+/** The number of replicas per partition. More would make writes slower without tolerating many more failures. */
 export const REPLICAS = 3;
 export const ON_ALL_NODES = 0;
 
@@ -19,7 +22,7 @@ export interface Replication {
   readonly isFromStart: boolean;
 }
 
-/** Returns undefined if every node has always had every partition. */
+/** Returns the replication setting, or undefined if every node has always had every partition. */
 export function replicationOf({ notes }: Tables): Replication | undefined {
   const value = notes.find(NoteKind.REPLICATION, noteKey(0));
   return value && { replicas: value.readUInt8(0), isFromStart: value.readUInt8(1) === 1 };

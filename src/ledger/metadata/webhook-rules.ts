@@ -20,7 +20,10 @@ export const WEBHOOK_FILTER_MAX_BYTES = 64 << 10;
 export const WEBHOOK_REASON_MAX_BYTES = 500;
 export const WEBHOOK_SECRET_BYTES = 32;
 export const MAX_SECRET_OVERLAP_MS = 30 * 86_400_000;
-/** Each old secret adds a signature to every request. Beyond this limit, a rotation drops the oldest secret. */
+/**
+ * Maximum number of old secrets, each of which adds a signature to every request. A rotation beyond this limit drops
+ * the oldest secret.
+ */
 export const MAX_OLD_SECRETS = 10;
 const CONSUMER_PREFIX = 'webhook.';
 const MICROS_PER_MS = 1_000;
@@ -95,7 +98,10 @@ export class WebhookRules {
     context.writeResult(MetadataResult.OK);
   }
 
-  /** Keeps all unexpired secrets, because the receiver may never have received the latest one. */
+  /**
+   * Replaces a webhook's secret. All unexpired old secrets are kept, because the receiver may never have been given the
+   * most recent one.
+   */
   private rotate({ name, secret, overlapMs }: RotateWebhookSecretCommand, context: ApplyContext): void {
     if (secret.length !== WEBHOOK_SECRET_BYTES || overlapMs > MAX_SECRET_OVERLAP_MS) {
       return context.writeResult(MetadataResult.MALFORMED);

@@ -36,7 +36,7 @@ export class WebhookTable {
     return this.byName.size;
   }
 
-  /** In the order of creation. */
+  /** Returns the webhooks in the order of creation. */
   all(): readonly Webhook[] {
     return [...this.byName.values()];
   }

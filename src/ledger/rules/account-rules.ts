@@ -19,7 +19,7 @@ import { NoteKind, noteKey } from '../tables/note-table';
 
 export const METADATA_MAX_BYTES = 1024;
 
-/** In minor units; undefined if there is no limit. */
+/** An account's balance limits in minor units; undefined means no limit. */
 interface Limits {
   readonly min: bigint | undefined;
   readonly max: bigint | undefined;
@@ -103,7 +103,8 @@ export class AccountRules {
   }
 
   /**
-   * The command contains absolute limits and status, so it is idempotent: a retry changes nothing and succeeds again.
+   * Updates an account. The command contains the new values rather than differences, so a retry changes nothing and
+   * succeeds again.
    */
   updateAccount(command: UpdateAccountCommand, context: ApplyContext): void {
     const { accounts, ledgers, limits } = this.tables;

@@ -67,7 +67,10 @@ export class ApplyContext {
     for (let i = 0; i < 4; i++) this.rows[this.at + 8 + i] = words[from + i] as number;
   }
 
-  /** Call this after `write`, because the hold number shares words with other fields; see outcome-row.ts. */
+  /**
+   * Sets the hold number. Call this after `write`, because the number shares words with other fields; see
+   * outcome-row.ts.
+   */
   setHold(hold: number): void {
     const { at, rows } = this;
     rows[at] = (rows[at] as number) | ((hold >>> 24) << 8);

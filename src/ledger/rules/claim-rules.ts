@@ -36,12 +36,12 @@ export class ClaimRules {
     const { reader, tables } = this;
     const { isTransaction, from, to } = command;
     const { source, id } = idFieldsOf(command.id);
-    // Nodes forget old rows at different times, so the result must not depend on them.
+    // Check the age first. Nodes forget old rows at different times, so the result must not depend on those rows.
     const ageResult = this.rules.checkAge(source, id, time);
     if (ageResult !== ResultCode.OK) return ageResult;
     const existingClaim = findClaim(tables.transfers, id, isTransaction);
     if (existingClaim?.isElsewhere === true && existingClaim.generation > command.generation) return existingClaim;
-    // This partition has the id. It may have given the id away earlier, and be receiving it back now.
+    // This partition owns the id. It may have given the id away earlier and be receiving it back now.
     const generation = Math.max(command.generation, existingClaim?.generation ?? 0);
     if (to === from) {
       const claim = { generation, owner: to, isElsewhere: false };

@@ -51,7 +51,10 @@ export class ConditionRules {
     return unmet.find(({ test }) => test === 'version') ?? unmet[0];
   }
 
-  /** @param transaction the id of the transfer's transaction, if that spans partitions */
+  /**
+   * Whether an account meets the condition.
+   * @param transaction the id of the transfer's transaction, if that spans partitions
+   */
   private holds({ test, value }: Condition, subject: Subject | undefined, transaction: string | undefined): boolean {
     if (subject === undefined) return false;
     const { accounts, limits } = this.tables;

@@ -61,7 +61,7 @@ export class CrossTransferPayeeRules {
   reserve(command: Reserve, context: ApplyContext): boolean {
     const { from, start, oldest, amount } = command;
     const { crossTransfers, subjects } = this.tables;
-    // The id is stored as text, because the row is indexed by the transfer's origin instead.
+    // Store the id as text, because the row is indexed by the transfer's origin instead of by its id.
     const transfer = withTextId(command.transfer);
     if (amount <= 0n || amount > MAX_MINOR || !this.decodeReserved(command, transfer)) return false;
     crossTransfers.finishBefore(from, oldest);

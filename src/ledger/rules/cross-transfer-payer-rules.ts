@@ -113,7 +113,8 @@ export class CrossTransferPayerRules {
     const unsettled = result === ResultCode.OK ? this.unsettled(rules.originalRow) : undefined;
     const conflict = this.transactionIds.conflictOf(fields, result, command.transactionDigest !== undefined);
     const isNew = rules.originalRow < 0 && result !== ResultCode.TRANSFER_UNDER_WAY;
-    // Only the first transfer that fails may use up its id. Older rules also stored the refusals of later ones.
+    // From rules version 4 on, only the first transfer of a transaction that fails may use up its id. Older rules also
+    // stored the refusals of later transfers.
     const yieldsToFailure = result === ResultCode.OK || this.tables.rulesVersion >= PARTITION_GUARANTEES_VERSION;
     if (conflict !== undefined) rules.writeRefusal(conflict, context);
     else if (unsettled !== undefined) rules.writeInProgress(unsettled, context);
@@ -134,7 +135,7 @@ export class CrossTransferPayerRules {
     context: ApplyContext,
   ): void {
     const { fields, rules, multiPayer } = this;
-    // The records of this chunk belong to different calls.
+    // The records of this chunk come from different calls, so one of them having to wait must not delay the others.
     rules.waiting.reset();
     const savepoint = this.tables.begin();
     const result = this.decideStart(command, context);
@@ -169,7 +170,10 @@ export class CrossTransferPayerRules {
     }
   }
 
-  /** Whether a new transfer neither starts nor is refused, because it is cancelled or tentative. */
+  /**
+   * Whether a new transfer is skipped, meaning neither started nor refused. This applies to a cancelled transfer, and
+   * to a tentative one that cannot start yet.
+   */
   private isSkipped(
     { isCancelled, isTentative, follows }: Start,
     { partition }: ProposalRef,
@@ -247,7 +251,7 @@ export class CrossTransferPayerRules {
     if (!usesExistingHold(kind)) context.setAmount(plan.moved, 0);
   }
 
-  /** The first decision in the log is final. Later decisions get the first one as their outcome. */
+  /** Applies the decision on a transfer. The first decision in the log is final, and later ones get its outcome. */
   decide(command: DecideCrossTransferCommand, context: ApplyContext): boolean {
     const { start, result, finishes = false } = command;
     if (!isResultCode(result) || result === ResultCode.TRANSFER_UNDER_WAY) return false;
@@ -262,8 +266,9 @@ export class CrossTransferPayerRules {
   }
 
   /**
-   * The first decision in a transaction applies to all of its transfers, regardless of later decisions, so they are all
-   * posted or all cancelled. A transaction can be posted only if all of its transfers are in progress.
+   * Returns the result of a transfer, taking its transaction into account. The first decision in a transaction applies
+   * to all of its transfers, so they are all posted or all cancelled. A transaction can be posted only if all of its
+   * transfers are in progress.
    */
   private resultInTransaction({ group, start }: OpenCrossTransfer, result: ResultCode): ResultCode {
     if (group === undefined) return result;
@@ -300,7 +305,7 @@ export class CrossTransferPayerRules {
     if (crossTransfer.multiPayer) multiPayer.storeTransaction(fields, crossTransfer.multiPayer.digest, result, context);
     const decision = { result, offset: context.offset, time: context.time };
     const decided = finishes && hold === crossTransfer.hold ? crossTransfer : { ...crossTransfer, hold, decision };
-    // A transfer that finishes is removed right afterwards.
+    // A transfer that this command finishes is removed right afterwards, so it need not be updated.
     if (!finishes) tables.crossTransfers.putOpen(decided);
     tables.count(result);
     const inherits = posts && fields.labels.length > 0 && ownPart(fields.labels).length < fields.labels.length;
@@ -346,9 +351,9 @@ export class CrossTransferPayerRules {
   }
 
   /**
-   * Since this transfer started, its hold may have expired or been changed by another transfer. The first transfer of a
-   * transaction checks the holds of all, because its decision binds the others.
-   * @param proposed the result that applies if the holds are in order
+   * Checks whether the transfer's hold has expired or been changed by another transfer since this one started. The
+   * first transfer of a transaction checks the holds of all of them, because its decision applies to them all.
+   * @param proposed the result to return if the holds are still valid
    */
   private checkHolds(crossTransfer: OpenCrossTransfer, proposed: ResultCode, time: number): ResultCode {
     const { group, start } = crossTransfer;
@@ -377,7 +382,7 @@ export class CrossTransferPayerRules {
     return isStillValid ? ResultCode.OK : ResultCode.PARTITION_UNAVAILABLE;
   }
 
-  /** A command without an amount refers to what is on hold when it is decided. */
+  /** Fills in the amount of a command that has none, which is the amount on hold at the time of the decision. */
   private withCurrentAmount(crossTransfer: OpenCrossTransfer): OpenCrossTransfer {
     const { hold, kind, transfer } = crossTransfer;
     if (!usesExistingHold(kind)) return crossTransfer;
@@ -474,8 +479,8 @@ export class CrossTransferPayerRules {
   }
 
   /**
-   * Starts releasing an expired hold in the payee's partition. An expiry cannot be refused, so it is created as already
-   * decided.
+   * Starts releasing an expired hold in the payee's partition. An expiry cannot be refused, so its entry is created as
+   * already decided.
    */
   startExpiry(hold: number, context: ApplyContext): void {
     const { crossTransfers, holds } = this.tables;

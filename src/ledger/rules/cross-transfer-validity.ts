@@ -11,7 +11,10 @@ const OFFSET_LIMIT = 2 ** 47;
 /** Maximum number of transfers in a transaction that spans several partitions. */
 export const MAX_CROSS_TRANSFERS_PER_TRANSACTION = 1_000;
 
-/** @param fields the step's transfer */
+/**
+ * Whether a start or reserve step is well-formed.
+ * @param fields the step's transfer
+ */
 export function isValidStep(step: EncodedStep, fields: TransferFields, rulesVersion: number): boolean {
   const { from, to } = step;
   // Both accounts must be given by name, because handles are local to a partition.
@@ -35,14 +38,14 @@ function isAllowedKind({ from, to }: EncodedStep, fields: TransferFields): boole
   return fields.groupSize === 0 ? from !== to || fields.hasReference : (fields.flags & TransferFlag.ADJUST) === 0;
 }
 
-/** Like `isAllowedKind`, for rules version 3. */
+/** Like `isAllowedKind`, but under rules version 3. */
 function isOldKind({ from, to }: EncodedStep, fields: TransferFields): boolean {
   if (fields.hasLabelsOrConditions || (fields.hasReference && (fields.flags & HOLD_CHANGE_FLAGS) !== 0)) return false;
   if (fields.groupSize === 0) return from !== to || fields.reverses.isGiven;
   return !fields.hasReference && (fields.flags & TransferFlag.PENDING) === 0;
 }
 
-/** Whether the step has a field that orders the transfers of a transaction. */
+/** Whether the step uses any of the fields that make the transfers of a transaction start in order. */
 function usesOrder(step: EncodedStep): boolean {
   if ((step.isTentative ?? step.allowance) !== undefined) return true;
   return step.kind === 'start_crossing' && (step.follows ?? step.isCancelled ?? step.isOrdered) !== undefined;

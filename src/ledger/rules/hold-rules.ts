@@ -114,8 +114,8 @@ export class HoldRules {
   }
 
   /**
-   * A hold counts as expired once the batch time reaches its expiry, even if the record that releases it is not applied
-   * yet.
+   * Checks that a hold is still pending. It counts as expired once the batch time reaches its expiry time, even if the
+   * record that releases it has not been applied yet.
    */
   checkStatus(hold: number, time: number): ResultCode {
     const { holds } = this.tables;

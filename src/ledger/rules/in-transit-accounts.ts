@@ -8,7 +8,9 @@ import { type ApplyContext } from './apply-context';
  * cancel out when no transfer is in progress.
  */
 export class InTransitAccounts {
-  /** The encoded names by ledger and pair of partitions, because every step of a transfer looks one up. */
+  /**
+   * A cache of the encoded account names, by ledger and pair of partitions. Every step of a transfer looks up a name.
+   */
   private readonly names = new Map<LedgerEntry, Map<number, Buffer>>();
 
   constructor(private readonly tables: Tables) {}
@@ -48,7 +50,10 @@ export class InTransitAccounts {
   }
 }
 
-/** @param localPartition the partition that contains the account */
+/**
+ * Returns the name of the in-transit account for a pair of partitions.
+ * @param localPartition the partition that contains the account
+ */
 export function inTransitAccountName(localPartition: number, remotePartition: number, ledger: string): string {
   return `in-transit:${localPartition}:${remotePartition}:${ledger}`;
 }

@@ -84,7 +84,7 @@ export class MultiPayerRules {
     return true;
   }
 
-  /** A proposal has no amount on hold, so deciding it only records the result. */
+  /** Records the decision on a proposal. A proposal has no amount on hold, so no balance changes. */
   decide(proposal: OpenCrossTransfer, result: ResultCode, context: ApplyContext): void {
     const decision = { result, offset: context.offset, time: context.time };
     this.tables.crossTransfers.putOpen({ ...proposal, decision });
@@ -152,8 +152,8 @@ export class MultiPayerRules {
 
   /**
    * Refuses a transfer of a transaction whose payers are all local if its transaction id belongs to a stored
-   * multi-payer transaction, because the request can only be a subset of that one. Returns true if a refusal was
-   * written.
+   * multi-payer transaction, because the request can only be a subset of that transaction. Returns true if a refusal
+   * was written.
    */
   refuseIfSubset(fields: TransferFields, context: ApplyContext): boolean {
     const { transactions, transfers } = this.tables;

@@ -28,7 +28,7 @@ const IS_REPLAYED = (OutcomeFlag.ROW_IS_SET | OutcomeFlag.REPLAYED) << 16;
 export class PackedRules {
   private readonly hashes = new Int32Array(PREFETCH_ROWS);
   private readonly fields = new TransferFields();
-  /** Written by `prefetch`, so that its reads are not optimised away. */
+  /** `prefetch` stores a result here, so that the compiler does not optimise its reads away. */
   prefetchSink = 0;
 
   constructor(
@@ -94,7 +94,8 @@ export class PackedRules {
         word(words, at + 11) |
         word(words, at + 15)) !==
         0 ||
-      // All zeros and all ones are reserved ids; the full rules look at the other words.
+      // The ids of all zeros and of all ones are reserved. If the first word matches, leave the check to the full
+      // rules.
       id0 === 0 ||
       id0 === 0xffff_ffff ||
       (amountLow | amountHigh) === 0 ||
@@ -128,7 +129,7 @@ export class PackedRules {
     return true;
   }
 
-  /** Writes the part of the outcome that follows from the row: the accounts, their ledger and the amount. */
+  /** Writes the part of the outcome that is derived from the packed row: the accounts, their ledger and the amount. */
   private writeAccountsAndAmount(words: Uint32Array, at: number, { rows, at: out }: ApplyContext): void {
     const debit = word(words, at + 4);
     const ledger = this.tables.ledgers.byNumber(this.tables.accounts.ledgerOf(debit));

@@ -175,7 +175,10 @@ export class RepeatRules {
     return account.nameLength === length && sameBytes(fields.source, account.nameStart, page, start, length);
   }
 
-  /** A command without a ledger code uses the ledger of its accounts, so there is nothing to compare. */
+  /**
+   * Whether the command has the same ledger as the transfer in `row`. A command without a ledger code always matches,
+   * because it uses the ledger of its accounts.
+   */
   private isSameLedger(row: number, fields: TransferFields): boolean {
     if (fields.ledgerLength === 0) return true;
     const requestedLedger = this.tables.ledgers.findBytes(fields.source, fields.ledgerStart, fields.ledgerLength);
@@ -229,7 +232,10 @@ export class RepeatRules {
     );
   }
 
-  /** For a refusal that was stored as a decimal and is retried in minor units. This is rare enough to use bigints. */
+  /**
+   * Whether a refused transfer's stored decimal amount equals a retry's amount in minor units. This case is rare enough
+   * to use bigints.
+   */
   private decimalEqualsMinor(coefficient: bigint, digits: number, ledger: LedgerEntry, amount: Uint32Array): boolean {
     const dropped = digits - ledger.scale;
     if (dropped > 0 && !ledger.halfUp) return false;

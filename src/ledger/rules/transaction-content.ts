@@ -49,9 +49,9 @@ export class TransactionContent {
     out.endRecord(start);
   }
 
-  /** The result is valid until the next call. */
+  /** Returns the digest of the transfers that were added. The result is valid until the next call. */
   digest(): Uint32Array {
-    // A string with one character for each byte is much cheaper to create than a Buffer.
+    // Get the digest as a string with one character per byte, which is much cheaper to create than a Buffer.
     const text = hash('sha256', this.out.finish(), 'binary');
     for (let i = 0, at = 0; i < DIGEST_WORDS; i++, at += 4) {
       this.words[i] =

@@ -10,8 +10,8 @@ import { type TransferRules } from './transfer-rules';
 const Refusal = { INDEX: 32, RESULT: 34, OFFSET: 35, TIME: 43, BYTES: 51 } as const;
 
 /**
- * Binds the id of a cross-partition transaction in the partition that decides it, so that the id cannot be used for
- * other transfers and a permanent refusal is never decided again.
+ * Reserves the id of a cross-partition transaction in the partition that decides the transaction, so that the id cannot
+ * be used for other transfers and a permanent refusal is never decided again.
  */
 export class TransactionIdRules {
   constructor(
@@ -20,7 +20,8 @@ export class TransactionIdRules {
   ) {}
 
   /**
-   * Writes the outcome of a transfer if the id of its transaction determines it, and returns whether it did.
+   * Writes a transfer's outcome if an earlier use of its transaction id determines that outcome. Returns whether an
+   * outcome was written.
    * @param digest identifies the transfers of the transaction; undefined if the record has none
    */
   answerById(fields: TransferFields, digest: Buffer | undefined, isProposal: boolean, context: ApplyContext): boolean {
@@ -55,7 +56,8 @@ export class TransactionIdRules {
     // The newest note describes the last transfer of the earlier transaction, whose rows are consecutive.
     const last = notes.find(NoteKind.TRANSACTION_MEMBER, fields.group.words);
     if (last === undefined) {
-      // A retry of a refused transaction was answered by its digest, so this transfer was refused outside of it.
+      // Retries of a refused transaction were already recognised by their digest, so an earlier refusal of this
+      // transfer did not belong to the transaction.
       const { originalRow } = this.rules;
       const earlier: ResultCode =
         hasDigest && originalRow >= 0 && result === ResultCode.OK ? transfers.result(originalRow) : ResultCode.OK;
@@ -64,7 +66,8 @@ export class TransactionIdRules {
       const isTaken = isNew && fields.groupIndex === 0 && crossTransfers.hasUndecidedTransaction(fields.transactionId);
       return isTaken ? this.rules.waiting.postpone(fields, 0, 0) : undefined;
     }
-    // A refused transaction has a note only for the transfer that failed, and `answerById` has dealt with it.
+    // A refused transaction has a note only for the transfer that failed, and `answerById` has already handled that
+    // case.
     if (notes.find(NoteKind.TRANSACTION_REFUSAL, fields.group.words) !== undefined) return undefined;
     const [row, index, size] = [last.readUInt32LE(0), last.readUInt16LE(4), last.readUInt16LE(6)];
     const isSameRow = size === fields.groupSize && this.rules.originalRow === row - index + fields.groupIndex;
@@ -72,7 +75,7 @@ export class TransactionIdRules {
     return isSameRow && result === ResultCode.OK ? undefined : ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS;
   }
 
-  /** Remembers that this transfer has failed its transaction, if the result is permanent. */
+  /** Records that this transfer made its transaction fail, if the refusal is permanent. */
   rememberRefusal(
     fields: TransferFields,
     result: ResultCode,
@@ -90,7 +93,10 @@ export class TransactionIdRules {
     this.tables.notes.add(NoteKind.TRANSACTION_REFUSAL, fields.group.words, note);
   }
 
-  /** A proposal joins a multi-payer transaction with the same id, but has to wait for any other transaction. */
+  /**
+   * Whether a transaction with this id is in flight and has no proposal here. A new proposal can join a multi-payer
+   * transaction with the same id, but has to wait for any other transaction.
+   */
   private isInFlightWithoutProposal(fields: TransferFields): boolean {
     const { crossTransfers } = this.tables;
     const id = fields.transactionId;

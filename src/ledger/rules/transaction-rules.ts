@@ -15,7 +15,7 @@ import { transactionIdOf } from './waiting-rules';
 import { isCrossTransactionId } from '../in-flight-reader';
 
 const LENGTH_BYTES = 4;
-/** The first transfers of a transaction stay decoded. Later ones are decoded each time that they are needed. */
+/** This many transfers of a transaction stay decoded. Later ones are decoded each time that they are needed. */
 export const DECODED_MEMBERS = 8;
 
 /**
@@ -116,7 +116,7 @@ export class TransactionRules {
     return size;
   }
 
-  /** Returns a transfer of the transaction that `readMembers` has read. It may be overwritten by the next call. */
+  /** Returns a transfer of the transaction that `readMembers` has read. The next call may overwrite the result. */
   private member(body: Buffer, index: number): TransferFields {
     if (index >= DECODED_MEMBERS) this.decode(body, index, this.later);
     return this.decoded[index] ?? this.later;
@@ -131,7 +131,10 @@ export class TransactionRules {
     return isTransfer && (!fields.hasLabelsOrConditions || this.tables.rulesVersion >= MONEY_FLOWS_VERSION);
   }
 
-  /** The digest does not cover labels. Of a refused transaction, only the transfer that failed was stored. */
+  /**
+   * Whether a retry has the same labels as the stored transaction, which the digest does not cover. For a refused
+   * transaction, only the transfer that failed was stored and can be compared.
+   */
   private hasSameLabels(body: Buffer, transaction: number): boolean {
     const { transactions, transfers } = this.tables;
     const failed = transactions.failed(transaction);
@@ -213,8 +216,8 @@ export class TransactionRules {
   }
 
   /**
-   * A transfer whose id was used before makes the transaction fail. The result is the earlier refusal, the code for the
-   * field that differs, or EXISTS.
+   * Decides one transfer of a transaction. If its id was used before, the transaction fails with the earlier refusal,
+   * the code for the field that differs, or EXISTS.
    */
   private decideMember(fields: TransferFields, context: ApplyContext): ResultCode {
     const { rules, tables } = this;

@@ -26,13 +26,13 @@ export class TransferPlan {
   /** Row of the transfer that is reversed; -1 if there is none. */
   reversed = -1;
   /**
-   * One plus the row of the previous reversal of the same transfer, or of the previous change of the same hold. It is 0
-   * if there is no such row.
+   * The row number, plus 1, of the previous reversal of the same transfer, or of the previous change of the same hold.
+   * It is 0 if there is no such row.
    */
   previousReversal = 0;
   /** Row of the transfer that this one refers to; -1 if there is none. */
   referenced = -1;
-  /** See TransferExtras. */
+  /** The `detail` byte of the stored extras; see transfer-extras.ts. */
   detail = 0;
   /** The encoded labels, if the transfer inherits any. */
   labels: Uint8Array | undefined;

@@ -39,7 +39,7 @@ export interface RemotePayee extends RemoteSide {
   inTransitAccount(ledger: LedgerEntry): number;
   /** For a reversal: the offset in the payee's partition at which the reversed transfer started. */
   readonly reversed?: number | undefined;
-  /** The refusal that the payee's account is known to cause. */
+  /** The reason why the payee's account would refuse the transfer, if known. */
   readonly refusal?: ResultCode | undefined;
   /** See `TransferPlan.allowance`. */
   readonly allowance?: bigint | undefined;
@@ -133,8 +133,8 @@ export class TransferRules {
     this.remotePayee = payee;
     this.payeeRefusal = payee?.refusal;
     if (this.payeeRefusal === ResultCode.CREDIT_ACCOUNT_NOT_FOUND && this.checkAccounts(fields) === this.payeeRefusal) {
-      // The refusal is stored like one for a missing local payee, so that retries are compared in the same way. Its
-      // outcome has no in-transit account, so none may be opened, or the projection would not learn of it.
+      // The refusal is stored like one for a missing local payee, so that retries are compared in the same way. No
+      // in-transit account may be opened, because the outcome does not name it and the projection would miss it.
       plan.credit = 0;
     } else if (payee !== undefined && plan.ledger !== undefined) {
       plan.remote = payee;
@@ -237,9 +237,9 @@ export class TransferRules {
   }
 
   /**
-   * Decides about an account that does not exist. With auto_open, the transfer opens it, provided that the command
-   * specifies the ledger and gives the account by name. A transfer that refers to another one never opens accounts, because
-   * the referenced transfer's accounts already exist.
+   * Checks whether a transfer may open an account that does not exist. This requires auto_open, and the command must
+   * specify the ledger and give the account by name. A transfer that refers to another one never
+   * opens accounts, because the referenced transfer's accounts already exist.
    */
   private checkMissing(fields: TransferFields, account: AccountFields, notFound: ResultCode): ResultCode {
     if (fields.hasReference) return account.isGiven ? notFound : ResultCode.OK;
@@ -254,7 +254,10 @@ export class TransferRules {
     return this.tables.accounting.openingPolicy(ledger, fields.text(account.nameStart, account.nameLength));
   }
 
-  /** An account that the transfer would open has a balance of zero and the default limits for its name. */
+  /**
+   * Checks the balance limits. An account that the transfer would open has a balance of zero and the default limits for
+   * its name.
+   */
   private checkLimits(fields: TransferFields, ledger: LedgerEntry): ResultCode {
     const { limits } = this.tables;
     const { plan, posting } = this;
@@ -274,7 +277,7 @@ export class TransferRules {
     return posting.overflows(debit, credit, moved) ? ResultCode.OVERFLOW : ResultCode.OK;
   }
 
-  /** Sets `moved` to what is available, at most the requested amount. It may be zero. */
+  /** Sets `moved` to the available amount, but at most the requested amount. The result may be zero. */
   private capAtAvailable(fields: TransferFields, ledger: LedgerEntry): void {
     const { limits } = this.tables;
     const { allowance, amount, debit, moved } = this.plan;

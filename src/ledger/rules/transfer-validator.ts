@@ -20,7 +20,7 @@ import { isAccountName, METADATA_MAX_BYTES } from './account-rules';
 
 const MAX_AMOUNT = new Uint32Array(4);
 fromBigInt128(MAX_AMOUNT, 0, MAX_MINOR);
-/** 100 years. Adding this to any time in the log still gives a safe integer. */
+/** Maximum timeout of a hold: 100 years. Adding this to any time in the log still gives a safe integer. */
 export const MAX_TIMEOUT_MS = 100 * 366 * 24 * 3600 * 1000;
 
 /**
@@ -55,7 +55,7 @@ export class TransferValidator {
     this.ledger = this.requestedLedger;
     if (fields.ledgerLength === 0 && existingHandle !== 0)
       this.ledger = ledgers.byNumber(accounts.ledgerOf(existingHandle));
-    // The same account can be given once by name and once by handle.
+    // Compare the handles too, because the same account can be given once by name and once by handle.
     return existingHandle !== 0 && this.debit === this.credit ? ResultCode.ACCOUNTS_MUST_BE_DIFFERENT : ResultCode.OK;
   }
 
@@ -71,7 +71,7 @@ export class TransferValidator {
     return sameHandle || hasSameName(fields) ? ResultCode.ACCOUNTS_MUST_BE_DIFFERENT : ResultCode.OK;
   }
 
-  /** A transfer that refers to another one may omit the amount. All other transfers need one. */
+  /** Validates the amount. Only a transfer that refers to another one may omit it. */
   private checkAmount(fields: TransferFields): ResultCode {
     const { amount } = fields;
     switch (fields.amountForm) {
@@ -99,7 +99,7 @@ export class TransferValidator {
     const isImported = fields.importedTime !== 0;
     return (
       (flags & ~KNOWN_FLAGS) === 0 &&
-      // At most one bit is set.
+      // At most one kind flag may be set.
       (kind & (kind - 1)) === 0 &&
       resolves === fields.pending.isGiven &&
       !(isBalancing && fields.hasReference) &&

@@ -14,13 +14,16 @@ import { type TransferPlan } from './transfer-plan';
 export class WaitingRules {
   /** Whether a transfer of the current chunk has to wait. */
   isBlocking = false;
-  /** The accounts of those transfers. Later transfers of these accounts wait too, so that the call keeps its order. */
+  /**
+   * The accounts of the transfers that have to wait. Later transfers on these accounts wait too, so that the transfers
+   * of a call stay in order.
+   */
   private readonly blockedAccounts = new Set<number>();
   private blocksAll = false;
 
   constructor(private readonly tables: Tables) {}
 
-  /** Call this when the records of another call begin. */
+  /** Forgets which transfers have to wait. Call this when the records of another call begin. */
   reset(): void {
     if (!this.isBlocking) return;
     this.isBlocking = this.blocksAll = false;
@@ -73,7 +76,7 @@ export class WaitingRules {
     return false;
   }
 
-  /** Whether the transfer may depend on an earlier one of its call that has to wait. */
+  /** Whether the transfer may depend on an earlier transfer in the same call that has to wait. */
   followsWaitingTransfer(fields: TransferFields, debit: number, credit: number): boolean {
     if (!this.isBlocking) return false;
     return this.blocksAll || fields.hasReference || this.blockedAccounts.has(debit) || this.blockedAccounts.has(credit);
@@ -99,8 +102,9 @@ export class WaitingRules {
   }
 
   /**
-   * Whether the account could receive the amount after the best outcome of the transfers in flight.
-   * @param transaction the id of the credit's own transaction, which it must not wait for; empty if it has none
+   * Whether the account could receive the amount if the transfers in flight ended in the most favourable way.
+   * @param transaction the id of the transaction that the credit belongs to and must not wait for; empty if there is
+   * none
    */
   couldCredit(handle: number, amount: bigint, transaction: string): boolean {
     const { accounts, limits } = this.tables;
@@ -138,7 +142,7 @@ export class WaitingRules {
     }
   }
 
-  /** A dry run cannot wait, so it decides on the state as it is. */
+  /** Whether transfers can be postponed. A dry run cannot wait, so it decides on the current state. */
   get isActive(): boolean {
     return this.tables.rulesVersion >= PARTITION_GUARANTEES_VERSION && !this.tables.isDryRun;
   }

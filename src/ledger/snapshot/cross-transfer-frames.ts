@@ -162,7 +162,7 @@ function encodeOpen(crossTransfer: OpenCrossTransfer): Buffer {
   return Buffer.concat([header, crossTransfer.transfer]);
 }
 
-/** Copies all data, because the frame's buffer is reused. */
+/** Decodes an OPEN frame. All data is copied, because the frame's buffer is reused. */
 function decodeOpen(body: Buffer): OpenCrossTransfer {
   const isDecided = body.readUInt8(80) === 1;
   const start = readInteger(body, 0);

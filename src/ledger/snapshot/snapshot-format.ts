@@ -70,7 +70,7 @@ export function frameOrder(kind: number): number {
 }
 
 export const FRAME_HEADER_BYTES = 8;
-/** Larger than any page. */
+/** Maximum size of a frame, which is larger than any page. */
 export const MAX_FRAME_BYTES = 2 << 20;
 
 const MAGIC = 0x54534e4c;
@@ -87,7 +87,7 @@ const HEAD_BYTES = 96;
 /** Size of the HEAD frame, excluding the counts by result, in format versions up to VERSION_WITHOUT_EXTRAS. */
 const OLD_HEAD_BYTES = 88;
 
-/** The bytes are not a ledger snapshot, or have a format that this version cannot read. */
+/** Thrown if the bytes are not a ledger snapshot, or have a format that this version cannot read. */
 export class SnapshotFormatError extends Error {
   constructor(message: string) {
     super(message);
@@ -217,7 +217,7 @@ export function decodeLedger(bytes: Buffer): Omit<LedgerEntry, 'number' | 'codeB
 
 const ACCESS_KEY_BYTES = 41;
 
-/** Layout: u64 creation time, 32 bytes of hash, u8 length of the name, name, creator. */
+/** Encodes an access key: u64 creation time, 32 bytes of hash, u8 length of the name, name, creator. */
 export function encodeAccessKey({ name, hash, createdAt, createdBy }: AccessKey): Buffer {
   const head = Buffer.alloc(ACCESS_KEY_BYTES);
   writeInteger(head, createdAt, 0);

@@ -204,12 +204,13 @@ function invalidPageError(length: number): SnapshotFormatError {
 const OLD_HOLD_WORDS = 12;
 
 /**
- * Converts holds from a snapshot of version 2, whose rows had no accounts: these are taken from the holds' transfers.
+ * Converts holds from a snapshot of version 2, whose rows had no accounts. The accounts are taken from the holds'
+ * transfers.
  */
 function convertOldHolds(body: Buffer, transfers: TransferTable): Buffer {
   const rows = Math.floor(body.length / (OLD_HOLD_WORDS * 4));
   const rest = body.subarray(rows * OLD_HOLD_WORDS * 4);
-  // A separate ArrayBuffer, so that it is aligned to words.
+  // Allocate a separate ArrayBuffer, so that the bytes are word-aligned.
   const bytes = Buffer.from(new ArrayBuffer(rows * HOLD_WORDS * 4 + rest.length));
   const holds = new Uint32Array(bytes.buffer, 0, rows * HOLD_WORDS);
   for (let i = 0; i < rows; i++) {

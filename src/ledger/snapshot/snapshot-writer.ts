@@ -109,7 +109,10 @@ export function withCleanup(pieces: Generator<Buffer>, cleanup: () => void): Ite
 
 const NO_BYTES = Buffer.alloc(0);
 
-/** @param first the first row to write */
+/**
+ * Yields the frames of a table's rows, one frame per page.
+ * @param first the first row to write
+ */
 function* rowFrames(kind: number, captured: CapturedRows, table: PagedRows, first = 0): Generator<Buffer> {
   const rowsPerPage = 1 << table.pageShift;
   const bytesPerRow = table.wordsPerRow * 4;
@@ -126,7 +129,9 @@ function frame(kind: number, body: Buffer): Buffer {
   return Buffer.concat([frameHeader(kind, body.length), body]);
 }
 
-/** The content is a view of the page and not a copy, because captured rows don't change. */
+/**
+ * Yields the frame of one page. Its content is a view of the page and not a copy, because captured rows don't change.
+ */
 function* pageFrame(kind: number, page: ArrayBuffer, from: number, bytes: number): Generator<Buffer> {
   yield frameHeader(kind, bytes);
   yield Buffer.from(page, from, bytes);

@@ -50,7 +50,9 @@ export class StateHasher {
     return total.digest('hex');
   }
 
-  /** Adds nothing to the hash while there are no subjects, that is, before the first authenticated write. */
+  /**
+   * Adds the subjects to the hash. Nothing is added before the first authenticated write, when there are no subjects.
+   */
   private updateSubjects(total: Hash): void {
     const { subjects } = this.tables;
     if (subjects.count === 0) return;
@@ -86,7 +88,7 @@ class CachedHash {
     private readonly encode: () => readonly Buffer[],
   ) {}
 
-  /** Adds nothing as long as there are no frames. */
+  /** Adds the cached hash to `total`, unless there are no frames. */
   addTo(total: Hash): void {
     if (this.revision !== this.currentRevision()) {
       const frames = this.encode();
@@ -110,7 +112,10 @@ function cachedHashes({ catalog, accounting }: Tables): readonly CachedHash[] {
   ];
 }
 
-/** Adds nothing while there are no keys and no policy, so that the hash is the same as under earlier rules versions. */
+/**
+ * Adds the access keys and the policy to the hash. Nothing is added if there are none, so that the hash is the same as
+ * under earlier rules versions.
+ */
 function updateAccess(hash: Hash, { access }: Tables): void {
   for (const key of access.keys()) hash.update(encodeAccessKey(key));
   if (access.policy !== '') hash.update(access.policy);
@@ -128,7 +133,7 @@ function bytesInLastPage(table: PagedRows): number {
   return (table.rows - rowsBeforeLastPage) * table.wordsPerRow * 4;
 }
 
-/** Adds nothing while there are no consumers and no webhooks. */
+/** Adds the consumers and the webhooks to the hash. Nothing is added if there are none. */
 function updatePositions(hash: Hash, { positions, webhooks }: Tables): void {
   for (const consumer of positions.all()) hash.update(encodeConsumer(consumer));
   for (const webhook of webhooks.all()) hash.update(encodeWebhook(webhook));
@@ -193,7 +198,7 @@ function bytesPerRow(table: PagedRows): number {
   return table.wordsPerRow * 4;
 }
 
-/** The rows from `first` to `end` - 1 as views, page by page. */
+/** Yields the rows from `first` to `end` - 1, as one view per page. */
 function* rowBytes(table: PagedRows, first: number, end: number): Generator<Uint8Array> {
   for (let row = first; row < end;) {
     const stop = Math.min(end, ((row >>> table.pageShift) + 1) << table.pageShift);

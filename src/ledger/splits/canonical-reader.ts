@@ -1,6 +1,6 @@
 import { WireType } from '../commands/wire';
 
-/** Eight bytes of a varint hold every safe integer. */
+/** Maximum length of a varint. Eight bytes are enough for every safe integer. */
 const MAX_VARINT_BYTES = 8;
 
 /** A part of a buffer. */
@@ -27,7 +27,9 @@ export class CanonicalReader {
     return this.at === this.end;
   }
 
-  /** Returns 0 unless the next field is this one, and its value is a safe integer of at most `max`. */
+  /**
+   * Reads a number field. Returns 0 if another field is next, or if the value is not a safe integer of at most `max`.
+   */
   number(field: number, max = Number.MAX_SAFE_INTEGER): number {
     const before = this.at;
     const value = this.varint() === field * 8 + WireType.VARINT ? this.varint() : 0;
@@ -36,7 +38,7 @@ export class CanonicalReader {
     return 0;
   }
 
-  /** Returns NO_RANGE unless the next field is this one. */
+  /** Reads a bytes field and returns its position, or NO_RANGE if another field is next. */
   range(field: number): ByteRange {
     const before = this.at;
     const length = this.varint() === field * 8 + WireType.BYTES ? this.varint() : 0;
@@ -57,13 +59,13 @@ export class CanonicalReader {
     return NO_RANGE;
   }
 
-  /** Returns a reader for a nested message, or undefined unless the next field is this one. */
+  /** Returns a reader for a nested message, or undefined if another field is next. */
   message(field: number): CanonicalReader | undefined {
     const { start, length } = this.range(field);
     return length === 0 ? undefined : new CanonicalReader(this.bytes, start, start + length);
   }
 
-  /** Returns 0 for a varint that is cut off, too long, or padded with a zero byte. */
+  /** Reads a varint. Returns 0 if it is truncated, too long, or padded with a zero byte. */
   private varint(): number {
     if (this.at >= this.end) return 0;
     const first = this.bytes[this.at++] as number;

@@ -60,7 +60,7 @@ export function followUpLegs(
 ): readonly Leg[] | ResultCode {
   const { action, keepRest, targets } = order;
   const left = remainders.map((remainder) => remainder.left);
-  // Posting only the holds that have not expired would break the transaction apart.
+  // Posting only the unexpired holds would apply just a part of the transaction.
   const hasExpired = remainders.some(({ refusal }) => refusal === ResultCode.PENDING_TRANSFER_EXPIRED);
   if (action === 'post' && hasExpired) return ResultCode.PENDING_TRANSFER_EXPIRED;
   if (sumOf(left) === 0n) return remainders[0]?.refusal ?? ResultCode.MALFORMED_RECORD;
@@ -71,7 +71,7 @@ export function followUpLegs(
     const releasesHold = action === 'post' && !keepRest && left[i] !== 0n;
     return releasesHold ? [{ selector: targetChoice(i, true), amount: left[i] ?? 0n }] : [];
   });
-  // If money passed through an account, it has to come back in the opposite order.
+  // If money passed through an account, the reversal has to move it back in the opposite order.
   const payers = new Set(targets.map(({ debit }) => debit));
   return action === 'reverse' && targets.some(({ credit }) => payers.has(credit)) ? legs.reverse() : legs;
 }

@@ -4,7 +4,10 @@ import { isLegRow, readLegMark } from '../commands/outcome-row';
 import { invariant } from '../invariant';
 import { legCommand, type SplitRequest } from './split';
 
-/** The split that was read last in each chunk. Its legs are usually read in order, and each needs its request. */
+/**
+ * Caches the split that was last read in each chunk. Legs are usually read in order, and each needs the split's
+ * request.
+ */
 const lastSplits = new WeakMap<Chunk, { readonly first: number; readonly request: SplitRequest | undefined }>();
 
 /**

@@ -1,4 +1,4 @@
-/** A send that is refused as a whole makes no transfer. The history shows it as one refused transfer nevertheless. */
+/** A send that is refused as a whole creates no transfer, but the history still shows it as one refused transfer. */
 import { type TransferCommand } from '../commands/commands';
 import { ResultCode } from '../commands/result-codes';
 import { type ApplyContext } from '../rules/apply-context';
@@ -13,7 +13,10 @@ function isListed({ listsRefusal }: SplitRequest, result: ResultCode): boolean {
   return listsRefusal === true && result !== ResultCode.OK && result !== ResultCode.PARTITION_UNAVAILABLE;
 }
 
-/** Returns the payee, or an empty name if there are several, because the payee of a share must not learn the total. */
+/**
+ * Returns the payee of a send. With several payees the name is empty, because the payee of a share must not learn the
+ * total.
+ */
 function payeeOf({ destinations: [first, second] }: Send): string {
   return second === undefined ? (first?.account ?? '') : '';
 }

@@ -41,7 +41,10 @@ export function sendLegs(
   return sumOf(offered) < total ? ResultCode.INSUFFICIENT_FUNDS : matchInOrder(offered, wanted);
 }
 
-/** A source that does not exist is empty if a transfer would open it. */
+/**
+ * Returns the ledger of a send's sources, or a refusal. A source that does not exist is allowed, and counts as empty,
+ * if a transfer would open it.
+ */
 function ledgerOf(
   { accounting, accounts, ledgers }: Tables,
   code: string,
@@ -59,7 +62,7 @@ function ledgerOf(
   return ledger !== undefined && handles.every(isInLedger) ? ledger : ResultCode.ACCOUNTS_MUST_HAVE_THE_SAME_LEDGER;
 }
 
-/** Returns undefined for an account without a minimum. */
+/** Returns the amount that a source can pay, or undefined if it has no minimum balance. */
 function availableIn(
   { accounting, accounts, limits }: Tables,
   handle: number,
@@ -89,7 +92,7 @@ function optionalMinor(ledger: LedgerEntry, text: string | undefined): bigint | 
   return text === undefined ? undefined : minorIn(ledger, text);
 }
 
-/** Fixed amounts are taken first, and the shares divide the rest. */
+/** Returns the amount for each destination. Fixed amounts are taken first, and the shares divide the rest. */
 function amountsOf(
   destinations: readonly Destination[],
   total: bigint,
@@ -116,7 +119,10 @@ function amountsOf(
   return rest === total ? parts : parts.map((part, i) => fixed[i] ?? part);
 }
 
-/** Each leg empties a source or fills a destination, so there are fewer legs than sources and destinations together. */
+/**
+ * Matches sources to destinations in order. Each leg empties a source or fills a destination, so there are fewer legs
+ * than sources and destinations together.
+ */
 function matchInOrder(offered: bigint[], wanted: readonly bigint[]): Leg[] {
   const legs: Leg[] = [];
   let source = 0;

@@ -1,4 +1,4 @@
-/** Divides whole minor units without losing one. */
+/** Divides an amount into whole minor units, so that the parts add up exactly. */
 
 /** An exact part of a whole, from 0 to 1. */
 export interface Fraction {
@@ -6,7 +6,7 @@ export interface Fraction {
   readonly denominator: bigint;
 }
 
-/** A share that has been read. */
+/** A parsed share. */
 export interface Share extends Fraction {
   /** The ratio in lowest terms, as it is stored in the log. */
   readonly text: string;
@@ -18,7 +18,10 @@ export const REMAINING = 'remaining';
 const PERCENTAGE = /^(\d{1,3})(?:\.(\d{1,9}))?%$/;
 const RATIO = /^(\d{1,12})\/(\d{1,12})$/;
 
-/** A program uses the same few shares again and again, and reading one takes several bigint divisions. */
+/**
+ * A cache of parsed shares. Programs tend to repeat the same few shares, and parsing one takes several bigint
+ * divisions.
+ */
 const knownShares = new Map<string, Share>();
 const MAX_KNOWN_SHARES = 1_000;
 /** The last result of `weightsOf`, which the next send is likely to need again. */
@@ -78,7 +81,7 @@ function computeWeights(shares: readonly string[]): bigint[] | undefined {
 
 /**
  * Divides `amount` in proportion to `weights`, which must not all be zero. Each part is rounded down, and the leftover
- * units go one each to the parts from the top. A weight of zero gets nothing. If `amount` is at most the sum of the
+ * units go to the first parts, one unit each. A weight of zero gets nothing. If `amount` is at most the sum of the
  * weights, no part exceeds its weight.
  */
 export function divide(amount: bigint, weights: readonly bigint[]): bigint[] {

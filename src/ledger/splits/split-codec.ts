@@ -20,7 +20,7 @@ import {
   type Target,
 } from './split';
 
-/** In the order of their numbers on the wire. */
+/** The actions of a split, in the order of their protobuf numbers. */
 const ACTIONS = ['send', 'post', 'void', 'reverse'] as const;
 
 /** Field numbers of `ledger.v1.SplitRequest`. */
@@ -72,8 +72,8 @@ export function writeSplit(out: WireWriter, { id, index, size, request }: SplitC
 }
 
 /**
- * Hashes what a retry must repeat exactly. Labels are compared separately, and conditions are not compared. The ledger,
- * the targets and the partitions are left out, because the node that receives the request fills them in.
+ * Hashes the fields that a retry must repeat exactly. Labels are compared separately, and conditions are not compared.
+ * The ledger, the targets and the partitions are left out, because the node that receives the request fills them in.
  */
 export function requestDigest(request: SplitRequest): Buffer {
   const { writer } = scratch;
@@ -141,7 +141,7 @@ function writeTarget(out: WireWriter, { id, debit, credit, leg }: Target): void 
 }
 
 /**
- * Returns undefined if the record is malformed.
+ * Decodes a `ledger.v1.Split`. Returns undefined if it is malformed.
  * @param read decodes the request
  */
 export function decodeSplit<Bytes extends Uint8Array>(
@@ -217,7 +217,7 @@ function readFollowUp(message: MessageFields, action: FollowUp['action']): Follo
   return transaction && targets && { action, transaction, targets, keepRest: message.number(Field.KEEP_REST) !== 0 };
 }
 
-/** Returns undefined unless the list has 1 to `limit` items, which are all valid. */
+/** Decodes a repeated field. Returns undefined unless it has 1 to `limit` items and all of them are valid. */
 function readList<T>(
   parent: MessageFields,
   field: number,

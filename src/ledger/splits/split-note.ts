@@ -21,7 +21,10 @@ export interface SplitNote {
   readonly labels: Buffer;
   readonly offset: number;
   readonly time: number;
-  /** Empty if the split was refused as a whole or had nothing to move. Only then do the next two fields apply. */
+  /**
+   * The legs. Empty if the split was refused as a whole or had nothing to move, and only then are the next two fields
+   * used.
+   */
   readonly legs: readonly Leg[];
   readonly result: ResultCode;
   /** Number of the condition that failed, or 0. */

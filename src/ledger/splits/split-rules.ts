@@ -92,7 +92,7 @@ export class SplitRules {
 
   /**
    * Returns the note of an earlier split that has used up this id. Cross-partition legs may have been cancelled without
-   * using it up, and then they have to be computed again.
+   * using up the id, in which case the legs have to be computed again.
    */
   private bindingNote({ key, records }: Split): SplitNote | undefined {
     const { crossTransfers, notes, transactions, transfers } = this.tables;
@@ -189,7 +189,10 @@ export class SplitRules {
     });
   }
 
-  /** Ends a split that was refused as a whole or has nothing to move. No transfer exists to check its conditions. */
+  /**
+   * Ends a split that was refused as a whole or has nothing to move. Its conditions are checked here, because it has no
+   * transfer that would check them.
+   */
   private endWithoutLegs(split: Split, computed: ResultCode, context: ApplyContext): void {
     const { notes, transactions } = this.tables;
     const { request, key, digest, labels } = split;
@@ -203,7 +206,7 @@ export class SplitRules {
     context.setCondition(condition);
     context.nextRecord();
     if (result !== ResultCode.OK && !burnsId(result)) return;
-    // A transaction without transfers reserves the id. No list of transfers has a digest of zeros.
+    // Store an empty transaction to reserve the id. Its digest of zeros matches no real list of transfers.
     const empty = { digest: new Uint32Array(DIGEST_WORDS), firstRow: 0, size: 0, failed: -1 };
     transactions.add({ ...key, ...empty, offset, time, result });
     notes.add(

@@ -22,7 +22,7 @@ export const MAX_TARGETS = 1_000;
 
 /** A transfer that the state machine has computed. */
 export interface Leg {
-  /** See `sendChoice` and `targetChoice`. It fits into 16 bits. */
+  /** A 16-bit number that selects the leg's accounts; see `sendChoice` and `targetChoice`. */
   readonly selector: number;
   /** Minor units. */
   readonly amount: bigint;

@@ -15,7 +15,10 @@ import { digestOf, Field, isAmount } from './split-codec';
 
 const UUID_TEXT_LENGTH = 36;
 const MAX_CODE = 2 ** 32 - 1;
-/** Longer requests take the general path, because a cached share may keep the whole text of its request in memory. */
+/**
+ * Maximum size of a request on the fast path. It is limited because a cached share may keep the whole text of its
+ * request in memory.
+ */
 const MAX_REQUEST_BYTES = 2_048;
 
 /** A source or destination, with the position of its account's name. */
@@ -40,7 +43,7 @@ export function isStoredSend(request: SplitRequest): request is StoredSend {
   return 'ranges' in request;
 }
 
-/** Returns undefined for any other request, whether it is valid or not. */
+/** Reads a send for the fast path. Returns undefined for any other request, whether valid or not. */
 export function readStoredSend(bytes: Buffer, start: number, end: number): StoredSend | undefined {
   if (end - start > MAX_REQUEST_BYTES) return undefined;
   // Slicing one string is much cheaper than a call into C++ for each field.
@@ -79,7 +82,7 @@ export function readStoredSend(bytes: Buffer, start: number, end: number): Store
   };
 }
 
-/** Returns undefined unless `formatId` would return the same text. */
+/** Parses an id. Returns undefined unless the text is already in the canonical form that `formatId` returns. */
 function canonicalId(text: string): TransferId | undefined {
   const id = normaliseId(text);
   return id?.kind !== 'uuid' || (text.length === UUID_TEXT_LENGTH && text === text.toLowerCase()) ? id : undefined;
@@ -109,13 +112,14 @@ function readOrder(reader: CanonicalReader, textOf: TextOf): StoredOrder | undef
   return { action: 'send', sources, destinations, isPending, timeoutMs: reader.number(Field.TIMEOUT_MS) };
 }
 
-/** Equals `requestDigest(send)`. `bytes` is the buffer that the send was read from. */
+/** Returns the same digest as `requestDigest(send)`. `bytes` is the buffer that the send was read from. */
 export function storedDigest({ ranges: { compared } }: StoredSend, bytes: Buffer): Buffer {
   return digestOf(new Uint8Array(bytes.buffer, bytes.byteOffset + compared.start, compared.length));
 }
 
 /**
- * Sets what decoding the leg's command would set, except for its own id and its position in the transaction.
+ * Fills in `fields` as if the leg's command had been decoded, except for the leg's id and its position in the
+ * transaction.
  * @param fields must have been cleared, with the buffer that the send was read from as their source
  * @param transaction the send's id
  */

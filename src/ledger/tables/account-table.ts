@@ -6,8 +6,9 @@ import { PagedRows } from './paged-rows';
 import { highWord, joinSigned, joinWords, lowWord, toBigInt128, toBigInt64, word } from '../commands/words';
 
 /**
- * The hot table has the fields that every transfer reads or writes. A row is as long as a cache line, but a page may
- * start 16 bytes into a line. The fields that every transfer needs are therefore in the first 48 bytes of the row.
+ * Words per row of the hot table, which has the fields that every transfer reads or writes. A row is as long as a cache
+ * line, but a page may start 16 bytes into a line. The fields that every transfer needs are therefore in the first 48
+ * bytes of the row.
  */
 export const HOT_WORDS = 16;
 export const HOT_PAGE_SHIFT = 14;
@@ -28,7 +29,7 @@ export const ACCOUNT_HAS_HOLDS = 2;
 /** Marks an in-transit account. It is permanently closed, so that only cross-partition transfers can use it. */
 export const ACCOUNT_IN_TRANSIT = 4;
 
-/** The cold table has the fields that few transfers need. */
+/** Words per row of the cold table, which has the fields that few transfers need. */
 const COLD_WORDS = 16;
 const COLD_PAGE_SHIFT = 14;
 export const Cold = {
@@ -52,7 +53,7 @@ interface NewAccount {
   readonly userDataHigh: number;
   readonly openedAt: number;
   readonly offset: number;
-  /** References into the arena. Metadata is 0 if there is none. */
+  /** Arena references of the name and the metadata. `metadata` is 0 if there is none. */
   readonly name: number;
   readonly metadata: number;
   /** Microseconds since the Unix epoch; 0 if the account was not imported. */
@@ -93,7 +94,7 @@ export class AccountTable {
     }
   }
 
-  /** Like `findName`, for a name that is a string. */
+  /** Like `findName`, but takes the name as a string. */
   findText(name: string): number {
     let bits = name.length <= asciiName.length ? 0 : 0x80;
     for (let i = 0; i < name.length && bits < 0x80; i++) bits |= asciiName[i] = name.charCodeAt(i);
@@ -102,7 +103,7 @@ export class AccountTable {
     return this.findName(bytes, 0, bytes.length);
   }
 
-  /** The handle if such an account exists, otherwise 0. */
+  /** Returns the handle if an account has it, and otherwise 0. */
   findHandle(low: number, high: number): number {
     return high === 0 && low <= this.count ? low : 0;
   }

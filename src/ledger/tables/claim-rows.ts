@@ -9,15 +9,15 @@ import { Row, RowFlag } from './transfer-row';
 import { type TransferTable } from './transfer-table';
 
 export interface Claim {
-  /** How often the id has moved. */
+  /** The number of times that the id has moved between partitions. */
   readonly generation: number;
-  /** The partition that received the id in that move. */
+  /** The partition that received the id in the latest of those moves. */
   readonly owner: number;
   /** Whether `owner` is another partition. */
   readonly isElsewhere: boolean;
 }
 
-/** A result that no transfer is stored with, because it does not use up an id. */
+/** The result that marks a claim row. No transfer is stored with this result, because it does not use up an id. */
 const CLAIM_RESULT: number = ResultCode.PARTITION_UNAVAILABLE;
 /** The words of a claim row. */
 const Word = { KIND: Row.CODE, GENERATION: Row.USER_DATA, OWNER: Row.USER_DATA + 1, IS_ELSEWHERE: Row.AMOUNT } as const;
@@ -55,7 +55,7 @@ export function storeClaim(
   transfers.setOutcome(row, CLAIM_RESULT, RowFlag.TEXT_ID, -1, time);
 }
 
-/** Separates UUIDs from the hashes of text ids, and transfers from transactions. */
+/** Returns a number that distinguishes UUIDs from hashed text ids, and transfer ids from transaction ids. */
 function kindOf(id: IdFields, isTransaction: boolean): number {
   return 2 * id.kind + (isTransaction ? 1 : 0);
 }

@@ -69,7 +69,10 @@ export interface OpenCrossTransfer {
   readonly group: TransactionRange | undefined;
   /** Number of the hold that the transfer created, posts or releases; 0 if there is none. */
   readonly hold: number;
-  /** The offset at which the pending transfer started, or for the proposal of a reversal, the reversed transfer. */
+  /**
+   * The start offset of the pending transfer that this one refers to. For a proposed reversal, it is the start offset
+   * of the reversed transfer.
+   */
   readonly holdStart: number;
   /** Row of the transfer that this one reverses; -1 if there is none. */
   readonly reversed: number;
@@ -81,7 +84,10 @@ export interface OpenCrossTransfer {
   readonly multiPayer?: MultiPayerInfo | undefined;
 }
 
-/** `cancelled` also covers a transfer that was cancelled before its `reserve_crossing` arrived. */
+/**
+ * The status of an incoming transfer. `cancelled` includes a transfer that was cancelled before its `reserve_crossing`
+ * arrived.
+ */
 export type IncomingStatus = 'held' | 'refused' | 'posted' | 'cancelled';
 
 /** A pending hold whose other account is in another partition. Both partitions have an entry with the same `start`. */
@@ -125,8 +131,8 @@ export class CrossTransferTable {
   /** For each partition, the offset before which all of its transfers have finished and can be discarded here. */
   private readonly finishedBefore = new Map<number, number>();
   /**
-   * For each partition, the start offset of its first incoming entry, if that is known. Iterating over a Map has to skip
-   * all recently deleted entries, which is too slow to do for every record.
+   * For each partition, the cached start offset of its first incoming entry, if known. Iterating over a Map has to skip
+   * all recently deleted entries, so finding the first entry again for every record would be too slow.
    */
   private readonly firstIncoming = new Map<number, number>();
   /** The cached start offset of the oldest open transfer, which is slow to look up in the map. */
@@ -218,7 +224,10 @@ export class CrossTransferTable {
       );
   }
 
-  /** @param id the canonical id of a transaction */
+  /**
+   * Whether the transaction has an undecided transfer or an open proposal in this partition.
+   * @param id the canonical id of a transaction
+   */
   hasUndecidedTransaction(id: string): boolean {
     return this.outgoingHolds.hasTransaction(id) || this.proposals.firstOf(id) !== undefined;
   }
@@ -370,7 +379,10 @@ const NONE: readonly OpenCrossTransfer[] = [];
 /** Field values for a transfer that refers to neither a hold nor an earlier transfer. */
 export const NO_REFERENCES = { hold: 0, holdStart: 0, reversed: -1 } as const;
 
-/** @param transfer undefined for an expiry */
+/**
+ * Returns the kind of a cross-partition transfer.
+ * @param transfer undefined for an expiry
+ */
 export function kindOf(
   transfer: TransferCommand | ReferringCommand | undefined,
 ): Exclude<CrossTransferKind, 'proposal' | 'increase'> {
@@ -384,7 +396,10 @@ function refill<Key, Value>(map: Map<Key, Value>, entries: Iterable<readonly [Ke
   for (const [key, value] of entries) map.set(key, value);
 }
 
-/** @param start offset of the record that started the transfer */
+/**
+ * Returns the range of the transfer's transaction, or undefined if it has none.
+ * @param start offset of the record that started the transfer
+ */
 export function transactionRangeOf(
   start: number,
   position: TransactionPosition | undefined,

@@ -1,9 +1,9 @@
 import { HoldStatus, type HoldTable } from './hold-table';
 
-/** With fewer entries than this, removing outdated ones is not worth the effort. */
+/** Minimum heap size for a cleanup. Removing outdated entries from a smaller heap is not worth the effort. */
 const MIN_CLEANUP = 1024;
 
-/** An entry has its own copy of the time, because an adjustment can change that of the hold. */
+/** A heap entry. It has its own copy of the expiry time, because an adjustment can change the hold's expiry time. */
 interface Entry {
   readonly hold: number;
   readonly expiresAt: number;

@@ -73,7 +73,7 @@ export class ExtrasTable {
     return address % EXTRAS_PAGE_BYTES;
   }
 
-  /** False if no row in the same block has an entry; a quick test before looking at the rows. */
+  /** A quick test of whether a row may have an entry. Returns false if no row in its block has one. */
   mayHave(row: number): boolean {
     return this.addresses[row >>> BLOCK_SHIFT] !== undefined;
   }
@@ -108,7 +108,7 @@ export class ExtrasTable {
       .map(({ bytes, used }, i) => bytes.subarray(i === 0 ? this.startOf(address) : 0, used));
   }
 
-  /** The first row to keep if the entries in memory are to take at most about `bytes` bytes. */
+  /** Returns the first row to keep, so that the entries in memory take at most about `bytes` bytes. */
   firstToKeep(bytes: number): number {
     let left = this.total;
     let row = 0;

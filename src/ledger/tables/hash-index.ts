@@ -2,11 +2,17 @@ import { invariant } from '../invariant';
 
 /** The initial size is small, because the tables of a stream partition stay empty. */
 const INITIAL_SLOTS = 1 << 3;
-/** A segment has at most 256 KiB. Splitting it moves about 20,000 slots, which takes a fraction of a millisecond. */
+/**
+ * Maximum number of slots per segment (256 KiB). Splitting such a segment moves about 20,000 slots, which takes a
+ * fraction of a millisecond.
+ */
 const MAX_SLOTS = 1 << 15;
 /** Once there are 2^20 segments, they grow instead of being split. Only badly distributed hashes can cause this. */
 const MAX_DEPTH = 20;
-/** Irrational steps spread the fill limits of segments evenly, however often the segments are split. */
+/**
+ * The amounts that a split adds to `loadJitter`. They are irrational, so that the fill limits of the segments stay
+ * evenly spread after any number of splits.
+ */
 const LOWER_STEP = Math.sqrt(5) - 2;
 const UPPER_STEP = Math.SQRT2 - 1;
 /**
@@ -38,7 +44,7 @@ export class HashIndex {
    * often.
    */
   private directory: Segment[] = [new Segment(0, new Int32Array(INITIAL_SLOTS * 2), 0)];
-  /** The slots of each directory entry: saves every look-up one indirection. */
+  /** The slots of each directory entry, which saves one indirection per lookup. */
   private slots: Int32Array[] = this.directory.map((segment) => segment.slots);
   private forgotten = 0;
 
@@ -131,7 +137,7 @@ class Segment {
   constructor(
     /** Number of leading bits that all hashes in this segment share. */
     readonly depth: number,
-    /** All zero, two words for each slot. */
+    /** The slots, with two words each. They must all be zero. */
     slots: Int32Array,
     /** A value from 0 to 1 that varies the maximum load factor between segments. */
     private readonly loadJitter: number,
@@ -184,7 +190,10 @@ class Segment {
     moveSlots(old, 0, this.slots, this.slots);
   }
 
-  /** The lower half reuses the memory of this segment, because allocating memory costs more than copying the slots. */
+  /**
+   * Splits the segment in two. The lower half reuses this segment's memory, because allocating memory costs more than
+   * copying the slots.
+   */
   split(): [Segment, Segment] {
     const old = splitCopy.subarray(0, this.slots.length);
     old.set(this.slots);
@@ -244,7 +253,7 @@ function moveSlots(old: Int32Array, bit: number, unset: Int32Array, set: Int32Ar
   return moved;
 }
 
-/** Copies the entries with numbers above `limit`. Returns how many. */
+/** Copies the entries with numbers above `limit`, and returns how many were copied. */
 function moveAbove(old: Int32Array, limit: number, to: Int32Array): number {
   let moved = 0;
   for (let i = 0; i < old.length; i += 2) {
@@ -270,7 +279,7 @@ export function hashWords(a: number, b: number, c: number, d: number, seed: numb
 export function hashBytes(bytes: Uint8Array, start: number, length: number, seed: number): number {
   let hash = seed;
   for (let i = start; i < start + length; i++) {
-    // FNV-1a, because names are short and need not be aligned.
+    // Use FNV-1a, because names are short and need not be aligned.
     hash = Math.imul(hash ^ (bytes[i] as number), 0x01000193);
   }
   return finish(hash ^ length);

@@ -10,15 +10,20 @@ const Word = {
   STATUS: 1,
   /** Microseconds since the Unix epoch; 0 if the hold never expires. */
   EXPIRES_AT: 2,
-  /** Minor units that are on hold, or that were on hold when it ended. */
+  /** The amount on hold in minor units. For a hold that has ended, this is its last amount. */
   AMOUNT: 4,
-  /** Row of the transfer that posted or voided it, plus 1; 0 if there is none. */
+  /** Row of the transfer that posted or voided the hold, plus 1; 0 if there is none. */
   RESOLVER: 8,
-  /** Offset of the record that resolved it. */
+  /** Offset of the record that resolved the hold. */
   RESOLVED_AT: 9,
-  /** Row of the last transfer that changed it and left it open, plus 1. Its extras refer to the one before. */
+  /**
+   * Row of the last transfer that changed the hold and left it open, plus 1. That transfer's extras refer to the
+   * previous change.
+   */
   LAST_CHANGE: 11,
-  /** Handles, so that a hold can expire without reading its transfer, which may no longer be in memory. */
+  /**
+   * The hold's account handles, so that it can expire without reading its transfer, which may no longer be in memory.
+   */
   DEBIT: 12,
   CREDIT: 13,
 } as const;

@@ -14,13 +14,13 @@ export class Journal {
   private words = new Uint32Array(INITIAL_WORDS);
   private usedWords = 0;
 
-  /** @returns the position that `undo` needs */
+  /** Begins a nesting level and returns the position that `undo` needs. */
   begin(): number {
     this.depth++;
     return this.savedRows.length;
   }
 
-  /** Must be called before changing a row that may have existed before `begin`. */
+  /** Saves a copy of a row. Call this before changing a row that may have existed before `begin`. */
   saveRow(table: PagedRows, row: number): void {
     if (this.depth === 0) return;
     const at = this.usedWords;

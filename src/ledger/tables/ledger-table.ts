@@ -41,7 +41,9 @@ export class LedgerTable {
     return this.byCode.get(code);
   }
 
-  /** Finds a ledger by the bytes of its code. Fast if it is the same one as last time, which it usually is. */
+  /**
+   * Finds a ledger by the bytes of its code. The last result is cached, because most lookups are for the same ledger.
+   */
   findBytes(bytes: Uint8Array, start: number, length: number): LedgerEntry | undefined {
     const last = this.lastFound;
     if (last !== undefined && last.codeBytes.length === length && sameBytes(last.codeBytes, 0, bytes, start, length)) {

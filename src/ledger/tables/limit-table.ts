@@ -6,7 +6,7 @@ export const LIMIT_WORDS = 9;
 export const LIMIT_PAGE_SHIFT = 12;
 export const HAS_MINIMUM = 1;
 export const HAS_MAXIMUM = 2;
-/** Where the numbers begin in a row. A minimum is never positive, so its sign is not stored. */
+/** The positions of the limits in a row. A minimum is never positive, so its sign is not stored. */
 export const MINIMUM = 1;
 export const MAXIMUM = 5;
 
@@ -51,7 +51,7 @@ export class LimitTable {
 
   /**
    * Writes the amount by which an account with a balance of zero may be debited.
-   * @returns false if there is no minimum, so that it may be any amount
+   * @returns false if there is no minimum, in which case any amount may be debited
    */
   firstAvailable(row: number, target: Uint32Array): boolean {
     const page = this.rows.pageOf(row);

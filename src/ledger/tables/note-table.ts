@@ -49,7 +49,7 @@ export function noteKey(number: number): Uint32Array {
  */
 export class NoteTable {
   readonly rows = new PagedRows(NOTE_WORDS, NOTE_PAGE_SHIFT);
-  /** Contains only the newest row for each kind and key. */
+  /** An index of the newest row for each kind and key. */
   private readonly index = new HashIndex();
 
   constructor(

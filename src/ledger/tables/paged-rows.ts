@@ -15,7 +15,7 @@ function newPage(words: number): Uint32Array {
  * without gaps. A snapshot can freeze the rows and read them as they were, while the table continues to change.
  */
 export class PagedRows {
-  /** Use only for reading. To write, get the page from `writablePageOf`. */
+  /** The pages, for reading only. To write, get the page from `writablePageOf`. */
   readonly pages: Uint32Array[] = [];
   /** Frozen rows that are still being read. */
   private frozenViews: readonly FrozenRows[] = [];
@@ -128,7 +128,7 @@ export class PagedRows {
     this.pages.length = Math.ceil(rows / (1 << this.pageShift));
   }
 
-  /** Removes all rows, before those of a snapshot are restored. */
+  /** Removes all rows. This is done before the rows of a snapshot are restored. */
   clear(): void {
     this.pages.length = this.used = this.firstRow = 0;
     this.frozenViews = [];

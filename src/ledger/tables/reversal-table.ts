@@ -8,7 +8,7 @@ const REVERSAL_PAGE_SHIFT = 12;
 const Word = {
   /** Row of the transfer that was reversed. */
   TRANSFER: 0,
-  /** Row of the latest transfer that reverses it. Its extras refer to the previous one, and so on. */
+  /** Row of the latest reversal of that transfer. Each reversal's extras refer to the previous reversal. */
   NEWEST: 1,
   /** Total of all reversals, in minor units. */
   SUM: 2,

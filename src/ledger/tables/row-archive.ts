@@ -17,7 +17,10 @@ export interface RowArchive {
   readExtras(row: number): Uint8Array;
   /** Returns the rows whose id equals the four words at `at`. */
   findRows(words: Uint32Array, at: number): readonly number[];
-  /** Yields the words of all rows in order, several rows at a time. This is much faster than `readRow` for each. */
+  /**
+   * Yields the words of all rows in order, several rows at a time. This is much faster than calling `readRow` for each
+   * row.
+   */
   scan?(): Iterable<Uint32Array>;
 }
 
@@ -65,7 +68,10 @@ export class ArchivedRowCache {
     return this.byHash.get(hash) ?? NONE;
   }
 
-  /** @param mayRead whether the row may be read from the archive if it was not preloaded */
+  /**
+   * Returns the words of an archived row, or undefined if the row is not available.
+   * @param mayRead whether the row may be read from the archive if it was not preloaded
+   */
   row(row: number, mayRead: boolean): Uint32Array | undefined {
     const cached = this.rows.get(row)?.words;
     if (cached || !mayRead || !this.archive) return cached;

@@ -17,7 +17,7 @@ export function chainStart(): Buffer {
  */
 export function extendChain(previousHash: Uint8Array, unit: Uint8Array, extras: Uint8Array): Buffer {
   const bytes = CHAIN_BYTES + unit.length + extras.length;
-  // For a few kilobytes, one call on concatenated input takes two thirds of the time that a Hash object needs.
+  // Small inputs are concatenated and hashed in one call, which takes two thirds of the time that a Hash object needs.
   if (bytes > scratch.length) return createHash('sha256').update(previousHash).update(unit).update(extras).digest();
   scratch.set(previousHash);
   scratch.set(unit, CHAIN_BYTES);

@@ -28,7 +28,10 @@ export class RowExtras {
     private readonly archiveCache: ArchivedRowCache,
   ) {}
 
-  /** @param ref the row's word Row.EXTRAS */
+  /**
+   * Whether a row has extras.
+   * @param ref the row's word Row.EXTRAS
+   */
   has(row: number, ref: number): boolean {
     return (row < this.lengthsFrom ? ref : ref & EXTRAS_LENGTH_MASK) !== 0;
   }

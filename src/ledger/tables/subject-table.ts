@@ -1,4 +1,7 @@
-/** A row has 20 bits for the subject number. Subjects beyond this limit are recorded only in the log. */
+/**
+ * Maximum number of subjects, because a row has 20 bits for the subject number. Further subjects are recorded only in
+ * the log.
+ */
 export const MAX_SUBJECTS = (1 << 20) - 1;
 
 /**

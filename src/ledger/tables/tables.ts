@@ -60,7 +60,7 @@ interface Savepoint {
   readonly journalPosition: number;
 }
 
-/** A result is stored in one byte. */
+/** The number of possible results, since a result is stored in one byte. */
 const RESULT_BYTE_VALUES = 256;
 
 /** The whole state of the ledger. This class only stores data; the rules are in src/ledger/rules. */
@@ -122,7 +122,7 @@ export class Tables {
     this.transfersByResult[result] = (this.transfersByResult[result] as number) + 1;
   }
 
-  /** Reverts `count`. */
+  /** Undoes earlier calls of `count`. */
   uncount(result: ResultCode, times: number): void {
     this.transfersByResult[result] = (this.transfersByResult[result] as number) - times;
   }
@@ -155,8 +155,8 @@ export class Tables {
   /** Restores the tables exactly as they were at `begin`. New holds are not in the expiry queue yet: see `commit`. */
   rollBack(savepoint: Savepoint): void {
     this.journal.undo(savepoint.journalPosition);
-    // Removing a row from an index reads the data that the row refers to. Rows are therefore removed before the rows
-    // and texts that they refer to.
+    // The order matters: removing a row from an index reads the rows and texts that it refers to, so those are removed
+    // later.
     this.notes.truncate(savepoint.notes);
     this.transactions.truncate(savepoint.transactions);
     this.reversals.truncate(savepoint.reversals);

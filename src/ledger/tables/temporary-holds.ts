@@ -21,7 +21,10 @@ const scratch = { reader: new WireReader(), fields: new TransferFields() };
 export class TemporaryHolds<T extends Side> {
   private readonly byAccount = new Map<number, Map<T, string>>();
   private readonly countByTransaction = new Map<string, number>();
-  /** The transfers that are not indexed yet. Most of them are removed again before any lookup. */
+  /**
+   * The transfers that are not indexed yet. Indexing is lazy, because most transfers are removed again before any
+   * lookup.
+   */
   private readonly added = new Set<T>();
 
   /** Returns the transfers that involve the account, each with the id of its transaction or an empty string. */
@@ -56,7 +59,7 @@ export class TemporaryHolds<T extends Side> {
     this.countTransaction(transaction, 1);
   }
 
-  /** Does nothing if the transfer is not in the index. */
+  /** Removes a transfer. Does nothing if it is not in the index. */
   remove(side: T | undefined): void {
     if (side === undefined || this.added.delete(side)) return;
     const transaction = this.byAccount.get(side.debit)?.get(side);

@@ -103,7 +103,7 @@ export class TransactionTable {
     return joinWords(this.wordOf(row, Word.TIMESTAMP), this.wordOf(row, Word.TIMESTAMP + 1));
   }
 
-  /** Reference to a text id, or 0 if the id is a UUID: see `uuid`. */
+  /** Returns the arena reference of a text id, or 0 if the id is a UUID, which `uuid` returns. */
   textRef(row: number): number {
     return this.wordOf(row, Word.TEXT);
   }

@@ -164,7 +164,7 @@ export class TransferExtras {
     return this.textIdLength === length && sameBytes(this.page, this.textIdStart, bytes, start, length);
   }
 
-  /** Whether the transfer refers to the one with this id, or to none if no id is given. */
+  /** Whether the transfer refers to the transfer with this id. If no id is given, returns whether it refers to none. */
   refersTo(source: Uint8Array, id: IdFields): boolean {
     if (this.referenceKind !== id.kind) return false;
     if (id.kind === IdKind.NONE) return true;

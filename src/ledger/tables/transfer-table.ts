@@ -27,7 +27,10 @@ import { highWord, joinSigned, joinWords, lowWord, toBigInt128, word } from '../
 
 /** Number of rows whose index slots are prefetched at a time while the index is built. */
 const INDEX_BLOCK = 64;
-/** No transfer has the id, but another row has the same hash, which may be a claim of the id; see claim-rows.ts. */
+/**
+ * A lookup result which means that no transfer has the id, but a row with the same hash may be a claim on the id; see
+ * claim-rows.ts.
+ */
 export const MAY_BE_CLAIMED = -2;
 /**
  * The flag bits in Row.OFFSET_HIGH_RESULT_FLAGS that are all clear if a transfer moved exactly its requested amount.
@@ -54,7 +57,7 @@ export class TransferTable {
   private readonly ids = new HashIndex();
   private readonly scratch = new TransferExtras();
   private readonly blockHashes = new Int32Array(INDEX_BLOCK);
-  /** Written by `prefetchSlots`, so that its reads are not optimised away. */
+  /** `prefetchSlots` stores a result here, so that the compiler does not optimise its reads away. */
   prefetchSink = 0;
 
   constructor(
@@ -197,7 +200,7 @@ export class TransferTable {
     return row;
   }
 
-  /** Appends an empty row, for the fast path, which fills it itself. */
+  /** Appends an empty row, which the fast path then fills in. */
   appendEmpty(hash: number): number {
     const row = this.rows.append();
     this.ids.insert(hash, row + 1);
@@ -276,7 +279,7 @@ export class TransferTable {
   }
 
   offset(row: number): number {
-    // Sign extension from 48 bits, because a record without an offset has -1.
+    // Sign-extend the 48-bit offset, because a record without an offset is stored with -1.
     const high = (this.wordOf(row, Row.OFFSET_HIGH_RESULT_FLAGS) << 16) >> 16;
     return joinSigned(this.wordOf(row, Row.OFFSET), high);
   }
