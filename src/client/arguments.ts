@@ -119,7 +119,10 @@ export const offset = plain<number>(
 /** Bytes, or text to send as UTF-8. */
 export const value = plain<Value>('text or bytes', (given) => typeof given === 'string' || types.isUint8Array(given));
 
-/** @param isValue whether a label may have this value */
+/**
+ * Whether `given` is a valid set of labels.
+ * @param isValue whether a label may have this value
+ */
 function areLabels(given: unknown, isValue: (value: unknown) => boolean): boolean {
   if (Object.prototype.toString.call(given) !== '[object Object]') return false;
   const pairs = Object.entries(given as object);

@@ -52,9 +52,12 @@ export interface CallLimits {
 
 export interface CallPlan extends CallLimits {
   readonly target: Target;
-  /** An `idempotent` write is safe to retry. A `once` write is not retried if it may have been applied. */
+  /**
+   * Decides whether the call is retried. An `idempotent` write is safe to retry. A `once` write is not retried if it
+   * may have been applied.
+   */
   readonly kind: 'read' | 'idempotent' | 'once';
-  /** Replaces the client's timeout of a single attempt, for a call that is known to take long. */
+  /** Overrides the client's per-attempt timeout, for a call that is known to be slow. */
   readonly attemptTimeoutMs?: number;
 }
 
@@ -76,7 +79,7 @@ interface FailedAttempt {
   readonly error: unknown;
 }
 
-/** No attempt is started with less time left than this, because it could not succeed. */
+/** Minimum remaining time for starting an attempt. With less, the attempt could not succeed. */
 const MIN_ATTEMPT_MS = 2;
 
 interface WriteOutcome {
@@ -229,7 +232,10 @@ export class Caller {
     if (signal?.aborted) throw abortedError(signal);
   }
 
-  /** @param first the first attempt, if it has been made already */
+  /**
+   * Makes attempts until one succeeds, the error is permanent, or the deadline passes.
+   * @param first the first attempt, if it has been made already
+   */
   private async callUntil<T>(deadline: number, plan: CallPlan, attempt: Attempt<T>, first?: FailedAttempt): Promise<T> {
     // If any attempt at a write may have succeeded, the outcome is unknown, whatever error a later attempt gets.
     const outcome = { isUnknown: false };
@@ -251,7 +257,8 @@ export class Caller {
     const { signal, timeoutMs } = plan;
     // The error to report if the call times out.
     let errorToReport: LedgerError | undefined;
-    // Addresses of the servers that cannot answer this call, and whether any server is catching up and soon can.
+    // Addresses of the servers that cannot answer this call, and whether any server is catching up and will soon be
+    // able to.
     const excluded = new Set<string>();
     let isCatchingUp = false;
     for (let tries = 0; ; tries++) {
@@ -309,8 +316,8 @@ export class Caller {
   }
 
   /**
-   * A call that can be retried gets a short timeout per attempt, so that it can move on to another server. Any other
-   * call gets all the remaining time.
+   * Returns the timeout of one attempt. A call that can be retried gets a short timeout per attempt, so that it can
+   * move on to another server. Any other call gets all the remaining time.
    */
   private attemptMs({ kind, attemptTimeoutMs = this.options.attemptTimeoutMs }: CallPlan, remainingMs: number): number {
     return kind === 'once' ? remainingMs : Math.min(remainingMs, attemptTimeoutMs);
@@ -334,12 +341,12 @@ export class Caller {
     return this.reading.server;
   }
 
-  /** Prefers followers, and avoids the servers in `excluded`. */
+  /** Chooses a server for retrying a read. Prefers followers, and avoids the servers in `excluded`. */
   private forRetriedRead(excluded: ReadonlySet<string>): ServerConnection {
     const { directory } = this.options;
     const first = directory.forRead();
     if (!excluded.has(first.address)) return first;
-    for (let others = directory.connections().length; others > 1; others--) {
+    for (let serversLeft = directory.connections().length; serversLeft > 1; serversLeft--) {
       const next = directory.forRead();
       if (!excluded.has(next.address)) return next;
     }

@@ -48,7 +48,7 @@ export interface NodeStatus {
   readonly groups: readonly GroupStatus[];
   readonly projectionLagRecords: number;
   readonly projection: string;
-  /** `off`, `running`, or `failing: ` and the reason. */
+  /** The state of archiving: `off`, `running`, or `failing: ` and the reason. */
   readonly archive: string;
   /** Upper bound for the age of the oldest write that is not archived, in the groups that this node leads. */
   readonly archiveLagMs: number;
@@ -128,7 +128,7 @@ export interface SqlRows {
   readonly truncated: boolean;
   /** Offset of the last record that the rows reflect; -1 for none. */
   readonly offset: number;
-  /** The same offset for each partition of the ledger. */
+  /** The last reflected offset for each partition of the ledger. */
   readonly offsets: readonly number[];
 }
 

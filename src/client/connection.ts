@@ -161,7 +161,9 @@ export class Connection {
     throw this.notConnected(`no connection within ${Math.ceil(timeoutMs)} ms.`);
   }
 
-  /** A server may leave the cluster after it was chosen and before it is called. */
+  /**
+   * Throws if the connection is closed, which happens if the server left the cluster after it was chosen for a call.
+   */
   private assertOpen(): void {
     if (this.closed) throw this.notConnected('this server is no longer in the cluster.');
   }
@@ -208,8 +210,8 @@ class Link {
   close(): void {
     if (this.state === 'closed') return;
     this.state = 'closed';
-    // The channel cannot be closed from its own state callback. Deferring is safe, because it does not reconnect before
-    // the next event loop iteration.
+    // The channel cannot be closed from its own state callback. Deferring is safe, because the channel does not
+    // reconnect before the next event loop iteration.
     process.nextTick(() => this.client.close());
   }
 

@@ -52,7 +52,7 @@ interface ServerList {
 
 interface DirectoryOptions {
   readonly addresses: readonly string[];
-  /** Default: the cluster that answers first. */
+  /** The id of the cluster to connect to. Default: the cluster that answers first. */
   readonly clusterId?: string | undefined;
   /** Milliseconds between refreshes. */
   readonly refreshIntervalMs: number;
@@ -62,7 +62,7 @@ interface DirectoryOptions {
 }
 
 export class Directory {
-  /** How the ledger places accounts. It stays at one partition with servers that do not report it. */
+  /** The rule that maps accounts to partitions. If the servers do not report it, a single partition is assumed. */
   placement: Placement = SINGLE_PARTITION;
   private readonly entries = new Map<string, Entry>();
   private readonly stopRefreshing: () => void;
@@ -162,7 +162,10 @@ export class Directory {
     return this.pick((entry) => entry.listed !== undefined && entry.connection.address !== this.leaderAddress);
   }
 
-  /** Whether the partitions of the ledger are on different servers, so that it matters which one gets a transfer. */
+  /**
+   * Whether the partitions of the ledger are on different servers, so that a transfer should go to the leader of its
+   * partition.
+   */
   get hasPartitionLeaders(): boolean {
     return this.partitionLeaders.length > 0;
   }
@@ -182,8 +185,8 @@ export class Directory {
     const entry = this.entries.get(connection.address);
     if (entry?.connection !== connection) return;
     entry.failures += 1;
-    const doubled = Math.min(MAX_AVOID_MS, MIN_AVOID_MS * 2 ** Math.min(entry.failures - 1, 8));
-    const pause = entry.failures < FAILURES_BEFORE_LONG_AVOID ? doubled : LONG_AVOID_MS;
+    const backoffMs = Math.min(MAX_AVOID_MS, MIN_AVOID_MS * 2 ** Math.min(entry.failures - 1, 8));
+    const pause = entry.failures < FAILURES_BEFORE_LONG_AVOID ? backoffMs : LONG_AVOID_MS;
     entry.avoidUntil = this.options.environment.now() + pause;
   }
 

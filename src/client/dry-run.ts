@@ -33,7 +33,10 @@ export class DryRunStream {
   /** Settles when the previous part has its response. */
   private previousPart: Promise<unknown> = Promise.resolve();
 
-  /** @param signal cancels the dry run; it is also aborted when the client is closed */
+  /**
+   * Creates the dry run.
+   * @param signal cancels the dry run; it is also aborted when the client is closed
+   */
   constructor(
     private readonly caller: Caller,
     private readonly seen: SeenPosition,
@@ -219,7 +222,7 @@ export function dryRunOutcomes(
 }
 
 /**
- * Runs a whole dry run as one part of a stream.
+ * Runs a whole dry run through DryRunStream, as a single part.
  * @param refusal why a single call was not possible. It is thrown if the caller may not use a stream
  */
 export async function dryRunOnCopy(

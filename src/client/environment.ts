@@ -6,7 +6,7 @@ import { raceAbort } from '../platform/waiting';
 import { Connection, type ConnectionEvents } from './connection';
 import { abortedError, ClientReason, LedgerError, unknownOutcome } from './errors';
 
-/** Times are in milliseconds. The returned functions cancel the timer. */
+/** Timers, with times in milliseconds. Each returned function cancels its timer. */
 export interface Timers {
   after(ms: number, task: () => void): () => void;
   every(ms: number, task: () => void): () => void;

@@ -158,7 +158,7 @@ export function retryStrategyOf(error: LedgerError): RetryStrategy {
   // The server is healthy, and its projection is catching up.
   if (error.reason === 'PROJECTION_BEHIND') return 'later';
   if (error.reason === ClientReason.CONNECTION_LOST || error.code === 'UNAVAILABLE') return 'elsewhere';
-  // gRPC also uses this code for oversized messages, but without a reason. Waiting does not help in that case.
+  // gRPC also uses RESOURCE_EXHAUSTED for oversized messages, but without a reason. Waiting does not help in that case.
   if (error.code === 'RESOURCE_EXHAUSTED' && error.reason !== error.code) return 'later';
   return error.code === 'DEADLINE_EXCEEDED' ? 'elsewhere' : 'none';
 }
@@ -223,18 +223,18 @@ export function withRetryAdvice(error: LedgerError, { id, ids, advice }: RetryAd
 export function transferListError(results: readonly PromiseSettledResult<TransferOutcome>[]): LedgerError {
   const outcomes = results.map((item) => (item.status === 'fulfilled' ? item.value : (item.reason as LedgerError)));
   const failures = outcomes.filter((item) => item instanceof LedgerError);
-  const inDoubt = failures.filter((item) => item.outcomeUnknown);
-  const first = inDoubt[0] ?? failures[0]!;
+  const unknownOutcomes = failures.filter((item) => item.outcomeUnknown);
+  const first = unknownOutcomes[0] ?? failures[0]!;
   const { address, code, details, reason, retryAfterMs } = first;
   const options = { address, details, retryAfterMs, outcomes, cause: first, ids: outcomes.map(({ id }) => id ?? '') };
   const successCount = outcomes.length - failures.length;
-  if (successCount + inDoubt.length === 0) {
+  if (successCount + unknownOutcomes.length === 0) {
     const message = `None of the ${outcomes.length} transfers was done. ${first.message}`;
     return new LedgerError(code, reason, message, options);
   }
   const message =
-    `Of ${outcomes.length} transfers ${successCount} were answered, ${inDoubt.length} may have been done, and ` +
-    `${failures.length - inDoubt.length} were not done; \`outcomes\` has each of them. Send the list again with the same ` +
+    `Of ${outcomes.length} transfers ${successCount} were answered, ${unknownOutcomes.length} may have been done, and ` +
+    `${failures.length - unknownOutcomes.length} were not done; \`outcomes\` has each of them. Send the list again with the same ` +
     `ids: nothing is done twice. The first without an answer: ${first.message}`;
   return new LedgerError('UNAVAILABLE', ClientReason.OUTCOME_UNKNOWN, message, options);
 }
@@ -250,7 +250,7 @@ export function timeoutError(timeoutMs: number, isOutcomeUnknown: boolean, last:
   if (last === undefined) {
     return new LedgerError('DEADLINE_EXCEEDED', ClientReason.DEADLINE, `No answer within ${timeoutMs} ms.`);
   }
-  // A period is already closed while its seal is being computed.
+  // With SEAL_IN_PROGRESS the period has already been closed, so "nothing was done" would be wrong.
   const effect = last.reason === 'SEAL_IN_PROGRESS' ? '' : '; nothing was done';
   const message = `Gave up after ${timeoutMs} ms${effect}.${lastAttemptText}`;
   return new LedgerError(last.code, last.reason, message, options);
@@ -265,7 +265,10 @@ export function closedError(): LedgerError {
   return new LedgerError('CANCELLED', ClientReason.CLIENT_CLOSED, 'This client is closed; connect a new one.');
 }
 
-/** @param details `field` is the path of the invalid argument, such as `transfers[3].amount` */
+/**
+ * Creates an INVALID_ARGUMENT error.
+ * @param details `field` is the path of the invalid argument, such as `transfers[3].amount`
+ */
 export function invalidArgument(message: string, details: { readonly field?: string } = {}): LedgerError {
   return new LedgerError('INVALID_ARGUMENT', ClientReason.INVALID_ARGUMENT, message, { details });
 }

@@ -90,14 +90,17 @@ export class LedgerCalls {
     return response.results.map(itemOutcome);
   }
 
-  /** @param ids the ids of the transfers, in order */
+  /**
+   * Submits a transaction.
+   * @param ids the ids of the transfers, in order
+   */
   transaction(
     id: string,
     transfers: readonly DryRunTransfer[],
     ids: readonly string[],
     options: Timed<CallOptions>,
   ): Promise<TransactionOutcome> {
-    // An async function would keep the transfers in memory while the call waits.
+    // This method is not async, because an async function would keep the transfers in memory while the call waits.
     const request = encodeTransaction(id, transfers, ids);
     return this.caller.untilDecided(options, (limits) =>
       this.batchedWrite(limits, TRANSACTION_METHOD, request).then((response) => {

@@ -52,7 +52,7 @@ import { SeenPosition } from './seen-position';
 import { checked, fieldsOf, type ObjectShape } from './shape';
 import { sqlValueOf } from './sql-parameters';
 import { membersOf, transferIdsOf } from './transaction-ids';
-import { TransferLanes } from './batching/transfer-lanes';
+import { PartitionBatchers } from './batching/partition-batchers';
 import { uuidV7 } from './uuid-v7';
 import {
   type ListWebhooksOptions,
@@ -132,7 +132,7 @@ export class LedgerClient {
   private readonly directory: Directory;
   private readonly caller: Caller;
   private readonly calls: LedgerCalls;
-  private readonly transferLanes: TransferLanes;
+  private readonly partitionBatchers: PartitionBatchers;
   private readonly rowPipe: BatchPipe;
   private readonly rowSender: RowSender;
   private readonly seen = new SeenPosition();
@@ -170,7 +170,7 @@ export class LedgerClient {
       timed: (shape, given) => this.timed(shape, given),
     });
     const shared = { now, timers, nextSequence, maxWaiting: MAX_WAITING, onPosition: this.seen.observe };
-    this.transferLanes = new TransferLanes({
+    this.partitionBatchers = new PartitionBatchers({
       ...shared,
       directory,
       random,
@@ -235,7 +235,10 @@ export class LedgerClient {
     // This is the hot path, so it avoids the cost of an async function and of an options object per call.
     try {
       checked(args.transfer, transfer, 'transfer');
-      return this.transferLanes.submit(transfer, options ? this.timed(args.callOptions, options) : this.defaultLimits);
+      return this.partitionBatchers.submit(
+        transfer,
+        options ? this.timed(args.callOptions, options) : this.defaultLimits,
+      );
     } catch (error) {
       return Promise.reject(asError(error));
     }
@@ -257,7 +260,7 @@ export class LedgerClient {
   async transfers(transfers: readonly TransferInput[], options: CallOptions = {}): Promise<TransferOutcome[]> {
     checked(args.transfers, transfers, 'transfers');
     const limits = this.timed(args.callOptions, options);
-    const sent = this.transferLanes.submitInOrder(transfers, limits);
+    const sent = this.partitionBatchers.submitInOrder(transfers, limits);
     try {
       return await Promise.all(sent);
     } catch {
@@ -824,7 +827,7 @@ export class LedgerClient {
   async rotateWebhookSecret(name: string, options: RotateSecretOptions & CallOptions = {}): Promise<string> {
     const { overlapMs, ...limits } = this.timed(args.rotateSecretOptions, options);
     const request = { name: checked(args.name, name, 'name'), ...definedFields({ overlap_ms: overlapMs }) };
-    return (await this.writeToLeader('once', LOG.RotateWebhookSecret, request, limits, ROTATE_AGAIN)).secret;
+    return (await this.writeToLeader('once', LOG.RotateWebhookSecret, request, limits, ROTATION_RETRY_ADVICE)).secret;
   }
 
   /**
@@ -1121,9 +1124,9 @@ export class LedgerClient {
 
   private async shutDown(): Promise<void> {
     this.closeController.abort(closedError());
-    await Promise.all([this.transferLanes.drain(), this.rowSender.drain()]);
+    await Promise.all([this.partitionBatchers.drain(), this.rowSender.drain()]);
     this.caller.close();
-    this.transferLanes.close();
+    this.partitionBatchers.close();
     this.rowPipe.close();
     this.directory.close();
   }
@@ -1152,7 +1155,7 @@ export class LedgerClient {
   }
 
   private followLeader(): void {
-    this.transferLanes.followLeaders();
+    this.partitionBatchers.followLeaders();
     this.rowPipe.followLeader();
   }
 }
@@ -1169,7 +1172,7 @@ function checkedAddresses(addresses: readonly string[]): readonly string[] {
 
 const SAFE_TO_RETRY: RetryAdvice = { advice: 'It is safe to repeat the call: nothing is done twice.' };
 const CHECK_STREAMS: RetryAdvice = { advice: 'Call streams() to check whether it was deleted.' };
-const ROTATE_AGAIN: RetryAdvice = { advice: 'Rotate the secret again to get one that you know.' };
+const ROTATION_RETRY_ADVICE: RetryAdvice = { advice: 'Rotate the secret again to get one that you know.' };
 const CHECK_LOG: RetryAdvice = {
   advice: 'A value has no id: check whether it is in the log before you produce it again.',
 };

@@ -31,8 +31,8 @@ const RETURNED_TRANSFER_FIELDS: ReadonlySet<string> = new Set([
   'transaction',
 ] satisfies (keyof ListedTransfer | keyof TransferOutcome | keyof TransactionOutcome | 'position')[]);
 /**
- * These fields alone don't mark an object as returned. They are more likely a mistaken request, such as `hold: true`,
- * which must not be ignored.
+ * Fields that, on their own, don't prove that an object was returned by the client. They are more likely a mistake in a
+ * request, such as `hold: true`, which must not be ignored.
  */
 const AMBIGUOUS_FIELDS: ReadonlySet<string> = new Set(['hold', 'message', 'subject', 'timestamp', 'transaction']);
 
@@ -74,8 +74,8 @@ export function isFieldOfReturnedAccount(name: string, object: Fields): boolean 
 }
 
 /**
- * Positions, outcomes and transfers can all be used as a point in time. Only their offset matters, so their other
- * fields are ignored.
+ * Whether an extra field belongs to a position, outcome or transfer that is used as a point in time. Only the offset of
+ * such an object matters, so its other fields are ignored.
  */
 export function isFieldOfReturnedPosition(_name: string, object: Fields): boolean {
   return object['offset'] !== undefined && ('token' in object || 'timestamp' in object);

@@ -11,7 +11,7 @@ const PARTITION_PREFIX_LENGTH = 5;
  */
 export class SeenPosition {
   private offset = -2;
-  /** The consistency token of that state. Empty until the first response. */
+  /** The consistency token of the newest state. Empty until the first response. */
   token = '';
 
   readonly observe = (token: string, offset: number): void => {

@@ -62,7 +62,7 @@ export function settingsWith(
   return { addresses: parseAddresses(sources['addr'] ?? '', addr ?? ''), ...credentials };
 }
 
-/** An empty variable counts as not set. */
+/** Returns the value of an environment variable. An empty variable counts as not set. */
 function valueOf(environment: Environment, name: keyof typeof VARIABLES): string | undefined {
   return environment[VARIABLES[name]]?.trim() || undefined;
 }

@@ -165,7 +165,7 @@ function notAnObjectError(label: string, value: unknown): ValidationError {
   return { path: '', message: `must be an object with the fields of ${label}, not ${describeValue(value)}.` };
 }
 
-/** Also returns true for plain objects from other realms, whose Object.prototype has no prototype either. */
+/** Whether the value is a plain object. This includes plain objects from other realms, such as a `vm` context. */
 function isPlainObject(value: object): boolean {
   const prototype = Object.getPrototypeOf(value) as object | null;
   return prototype === Object.prototype || prototype === null || Object.getPrototypeOf(prototype) === null;
@@ -208,8 +208,8 @@ function normalizeName(name: string): string {
 }
 
 /**
- * Allows one typo per four letters. The first letter must match, because a different one usually means a different
- * word.
+ * Whether `actual` looks like a misspelling of `intended`. Allows one typo per four letters. The first letter must
+ * match, because a different one usually means a different word.
  */
 function isMisspelling(actual: string, intended: string): boolean {
   const allowed = Math.floor(intended.length / 4);

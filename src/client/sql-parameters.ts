@@ -3,7 +3,10 @@ import { types } from 'node:util';
 import { type SqlValue } from '../proto/cluster-v1';
 import { type SqlParameter } from './types';
 
-/** Rejects fractional numbers, because such a number may be an amount that has lost precision. */
+/**
+ * Whether a value can be an SQL parameter. Fractional numbers cannot, because such a number may be an amount that has
+ * lost precision.
+ */
 export function isSqlParameter(value: unknown): boolean {
   return Array.isArray(value) ? value.every(isScalar) : isScalar(value);
 }

@@ -8,7 +8,10 @@ import { type DryRunTransfer, type TransactionInput, type TransferInput } from '
 import * as args from './arguments';
 import { fieldsOf } from './shape';
 
-/** @param transaction the id of the transaction */
+/**
+ * Returns the id of each transfer, and derives any missing id from the id of the transaction.
+ * @param transaction the id of the transaction
+ */
 export function transferIdsOf(transaction: string, transfers: readonly TransferInput[]): string[] {
   if (transfers.every(({ id }) => typeof id === 'string')) return transfers.map(({ id }) => id!);
   // Different spellings of the same transaction id must produce the same transfer ids.
@@ -16,7 +19,7 @@ export function transferIdsOf(transaction: string, transfers: readonly TransferI
   return transfers.map(({ id }, i) => id ?? formatId(derive(i)));
 }
 
-/** Returns the transfers of a transaction with its labels and conditions. */
+/** Returns the transfers of a transaction with the transaction's labels and conditions attached. */
 export function membersOf({ transfers, labels, if: conditions }: TransactionInput): readonly DryRunTransfer[] {
   if (labels === undefined && conditions === undefined) return transfers;
   return transfers.map((transfer, i) => ({

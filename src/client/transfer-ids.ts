@@ -20,7 +20,7 @@ export function uuidForPartition(partition: number): string {
   return uuidV7().slice(0, -2) + partition.toString(16).padStart(2, '0');
 }
 
-/** Returns a new id for a transfer of this account. The handle has not been validated yet. */
+/** Returns a new id for a transfer that this account pays. The handle has not been validated yet. */
 export function uuidForHandle(handle: unknown): string {
   const partition = partitionOfHandle(Number(handle));
   return partition >= 0 && partition <= 0xff ? uuidForPartition(partition) : uuidV7();
@@ -32,7 +32,9 @@ export function newTransferId(transfer: TransferInput, placement: Placement): st
   return partition === undefined ? uuidV7() : uuidForPartition(partition);
 }
 
-/** Returns undefined if the transfer, which has not been validated yet, names no valid payer. */
+/**
+ * Returns the payer's partition, or undefined if the transfer, which has not been validated yet, names no valid payer.
+ */
 export function payerPartition({ debitAccount, debitHandle }: TransferInput, placement: Placement): number | undefined {
   const name = typeof debitAccount === 'string' ? normaliseName(debitAccount) : undefined;
   if (name !== undefined) return partitionOfAccount(name, placement);

@@ -49,12 +49,15 @@ export type Labels = Readonly<Record<string, string>>;
 /** Labels to set. `null` deletes a label, and other labels stay as they are. */
 export type LabelChange = Readonly<Record<string, string | null>>;
 
-/** Tests of one account, which the caller must be allowed to read. If one fails, the result is `condition_failed`. */
+/**
+ * A condition on one account, which the caller must be allowed to read. If it is not met, the result is
+ * `condition_failed`.
+ */
 export interface Condition {
   readonly account: string;
-  /** The version of its balance before the request. */
+  /** The version that the account's balance must have before the request. */
   readonly version?: number;
-  /** Decimals, which are compared with the balance after the request. */
+  /** This and the next two fields are decimal bounds on the balance that the account would have after the request. */
   readonly availableGte?: string;
   readonly postedGte?: string;
   readonly postedLte?: string;
@@ -89,7 +92,7 @@ export interface TransferInput {
   /** Default: `plain`. `post`, `void` and `adjust` refer to a pending transfer. */
   readonly kind?: TransferKindName;
   readonly pendingId?: string;
-  /** For a pending transfer: milliseconds after its timestamp until it expires. */
+  /** For a pending transfer: the time until it expires, in milliseconds from its timestamp. */
   readonly timeoutMs?: number;
   /** If true, moves or holds as much as the payer has available, up to `amount`. */
   readonly balancing?: boolean;
@@ -103,7 +106,7 @@ export interface TransferInput {
   readonly labels?: Labels;
   /** Up to 32 conditions that must all be met. */
   readonly if?: readonly Condition[];
-  /** For a post or a void with an amount: the rest stays on hold. */
+  /** If true, a post or void of a partial amount leaves the rest on hold. */
   readonly keepRest?: boolean;
 }
 
@@ -125,7 +128,7 @@ export interface ItemOutcome {
   /** A human-readable explanation. Empty if the result is `ok`. */
   readonly message: string;
   /**
-   * Offset of the record in the log, or of the original record for a duplicate. -1 if the request was invalid and
+   * Offset of the record in the log, or of the original record for a duplicate. It is -1 if the request was invalid and
    * therefore not logged.
    */
   readonly offset: number;
@@ -206,22 +209,19 @@ export interface TransferView {
   /** `expiry` appears only in lists. It marks the expiry of a hold, and has no id. */
   readonly kind: TransferKindName | 'expiry';
   readonly balancing: boolean;
-  /**
-   * Id of the hold that this transfer posts, voids or expires and, in `reverses`, id of the transfer that it reverses.
-   * Each is empty if it does not apply.
-   */
+  /** Id of the hold that this transfer posts, voids or expires. Like `reverses`, it is empty if it does not apply. */
   readonly pendingId: string;
   readonly reverses: string;
   /** Ids of the transfers that reverse this one, in log order. */
   readonly reversedBy: readonly string[];
   /** The hold's timeout in milliseconds, or 0 if there is none. */
   readonly timeoutMs: number;
-  /** Microseconds since the Unix epoch; 0 if none was given. */
+  /** The effective time in microseconds since the Unix epoch, or 0 if none was given. */
   readonly effectiveTime: number;
   readonly importedTime: number;
   /** Id of the transaction that contains this transfer. Empty if there is none. */
   readonly transaction: string;
-  /** Present only for successful pending transfers. */
+  /** The state of the hold. Present only for successful pending transfers. */
   readonly hold: HoldView | undefined;
   /** The current labels. Omitted if there are none. */
   readonly labels?: Labels;
@@ -247,7 +247,7 @@ export interface HoldView {
 
 /** Transfers that are applied atomically and in order. */
 export interface TransactionInput {
-  /** Follows the same rules as a transfer id. Default: a new UUIDv7. */
+  /** The id of the transaction, in the same format as a transfer id. Default: a new UUIDv7. */
   readonly id?: string;
   /** 1 to 8,190 transfers of any kind. */
   readonly transfers: readonly TransferInput[];
@@ -288,7 +288,7 @@ export interface PackableTransfer {
   readonly id?: string;
   readonly debitHandle: UInt64;
   readonly creditHandle: UInt64;
-  /** In minor units: 50n is 0.50 at scale 2. */
+  /** The amount in minor units: 50n is 0.50 at scale 2. */
   readonly amountMinor: bigint;
   readonly code?: number;
   readonly userData?: bigint;
@@ -318,7 +318,7 @@ export interface LedgerInput {
 export interface AccountInput {
   readonly name: string;
   readonly ledger: string;
-  /** Default: the ledger's `defaultMinBalance`. `null` means no minimum. */
+  /** The minimum balance. Default: the ledger's `defaultMinBalance`. `null` means no minimum. */
   readonly minBalance?: string | null;
   readonly maxBalance?: string;
   readonly userData?: UInt64;
@@ -334,7 +334,7 @@ export interface AccountChange {
   /** The account, given either by name or by handle. */
   readonly account?: string;
   readonly handle?: UInt64;
-  /** `null` removes the limit, and `'default'` restores the ledger's default. */
+  /** The new minimum balance. `null` removes the limit, and `'default'` restores the ledger's default. */
   readonly minBalance?: string | null;
   readonly maxBalance?: string | null;
   /** `true` closes the account, `false` reopens it. */
@@ -386,7 +386,7 @@ export interface AccountView {
   readonly name: string;
   readonly handle: bigint;
   readonly ledger: string;
-  /** Undefined means no limit. */
+  /** The minimum balance. Undefined means no limit. */
   readonly minBalance: string | undefined;
   readonly maxBalance: string | undefined;
   readonly closed: boolean;
@@ -402,22 +402,22 @@ export interface AccountView {
 
 export interface BalanceView {
   readonly account: string;
-  /** In a read of several balances, empty if the account doesn't exist. */
+  /** The ledger's code. In a read of several balances, it is empty if the account doesn't exist. */
   readonly ledger: string;
   readonly debitsPosted: string;
   readonly creditsPosted: string;
   readonly debitsPending: string;
   readonly creditsPending: string;
   readonly posted: string;
-  /** Undefined if the account has no minimum balance. */
+  /** The amount that the account can still pay. Undefined if the account has no minimum balance. */
   readonly available: string | undefined;
-  /** Increases with each change of this balance. */
+  /** A counter that increases with each change of this balance. */
   readonly version: number;
 }
 
 /** The account details needed to build packed rows. */
 export interface AccountHandle {
-  /** As given in the request. */
+  /** The account's name, as given in the request. */
   readonly name: string;
   readonly handle: bigint;
   readonly ledger: string;
@@ -430,7 +430,7 @@ export interface RecordView {
   readonly term: number;
   /** Microseconds since the Unix epoch. */
   readonly timestamp: number;
-  /** 0 for a producer's value. 1 for a ledger.v1.LogRecord, which `decodeLedgerRecord` decodes. */
+  /** The record type: 0 for a producer's value, or 1 for a ledger.v1.LogRecord, which `decodeLedgerRecord` decodes. */
   readonly type: number;
   readonly value: Buffer;
   /** The key that the record was produced with. Omitted if it has none. */
@@ -454,9 +454,9 @@ export interface ListOptions extends ReadOptions {
    * follow.
    */
   readonly prefix?: string;
-  /** Only those that have all of these labels now. */
+  /** Only accounts that currently have all of these labels. */
   readonly labels?: Labels;
-  /** 1 to 1,000. Default: 100. */
+  /** Maximum number of accounts per page, from 1 to 1,000. Default: 100. */
   readonly pageSize?: number;
   /** The `nextPageToken` of the previous page. */
   readonly pageToken?: string;
@@ -470,7 +470,7 @@ export interface HeadOptions extends CallOptions {
 export interface PathOptions extends ReadOptions, HeadOptions {}
 
 export interface SagaOptions extends ReadOptions {
-  /** Default: 0. */
+  /** The ledger partition. Default: 0. */
   readonly partition?: number;
   /** Only the sagas of the transfer with this id. */
   readonly id?: string;
@@ -479,7 +479,7 @@ export interface SagaOptions extends ReadOptions {
 /** One side of a cross-partition transfer that is in progress. */
 export interface Saga {
   readonly side: 'payer' | 'payee';
-  /** The payer's partition and, in `start`, the offset of the record that started the transfer in that partition. */
+  /** The payer's partition. The next field, `start`, is the offset there of the record that started the transfer. */
   readonly from: number;
   readonly start: number;
   /**
@@ -492,7 +492,7 @@ export interface Saga {
   readonly reason: string;
   /** True if the cancellation reached the payee's side before the transfer did. */
   readonly outOfOrder: boolean;
-  /** On the payee's side, this field and the next four are empty once nothing is held any more. */
+  /** The transfer's id. On the payee's side, the id, accounts, ledger and amount are empty once nothing is on hold. */
   readonly id: string;
   readonly debitAccount: string;
   readonly creditAccount: string;
@@ -509,7 +509,7 @@ export interface Saga {
 
 export interface AccountPage {
   readonly accounts: readonly { readonly account: AccountView; readonly balance: BalanceView }[];
-  /** Empty on the last page. */
+  /** The `pageToken` for the next page. Empty on the last page. */
   readonly nextPageToken: string;
   readonly position: ReadPosition;
 }
@@ -536,13 +536,13 @@ export interface TransferFilter {
   readonly ids?: readonly string[];
   readonly ledger?: string;
   readonly kinds?: readonly (TransferView['kind'] | 'reversal')[];
-  /** Names of results, or `any`. Default: `ok`. */
+  /** Only transfers with one of these results, or `any` for all. Default: `ok`. */
   readonly results?: readonly string[];
   readonly codes?: readonly number[];
-  /** The amount limits are inclusive. */
+  /** Only transfers of at least this amount. Both amount limits are inclusive. */
   readonly minAmount?: string;
   readonly maxAmount?: string;
-  /** Only those that have all of these labels now. */
+  /** Only transfers that currently have all of these labels. */
   readonly labels?: Labels;
   /** Which time is used for filtering and sorting. Default: `posting`. */
   readonly by?: TimeBasis;
@@ -556,7 +556,7 @@ export interface TransferFilter {
 }
 
 export interface ListTransfersOptions extends TransferFilter, ReadOptions {
-  /** 1 to 1,000. Default: 100. */
+  /** Maximum number of transfers per page, from 1 to 1,000. Default: 100. */
   readonly pageSize?: number;
   /** The `nextPageToken` of the previous page. The filter must be the same. */
   readonly pageToken?: string;
@@ -567,14 +567,14 @@ export interface StatementEntry {
   readonly side: 'debit' | 'credit';
   /** Signed change of the posted balance. */
   readonly change: string;
-  /** Signed change of the pending total on that side. */
+  /** Signed change of the pending total on the side (debit or credit) that the transfer affects. */
   readonly pendingChange: string;
   /** The posted balance after the transfer. Undefined if filters leave out transfers in between. */
   readonly balance: string | undefined;
 }
 
 export interface ListedTransfer extends TransferView {
-  /** Present only if the list was filtered by `account`. */
+  /** The transfer's effect on the account. Present only if the list was filtered by `account`. */
   readonly entry: StatementEntry | undefined;
   /** For a successful pending transfer, the amount that it put on hold, before any later change. */
   readonly amountHeld?: string;
@@ -586,9 +586,12 @@ export interface ListedTransfer extends TransferView {
 
 export interface TransferPage {
   readonly transfers: readonly ListedTransfer[];
-  /** Empty on the last page. A page may be short or even empty although more pages follow. */
+  /**
+   * The `pageToken` for the next page, or empty on the last page. A page may be short or even empty although more pages
+   * follow.
+   */
   readonly nextPageToken: string;
-  /** The position is the same for all pages of a list. */
+  /** The state that the list reflects. It is the same for all pages. */
   readonly position: ReadPosition;
   /** For a statement: the balances before and after the whole range. */
   readonly opening: BalanceView | undefined;
@@ -599,7 +602,7 @@ export type WatchOptions = ReadOptions;
 
 /** One update from `watchBalances`. The first update has all balances, and later ones only those that changed. */
 export interface BalanceChanges {
-  /** An account that does not exist has an empty ledger. */
+  /** The balances. For an account that does not exist, `ledger` is empty. */
   readonly balances: readonly BalanceView[];
   readonly position: ReadPosition;
 }
@@ -609,9 +612,9 @@ export type Value = Uint8Array | string;
 
 export interface KeyedValue {
   readonly value: Value;
-  /** At most 1,024 bytes. */
+  /** The record's key, at most 1,024 bytes. */
   readonly key?: Value | undefined;
-  /** As in ProduceOptions. */
+  /** Your own id for this record, which prevents duplicates. See `ProduceOptions.idempotencyKey`. */
   readonly idempotencyKey?: string | undefined;
   readonly producer?: ProducerSequence | undefined;
 }
@@ -691,9 +694,9 @@ export interface PartitionView extends LogRange {
 
 /** A record matches the filter if it matches at least one item in every list that is given. */
 export interface RecordFilter {
-  /** 0 for producers' values, 1 for the ledger's records. */
+  /** Record types: 0 for producers' values, 1 for the ledger's records. */
   readonly types?: readonly number[];
-  /** `transfer`, `open_account`, `update_account`, `create_ledger`, `expire_hold`, … */
+  /** Command names: `transfer`, `open_account`, `update_account`, `create_ledger`, `expire_hold`, … */
   readonly commands?: readonly string[];
   /** Codes of ledgers. */
   readonly ledgers?: readonly string[];
@@ -703,7 +706,7 @@ export interface RecordFilter {
    */
   readonly accounts?: readonly string[];
   readonly handles?: readonly UInt64[];
-  /** `ok`, `insufficient_funds`, … */
+  /** Result names: `ok`, `insufficient_funds`, … */
   readonly results?: readonly string[];
 }
 
@@ -736,7 +739,7 @@ export interface StreamProduceOptions extends ProduceOptions {
 }
 
 export interface StreamConsumeOptions extends ConsumeOptions {
-  /** Default: 0. */
+  /** The partition to read. Default: 0. */
   readonly partition?: number;
   /** The first offset. Default: 0. */
   readonly from?: number;
@@ -755,7 +758,7 @@ export interface StatusOptions extends CallOptions {
 export interface SqlOptions extends CallOptions {
   /** Name or address of the server. Default: the first of `addresses`. */
   readonly server?: string;
-  /** At most 10,000. Default: 1,000. */
+  /** Maximum number of rows to return, at most 10,000. Default: 1,000. */
   readonly maxRows?: number;
   /** The values of `$1`, `$2`, …, at most 1,000. */
   readonly parameters?: readonly SqlParameter[];
@@ -766,7 +769,7 @@ export interface SqlOptions extends CallOptions {
   readonly token?: string;
 }
 
-/** A number must be a safe integer; pass amounts as text. */
+/** A single value of an SQL parameter. A number must be a safe integer, so pass amounts as text. */
 export type SqlScalar = string | number | bigint | boolean | Date | Uint8Array | null;
-/** A list becomes a Postgres array, as in `WHERE account = ANY($1)`. */
+/** A parameter of an SQL statement. A list becomes a Postgres array, as in `WHERE account = ANY($1)`. */
 export type SqlParameter = SqlScalar | readonly SqlScalar[];

@@ -14,7 +14,10 @@ const pool = Buffer.alloc(POOL_BYTES);
 let used = POOL_BYTES;
 const bytes = new Uint8Array(16);
 
-/** @param nowMs milliseconds since the Unix epoch */
+/**
+ * Returns a new UUIDv7.
+ * @param nowMs milliseconds since the Unix epoch
+ */
 export function uuidV7(nowMs: number = Date.now()): string {
   if (used + RANDOM_BYTES > POOL_BYTES) {
     randomFillSync(pool);

@@ -31,6 +31,7 @@ import { conditionsOut, labelChangeOut, labelsIn, labelsOut } from './flows/labe
 export type ConsistencyOut = Partial<wire.Consistency<Int64>>;
 
 /**
+ * Converts a read's consistency option to its wire message.
  * @param newestToken consistency token of the newest state that this client has seen; empty until the first response
  */
 export function consistencyOut(consistency: ReadConsistency | undefined, newestToken: string): ConsistencyOut {
@@ -102,7 +103,10 @@ function limitTextOf(limit: string | null | undefined): string {
   return limitChangeOf(limit) === wire.LimitChange.SET ? (limit ?? '') : '';
 }
 
-/** @param group id of the transaction that contains the transfer, or empty if there is none */
+/**
+ * Converts a transfer to its wire message.
+ * @param group id of the transaction that contains the transfer, or empty if there is none
+ */
 export function transferOut(id: string, transfer: DryRunTransfer, group: string): wire.TransferOut {
   return {
     id,

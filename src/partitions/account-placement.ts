@@ -16,7 +16,7 @@ export interface Placement {
   readonly partitions: number;
   /** Whether only the placement key of a name is hashed. */
   readonly hasKeys: boolean;
-  /** Whether partition 0 has no accounts, because it is on all nodes while the others are not. */
+  /** Whether partition 0 is kept free of accounts. Unlike the other partitions, it is replicated on every node. */
   readonly skipsFirst?: boolean;
 }
 
@@ -35,7 +35,10 @@ export function placementKeyOf(name: string): string {
   return close > open + 1 ? name.slice(open + 1, close) : name;
 }
 
-/** @param name a normalized account name */
+/**
+ * Returns the number of the partition that holds an account.
+ * @param name a normalized account name
+ */
 export function partitionOfAccount(name: string, { partitions: count, hasKeys, skipsFirst }: Placement): number {
   if (count === 1) return 0;
   const transitPartition = name.startsWith(IN_TRANSIT_PREFIX) ? Number(IN_TRANSIT.exec(name)?.[1] ?? count) : count;

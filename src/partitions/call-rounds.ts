@@ -1,6 +1,7 @@
 /**
- * A call is written in rounds. The units of one round go to their partitions at the same time. A unit starts a new round
- * if it depends on the outcome of an earlier one that another partition decides, or that takes several steps.
+ * Divides the commands of a call into rounds, which are written one after another. A unit is a single command or a
+ * whole transaction, and the units of one round go to their partitions concurrently. A unit starts a new round if it
+ * depends on an earlier unit that another partition decides, or that takes several steps.
  */
 import { type Command } from '../ledger/commands/commands';
 import { mapKeyOf, type TransferId } from '../ledger/commands/identifiers';
@@ -17,13 +18,13 @@ export interface Unit {
 
 export interface RoutedUnit extends Unit {
   readonly routes: readonly Routed[];
-  /** The ids that the unit would use up. */
+  /** The transfer and transaction ids that the unit uses if it is executed. */
   readonly ids: readonly WantedId[];
 }
 
 /**
- * Stored in place of the deciding partition if no single write to one partition decides a unit. A later unit that uses
- * or refers to one of its ids must wait for the next round.
+ * Placeholder for the deciding partition of a unit that takes more than one write to decide. A later unit that uses or
+ * refers to one of that unit's ids must wait for the next round.
  */
 const NOT_FINAL = -1;
 
@@ -37,10 +38,10 @@ export function unitsOf(commands: readonly Command[]): Unit[] {
   return units;
 }
 
-/** Routes the first units, as many as can be written in one round and at least one. */
+/** Routes the longest prefix of `units` that can be written in one round. The result has at least one unit. */
 export function nextRound(units: readonly Unit[], router: LedgerRoutes): readonly RoutedUnit[] {
   const round: RoutedUnit[] = [];
-  /** The partition that decides each id of the round. */
+  /** Maps each id in this round to the partition that decides its outcome. */
   const deciders = new Map<string, number>();
   for (const unit of units) {
     const { first, commands } = unit;
@@ -65,16 +66,16 @@ export function nextRound(units: readonly Unit[], router: LedgerRoutes): readonl
 export function directRoutes(commands: readonly Command[], router: LedgerRoutes): readonly Route[] | undefined {
   const routes: Route[] = [];
   /**
-   * Four bytes of the id of each cross-partition transfer so far. A later transfer with the same bytes may be reusing
-   * the id, so it has to wait until the earlier transfer has ended.
+   * Four-byte fingerprints of the ids of the cross-partition transfers seen so far. A later transfer with the same
+   * fingerprint may be reusing the id, so it has to wait until the earlier transfer has ended.
    */
-  const crossing = new Set<number>();
+  const crossTransferFingerprints = new Set<number>();
   for (const command of commands) {
     const route = router.directRoute(command);
     if (route === undefined || command.kind !== 'transfer' || command.id.kind !== 'uuid') return undefined;
     const part = command.id.bytes.readInt32LE(HOME_BYTE - 4);
-    if (crossing.has(part)) return undefined;
-    if (route.command !== command) crossing.add(part);
+    if (crossTransferFingerprints.has(part)) return undefined;
+    if (route.command !== command) crossTransferFingerprints.add(part);
     routes.push(route);
   }
   return routes;
@@ -89,7 +90,10 @@ function deciderOf([first]: readonly Routed[]): number {
   return first.command.kind === 'start_crossing' || first.command.kind === 'split' ? NOT_FINAL : first.partition;
 }
 
-/** The partition of a unit's first command also keeps the transaction's id. */
+/**
+ * Returns the ids that a unit uses, each with the partition that needs it. The id of a transaction belongs to the
+ * partition of its first command.
+ */
 function idsOf(routes: readonly Routed[]): readonly WantedId[] {
   const ids: WantedId[] = [];
   for (const route of routes) {

@@ -57,7 +57,7 @@ export function dependentEntry(batch: Buffer): DependentEntry | undefined {
   const { kind, index, baseOffset } = readHeader(batch);
   if (kind !== BatchKind.Records) return undefined;
   const seen = chunksIfValid(payloadOf(batch)).flatMap((chunk) =>
-    // The sender of several steps lists the dependencies only once, in the first record of the chunk.
+    // When several steps are sent in one chunk, only the first record lists the dependencies.
     chunk.type === RecordType.Ledger && chunk.width === 0 ? readSeenOffsets(chunk.record(0)) : [],
   );
   return seen.length === 0 ? undefined : { index, baseOffset, seen };

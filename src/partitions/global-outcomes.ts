@@ -7,8 +7,8 @@ import { legCommand } from '../ledger/splits/split';
 import { globalHandle } from './account-placement';
 import { type Route } from './ledger-routes';
 
-/** The results that concern a whole transaction, so that their outcomes name no accounts and no ledger. */
-const ABOUT_TRANSACTION: ReadonlySet<ResultCode> = new Set([
+/** Result codes that apply to a whole transaction. An outcome with such a code names no accounts and no ledger. */
+const TRANSACTION_LEVEL_RESULTS: ReadonlySet<ResultCode> = new Set([
   ResultCode.LINKED_TRANSFER_FAILED,
   ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS,
 ]);
@@ -16,6 +16,7 @@ const ABOUT_TRANSACTION: ReadonlySet<ResultCode> = new Set([
 type WritableRow = { -readonly [Key in keyof OutcomeRow]: OutcomeRow[Key] };
 
 /**
+ * Converts the partition-local handles in an outcome row to global handles.
  * @param row may be changed in place, because copying it would be the most expensive step
  * @param reader the combined view of all partitions
  */
@@ -38,14 +39,16 @@ function ofCrossTransfer(
   row: OutcomeRow,
   reader: LedgerReader,
 ): OutcomeRow {
-  if (ABOUT_TRANSACTION.has(row.result)) return { ...row, debitHandle: 0, creditHandle: 0, ledgerNumber: 0, scale: 0 };
+  if (TRANSACTION_LEVEL_RESULTS.has(row.result))
+    return { ...row, debitHandle: 0, creditHandle: 0, ledgerNumber: 0, scale: 0 };
   const accountOf = (ref: AccountRef): AccountView | undefined =>
     'name' in ref ? reader.account(ref.name) : undefined;
   const payee = accountOf(transfer.credit);
   const creditHandle = payee?.handle ?? 0;
   // In a multi-payer transaction, the payer may be in a different partition than the one that responded.
   if (row.ledgerNumber !== 0) return { ...row, debitHandle: globalHandle(from, row.debitHandle), creditHandle };
-  // The partition that refused the transfer has neither account, or has answered from the id of the transaction.
+  // The row has no handles: either the refusing partition holds neither account, or it answered by looking up the
+  // transaction's id.
   const payer = accountOf(transfer.debit);
   const ledger = transfer.ledger === '' ? (payer ?? payee)?.ledger : reader.ledger(transfer.ledger);
   return {

@@ -4,9 +4,9 @@
  *
  * Any other partition claims the id before the transfer is written. A claim is a system record in the partition that
  * has the id. If the id is unused there, that partition stores who receives it, and from then on postpones transfers
- * with this id. A refusal can leave an id unused, so it may move again, and the stored claims form a chain from the home
- * to the current owner. Each move has a generation number, which tells a partition that receives an id back from a late
- * message. Claims are idempotent and need no cleanup, so a node can fail at any step.
+ * with this id. A refusal can leave an id unused, so it may move again, and the stored claims form a chain from the
+ * home to the current owner. Each move has a generation number, so that a partition can distinguish an id that returns
+ * to it from a delayed message. Claims are idempotent and need no cleanup, so a node can fail at any step.
  */
 import { type ClaimIdCommand } from '../ledger/commands/commands';
 import { encodeCommand } from '../ledger/commands/command-codec';
@@ -31,7 +31,7 @@ export interface WantedId {
 /** Why a partition did not get an id. */
 export type Denial =
   | { readonly kind: 'used'; readonly partition: number }
-  /** PARTITION_UNAVAILABLE if the claim should be repeated later. */
+  /** The result is PARTITION_UNAVAILABLE if the claim should be retried later. */
   | { readonly kind: 'refused'; readonly result: ResultCode };
 
 interface Step {
@@ -39,7 +39,10 @@ interface Step {
   readonly command: ClaimIdCommand;
 }
 
-/** A chain is this long only if an id was refused in many partitions, or while callers compete for it. */
+/**
+ * Maximum length of the chain of owners that a claim follows. A chain gets this long only if an id was refused in many
+ * partitions, or while callers compete for it.
+ */
 const MAX_STEPS = 256;
 const MAX_CLAIMS_PER_WRITE = 4_096;
 /**
@@ -47,7 +50,7 @@ const MAX_CLAIMS_PER_WRITE = 4_096;
  * that a slow leader is not sent even more chunks.
  */
 const LINGER_MS = 1_000;
-/** The other partitions activate new rules shortly after partition 0. */
+/** Interval between checks whether all partitions have activated new rules, which they do shortly after partition 0. */
 const RULES_POLL_MS = 20;
 
 export class IdClaims {
@@ -57,9 +60,9 @@ export class IdClaims {
   constructor(private readonly partitions: PartitionSet) {}
 
   /**
-   * Resolves to whether all partitions support claims. Ids that were used without a claim, under older rules or by
-   * `repartition`, are found only in this node's replicas. So this catches up once, or before every write until the
-   * rules are active.
+   * Resolves to whether all partitions support claims. It also brings this node's replicas up to date, because only
+   * they reveal the ids that were used without a claim (under older rules or by `repartition`). That happens before
+   * every write until claims are supported, and is not needed afterwards.
    */
   async prepare(remainingMs: () => number): Promise<boolean> {
     const { partitions } = this;
@@ -80,7 +83,7 @@ export class IdClaims {
   /**
    * Claims each id for the partition that wants to use it. Resolves to the ids that were denied.
    * @param isRetry whether a partition has postponed these transfers, perhaps because it no longer owned their ids
-   * @param used ids that the wanting partition has used before. Such an id is denied only if another partition has
+   * @param used ids that the claiming partition has used before. Such an id is denied only if another partition has
    * claimed it since then
    */
   async claim(
@@ -116,11 +119,11 @@ export class IdClaims {
     const writes = this.partitions.all.flatMap((partition) => {
       const partitionSteps = steps.filter(({ command }) => command.from === partition);
       return Array.from({ length: Math.ceil(partitionSteps.length / MAX_CLAIMS_PER_WRITE) }, async (_, i) => {
-        const portion = partitionSteps.slice(i * MAX_CLAIMS_PER_WRITE, (i + 1) * MAX_CLAIMS_PER_WRITE);
-        const submitted = this.batcherFor(partition).submit(portion.map(({ command }) => encodeCommand(command)));
+        const claimBatch = partitionSteps.slice(i * MAX_CLAIMS_PER_WRITE, (i + 1) * MAX_CLAIMS_PER_WRITE);
+        const submitted = this.batcherFor(partition).submit(claimBatch.map(({ command }) => encodeCommand(command)));
         const applied = await withTimeout(this.partitions.time, deadlineMs, submitted);
         if (!applied) throw notClaimed(partition);
-        return applied.map(({ outcome }, at) => [portion[at] as Step, decodeOutcomeRow(outcome)] as const);
+        return applied.map(({ outcome }, at) => [claimBatch[at] as Step, decodeOutcomeRow(outcome)] as const);
       });
     });
     return (await Promise.all(writes)).flat();
@@ -147,7 +150,7 @@ function notClaimed(partition: number): NodeError {
 }
 
 function denialOf(result: ResultCode, { from, isTransaction }: ClaimIdCommand): Denial {
-  // A retry of a transaction has the same first payer, so it would not claim the id for another partition.
+  // A retry would have the same first payer and so the same partition. This must be a different transaction.
   if (result === ResultCode.EXISTS && isTransaction)
     return { kind: 'refused', result: ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS };
   if (result === ResultCode.EXISTS) return { kind: 'used', partition: from };

@@ -5,8 +5,8 @@ import { partitionOfKey } from './key-partition';
 export const HOME_BYTE = 15;
 
 /**
- * Returns the partition that an id belongs to until another one claims it. For a UUID, that is its last byte modulo the
- * number of partitions, so that a client can choose an id whose home is the payer's partition.
+ * Returns the home of an id: the partition that owns the id until another partition claims it. For a UUID, the home is
+ * its last byte modulo the number of partitions, so that a client can choose an id whose home is the payer's partition.
  */
 export function homeOfId(id: TransferId, count: number): number {
   return id.kind === 'uuid' ? (id.bytes[HOME_BYTE] as number) % count : partitionOfKey(id.text, count);

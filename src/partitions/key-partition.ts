@@ -9,6 +9,7 @@ const PRIME = 0x01000193;
 const NOT_ASCII = /[\u0080-\uffff]/;
 
 /**
+ * Returns the partition of a key.
  * @param key a string is hashed as UTF-8
  * @param count number of partitions, at least 1
  * @returns a partition from 0 to `count - 1`
@@ -19,7 +20,7 @@ export function partitionOfKey(key: string | Uint8Array, count: number): number 
   }
   let hash = OFFSET_BASIS;
   if (typeof key === 'string' && !NOT_ASCII.test(key)) {
-    // Every routed transfer hashes its names several times, so avoid encoding them.
+    // Hash the characters directly. Encoding the string would be slow, and routing hashes each name several times.
     for (let i = 0; i < key.length; i++) hash = Math.imul(hash ^ key.charCodeAt(i), PRIME);
   } else {
     for (const byte of typeof key === 'string' ? Buffer.from(key, 'utf8') : key) hash = Math.imul(hash ^ byte, PRIME);

@@ -110,7 +110,7 @@ export class LedgerDryRun {
     return rows;
   }
 
-  /** Returns the transfers that this dry run has started. A transfer that is really in flight is left in that state. */
+  /** Returns the transfers that this dry run has started. Real transfers that are in flight are not included. */
   private startedBy(partition: number, rows: Buffer): readonly CrossTransferView[] {
     const { reader } = this.partition(partition);
     const started: CrossTransferView[] = [];

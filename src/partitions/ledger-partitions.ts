@@ -27,7 +27,7 @@ import { PartitionSet, type PartitionSource } from './partition-set';
 
 interface PartitionedLedgerOptions extends Pick<Ledger, 'history' | 'readRows' | 'beginDryRun'> {
   readonly source: PartitionSource;
-  /** Defaults to the system clock. */
+  /** The clock and timers. Default: the system clock. */
   readonly time?: CrossTransferClock | undefined;
 }
 

@@ -20,7 +20,10 @@ export interface PartitionStates {
   readonly partitionCount: number;
   /** Returns this node's applied state of a partition, or an empty state if the partition is not open here. */
   reader(partition: number): LedgerReader;
-  /** Called before an account is placed while partition 0 is still empty. A node throws, because it may be behind. */
+  /**
+   * Called when an account's partition is needed while partition 0 is still empty, so that the placement rule is
+   * unknown. On a node this throws, because the node may just be lagging.
+   */
   onUnknownPlacement?(): void;
   /** Whether the router uses claims, rather than lookups, to find the ids that this partition has used. */
   reliesOnClaims?(partition: number): boolean;
@@ -42,7 +45,10 @@ export class PartitionedReader implements LedgerReader {
     return this.count === 1 ? 0 : partitionOfAccount(name, this.knownPlacement ?? this.readPlacement());
   }
 
-  /** The placement is set in the entry that creates the first ledger, and never changes afterwards. */
+  /**
+   * Reads the rule that maps accounts to partitions. It is set by the entry that creates the first ledger, and never
+   * changes afterwards.
+   */
   private readPlacement(): Placement {
     const placement = {
       partitions: this.count,
@@ -96,7 +102,7 @@ export class PartitionedReader implements LedgerReader {
     return this.at(0).producers;
   }
 
-  /** All partitions have the same ledgers in the same order, see ledger-setup.ts. */
+  /** Looks up a ledger in partition 0. All partitions have the same ledgers in the same order, see ledger-setup.ts. */
   ledger(code: string): LedgerView | undefined {
     return this.at(0).ledger(code);
   }
@@ -142,7 +148,7 @@ export class PartitionedReader implements LedgerReader {
     return balance && { ...balance, handle };
   }
 
-  /** Throws a NodeError if payers in several partitions have used the id. */
+  /** Looks up a transfer in all partitions. Throws a NodeError if payers in several partitions have used the id. */
   transferById(id: TransferId): TransferView | undefined {
     const found = this.partitionsWith(id);
     if (found.length > 1) throw ambiguousId(id, found);
@@ -286,9 +292,10 @@ export class PartitionedReader implements LedgerReader {
    */
   private toGlobalTransfer(partition: number, view: TransferView): TransferView {
     const handleOf = (local: number, name: string): number => {
-      // In a transaction that spans partitions, even a payee in the payer's partition is paid through that account.
-      const isHere = view.crossTransfer === undefined && this.partitionOf(name) === partition;
-      return isHere || local === 0 ? globalHandle(partition, local) : (this.account(name)?.handle ?? 0);
+      // In a transaction that spans partitions, even a payee in the payer's partition is paid through an in-transit
+      // account.
+      const isLocalAccount = view.crossTransfer === undefined && this.partitionOf(name) === partition;
+      return isLocalAccount || local === 0 ? globalHandle(partition, local) : (this.account(name)?.handle ?? 0);
     };
     const { crossTransfer, id, reversedBy } = view;
     // Reversals start in the payee's partition, so that is where they are recorded.

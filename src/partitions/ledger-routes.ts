@@ -1,4 +1,4 @@
-/** A command and the partition that it is routed to. */
+/** Decides which partition of the ledger executes each command. */
 import {
   type AccountRef,
   type Command,
@@ -27,7 +27,7 @@ export interface Route {
   readonly partition: number;
   /** The command with partition-local handles. */
   readonly command: Command;
-  /** For every record of a split, the request that its first record carries. */
+  /** Set on every record of a split: the request that the split's first record carries. */
   readonly split?: SplitRequest;
   /** The global handle of a cross-partition transfer's payee, if the router has looked it up. */
   readonly payeeHandle?: number | undefined;
@@ -58,12 +58,19 @@ export class LedgerRoutes {
    * for a cross-partition transfer.
    */
   private readonly routedPartitions = new Map<string, number | undefined>();
-  /** Each account is needed several times. This cache is why a router must not be kept while the state changes. */
+  /**
+   * Caches account lookups, which are repeated often. Because of this cache, a router must be discarded when the state
+   * changes.
+   */
   private readonly accounts = new Map<string | number, AccountView>();
-  /** The accounts that the commands routed so far may open, so that it says nothing if this node lacks them. */
+  /**
+   * The accounts that earlier commands of this call may open. Such an account must not be treated as missing just
+   * because this node does not have it yet.
+   */
   private readonly mayBeOpened = new Map<string, Command['kind']>();
 
   /**
+   * Creates a router for the current state.
    * @param knownOwner returns the partition that has used an id, if the caller knows more than this node's replicas
    * @param takesAlternative whether a transaction was not recognized as a retry on its usual route
    */
@@ -76,10 +83,10 @@ export class LedgerRoutes {
 
   /** Whether this node must catch up before it can route the commands. */
   needsCatchUp(commands: readonly Command[]): boolean {
-    return this.count > 1 && commands.some((command) => this.isUnsure(command));
+    return this.count > 1 && commands.some((command) => this.mayBeStaleFor(command));
   }
 
-  private isUnsure(command: Command): boolean {
+  private mayBeStaleFor(command: Command): boolean {
     if (command.kind === 'refer') {
       const isMissing = (ref: AccountRef | undefined): boolean => ref !== undefined && !this.accountOf(ref);
       return (
@@ -100,7 +107,10 @@ export class LedgerRoutes {
     );
   }
 
-  /** Returns a partition that has used the id, unless one of the `expected` partitions has. */
+  /**
+   * Returns a partition that has used the id. Returns undefined if none has, or if one of the `expected` partitions
+   * has.
+   */
   otherOwner(id: TransferId, isTransaction: boolean, ...expected: readonly number[]): number | undefined {
     for (let partition = 0; partition < this.count; partition++) {
       if (expected.includes(partition) || !this.isUsedIn(id, isTransaction, partition)) continue;
@@ -110,8 +120,8 @@ export class LedgerRoutes {
   }
 
   /**
-   * If another partition than the expected one has used the id, routes the command there. That partition compares it
-   * with the original transfer, as it does for any retry.
+   * Routes the command to the partition that has already used its id, if that is not the expected partition. That
+   * partition compares it with the original transfer, as it does for any retry.
    */
   private toIdOwner(
     command: TransferCommand | ReferringCommand,
@@ -128,11 +138,15 @@ export class LedgerRoutes {
     return { partition, payee: credit ? this.partitionOf(credit) : partition, command: named };
   }
 
-  /** Returns the refusal that a payee in another partition causes, as far as this node knows that account. */
+  /**
+   * Predicts whether the payee, which is in another partition, will refuse the transfer, based on this node's copy of
+   * that account. Returns the result code of the refusal.
+   */
   private payeeRefusal({ debit, credit, ledger }: TransferCommand): ResultCode | undefined {
     const payee = this.accountOf(credit);
     const opener = !payee && 'name' in credit ? this.mayBeOpened.get(credit.name) : undefined;
-    // If the transfer names its ledger, the rules know by themselves whether a transfer can open the payee.
+    // An earlier command may open the payee. A transfer that names its ledger can still be checked below, because the
+    // ledger's settings say whether transfers may open that account.
     if (opener === 'open_account' || (opener !== undefined && ledger === '')) return undefined;
     if (!payee) return this.opensByTransfer(ledger, credit) ? undefined : ResultCode.CREDIT_ACCOUNT_NOT_FOUND;
     const expected = ledger === '' ? (this.accountOf(debit) ?? payee).ledger.code : ledger;
@@ -140,7 +154,10 @@ export class LedgerRoutes {
     return payee.closed ? ResultCode.CREDIT_ACCOUNT_CLOSED : undefined;
   }
 
-  /** Whether a transfer opens this missing account. If not, the payer's partition picks the result by its own chart. */
+  /**
+   * Whether a transfer would open this missing account automatically. If not, the payer's partition chooses the result
+   * code from its own chart of accounts.
+   */
   private opensByTransfer(code: string, account: AccountRef): boolean {
     const { chart } = this.reader.books(code);
     const entry = 'name' in account ? chart?.entryOf(account.name) : undefined;
@@ -165,8 +182,9 @@ export class LedgerRoutes {
   }
 
   /**
-   * Routes the usual transfer in a fraction of the time: it stands alone, names its accounts, and has a UUID whose home is
-   * the payer's partition. Returns undefined for any other command, and if this node may have to catch up first.
+   * Fast path for the most common transfer: one that is not part of a transaction, gives its accounts by name, and has
+   * a UUID whose home is the payer's partition. Returns undefined for any other command, or if this node may have to
+   * catch up first.
    */
   directRoute(command: Command): Route | undefined {
     if (command.kind !== 'transfer' || command.id.kind !== 'uuid' || command.group || command.conditions)
@@ -184,7 +202,10 @@ export class LedgerRoutes {
       : { partition, command: start, payeeHandle: this.accountOf(credit)?.handle };
   }
 
-  /** @param unit a single command, or all commands of a transaction or a split */
+  /**
+   * Routes commands that must be executed together.
+   * @param unit a single command, or all commands of a transaction or a split
+   */
   private routeUnit(unit: readonly Command[]): readonly Routed[] {
     const [first] = unit;
     if (first?.kind === 'split' && first.request) return this.split(unit as readonly SplitCommand[], first.request);
@@ -210,7 +231,10 @@ export class LedgerRoutes {
     }));
   }
 
-  /** The payer's partition has the transfer, and the payee's partition has its own copy, which `origin` identifies. */
+  /**
+   * Routes a label change. It goes to the payer's partition, or, if `origin` is set, to the payee's partition, which
+   * has its own copy of the transfer.
+   */
   private label(command: LabelTransferCommand): Route {
     const [payer = 0] = this.reader.partitionsWith(command.id);
     const payee = command.origin && this.reader.transferIn(payer, command.id)?.crossTransfer?.partition;
@@ -233,7 +257,7 @@ export class LedgerRoutes {
         return this.update(command);
       case 'transfer': {
         const route = this.transfer(command);
-        this.noteOpenings(command);
+        this.recordPossibleOpenings(command);
         return route;
       }
       case 'refer':
@@ -245,8 +269,8 @@ export class LedgerRoutes {
     }
   }
 
-  /** A transfer that names its ledger may open its accounts. */
-  private noteOpenings({ debit, credit, ledger, kind }: TransferCommand): void {
+  /** Records the accounts that this transfer may open. Only a transfer that names its ledger can open accounts. */
+  private recordPossibleOpenings({ debit, credit, ledger, kind }: TransferCommand): void {
     if (ledger === '') return;
     for (const ref of [debit, credit])
       if ('name' in ref && !this.mayBeOpened.has(ref.name)) this.mayBeOpened.set(ref.name, kind);
@@ -261,7 +285,8 @@ export class LedgerRoutes {
 
   private transfer(command: TransferCommand): Routed {
     const { debit, credit } = command;
-    // In-transit accounts are off limits. For a handle, return the same result as the account's own partition would.
+    // Callers must not use in-transit accounts. If one is given by handle, return the same result as the account's own
+    // partition would.
     const { DEBIT_ACCOUNT_CLOSED, CREDIT_ACCOUNT_CLOSED } = ResultCode;
     if (this.isReserved(debit))
       return 'name' in debit ? VALIDATION_ERRORS.debit_account_invalid : resultInfo(DEBIT_ACCOUNT_CLOSED);
@@ -316,16 +341,16 @@ export class LedgerRoutes {
     const partition = known.length > 0 ? known[0] : payer === undefined ? 0 : this.partitionOf(payer);
     if (partition === undefined) return VALIDATION_ERRORS.partitions_must_be_same;
     const other = isNew ? undefined : this.reader.transferIn(partition, to);
-    // If the other transfer is not one that the command can refer to, its payer's partition reports that.
+    // If the referenced transfer cannot be posted, voided or reversed, its payer's partition reports the error.
     const isReversal = command.action === 'reverse';
     const isReferable = other?.result === ResultCode.OK && (isReversal ? other.moved > 0n : other.kind === 'pending');
-    const crossing = isReferable ? other.crossTransfer : undefined;
-    const target = isReversal ? (crossing?.partition ?? partition) : partition;
+    const crossTransferInfo = isReferable ? other.crossTransfer : undefined;
+    const target = isReversal ? (crossTransferInfo?.partition ?? partition) : partition;
     const missing = this.partitionReportingMissing(command);
     const retry = this.toIdOwner(command, missing ?? target);
     if (retry) return retry;
     if (missing !== undefined) return localRoute(missing, command);
-    if (other && crossing) return this.referToCrossTransfer(command, partition, other, crossing);
+    if (other && crossTransferInfo) return this.referToCrossTransfer(command, partition, other, crossTransferInfo);
     if ([debit, credit].some((ref) => ref && this.partitionOf(ref) !== partition)) {
       return this.toIdOwner(command) ?? resultInfo(this.mismatchOf(command, other));
     }
@@ -333,7 +358,10 @@ export class LedgerRoutes {
     return localRoute(partition, command);
   }
 
-  /** If the command names an account that does not exist, returns a partition whose rules report that account. */
+  /**
+   * If the command names an account that does not exist, returns a partition that will refuse the command for that
+   * reason.
+   */
   private partitionReportingMissing({ debit, credit }: ReferringCommand): number | undefined {
     const givenAccounts = [debit, credit].filter((ref) => ref !== undefined);
     const isMissing = (ref: AccountRef): boolean =>
@@ -341,10 +369,11 @@ export class LedgerRoutes {
     return givenAccounts[0] && givenAccounts.some(isMissing) ? this.partitionOf(givenAccounts[0]) : undefined;
   }
 
-  /** Returns the refusal for a command that names other accounts than those of the transfer that it refers to. */
+  /** Returns the refusal for a command whose accounts differ from those of the transfer that it refers to. */
   private mismatchOf({ action, debit, credit, to }: ReferringCommand, other: TransferView | undefined): ResultCode {
-    const [one, another] = [debit, credit].map((ref) => ref && this.accountOf(ref)?.ledger.number);
-    if (one && another && one !== another) return ResultCode.ACCOUNTS_MUST_HAVE_THE_SAME_LEDGER;
+    const [debitLedger, creditLedger] = [debit, credit].map((ref) => ref && this.accountOf(ref)?.ledger.number);
+    if (debitLedger && creditLedger && debitLedger !== creditLedger)
+      return ResultCode.ACCOUNTS_MUST_HAVE_THE_SAME_LEDGER;
     const exists = other !== undefined || this.routedPartitions.has(mapKeyOf(to));
     if (action === 'reverse') {
       if (!exists) return ResultCode.REVERSED_TRANSFER_NOT_FOUND;
@@ -414,13 +443,13 @@ export class LedgerRoutes {
   private routeTransaction(routes: readonly Routed[]): readonly Routed[] {
     const firstRefused = routes.findIndex((route) => !isRoute(route));
     if (firstRefused >= 0) return refuseTransaction(routes, firstRefused, routes[firstRefused] as ResultInfo);
-    const [first, ...others] = routes as readonly [Route, ...Route[]];
-    const payers = [first, ...others].map(({ partition }) => partition);
+    const [first, ...laterRoutes] = routes as readonly [Route, ...Route[]];
+    const payers = [first, ...laterRoutes].map(({ partition }) => partition);
     const id = transactionIdOf(first.command);
     if (id && this.otherOwner(id, true, ...payers) !== undefined)
       return routes.map(() => resultInfo(ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS));
     const hasCrossTransfer = routes.some((route) => isRoute(route) && route.command.kind === 'start_crossing');
-    const hasOtherPayers = others.some(({ partition }) => partition !== first.partition);
+    const hasOtherPayers = laterRoutes.some(({ partition }) => partition !== first.partition);
     if (!hasCrossTransfer && !hasOtherPayers) return routes;
     if (routes.length > MAX_CROSS_TRANSFERS_PER_TRANSACTION)
       return refuseTransaction(routes, 0, VALIDATION_ERRORS.partitions_must_be_same);
@@ -443,9 +472,9 @@ export class LedgerRoutes {
   }
 
   /**
-   * Whether a transaction whose payers are all in one partition takes the steps of a multi-payer transaction. These cost
-   * more, but check payers and payees in the order of the transfers. That matters if an account both pays and is paid, or
-   * if a payee's maximum may refuse a transfer before a later payer does.
+   * Whether a transaction whose payers are all in one partition takes the steps of a multi-payer transaction. Those
+   * steps cost more, but check payers and payees in the order of the transfers. That matters if an account both pays
+   * and is paid, or if a payee's maximum may refuse a transfer before a later payer does.
    */
   private usesProposals(id: TransferId | undefined, routes: readonly Route[]): boolean {
     const transfers = routes.flatMap(({ command }) => (command.kind === 'start_crossing' ? command.transfer : []));
@@ -539,7 +568,10 @@ function allowedSteps(first: string | undefined, isMultiPayer: boolean, hasNewRu
   return !isMultiPayer && (first === 'post' || first === 'void') ? ['post', 'void'] : ['plain', 'pending', 'reverse'];
 }
 
-/** Returns the payer of the referenced transfer if the command names it, and otherwise the payee if it names that. */
+/**
+ * Returns the account, as given in the command, that paid in the referenced transfer. Falls back to the account that
+ * was paid.
+ */
 function payerOf({ action, debit, credit }: ReferringCommand): AccountRef | undefined {
   return action === 'reverse' ? (credit ?? debit) : (debit ?? credit);
 }

@@ -11,7 +11,7 @@ import { encodeValues, RecordType } from '../log/chunk';
 const MAX_LEDGERS_PER_WRITE = 1_000;
 const ROUNDING_NUMBERS = { reject: 0, half_up: 1 } as const;
 
-/** Whether partition 0 decides this command, and the other partitions get a copy. */
+/** Whether this kind of command is decided by partition 0 and then copied to the other partitions. */
 export function isCopiedToPartitions(kind: Command['kind']): boolean {
   return kind === 'create_ledger' || kind === 'set_chart' || kind === 'close_period';
 }
@@ -19,7 +19,8 @@ export function isCopiedToPartitions(kind: Command['kind']): boolean {
 /** Whether partition 0 has a ledger, a chart or a closed period that the given partition lacks, as far as this node knows. */
 export function lacksLedgers(partitionZero: LedgerReader, partition: LedgerReader): boolean {
   return (
-    partition.ledgers().length < partitionZero.ledgers().length || missingBooks(partitionZero, partition).length > 0
+    partition.ledgers().length < partitionZero.ledgers().length ||
+    missingAccountingCommands(partitionZero, partition).length > 0
   );
 }
 
@@ -33,7 +34,11 @@ export interface MissingSetup {
 export function missingSetup(partitionZero: LedgerReader, partition: LedgerReader): MissingSetup {
   const all = partitionZero.ledgers();
   const ledgers = all.slice(partition.ledgers().length).slice(0, MAX_LEDGERS_PER_WRITE);
-  return { ledgers, dedupAgeMs: partitionZero.dedupAgeMs(), books: missingBooks(partitionZero, partition) };
+  return {
+    ledgers,
+    dedupAgeMs: partitionZero.dedupAgeMs(),
+    books: missingAccountingCommands(partitionZero, partition),
+  };
 }
 
 /**
@@ -61,8 +66,11 @@ export async function copyLedgers(
   return position;
 }
 
-/** Closed periods are copied in their order, so a partition's periods are always the first ones of partition 0. */
-function missingBooks(partitionZero: LedgerReader, partition: LedgerReader): AccountingCommand[] {
+/**
+ * Returns the commands that copy missing charts and closed periods to a partition. Periods are copied in order, so a
+ * partition's periods are always a prefix of those in partition 0.
+ */
+function missingAccountingCommands(partitionZero: LedgerReader, partition: LedgerReader): AccountingCommand[] {
   return partitionZero.ledgers().flatMap(({ code: ledger }): AccountingCommand[] => {
     const [{ chart, periods }, copy] = [partitionZero.books(ledger), partition.books(ledger)];
     const closes = periods
@@ -88,7 +96,7 @@ async function createLedgers(
 ): Promise<Pick<GroupPosition, 'index'> | undefined> {
   if (missing.length === 0) return undefined;
   const commands: Command[] = missing.map(creationOf);
-  // Set the dedup age before the first ledger is created, so that no id is used without it.
+  // Set the dedup age before the first ledger is created, so that it applies to every id.
   if (missing[0]?.number === 1 && ageMs > 0) commands.unshift({ kind: 'set_dedup_age', ageMs });
   const chunk = encodeValues(RecordType.Ledger, commands.map(encodeCommand));
   const request = { type: 1, kind: 'system', chunk, count: commands.length, subject: '' } as const;

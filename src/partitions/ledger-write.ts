@@ -28,18 +28,18 @@ interface Part {
   readonly routes: Route[];
 }
 
-/** The pause before transfers that had to wait are submitted again. It doubles with each attempt. */
+/** Initial delay before postponed transfers are submitted again. It doubles with each attempt. */
 const MIN_RETRY_DELAY_MS = 2;
 const MAX_RETRY_DELAY_MS = 250;
-const NOT_DONE = resultInfo(ResultCode.PARTITION_UNAVAILABLE);
+const NOT_WRITTEN_OUTCOME = resultInfo(ResultCode.PARTITION_UNAVAILABLE);
 
 /** One call that writes to the ledger. */
 export class LedgerWrite {
   private readonly deadline: number;
   private readonly positions: GroupPosition[] = [];
-  /** The partitions that have used transfer ids of this call, as learned from claims. See `idKey`. */
+  /** Maps the ids of this call (see `idKey`) to the partitions that have used them, as learned from claims. */
   private readonly idOwners = new Map<string, number>();
-  /** The transactions that are tried on their other route, by `idKey`. */
+  /** The transactions (by `idKey`) that are being retried on their alternative route. */
   private readonly rerouted = new Set<string>();
   private chunks = 0;
   private baseOffset = -1;
@@ -72,7 +72,7 @@ export class LedgerWrite {
   }
 
   async submitRows(rows: Buffer): Promise<PackedResult> {
-    // With nothing to split, the caller's rows and the leader's outcomes are passed on as they are.
+    // If the rows need not be split, the caller's rows and the leader's outcomes are passed on unchanged.
     const outcomes =
       this.partitions.count === 1
         ? (await this.commitRows(0, rows)).outcomes
@@ -80,14 +80,17 @@ export class LedgerWrite {
     return { outcomes, ...this.summary() };
   }
 
-  /** A ledger with one partition needs no routing, no claims and no second round. */
+  /** Writes to a ledger with one partition, which needs no routing, no claims and no second round. */
   private async writeUnrouted(commands: readonly Command[]): Promise<readonly Outcome[]> {
     const { outcomes, baseOffset } = await this.commit(0, this.encode(commands), commands.length);
     this.last = { callIndex: commands.length - 1, offset: baseOffset + commands.length - 1 };
     return commands.map((_, i) => decodeOutcomeRow(outcomes, i * OUTCOME_ROW_BYTES));
   }
 
-  /** Rows whose accounts and id belong to one partition stay packed. The others are written as commands. */
+  /**
+   * Writes packed rows. Rows whose accounts and id all belong to one partition stay packed, and the other rows are
+   * converted to commands.
+   */
   private async writeRows(rows: Buffer): Promise<Buffer> {
     const { partitions, claims } = this;
     const usesClaims = await claims.prepare(() => this.remainingMs());
@@ -113,11 +116,11 @@ export class LedgerWrite {
         const committed = await this.commitRows(partition, rowsOf(rows, rowIndexes, partition));
         placeOutcomes({ partition, rowIndexes }, committed.outcomes, outcomes);
       }
-      const isLeft = (rowIndex: number, i: number): boolean =>
+      const mustResubmit = (rowIndex: number, i: number): boolean =>
         !free.has(ids[i] as WantedId) || mustRepeat(outcomes.readUInt8(rowIndex * OUTCOME_ROW_BYTES));
-      await unpack(own.filter(isLeft), true);
+      await unpack(own.filter(mustResubmit), true);
     };
-    await allOf([...localRows.map(writePacked), unpack(crossPartitionRows, false)]);
+    await awaitAllWrites([...localRows.map(writePacked), unpack(crossPartitionRows, false)]);
     return outcomes;
   }
 
@@ -133,7 +136,7 @@ export class LedgerWrite {
     }
     const hasIds = commands.some((command) => 'id' in command);
     const usesClaims = hasIds && (await this.claims.prepare(() => this.remainingMs()));
-    const outcomes: Outcome[] = commands.map(() => NOT_DONE);
+    const outcomes: Outcome[] = commands.map(() => NOT_WRITTEN_OUTCOME);
     const direct =
       usesClaims && !isRetry ? await this.route(commands, (router) => directRoutes(commands, router)) : undefined;
     if (direct) {
@@ -171,7 +174,7 @@ export class LedgerWrite {
     const isRefused = 'result' in outcome && outcome.result === ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS;
     if (!isRefused || this.rerouted.has(key)) return;
     this.rerouted.add(key);
-    outcomes.fill(NOT_DONE, first, first + commands.length);
+    outcomes.fill(NOT_WRITTEN_OUTCOME, first, first + commands.length);
   }
 
   private async nextRound(pending: readonly Unit[]): Promise<readonly RoutedUnit[]> {
@@ -185,7 +188,7 @@ export class LedgerWrite {
   }
 
   /**
-   * Runs `work` with a router. It is repeated if it needs something of a partition that this node lacks.
+   * Runs `work` with a router. `work` is repeated if it needs data that must first be fetched from another node.
    * @param commands the commands that `work` routes, so that their accounts are fetched together
    */
   private route<T>(commands: readonly Command[], work: (router: LedgerRoutes) => T): Promise<T> {
@@ -196,32 +199,32 @@ export class LedgerWrite {
     });
   }
 
-  /** Resolves to false if there is no time for another round. */
+  /** Waits before the next round. Resolves to false if there is no time left for it. */
   private async pauseBetweenRounds(delayMs: number): Promise<boolean> {
     const { partitions } = this;
     // The length of the pause differs between callers, so that two transactions that block each other do not retry at
     // the same moment.
     const pauseMs = Math.ceil(delayMs * (1 + (this.deadline % 1)));
     if (this.remainingMs() <= pauseMs + MIN_RETRY_DELAY_MS) return false;
-    // Later rounds are routed by what the earlier ones have done.
+    // Wait until this node has applied the earlier rounds, because the routing of later rounds depends on them.
     await partitions.reach(this.positions, this.remainingMs());
     if (pauseMs > 0) await pause(partitions.time, pauseMs);
     return true;
   }
 
   /**
-   * Returns the units that can be written now. The first unit that is denied an id has to be routed again, and the later
-   * ones wait with it so that the call keeps its order.
+   * Claims the ids that the units need, and returns the units that can be written now. The first unit whose claim is
+   * denied has to be routed again, and all later units wait for it, so that the call keeps its order.
    */
   private async claimIds(
     round: readonly RoutedUnit[],
     outcomes: Outcome[],
     isRetry: boolean,
   ): Promise<readonly RoutedUnit[]> {
-    const isAtHome = ({ id, partition }: WantedId): boolean =>
+    const isInHomePartition = ({ id, partition }: WantedId): boolean =>
       !isRetry && homeOfId(id, this.partitions.count) === partition;
     const { unused, shared } = await this.route([], (router) => {
-      const ids = round.flatMap((unit) => unit.ids).filter((one) => !isAtHome(one));
+      const ids = round.flatMap((unit) => unit.ids).filter((one) => !isInHomePartition(one));
       const used = new Set(ids.filter((one) => router.isUsedIn(one.id, one.isTransaction, one.partition)));
       // Every payer's partition has stored the transaction's id, but only the first payer's partition owns it.
       return {
@@ -264,7 +267,7 @@ export class LedgerWrite {
     }
     // Encode all parts first, so that a call that is too large is refused before anything is written.
     const chunks = Array.from(parts.values(), ({ routes }) => this.encode(routes.map(({ command }) => command)));
-    await allOf(Array.from(parts.values(), (part, i) => this.writePart(part, chunks[i] as Buffer, outcomes)));
+    await awaitAllWrites(Array.from(parts.values(), (part, i) => this.writePart(part, chunks[i] as Buffer, outcomes)));
   }
 
   private async writePart({ partition, callIndexes, routes }: Part, chunk: Buffer, outcomes: Outcome[]): Promise<void> {
@@ -280,7 +283,7 @@ export class LedgerWrite {
       ),
     );
     callIndexes.forEach((callIndex, i) => {
-      outcomes[callIndex] = afterRetry(rows[i] as OutcomeRow, outcomes[callIndex] as Outcome);
+      outcomes[callIndex] = outcomeAfterRetry(rows[i] as OutcomeRow, outcomes[callIndex] as Outcome);
     });
     const callIndex = callIndexes.at(-1) ?? -1;
     if (callIndex >= this.last.callIndex) this.last = { callIndex, offset: committed.baseOffset + routes.length - 1 };
@@ -307,7 +310,7 @@ export class LedgerWrite {
     refusals.forEach((result, i) => (outcomes[unit.first + i] = resultInfo(result)));
   }
 
-  /** Copies new ledgers from partition 0, which has decided their outcomes, to the other partitions. */
+  /** Copies newly created ledgers from partition 0 to the other partitions. */
   private async copyLedgers(): Promise<void> {
     const { partitions } = this;
     await partitions.reach(this.positions, this.remainingMs());
@@ -331,7 +334,7 @@ export class LedgerWrite {
     return this.commit(partition, encodeRows(rows), rows.length / PACKED_ROW_BYTES);
   }
 
-  /** Commits one chunk of ledger records, and notes where it ended up. */
+  /** Commits one chunk of ledger records, and records its log position. */
   private async commit(group: number, chunk: Buffer, count: number): Promise<Committed> {
     const { subject, trace } = this.options;
     const request: SubmitRequest = { type: 1, kind: 'records', chunk, count, subject, ...(trace && { trace }) };
@@ -340,7 +343,7 @@ export class LedgerWrite {
       throw new Error(`The node answered ${committed.outcomes.length} bytes of outcomes for ${count} records.`);
     }
     this.positions.push({ group, index: committed.index }, ...(committed.others ?? []));
-    // Several chunks have no common first offset.
+    // A call that was written as several chunks has no single base offset.
     this.baseOffset = this.chunks++ === 0 ? committed.baseOffset : -1;
     this.time = Math.max(this.time, committed.time);
     return committed;
@@ -355,12 +358,15 @@ export class LedgerWrite {
     };
   }
 
-  /** Once a part of the call is committed, an error must not tell the caller that nothing was done. */
+  /**
+   * Awaits `work`. If it fails after part of the call was committed, the error must not claim that nothing was done, so
+   * it is marked as a partial write.
+   */
   private async flagPartialWrite<T>(work: Promise<T>): Promise<T> {
     try {
       return await work;
     } catch (error) {
-      throw this.chunks > 0 ? partlyDone(error) : error;
+      throw this.chunks > 0 ? asPartialWriteError(error) : error;
     }
   }
 
@@ -387,26 +393,31 @@ function isUnfinished(outcome: Outcome): boolean {
   return mustRepeat('result' in outcome ? outcome.result : resultCodeByName(outcome.name));
 }
 
-/** Whether the transfer had to wait, or was still in flight when its leader changed. */
+/**
+ * Whether a transfer must be submitted again, because it was postponed or was still in flight when the leader changed.
+ */
 function mustRepeat(result: ResultCode | undefined): boolean {
   return result === ResultCode.PARTITION_UNAVAILABLE || result === ResultCode.TRANSFER_UNDER_WAY;
 }
 
-/** A transfer that an earlier round of this call has started is not reported as a replay. */
-function afterRetry(row: OutcomeRow, earlier: Outcome): OutcomeRow {
+/**
+ * Adjusts the outcome of a resubmitted transfer: if an earlier round of this same call started the transfer, it is not
+ * reported as a duplicate.
+ */
+function outcomeAfterRetry(row: OutcomeRow, earlier: Outcome): OutcomeRow {
   const wasInFlight = 'result' in earlier && earlier.result === ResultCode.TRANSFER_UNDER_WAY;
   return wasInFlight ? { ...row, replayed: earlier.replayed && row.replayed } : row;
 }
 
-/** Waits for all writes, also if one of them fails, because the others may succeed. */
-async function allOf(writes: readonly Promise<void>[]): Promise<void> {
+/** Waits for all writes, even if one of them fails, because the others may succeed. */
+async function awaitAllWrites(writes: readonly Promise<void>[]): Promise<void> {
   const reasons = (await Promise.allSettled(writes)).flatMap((write): unknown[] =>
     write.status === 'rejected' ? [write.reason] : [],
   );
-  if (reasons.length > 0) throw reasons.length === 1 ? reasons[0] : partlyDone(reasons[0]);
+  if (reasons.length > 0) throw reasons.length === 1 ? reasons[0] : asPartialWriteError(reasons[0]);
 }
 
-function partlyDone(error: unknown): unknown {
+function asPartialWriteError(error: unknown): unknown {
   if (!(error instanceof NodeError) || error.reason === 'OUTCOME_UNKNOWN') return error;
   const message = `Part of the call failed (${error.message}) The rest may have been done; repeat all of it with the same ids.`;
   return new NodeError('OUTCOME_UNKNOWN', message, { retryAfterMs: 200, cause: error });

@@ -1,5 +1,6 @@
 /**
- * The ledger as the service layer sees it, however many partitions it has. Partition N is Raft group N.
+ * The service layer's interface to the ledger, which is the same for any number of partitions. Partition N is Raft
+ * group N.
  *
  * `deadlineMs` is the time that is left, in milliseconds. A method that takes longer rejects with a `NodeError`.
  */
@@ -57,8 +58,9 @@ export interface PackedResult extends Pick<CommandResults, 'token' | 'baseOffset
 }
 
 /**
- * `read`, `reader`, `barrier` and `position` cover all partitions. The offset of a position refers to partition 0. Only
- * `read` shows the balances of several partitions as one state; `reader` shows each replica as it is.
+ * Reads and writes the whole ledger. `read`, `reader`, `barrier` and `position` cover all partitions. The offset of a
+ * position refers to partition 0. Only `read` shows the balances of several partitions as one state; `reader` shows
+ * each replica as it is.
  *
  * This node may lack some partitions. `reader` then throws for their accounts and transfers, except inside the callback
  * of `read` or `lookUp`. Such a callback is called repeatedly, at first with missing data, and only its last result
@@ -82,7 +84,7 @@ export interface Ledger extends ReadPort, Pick<GroupPort, 'reader' | 'barrier' |
   /** Returns a port for reading one partition. It also accepts consistency tokens that cover other partitions. */
   readsOf(partition: number): ReadPort;
 
-  /** Returns the state of one partition, with local handles. The same rules apply as to `reader`. */
+  /** Returns the state of one partition, with local handles. The restrictions of `reader` apply here too. */
   readerOf(partition: number): LedgerReader;
   /**
    * Calls `read` with `reader`, and fetches any data that it needs from partitions on other nodes. That data may be
@@ -90,7 +92,7 @@ export interface Ledger extends ReadPort, Pick<GroupPort, 'reader' | 'barrier' |
    */
   lookUp<T>(deadlineMs: number, read: (reader: LedgerReader) => T): Promise<T>;
   /**
-   * Call this inside the callback of `read` or `lookUp` to fetch all the data that `touch` reads at once. This saves
+   * Fetches, in one go, all the data that `touch` reads. Call it inside the callback of `read` or `lookUp`. This saves
    * round trips, and the rest of the callback runs only when that data is available. Does nothing if this node holds
    * all partitions.
    */
@@ -119,8 +121,8 @@ export interface Ledger extends ReadPort, Pick<GroupPort, 'reader' | 'barrier' |
   beginDryRun(request: DryRunStart): Promise<DryRun>;
 
   /**
-   * Runs a history query against the projection of one partition, once that has reached `needs`. Account handles are
-   * local to the partition. Rejects if there is no projection.
+   * Runs a history query against the projection of one partition, once the projection has caught up to `needs`. Account
+   * handles are local to the partition. Rejects if there is no projection.
    */
   history<Q extends HistoryQuery>(
     partition: number,

@@ -6,7 +6,7 @@ import { decodePositions, encodePositions } from '../group/consistency-token';
  * clusters.
  */
 export function mergedToken(one: string, other: string): string | undefined {
-  const cluster = clusterIn(one);
+  const cluster = clusterPrefixOf(one);
   const tokenPositions = [one, other].map((token) => decodePositions(cluster, token));
   const newest = new Map<number, GroupPosition>();
   for (const positions of tokenPositions) {
@@ -19,7 +19,7 @@ export function mergedToken(one: string, other: string): string | undefined {
 }
 
 /** Extracts the cluster id prefix from a token. */
-function clusterIn(token: string): string {
+function clusterPrefixOf(token: string): string {
   const bytes = Buffer.from(token, 'base64url');
   return bytes[0] === 1 ? bytes.toString('hex', 12, 20) : bytes.toString('hex', 1, 9);
 }

@@ -10,7 +10,7 @@ import { invariant } from '../ledger/invariant';
 import { type TransferId } from '../ledger/commands/identifiers';
 
 /**
- * Byte offsets of the accounts' partitions in a packed row. They are the upper halves of the handles, see
+ * Byte offsets of the accounts' partitions in a packed row. The partition is the upper half of a handle; see
  * account-placement.ts.
  */
 const DEBIT_PARTITION = 20;
@@ -32,7 +32,10 @@ interface SplitRows {
   readonly crossPartitionRows: readonly number[];
 }
 
-/** @param count number of partitions */
+/**
+ * Groups packed rows by the partition of their accounts.
+ * @param count number of partitions
+ */
 export function splitRows(rows: Buffer, count: number): SplitRows {
   const rowIndexes = Array.from({ length: count }, (): number[] => []);
   const crossPartitionRows: number[] = [];
@@ -60,7 +63,10 @@ export function rowsOf(rows: Buffer, rowIndexes: readonly number[], partition: n
   return selectedRows;
 }
 
-/** Copies a part's outcomes to their positions in the batch's outcomes, and converts the handles to global ones. */
+/**
+ * Copies the outcomes from one partition to their positions among the outcomes of the whole batch, and converts the
+ * handles to global ones.
+ */
 export function placeOutcomes({ partition, rowIndexes }: RowsPart, outcomes: Buffer, batch: Buffer): void {
   rowIndexes.forEach((rowIndex, i) => {
     const at = rowIndex * OUTCOME_ROW_BYTES;

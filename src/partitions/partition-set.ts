@@ -15,9 +15,12 @@ export interface PartitionSource extends PartitionStates {
   port(partition: number): GroupPort;
   /** False if this node reads some partitions from other nodes. This can change at any time. */
   readonly holdsAll?: boolean;
-  /** False if this node reads the partition from other nodes. Its `reader` then refuses to read accounts and transfers. */
+  /**
+   * Whether this node has a replica of the partition. If not, the partition's `reader` cannot read accounts or
+   * transfers.
+   */
   holds?(partition: number): boolean;
-  /** Whether the partition has a ledger, as far as this node knows. It defaults to asking `reader`. */
+  /** Whether the partition has a ledger, as far as this node knows. If this method is omitted, `reader` is asked. */
   hasLedgers?(partition: number): boolean;
 }
 
@@ -25,11 +28,11 @@ export interface PartitionSource extends PartitionStates {
 export class PartitionSet {
   /** A view of all partitions in which account handles are global. */
   readonly combinedReader: PartitionedReader;
-  /** The states that `combinedReader` shows. */
+  /** The per-partition states that `combinedReader` reads from. */
   readonly states: PartitionStates;
   readonly recentAccounts = new RecentAccounts();
   private allHaveLedgers = false;
-  /** Set while a read is being attempted with answers from other nodes. */
+  /** The answers fetched from other nodes for the current read. Set only while an attempt at that read is running. */
   attempts: QueryAttempts | undefined;
   /**
    * True during a lookup if this ledger has always claimed ids before using them. The router then learns from the
@@ -77,7 +80,7 @@ export class PartitionSet {
     return this.attempts ? this.attempts.reader(partition) : this.source.reader(partition);
   }
 
-  /** Calls `read` once, during which all readers of this set show the answers that `attempts` has. */
+  /** Calls `read` once. During the call, all readers of this set answer from the data that `attempts` has fetched. */
   attempt<T>(attempts: QueryAttempts, read: () => T): Attempt<T> | undefined {
     this.attempts = attempts;
     try {
@@ -87,7 +90,7 @@ export class PartitionSet {
     }
   }
 
-  /** See Ledger.lookUp. */
+  /** Calls `read`, and fetches the data that it needs from other nodes. See `Ledger.lookUp`. */
   async lookUp<T>(deadlineMs: number, read: () => T): Promise<T> {
     if (this.holdsAll) return read();
     const { time, recentAccounts } = this;
@@ -104,7 +107,7 @@ export class PartitionSet {
     }
   }
 
-  /** See Ledger.prefetch. */
+  /** Fetches all the data that `touch` reads in one go. See `Ledger.prefetch`. */
   prefetch(touch: (reader: PartitionedReader) => void): void {
     if (!this.attempts) return;
     touch(this.combinedReader);
@@ -124,7 +127,7 @@ export class PartitionSet {
     return partitions.map((group) => ({ group, index: this.port(group).position().appliedIndex }));
   }
 
-  /** Returns a consistency token that covers all the positions, of which there is at least one. */
+  /** Returns a consistency token that covers all the positions. `positions` must not be empty. */
   tokenOf(positions: readonly GroupPosition[]): string {
     const [first] = positions;
     if (first && positions.length === 1) return this.port(first.group).tokenFor(first.index);

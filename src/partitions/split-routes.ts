@@ -10,8 +10,8 @@ function inOtherPartition(message: string): ResultInfo {
   return { ...VALIDATION_ERRORS.partitions_must_be_same, message };
 }
 
-const SOURCES_APART = inOtherPartition('The sources of a send must be in the same partition of the ledger.');
-const CONDITION_APART = inOtherPartition(
+const SOURCES_SPAN_PARTITIONS = inOtherPartition('The sources of a send must be in the same partition of the ledger.');
+const CONDITION_IN_OTHER_PARTITION = inOtherPartition(
   "The account of a condition must be in the same partition of the ledger as every payer. If money crosses partitions, a condition cannot test a payee's balance.",
 );
 
@@ -31,16 +31,16 @@ export function routeSplit(request: SplitRequest, reader: PartitionedReader): Ro
       : order.targets.map(({ credit }) => credit);
   if (payers.some(isReservedName)) return VALIDATION_ERRORS.debit_account_invalid;
   if (payees.some(isReservedName)) return VALIDATION_ERRORS.credit_account_invalid;
-  const [from = 0, ...others] = payers.map((name) => reader.partitionOf(name));
-  if (others.some((partition) => partition !== from)) return SOURCES_APART;
+  const [from = 0, ...otherPartitions] = payers.map((name) => reader.partitionOf(name));
+  if (otherPartitions.some((partition) => partition !== from)) return SOURCES_SPAN_PARTITIONS;
 
   const to = payees.map((name) => reader.partitionOf(name));
-  // A transaction that crossed partitions also used that protocol for its transfers within one partition.
+  // In a cross-partition transaction, even transfers within one partition were executed as cross-partition transfers.
   const crosses =
     order.action === 'send'
       ? to.some((partition) => partition !== from)
       : order.targets.some(({ id }) => reader.transferIn(from, id)?.crossTransfer);
-  if (!canEvaluate(conditions, [from], crosses ? payees : [], reader)) return CONDITION_APART;
+  if (!canEvaluate(conditions, [from], crosses ? payees : [], reader)) return CONDITION_IN_OTHER_PARTITION;
   return { partition: from, request: { ...request, partitions: crosses ? { from, to } : undefined, mayWait: true } };
 }
 
@@ -69,10 +69,13 @@ export function conditionRefusal(
     reader,
   )
     ? undefined
-    : CONDITION_APART;
+    : CONDITION_IN_OTHER_PARTITION;
 }
 
-/** @param latePayees accounts that are credited only after the conditions were evaluated */
+/**
+ * Whether all conditions can be evaluated in the deciding partition.
+ * @param latePayees accounts that are credited only after the conditions were evaluated
+ */
 function canEvaluate(
   conditions: readonly Condition[],
   partitions: readonly number[],

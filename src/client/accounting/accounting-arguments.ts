@@ -1,4 +1,4 @@
-/** The shapes of the arguments of `client.accounting`. */
+/** Validators for the arguments of `client.accounting`. */
 import { ACCOUNT_TYPES } from '../../ledger/accounting/chart';
 import { COMMON_OPTION_FIELDS, flag, limit, name, optionsOf, pointInTime, text, time, uint32 } from '../arguments';
 import { listOf, objectOf, oneOf, plain } from '../shape';

@@ -10,10 +10,10 @@ export interface LedgerInfo {
   readonly scale: number;
   readonly autoOpen: boolean;
   readonly rounding: 'reject' | 'half_up';
-  /** Each is null if there is no such limit. */
+  /** The default balance limits of the ledger's accounts. Each is null if there is no such limit. */
   readonly defaultMinBalance: string | null;
   readonly defaultMaxBalance: string | null;
-  /** Undefined if no period is closed. */
+  /** The end of the last closed period. Undefined if no period is closed. */
   readonly closedBefore: number | undefined;
 }
 
@@ -42,7 +42,7 @@ export interface ChartView {
 }
 
 export interface TotalsOptions extends ReadOptions {
-  /** A point in the past, as for one balance. */
+  /** Requests the totals at a point in the past, like the `at` option of `balance`. */
   readonly at?: PointInTime;
 }
 
@@ -56,10 +56,10 @@ export interface Totals {
 }
 
 export interface ReportOptions extends ReadOptions {
-  /** The start is inclusive and the end exclusive. A balance sheet takes no start. */
+  /** The time range: `from` is inclusive and `to` exclusive. A balance sheet takes no `from`. */
   readonly from?: number;
   readonly to?: number;
-  /** Default: `effective`. */
+  /** Which time of a transfer the range refers to. Default: `effective`. */
   readonly by?: TimeBasis;
   /** Accounts whose names share this many segments form one row. Default: a row for each account. */
   readonly depth?: number;
@@ -69,15 +69,18 @@ export interface ReportOptions extends ReadOptions {
 
 export interface ReportRow {
   readonly name: string;
-  /** Null if the accounts have no type, or several. */
+  /** The type of the row's accounts. Null if they have no type, or different types. */
   readonly type: AccountType | null;
   readonly accounts: number;
-  /** Opening and closing are credits minus debits, so each sums to zero over a whole ledger. */
+  /** The opening balance. Like `closing`, it is credits minus debits, so it sums to zero over a whole ledger. */
   readonly opening: string;
   readonly debits: string;
   readonly credits: string;
   readonly closing: string;
-  /** The closing balance, or the change in an income statement, on the normal side of the type. */
+  /**
+   * The closing balance or, in an income statement, the change. It is positive on the account type's normal side, such
+   * as debit for assets.
+   */
   readonly amount: string;
 }
 
@@ -95,11 +98,11 @@ export interface Report {
 export interface ClosedPeriod {
   readonly before: number;
   readonly closedAt: number;
-  /** Undefined until a node with a projection has sealed the period. */
+  /** The signed seal of the closing balances. Undefined until a node with a projection has sealed the period. */
   readonly seal: SignedSeal | undefined;
   /** Credits minus debits of each type. Empty without a seal, or if the caller may not read the whole ledger. */
   readonly totals: readonly { readonly type: AccountType | null; readonly closing: string }[];
-  /** With it, a reader of the totals can recompute the seal's `totalsHash`. */
+  /** The salt that is needed to recompute the seal's `totalsHash` from the totals. */
   readonly totalsSalt: Buffer;
 }
 
@@ -108,7 +111,7 @@ export interface BalanceProofOptions extends CallOptions {
   readonly before?: number;
 }
 
-/** Options of `ledger import` by the names of their flags, such as `{ dates: 'dmy', map: { amount: 'Betrag' } }`. */
+/** Options of `ledger import`, keyed by flag name, such as `{ dates: 'dmy', map: { amount: 'Betrag' } }`. */
 export type FileOptions = Readonly<Record<string, unknown>>;
 
 /**
@@ -116,17 +119,17 @@ export type FileOptions = Readonly<Record<string, unknown>>;
  * the server's time limit.
  */
 export interface ReconcileOptions extends CallOptions {
-  /** How many days apart a line and a transfer may be to match by amount. Default: 3. */
+  /** How many days apart a statement line and a transfer may be to match by amount. Default: 3. */
   readonly days?: number;
-  /** The side on which the account books money that comes in. Default: the side on which more lines match. */
+  /** The side of the account on which incoming money is booked. Default: the side that matches more statement lines. */
   readonly moneyIn?: 'debit' | 'credit';
   /** Whether to store the matches as labels. */
   readonly apply?: boolean;
-  /** With `apply`: the account against which lines without a candidate are booked. */
+  /** The account against which statement lines with no matching transfer are booked. Used only with `apply`. */
   readonly book?: string;
   /** The name of a built-in profile, or the content of a profile file. */
   readonly profile?: string | FileOptions;
-  /** These override the profile. */
+  /** Options for reading the file. They override the profile. */
   readonly fileOptions?: FileOptions;
   readonly format?: 'csv' | 'ndjson';
   readonly sheet?: string;
@@ -142,7 +145,7 @@ export interface StatementLine {
   readonly text: string;
 }
 
-/** Amounts are positive for money that the bank received. */
+/** The result of `reconcile`. Amounts are positive for money that the bank received. */
 export interface Reconciliation {
   readonly account: string;
   readonly ledger: string;
@@ -163,17 +166,17 @@ export interface Reconciliation {
     readonly onlyInLedger: string;
     /** The sum of the matched transfers that are dated after the statement. */
     readonly datedLater: string;
-    /** The part of the difference that is from before the statement. */
+    /** The part of the difference that arose before the statement's first day. */
     readonly unexplained: string | null;
   };
-  /** Null without `apply`. */
+  /** How many lines were labelled and booked. Null unless `apply` was set. */
   readonly applied: { readonly labelled: number; readonly booked: number } | null;
   /** The lines that could not be labelled or booked. */
   readonly refused: readonly { readonly line: number; readonly result: string; readonly message: string }[];
 }
 
 export interface JournalOptions extends ReadOptions {
-  /** The first effective time. Earlier transfers become opening balances. */
+  /** The effective time at which the journal starts. Earlier transfers become opening balances. */
   readonly from?: number;
   /** The effective time before which the journal ends. */
   readonly to?: number;

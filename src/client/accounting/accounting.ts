@@ -282,7 +282,10 @@ export class Accounting {
     return consistencyOut(consistency, this.host.seen.token);
   }
 
-  /** These calls can take seconds on a large ledger. An early retry on another server would only start the work again. */
+  /**
+   * Makes an accounting call with a long timeout per attempt. These calls can take seconds on a large ledger, and an
+   * early retry on another server would only start the work again.
+   */
   private async call<Request, Response extends object>(
     kind: 'read' | 'idempotent',
     { signal, timeoutMs }: Timed<CallOptions>,

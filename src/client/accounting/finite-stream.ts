@@ -4,7 +4,10 @@ import { type ServerConnection } from '../environment';
 import { abortedError } from '../errors';
 import { streamError } from '../streams/resumable-stream';
 
-/** Throws a LedgerError if the response is incomplete. The server limits how long the call takes. */
+/**
+ * Yields the responses of a server stream. Throws a LedgerError if the response is incomplete. The server limits how
+ * long the call takes.
+ */
 export async function* finiteStream<Request, Response>(
   server: ServerConnection,
   method: MethodDefinition<Request, Response>,

@@ -65,7 +65,7 @@ interface InFlightBatch {
   /** The stream that the batch was last sent on, or undefined while the batch is waiting to be sent. */
   stream: BatchStream | undefined;
   sentAt: number;
-  /** True if an earlier attempt may have succeeded although it got no response. */
+  /** True if an earlier attempt may have succeeded even though no response arrived. */
   unknown: boolean;
   lastError: LedgerError | undefined;
 }
@@ -189,8 +189,8 @@ export class BatchPipe {
   private scheduleRecovery(error: LedgerError): void {
     if (this.recovering || this.inFlight.size === 0) return;
     this.recovering = true;
-    const doubled = MIN_BACKOFF_MS * 2 ** Math.min(this.failures++, 8);
-    const backoff = Math.min(MAX_BACKOFF_MS, doubled) * (0.5 + this.options.random() / 2);
+    const exponentialMs = MIN_BACKOFF_MS * 2 ** Math.min(this.failures++, 8);
+    const backoff = Math.min(MAX_BACKOFF_MS, exponentialMs) * (0.5 + this.options.random() / 2);
     const pause =
       retryStrategyOf(error) === 'later'
         ? Math.min(MAX_RETRY_AFTER_MS, Math.max(backoff, error.retryAfterMs ?? 0))

@@ -14,16 +14,25 @@ import { ClientReason, fromRpcStatus, fromServiceError, LedgerError, mayHaveBeen
 
 const BATCH_CALLS = clientDefinition('ledger.v1.Ledger').BatchCalls;
 
-/** A batch is small, so that the server can work on one while the client prepares or evaluates the next. */
+/**
+ * Maximum number of calls per batch. Batches are small, so that the server can work on one while the client prepares
+ * the next.
+ */
 export const MAX_BATCH_CALLS = 128;
 const MAX_BATCH_BYTES = 256 * 1024;
-/** A larger request is sent as a unary call, because it would hold up the calls behind it and gain little. */
+/**
+ * Maximum size of a batched request. A larger one is sent as a unary call, because it would delay the calls behind it
+ * and gain little from batching.
+ */
 const MAX_REQUEST_BYTES = 64 * 1024;
 /** Interval between checks for calls that have timed out. */
 const SWEEP_INTERVAL_MS = 25;
 /** An unused stream is closed after this time, because it counts against a quota and keeps the process alive. */
 const IDLE_MS = 250;
-/** After a server has refused the stream, calls are unary for this long. The server may be upgraded meanwhile. */
+/**
+ * How long the client falls back to unary calls after a server has refused the stream. It then tries again, because the
+ * server may have been upgraded.
+ */
 const UNARY_PERIOD_MS = 10_000;
 
 export interface CallBatcherOptions {
@@ -45,7 +54,7 @@ interface PendingCall<Response = unknown> {
   reject(error: unknown): void;
 }
 
-/** One BatchCalls call, with the calls that were sent on it and have no result yet. */
+/** One BatchCalls stream, with the calls that were sent on it and have no result yet. */
 interface CallStream {
   readonly duplex: BytesDuplex;
   readonly calls: Map<number, PendingCall>;
@@ -168,7 +177,7 @@ export class CallBatcher {
     if (response.leader !== '') this.options.onLeaderNamed(response.leader);
     for (const result of response.results) {
       const call = stream.calls.get(result.id);
-      // A call that is missing has timed out.
+      // If the call is no longer tracked, it has already timed out.
       if (!call) continue;
       stream.calls.delete(result.id);
       this.settle(call, result);
@@ -197,7 +206,10 @@ export class CallBatcher {
     return fromRpcStatus(failure, failure.errorInfo, this.connection.address);
   }
 
-  /** Calls may have been started, unless the server is an older version or has refused the stream at the outset. */
+  /**
+   * Handles the failure of a stream. If the server refused the stream before any response, the calls are resent.
+   * Otherwise they fail, because the server may have started them.
+   */
   private handleError(stream: CallStream, serviceError: ServiceError): void {
     const error = fromServiceError(serviceError, this.connection.address);
     const isRefusal =
@@ -213,7 +225,7 @@ export class CallBatcher {
 
   /**
    * Handles the calls that the server has not started because of `error`. If the error concerns only the stream, such
-   * as its quota or its expired access token, a unary call succeeds. Otherwise it gets the error that applies to it.
+   * as its quota or its expired access token, a unary call succeeds. Otherwise the unary call returns its own error.
    */
   private resendUnstarted(stream: CallStream, error: LedgerError): void {
     if (error.code === 'UNAVAILABLE' || mayHaveBeenApplied(error)) this.failAll(stream, error);
@@ -240,7 +252,7 @@ export class CallBatcher {
     }
   }
 
-  /** Returns true if a call has timed out. */
+  /** Rejects the calls whose deadline has passed. Returns true if there were any. */
   private expireCalls({ calls }: CallStream, now: number): boolean {
     const { address } = this.connection;
     const count = calls.size;

@@ -7,7 +7,7 @@ const SWEEP_INTERVAL_MS = 50;
 
 interface CallWindowOptions {
   readonly maxInFlight: number;
-  /** Maximum number of calls that wait for a place. Further calls are rejected. */
+  /** Maximum number of calls that wait for a slot. Further calls are rejected. */
   readonly maxWaiting: number;
   readonly now: () => number;
   readonly timers: Timers;
@@ -24,14 +24,14 @@ export class CallWindow {
     this.waiting = new WaitQueue(options.maxWaiting);
   }
 
-  /** Takes a place if one is free and no call is waiting. The caller must then call `leave`. */
+  /** Takes a slot if one is free and no call is waiting. The caller must then call `leave`. */
   tryEnter(): boolean {
     if (this.inFlight >= this.options.maxInFlight || this.waiting.size > 0) return false;
     this.inFlight += 1;
     return true;
   }
 
-  /** Resolves when the caller has a place, which it must return with `leave`. Rejects with a LedgerError. */
+  /** Resolves when the caller has a slot, which it must release with `leave`. Rejects with a LedgerError. */
   enter(deadline: number, limits: WaitLimits): Promise<void> {
     this.stopSweeping ??= this.options.timers.every(SWEEP_INTERVAL_MS, () => this.sweep());
     return this.waiting.wait(deadline, limits);

@@ -22,7 +22,7 @@ export interface RowSenderOptions {
   readonly onPosition: (token: string, offset: number) => void;
 }
 
-/** Sends packed rows, one batch per call. Calls wait while the pipe is full. */
+/** Sends packed rows, one batch per call. Calls wait while the maximum number of batches is in flight. */
 export class RowSender {
   private readonly waiting: WaitQueue;
   private stopSweeping: (() => void) | undefined;

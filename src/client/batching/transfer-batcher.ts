@@ -27,8 +27,8 @@ import { type TransferInput, type TransferOutcome } from '../types';
 import { newTransferId } from '../transfer-ids';
 
 /**
- * The server accepts 8,190 items and 1 MiB per batch. MAX_BYTES is lower because items take slightly more space in the
- * log than in the request.
+ * Size limits of a batch. The server accepts 8,190 items and 1 MiB per batch. MAX_BYTES is lower because items take
+ * slightly more space in the log than in the request.
  */
 const MAX_ITEMS = 8190;
 const MAX_BYTES = 768 * 1024;
@@ -37,7 +37,7 @@ const MAX_TRACES = 16;
 const SWEEP_INTERVAL_MS = 50;
 
 export interface TransferBatcherOptions extends RowSenderOptions {
-  /** Returns the number of the ledger's partitions, for which ids are generated. Defaults to 1. */
+  /** Returns the rule that maps accounts to partitions, which is used to generate ids. Default: a single partition. */
   readonly placement?: () => Placement;
   /** Maximum number of transfers that are encoded but not yet sent. Further transfers wait for capacity. */
   readonly maxQueued: number;

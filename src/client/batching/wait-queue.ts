@@ -17,7 +17,10 @@ interface Waiter {
 export class WaitQueue {
   private callers: Waiter[] = [];
 
-  /** @param maxWaiting maximum number of waiting callers. Further callers are rejected with BACKLOG_FULL */
+  /**
+   * Creates an empty queue.
+   * @param maxWaiting maximum number of waiting callers. Further callers are rejected with BACKLOG_FULL
+   */
   constructor(private readonly maxWaiting: number) {}
 
   get size(): number {

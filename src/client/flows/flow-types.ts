@@ -9,7 +9,10 @@ import {
   type TransferView,
 } from '../types';
 
-/** Everything but `id` and `if` is copied to each transfer that the request makes. */
+/**
+ * The fields shared by sends and by operations on whole transactions. All except `id` and `if` are copied to each
+ * transfer that the request makes.
+ */
 export interface FlowInput extends Pick<
   TransferInput,
   'id' | 'code' | 'userData' | 'metadata' | 'effectiveTime' | 'labels' | 'if'
@@ -19,7 +22,7 @@ export interface FlowInput extends Pick<
 }
 
 export interface SendInput extends FlowInput {
-  /** A decimal, or `all` for whatever the sources have available. */
+  /** The amount to send: a decimal, or `all` for everything that the sources have available. */
   readonly amount: string;
   /** 1 to 32 sources, which are drained in order. */
   readonly from: readonly SendSource[];
@@ -35,31 +38,34 @@ export interface SendInput extends FlowInput {
 
 export interface SendSource {
   readonly account: string;
-  /** The most that this source gives. */
+  /** The maximum amount to take from this source. */
   readonly max?: string;
 }
 
-/** Has either an amount or a share. The only destination of a send needs neither. */
+/** A recipient of a send, with either an amount or a share. If a send has only one destination, both can be omitted. */
 export interface SendDestination {
   readonly account: string;
   /** A fixed amount, which is taken before the shares. */
   readonly amount?: string;
-  /** A share of the rest: `85%`, `1/3` or `remaining`. */
+  /** A share of what is left after the fixed amounts: `85%`, `1/3` or `remaining`. */
   readonly share?: string;
 }
 
 /** Posts, voids or reverses a transaction. This makes a new transaction, whose id is `id`. */
 export interface FollowUpInput extends FlowInput {
-  /** Divided in proportion to what each transfer has left. Default: everything that is left. */
+  /**
+   * The total amount, which is divided among the transfers in proportion to what each has left. Default: everything
+   * that is left.
+   */
   readonly amount?: string;
-  /** For a post with an amount: the rest stays on hold. */
+  /** If true, a post of a partial amount leaves the rest on hold. */
   readonly keepRest?: boolean;
 }
 
 /** The outcome of a transaction whose transfers the ledger has computed. */
 export interface FlowOutcome extends ItemOutcome {
   readonly id: string;
-  /** Empty if the request was refused as a whole or had nothing to move. */
+  /** The transfers that were made. Empty if the request was refused as a whole or had nothing to move. */
   readonly transfers: readonly FlowTransfer[];
   /** The balances that a dry run would result in. Empty otherwise. */
   readonly balances: readonly BalanceView[];
@@ -71,7 +77,7 @@ export interface FlowTransfer extends Omit<TransferOutcome, 'token'> {
   readonly to: string;
 }
 
-/** The totals are empty if the transaction was refused or spans several ledgers. */
+/** The total amounts of a transaction. They are empty if the transaction was refused or spans several ledgers. */
 export interface TransactionTotals {
   /** The amount that is still on hold. */
   readonly held: string;
@@ -83,7 +89,7 @@ export interface TransactionTotals {
 export interface TransactionView extends TransactionTotals {
   readonly id: string;
   readonly result: string;
-  /** The labels that all of its transfers were sent with. */
+  /** The labels that all transfers of the transaction were sent with. */
   readonly labels: Labels;
   readonly offset: number;
   readonly timestamp: number;

@@ -2,7 +2,7 @@
  * Reads records as a member of a named consumer, using log.v1.Log.JoinConsumer. The members of a consumer share the
  * partitions of a stream.
  */
-import { setImmediate as nextRound } from 'node:timers/promises';
+import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 import { type ClientDuplexStream } from '@grpc/grpc-js';
 import { clientDefinition } from '../../proto/load';
 import {
@@ -102,7 +102,7 @@ async function* responseBatches(
     bytes += response.record?.value.length ?? 0;
     const hasCapacity = arrived.length < maxRecords && bytes < MAX_BATCH_BYTES;
     // gRPC buffers only a few responses. Yield to the event loop so that it can add any others that have arrived.
-    if (hasCapacity && call.readableLength === 0) await nextRound();
+    if (hasCapacity && call.readableLength === 0) await yieldToEventLoop();
     if (hasCapacity && call.readableLength > 0) continue;
     yield arrived;
     arrived = [];

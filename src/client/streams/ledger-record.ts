@@ -83,8 +83,8 @@ export function decodeLedgerRecord(value: Buffer): LedgerRecord {
 }
 
 /**
- * The steps of a cross-partition transfer embed the transfer. Its fields are flattened, so that they look like those of
- * any other transfer.
+ * Flattens the fields of a command. A cross-partition step embeds its transfer, whose fields are moved to the top level
+ * so that they look like those of any other transfer.
  */
 function commandFields({ transfer, starts, result, ...fields }: WireFields): PlainFields {
   return {

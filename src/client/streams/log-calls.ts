@@ -140,7 +140,10 @@ export async function logRange(caller: Caller, limits: CallLimits, log: Partitio
   throw new LedgerError('INTERNAL', 'MALFORMED_ANSWER', 'The server returned a record at the maximum offset.');
 }
 
-/** @param stream empty for the default stream */
+/**
+ * Builds the request that appends one value.
+ * @param stream empty for the default stream
+ */
 function produceRequest(
   value: Value,
   { key, partition, idempotencyKey = '', producer }: Omit<StreamValue, 'value'>,

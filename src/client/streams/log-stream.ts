@@ -41,7 +41,10 @@ export interface StreamClient {
 }
 
 export interface ResetConsumerOptions extends CallOptions {
-  /** Default: all partitions. Required when resetting to an offset in a stream with several partitions. */
+  /**
+   * The partition to reset. Default: all partitions. Required when resetting to an offset in a stream with several
+   * partitions.
+   */
   readonly partition?: number;
 }
 

@@ -6,7 +6,7 @@ export interface WebhookView {
   readonly name: string;
   /** Parts of the URL that may be credentials are replaced by `***`, unless `fullUrls` was set. */
   readonly url: string;
-  /** Undefined if the webhook receives all records. */
+  /** Selects the records to deliver. Undefined if the webhook receives all records. */
   readonly filter: RecordFilter | undefined;
   /** `active`, `failing` or `paused`. */
   readonly state: string;
@@ -16,7 +16,7 @@ export interface WebhookView {
   readonly since: number;
   /** All records before this offset in ledger partition 0 have been processed. */
   readonly nextOffset: number;
-  /** The same offset for each partition of the ledger. */
+  /** The equivalent of `nextOffset` for each partition of the ledger. */
   readonly nextOffsets: readonly number[];
   /** Number of records not yet processed, including those that don't match the filter. */
   readonly lag: number;

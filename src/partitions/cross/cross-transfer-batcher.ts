@@ -19,7 +19,7 @@ interface WaitingRecords {
   readonly reject: (error: unknown) => void;
 }
 
-/** Tracks how far the sender of cross-partition steps has seen each partition's log. */
+/** Tracks, for each partition, the latest log offset that the sender of cross-partition steps has seen. */
 export interface SeenPartitions {
   seen(): readonly SeenOffset[];
   /** Called when a partition has responded. */
@@ -46,13 +46,13 @@ export class CrossTransferBatcher {
   constructor(
     private readonly number: number,
     private readonly partition: () => CrossTransferPartition,
-    /** Undefined for records that depend on no other partition. */
+    /** Tracks the offsets that the records depend on. Undefined if the records depend on no other partition. */
     private readonly partitions: SeenPartitions | undefined,
     private readonly time: CrossTransferClock,
     private readonly lingerMs = LINGER_MS,
   ) {}
 
-  /** Rejects like `CrossTransferPartition.submit`. The records may have been applied even then. */
+  /** Commits the records and resolves to their outcomes. If it rejects, the records may still have been applied. */
   submit(records: readonly Buffer[], traces: readonly WriteTrace[] = []): Promise<readonly AppliedRecord[]> {
     return new Promise((resolve, reject) => {
       this.waiting.push({ records, traces, resolve, reject });
@@ -85,10 +85,10 @@ export class CrossTransferBatcher {
   private async send(chunk: readonly WaitingRecords[]): Promise<void> {
     this.sent += 1;
     try {
-      const [first, ...others] = chunk.flatMap(({ records }) => records);
+      const [first, ...laterRecords] = chunk.flatMap(({ records }) => records);
       if (first === undefined) return;
       const trace = mergedTrace(chunk.flatMap(({ traces }) => traces));
-      const sent = [this.partitions ? withSeenOffsets(first, this.partitions.seen()) : first, ...others];
+      const sent = [this.partitions ? withSeenOffsets(first, this.partitions.seen()) : first, ...laterRecords];
       const { outcomes, index, baseOffset } = await this.partition().submit(sent, DEADLINE_MS, trace);
       this.partitions?.recordSeen({ partition: this.number, nextOffset: baseOffset + sent.length });
       let at = 0;

@@ -2,7 +2,7 @@
 export interface CrossTransferClock {
   /** Monotonic time in milliseconds. */
   now(): number;
-  /** Runs `task` once after `millis`. Returns a function that cancels the timer. */
+  /** Runs `task` once after `ms` milliseconds. Returns a function that cancels the timer. */
   after(ms: number, task: () => void): () => void;
 }
 
@@ -10,12 +10,12 @@ export const systemCrossTransferClock: CrossTransferClock = {
   now: () => performance.now(),
   after: (ms, task) => {
     if (ms === 0) {
-      // `setTimeout` takes at least a millisecond, which would delay every step of a transfer.
-      // It is not `unref`ed, because the event loop would then sleep until the next timer or message.
+      // `setTimeout` takes at least a millisecond, which would delay every step of a transfer. The immediate is not
+      // `unref`ed, because the event loop would then sleep until the next timer or message.
       const immediate = setImmediate(task);
       return () => clearImmediate(immediate);
     }
-    // `unref`, so that pending timers don't keep the process of a stopped node alive.
+    // The timer is `unref`ed, so that it doesn't keep the process of a stopped node alive.
     const timer = setTimeout(task, ms).unref();
     return () => clearTimeout(timer);
   },
@@ -27,7 +27,7 @@ export function pause(time: CrossTransferClock, ms: number): Promise<void> {
   });
 }
 
-/** Settles like `work`, or resolves to undefined after `millis`. The work is not cancelled. */
+/** Settles like `work`, or resolves to undefined after `ms` milliseconds. The work is not cancelled. */
 export async function withTimeout<T>(time: CrossTransferClock, ms: number, work: Promise<T>): Promise<T | undefined> {
   let cancel = (): void => undefined;
   const timeout = new Promise<undefined>((resolve) => {

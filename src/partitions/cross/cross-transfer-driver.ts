@@ -29,7 +29,7 @@ import { runSequence, type StepSequence } from './step-sequence';
 interface CrossTransferDriverOptions {
   /** Number of the payer's partition. */
   readonly partition: number;
-  /** Returns this node's applied state of that partition. */
+  /** Returns this node's applied state of the payer's partition. */
   readonly ledger: () => Pick<
     LedgerReader,
     'crossTransfer' | 'crossTransferStarts' | 'inFlight' | 'ledgerByNumber' | 'nextOffset' | 'oldestCrossTransfer'
@@ -47,8 +47,8 @@ interface CrossTransferDriverOptions {
 }
 
 /**
- * The final result of each transfer of a run, by start offset. Undefined if this node can no longer find out,
- * because another leader has taken over.
+ * The final result of each transfer that was driven together, keyed by start offset. Undefined if another leader has
+ * taken over, so that this node cannot learn the results.
  */
 type FinalResults = ReadonlyMap<number, FinalResult> | undefined;
 
@@ -63,18 +63,18 @@ interface WaitingRow {
 }
 
 const DEFAULT_RESPONSE_TIMEOUT_MS = 30_000;
-/** Byte offset of the record's offset in an outcome row. */
+/** Position, in bytes, of the log offset field within an outcome row. */
 const OFFSET_AT = 24;
 const MIN_BACKOFF_MS = 20;
 const MAX_BACKOFF_MS = 1_000;
 const POLL_INTERVAL_MS = 500;
 /**
- * Delay before completed transfers are removed from the state. No caller waits for that, so many are batched into one
- * record.
+ * Delay before completed transfers are removed from the state. No caller waits for the removal, so one record can
+ * remove many transfers.
  */
 const FINISH_DELAY_MS = 200;
 const MAX_FINISHED_PER_RECORD = 1_000;
-/** How long a result is cached for a transfer that is completed, but still in the state. */
+/** How long the result of a completed transfer is cached while the transfer has not been removed from the state. */
 const RESULT_CACHE_MS = 5_000;
 /**
  * Maximum number of standalone transfers that are processed together in one run. Their records must fit into one entry.
@@ -93,7 +93,7 @@ export class CrossTransferDriver implements SeenPartitions {
   /** The next offset of each other partition, as of its latest response. */
   private readonly seenOffsets = new Map<number, number>();
   private readonly inFlight = new Map<number, Promise<FinalResults>>();
-  /** Keyed by the start offset of the transfer. */
+  /** The traces of the transfers in flight, keyed by the transfer's start offset. */
   private readonly traces = new Map<number, WriteTrace>();
   private finished: number[] = [];
   private stopped = false;
@@ -102,8 +102,8 @@ export class CrossTransferDriver implements SeenPartitions {
   constructor(private readonly options: CrossTransferDriverOptions) {}
 
   /**
-   * Resumes the transfers that earlier leaders left open. Checks now and then periodically, since this node may become
-   * leader at any time.
+   * Resumes the transfers that earlier leaders left open. It checks for them immediately and then periodically, since
+   * this node may become leader at any time.
    */
   start(): void {
     this.resume();
@@ -115,7 +115,7 @@ export class CrossTransferDriver implements SeenPartitions {
     this.stopPolling();
   }
 
-  /** Call this before submitting cross-partition transfers. Throws a NodeError if too many are in flight. */
+  /** Throws a NodeError if too many cross-partition transfers are in flight. Call this before submitting more. */
   assertCapacity(count: number): void {
     if (this.inFlight.size + count <= MAX_CROSS_TRANSFERS) return;
     throw new NodeError(
@@ -159,8 +159,9 @@ export class CrossTransferDriver implements SeenPartitions {
   }
 
   /**
-   * Drives the transfers that these outcomes report as in flight, and returns their rows by the run that completes them.
-   * A transfer that has finished meanwhile has no run. Its caller gets the result by resubmitting it.
+   * Starts driving the transfers that these outcomes report as in flight. Returns their outcome rows, grouped by the
+   * run (background task) that will complete them. A transfer that has already finished has no run, so its caller has
+   * to resubmit it to get the result.
    */
   private runsOf(
     outcomes: Buffer,
@@ -194,8 +195,8 @@ export class CrossTransferDriver implements SeenPartitions {
   }
 
   /**
-   * Starts runs for the transfers that have none. A transaction is one run. Standalone transfers to the same partition
-   * share runs, because a run costs more than the records of one transfer.
+   * Starts runs (background tasks) for the transfers that are not being driven yet. Each transaction gets its own run.
+   * Standalone transfers to the same partition share runs, because a run costs more than the records of one transfer.
    */
   private drive(starts: readonly number[]): void {
     const { inFlight } = this.options.ledger();
@@ -211,13 +212,16 @@ export class CrossTransferDriver implements SeenPartitions {
     }
     for (const [to, all] of standalone) {
       for (let at = 0; at < all.length; at += MAX_STANDALONE_PER_RUN) {
-        const portion = all.slice(at, at + MAX_STANDALONE_PER_RUN);
-        this.startRun(portion, (reply) => this.runStandalone(to, portion, reply));
+        const runTransfers = all.slice(at, at + MAX_STANDALONE_PER_RUN);
+        this.startRun(runTransfers, (reply) => this.runStandalone(to, runTransfers, reply));
       }
     }
   }
 
-  /** @param run resolves to false if it could not continue. The transfers then stay open until `resume` finds them. */
+  /**
+   * Starts the background task that drives these transfers, and tracks them as in flight.
+   * @param run resolves to false if it could not continue. The transfers then stay open until `resume` finds them.
+   */
   private startRun(crossTransfers: readonly CrossTransferState[], run: (reply: Reply) => Promise<boolean>): void {
     const starts = crossTransfers.map(({ start }) => start);
     const forget = (): void => {
@@ -250,7 +254,7 @@ export class CrossTransferDriver implements SeenPartitions {
     return members.filter((member) => member !== undefined).filter((member) => member.group?.first === group?.first);
   }
 
-  /** Runs a transaction, or a change of a hold. */
+  /** Drives a transaction, or a change to a hold, through its steps. */
   private async runTogether(crossTransfers: readonly CrossTransferView[], reply: Reply): Promise<boolean> {
     if (crossTransfers[0]?.kind === 'proposal') return this.runMultiPayer(crossTransfers as readonly Proposal[], reply);
     const decided = await this.decide(crossTransfers);
@@ -270,7 +274,7 @@ export class CrossTransferDriver implements SeenPartitions {
     return true;
   }
 
-  /** Runs a multi-payer transaction, whose payers are in several partitions. */
+  /** Drives a multi-payer transaction, whose payers are in several partitions. */
   private runMultiPayer(proposals: readonly Proposal[], reply: Reply): Promise<boolean> {
     const { ledger, partition } = this.options;
     const transaction = new MultiPayerTransaction(proposals, {
@@ -295,8 +299,8 @@ export class CrossTransferDriver implements SeenPartitions {
   }
 
   /**
-   * Runs standalone transfers to one partition. That partition settles its side in one step, and its response is the
-   * decision. So the transfers must never time out, however long that partition is unreachable.
+   * Drives standalone transfers whose payees are in one partition. That partition settles its side in one step, and its
+   * response is final. So these transfers must never time out, however long that partition is unreachable.
    */
   private async runStandalone(
     to: number,
@@ -425,7 +429,10 @@ export class CrossTransferDriver implements SeenPartitions {
     return steps.flatMap((step) => ('start' in step ? (this.traces.get(step.start) ?? []) : []));
   }
 
-  /** Returns the offsets that steps sent now may depend on; see consistent-cut.ts. */
+  /**
+   * Returns the offsets that this node has seen in other partitions. A step that is sent now may depend on them; see
+   * consistent-cut.ts.
+   */
   seen(): readonly SeenOffset[] {
     const { partition, ledger } = this.options;
     const others = Array.from(this.seenOffsets, ([other, nextOffset]) => ({ partition: other, nextOffset }));
@@ -497,7 +504,7 @@ export function linkOutcomes(rows: Buffer): void {
   const { OK, LINKED_TRANSFER_FAILED, TRANSFER_UNDER_WAY, EXISTS, EXISTS_WITH_DIFFERENT_TRANSFERS } = ResultCode;
   const isDone = results.every(({ result }) => result === (OK as number));
   if (isDone || results.some(({ result }) => result === (TRANSFER_UNDER_WAY as number))) return;
-  // This result applies to the whole transaction.
+  // EXISTS_WITH_DIFFERENT_TRANSFERS applies to the whole transaction, not to one transfer.
   const isOtherTransaction = results.some(({ result }) => result === (EXISTS_WITH_DIFFERENT_TRANSFERS as number));
   const isRetry = results.every(({ isReplay }) => isReplay);
   const cause = results.find(

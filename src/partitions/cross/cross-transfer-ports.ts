@@ -23,11 +23,11 @@ export function partitionOf(
   };
 }
 
-/** The first byte of the record of a transfer within one partition. */
+/** The first byte of a record that contains an ordinary transfer, whose accounts are in the same partition. */
 const TRANSFER_TAG = LogRecordField.TRANSFER * 8 + WireType.BYTES;
 const LENGTH_BYTES = 4;
 
-/** Wraps the write of a partition's leader, so that it returns the final outcomes of cross-partition transfers. */
+/** Wraps a leader's write function, so that it waits for cross-partition transfers and returns their final outcomes. */
 export function completingWrite(write: LeaderWrite, driver: CrossTransferDriver, now: () => number): LeaderWrite {
   return async (request, deadlineMs) => {
     const { count, linked } = findStartRecords(request.chunk);
@@ -54,12 +54,13 @@ interface LinkedRecord {
    */
   readonly isDrivenHere: boolean;
   /**
-   * The size of the transaction that begins with this record, or 0. The size of a split is known only from its outcome.
+   * The number of transfers in the transaction that begins with this record, or 0 if none begins here. The size of a
+   * split is known only from its outcome.
    */
   readonly size: number;
 }
 
-/** Counts the records that may start a cross-partition transfer, without allocating anything for the others. */
+/** Counts the records that may start a cross-partition transfer, without allocating anything for other records. */
 function findStartRecords(chunk: Buffer): { readonly count: number; readonly linked: readonly LinkedRecord[] } {
   const { range, reader, fields } = scratch;
   const linked: LinkedRecord[] = [];

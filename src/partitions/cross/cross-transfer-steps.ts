@@ -28,8 +28,8 @@ export function endsHold({ kind }: Pick<CrossTransferState, 'kind'>): boolean {
 }
 
 /**
- * Whether the payee's partition settles its side as soon as it has checked the payee. A transfer in a transaction has
- * to wait for the others. A change of a hold is decided by the payer's partition alone.
+ * Whether the payee's partition settles its side as soon as it has checked the payee. That is not the case in a
+ * transaction, which must wait for all its transfers, or for a change to a hold, which the payer's partition decides.
  */
 export function settlesAtOnce(crossTransfer: CrossTransferState): boolean {
   return (
@@ -42,8 +42,8 @@ export function settlesAtOnce(crossTransfer: CrossTransferState): boolean {
 }
 
 /**
- * Builds the `reserve` record. A transfer that ends a hold has none, because the hold already reserved the amount at
- * the payee.
+ * Builds the `reserve` record. A transfer that ends a hold needs no such record, because the hold already reserved the
+ * amount at the payee.
  */
 export function reservationOf(
   crossTransfer: CrossTransferState,
@@ -73,7 +73,10 @@ export function settlementOf(
   return posts ? { kind: 'resolve_crossing', ...reference, hold, amount, transfer, subject } : undefined;
 }
 
-/** @throws Error if the payee's partition does not know the transfer that it was told to settle */
+/**
+ * Checks the response of the payee's partition to a settlement.
+ * @throws Error if the payee's partition does not know the transfer that it was told to settle
+ */
 export function assertSettled(
   { outcome }: { readonly outcome: Buffer },
   {

@@ -60,11 +60,11 @@ import { type Committed, type GroupPosition, type WriteTrace } from '../../group
 
 /** The result of `GroupPort.submit` for a chunk that contains cross-partition transfers. */
 export interface CommittedCrossTransfers extends Committed {
-  /** The positions in the payees' partitions. The one in the payer's partition is `index`. */
+  /** The log positions that the transfers reached in the payees' partitions. `index` is the position in the payer's. */
   readonly others: readonly GroupPosition[];
 }
 
-/** The driver's interface to a ledger partition, whether its own or another one. */
+/** The driver's interface to a ledger partition, which may be the payer's partition or any other. */
 export interface CrossTransferPartition {
   /**
    * Commits ledger records and resolves to their outcome rows. Rejects with a NodeError. The records may have been

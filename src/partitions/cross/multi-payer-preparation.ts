@@ -20,12 +20,12 @@ export interface Proposal extends CrossTransferView {
   readonly multiPayer: MultiPayerInfo;
 }
 
-/** The partition that decides a multi-payer transaction, as the transaction's driver sees it. */
+/** The part of the deciding partition's state that the driver of a multi-payer transaction needs. */
 export interface Coordinator {
   readonly partition: number;
   /** Returns the start offset of the oldest transfer that this partition has not finished. */
   readonly oldest: (start: number) => number;
-  /** Returns the code of a ledger. A ledger has the same number in all partitions. */
+  /** Returns the code of the ledger with this number. A ledger has the same number in all partitions. */
   readonly ledgerCode: (number: number) => string;
 }
 
@@ -43,7 +43,7 @@ type Start = Encoded<StartCrossTransferCommand>;
  * Under rules version 3, there is one round, in which nothing is tentative.
  */
 export class MultiPayerPreparation {
-  /** The final response of each payer's partition, once it has arrived. */
+  /** For each transfer, the final response of its payer's partition to the `start` step. Undefined until it arrives. */
   readonly begun: (AppliedRecord | undefined)[];
   private readonly isOrdered: boolean;
   private readonly reservations: Reservations;
@@ -63,7 +63,9 @@ export class MultiPayerPreparation {
     );
   }
 
-  /** Goes on until all transfers are reserved or one has failed. Returns the refusal of a payee, if there is one. */
+  /**
+   * Starts and reserves transfers until all are reserved or one has failed. Returns a payee's refusal, if there is one.
+   */
   *run(): StepSequence<Failure | undefined> {
     const { begun, proposals } = this;
     for (let first = 0; first < proposals.length;) {
@@ -99,10 +101,10 @@ export class MultiPayerPreparation {
     return this.proposals.length;
   }
 
-  /** Returns the transfers to start, by index, with the fields that order them. */
+  /** Returns the transfers to start in one round, keyed by index, with the `start` fields that enforce their order. */
   private roundOf(first: number, end: number): ReadonlyMap<number, Partial<Start>> {
     const round = new Map<number, Partial<Start>>();
-    /** The previous proposal of each payer's partition. */
+    /** Maps each payer's partition to the most recent proposal for that partition. */
     const previous = new Map<number, number>();
     for (let at = first; at < end; at++) {
       const { multiPayer, start, transfer } = this.proposals[at] as Proposal;
@@ -140,7 +142,7 @@ export class MultiPayerPreparation {
     return { partition: from, record };
   }
 
-  /** Call this once for each transfer, in order. */
+  /** Builds the reservation for the transfer at this index. It must be called once for each transfer, in order. */
   private reservationAt(at: number): Reservation {
     const { paid, received } = this;
     const [proposal, begun] = [this.proposals[at] as Proposal, this.begun[at] as AppliedRecord];

@@ -27,18 +27,18 @@ export function resultsOf(
   // has to retry.
   if (begun.every(isReplay)) return begun.map(() => PARTITION_UNAVAILABLE);
   const results = begun.map(resultOf);
-  // This result applies to the whole transaction.
+  // EXISTS_WITH_DIFFERENT_TRANSFERS applies to the whole transaction, not to one transfer.
   if (results.includes(EXISTS_WITH_DIFFERENT_TRANSFERS)) return results.map(() => EXISTS_WITH_DIFFERENT_TRANSFERS);
   if (refusal || results.every((result) => result === OK)) return resultsAfter(refusal, results.length);
-  // While a partition is unreachable, it is unknown whether the whole transaction was executed before, so EXISTS is not
-  // taken as the cause.
-  const isUnsure = results.includes(PARTITION_UNAVAILABLE);
+  // While a partition is unreachable, it is unknown whether the whole transaction was executed before, so an EXISTS
+  // result is not reported as the cause of the failure.
+  const hasUnreachablePartition = results.includes(PARTITION_UNAVAILABLE);
   const isCause = (result: ResultCode): boolean =>
-    result !== OK && result !== LINKED_TRANSFER_FAILED && !(isUnsure && result === EXISTS);
+    result !== OK && result !== LINKED_TRANSFER_FAILED && !(hasUnreachablePartition && result === EXISTS);
   // A retried transaction fails for the same reason as the first time.
   const refusedBefore = isOrdered ? -1 : begun.findIndex(isRefusedBefore);
   const at = refusedBefore >= 0 ? refusedBefore : results.findIndex(isCause);
-  // If there is no cause, another leader has cancelled the transfers.
+  // If no transfer caused the failure, another leader has cancelled the transfers.
   return resultsAfter({ at: Math.max(at, 0), result: results[at] ?? PARTITION_UNAVAILABLE }, results.length);
 }
 

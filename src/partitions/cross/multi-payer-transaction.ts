@@ -12,7 +12,7 @@ export interface FinalResult {
   readonly outcome: Buffer;
   /** Raft index of the decision. */
   readonly index: number;
-  /** The positions of the transfer's steps in other partitions. */
+  /** The log positions of the transfer's steps in other partitions. */
   readonly others: readonly GroupPosition[];
 }
 
@@ -25,13 +25,17 @@ const { OK, PENDING_TRANSFER_NOT_FOUND } = ResultCode;
  * another one can repeat it.
  */
 export class MultiPayerTransaction {
-  /** @param proposals all transfers of the transaction, in order */
+  /**
+   * Creates the driver of one transaction.
+   * @param proposals all transfers of the transaction, in order
+   */
   constructor(
     private readonly proposals: readonly Proposal[],
     private readonly coordinator: Coordinator,
   ) {}
 
   /**
+   * Runs all steps of the transaction.
    * @param reply called with the final result of each transfer, as soon as it is visible in all partitions
    * @returns false if this node could not continue
    */
@@ -54,15 +58,15 @@ export class MultiPayerTransaction {
         : decided.map((record, i) => this.refusalOf(i, record, begun[i], flags));
     // If a partition is down, the refusal is reported at once, because the cleanup has to wait for that partition. Any
     // other refusal is reported after the cleanup.
-    const isEarly = decided.some((record) => hasResult(record, ResultCode.PARTITION_UNAVAILABLE));
-    if (refusals && isEarly) reply(refusals);
+    const repliesBeforeCleanup = decided.some((record) => hasResult(record, ResultCode.PARTITION_UNAVAILABLE));
+    if (refusals && repliesBeforeCleanup) reply(refusals);
     // A partition that timed out may have started its transfer, or may still do so. Wait for it, so that its transfer
     // can be ended.
     if (!(yield* preparation.cancelOthers(false)) || !begun.every(hasResponded)) return false;
     if (begun.every(isReplay))
       reply(begun.map((record, i) => this.payerResultOf(i, record, record, 0, OutcomeFlag.REPLAYED)));
     else if (!(yield* this.settle(begun, decided, posts, reply))) return false;
-    else if (refusals && !isEarly) reply(refusals);
+    else if (refusals && !repliesBeforeCleanup) reply(refusals);
     return yield* this.finish(begun);
   }
 
@@ -74,7 +78,8 @@ export class MultiPayerTransaction {
   ): StepSequence<readonly AppliedRecord[] | undefined> {
     const steps = this.proposals.map(({ start }, i): Step => {
       const result = results[i] as ResultCode;
-      // As with one partition, a transfer that was refused outside of the transaction does not use up the transaction's id.
+      // As in a ledger with one partition, the transaction's id stays unused if the cause of the failure is a transfer
+      // that was refused earlier, outside of this transaction.
       const keepsIdFree = isOrdered && burnsId(result) && isRefusedBefore(begun[i]);
       const record = () => ({ kind: 'decide_crossing', start, result, keepsIdFree }) as const;
       return { partition: this.coordinator.partition, record };
@@ -84,8 +89,9 @@ export class MultiPayerTransaction {
   }
 
   /**
-   * Applies the decision. Each partition gets its steps at once and in the order of the transfers, so that an account
-   * receives money before it passes it on, and nothing comes in between. Returns false if this node could not continue.
+   * Applies the decision. Each partition gets all its steps in one chunk and in the order of the transfers, so that an
+   * account receives money before it passes it on, and no other write runs between the steps. Returns false if this
+   * node could not continue.
    */
   private *settle(
     begun: readonly AppliedRecord[],
@@ -124,24 +130,27 @@ export class MultiPayerTransaction {
   }
 
   /**
-   * Finishes in the payers' partitions first. Once the deciding partition has finished, no driver would find transfers
-   * that are still open there.
+   * Removes the open transfers, first in the payers' partitions and then in the deciding partition. In the opposite
+   * order, a crash could leave transfers open in a payer's partition with no driver to find them.
    */
   private *finish(begun: readonly AppliedRecord[]): StepSequence<boolean> {
     const finishIn = (partition: number, starts: readonly number[]): Step => ({
       partition,
       record: () => ({ kind: 'finish_crossings', starts }),
     });
-    const inPayers = this.proposals.flatMap((proposal, at) => {
+    const payerSteps = this.proposals.flatMap((proposal, at) => {
       const record = begun[at] as AppliedRecord;
       return isOpen(record) ? finishIn(proposal.multiPayer.from, [referenceTo(proposal, record).start]) : [];
     });
-    if ((yield* submitSteps(inPayers, false)).includes(undefined)) return false;
+    if ((yield* submitSteps(payerSteps, false)).includes(undefined)) return false;
     const starts = this.proposals.map(({ start }) => start);
     return !(yield* submitSteps([finishIn(this.coordinator.partition, starts)], false)).includes(undefined);
   }
 
-  /** @param index Raft index of the transaction's decision */
+  /**
+   * Builds the final result of one transfer from the responses of its payer's partition.
+   * @param index Raft index of the transaction's decision
+   */
   private payerResultOf(
     at: number,
     begun: AppliedRecord,
@@ -164,7 +173,7 @@ export class MultiPayerTransaction {
   }
 }
 
-/** Byte offset of the number of the failed condition in an outcome row. */
+/** Position, in bytes, of the outcome row field that says which condition failed. */
 const CONDITION_AT = 22;
 
 function hasResponded(record: AppliedRecord | undefined): record is AppliedRecord {

@@ -23,15 +23,18 @@ export interface Failure {
 }
 
 /**
- * Reserves the credits of a transaction. A payee that the transaction opens is only checked at first, and is opened when
- * everything else has succeeded, so that a refused transaction does not leave the account behind.
+ * Reserves the credits of a transaction. If the transaction would open a payee's account, that account is only checked
+ * at first. It is opened once everything else has succeeded, so that a refused transaction creates no account.
  */
 export class Reservations {
   private readonly deferred: Reservation[] = [];
-  /** The index of the last transfer of each account. */
+  /** Maps each account name to the index of the last transfer that uses the account. */
   private readonly lastUses = new Map<string, number>();
 
-  /** @param mayDefer false under rules version 3, which has no tentative steps */
+  /**
+   * Prepares the reservations of one transaction.
+   * @param mayDefer false under rules version 3, which has no tentative steps
+   */
   constructor(
     private readonly transfers: readonly (CrossTransferRequest | undefined)[],
     private readonly mayDefer: boolean,
@@ -41,7 +44,7 @@ export class Reservations {
     });
   }
 
-  /** Returns the first of these transfers that a payee refuses. */
+  /** Makes the reservations, and returns the first transfer that a payee refuses. */
   *reserve(reservations: readonly Reservation[]): StepSequence<Failure | undefined> {
     const results = yield* resultsOf(reservations.map((reservation) => this.firstAttemptOf(reservation)));
     this.deferred.push(...reservations.filter((_, i) => results[i] === ResultCode.RECORD_UNUSED));
@@ -67,7 +70,7 @@ export class Reservations {
 }
 
 /**
- * Returns the result to decide for each transfer, after asking the payees' partitions if necessary.
+ * Returns the result to record as each transfer's decision, after asking the payees' partitions if necessary.
  * @param started either a single transfer, or the started transfers of a transaction whose payers are all in one
  * partition
  */
@@ -98,11 +101,11 @@ export function* resultsToDecide(
 
 /** The transfer that caused the failure keeps its result, and the others get LINKED_TRANSFER_FAILED. */
 export function resultsAfter(failure: Failure | undefined, size: number): readonly ResultCode[] {
-  const others = failure ? ResultCode.LINKED_TRANSFER_FAILED : ResultCode.OK;
-  return Array.from({ length: size }, (_, at) => (at === failure?.at ? failure.result : others));
+  const defaultResult = failure ? ResultCode.LINKED_TRANSFER_FAILED : ResultCode.OK;
+  return Array.from({ length: size }, (_, at) => (at === failure?.at ? failure.result : defaultResult));
 }
 
-/** A cross-partition transfer always has the names of both accounts. */
+/** Returns the account's name. Cross-partition transfers always refer to both accounts by name. */
 export function nameOf(account: AccountRef): string {
   return 'name' in account ? account.name : '';
 }

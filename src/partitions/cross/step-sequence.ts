@@ -1,12 +1,13 @@
 /**
- * The protocols of transactions are generators: they yield the records to submit, and receive the outcomes. The driver
- * runs them against the partitions' leaders, and a dry run applies the very same steps within one turn of the event loop.
+ * The steps of cross-partition transactions are written as generators: they yield the records to submit, and receive
+ * the outcomes. The driver runs them against the partitions' leaders, and a dry run applies the very same steps within
+ * one turn of the event loop.
  */
 import { type CrossTransferStep } from '../../ledger/commands/commands';
 import { OUTCOME_ROW_BYTES } from '../../ledger/commands/outcome-row';
 import { type AppliedRecord } from './cross-transfer-batcher';
 
-/** Records that one partition applies atomically and in order. They are built again for every attempt. */
+/** Records that one partition applies atomically and in order. The records are rebuilt for every attempt. */
 export interface Submission {
   readonly partition: number;
   readonly records: () => readonly CrossTransferStep[];
@@ -14,7 +15,7 @@ export interface Submission {
   readonly mayTimeOut: boolean;
 }
 
-/** Undefined after a timeout, or if this node no longer drives the transfers. */
+/** The outcomes of a submission. Undefined after a timeout, or if this node no longer drives the transfers. */
 export type Response = readonly AppliedRecord[] | undefined;
 
 export type StepSequence<T> = Generator<readonly Submission[], T, readonly Response[]>;
@@ -49,7 +50,10 @@ export async function runSequence<T>(
   return next.value;
 }
 
-/** @param apply returns the outcome rows of the records */
+/**
+ * Runs a sequence of steps synchronously, as part of a dry run.
+ * @param apply returns the outcome rows of the records
+ */
 export function dryRunSequence<T>(
   sequence: StepSequence<T>,
   apply: (partition: number, records: readonly CrossTransferStep[]) => Buffer,

@@ -1,7 +1,7 @@
 /**
- * Detects false replays of cross-partition transactions. The ledger remembers such a transaction only by the ids of its
- * transfers, so a subset of them also looks like a retry. The log record that started the first transfer shows which
- * transaction it really belonged to.
+ * Detects cross-partition transactions that look like retries but are not. The ledger remembers such a transaction only
+ * by the ids of its transfers, so a subset of those transfers also looks like a retry. The log record that started the
+ * first transfer shows which transaction that transfer really belonged to.
  */
 import { type CrossTransferRequest } from '../../ledger/commands/commands';
 import { formatId } from '../../ledger/commands/identifiers';
@@ -19,7 +19,10 @@ export interface ReplayedTransaction {
   readonly transfers: readonly CrossTransferRequest[];
 }
 
-/** @param outcomes one outcome per route */
+/**
+ * Finds the cross-partition transactions in which every transfer was reported as a duplicate.
+ * @param outcomes one outcome per route
+ */
 export function findReplayedTransactions(
   routes: readonly (Route | ResultInfo)[],
   outcomes: readonly (OutcomeRow | ResultInfo)[],
@@ -38,8 +41,8 @@ export function findReplayedTransactions(
 }
 
 /**
- * Returns the refusals that a single partition would give if the transfers are not a retry of the original transaction.
- * Returns none if they are.
+ * Checks that replayed transfers are a retry of their original transaction. Returns an empty list if they are, and
+ * otherwise the refusals that a ledger with one partition would give.
  * @param starts offsets of the records that started the transfers
  * @param record the value of the first of these records
  */
@@ -54,7 +57,7 @@ export function refusalsOf(
   if (original === undefined || id === undefined || formatId(original.id) !== formatId(id)) {
     return transfers.map((_, i) => (i === 0 ? ResultCode.EXISTS : ResultCode.LINKED_TRANSFER_FAILED));
   }
-  // The payers' partitions remember a multi-payer transaction, and have compared it already.
+  // A multi-payer transaction needs no check here: the payers' partitions have already compared it with the original.
   if (startCommand?.kind === 'start_crossing' && startCommand.multiPayer) return [];
   // The records of any other transaction have consecutive offsets.
   const isSame =

@@ -10,16 +10,17 @@ const MIN_LOOKUP_PAUSE_MS = 2;
 const MAX_LOOKUP_PAUSE_MS = 50;
 
 /**
- * Reads some partitions of the ledger as one state. It waits only for those partitions, and for the ones that decide
- * the transfers in flight of its accounts.
+ * Reads some partitions of the ledger as one state. It waits only for those partitions, and for any partition that
+ * decides an in-flight transfer of the accounts being read.
  */
 export class AccountsPort implements WatchPort {
   /** The last offset in each partition, as of the most recent read. */
   private reportedOffsets: readonly number[] = [];
 
   /**
+   * Creates a port for the given partitions.
    * @param partitions in ascending order; at least one
-   * @param names the accounts that are read, if `partitions` are only theirs
+   * @param names the accounts that are read, if `partitions` covers only those accounts
    */
   constructor(
     private readonly set: PartitionSet,
@@ -43,7 +44,7 @@ export class AccountsPort implements WatchPort {
     if (!set.holdsAll) return this.readRemotely(consistency, remainingMs, read);
     const involvedPartitions = this.involved().filter((partition) => !partitions.includes(partition));
     if (involvedPartitions.length > 0) await set.barrier(involvedPartitions, consistency, remainingMs());
-    /** Dependencies up to these offsets were already waited for. */
+    /** For each partition, the offset up to which this read has already waited. */
     const awaited = new Map<number, number>();
     for (let pauseMs = MIN_LOOKUP_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, MAX_LOOKUP_PAUSE_MS)) {
       if (!set.holdsAll) return this.readRemotely(consistency, remainingMs, read);
@@ -79,7 +80,10 @@ export class AccountsPort implements WatchPort {
     }
   }
 
-  /** The offset refers to the first of the partitions. The consistency token covers all involved ones. */
+  /**
+   * Returns the current position. Its offset refers to the first partition, and its consistency token covers all
+   * involved partitions.
+   */
   position(involved = this.partitions): NodePosition {
     const { partitions, set } = this;
     const positions = partitions.map((partition) => set.port(partition).position());
@@ -105,7 +109,10 @@ export class AccountsPort implements WatchPort {
     }
   }
 
-  /** Returns undefined if `read` looked up a transfer that is in flight, whatever it made of not finding it. */
+  /**
+   * Runs `read` once. Returns undefined if `read` looked up a transfer that is in flight, in which case its result or
+   * error is discarded.
+   */
   private tryRead<T>(involved: readonly number[], read: (reader: LedgerReader) => T): ReadResult<T> | undefined {
     const view = new CommittedView(this.set.source);
     try {
@@ -136,8 +143,9 @@ export class AccountsPort implements WatchPort {
   }
 
   /**
-   * Returns the replicas that lack records on which another replica depends, and notes these dependencies in `awaited`.
-   * One that is still missing after the wait is ignored, because its records were lost in a forced recovery.
+   * Returns the partitions whose local replica lacks records that another replica depends on, and adds these
+   * dependencies to `awaited`. A dependency that is still missing after the wait is ignored, because its records were
+   * lost in a forced recovery.
    */
   private lagging(involved: readonly number[], awaited: Map<number, number>): readonly number[] {
     const { set } = this;
@@ -150,8 +158,9 @@ export class AccountsPort implements WatchPort {
   }
 
   /**
-   * Waits until the lagging replicas have the needed records, or else everything that their partitions have committed.
-   * Under load the first usually happens much sooner, and the read can go on before other replicas advance again.
+   * Waits until the lagging replicas have either the needed records or everything that their partitions have committed.
+   * Under load the needed records usually arrive much sooner, so the read can continue before other replicas advance
+   * again.
    */
   private async catchUp(
     lagging: readonly number[],

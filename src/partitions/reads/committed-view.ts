@@ -21,13 +21,13 @@ interface Correction {
   readonly debit: number;
   readonly pending: bigint;
   readonly posted: bigint;
-  /** Whether the amount is hidden, and with it the version that putting it on hold has produced. */
+  /** Whether the amount on hold is hidden. If so, the version increment that the hold caused is hidden too. */
   readonly isHidden: boolean;
 }
 
 /**
- * The view is valid for one turn of the event loop, during which every replica has the records that the others depend
- * on.
+ * A reader that shows each cross-partition transfer as either fully applied or not at all. It is valid for one turn of
+ * the event loop, during which every replica has the records that the other replicas depend on.
  */
 export class CommittedView extends PartitionedReader {
   /** Whether the read has looked up a transfer or transaction that is in flight, so that it has to be repeated. */
@@ -71,10 +71,13 @@ export class CommittedView extends PartitionedReader {
     yield* (this.changedHolds ??= this.findChangedHolds()).get(handle) ?? [];
   }
 
-  /** Finds the holds that have changed for the payer but not yet for the payee, by the accounts on the payee's side. */
+  /**
+   * Finds the holds that have changed for the payer but not yet for the payee, and returns the corrections for each
+   * account on the payee's side.
+   */
   private findChangedHolds(): ReadonlyMap<number, readonly Correction[]> {
     const corrections = new Map<number, Correction[]>();
-    /** The holds after the changes that were found so far. */
+    /** The state of each hold after the changes found so far. */
     const changed = new Map<string, HeldAmount>();
     for (const from of this.partitions()) {
       for (const transfer of this.inFlightIn(from).open()) {
@@ -86,7 +89,8 @@ export class CommittedView extends PartitionedReader {
           payee.incomingHold(from, transfer.holdStart) ??
           reservedHold(payee.incomingAt(from, transfer.holdStart));
         if (!hold || payee.hasSettled(from, transfer.start)) continue;
-        // The payee's partition has reserved an increase, so it is among the incoming transfers.
+        // An increase needs no correction here: the payee's partition has reserved it, so it is handled as an incoming
+        // transfer.
         const correction = transfer.kind === 'increase' ? undefined : holdChange(hold, transfer);
         changed.set(key, { ...hold, amount: hold.amount + (correction?.pending ?? transfer.moved) });
         if (!correction) continue;
@@ -109,7 +113,10 @@ export class CommittedView extends PartitionedReader {
   }
 }
 
-/** The hold of a transaction can change for the payer while the payee's partition has only reserved it. */
+/**
+ * Returns the amount that the payee's partition has reserved, if any. In a transaction, a hold can change on the
+ * payer's side while it is still only a reservation on the payee's side.
+ */
 function reservedHold(incoming: IncomingCrossTransfer | undefined): HeldAmount | undefined {
   return incoming?.status === 'held' ? incoming : undefined;
 }

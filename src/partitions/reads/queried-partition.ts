@@ -39,22 +39,22 @@ interface Step {
 export class MissingAnswer extends Error {}
 
 /**
- * One partition, as seen by a synchronous read that is attempted repeatedly. A new query gets a placeholder, and that
- * attempt is discarded. The next attempt has the answers.
+ * A view of one partition for a synchronous read that is retried until it has all its data. A query that has no answer
+ * yet returns a placeholder, and that attempt is discarded. The answers are fetched before the next attempt.
  */
 export class QueriedPartition implements AnswerSource {
   readonly partition: number;
   readonly reader: LedgerReader;
-  /** Whether the current attempt has lacked an answer. */
+  /** Whether the current attempt has made a query that has no answer yet. */
   isIncomplete = false;
-  /** Undefined until a replica has answered. */
+  /** The answers fetched so far. Undefined until a replica has answered. */
   known: ScriptAnswers | undefined;
   private knownChunks: readonly Buffer[] = [];
-  /** The queries of all attempts. Each script repeats them, so that their answers come from one state. */
+  /** The queries of all attempts so far. Every fetch repeats all of them, so that the answers come from one state. */
   private readonly queries = new Set<string>();
-  /** Full pages of accounts. They are not asked for again, because accounts are never removed. */
+  /** Cache of full pages of accounts. A full page is never fetched again, because accounts are never removed. */
   private readonly pages = new Map<string, unknown>();
-  /** The dry run of the current attempt. */
+  /** The dry-run steps of the current attempt. */
   private steps: Step[] = [];
   private isInDryRun = false;
 
@@ -131,7 +131,7 @@ export class QueriedPartition implements AnswerSource {
     }
   }
 
-  /** Gets the answers to everything that was asked. Rejects with a NodeError. */
+  /** Fetches the answers to all queries so far. Rejects with a NodeError. */
   async fetch(deadlineMs: number): Promise<void> {
     const { script } = this;
     this.known = await this.withReplica(deadlineMs, (call, attemptMs) => call('ask', [script], attemptMs));

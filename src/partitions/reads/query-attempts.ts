@@ -18,11 +18,15 @@ export function resultOf<T>(attempt: Attempt<T>): T {
   return attempt.value;
 }
 
-/** Runs a synchronous read of partitions that are on other nodes, by attempting it until it has all its answers. */
+/**
+ * Runs a synchronous read of partitions that are on other nodes, by retrying the read until all the data that it needs
+ * has been fetched.
+ */
 export class QueryAttempts {
   private readonly partitions = new Map<number, QueriedPartition>();
 
   /**
+   * Creates the state of one read.
    * @param recent set only for a lookup, which reads this node's replicas directly. Other reads go through queries even
    * for local replicas, so that the local answers do not change while remote answers are fetched
    */
@@ -76,7 +80,7 @@ export class QueryAttempts {
     if (this.incomplete.length > 0) throw new MissingAnswer();
   }
 
-  /** Rejects with a NodeError. */
+  /** Fetches the missing answers from these partitions. Rejects with a NodeError. */
   async fetch(partitions: readonly QueriedPartition[], deadlineMs: number): Promise<void> {
     if (deadlineMs <= 1) {
       const message = 'The nodes that hold the partitions of the ledger did not answer in time; try again.';

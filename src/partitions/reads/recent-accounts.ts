@@ -1,15 +1,16 @@
 import { type AccountView } from '../../ledger/reader';
 
 const MAX_AGE_MS = 1_000;
-/** Each account has two entries, by name and by handle. */
+/** Maximum size of the cache. Each account takes two entries: one by name and one by handle. */
 const MAX_ENTRIES = 100_000;
 
 type Generation = Map<number, Map<string | number, AccountView>>;
 
 /**
- * The open accounts of other nodes' partitions that were looked up a moment ago. A write is validated, authorized,
- * routed and answered with the same accounts, and this lets it ask for them once. Its effect is that of a replica that
- * lags. Missing and closed accounts are not kept, because a write is refused for them.
+ * A short-lived cache of open accounts in partitions on other nodes. A write needs the same accounts for validation,
+ * authorization, routing and its response, and the cache lets it fetch them only once. Reading from the cache is like
+ * reading from a lagging replica. Missing and closed accounts are not cached, because a stale entry would refuse a
+ * valid write.
  */
 export class RecentAccounts {
   private current: Generation = new Map();
@@ -27,7 +28,10 @@ export class RecentAccounts {
     this.startedAt = now;
   }
 
-  /** @param key a name, or a handle that is local to the partition */
+  /**
+   * Returns a cached account, or undefined if it is not in the cache.
+   * @param key a name, or a handle that is local to the partition
+   */
   find(partition: number, key: string | number): AccountView | undefined {
     return this.current.get(partition)?.get(key) ?? this.previous.get(partition)?.get(key);
   }

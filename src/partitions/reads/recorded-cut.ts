@@ -1,8 +1,7 @@
 /**
- * Gets answers from several partitions that show one state of the ledger, however busy it is. Simply asking again would
- * not do: by the time one partition has caught up with another, it depends on still newer records of that one.
- *
- * So every replica first starts to record its answers after each batch. When all have started, each one catches up and
+ * Fetches answers from several partitions that together show one consistent state, even under heavy load. Repeating the
+ * queries would not work: by the time partition A has caught up with B, A depends on still newer records of B. So every
+ * replica first starts recording its answers after each batch. Once all replicas are recording, each catches up and
  * stops. The first recorded states were all committed before that moment, and so was everything that they depend on.
  * The recordings therefore contain a consistent cut; see ../consistent-cut.ts.
  */
@@ -17,12 +16,12 @@ interface Recording {
   readonly number: number;
 }
 
-/** A replica that does not answer in this time is given up, and the caller starts over. */
+/** Timeout for a replica's answer. After it, the caller starts over. */
 const STEP_TIMEOUT_MS = 2_000;
 
 /** Whether the states are consistent, meaning that every record that one state depends on is included in the others. */
 export function isConsistent(states: ReadonlyMap<number, StateVersion>): boolean {
-  return [...states].every(([partition, { nextOffset }]) => neededIn(partition, states.values()) <= nextOffset);
+  return [...states].every(([partition, { nextOffset }]) => requiredOffsetIn(partition, states.values()) <= nextOffset);
 }
 
 /**
@@ -37,7 +36,7 @@ export function earliestCut(versions: ReadonlyMap<number, readonly StateVersion[
     for (const [partition, own] of versions) {
       const last = own.at(-1)?.nextOffset ?? 0;
       const existing = chosen.filter(({ dependencies }) => (dependencies.get(partition) ?? 0) <= last);
-      const needed = neededIn(partition, existing);
+      const needed = requiredOffsetIn(partition, existing);
       const at = own.findIndex(({ nextOffset }) => nextOffset >= needed);
       if (at <= (cut.get(partition) ?? 0)) continue;
       cut.set(partition, at);
@@ -47,7 +46,7 @@ export function earliestCut(versions: ReadonlyMap<number, readonly StateVersion[
   return cut;
 }
 
-function neededIn(partition: number, states: Iterable<StateVersion>): number {
+function requiredOffsetIn(partition: number, states: Iterable<StateVersion>): number {
   return Math.max(0, ...Array.from(states, ({ dependencies }) => dependencies.get(partition) ?? 0));
 }
 
@@ -76,7 +75,7 @@ export async function fetchCut(partitions: readonly QueriedPartition[], remainin
     );
     recordings.forEach(({ queried }, i) => (queried.known = answers[i]));
   } catch (error) {
-    // A recording that cannot be dropped ends after its idle timeout.
+    // Failures can be ignored: a recording that is not dropped here ends after its idle timeout.
     void Promise.allSettled(starts.map(drop));
     throw error;
   }
@@ -87,7 +86,7 @@ async function drop(start: Promise<Recording>): Promise<void> {
   await call('dropRecording', [number], STEP_TIMEOUT_MS);
 }
 
-/** Whether the cut may succeed with other replicas, or a little later. */
+/** Whether an error is temporary, so that a retry with other replicas, or a little later, may succeed. */
 export function isTemporary(error: unknown): boolean {
   return error instanceof NodeError && error.code === 'UNAVAILABLE';
 }

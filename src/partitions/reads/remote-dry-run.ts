@@ -4,8 +4,11 @@ import { partitionOfHandle } from '../account-placement';
 import { unitsOf } from '../call-rounds';
 import { type PartitionedReader } from '../ledger-reader';
 
-/** Each cross-partition transfer takes several round trips, and every round trip repeats the earlier steps. */
-export const MAX_REMOTE_CROSSINGS = 50;
+/**
+ * Maximum number of cross-partition transfers in a dry run that involves other nodes. Each takes several round trips,
+ * and every round trip repeats the earlier steps.
+ */
+export const MAX_REMOTE_CROSS_TRANSFERS = 50;
 
 /** Refuses a dry run that is too long for a node that has to send its steps to other nodes. */
 export function checkRemoteDryRun(commands: readonly Command[], reader: PartitionedReader): void {
@@ -15,10 +18,10 @@ export function checkRemoteDryRun(commands: readonly Command[], reader: Partitio
     command.kind === 'transfer'
       ? partitionOf(command.debit) !== partitionOf(command.credit) || command.group !== undefined
       : command.kind === 'refer';
-  const crossings = unitsOf(commands).filter((unit) => unit.commands.some(mayCross)).length;
-  if (crossings <= MAX_REMOTE_CROSSINGS) return;
+  const crossTransferCount = unitsOf(commands).filter((unit) => unit.commands.some(mayCross)).length;
+  if (crossTransferCount <= MAX_REMOTE_CROSS_TRANSFERS) return;
   const message =
-    `The dry run has ${crossings} transfers or transactions that may cross partitions. A node that lacks partitions ` +
-    `takes at most ${MAX_REMOTE_CROSSINGS} in one call. Use DryRunStream, or fewer transfers.`;
+    `The dry run has ${crossTransferCount} transfers or transactions that may cross partitions. A node that lacks partitions ` +
+    `takes at most ${MAX_REMOTE_CROSS_TRANSFERS} in one call. Use DryRunStream, or fewer transfers.`;
   throw new NodeError('DRY_RUN_TOO_WIDE', message);
 }

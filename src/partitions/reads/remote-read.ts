@@ -29,7 +29,7 @@ export class RemoteRead {
     this.awaited = new Set(options.awaited);
   }
 
-  /** The position of the state that was read. The partitions that were not read report their current one. */
+  /** Returns the position at which a partition was read, or its current position if it was not read. */
   position(partition: number): NodePosition {
     const port = this.options.set.port(partition);
     const cachedVersion = this.versions().get(partition);
@@ -38,13 +38,16 @@ export class RemoteRead {
     return { appliedIndex, offset: nextOffset - 1, token: port.tokenFor(appliedIndex) };
   }
 
-  /** The positions in the given partitions and in all that were read. */
+  /** Returns the positions of the given partitions and of all partitions that were read. */
   positions(partitions: readonly number[]): readonly GroupPosition[] {
     const groups = new Set([...partitions, ...this.versions().keys()]);
     return Array.from(groups, (group) => ({ group, index: this.position(group).appliedIndex }));
   }
 
-  /** Resolves to undefined if `read` looked up a transfer that is in flight. Each call reads a newer state. */
+  /**
+   * Runs `read` on a consistent state. Resolves to undefined if `read` looked up a transfer that is in flight. Each
+   * call reads a newer state.
+   */
   async run<T>(read: (reader: LedgerReader) => T): Promise<{ readonly value: T } | undefined> {
     const { attempts } = this;
     const { set, remainingMs } = this.options;

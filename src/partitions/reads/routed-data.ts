@@ -2,8 +2,8 @@ import { type AccountRef, type Command } from '../../ledger/commands/commands';
 import { type PartitionedReader } from '../ledger-reader';
 
 /**
- * Reads what the router is going to read for a command. The router stops at the first command whose accounts it lacks,
- * so it would otherwise take a round trip for each one.
+ * Reads the data that the router will need for a command, so that it can be prefetched. The router stops at the first
+ * command whose accounts it lacks, so it would otherwise need one round trip per command.
  */
 export function touchRouted(command: Command, reader: PartitionedReader): void {
   if (command.kind === 'transfer') {

@@ -145,8 +145,8 @@ const BUGS: readonly Mutation[] = [
     edits: [
       {
         file: RESERVATIONS,
-        original: `const others = failure ? ResultCode.LINKED_TRANSFER_FAILED : ResultCode.OK;`,
-        replacement: `const others = ResultCode.OK;`,
+        original: `const defaultResult = failure ? ResultCode.LINKED_TRANSFER_FAILED : ResultCode.OK;`,
+        replacement: `const defaultResult = ResultCode.OK;`,
       },
       { file: PAYER, original: `if (group === undefined) return result;`, replacement: `return result;` },
     ],

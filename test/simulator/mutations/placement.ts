@@ -13,8 +13,8 @@ export const PLACEMENT_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'src/partitions/reads/recorded-cut.ts',
-        original: `neededIn(partition, states.values()) <= nextOffset);`,
-        replacement: `neededIn(partition, states.values()) <= nextOffset + Infinity);`,
+        original: `requiredOffsetIn(partition, states.values()) <= nextOffset);`,
+        replacement: `requiredOffsetIn(partition, states.values()) <= nextOffset + Infinity);`,
       },
     ],
   },

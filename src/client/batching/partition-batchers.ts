@@ -8,19 +8,19 @@ import { TransferBatcher, type TransferBatcherOptions } from './transfer-batcher
 type TransferLanesOptions = Omit<TransferBatcherOptions, 'pipe' | 'placement'> &
   Pick<BatchPipeOptions, 'random' | 'maxInFlight'> & { readonly directory: Directory };
 
-interface Lane {
+interface PartitionBatcher {
   readonly pipe: BatchPipe;
   readonly batcher: TransferBatcher;
 }
 
 /**
- * Batches transfers for the leader of the cluster. If the partitions of the ledger are on different nodes, it batches
- * them for the leader of each payer's partition instead, so that no node has to pass on the transfers of others.
+ * Batches transfers for the leader of the cluster. If the partitions of the ledger are on different nodes, transfers
+ * are batched for the leader of the payer's partition instead, so that no node has to forward them.
  */
-export class TransferLanes {
-  private readonly main: Lane;
-  /** The lane of each partition, by number. Partition 0 uses `main` instead. */
-  private readonly lanes = new Map<number, Lane>();
+export class PartitionBatchers {
+  private readonly main: PartitionBatcher;
+  /** The batcher and connection of each partition, keyed by partition number. Partition 0 uses `main` instead. */
+  private readonly byPartition = new Map<number, PartitionBatcher>();
   private isClosing = false;
 
   constructor(private readonly options: TransferLanesOptions) {
@@ -28,41 +28,44 @@ export class TransferLanes {
   }
 
   submit(transfer: TransferInput, limits: CallLimits): Promise<TransferOutcome> {
-    return this.laneOf(transfer).batcher.submit(transfer, limits);
+    return this.batcherFor(transfer).batcher.submit(transfer, limits);
   }
 
-  /** Uses one lane for all transfers, because a later one may refer to an earlier one. */
+  /**
+   * Submits all transfers through the same batcher to keep their order, because a later transfer may refer to an
+   * earlier one.
+   */
   submitInOrder(transfers: readonly TransferInput[], limits: CallLimits): Promise<TransferOutcome>[] {
-    const { batcher } = transfers[0] ? this.laneOf(transfers[0]) : this.main;
+    const { batcher } = transfers[0] ? this.batcherFor(transfers[0]) : this.main;
     return transfers.map((transfer) => batcher.submit(transfer, limits));
   }
 
   followLeaders(): void {
-    for (const { pipe } of this.lanes.values()) pipe.followLeader();
+    for (const { pipe } of this.byPartition.values()) pipe.followLeader();
   }
 
   async drain(): Promise<void> {
     this.isClosing = true;
-    await Promise.all(Array.from(this.lanes.values(), ({ batcher }) => batcher.drain()));
+    await Promise.all(Array.from(this.byPartition.values(), ({ batcher }) => batcher.drain()));
   }
 
   close(): void {
-    for (const { pipe } of this.lanes.values()) pipe.close();
+    for (const { pipe } of this.byPartition.values()) pipe.close();
   }
 
-  private laneOf(transfer: TransferInput): Lane {
+  private batcherFor(transfer: TransferInput): PartitionBatcher {
     const { directory } = this.options;
-    // A closed lane refuses the transfer.
+    // While the client is closing, the main batcher is used, which then rejects the transfer.
     if (!directory.hasPartitionLeaders || this.isClosing) return this.main;
     const partition = payerPartition(transfer, directory.placement) ?? 0;
-    return this.lanes.get(partition) ?? this.open(partition);
+    return this.byPartition.get(partition) ?? this.open(partition);
   }
 
-  private open(partition: number): Lane {
+  private open(partition: number): PartitionBatcher {
     const { options } = this;
     const pipe: BatchPipe = new BatchPipe({ ...options, partition, onCapacity: () => batcher.flushSoon() });
     const batcher = new TransferBatcher({ ...options, pipe, placement: () => options.directory.placement });
-    this.lanes.set(partition, { pipe, batcher });
+    this.byPartition.set(partition, { pipe, batcher });
     return { pipe, batcher };
   }
 }
