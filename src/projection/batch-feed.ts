@@ -52,7 +52,10 @@ export class BatchFeed {
     return arrived;
   }
 
-  /** This is called repeatedly for the lifetime of the process, so it must not leak listeners or timers. */
+  /**
+   * Waits until the response arrives, the time is up or the signal is aborted. This runs repeatedly for the lifetime of
+   * the process, so it must not leak listeners or timers.
+   */
   private waitUntilSettled(signal: AbortSignal, waitMs: number | undefined): Promise<void> {
     return new Promise((resolve) => {
       const done = () => {

@@ -3,7 +3,7 @@ import { type BoundedTable } from './database';
 
 /** Maximum total number of characters in the values of a result. */
 const MAX_CHARACTERS = 1024 * 1024;
-/** A result must fit into a gRPC message of 4 MiB, even if it consists only of NULLs. */
+/** Maximum size of a result, which must fit into a gRPC message of 4 MiB even if it consists only of NULLs. */
 const MAX_RESULT_BYTES = 4_000_000;
 const BYTES_PER_VALUE = 8;
 /**
@@ -44,7 +44,10 @@ export class BoundedRows {
     else this.rows.push(row);
   }
 
-  /** @throws StatementError if not even the first row fits */
+  /**
+   * Returns the collected rows.
+   * @throws StatementError if not even the first row fits
+   */
   table(): BoundedTable {
     if (this.isTooLarge && this.rows.length === 0) {
       const message = `A row of the answer, or an error message, has more than ${MAX_CHARACTERS} characters.`;
@@ -58,7 +61,7 @@ export class BoundedRows {
 export const QUERY_CANCELED = '57014';
 const PROGRAM_LIMIT_EXCEEDED = '54000';
 
-/** A statement exceeded one of our own limits. Like a Postgres error, it carries an SQLSTATE code. */
+/** Thrown if a statement exceeds one of this program's limits. Like a Postgres error, it carries an SQLSTATE code. */
 export class StatementError extends Error {
   override readonly name = 'StatementError';
 

@@ -1,7 +1,8 @@
 import { MessageChannel, type MessagePort, receiveMessageOnPort } from 'node:worker_threads';
 
 /**
- * A message from the thread that watches the control pipe: the number of a read to cancel, or that the node is gone.
+ * A message from the thread that watches the control pipe: the number of a read to cancel, or `closed` if the node has
+ * exited.
  */
 export type ControlPipeMessage = number | 'closed';
 

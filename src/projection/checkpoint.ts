@@ -29,7 +29,10 @@ export class FencedError extends Error {
   override readonly name = 'FencedError';
 }
 
-/** `ledg` in ASCII. A distinctive key is needed because all applications in a database share the advisory locks. */
+/**
+ * The first key of the projector's advisory lock: `ledg` in ASCII. It must be distinctive, because all applications in
+ * a database share the advisory locks.
+ */
 const LOCK_CLASS = 0x6c656467;
 /** Behind a connection pooler, a projector counts as active for this long after it last updated the checkpoint. */
 const LEASE_MS = 10_000;
@@ -66,7 +69,7 @@ async function isLeaseAvailable(transaction: Transaction, group: number, project
   ).rows;
   if (!last) return true;
   if (last['projector'] !== projector && last['recent'] === 'true') return false;
-  // A long transaction's checkpoint update is invisible until it commits, but it keeps the row locked meanwhile.
+  // A long transaction's checkpoint update is invisible until it commits, but the row is locked in the meantime.
   const lockRowSql = 'SELECT FROM ledger.checkpoint WHERE partition = $1::text::integer FOR UPDATE SKIP LOCKED';
   return (await transaction.query(lockRowSql, [String(group)])).affected === 1;
 }
@@ -84,7 +87,7 @@ export async function renewLease(database: Database, group: number, epoch: strin
   if (affected !== 1) throw new FencedError('Another node has taken over this database.');
 }
 
-/** Returns undefined if no projector has opened this partition yet. */
+/** Reads the stored checkpoint. Returns undefined if no projector has opened this partition yet. */
 export async function readCheckpoint(database: Queries, group: number): Promise<StoredCheckpoint | undefined> {
   const [table] = (await database.query(`SELECT to_regclass('ledger.checkpoint')::text AS name`)).rows;
   if (!table?.['name']) return undefined;

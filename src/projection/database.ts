@@ -18,7 +18,7 @@ export interface TableResult {
   readonly rows: readonly (readonly (string | null)[])[];
 }
 
-/** A user-written statement with its limits. Without them it could run forever and return any amount of data. */
+/** A user-written statement with its limits. Without the limits, it could run forever and return any amount of data. */
 export interface BoundedStatement {
   readonly sql: string;
   readonly parameters: readonly (string | null)[];
@@ -87,15 +87,18 @@ export const FULL_SCAN_TIMEOUT_MS = 24 * 3600 * 1000;
 /** The database that the projection is written to. */
 export type ProjectionTarget =
   | { readonly kind: 'postgres'; readonly url: string }
-  /** `dir` is reserved for the projection. Its contents may be deleted and rebuilt from the log. */
+  /**
+   * The embedded Postgres. `dir` is reserved for the projection, and its contents may be deleted and rebuilt from the
+   * log.
+   */
   | { readonly kind: 'embedded'; readonly dir: string };
 
-/** The embedded database has crashed. Its memory may be corrupt, so the process must be restarted. */
+/** Thrown if the embedded database has crashed. Its memory may be corrupt, so the process must be restarted. */
 export class DatabaseBrokenError extends Error {
   override readonly name = 'DatabaseBrokenError';
 }
 
-/** The server is unreachable or not responding. Uncommitted work is lost. */
+/** Thrown if the server is unreachable or not responding. Uncommitted work is lost. */
 export class DatabaseLostError extends Error {
   override readonly name = 'DatabaseLostError';
 }

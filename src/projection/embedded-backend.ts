@@ -86,7 +86,10 @@ export class EmbeddedBackend {
     this.memory().setInt32(address, value, true);
   }
 
-  /** The view cannot be cached, because the buffer is replaced whenever the memory grows. */
+  /**
+   * Returns a view of the backend's memory. The view cannot be cached, because the buffer is replaced whenever the
+   * memory grows.
+   */
   private memory(): DataView {
     return new DataView((Reflect.get(this.pglite.Module, 'HEAPU8') as Uint8Array).buffer);
   }

@@ -20,8 +20,8 @@ import { EmbeddedFolder } from './embedded-folder';
 import { EmbeddedStatement, type StatementSupervisor } from './embedded-statement';
 
 /**
- * Only this process uses the database, and after a crash it is rebuilt from the ledger's log. It therefore gets a small
- * page cache and a minimal write-ahead log.
+ * Postgres settings. Only this process uses the database, which is rebuilt from the ledger's log after a crash. The
+ * database therefore gets a small page cache and a minimal write-ahead log.
  */
 const SETTINGS = {
   shared_buffers: '32MB',
@@ -53,7 +53,10 @@ export class EmbeddedDatabase implements Database {
     private readonly supervisor: StatementSupervisor | undefined,
   ) {}
 
-  /** Rejects if another process has the directory open. Erases a database that was not closed cleanly. */
+  /**
+   * Opens the database, and erases it first if it was not closed cleanly. Rejects if another process has the directory
+   * open.
+   */
   static async open(dir: string, supervisor?: StatementSupervisor): Promise<EmbeddedDatabase> {
     const folder = await EmbeddedFolder.open(dir);
     const memory = new MemoryLimit();
@@ -82,7 +85,10 @@ export class EmbeddedDatabase implements Database {
     return this.pglite.transaction((inner) => work(this.wrapTransaction(inner)));
   }
 
-  /** Returns options for array rows with every type as text, since a statement may return types outside the schema. */
+  /**
+   * Returns query options that deliver each row as an array of texts. They cover every type, because a statement may
+   * return types that the schema does not use.
+   */
   private async arrayRowOptions(queries: Pick<PGlite, 'query'>): Promise<{ rowMode: 'array'; parsers: typeof asText }> {
     if (!this.allTypeParsers) {
       const { rows } = await this.runStatement(() => queries.query<{ oid: string }>('SELECT oid FROM pg_type'));
@@ -131,7 +137,8 @@ export class EmbeddedDatabase implements Database {
   }
 
   /**
-   * Marks the database as broken on an error without an SQLSTATE, which means that the WebAssembly runtime has failed.
+   * Runs a statement. An error without an SQLSTATE means that the WebAssembly runtime has failed, and marks the
+   * database as broken.
    */
   private async runStatement<T>(statement: () => Promise<T>): Promise<T> {
     if (this.broken) throw this.broken;

@@ -50,7 +50,9 @@ export class EmbeddedFolder {
     return (await readTextIfExists(join(dir, 'clean'))) === CLEAN_MARKER;
   }
 
-  /** Rejects if another process has the folder open. Removes data that was not closed cleanly. */
+  /**
+   * Opens the folder, and removes any data that was not closed cleanly. Rejects if another process has the folder open.
+   */
   static async open(path: string): Promise<EmbeddedFolder> {
     await mkdir(path, { recursive: true });
     const dir = await realpath(path);
@@ -75,7 +77,10 @@ export class EmbeddedFolder {
     return new EmbeddedFolder(dir, syncedStates);
   }
 
-  /** Call this only after Postgres has shut down. It is synchronous because it may be called during a statement. */
+  /**
+   * Syncs the data and marks the directory as clean. Call this only after Postgres has shut down. The method is
+   * synchronous because it may be called during a statement.
+   */
   closeCleanly(): void {
     for (const [path, state] of collectFileStates(this.dataDir)) {
       if (this.syncedStates.get(path) !== state) syncPath(path);

@@ -20,7 +20,7 @@ const SETTINGS = [
 ].join(';');
 /** After this many interrupts (one second), the status reports that the statement is blocking the projection. */
 const REPORT_AFTER_INTERRUPTS = 1_000 / INTERRUPT_INTERVAL_MS;
-/** A few Postgres functions never check for a cancel request. After this many requests, Postgres is shut down. */
+/** Postgres is shut down after this many ignored cancel requests. A few of its functions never check for them. */
 const MAX_CANCEL_REQUESTS = 1_000 / INTERRUPT_INTERVAL_MS;
 
 /** Services that the projection process provides to a statement that blocks its event loop. */

@@ -161,7 +161,7 @@ function lowerPriority(): void {
 }
 
 main().catch((error: unknown) => {
-  // The node logs this, and shows the message as the reason.
+  // The node logs this output, and reports the message as the reason for the crash.
   process.stderr.write(`${error instanceof Error ? (error.stack ?? error.message) : String(error)}\n`);
   process.exit(1);
 });

@@ -24,7 +24,8 @@ function killAfterGracePeriod(): void {
   }, graceMs / GRACE_TICKS);
 }
 
-// The node writes one line per cancelled read. A socket error also means that the node is gone, and `close` follows.
+// The node writes one line per cancelled read. A socket error means that the node has exited, and is followed by a
+// `close` event.
 let partialLine = '';
 new Socket({ fd: controlPipe, readable: true, writable: false })
   .setEncoding('ascii')

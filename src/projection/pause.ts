@@ -27,8 +27,9 @@ const PACING_INTERVAL_MS = 1_000;
 const UNPACED_PERIOD_MS = 5_000;
 
 /**
- * Spaces out the transactions of the embedded Postgres. Without this, a steady stream of writes keeps it busy with tiny
- * transactions, on the processors that the node needs. All its readers go through the node, so a query can end the pause.
+ * Spaces out the transactions of the embedded Postgres. Otherwise a steady stream of writes would keep the database
+ * busy with tiny transactions, using CPU time that the node needs. All queries pass through the node, so a query can
+ * end the pause.
  */
 export class FetchPacer {
   /** For each partition, the time before which its next fetch is not served. */
@@ -64,7 +65,7 @@ export class FetchPacer {
   }
 }
 
-/** Returns a controller to whose signal every partition may add a listener. */
+/** Returns an AbortController without a listener limit, because every partition may listen to its signal. */
 function sharedController(): AbortController {
   const controller = new AbortController();
   setMaxListeners(0, controller.signal);

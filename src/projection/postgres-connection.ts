@@ -137,7 +137,9 @@ function clientFor(
 }
 
 /**
- * @param timeout in milliseconds. It covers the first query too, since a pooler may accept us but have no free session.
+ * Opens the connection and runs a first query.
+ * @param timeout in milliseconds. It covers the first query too, because a pooler may accept the connection but have no
+ * free session.
  */
 async function open(client: Client, requiresChannelBinding: boolean, timeout: number): Promise<PostgresConnection> {
   const abort = (why: string): unknown => client.connection.stream.destroy(new Error(why));

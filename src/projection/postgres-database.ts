@@ -50,7 +50,7 @@ const DIRECT_SESSION_SETTINGS: readonly (readonly [version: number, settings: Se
 
 /**
  * SQLSTATEs with which a server or pooler ends the session: connection exceptions, idle timeouts and shutdowns. The
- * error's severity cannot be used for this, because it is localized.
+ * error's severity cannot be used to detect these cases, because its text is localized.
  */
 const SESSION_ENDING_CODES = /^(08|57P0[1-5]$|25P0[34]$)/;
 
@@ -153,7 +153,7 @@ export class PostgresDatabase implements Database {
   /** Does nothing, because a server has background processes for maintenance. */
   async maintain(): Promise<void> {}
 
-  /** Must be called even after an error, so that the server releases the session's locks. */
+  /** Closes the connection. Call this even after an error, so that the server releases the session's locks. */
   async close(): Promise<void> {
     const timer = setTimeout(
       () => this.destroyConnection('the server did not close the connection in time'),

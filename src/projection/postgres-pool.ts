@@ -19,7 +19,10 @@ export class PostgresPool {
     private readonly options: PostgresOptions,
   ) {}
 
-  /** @param read must be read-only, because it is retried if a pooled connection turns out to be dead */
+  /**
+   * Runs `read` on a connection from the pool.
+   * @param read must be read-only, because it is retried if a pooled connection turns out to be dead
+   */
   async use<T>(read: (database: PostgresDatabase) => Promise<T>): Promise<T> {
     const pooled = this.take();
     if (pooled) {

@@ -5,7 +5,7 @@ import { BoundedRows, QUERY_CANCELED, StatementError } from './bounded-rows';
 import { type BoundedStatement, type BoundedTable } from './database';
 import { sleep } from '../platform/waiting';
 
-/** Postgres ignores a cancel request that arrives between two messages, so the request is repeated. */
+/** Number of times that a cancel request is sent. Postgres ignores a request that arrives between two messages. */
 const CANCEL_ATTEMPTS = 5;
 const CANCEL_INTERVAL_MS = 200;
 const CANCEL_TIMEOUT_MS = 2_000;
@@ -13,10 +13,11 @@ const CANCEL_TIMEOUT_MS = 2_000;
 const CANCEL_REQUEST_CODE = 80_877_102;
 const UNDEFINED_PARAMETER = '42P02';
 
-/** The driver sets these fields but does not declare them. */
+/** A client with the fields that a cancel request needs. The driver sets them, but its types do not declare them. */
 type KeyedClient = Client & { readonly processID: number; readonly secretKey: number };
 
 /**
+ * Runs a statement within its limits and returns its rows.
  * @param disconnect closes the connection. It is called after a cancel request, which could otherwise arrive late and
  * cancel the next statement.
  */
@@ -108,8 +109,8 @@ class StreamedQuery implements Submittable {
 }
 
 /**
- * Resolves when the server closes the cancel request's connection, which is its only response. If the request cannot be
- * delivered, `statement_timeout` still ends the statement.
+ * Sends a cancel request on a new connection, and resolves when the server closes that connection, which is its only
+ * response. If the request cannot be delivered, `statement_timeout` still ends the statement.
  */
 function sendCancelRequest({ host, port, processID, secretKey }: KeyedClient): Promise<void> {
   const request = Buffer.alloc(16);

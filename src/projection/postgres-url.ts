@@ -35,7 +35,7 @@ export interface PostgresSettings {
 const SSL_MODES = ['disable', 'allow', 'prefer', 'require', 'verify-ca', 'verify-full'] as const;
 export type SslMode = (typeof SSL_MODES)[number];
 
-/** The message says what is wrong with the URL and how to fix it. It never quotes credentials. */
+/** Thrown for an invalid URL. The message says what is wrong and how to fix it, and never quotes credentials. */
 export class PostgresUrlError extends Error {
   override readonly name = 'PostgresUrlError';
 }
@@ -101,7 +101,10 @@ const IGNORED_PARAMETERS = new Set([
   'workaround',
 ]);
 
-/** @throws PostgresUrlError if the URL is invalid or a certificate file cannot be read */
+/**
+ * Parses a Postgres URL into connection settings.
+ * @throws PostgresUrlError if the URL is invalid or a certificate file cannot be read
+ */
 export function parsePostgresUrl(url: string, environment: Environment = process.env): PostgresSettings {
   const { authority, user, password, database, query } = split(url);
   const urlParameters = new Map<string, string>([

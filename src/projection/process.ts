@@ -49,7 +49,10 @@ const CONTROL_PIPE_FD = 4;
 /** Limit on the child's JavaScript heap, per partition. Buffers and WebAssembly memory are limited elsewhere. */
 const HEAP_LIMIT_MIB = 256;
 
-/** On a busy node, a few more entries are committed while a fetch is being read. */
+/**
+ * A fetch that ends within this many entries of the commit index counts as having reached the end of the log. On a busy
+ * node, a few more entries are committed while a fetch is being read.
+ */
 const END_OF_LOG_SLACK = 16;
 
 const NOT_STARTED: ProjectionStatus = {
@@ -162,7 +165,10 @@ export class ProjectionProcess {
     this.spawn();
   }
 
-  /** Resolves when the process has exited. It gets time to close its database, and is killed after the stop timeout. */
+  /**
+   * Stops the process and resolves when it has exited. The process gets time to close its database, and is killed after
+   * the stop timeout.
+   */
   async stop(): Promise<void> {
     this.shouldRun = false;
     clearTimeout(this.restartTimer);
@@ -321,7 +327,7 @@ export class ProjectionProcess {
   }
 }
 
-/** Whether the fetch returned batches, and fewer than were asked for because the log has no more. */
+/** Whether the fetch reached the end of the log: it returned some batches, but fewer than were requested. */
 function isEndOfLog({ batches, commitIndex }: FetchResult, fromIndex: number, maxBytes: number): boolean {
   const bytes = batches.reduce((sum, { batch }) => sum + batch.length, 0);
   return bytes > 0 && bytes < maxBytes / 2 && commitIndex - (fromIndex + batches.length) < END_OF_LOG_SLACK;

@@ -79,7 +79,9 @@ export class Projector {
     }
   }
 
-  /** Reports the progress of the node that writes the rows, because lag and retention depend on it. */
+  /**
+   * While on standby, reports the progress of the node that writes the rows, because lag and retention depend on it.
+   */
   private standBy(checkpoint: StoredCheckpoint | undefined): void {
     if (checkpoint && checkpoint.clusterId !== this.options.identity.clusterId) {
       return this.pause(`a node of cluster ${checkpoint.clusterId} projects into this database`);

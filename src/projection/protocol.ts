@@ -25,7 +25,10 @@ export function projectedPartitions({ group, partitions, target }: ProjectionCon
 }
 
 export type ToChild =
-  /** Always the first message. The URL may contain a password, so it is not passed in arguments or the environment. */
+  /**
+   * The configuration, which is always the first message. Its URL may contain a password, so it is not passed in
+   * arguments or the environment.
+   */
   | ({ readonly type: 'configure' } & ProjectionConfig)
   | ({ readonly type: 'fetched'; readonly request: number } & FetchResult)
   | { readonly type: 'fetchFailed'; readonly request: number; readonly message: string }
@@ -34,7 +37,7 @@ export type ToChild =
   | {
       readonly type: 'ask';
       readonly request: number;
-      /** The partition to query. A node of an older version, which may start this process, leaves it out. */
+      /** The partition to query. It is missing if an older version of the node started this process. */
       readonly group?: number;
       readonly query: HistoryQuery;
       readonly needs: AsOf;

@@ -39,7 +39,10 @@ export class ReadRefusedError extends Error {
   }
 }
 
-/** Messages are truncated, because a Postgres error can quote a value of any length. */
+/**
+ * Maximum length of an error message. Longer ones are truncated, because a Postgres error can quote a value of any
+ * length.
+ */
 const MAX_MESSAGE_LENGTH = 1_000;
 /** Statements that cannot run through a cursor. Any other statement must be a query, or DECLARE rejects it. */
 const NON_CURSOR_STATEMENT = /^\s*(explain|show)\b/i;
@@ -63,7 +66,10 @@ interface ReadLimits {
   readonly isOnServer: boolean;
 }
 
-/** @throws ReadRefusedError */
+/**
+ * Runs a read-only statement and returns its rows together with the checkpoint that they reflect.
+ * @throws ReadRefusedError
+ */
 export async function readRows(database: Database, request: ReadRequest, limits: ReadLimits): Promise<ReadResult> {
   try {
     await database.transaction(async (transaction) => {

@@ -15,7 +15,7 @@ interface RebuildOptions {
   /** Number of ledger partitions; 1 by default. */
   readonly partitions?: number;
   readonly target: ProjectionTarget;
-  /** A partition is complete when its log returns no more batches. */
+  /** The logs to project. A partition is complete when its log returns no more batches. */
   readonly source: PartitionLogs;
   /** Called after each transaction with the number of records of the current partition written so far. */
   readonly onProgress: (records: number) => void;
@@ -30,7 +30,7 @@ export interface RebuildResult {
   readonly offset: number;
 }
 
-/** The rebuild was refused for a reason that the operator can fix. Nothing was changed. */
+/** Thrown if the rebuild is refused for a reason that the operator can fix. Nothing was changed. */
 export class RebuildRefusedError extends Error {
   override readonly name = 'RebuildRefusedError';
 }
@@ -47,6 +47,7 @@ const REPLACED = '_replaced';
 const FETCH_BYTES = 1024 * 1024;
 
 /**
+ * Rebuilds the projection.
  * @throws RebuildRefusedError if a node is projecting into the database, the existing projection belongs to another
  * cluster, or views in other schemas depend on it
  */

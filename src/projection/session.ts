@@ -70,7 +70,7 @@ export interface SessionOptions {
   readonly openExtraConnection?: (() => Promise<Database>) | undefined;
   /** Hooks that run before and after the migration, for a schema on which other views depend. */
   readonly onMigration?: MigrationSteps | undefined;
-  /** The log. If it is given, the rows of the cluster from which this cluster was restored are adopted. */
+  /** The log. If it is given, the session can adopt rows written by the cluster that this one was restored from. */
   readonly source?: ProjectionSource | undefined;
 }
 
@@ -95,7 +95,10 @@ export class ProjectionSession {
   private accumulated: Checkpoint;
   /** Settles when the last change set has been written. Reads wait for it. */
   private writing: Promise<void> = Promise.resolve();
-  /** The source for reads. During a bulk load it is the open transaction, since only that can see its own rows. */
+  /**
+   * The connection for reads. During a bulk load this is the open transaction, because only that transaction can see
+   * its uncommitted rows.
+   */
   private reader: Queries;
 
   private constructor(
@@ -198,7 +201,7 @@ export class ProjectionSession {
     await this.indexer?.waitUntilIdle();
   }
 
-  /** Call this every few seconds while there is nothing to write. */
+  /** Renews the projector's lease. Call this every few seconds while there is nothing to write. */
   async renewLease(): Promise<void> {
     if (!this.database.isPooled || performance.now() - this.renewedAt < RENEW_INTERVAL_MS) return;
     await renewLease(this.database, this.group, this.epoch);

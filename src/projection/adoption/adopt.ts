@@ -1,6 +1,6 @@
 /**
- * A restored or recovered cluster has a new id, but its log begins with that of the old cluster. It adopts the old
- * cluster's rows if they are provably made from that shared log, and takes back those that the log does not have.
+ * A restored or recovered cluster has a new id, but its log begins with the old cluster's log. The new cluster adopts
+ * the old cluster's rows if they provably come from that shared log, and removes the rows that its own log lacks.
  */
 import { BatchKind, type BatchHeader, NO_HASH } from '../../log/batch';
 import { type ProjectorIdentity, readCheckpoint, type StoredCheckpoint } from '../checkpoint';
@@ -13,7 +13,8 @@ import { messageOf } from '../../platform/error-text';
 const START_OF_LOG = { index: 0, baseOffset: 0, count: 0, time: 0, hash: NO_HASH };
 
 /**
- * Does nothing if the database is empty or already belongs to this cluster. The caller must hold the projector lock.
+ * Adopts the rows that another cluster has written. Does nothing if the database is empty or already belongs to this
+ * cluster. The caller must hold the projector lock.
  * @throws Error if the rows belong to another cluster and cannot be adopted
  */
 export async function adoptRows(
@@ -45,7 +46,10 @@ export async function adoptRows(
   });
 }
 
-/** @returns the entry to which the rows must be rewound, or undefined if the log has everything that they reflect */
+/**
+ * Finds the last log entry that this cluster shares with the projected rows.
+ * @returns the entry to which the rows must be rewound, or undefined if the log contains everything in the rows
+ */
 async function findLastSharedEntry(
   database: Queries,
   log: LogSearch,
@@ -57,11 +61,11 @@ async function findLastSharedEntry(
     return undefined;
   }
   const restoredAt = await log.first(commitIndex, ({ time }) => time > stored.batchTime);
-  // Rows that are newer than the restore belong to a cluster that has outlived it, and must not be taken from it.
+  // Rows written after the restore belong to a cluster that kept running, so they must not be adopted.
   if (restoredAt === 1 || restoredAt > commitIndex || !(await isRestoreEntry(log, restoredAt))) {
     throw new Error('This cluster was not restored from that one after the last of these rows was written.');
   }
-  // A partition without records has no batch to compare, but also no rows to lose. It is projected from the start again.
+  // A partition without records has no batch to compare, but also no rows to lose. Project it again from the start.
   if (stored.offset < 0) return { ...(await log.header(restoredAt)), ...START_OF_LOG };
   const firstUnshared = await log.first(restoredAt - 1, async (header) => {
     const next = await nextWithRecords(log, header, restoredAt);
@@ -72,13 +76,16 @@ async function findLastSharedEntry(
   throw new Error('None of the rows was made from the log of this cluster.');
 }
 
-/** A leader begins its term with an empty entry. Only a restore begins one with a configuration. */
+/**
+ * Whether a restore wrote this entry. A leader begins its term with an empty entry, and only a restore begins a term
+ * with a configuration.
+ */
 async function isRestoreEntry(log: LogSearch, index: number): Promise<boolean> {
   const { kind, term } = await log.header(index);
   return kind === BatchKind.Configuration && (await log.header(index - 1)).term < term;
 }
 
-/** Returns the first entry from `from` on and before `end` that has records. */
+/** Returns the first entry that has records, starting at `from` and stopping before `end`. */
 async function nextWithRecords(log: LogSearch, from: BatchHeader, end: number): Promise<BatchHeader | undefined> {
   let header = from;
   while (header.count === 0 && header.index + 1 < end) header = await log.header(header.index + 1);

@@ -5,7 +5,7 @@ import { type ProjectionSource } from '../source';
 export class LogSearch {
   constructor(private readonly source: ProjectionSource) {}
 
-  /** Rejects if the entry is not committed, or cannot be read. */
+  /** Reads the batch at `index`. Rejects if the entry is not committed or cannot be read. */
   async batch(index: number): Promise<Buffer> {
     const [first] = (await this.source.fetch(index, 1)).batches;
     if (!first) throw new Error(`Entry ${index} of this node's log is not committed yet.`);
@@ -16,14 +16,15 @@ export class LogSearch {
     return readHeader(await this.batch(index));
   }
 
-  /** The index of the last committed entry. It takes as long as the source's long poll. */
+  /** Returns the index of the last committed entry. The call takes as long as the source's long poll. */
   async commitIndex(): Promise<number> {
     return (await this.source.fetch(Number.MAX_SAFE_INTEGER, 1)).commitIndex;
   }
 
   /**
-   * Binary search for the first entry up to `last` that satisfies a monotonic condition. An entry that cannot be read is
-   * taken to be dropped, and thus to precede the result. The caller must therefore read the entry before the result.
+   * Binary search for the first entry up to `last` that satisfies a monotonic condition. An entry that cannot be read
+   * is assumed to have been dropped, and thus to precede the result. To confirm that, the caller must read the entry
+   * just before the result.
    * @returns `last + 1` if there is no such entry
    */
   async first(last: number, satisfies: (header: BatchHeader) => boolean | Promise<boolean>): Promise<number> {

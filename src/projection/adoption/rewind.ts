@@ -1,4 +1,7 @@
-/** Takes back everything that the projection has written after a log entry. It undoes rows/write-change-set.ts. */
+/**
+ * Removes everything that the projection has written after a log entry. This is the inverse of
+ * rows/write-change-set.ts.
+ */
 import { type BatchHeader, payloadOf, readHeader } from '../../log/batch';
 import { iterateChunks, RecordType } from '../../log/chunk';
 import { decodeCommand, encodeTransfer } from '../../ledger/commands/command-codec';
@@ -7,8 +10,9 @@ import { FULL_SCAN_TIMEOUT_MS, type Transaction } from '../database';
 import { type LogSearch } from './log-search';
 
 /**
- * @param to the last entry that the rows keep; it must have records, or be the start of the log
- * @param oldClusterId names the table that keeps a copy of the transfers that are taken back
+ * Rewinds the projection to a log entry.
+ * @param to the last entry whose rows are kept; it must have records, or be the start of the log
+ * @param oldClusterId used to name the table that keeps a copy of the removed transfers
  */
 export async function rewind(
   transaction: Transaction,
@@ -20,7 +24,7 @@ export async function rewind(
   const time = `(timestamptz 'epoch' + ${to.time} * interval '1 microsecond')`;
   const run = (sql: string): Promise<void> => transaction.script(sql, FULL_SCAN_TIMEOUT_MS);
   await run(keepTransfersSql(offset, oldClusterId));
-  // These statements read the rows that are deleted afterwards.
+  // These statements must run first, because they read the rows that are deleted below.
   await run(balancesSql(offset));
   await run(datedTotalsSql(offset));
   await run(accountSettingsSql(offset));
@@ -35,7 +39,10 @@ export async function rewind(
      WHERE partition = ${to.group}`);
 }
 
-/** After a recovery, these rows may be the only record of transfers that were acknowledged and then lost. */
+/**
+ * Returns SQL that saves a copy of the transfers to be removed. After a recovery, these rows may be the only record of
+ * transfers that were acknowledged and then lost.
+ */
 function keepTransfersSql(offset: number, oldClusterId: string): string {
   if (!/^[0-9a-f]{32}$/.test(oldClusterId)) throw new Error(`The checkpoint has "${oldClusterId}" as its cluster id.`);
   return `
@@ -47,8 +54,9 @@ function keepTransfersSql(offset: number, oldClusterId: string): string {
 }
 
 /**
- * Whether the row `t` changed the balances of its accounts. Between partitions, an accepted hold or increase leaves on
- * hold what an earlier step put there, and a refused one releases it.
+ * An SQL condition for whether the row `t` changed the balances of its accounts. For a cross-partition hold or
+ * increase, an earlier step has already put the amount on hold. Accepting it then changes nothing, whereas refusing it
+ * releases the amount.
  */
 const CHANGES_BALANCES = `(CASE
   WHEN t.result = 'ok'
@@ -106,7 +114,7 @@ function accountSettingsSql(offset: number): string {
      WHERE a.handle = c.account`;
 }
 
-/** Undoes adjustments and partial posts, and then reopens the holds that have ended. */
+/** Returns SQL that undoes adjustments and partial posts, and then reopens the holds that have ended. */
 function holdsSql(offset: number): string {
   return `
     UPDATE ledger.holds h
@@ -131,7 +139,10 @@ function labelsSql(offset: number): string {
   return `${restore('accounts', 'account', 'handle')}; ${restore('transfers', 'transfer', 'log_offset')}`;
 }
 
-/** Table parts that begin after the offset are dropped, because the next rows may fall into a gap before them. */
+/**
+ * Returns SQL that deletes the rows after the offset. Table parts that begin after the offset are dropped, because new
+ * rows could otherwise fall into a gap before them.
+ */
 function deleteSql(offset: number, time: string): string {
   return `
     DO $parts$ DECLARE part regclass; BEGIN
@@ -154,7 +165,10 @@ function deleteSql(offset: number, time: string): string {
     DELETE FROM ledger.ledgers WHERE created_at > ${time}`;
 }
 
-/** A cross-partition transfer loses its command when it ends, so the command is read from the log again. */
+/**
+ * Reopens the cross-partition transfers that ended after `to`. A transfer's row loses its command when the transfer
+ * ends, so the command is read from the log again.
+ */
 async function reopenCrossTransfers(transaction: Transaction, log: LogSearch, to: BatchHeader): Promise<void> {
   const offset = String(to.baseOffset + to.count - 1);
   const { rows } = await transaction.query(
@@ -182,7 +196,7 @@ async function reopenCrossTransfers(transaction: Transaction, log: LogSearch, to
   }
 }
 
-/** One side of a cross-partition transfer, as it is while in flight. */
+/** One side of a cross-partition transfer, with the values that it had while in flight. */
 interface OpenSide {
   readonly side: 'payer' | 'payee';
   readonly from: number;

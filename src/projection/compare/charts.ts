@@ -44,7 +44,9 @@ export async function compareCurrentCharts(
   }
 }
 
-/** The revision is left out, because the state assigns it after the record was written. */
+/**
+ * Encodes a chart for comparison. The revision is left out, because the state assigns it after the record was written.
+ */
 function definitionText(chart: ChartDefinition | undefined): string | undefined {
   if (chart === undefined) return undefined;
   const { strict, entries } = chart;

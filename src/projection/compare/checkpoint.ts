@@ -4,7 +4,10 @@ import { bytesText, timeText } from './text';
 import { type Queries } from '../database';
 import { type Differences } from './differences';
 
-/** @param last undefined if the log had no batch */
+/**
+ * Reports any difference between the checkpoint and the last batch.
+ * @param last undefined if the log had no batch
+ */
 export async function compareCheckpoint(
   queries: Queries,
   group: number,

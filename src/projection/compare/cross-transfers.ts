@@ -1,6 +1,6 @@
 /**
- * Works out which rows the steps of cross-partition transfers should have. A later step does not repeat the transfer,
- * so the transfers in flight are tracked during the replay.
+ * Computes the expected rows for the steps of cross-partition transfers. Later steps do not contain the transfer, so
+ * the transfers in flight are tracked during the replay.
  */
 import { type CrossTransferRequest } from '../../ledger/commands/commands';
 import { formatId } from '../../ledger/commands/identifiers';
@@ -31,7 +31,7 @@ export const ENDED_SIDE_TABLE: ComparedTable = {
   offset: 'ended_offset',
 };
 
-/** The row of `ledger.transfers` that a step should have. */
+/** The expected row of `ledger.transfers` for a step. */
 export interface StepRow {
   readonly transfer: AnyTransfer | 'expiry';
   /** `own` is the transfer's row at the payer, `arrival` its row at the payee, and `crossing` any other step. */
@@ -45,7 +45,10 @@ interface Side {
   readonly from: number;
   readonly start: number;
   readonly transfer: CrossTransferRequest;
-  /** The caller that requested the transfer. Undefined if a snapshot has the side, but does not show its caller. */
+  /**
+   * The caller that requested the transfer. Undefined if the transfer was loaded from a snapshot that does not record
+   * its caller.
+   */
   readonly subject: string | undefined;
 }
 
@@ -74,7 +77,7 @@ export class CrossTransferSteps {
   }
 
   /**
-   * Must be called for every record, in order.
+   * Returns the expected rows for the next record. Call this for every record, in order.
    * @param time the timestamp of the record's batch, as Postgres prints it
    */
   next(record: DecidedRecord, time: string): Step {
@@ -137,7 +140,7 @@ export class CrossTransferSteps {
   }
 }
 
-/** The results of a reservation that arrives after its transfer has ended. */
+/** The possible results of a reserve step that arrives after its transfer has ended. */
 const LATE_RESULTS: ReadonlySet<ResultCode> = new Set([
   ResultCode.PENDING_TRANSFER_ALREADY_VOIDED,
   ResultCode.PENDING_TRANSFER_NOT_FOUND,

@@ -49,7 +49,7 @@ function compareHold(
     return;
   }
   const [, account, amount = null, expiresAt = null, status = null, endedOffset = null] = row;
-  // The account is not checked here: a wrong one is reported with the transfer that created the hold.
+  // The account is not checked here, because a wrong account is reported with the transfer that created the hold.
   const { ledger, name = '' } = reader.accountByHandle(Number(account)) ?? {};
   // The payee's partition does not store a hold's expiry time, because only the payer's partition expires holds.
   const isIncoming = hold.expiresAt === undefined && name.startsWith('in-transit:');

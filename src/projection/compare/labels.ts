@@ -1,6 +1,6 @@
 /**
- * Compares what can change after a transfer's row was written. log.ts compares the labels that the row began with, and
- * that each change has its row in `ledger.label_changes`. This file compares the result with the state.
+ * Compares the current labels of transfers with the ledger state. Labels can change after a transfer's row was written.
+ * log.ts checks the initial labels of each row, and that each change has a row in `ledger.label_changes`.
  */
 import { normaliseId } from '../../ledger/commands/identifiers';
 import { ResultCode } from '../../ledger/commands/result-codes';
@@ -30,7 +30,7 @@ export function labelChangeRows(records: readonly DecidedRecord[]): ExpectedRow[
   });
 }
 
-/** The transfers whose labels were changed or may be inherited. */
+/** Declares a cursor over the transfers whose labels were changed or may be inherited. */
 const DECLARE_SQL = `
 DECLARE compared_labels NO SCROLL CURSOR FOR
 SELECT t.log_offset, t.id, t.labels::text, c.payer_partition, c.start_offset

@@ -107,13 +107,17 @@ export class LogComparison {
     );
   }
 
-  /** @param reader the ledger state before the batch */
+  /**
+   * Decodes a batch before the replay applies it.
+   * @param reader the ledger state before the batch
+   */
   before(batch: Buffer, header: BatchHeader, reader: LedgerReader): PendingBatch {
     const records = recordsOf(batch, header);
     return { header, records, changes: new AccountChanges(records, reader) };
   }
 
   /**
+   * Compares the rows of a batch after the replay has applied it.
    * @param outcomes the outcomes that the replay produced for the batch
    * @param reader the ledger state after the batch
    */
@@ -138,7 +142,7 @@ export class LogComparison {
     await this.malformed.expect(malformed.map(({ bytes, offset }) => ({ offset, values: [...at, bytesText(bytes)] })));
   }
 
-  /** @returns undefined if there was no batch */
+  /** Finishes the comparison and returns the last batch, or undefined if there was none. */
   async end(): Promise<LastBatch | undefined> {
     const { transfers, changes, batches, malformed, callers, endedSides, charts, labelChanges } = this;
     for (const table of [transfers, changes, batches, malformed, callers, endedSides, charts, labelChanges]) {
@@ -167,7 +171,10 @@ export class LogComparison {
     return rows;
   }
 
-  /** Returns the rows that attribute a step, which a node wrote, to the caller that requested the transfer. */
+  /**
+   * Returns the expected `callers` rows for steps, which a node writes on behalf of the caller that requested the
+   * transfer.
+   */
   private stepCallerRows(events: readonly DecidedRecord[], steps: readonly Step[]): ExpectedRow[] {
     return events.flatMap(({ offset, subject: writer }, i) => {
       const caller = steps[i]?.caller;
@@ -177,7 +184,10 @@ export class LogComparison {
     });
   }
 
-  /** Iterates backwards, since the running totals are derived from the state after the batch. */
+  /**
+   * Returns the expected transfer rows of a batch. It iterates backwards, because the running totals are derived from
+   * the state after the batch.
+   */
   private transferRows(
     events: readonly DecidedRecord[],
     steps: readonly Step[],

@@ -1,4 +1,7 @@
-/** Compares the name groups, their totals and the accounts' first postings with what the accounts and transfers give. */
+/**
+ * Compares the name groups, their totals and the accounts' first postings with values recomputed from the accounts and
+ * transfers.
+ */
 import { PatternList } from '../../ledger/accounting/name-pattern';
 import { type Queries } from '../database';
 import { NO_GROUP } from '../rows/name-groups';
@@ -23,8 +26,8 @@ const ACCOUNTS_SQL = `
    WHERE a.handle ${IS_IN_PAGE} AND b.account ${IS_IN_PAGE}`;
 
 /**
- * Does nothing if an older release wrote the last rows, because reports do not use the groups then. It also does nothing
- * if other rows differ, because the expected totals are computed from them.
+ * Checks the name groups. The check is skipped if an older release wrote the last rows, because reports then do not use
+ * the groups. It is also skipped if other rows differ, because the expected totals are computed from those rows.
  */
 export async function compareNameGroups(
   queries: Queries,
@@ -60,7 +63,10 @@ async function compareAccounts(queries: Queries, first: number, differences: Dif
   }
 }
 
-/** @param stored the condition that selects the stored rows which `computed` should equal */
+/**
+ * Compares stored totals with recomputed ones.
+ * @param stored the condition that selects the stored rows which `computed` should equal
+ */
 async function compareTotals(
   queries: Queries,
   stored: string,

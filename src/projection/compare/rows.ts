@@ -63,7 +63,10 @@ export async function compareRows(
   return { accounts: reader.counts().accounts, transfers, ...summaryOf(differences) };
 }
 
-/** @param queries a transaction that was started with COMPARISON_SETUP_SQL */
+/**
+ * Compares the row counts, ledgers, accounts, holds, labels and charts with the ledger state.
+ * @param queries a transaction that was started with COMPARISON_SETUP_SQL
+ */
 export async function compareState(
   queries: Queries,
   group: number,
@@ -102,7 +105,7 @@ async function compareCounts(
     ledgers,
     accounts,
     balances: accounts,
-    // The state of a partition does not count the rows that the steps of cross-partition transfers have.
+    // With several partitions, the steps of cross-partition transfers have rows that the state does not count.
     ...(partitions === 1 && { transfers: expectedTransferRowCount(reader), 'spent ids': transfers }),
   };
   const { rows } = await queries.query(
@@ -110,7 +113,7 @@ async function compareCounts(
             (SELECT count(*) FROM ledger.balances) AS balances,
             (SELECT count(*) FROM ledger.transfers WHERE kind <> 'expiry' AND result = ANY ($1::text::text[])) AS transfers,
             (SELECT count(*) FROM ledger.transfers WHERE spends_id) AS "spent ids"`,
-    // The state does not count the results that were added after its snapshot format was fixed.
+    // Count only the results that the state counts. It omits those that were added after its snapshot format was fixed.
     [`{${transfersByResult.map((_, result) => resultName(result)).join(',')}}`],
   );
   for (const [what, count] of Object.entries(expected)) {

@@ -31,7 +31,10 @@ interface RunningTotalsOptions {
   readonly before?: number;
 }
 
-/** @param queries a transaction, which is needed because the rows are read through a cursor */
+/**
+ * Checks the running totals in every row of `ledger.transfers`.
+ * @param queries a transaction, which is needed because the rows are read through a cursor
+ */
 export async function compareRunningTotals(
   queries: Queries,
   reader: LedgerReader,
@@ -87,7 +90,7 @@ function checkRunningTotals(
   const found = { ...ZERO_TOTALS };
   for (const total of TOTALS) found[total] = parseUnits(row[`${party}_${total}`]);
   sums.set(account.handle, found);
-  // The rows of a cross-partition transfer hide its temporary hold, so their pending totals cannot be derived.
+  // The rows of a cross-partition transfer do not show its temporary hold, so their pending totals cannot be derived.
   const isCrossTransfer =
     row['other_account'] !== null && row['debit_account'] !== null && row['credit_account'] !== null;
   const mismatchedTotal = TOTALS.find(
@@ -125,8 +128,8 @@ function describeMismatch({ name, ledger }: AccountView, total: string, found: b
 }
 
 /**
- * Parses a decimal into units of the finest scale that a ledger can have. Null counts as zero. A remaining fraction of
- * a unit, which no sum of valid amounts can have, adds one unit so that it shows up as a difference.
+ * Parses a decimal into units of the finest scale that a ledger can have. Null counts as zero. No sum of valid amounts
+ * has a fraction of a unit, so any fraction adds one unit in order to show up as a difference.
  */
 function parseUnits(text: string | null | undefined): bigint {
   if (text === null || text === undefined) return 0n;

@@ -21,7 +21,10 @@ const MICROS_PER_SECOND = 1_000_000;
 /** Length of an ISO timestamp up to the seconds, such as `2024-05-31T00:00:00`. */
 const ISO_SECONDS_LENGTH = 19;
 
-/** @param micros microseconds since the Unix epoch; values beyond 2^53 are formatted as `infinity` */
+/**
+ * Formats a timestamp as Postgres prints it.
+ * @param micros microseconds since the Unix epoch; values beyond 2^53 are formatted as `infinity`
+ */
 export function timeText(micros: number): string {
   if (!Number.isSafeInteger(micros)) return 'infinity';
   const iso = new Date(Math.floor(micros / MICROS_PER_MILLI)).toISOString();

@@ -57,7 +57,7 @@ const TRANSFER_COLUMNS = [
 /** Columns of the hold that the transfer created or ended. */
 const HOLD_COLUMNS = ['log_offset', 'debit_account', 'credit_account', 'ended_offset'];
 
-/** The labels that the row `t` had before they were first changed. */
+/** SQL for the labels that the row `t` had before they were first changed. */
 const FIRST_LABELS = `nullif(coalesce((SELECT coalesce(c.labels_before, '{}') FROM ledger.label_changes c
   WHERE c.kind = 'transfer' AND c.key = t.log_offset ORDER BY c.log_offset LIMIT 1), t.labels), '{}')`;
 
@@ -83,6 +83,7 @@ export interface RecordContext {
 }
 
 /**
+ * Returns the expected column values of a transfer's row.
  * @param totals the payer's and payee's totals after the record; undefined for an account that does not exist
  * @param step set if the record is a step of a cross-partition transfer
  */
@@ -122,7 +123,7 @@ export function transferColumns(
 
 /**
  * Returns the labels that a row should begin with. Returns undefined if they were inherited from another transfer of
- * this partition, because the record does not contain them. labels.ts compares those.
+ * this partition, because the record does not contain them. labels.ts compares inherited labels.
  */
 function firstLabels({ labels, inheritedLabels }: AnyTransfer, { inheritsLabels }: OutcomeRow): Expected {
   return inheritsLabels ? undefined : labelsText(inheritedLabels ? { ...inheritedLabels, ...labels } : labels);
@@ -159,7 +160,7 @@ function kindOf(transfer: AnyTransfer): string {
   return transfer.action === 'reverse' ? 'reversal' : transfer.action;
 }
 
-/** Returns whether this record spent the transfer id. For a refusal, the state knows which record spent it. */
+/** Returns whether this record used up the transfer id. For a refusal, the state knows which record used it up. */
 function spendsId(
   transfer: AnyTransfer | 'expiry',
   offset: number,
@@ -220,11 +221,11 @@ function holdAmountColumns(outcome: OutcomeRow, scale: number, reader: LedgerRea
       numberOrNull(hold),
       keepsHold ? undefined : null,
     ];
-  // Between partitions, only the first step knows by how much a hold was increased.
+  // For a cross-partition hold, only the first step records the amount of an increase.
   const isIncrease = typeof step?.transfer === 'object' && step.transfer.kind === 'refer';
   if (isIncrease)
     return [step.role === 'crossing' ? amountOrNull(amount, scale) : undefined, null, numberOrNull(hold), undefined];
-  // Only the payer's partition expires a hold, and the state has only the latest expiry of a hold that was changed.
+  // Only the payer's partition expires a hold. For a hold that was changed, the state has only the latest expiry time.
   const view = reader.hold(hold);
   const expiresAt =
     step?.role === 'arrival' || (view && wasChanged(view, reader)) ? undefined : timeOrNull(view?.expiresAt);

@@ -1,4 +1,4 @@
-/** Sums accounts one by one. This is needed for accounts whose name group the query cannot sum as a whole. */
+/** Sums accounts one by one. This is needed if the query cannot use the stored total of their name group. */
 import { SEPARATOR } from '../../ledger/accounting/name-pattern';
 import { type SumsQuery } from '../../ledger/history';
 import { postingsSql } from '../schema/name-groups';

@@ -4,14 +4,17 @@ import { type HistoryDatabase } from './history-database';
 import { parseSafeInteger } from './number-parsing';
 import { timestampSql } from './sql-fragments';
 
-/** The query reads at most this many of the newest records, so that its cost does not grow with the load. */
+/** Maximum number of recent records that the query reads, so that its cost does not grow with the load. */
 const MAX_ACTIVITY_RECORDS = 250_000;
 
 const GROUP = '$1::text::integer';
 const FROM = timestampSql('$3');
 const FIRST_OFFSET = `(SELECT log_offset - ${MAX_ACTIVITY_RECORDS} FROM ledger.checkpoint WHERE partition = ${GROUP})`;
 
-/** A cross-partition transfer counts in the partition of its payer. A refusal counts even if its ledger was not known. */
+/**
+ * The activity query. A cross-partition transfer is counted in its payer's partition. A refusal is counted even if its
+ * ledger was not known.
+ */
 const SQL = `
 SELECT 'day' AS part, to_char(day, 'YYYY-MM-DD') AS day, result, count(*)::text AS count, sum(amount_moved)::text AS amount
   FROM (SELECT (coalesce(t.effective_time, t.time) AT TIME ZONE 'UTC')::date AS day, t.result, t.amount_moved

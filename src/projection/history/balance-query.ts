@@ -122,7 +122,10 @@ export interface HistoricalBalance {
   readonly posted: bigint;
 }
 
-/** @param visibleOffset the last record to include; undefined includes everything that has been projected */
+/**
+ * Returns an account's balance at a point in posting order.
+ * @param visibleOffset the last record to include; undefined includes everything that has been projected
+ */
 export async function balanceByPosting(
   database: HistoryDatabase,
   group: number,

@@ -9,7 +9,7 @@ export class EmbeddedHistory implements HistoryDatabase {
   readonly maxConcurrency = 1;
   private database: Queries | undefined;
 
-  /** Must be called each time the projector opens its database. */
+  /** Sets the database to query. Call this each time the projector opens its database. */
   use(database: Queries): void {
     this.database = database;
   }
@@ -25,7 +25,7 @@ export class EmbeddedHistory implements HistoryDatabase {
       return (await database.query(sql, parameters)).rows;
     } catch (error) {
       const failure = classifyError(error);
-      // An error without an SQLSTATE means that the database itself has failed. The projector opens it again.
+      // An error without an SQLSTATE means that the database itself has failed. The projector will reopen it.
       if (failure instanceof HistoryNotReadyError || 'code' in failure) throw failure;
       if (this.database === database) this.database = undefined;
       throw new HistoryNotReadyError(`the database is being opened again: ${failure.message}`, { cause: failure });

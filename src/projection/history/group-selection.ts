@@ -1,4 +1,4 @@
-/** Decides which name groups a query for sums can take as a whole, and in which it has to look at each account. */
+/** Decides for which name groups a sums query can use the stored total, and in which it has to read each account. */
 import { SEPARATOR, WILDCARD } from '../../ledger/accounting/name-pattern';
 import { type SumsQuery } from '../../ledger/history';
 import { type NameGroup, NO_GROUP } from '../rows/name-groups';
@@ -18,7 +18,7 @@ export interface GroupSelection {
   readonly lastKnown: number;
 }
 
-/** How many of the names that a group can contain meet a condition. */
+/** Whether all, some or none of the names that a group can contain meet a condition. */
 type Share = 'all' | 'some' | 'none';
 
 export function selectGroups(groups: readonly Omit<NameGroup, 'ledger'>[], query: SumsQuery): GroupSelection {
@@ -58,7 +58,10 @@ function shareBeginningWith(group: readonly string[], prefix: string): Share {
   });
 }
 
-/** @param isCertain whether every name of the group has the wanted segment */
+/**
+ * Returns whether all, some or none of a group's names match the wanted segments.
+ * @param isCertain whether every name of the group has the wanted segment
+ */
 function shareOfSegments(
   group: readonly string[],
   wanted: readonly string[],

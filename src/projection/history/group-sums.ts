@@ -1,4 +1,7 @@
-/** Sums whole name groups. Only the transfers in the span and the hour at each end of the range are read one by one. */
+/**
+ * Sums whole name groups from their stored totals. Transfers are read one by one only at each end of the range, for the
+ * last partial span of offsets and the last partial hour.
+ */
 import { type SumsQuery } from '../../ledger/history';
 import { postingsSql, SPAN_OFFSETS } from '../schema/name-groups';
 import { type WholeGroup } from './group-selection';

@@ -2,7 +2,7 @@
 import { type TextRow } from '../database';
 
 export interface HistoryStatement {
-  /** Must be unique, because a session identifies its prepared statements by name. */
+  /** The statement's name. It must be unique, because a session identifies its prepared statements by name. */
   readonly name: string;
   readonly sql: string;
 }
@@ -10,14 +10,17 @@ export interface HistoryStatement {
 export interface HistoryDatabase {
   /** Maximum number of statements that may run concurrently. */
   readonly maxConcurrency: number;
-  /** Rejects with {@link HistoryNotReadyError} if a retry may succeed soon, and otherwise with the database's error. */
+  /**
+   * Runs a statement and returns its rows. Rejects with {@link HistoryNotReadyError} if a retry may succeed soon, and
+   * otherwise with the database's error.
+   */
   rows(statement: HistoryStatement, parameters: readonly (string | null)[]): Promise<readonly TextRow[]>;
   /** Like `rows`, for a statement that reads much of a table and is planned for its parameters each time. */
   scan(sql: string, parameters: readonly string[]): Promise<readonly TextRow[]>;
   close(): Promise<void>;
 }
 
-/** The database or its schema does not exist yet. The projector is about to create it. */
+/** Thrown if the database or its schema does not exist yet, because the projector has still to create it. */
 export class HistoryNotReadyError extends Error {
   override readonly name = 'HistoryNotReadyError';
 }

@@ -33,7 +33,9 @@ export class HistoryRefusal extends Error {
 
 /** Maximum number of queries that may wait for a free slot. */
 const MAX_WAITING = 256;
-/** Interval between checks whether the projection has caught up, in case the projector does not report it. */
+/**
+ * Interval between checks of whether the projection has caught up, in case the projector does not report its progress.
+ */
 const POLL_INTERVAL_MS = 25;
 /** How long to wait for a paused projection before refusing queries, since its next retry may succeed. */
 const PAUSE_GRACE_MS = 1_000;
@@ -65,6 +67,7 @@ export class HistoryService {
   }
 
   /**
+   * Runs a history query.
    * @param required the log position that the projection must reach before the query runs
    * @param timeoutMs the time allowed for waiting and querying
    * @throws HistoryRefusal

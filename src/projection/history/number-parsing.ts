@@ -1,7 +1,10 @@
 /** Converts numbers as Postgres prints them to minor units and integers without losing precision. */
 import { formatMinor } from '../../ledger/commands/amounts';
 
-/** @param scale must be at least the number of digits after the decimal point in `text` */
+/**
+ * Parses a decimal into minor units.
+ * @param scale must be at least the number of digits after the decimal point in `text`
+ */
 export function parseMinorUnits(text: string | null | undefined, scale: number): bigint {
   if (text === null || text === undefined) return 0n;
   const [parseSafeInteger = '', fraction = ''] = text.split('.');

@@ -24,8 +24,8 @@ const START = timestampSql('$2');
 const END = timestampSql('$4');
 
 /**
- * Parameters: $1 partition, $2 start time or null, $3 the offset at the start time after which to start, $4 exclusive
- * end time or null.
+ * Converts a time range to offsets. Parameters: $1 partition, $2 start time or null, $3 the offset at the start time
+ * after which to start, $4 exclusive end time or null.
  */
 const RANGE_QUERY: HistoryStatement = {
   name: 'history bearings',

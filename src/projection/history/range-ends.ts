@@ -1,4 +1,4 @@
-/** The two ends of the range of a query for sums, as SQL expressions. */
+/** The two ends of a sums query's range, as SQL expressions. */
 import { type SumsQuery } from '../../ledger/history';
 import { offsetBefore } from './sql-fragments';
 import { type Parameters } from './sql-parameters';
@@ -13,7 +13,7 @@ export interface RangeEnd {
   readonly effective: string | undefined;
 }
 
-/** An end is undefined if the range is open on that side. */
+/** The two ends of a range. An end is undefined if the range is open on that side. */
 export interface RangeEnds {
   readonly start: RangeEnd | undefined;
   readonly end: RangeEnd | undefined;

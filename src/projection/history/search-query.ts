@@ -2,7 +2,9 @@
 import { type SearchQuery, type SearchResult } from '../../ledger/history';
 import { type HistoryDatabase } from './history-database';
 
-/** No index finds the middle of a text, so only this many of the newest records are searched that way. */
+/**
+ * Number of recent records that are searched for a substring. It is limited because no index supports such a search.
+ */
 const MAX_SEARCHED_RECORDS = 50_000;
 const SAMPLED_TRANSFERS = 1_000;
 const MAX_SAMPLED_KEYS = 32;

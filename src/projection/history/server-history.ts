@@ -6,13 +6,17 @@ import { classifyError, type HistoryDatabase, type HistoryStatement } from './hi
 /** Number of connections for history queries, in addition to the projector's own. */
 const CONNECTIONS = 4;
 const CONNECT_TIMEOUT_MS = 2_000;
-/** Each statement reads a bounded number of rows through an index, so a healthy server never reaches this timeout. */
+/**
+ * Timeout for a history statement. Each one reads a bounded number of rows through an index, so a healthy server never
+ * reaches this timeout.
+ */
 const STATEMENT_TIMEOUT_MS = 5_000;
 
 /**
- * Planning has to consider every part of the transfers table, so each statement is planned only once per session.
- * Executing the plan opens only the parts that can contain its values. Sequential and bitmap scans are disabled because
- * the planner prefers them on new tables, which have no statistics yet.
+ * Session settings for history statements. Planning has to consider every part of the transfers table, so each
+ * statement is planned only once per session. Executing the plan opens only the parts that can contain its values.
+ * Sequential and bitmap scans are disabled because the planner prefers them on new tables, which have no statistics
+ * yet.
  */
 const SETTINGS = {
   plan_cache_mode: 'force_generic_plan',
@@ -23,7 +27,7 @@ const SETTINGS = {
 };
 
 const SCAN_TIMEOUT_MS = 60_000;
-/** With this much memory, the joins over a million accounts do not spill to disk. */
+/** Session settings for large scans. With this `work_mem`, the joins over a million accounts do not spill to disk. */
 const SCAN_SETTINGS = { jit: 'off', work_mem: '64MB', statement_timeout: `${SCAN_TIMEOUT_MS}ms` };
 
 /**

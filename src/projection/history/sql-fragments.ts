@@ -37,7 +37,10 @@ export function offsetBefore(moment: string, group: string): string {
   );
 }
 
-/** Returns an array literal. A parameter that is cast from text would be parsed again for each row. */
+/**
+ * Returns an SQL array literal of integers. A literal is used because a parameter that is cast from text would be
+ * parsed again for each row.
+ */
 export function integersSql(values: readonly number[]): string {
   return `'{${values.join()}}'::integer[]`;
 }

@@ -1,10 +1,13 @@
 import { SEPARATOR, WILDCARD } from '../../ledger/accounting/name-pattern';
 import { timestampSql } from './sql-fragments';
 
-/** The number of separators in the column `name`. */
+/** SQL for the number of separators in the column `name`. */
 export const COLONS = `octet_length(name) - octet_length(replace(name, '${SEPARATOR}', ''))`;
 
-/** Collects the parameters of a statement whose text depends on the query. No caller's value becomes part of the text. */
+/**
+ * Collects the parameters of a statement whose text depends on the query. Values from callers never become part of the
+ * SQL text.
+ */
 export class Parameters {
   readonly values: string[] = [];
 
@@ -16,12 +19,18 @@ export class Parameters {
     return `${this.text(String(value))}::bigint`;
   }
 
-  /** @param micros microseconds since the Unix epoch */
+  /**
+   * Adds a time parameter and returns its SQL expression.
+   * @param micros microseconds since the Unix epoch
+   */
   time(micros: number): string {
     return timestampSql(this.text(String(micros)));
   }
 
-  /** With as many colons as the pattern has, no `%` can span two segments. LIKE is much faster than a regular expression. */
+  /**
+   * Returns an SQL condition for names that match a pattern. It uses LIKE, which is much faster than a regular
+   * expression. The name must have as many colons as the pattern, so that no `%` can span two segments.
+   */
   nameMatches(pattern: string): string {
     const segments = pattern.split(SEPARATOR);
     const like = segments.map((segment) => (segment === WILDCARD ? '_%' : likeLiteral(segment))).join(SEPARATOR);

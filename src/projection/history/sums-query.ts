@@ -23,14 +23,14 @@ SELECT g.number::text, g.pattern FROM ledger.checkpoint c JOIN ledger.name_group
 };
 
 interface Plan {
-  /** Undefined if every account is summed on its own. */
+  /** The name groups to use, or undefined if every account is summed on its own. */
   readonly groups: GroupSelection | undefined;
   readonly method: PastBalances;
 }
 
 /**
- * Returns undefined if nothing has been projected for this partition yet.
- * @param maxLookups the number of single accounts above which their past balances are found with a scan
+ * Runs a sums query. Returns undefined if nothing has been projected for this partition yet.
+ * @param maxLookups if more accounts than this are summed individually, their past balances are found with a scan
  */
 export async function querySums(
   database: HistoryDatabase,
@@ -39,7 +39,7 @@ export async function querySums(
   maxLookups = MAX_LOOKED_UP_ACCOUNTS,
 ): Promise<SumsResult | undefined> {
   let plan: Plan = { groups: await readGroups(database, partition, query), method: 'lookup' };
-  // Each retry disables one of the two optimizations.
+  // The loop ends, because each retry disables one of two optimizations: name groups or index lookups.
   for (;;) {
     const values = new Parameters();
     const rows = await database.scan(sumsSql(query, partition, plan, maxLookups, values), values.values);

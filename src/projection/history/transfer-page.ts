@@ -19,7 +19,7 @@ const MAX_WINDOW_ROWS = 4_096;
 /** Approximate size limit of a page, so that pages of transfers with long metadata have fewer rows. */
 const PAGE_BYTES = 1024 * 1024;
 const ROW_BYTES = 400;
-/** The number of windows in which a scan looks for a common label before it turns to the label index. */
+/** The number of windows that a scan searches for a common label before it switches to the label index. */
 const MAX_WINDOWS_FOR_LABELS = 5;
 
 /** The state of one index scan: the matching rows that it has buffered, and how far it has read. */
@@ -96,7 +96,10 @@ class ScanCursor {
   }
 }
 
-/** @param isLate checked between statements; once it returns true, the page is returned as it is */
+/**
+ * Returns one page of transfers.
+ * @param isLate checked between statements; once it returns true, the page is returned with the rows found so far
+ */
 export async function queryTransfers(
   database: HistoryDatabase,
   group: number,
@@ -192,7 +195,7 @@ function planScans(query: PastTransfersQuery, usesLabelIndex: boolean): IndexSca
   );
 }
 
-/** Returns the smallest index in offset order that has every transfer which can pass the filters. */
+/** Returns the smallest index in offset order that contains every transfer that can pass the filters. */
 function narrowestIndex({ results, kinds }: PastTransfersQuery): IndexScan['index'] {
   if (results && !results.includes('ok')) return 'refused';
   return kinds && !kinds.includes('plain') ? 'notPlain' : 'all';

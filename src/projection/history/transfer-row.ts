@@ -131,7 +131,10 @@ export function effectOn(row: TextRow, account: number): Effect {
   };
 }
 
-/** @param posted the balance after the transfer; undefined if it is not known for this list order */
+/**
+ * Builds the statement entry for a transfer's effect on an account.
+ * @param posted the balance after the transfer; undefined if it is not known for this list order
+ */
 export function entryOf({ side, change, pendingChange, scale }: Effect, posted: bigint | undefined): StatementEntry {
   return {
     side,

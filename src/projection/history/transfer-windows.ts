@@ -112,7 +112,10 @@ function keyOf({ index, hasEffectiveTime, newestFirst }: IndexScan): string {
   return `${index} ${hasEffectiveTime} ${newestFirst}`;
 }
 
-/** The label index returns all of its matches for every window, which is slow if they are more than this many. */
+/**
+ * A label is common if it has more than this many rows. The label index is slow for such a label, because it returns
+ * all matches for every window.
+ */
 const COMMON_LABEL_ROWS = 2_000;
 const COUNT_LABELS: HistoryStatement = {
   name: 'history label count',
@@ -197,7 +200,10 @@ export async function readWindow(
   return { rows, scannedTo: windowEnd(rows, size.resultLimit, by, scannedTo) };
 }
 
-/** If the result limit may have cut off matching rows, the window ends at the last row that was returned. */
+/**
+ * Returns the position at which the window ends. If the result limit may have cut off matching rows, that is the last
+ * row that was returned.
+ */
 function windowEnd(
   rows: readonly TextRow[],
   resultLimit: number,

@@ -4,9 +4,9 @@ import { toQuantity, type Quantity } from './exact-sum';
 import { CachedAccount } from './cached-account';
 import { type LedgerCache, minorUnits } from './ledger-cache';
 
-/** The approximate heap that a cached account takes, including its slots. */
+/** The approximate heap size of a cached account, including its hash table slots. */
 export const ACCOUNT_BYTES = 320;
-/** The cache exceeds this size only by the accounts of the change sets in progress. */
+/** The target size of the cache. It can be exceeded by the accounts that the change sets in progress use. */
 const MAX_BYTES = 64 * 1024 * 1024;
 
 /** A cache of recently used accounts. When it is full, the accounts not used since the last eviction are evicted. */
@@ -23,7 +23,10 @@ export class AccountCache {
     return this.slots.has(handle);
   }
 
-  /** @throws Error if the account was neither loaded from the database nor opened by an earlier record */
+  /**
+   * Returns a cached account.
+   * @throws Error if the account was neither loaded from the database nor opened by an earlier record
+   */
   get(handle: number): CachedAccount {
     const account = this.find(handle);
     if (account === undefined) {

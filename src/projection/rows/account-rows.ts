@@ -29,7 +29,10 @@ interface AccountExtras {
   readonly labels?: Labels | undefined;
 }
 
-/** Writes rows for ledgers, accounts and account changes. It only records what the outcomes have already decided. */
+/**
+ * Writes rows for ledgers, accounts and account changes. It applies no ledger rules, and only records what the outcomes
+ * say.
+ */
 export class AccountRows {
   constructor(
     private readonly rows: NewRows,

@@ -35,7 +35,10 @@ export class CachedAccount {
    * all of its other accounts.
    */
   changedIn = 0;
-  /** The change set that opened the account. The database has no row for it until that change set is committed. */
+  /**
+   * The number of the change set that opened the account. The database has no row for the account until that change set
+   * is committed.
+   */
   openedIn = 0;
   settingsChangedIn = 0;
 

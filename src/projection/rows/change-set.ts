@@ -36,7 +36,7 @@ const EMPTY_BUFFER = Buffer.alloc(0);
 const MAX_RECORDS = 65_536;
 const MAX_LOG_BYTES = 8 * 1024 * 1024;
 const MAX_HEAP_BYTES = 16 * 1024 * 1024;
-/** The approximate heap that one changed account or one total takes until it is written, including its text for SQL. */
+/** The approximate heap size of one changed account or total until it is written, including its SQL text. */
 const HEAP_BYTES_PER_UPDATE = 400;
 
 /** The checkpoint after a transaction, and the time of its last batch in microseconds. */
@@ -126,7 +126,7 @@ export class ChangeSet {
   }
 
   /**
-   * Offsets of refused transfers that spend their id unless an earlier row already did, which only the database knows.
+   * Offsets of refused transfers that use up their id unless an earlier row already did. Only the database can tell.
    */
   get tentativeIdSpends(): readonly number[] {
     return this.transferRows.tentativeIdSpends;
@@ -147,6 +147,7 @@ export class ChangeSet {
   }
 
   /**
+   * Adds the next batch of the log.
    * @param outcomes 64 bytes per record for a batch of records, and empty otherwise
    * @throws Error if the batch is damaged or is not the next one in the log
    */
@@ -161,7 +162,7 @@ export class ChangeSet {
     this.position = {
       index: header.index,
       offset: header.baseOffset + header.count - 1,
-      // A copy, so that these 32 bytes don't keep the whole batch in memory.
+      // Copy the hash, so that these 32 bytes don't keep the whole batch in memory.
       hash: Buffer.from(header.hash),
       batchTime: header.time,
     };
@@ -271,7 +272,10 @@ export class ChangeSet {
     );
   }
 
-  /** @param chunk undefined if the record is missing from a malformed payload */
+  /**
+   * Adds the rows for one record.
+   * @param chunk undefined if the record is missing from a malformed payload
+   */
   private addRecord(header: BatchHeader, ordinal: number, outcomes: Buffer, bytes: Buffer, chunk?: Chunk): void {
     const position = ordinal * OUTCOME_ROW_BYTES;
     const context = { group: this.group, offset: header.baseOffset + ordinal, time: header.time };
@@ -344,7 +348,7 @@ export class ChangeSet {
     malformed.bytes(bytes);
   }
 
-  /** System records take no offsets, so no outcomes are kept for them. */
+  /** Adds the records of a system batch. They have no offsets, so no outcomes are stored for them. */
   private addSystemRecords(header: BatchHeader, payload: Buffer): void {
     const context = { group: this.group, offset: -1, time: header.time };
     for (const chunk of chunksOf(payload)) {
@@ -382,7 +386,9 @@ const COMMANDS_WITHOUT_ROWS: ReadonlySet<Command['kind']> = new Set<Command['kin
   'delete_consumer',
 ]);
 
-/** As in the state machine, a payload that is malformed anywhere yields no chunks at all. */
+/**
+ * Returns the chunks of a payload. As in the state machine, a payload that is malformed anywhere has no chunks at all.
+ */
 function chunksOf(payload: Buffer): readonly Chunk[] {
   try {
     return iterateChunks(payload);
@@ -418,7 +424,10 @@ interface RequiredRows {
   readonly holds: readonly number[];
 }
 
-/** @param isCached returns true for an account that does not need to be loaded */
+/**
+ * Finds the accounts and holds that the outcomes refer to and that have to be loaded.
+ * @param isCached returns true for an account that does not need to be loaded
+ */
 function findRequiredRows(outcomes: readonly Buffer[], isCached: (handle: number) => boolean): RequiredRows {
   const handles = new Set<number>();
   const holds: number[] = [];

@@ -21,7 +21,7 @@ export class ChangedAccounts {
     return this.withChangedSettings.length;
   }
 
-  /** Must be called before the account is changed. */
+  /** Registers an account that is about to be changed. Call this before making the change. */
   touch(account: CachedAccount): void {
     if (account.changedIn === this.number) return;
     account.changedIn = this.number;

@@ -74,7 +74,10 @@ export class ChangedHolds {
     this.ends.set(number, { status, offset });
   }
 
-  /** @throws Error if the hold was neither created in this change set nor loaded from the database */
+  /**
+   * Returns the amount of a hold.
+   * @throws Error if the hold was neither created in this change set nor loaded from the database
+   */
   amountOf(number: number): Quantity {
     const amount = this.created.get(number)?.amount ?? this.amounts.get(number);
     if (amount === undefined)

@@ -1,4 +1,4 @@
-/** Keeps the `labels` columns current after rows were written with the labels of their requests. */
+/** Updates the `labels` columns of existing rows, which were first written with the labels of their requests. */
 import { type LabelChange, NO_LABELS, withChange } from '../../ledger/labels/labels';
 import { type Queries } from '../database';
 import { TRANSFERS } from './table-rows';
@@ -9,7 +9,7 @@ interface Step {
   readonly kind: 'inherit' | 'transfer' | 'account';
   /** The targets of the updates, to detect a later update that depends on one of them. */
   readonly written: Set<string | number>;
-  /** `key` is an offset or a handle. */
+  /** The updates. Each `key` is a transfer's offset or an account's handle. */
   readonly updates: {
     readonly key: number;
     readonly at?: number;
@@ -24,14 +24,20 @@ const CHANGED = `labels = nullif((coalesce(t.labels, '{}') - u.deleted) || u.set
 export class ChangedLabels {
   private readonly steps: Step[] = [];
 
-  /** @param id,referenced ids of the transfer at `offset` and of the one that it refers to */
+  /**
+   * Queues an update that gives a transfer the labels of the transfer that it refers to.
+   * @param id,referenced ids of the transfer at `offset` and of the one that it refers to
+   */
   inherit(offset: number, id: string, referenced: string): void {
     const step = this.stepFor('inherit', referenced);
     step.written.add(id);
     step.updates.push({ key: offset });
   }
 
-  /** @param key the offset of a transfer, or the handle of an account */
+  /**
+   * Queues a change of labels.
+   * @param key the offset of a transfer, or the handle of an account
+   */
   change(kind: 'transfer' | 'account', key: number, change: LabelChange, recordOffset: number): void {
     const step = this.stepFor(kind, key);
     step.written.add(key);
@@ -75,7 +81,7 @@ function statementsOf(kind: Step['kind'], tables: readonly string[], group: numb
   if (kind === 'transfer') return tables.map((table) => changeSql(table, isRow));
   const columns = 'id, log_offset, kind, result, debit_account, credit_account, labels';
   const candidates = tables.map((table) => `SELECT ${columns} FROM ${table}`).join(' UNION ALL ');
-  // Payers in several partitions may have used the same id, so the accounts have to match too.
+  // Payers in different partitions may have used the same id, so the accounts have to match too.
   return tables.map(
     (table) => `UPDATE ${table} t SET labels = d.labels || coalesce(t.labels, '{}')
        FROM (SELECT DISTINCT ON (u.key) u.key, p.labels

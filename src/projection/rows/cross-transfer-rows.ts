@@ -61,7 +61,7 @@ export class CrossTransferRows {
     writer: string,
   ): void {
     const { from, multiPayer: spread, to, transfer } = command;
-    // A record that only proposes part of a multi-payer transaction has no row here, only in that payer's partition.
+    // A proposal for a multi-payer transaction has no row here. The transfer gets its row in its payer's partition.
     if (spread && !spread.proposal) return;
     const { changed, cache, ledgers, transferRows } = this.dependencies;
     const subject = spread?.proposal?.subject ?? writer;
@@ -114,7 +114,7 @@ export class CrossTransferRows {
     context: RecordContext,
     writer: string,
   ): void {
-    // There is no row if another leader has already finished the transfer, or if this decides a proposal.
+    // There is no row if another leader has already finished the transfer, or if this record decides a proposal.
     if (outcome.debitHandle === 0) return;
     const { changed, cache, transferRows } = this.dependencies;
     const crossTransfer = cache.end('payer', context.group, start);
@@ -170,8 +170,8 @@ export class CrossTransferRows {
   }
 
   /**
-   * Adds an in-transit account on first use. No outcome flags that it was opened, but the record that opens it is
-   * always the first whose outcome refers to it.
+   * Adds an in-transit account on first use. No outcome flag says that the account was opened, but the record that
+   * opens it is always the first whose outcome refers to it.
    */
   private ensureInTransitAccount(
     handle: number,

@@ -38,7 +38,7 @@ export class DatedTotals {
       [effective, true],
       [posted, false],
     ] as const) {
-      // Such a time is stored as `infinity`, which no query can reach.
+      // A time that is not a safe integer is stored as `infinity`, which no query can reach.
       if (!Number.isSafeInteger(time)) continue;
       for (const [level, width] of BUCKETS.entries()) {
         const at = width === 0 ? time : Math.floor(time / width) * width;

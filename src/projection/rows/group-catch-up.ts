@@ -1,6 +1,6 @@
 /**
- * Brings the name groups and their totals up to the checkpoint. They lag if an older release has written rows, and they
- * are computed anew if the rows were adopted from another cluster, because some rows may have been taken back.
+ * Brings the name groups and their totals up to the checkpoint. They lag behind if an older release has written rows.
+ * They are recomputed if the rows were adopted from another cluster, because some rows may have been removed.
  */
 import { FULL_SCAN_TIMEOUT_MS, type Transaction } from '../database';
 import { yieldToEventLoop } from '../../platform/waiting';
@@ -8,7 +8,10 @@ import { GROUPS_ARE_CURRENT, groupTotalsSql, postingsSql } from '../schema/name-
 import { addGroupTotalsSql } from './group-totals';
 import { type NameGroup, NameGroups } from './name-groups';
 
-/** The work is done in steps, so that a process with the embedded Postgres keeps sending its heartbeat. */
+/**
+ * Number of accounts per step. The work is split into steps, so that a process with the embedded Postgres keeps sending
+ * its heartbeat.
+ */
 const ACCOUNTS_PER_STEP = 20_000;
 const OFFSETS_PER_STEP = 2 ** 20;
 
@@ -17,7 +20,10 @@ const RESET_SQL = `
   DELETE FROM ledger.name_groups;
   UPDATE ledger.balances SET name_group = NULL, first_effective = NULL WHERE name_group IS NOT NULL`;
 
-/** @param transaction must have locked the checkpoint */
+/**
+ * Updates the name groups and their totals if they lag behind the checkpoint.
+ * @param transaction must have locked the checkpoint
+ */
 export async function catchUpGroups(transaction: Transaction, partition: number): Promise<void> {
   const { rows } = await transaction.query(
     `SELECT log_offset, CASE WHEN grouped_cluster = cluster_id THEN grouped_offset END AS grouped

@@ -40,7 +40,7 @@ const ADD_SQL = addGroupTotalsSql(
 /** The amounts that one change set adds to `ledger.group_totals`. */
 export class GroupTotals {
   private readonly totals = new Map<string, Total>();
-  /** The row that each group used last, which saves building a key for nearly every transfer. */
+  /** The total that each group updated last. This cache saves building a map key for nearly every transfer. */
   private readonly latest = new Map<number, Total>();
 
   get size(): number {
@@ -51,7 +51,10 @@ export class GroupTotals {
     this.totalFor(account, context, undefined).opened++;
   }
 
-  /** Must be called before the accounts' totals include the amount. */
+  /**
+   * Adds a transfer to the totals of its accounts' groups. Call this before adding the amount to the accounts' own
+   * totals.
+   */
   addTransfer(
     payer: CachedAccount,
     payee: CachedAccount,

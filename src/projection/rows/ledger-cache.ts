@@ -43,7 +43,10 @@ export class LedgerCache {
     return this.byCode.get(code);
   }
 
-  /** @throws Error if no earlier record created the ledger; outcomes only refer to ledgers that exist */
+  /**
+   * Returns the ledger with this number.
+   * @throws Error if no earlier record created the ledger; outcomes only refer to ledgers that exist
+   */
   get(number: number): CachedLedger {
     const ledger = this.byNumber.get(number);
     if (!ledger) throw new Error(`An outcome names ledger ${number}, which no earlier record of the log created.`);

@@ -6,13 +6,13 @@
 import { SEPARATOR, WILDCARD } from '../../ledger/accounting/name-pattern';
 import { type Queries } from '../database';
 
-/** The group of accounts that fit no other. Reports read such accounts one by one. */
+/** The group number for accounts that fit into no group. Reports read such accounts one by one. */
 export const NO_GROUP = 0;
 export const MAX_NAME_GROUPS = 10_000;
 const MAX_SEGMENTS = 12;
 /**
- * The maximum number of different segments that are kept after a common prefix. A segment with a digit is usually an
- * id.
+ * The maximum number of different segments after a common prefix, beyond which they are replaced by `*`. The limit is
+ * lower for segments with a digit, which are usually ids.
  */
 const MAX_BRANCHES = { words: 64, ids: 8 };
 
@@ -34,17 +34,20 @@ class Branch {
 }
 
 export class NameGroups {
-  /** The first level has the ledgers' codes, and each further level has one segment of the patterns. */
+  /** The tree of patterns. Its first level has the ledger codes, and each further level has one segment. */
   private readonly root = new Branch();
   private count = 0;
 
-  /** Groups must be added in the order of their numbers. */
+  /** Adds a group. Groups must be added in the order of their numbers. */
   add({ number, ledger, pattern }: NameGroup): void {
     pattern.split(SEPARATOR).reduce((branch, segment) => branch.child(segment), this.root.child(ledger)).group = number;
     this.count = number;
   }
 
-  /** @param onNewGroup called if the account is the first of its group */
+  /**
+   * Returns the number of an account's group, and creates the group if necessary.
+   * @param onNewGroup called if the account is the first of its group
+   */
   groupOf(ledger: string, name: string, onNewGroup: (group: NameGroup) => void): number {
     const segments = name.split(SEPARATOR);
     // A wildcard does not match an empty segment.
@@ -65,7 +68,7 @@ export class NameGroups {
     return group.number;
   }
 
-  /** Adds the groups that the database has. */
+  /** Loads the groups from the database. */
   async load(queries: Queries): Promise<void> {
     const { rows } = await queries.query('SELECT number, ledger, pattern FROM ledger.name_groups ORDER BY number');
     for (const { number, ledger, pattern } of rows) {

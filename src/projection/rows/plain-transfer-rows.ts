@@ -34,7 +34,7 @@ export class PlainTransferRows extends CopyRows {
     super(hasUserData ? FIELDS + 1 : FIELDS);
   }
 
-  /** `payer` and `payee` must already include this transfer in their totals. */
+  /** Writes the row of a transfer. The totals of `payer` and `payee` must already include the transfer. */
   add(
     { source, at: from, amount, code, userData }: PlainTransfer,
     context: RecordContext,

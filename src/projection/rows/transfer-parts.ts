@@ -6,7 +6,7 @@
 import { type Database, FULL_SCAN_TIMEOUT_MS, type Queries, type Transaction } from '../database';
 import { LABEL_INDEX } from '../schema/labels';
 
-/** Offsets per part. Smaller parts make queries slower, larger ones make writes slower. */
+/** Number of offsets per table part. Smaller parts make queries slower, and larger ones make writes slower. */
 const PART_OFFSETS = 2 ** 21;
 
 /** Partial indexes that cover few rows, and therefore cost little to maintain while a part is being loaded. */
@@ -35,12 +35,15 @@ const LARGE_INDEXES = {
 } as const;
 const LARGE_INDEX_ENTRIES = Object.entries(LARGE_INDEXES);
 
-/** Sorting two million rows is a fifth faster with runs that fit in the CPU cache than with the default of 64 MB. */
+/**
+ * Memory settings for building indexes. Sorting two million rows is a fifth faster with runs that fit in the CPU cache
+ * than with the default of 64 MB.
+ */
 const SORT_SETTINGS_SQL = `SET LOCAL maintenance_work_mem = '8MB'; SET LOCAL max_parallel_maintenance_workers = 0;`;
 /** The advisory lock that is held while a part's large indexes are built. Its two keys are arbitrary constants. */
 const INDEX_LOCK = `pg_advisory_xact_lock(1818517351, 1768842355)`;
 
-/** The part with the offsets from `first` up to, but not including, `end`. */
+/** One part of `ledger.transfers`, with the offsets from `first` up to, but not including, `end`. */
 export class TransferPart {
   readonly name: string;
 
@@ -60,7 +63,10 @@ export class TransferPart {
       ${SMALL_INDEXES.replaceAll('%', this.name)}`);
   }
 
-  /** @param end the offset after the last one in the part */
+  /**
+   * Attaches the part to `ledger.transfers`.
+   * @param end the offset after the last one in the part
+   */
   async attach(transaction: Transaction, end: number): Promise<void> {
     const { name, first } = this;
     await transaction.script(
@@ -96,8 +102,8 @@ export async function createMissingIndexes(database: Database, part: string): Pr
 }
 
 /**
- * Returns SQL that promotes the unique index to the primary key. This is quick but needs an exclusive lock. While it
- * waits for a reader, later readers queue behind it, so it gives up early and the next session retries.
+ * Returns SQL that promotes the unique index to the primary key. This is quick but needs an exclusive lock. While the
+ * statement waits for a reader, later readers queue behind it, so it times out early and the next session retries.
  */
 function addPrimaryKeySql(part: string): string {
   return `

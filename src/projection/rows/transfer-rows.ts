@@ -65,9 +65,12 @@ interface TransferRowsDependencies {
   readonly accountRows: AccountRows;
 }
 
-/** Turns a transfer or the expiry of a hold into rows. It only records what the outcome has already decided. */
+/**
+ * Turns a transfer or the expiry of a hold into rows. It applies no ledger rules, and only records what the outcome
+ * says.
+ */
 export class TransferRows {
-  /** Offsets of refused transfers in transactions. Each spends its id unless an earlier row already did. */
+  /** Offsets of refused transfers in transactions. Each uses up its id unless an earlier row already did. */
   readonly tentativeIdSpends: number[] = [];
 
   constructor(private readonly dependencies: TransferRowsDependencies) {}
@@ -288,7 +291,10 @@ export class TransferRows {
     this.dependencies.datedTotals.addTransfer(payer, payee, effect.moved, effectiveTime, time);
   }
 
-  /** @param end the status to give a hold that is released without being posted */
+  /**
+   * Records the outcome's effect on a hold.
+   * @param end the status to give a hold that is released without being posted
+   */
   private changeHold(outcome: OutcomeRow, end: HoldEnd, offset: number, expiresAt?: number): void {
     const { holds } = this.dependencies;
     const { amount, creditHandle: credit, debitHandle: debit, effect, hold: number, scale } = outcome;
@@ -304,7 +310,7 @@ export class TransferRows {
     if (outcome.result === ResultCode.OK) return true;
     if (!burnsId(outcome.result)) return false;
     if (command.group === undefined) return true;
-    // A refused send uses up the id of its transaction only.
+    // A refused send has a transaction size of 0. It uses up only the id of its transaction, and no transfer id.
     if (command.group.size === 0) return false;
     // The transaction may have failed because an earlier refusal had already spent this id.
     this.tentativeIdSpends.push(offset);
@@ -325,7 +331,10 @@ function readUint32(bytes: Uint8Array, at: number): number {
   return (low | ((bytes[at + 3] as number) << 24)) >>> 0;
 }
 
-/** Returns the number 0 in the common case without user data, to avoid allocating a bigint. */
+/**
+ * Reads the user data of a packed row. Returns the number 0 in the common case without any, to avoid allocating a
+ * bigint.
+ */
 function userDataOf(source: Buffer, from: number): number | bigint {
   if ((readUint32(source, from + 48) | readUint32(source, from + 52)) === 0) return 0;
   return source.readBigUInt64LE(from + 48);
@@ -355,7 +364,8 @@ function expiryOf(command: AnyTransfer, { time }: RecordContext): number | undef
 type RequestedAmount = { readonly value: bigint; readonly scale: number } | { readonly unscaled: bigint } | undefined;
 
 /**
- * Longer amounts are never accepted. They are not stored, so that such a refused record cannot stall the projection.
+ * Maximum length of an amount's text. Longer amounts are always refused and are not stored, so that they cannot stall
+ * the projection.
  */
 const MAX_AMOUNT_LENGTH = 128;
 
@@ -484,7 +494,10 @@ function writeUnknownAccount(
   else rows.text('name' in accountRef ? accountRef.name : `#${accountRef.handle}`);
 }
 
-/** A time beyond the safe integer range (the year 2255 or later) is unrealistic, and is stored as `infinity`. */
+/**
+ * Writes a time, or NULL if it is undefined. A time beyond the safe integer range (the year 2255 or later) is stored as
+ * `infinity`.
+ */
 function timeOrNull(rows: CopyRows, micros: number | undefined): void {
   if (micros === undefined) rows.null();
   else if (Number.isSafeInteger(micros)) rows.timestamptz(micros);

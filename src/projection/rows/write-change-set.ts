@@ -52,7 +52,7 @@ export function assertCount(table: string, written: number, expected: number): v
   }
 }
 
-/** Checks each row's version, so that a row that another writer has changed is never overwritten. */
+/** Updates the balances. Each row's version is checked, so that another writer's change is never overwritten. */
 export async function updateBalances(transaction: Transaction, balances: BalanceUpdates): Promise<number> {
   const { affected } = await transaction.query(
     `UPDATE ledger.balances b

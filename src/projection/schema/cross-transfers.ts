@@ -14,7 +14,7 @@ export function remoteAccountNameSql(row: string, side: 'debit' | 'credit'): str
            WHERE g.partition = ${row}.partition AND g.number = ${row}.hold) END)`;
 }
 
-/** A cross-partition transfer appears only in the history of its payer's partition. */
+/** The transfer history view. A cross-partition transfer appears only in the history of its payer's partition. */
 export const HISTORY = `${HISTORY_WITH_SUBJECT.trimEnd().replace(/;$/, '')}
  WHERE t.kind <> 'crossing' AND NOT starts_with(t.kind, 'arrival_');`
   .replace('coalesce(d.name, t.unknown_debit)', `coalesce(${remoteAccountNameSql('t', 'debit')}, d.name)`)

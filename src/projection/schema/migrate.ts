@@ -1,7 +1,10 @@
 import { type Database, FULL_SCAN_TIMEOUT_MS, type Queries, type Transaction } from '../database';
 import { BOOTSTRAP_SQL, schemaSteps } from './schema';
 
-/** Serializes transactions that change tables or views. The projector lock is not enough, since it is per group. */
+/**
+ * A lock that serializes transactions that change tables or views. The projector lock is not enough, because each Raft
+ * group has its own.
+ */
 export const SCHEMA_LOCK = `SELECT pg_advisory_xact_lock(hashtextextended('ledger-node schema', 0))`;
 
 /**
@@ -15,8 +18,8 @@ export const REQUIRED_SCHEMA_VERSION = 11;
 const COMPATIBLE_MIGRATIONS_SQL = `CREATE TABLE IF NOT EXISTS ledger.compatible_migrations (LIKE ledger.migrations INCLUDING ALL)`;
 
 /**
- * Migrates the schema to the current version. The migrations and the records of them are committed in one
- * transaction. The caller must hold the projector lock.
+ * Migrates the schema to the current version. The migrations and their entries in the migration tables are committed in
+ * one transaction. The caller must hold the projector lock.
  * @throws Error if the schema is newer than this program, or belongs to another application
  */
 export async function migrate(

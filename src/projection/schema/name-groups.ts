@@ -4,7 +4,10 @@
  */
 import { TRANSFERS_WITH_LABELS } from './labels';
 
-/** The number of offsets that a row of `ledger.group_totals` covers. A report reads at most this many transfers for each end. */
+/**
+ * The number of offsets that a row of `ledger.group_totals` covers. A report reads at most this many transfers at each
+ * end of its range.
+ */
 export const SPAN_OFFSETS = 16_384;
 
 export const NAME_GROUPS = `
@@ -45,12 +48,12 @@ CREATE INDEX label_changes_key ON ledger.label_changes (kind, key, log_offset);
 CREATE INDEX holds_open ON ledger.holds (log_offset) WHERE status = 'pending';
 ${TRANSFERS_WITH_LABELS}`;
 
-/** A condition on the checkpoint `c`: whether the groups reflect exactly the rows. */
+/** An SQL condition on the checkpoint `c`: whether the name groups are up to date with the projected rows. */
 export const GROUPS_ARE_CURRENT = `coalesce(c.grouped_cluster = c.cluster_id AND c.grouped_offset = c.log_offset, false)`;
 
 /**
- * Returns SQL for the two postings of each transfer `t` that moved money and meets a condition. An account's running
- * totals equal the amount only after its first posting.
+ * Returns SQL for the two postings of each transfer `t` that moved money and meets a condition. A posting is an
+ * account's first if the account's running totals equal its amount.
  */
 export function postingsSql(condition: string): string {
   return `SELECT t.log_offset, t.time, t.effective_time, side.* FROM ledger.transfers t

@@ -131,13 +131,16 @@ COMMENT ON TABLE ledger.malformed_records IS 'Ledger records that could not be d
 `;
 
 /**
- * Like the two per-account indexes, this covers only transfers with an explicit effective time, so others cost nothing.
+ * An index by effective time. Like the two per-account indexes, it covers only transfers with an explicit effective
+ * time, so that other transfers cost nothing.
  */
 const EFFECTIVE_INDEX = `
 CREATE INDEX transfers_effective ON ledger.transfers (effective_time, log_offset) WHERE effective_time IS NOT NULL;
 `;
 
-/** A default for the most common value, so that it need not be sent for each row; see table-rows.ts. */
+/**
+ * Makes 0 the default of `user_data`, so that this most common value need not be sent for each row; see table-rows.ts.
+ */
 const USER_DATA_DEFAULT = `
 ALTER TABLE ledger.transfers ALTER COLUMN user_data SET DEFAULT 0;
 `;

@@ -1,4 +1,4 @@
-/** This view and the next two are exported so that later migrations can recreate them. */
+/** The transfer history view. It and the next two views are exported so that later migrations can recreate them. */
 export const TRANSFER_HISTORY = `\
 CREATE VIEW ledger.transfer_history AS
 SELECT t.partition,

@@ -10,7 +10,10 @@ import { SCHEMA_VERSION } from './schema';
 /** Size of the handle range of each partition. The views add a multiple of it to make handles globally unique. */
 const PARTITION_HANDLES = 2 ** 32;
 
-/** @param partitions the number of ledger partitions */
+/**
+ * Returns the name of the schema that contains a partition's tables.
+ * @param partitions the number of ledger partitions
+ */
 export function schemaOf(partition: number, partitions: number): string {
   return partitions === 1 ? 'ledger' : `ledger_${partition}`;
 }
@@ -34,7 +37,9 @@ const UNION_RELATIONS: Readonly<Record<string, readonly string[]>> = {
 };
 /** Views that get an `in_transit` column, so that users can filter out the internal in-transit accounts. */
 const VIEWS_WITH_TRANSIT_FLAG = new Set(['account_balances', 'account_statement']);
-/** Functions that can be copied unchanged, because they only read tables that the `ledger` schema has as views. */
+/**
+ * Functions that can be copied unchanged, because every table that they read exists as a view in the `ledger` schema.
+ */
 const COPIED_FUNCTIONS = ['offset_at', 'wait_for_offset'];
 
 /**
