@@ -3,27 +3,23 @@
  * command and without an outcome. An unknown field makes a command malformed. If a field occurs twice, the last value
  * wins.
  */
-import { isAccountingField, readAccountingCommand, writeAccountingCommand } from '../accounting/accounting-codec';
-import { i128FromBytes, i128ToBytes, u128FromBytes, u128ToBytes } from './amounts';
-import { isCatalogField, readCatalogCommand, writeCatalogCommand } from '../metadata/catalog-codec';
+import { CLOSE_PERIOD, SEAL_PERIOD, SET_CHART } from '../accounting/accounting-codec';
+import { METADATA_CODECS } from '../metadata/metadata-codecs';
+import { u128FromBytes, u128ToBytes } from './amounts';
 import {
   type AccountRef,
   type AmountSpec,
   type Command,
-  type CreateAccessKeyCommand,
-  type CreateLedgerCommand,
   type CrossTransferCommand,
   type CrossTransferRequest,
   type Encoded,
   type EncodedStep,
-  type FinishCrossTransfersCommand,
   type LimitSpec,
   type OpenAccountCommand,
   type ReferringCommand,
   type DecideCrossTransferCommand,
   type ReserveCrossTransferCommand,
   type ResolveCrossTransferCommand,
-  type SetDedupAgeCommand,
   type SettleCrossTransferCommand,
   type MultiPayerTransaction,
   type StartCrossTransferCommand,
@@ -31,12 +27,25 @@ import {
   type UpdateAccountCommand,
 } from './commands';
 import { type TransferId } from './identifiers';
+import {
+  balanceLimit,
+  blob,
+  bool,
+  checked,
+  type CommandCodec,
+  commandCodec,
+  converted,
+  decodeOffsets,
+  encodeOffsets,
+  MALFORMED,
+  text,
+  uint,
+} from './message-codec';
 import { copyOf, MessageFields } from './message-fields';
 import { decodeTransfer, Field } from './transfer-codec';
 import { type AccountFields, AmountForm, type IdFields, IdKind, TransferFields, TransferFlag } from './transfer-fields';
 import { WireReader, WireType, WireWriter } from './wire';
 import { toBigInt64, toBigInt128, word } from './words';
-import { isWebhookField, readWebhookCommand, writeWebhookCommand } from '../metadata/webhook-codec';
 import { decodeLabelTransfer, encodeLabelTransfer } from '../labels/label-codec';
 import { decodeLabelChange, decodeLabels, encodeLabelChange, encodeLabels, hasLabels } from '../labels/labels';
 import { decodeSplit, writeSplit } from '../splits/split-codec';
@@ -49,31 +58,49 @@ export type * from './commands';
 
 /** Field numbers of LogRecord. */
 export const LogRecordField = {
-  CREATE_LEDGER: 1,
   OPEN_ACCOUNT: 2,
   TRANSFER: 3,
   UNDECODABLE: 4,
-  EXPIRE_HOLD: 5,
   UPDATE_ACCOUNT: 6,
-  SET_DEDUP_AGE: 7,
-  CREATE_ACCESS_KEY: 8,
-  REVOKE_ACCESS_KEY: 9,
-  SET_ACCESS_POLICY: 10,
   OUTCOME: 15,
   SEEN: 16,
   START_CROSSING: 30,
   RESERVE_CROSSING: 31,
   DECIDE_CROSSING: 32,
   SETTLE_CROSSING: 33,
-  FINISH_CROSSINGS: 34,
   RESOLVE_CROSSING: 35,
   CLAIM_ID: 36,
   SPLIT: 40,
   LABEL_TRANSFER: 41,
-  USE_PLACEMENT_KEYS: 70,
 } as const;
 
-const EMPTY: Buffer = Buffer.alloc(0);
+/** The commands whose fields are independent of each other, and that are too rare to need a codec written for speed. */
+const CODECS = [
+  commandCodec('create_ledger', 1, {
+    code: text(1),
+    scale: uint(2),
+    autoOpen: bool(3),
+    rounding: uint(4),
+    defaultMinBalance: balanceLimit(5),
+    defaultMaxBalance: balanceLimit(6),
+  }),
+  commandCodec('expire_hold', 5, {}),
+  commandCodec('set_dedup_age', 7, { ageMs: checked(uint(1), (ms) => Number.isSafeInteger(ms * 1000)) }),
+  commandCodec('finish_crossings', 34, {
+    starts: converted(blob(1), encodeOffsets, (bytes) => decodeOffsets(bytes) ?? MALFORMED),
+  }),
+  commandCodec('use_placement_keys', 70, {}),
+  SET_CHART,
+  CLOSE_PERIOD,
+  SEAL_PERIOD,
+  ...METADATA_CODECS,
+];
+type ListedKind = (typeof CODECS)[number]['kind'];
+const CODEC_OF_KIND = Object.fromEntries(CODECS.map((codec) => [codec.kind, codec])) as unknown as Record<
+  ListedKind,
+  CommandCodec<ListedKind>
+>;
+const CODEC_OF_FIELD = new Map(CODECS.map((codec) => [codec.field, codec]));
 
 /** Number of the field that rules version 4 added to OpenAccount, UpdateAccount and SettleCrossing. */
 const ADDED_FIELD = 40;
@@ -106,9 +133,6 @@ export function encodeCommands(commands: readonly Command[]): Buffer {
 
 function writeCommand(record: WireWriter, command: Command | EncodedStep): void {
   switch (command.kind) {
-    case 'create_ledger':
-      record.message(LogRecordField.CREATE_LEDGER, encodeCreateLedger(command));
-      break;
     case 'open_account':
       record.message(LogRecordField.OPEN_ACCOUNT, encodeOpenAccount(command));
       break;
@@ -125,60 +149,19 @@ function writeCommand(record: WireWriter, command: Command | EncodedStep): void 
     case 'label_transfer':
       record.message(LogRecordField.LABEL_TRANSFER, encodeLabelTransfer(command));
       break;
-    case 'expire_hold':
-      record.message(LogRecordField.EXPIRE_HOLD, EMPTY);
-      break;
     case 'claim_id':
       record.message(LogRecordField.CLAIM_ID, encodeClaim(command));
       break;
-    case 'use_placement_keys':
-      record.message(LogRecordField.USE_PLACEMENT_KEYS, EMPTY);
-      break;
-    case 'set_dedup_age':
-      record.message(LogRecordField.SET_DEDUP_AGE, encodeSetDedupAge(command));
-      break;
-    case 'create_access_key':
-      record.message(LogRecordField.CREATE_ACCESS_KEY, encodeCreateAccessKey(command));
-      break;
-    case 'revoke_access_key':
-      record.message(LogRecordField.REVOKE_ACCESS_KEY, encodeTextMessage(command.name));
-      break;
-    case 'set_access_policy':
-      record.message(LogRecordField.SET_ACCESS_POLICY, encodeTextMessage(command.policy));
-      break;
-    case 'create_stream':
-    case 'delete_stream':
-    case 'place_group':
-    case 'set_replication':
-    case 'commit_positions':
-    case 'delete_consumer':
-      writeCatalogCommand(record, command);
-      break;
-    case 'set_chart':
-    case 'close_period':
-    case 'seal_period':
-      writeAccountingCommand(record, command);
-      break;
-    case 'create_webhook':
-    case 'delete_webhook':
-    case 'report_webhook':
-    case 'rotate_webhook_secret':
-      writeWebhookCommand(record, command);
+    case 'start_crossing':
+    case 'reserve_crossing':
+    case 'decide_crossing':
+    case 'settle_crossing':
+    case 'resolve_crossing':
+      record.nested(CROSS_TRANSFER_FIELDS[command.kind], writeCrossTransferCommand, command);
       break;
     default:
-      record.nested(CROSS_TRANSFER_FIELDS[command.kind], writeCrossTransferCommand, command);
+      record.message(CODEC_OF_KIND[command.kind].field, CODEC_OF_KIND[command.kind].encode(command));
   }
-}
-
-function encodeCreateLedger(command: CreateLedgerCommand): Buffer {
-  const out = new WireWriter();
-  out.string(1, command.code);
-  out.uint(2, command.scale);
-  out.bool(3, command.autoOpen);
-  out.uint(4, command.rounding);
-  if (command.defaultMinBalance !== undefined) out.bytes(5, i128ToBytes(command.defaultMinBalance));
-  if (command.defaultMaxBalance !== undefined) out.bytes(6, i128ToBytes(command.defaultMaxBalance));
-  return out.finish();
 }
 
 const LIMIT_KINDS = ['default', 'none', 'given'] as const;
@@ -271,32 +254,11 @@ function id(out: WireWriter, uuidField: number, textField: number, value: Transf
   else out.string(textField, value.text);
 }
 
-function encodeSetDedupAge(command: SetDedupAgeCommand): Buffer {
-  const out = new WireWriter();
-  out.uint(1, command.ageMs);
-  return out.finish();
-}
-
-function encodeCreateAccessKey({ name, hash, createdBy }: CreateAccessKeyCommand): Buffer {
-  const out = new WireWriter();
-  out.string(1, name);
-  out.bytes(2, hash);
-  out.string(3, createdBy);
-  return out.finish();
-}
-
-function encodeTextMessage(text: string): Buffer {
-  const out = new WireWriter();
-  out.string(1, text);
-  return out.finish();
-}
-
 const CROSS_TRANSFER_FIELDS = {
   start_crossing: LogRecordField.START_CROSSING,
   reserve_crossing: LogRecordField.RESERVE_CROSSING,
   decide_crossing: LogRecordField.DECIDE_CROSSING,
   settle_crossing: LogRecordField.SETTLE_CROSSING,
-  finish_crossings: LogRecordField.FINISH_CROSSINGS,
   resolve_crossing: LogRecordField.RESOLVE_CROSSING,
 } as const;
 /** Field numbers of the options that make the transfers of a cross-partition transaction start in order. */
@@ -305,7 +267,6 @@ const DecideField = { KEEPS_ID_FREE: 100, NAMES_TRANSACTION: 101 } as const;
 const START_TYPES = `${'bnnnbbbn'.padEnd(99, '-')}nbnnn`;
 const RESERVE_TYPES = `${'nnnnbbnbbn'.padEnd(99, '-')}nb`;
 const DECIDE_TYPES = `${'nnn'.padEnd(99, '-')}nn`;
-const OFFSET_BYTES = 8;
 const DIGEST_BYTES = 32;
 
 function writeMultiPayerTransaction(out: WireWriter, { digest, proposal }: MultiPayerTransaction): void {
@@ -339,7 +300,10 @@ function readSharedOrderFields(message: MessageFields, command: Writable<SharedO
   return allowance.length === 0 || allowance.length === 16;
 }
 
-function writeCrossTransferCommand(out: WireWriter, command: CrossTransferCommand | EncodedStep): void {
+function writeCrossTransferCommand(
+  out: WireWriter,
+  command: Exclude<CrossTransferCommand, { kind: ListedKind }> | EncodedStep,
+): void {
   if (command.kind === 'start_crossing') {
     writeNestedTransfer(out, 1, command.transfer);
     out.uint(2, command.from);
@@ -358,10 +322,6 @@ function writeCrossTransferCommand(out: WireWriter, command: CrossTransferComman
     out.bool(3, command.finishes === true);
     out.bool(DecideField.KEEPS_ID_FREE, command.keepsIdFree === true);
     out.bool(DecideField.NAMES_TRANSACTION, command.namesTransaction === true);
-  } else if (command.kind === 'finish_crossings') {
-    const starts = Buffer.alloc(OFFSET_BYTES * command.starts.length);
-    command.starts.forEach((start, i) => starts.writeBigUInt64LE(BigInt(start), OFFSET_BYTES * i));
-    out.bytes(1, starts);
   } else {
     out.uint(1, command.from);
     out.uint(2, command.start);
@@ -433,11 +393,9 @@ export class CommandRange {
 }
 
 function isCommandField(field: number): boolean {
-  if (field <= LogRecordField.SET_ACCESS_POLICY) return field !== LogRecordField.UNDECODABLE;
+  if (field <= LogRecordField.UPDATE_ACCOUNT) return field !== LogRecordField.UNDECODABLE;
   if (field === LogRecordField.SPLIT || field === LogRecordField.LABEL_TRANSFER) return true;
-  if (field === LogRecordField.USE_PLACEMENT_KEYS) return true;
-  const isCrossTransfer = field >= LogRecordField.START_CROSSING && field <= LogRecordField.CLAIM_ID;
-  return isCrossTransfer || isCatalogField(field) || isWebhookField(field) || isAccountingField(field);
+  return (field >= LogRecordField.START_CROSSING && field <= LogRecordField.CLAIM_ID) || CODEC_OF_FIELD.has(field);
 }
 
 /**
@@ -572,35 +530,17 @@ export function decodeNonTransfer(
   start: number,
   end: number,
 ): Exclude<Command, { kind: 'transfer' | 'refer' }> | undefined {
-  if (isCatalogField(field)) return readCatalogCommand(field, bytes, start, end);
-  if (isAccountingField(field)) return readAccountingCommand(field, bytes.subarray(start, end));
-  if (isWebhookField(field)) return readWebhookCommand(field, bytes, start, end);
+  const codec = CODEC_OF_FIELD.get(field);
+  if (codec) return codec.decode(bytes.subarray(start, end));
   if (field === LogRecordField.CLAIM_ID) return decodeClaim(bytes, start, end);
-  if (field === LogRecordField.USE_PLACEMENT_KEYS) return start === end ? { kind: 'use_placement_keys' } : undefined;
   if (field === LogRecordField.SPLIT) return decodeSplit(bytes, start, end);
   if (field === LogRecordField.LABEL_TRANSFER) return decodeLabelTransfer(bytes, start, end);
   const message = new MessageFields();
   switch (field) {
-    case LogRecordField.CREATE_LEDGER:
-      return message.read(bytes, start, end, 'bnnnbb') ? decodeCreateLedger(message) : undefined;
     case LogRecordField.OPEN_ACCOUNT:
       return message.read(bytes, start, end, withAddedField('bbnnbbnbn', 'b')) ? decodeOpenAccount(message) : undefined;
     case LogRecordField.UPDATE_ACCOUNT:
       return message.read(bytes, start, end, withAddedField('bnnnbbn', 'b')) ? decodeUpdateAccount(message) : undefined;
-    case LogRecordField.SET_DEDUP_AGE:
-      return message.read(bytes, start, end, 'n') ? decodeSetDedupAge(message) : undefined;
-    case LogRecordField.CREATE_ACCESS_KEY:
-      return message.read(bytes, start, end, 'bbb') && message.isText(1, 3)
-        ? { kind: 'create_access_key', name: message.text(1), hash: message.bytes(2), createdBy: message.text(3) }
-        : undefined;
-    case LogRecordField.REVOKE_ACCESS_KEY:
-      return message.read(bytes, start, end, 'b') && message.isText(1)
-        ? { kind: 'revoke_access_key', name: message.text(1) }
-        : undefined;
-    case LogRecordField.SET_ACCESS_POLICY:
-      return message.read(bytes, start, end, 'b') && message.isText(1)
-        ? { kind: 'set_access_policy', policy: message.text(1) }
-        : undefined;
     case LogRecordField.START_CROSSING:
     case LogRecordField.RESERVE_CROSSING:
       return withDecodedTransfer(decodeEncodedStep(field, bytes, start, end));
@@ -614,25 +554,9 @@ export function decodeNonTransfer(
         : undefined;
     case LogRecordField.RESOLVE_CROSSING:
       return message.read(bytes, start, end, 'nnnnbbb') ? decodeResolveCrossTransfer(message) : undefined;
-    case LogRecordField.FINISH_CROSSINGS:
-      return message.read(bytes, start, end, 'b') ? decodeFinishCrossTransfers(message) : undefined;
     default:
-      return message.read(bytes, start, end, '') ? { kind: 'expire_hold' } : undefined;
+      return undefined;
   }
-}
-
-function decodeCreateLedger(message: MessageFields): CreateLedgerCommand | undefined {
-  const [min, max] = [message.bytes(5), message.bytes(6)];
-  if (!message.isText(1) || ![0, 16].includes(min.length) || ![0, 16].includes(max.length)) return undefined;
-  return {
-    kind: 'create_ledger',
-    code: message.text(1),
-    scale: message.number(2),
-    autoOpen: message.number(3) !== 0,
-    rounding: message.number(4),
-    defaultMinBalance: min.length === 0 ? undefined : i128FromBytes(min),
-    defaultMaxBalance: max.length === 0 ? undefined : i128FromBytes(max),
-  };
 }
 
 function decodeOpenAccount(message: MessageFields): OpenAccountCommand | undefined {
@@ -673,11 +597,6 @@ function decodeUpdateAccount(message: MessageFields): UpdateAccountCommand | und
     closed: closing === 0 ? undefined : closing === CLOSE_ACCOUNT,
     ...(hasLabels(labels) && { labels }),
   };
-}
-
-function decodeSetDedupAge(message: MessageFields): SetDedupAgeCommand | undefined {
-  const ageMs = message.number(1);
-  return Number.isSafeInteger(ageMs * 1000) ? { kind: 'set_dedup_age', ageMs } : undefined;
 }
 
 function decodeOrigin(message: MessageFields): Pick<SettleCrossTransferCommand, 'from' | 'start' | 'oldest'> {
@@ -815,15 +734,6 @@ function decodeCrossTransferRequest(bytes: Buffer, start: number, end: number): 
   const command = decodeTransferCommand(bytes, start, end);
   if (command?.debit === undefined || command.credit === undefined) return undefined;
   return command as CrossTransferRequest;
-}
-
-function decodeFinishCrossTransfers(message: MessageFields): FinishCrossTransfersCommand | undefined {
-  const bytes = message.bytes(1);
-  if (bytes.length === 0 || bytes.length % OFFSET_BYTES !== 0) return undefined;
-  const starts = Array.from({ length: bytes.length / OFFSET_BYTES }, (_, i) =>
-    Number(bytes.readBigUInt64LE(OFFSET_BYTES * i)),
-  );
-  return starts.every(Number.isSafeInteger) ? { kind: 'finish_crossings', starts } : undefined;
 }
 
 function limitSpec(

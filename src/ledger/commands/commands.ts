@@ -237,7 +237,7 @@ export interface CreateWebhookCommand {
   /** Offset of the first record to deliver. Undefined starts with the next record that is written. */
   readonly from: number | undefined;
   /** Offsets of the first records to deliver from ledger partitions 1, 2 and so on. */
-  readonly others?: readonly number[];
+  readonly others?: readonly number[] | undefined;
   readonly createdBy: string;
 }
 

@@ -33,7 +33,7 @@ export interface CatalogStream {
   readonly createdAt: number;
 }
 
-interface StreamEntry {
+export interface StreamEntry {
   readonly name: string;
   readonly createdAt: number;
   readonly firstGroup: number;

@@ -1,4 +1,5 @@
 import { encodeBooks } from '../accounting/accounting-frames';
+import { WEBHOOK_FRAME } from '../metadata/webhook-frames';
 import { ARENA_PAGE_BYTES } from '../tables/byte-arena';
 import { crossTransferFrames } from './cross-transfer-frames';
 import { type CapturedRows, type PagedRows } from '../tables/paged-rows';
@@ -14,7 +15,6 @@ import {
   FrameKind,
 } from './snapshot-format';
 import { KEY_DIGESTS_VERSION, type Tables } from '../tables/tables';
-import { encodeWebhook } from '../metadata/webhook-frames';
 
 /**
  * Returns the state at the time of the call as a sequence of frames. Nothing is copied in advance: immutable rows are
@@ -43,7 +43,7 @@ export function writeSnapshot(tables: Tables): Iterable<Buffer> {
   const keys = tables.producers.keys.capture();
   const digests = tables.rulesVersion >= KEY_DIGESTS_VERSION ? tables.producers.keys.captureDigests() : [];
   const consumers = tables.positions.all().map(encodeConsumer);
-  const webhooks = tables.webhooks.all().map(encodeWebhook);
+  const webhooks = tables.webhooks.all().map(WEBHOOK_FRAME.encode);
   // Subject names never change, so the ones that exist now can be encoded lazily.
   const subjects = encodeSubjects(tables.subjects, 1, tables.subjects.count);
   const crossTransfers = Array.from(crossTransferFrames(tables), ([kind, body]) => frame(kind, body));

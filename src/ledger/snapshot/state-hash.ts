@@ -1,12 +1,12 @@
 import { encodeBooks } from '../accounting/accounting-frames';
 import { createHash, type Hash } from 'node:crypto';
+import { WEBHOOK_FRAME } from '../metadata/webhook-frames';
 import { crossTransferFrames } from './cross-transfer-frames';
 import { type PagedRows } from '../tables/paged-rows';
 import { type Tables } from '../tables/tables';
 import { encodeCatalog } from '../metadata/catalog-frames';
 import { encodeConsumer } from '../metadata/consumer-frames';
 import { encodeProducers } from '../metadata/producer-frames';
-import { encodeWebhook } from '../metadata/webhook-frames';
 import { encodeAccessKey, encodeHead, encodeLedger, encodeSubjects } from './snapshot-format';
 
 /**
@@ -136,7 +136,7 @@ function bytesInLastPage(table: PagedRows): number {
 /** Adds the consumers and the webhooks to the hash. Nothing is added if there are none. */
 function updatePositions(hash: Hash, { positions, webhooks }: Tables): void {
   for (const consumer of positions.all()) hash.update(encodeConsumer(consumer));
-  for (const webhook of webhooks.all()) hash.update(encodeWebhook(webhook));
+  for (const webhook of webhooks.all()) hash.update(WEBHOOK_FRAME.encode(webhook));
 }
 
 function bytesOf(page: Uint8Array | Uint32Array): Uint8Array {

@@ -1,4 +1,4 @@
-import { encodeAccountingCommand } from '../../ledger/accounting/accounting-codec';
+import { SET_CHART } from '../../ledger/accounting/accounting-codec';
 import { type SetChartCommand } from '../../ledger/accounting/accounting-commands';
 import { MAX_MINOR, MAX_SCALE, minorFromLimit } from '../../ledger/commands/amounts';
 import {
@@ -84,7 +84,7 @@ export class AccountRows {
     charts.row();
     charts.int8(offset);
     charts.ascii(command.ledger);
-    charts.bytes(encodeAccountingCommand(command));
+    charts.bytes(SET_CHART.encode(command));
   }
 
   /** Adds the row for an account that the record opened explicitly. */

@@ -1,0 +1,46 @@
+/** The log format of the commands for access control, streams and webhooks (proto/ledger/v1/record.proto). */
+import type { PartitionPosition } from '../commands/commands';
+import {
+  blob,
+  commandCodec,
+  converted,
+  decodeOffsets,
+  encodeOffsets,
+  messageCodec,
+  messages,
+  safeUint,
+  text,
+  texts,
+  uint,
+} from '../commands/message-codec';
+
+const POSITION = messageCodec<PartitionPosition>({ partition: uint(1), epoch: uint(2), nextOffset: uint(3) });
+
+export const METADATA_CODECS = [
+  commandCodec('create_access_key', 8, { name: text(1), hash: blob(2), createdBy: text(3) }),
+  commandCodec('revoke_access_key', 9, { name: text(1) }),
+  commandCodec('set_access_policy', 10, { policy: text(1) }),
+  commandCodec('create_stream', 20, { name: text(1), partitions: uint(2) }),
+  commandCodec('delete_stream', 21, { name: text(1) }),
+  commandCodec('place_group', 22, { group: uint(1), members: texts(2) }),
+  commandCodec('commit_positions', 23, { consumer: text(1), stream: text(2), positions: messages(3, POSITION) }),
+  commandCodec('create_webhook', 24, {
+    name: text(1),
+    url: text(2),
+    secret: blob(3),
+    filter: blob(4),
+    // The offset is stored plus 1, so that offset 0 can be distinguished from an absent value.
+    from: converted(
+      safeUint(5),
+      (from) => (from ?? -1) + 1,
+      (stored) => (stored === 0 ? undefined : stored - 1),
+    ),
+    createdBy: text(6),
+    others: converted(blob(7), encodeOffsets, decodeOffsets),
+  }),
+  commandCodec('delete_webhook', 25, { name: text(1) }),
+  commandCodec('report_webhook', 26, { name: text(1), state: uint(2), reason: text(3) }),
+  commandCodec('rotate_webhook_secret', 27, { name: text(1), secret: blob(2), overlapMs: safeUint(3) }),
+  commandCodec('delete_consumer', 28, { consumer: text(1), stream: text(2) }),
+  commandCodec('set_replication', 110, { replicas: uint(1) }),
+];
