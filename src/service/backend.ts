@@ -21,7 +21,7 @@ import { type Ledger } from '../partitions/ledger';
 import { type TargetRules } from '../security/allowed-targets';
 
 export interface NodeStatus extends StatusView {
-  /** Undefined without an archive. */
+  /** The state of continuous archiving. Undefined if no archive is configured. */
   readonly archive?: Pick<ArchiveStatus, 'state' | 'lagMs'> | undefined;
 }
 
@@ -44,7 +44,7 @@ export interface Streams {
   changeConsumer(change: ConsumerChange, deadlineMs: number): Promise<void>;
 }
 
-/** The members of the cluster, the condition of this node, and the operations of an operator. */
+/** The cluster's members, this node's status, and administrative operations. */
 export interface Cluster {
   readonly info: NodeInfo;
 
@@ -53,16 +53,19 @@ export interface Cluster {
   leaderName(): string | undefined;
   status(options?: StatusOptions): NodeStatus;
   readiness(): Readiness;
-  /** Prometheus text exposition format 0.0.4. */
+  /** Returns the metrics in the Prometheus text exposition format 0.0.4. */
   metricsText(): Promise<string>;
   /** Signs the seal of a closed period with this node's key. */
   signSeal(seal: Omit<SealStatement, 'clusterId' | 'nodeId'>): SignedSeal;
 
-  /** Resolves to the name of the new leader. With an empty name, the leader chooses one. */
+  /**
+   * Transfers leadership, and resolves to the name of the new leader. If `name` is empty, the leader picks its
+   * successor.
+   */
   transferLeadership(name: string, deadlineMs: number): Promise<string>;
   addMember(name: string, deadlineMs: number): Promise<void>;
   removeMember(name: string, deadlineMs: number): Promise<void>;
-  /** Takes a snapshot of every partition of the ledger. Resolves to the index of the one of partition 0. */
+  /** Takes a snapshot of every partition of the ledger. Resolves to the index of partition 0's snapshot. */
   takeSnapshot(): Promise<number>;
   /** Begins a backup, which includes everything that was acknowledged before the call. */
   backup(deadlineMs: number): Promise<RunningBackup>;

@@ -15,6 +15,6 @@ export interface CallContext {
   readonly budget: Budget;
   /** Arrival time of the call, from `performance.now()`. */
   readonly receivedAt: number;
-  /** Present only if the caller marked the call as sampled. */
+  /** The call's trace. Present only if the caller marked the call as sampled. */
   readonly trace?: CallTrace | undefined;
 }

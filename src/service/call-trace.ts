@@ -7,12 +7,16 @@ import { ApiError } from './errors';
 
 /** The trace of one call in flight. */
 export interface CallTrace extends WriteTrace {
-  /** @param error name of the error, if the call failed */
+  /**
+   * Ends the trace.
+   * @param error name of the error, if the call failed
+   */
   end(error?: string): void;
 }
 
 export interface CallTracer {
   /**
+   * Starts the trace of a call.
    * @param name name of the call, such as `ledger.v1.Ledger/SubmitBatches`
    * @param parents the `traceparent` values
    * @returns undefined if none of the parents is sampled

@@ -14,7 +14,10 @@ export interface Budget {
   readonly timeoutMs: number;
 }
 
-/** @param remainingMs time left until the caller's deadline; Infinity if it set none */
+/**
+ * Computes the time budget of a call.
+ * @param remainingMs time left until the caller's deadline; Infinity if it set none
+ */
 export function budgetOf(remainingMs: number, defaultMs: number): Budget {
   const totalMs = remainingMs === Infinity ? defaultMs / WORK_FRACTION : Math.max(remainingMs, 1);
   return { workMs: Math.max(1, totalMs * WORK_FRACTION), timeoutMs: Math.max(1, totalMs * TIMEOUT_FRACTION) };
@@ -25,7 +28,9 @@ export function stepBudget(remainingMs: number, defaultMs: number): Budget {
   return budgetOf(Math.min(remainingMs, defaultMs / WORK_FRACTION), defaultMs);
 }
 
-/** Calls may share work, and the deadline of the first, if their budgets differ by at most this fraction. */
+/**
+ * Calls whose time budgets differ by at most this fraction may be handled together, under the first call's deadline.
+ */
 const BUDGET_TOLERANCE = 0.02;
 
 export function canShareDeadline(firstMs: number, otherMs: number): boolean {

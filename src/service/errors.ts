@@ -37,7 +37,7 @@ export const HTTP_STATUS: Readonly<Record<ErrorCode, number>> = {
   DEADLINE_EXCEEDED: 504,
 };
 
-/** Default delay before a retry: about one election. */
+/** Default delay before a retry, by status code. For UNAVAILABLE it is about the duration of an election. */
 const RETRY_AFTER_MS: Partial<Record<ErrorCode, number>> = { UNAVAILABLE: 1000, RESOURCE_EXHAUSTED: 1000 };
 
 /** Reasons for which a plain retry is not appropriate: the caller has to check the state first. */

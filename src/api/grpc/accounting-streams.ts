@@ -10,7 +10,7 @@ import { type GrpcApi } from './grpc-api';
 import { parseTimestamp } from './history-calls';
 import { decodeConsistency } from './ledger-codec';
 
-/** Well below the 4 MiB limit of a gRPC message. */
+/** Maximum size of one response, well below the 4 MiB limit of a gRPC message. */
 const CHUNK_BYTES = 1024 * 1024;
 const SIDES = [undefined, 'debit', 'credit'] as const;
 

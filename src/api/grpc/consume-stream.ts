@@ -8,7 +8,7 @@ import { type GrpcApi } from './grpc-api';
 import { type SubscriptionCall, subscriptionStream, writeTo } from './calls/subscription-stream';
 import { offsetOf, recordOut } from './record-codec';
 
-/** A response is closed once its values and keys have this size, because a reader buffers several responses. */
+/** Size of the values and keys at which a response is sent. It is small because a reader buffers several responses. */
 const RESPONSE_BYTES = 128 * 1024;
 
 export function consumeStream(api: GrpcApi): (call: SubscriptionCall<ConsumeRequest, ConsumeResponseOut>) => void {
@@ -31,7 +31,10 @@ export function consumeStream(api: GrpcApi): (call: SubscriptionCall<ConsumeRequ
   });
 }
 
-/** @param maxRecords 0 if the caller expects one record per response, in the field `record` */
+/**
+ * Divides a page of records into response messages.
+ * @param maxRecords 0 if the caller expects one record per response, in the field `record`
+ */
 function* responsesOf(
   { records, nextOffset }: FeedPage,
   maxRecords: number,

@@ -65,6 +65,9 @@ function method(): DryRunMethod {
 export function withDryRunsAsBytes(definition: ServiceDefinition): ServiceDefinition {
   const { DryRunStream } = definition;
   if (!DryRunStream) throw new Error('The .proto files define no DryRunStream.');
-  const asIs = (bytes: Buffer): Buffer => bytes;
-  return { ...definition, DryRunStream: { ...DryRunStream, requestDeserialize: asIs, responseSerialize: asIs } };
+  const passThrough = (bytes: Buffer): Buffer => bytes;
+  return {
+    ...definition,
+    DryRunStream: { ...DryRunStream, requestDeserialize: passThrough, responseSerialize: passThrough },
+  };
 }

@@ -148,7 +148,10 @@ class DryRunSession {
   }
 }
 
-/** Without a limit, a client that sends one request a minute would hold the only slot forever. */
+/**
+ * Builds the error for a dry run that exceeds its time limit. Without that limit, a client that sends one request a
+ * minute could hold the only dry-run slot forever.
+ */
 function tooLongError(ms: number): ApiError {
   const message = `A dry run lasts at most ${ms} ms, because other dry runs on this node wait for it; nothing was changed. Try fewer items.`;
   return new ApiError('DRY_RUN_TOO_LONG', message);

@@ -79,7 +79,7 @@ export class GrpcApi {
     readonly onUnexpectedError: OnUnexpectedError,
     readonly admission: Admission,
     quota = new RefusalQuota(),
-    /** Undefined if the node sends no traces. */
+    /** The tracer. Undefined if the node sends no traces. */
     readonly tracer?: CallTracer,
   ) {
     const coalescer = new TransferCoalescer(node.ledger, (task) => this.defer(task));
@@ -114,7 +114,7 @@ export class GrpcApi {
     return Object.fromEntries(entries.map(([name, handler]) => [name, this.unary(name, handler)]));
   }
 
-  /** Returns the handler that was passed to `unary`. It must be given a request of its own method. */
+  /** Returns the handler that was passed to `unary`. The caller must pass it a request of the matching type. */
   handlerOf(name: string): UnaryHandler<unknown, unknown> {
     const handler = this.handlers.get(name);
     if (!handler) throw new Error(`The unary method ${name} has no handler.`);
@@ -153,7 +153,10 @@ export class GrpcApi {
     return this.budgetFor(remainingMs(call));
   }
 
-  /** @param timeoutMs time left until the caller's deadline; Infinity if it set none */
+  /**
+   * Returns the time budget of a call.
+   * @param timeoutMs time left until the caller's deadline; Infinity if it set none
+   */
   budgetFor(timeoutMs: number): Budget {
     return budgetOf(timeoutMs, this.limits.deadlineMs);
   }
@@ -176,7 +179,7 @@ export class GrpcApi {
     return access;
   }
 
-  /** Returns undefined if the handlers run without a server, as in the simulator. */
+  /** Returns the call's lease, or undefined if the handlers run without a server, as in the simulator. */
   leaseOf({ metadata }: { readonly metadata: Metadata }): Lease | undefined {
     return this.admitted.get(metadata)?.lease;
   }
@@ -197,7 +200,7 @@ export class GrpcApi {
     return { code: apiError.grpcStatus, details: apiError.message, metadata };
   }
 
-  /** Returns an empty string if no leader is known. */
+  /** Returns the leader's name, or an empty string if no leader is known. */
   leaderName(): string {
     return this.node.cluster.leaderName() ?? '';
   }
@@ -234,7 +237,7 @@ function remainingMs(call: AnyCall): number {
   return at === Infinity ? Infinity : at - Date.now();
 }
 
-/** Metadata values are printable ASCII (gRPC over HTTP/2, ASCII-Value). */
+/** Percent-encodes all characters that gRPC metadata does not allow, which is everything but printable ASCII. */
 function printable(text: string): string {
   return text.replace(/[^ -~]+/gu, (part) => encodeURIComponent(part.replace(/\p{Surrogate}/gu, '\ufffd')));
 }

@@ -61,7 +61,7 @@ export async function listTransfers(
         transfer,
         entry: entry ? entryOut(entry) : null,
         amount_held: held,
-        changed_hold: changedHold ? pastHoldOut(changedHold) : null,
+        changed_hold: changedHold ? encodePastHold(changedHold) : null,
       };
     }),
     next_page_token: nextPageToken,
@@ -86,7 +86,7 @@ function pastBalanceOut({ account }: AccountState, balance: PastBalance): Balanc
   };
 }
 
-function pastHoldOut({ number, amount, status, expiresAt = 0, resolvedBy = '' }: PastHold): Hold<Int64> {
+function encodePastHold({ number, amount, status, expiresAt = 0, resolvedBy = '' }: PastHold): Hold<Int64> {
   return {
     number,
     amount,

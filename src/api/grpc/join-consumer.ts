@@ -124,7 +124,10 @@ class ConsumerCall {
     throw invalid('done', 'POSITION_INVALID', message);
   }
 
-  /** @param next the offset after the last record that the caller has */
+  /**
+   * Records how far a partition has been sent to the caller.
+   * @param next the offset after the last record that the caller has
+   */
   private markSent(partition: number, next: number): void {
     this.sent.set(partition, Math.max(next, this.sent.get(partition) ?? 0));
   }
@@ -140,7 +143,7 @@ class ConsumerCall {
     } catch (error) {
       if (this.failure !== undefined) throw this.failure;
       if (this.lifetime.aborted) throw new StreamEnded();
-      // Aborted without a failure: the caller has half-closed.
+      // If the signal was aborted, the caller has half-closed the stream, which is not an error.
       if (!signal.aborted) throw error;
     }
   }

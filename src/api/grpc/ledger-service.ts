@@ -82,7 +82,8 @@ function writes(api: GrpcApi): UnaryHandlers {
       return { results: outcomes.map(itemResult), position };
     },
 
-    // An async function would keep the decoded request in memory, where the garbage collector copies it repeatedly.
+    // This handler is not async, because an async function would keep the decoded request in memory, where the garbage
+    // collector copies it repeatedly.
     CreateTransfers(request, context) {
       checkCount(request.transfers.length, limits, 'transfers');
       return ledger

@@ -72,8 +72,8 @@ function getServers(api: GrpcApi): GetServersResponse {
 }
 
 /**
- * Returns an empty list if every server holds every partition, because clients are then faster with fewer, larger
- * batches.
+ * Returns the name of each partition's leader. The list is empty if every server holds every partition, because clients
+ * are then faster if they send fewer, larger batches to one server.
  */
 function partitionLeaders(api: GrpcApi, servers: number): string[] {
   const { partitions = [] } = api.node.cluster.status({ placement: true }).placement ?? {};

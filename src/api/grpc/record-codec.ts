@@ -45,7 +45,7 @@ export function producedRecord(request: ProduceRequest, limits: Limits): Produce
   return produced;
 }
 
-/** Omits default values, which would otherwise take up bytes in every response. */
+/** Builds the response to a Produce call. It omits default values, which would take up bytes in every response. */
 export function produceResponse({ offset, replayed }: AppendedRecord, partition: number): ProduceResponseOut {
   return partition === 0 && !replayed ? { offset } : { offset, partition, replayed };
 }
@@ -70,7 +70,7 @@ export function recordOut(view: LogRecordView): RecordOut {
   return { value, offset, term, type, timestamp, subject, ...(key && { key }) };
 }
 
-/** Decodes an offset. No log reaches 2^53, so anything beyond is clamped there. */
+/** Decodes an offset. No log reaches 2^53, so larger values are clamped to that limit. */
 export function offsetOf(text: string): number {
   return Math.min(Number(text), Number.MAX_SAFE_INTEGER);
 }

@@ -58,8 +58,8 @@ function oncePerFile(definitions: PackageDefinition): PackageDefinition {
 }
 
 /**
- * The library ignores backpressure and never ends a stream. This wrapper adds backpressure and ends the stream on
- * shutdown.
+ * Wraps a handler of the reflection library, which ignores backpressure and never ends a stream. The wrapper adds
+ * backpressure and ends the stream on shutdown.
  */
 function withStreamControl(handler: Handler, api: GrpcApi): Handler {
   return (call) => {

@@ -43,7 +43,7 @@ export interface GrpcServerOptions {
   readonly refusalQuota?: RefusalQuota;
   /** Applies the quotas of callers. It is shared with the node's HTTP server. */
   readonly limiter?: Limiter;
-  /** Undefined if the node sends no traces. */
+  /** The tracer. Undefined if the node sends no traces. */
   readonly tracer?: CallTracer | undefined;
   /** Called for every unexpected exception. The caller receives INTERNAL. */
   readonly onUnexpectedError: OnUnexpectedError;
@@ -61,7 +61,7 @@ export interface GrpcServer {
 
 export function createGrpcServer(node: Backend, options: GrpcServerOptions): GrpcServer {
   const limits = { ...DEFAULT_LIMITS, ...options.limits };
-  // grpc-js logs a line to stderr for every odd header a client sends. GRPC_VERBOSITY turns that back on.
+  // grpc-js logs a line to stderr for every invalid header a client sends. GRPC_VERBOSITY turns that back on.
   if (process.env['GRPC_VERBOSITY'] === undefined) setLogVerbosity(logVerbosity.NONE);
   const { onUnexpectedError, admission, refusalQuota, tracer, limiter = new Limiter() } = options;
   const api = new GrpcApi(node, limits, onUnexpectedError, admission, refusalQuota, tracer);
@@ -98,7 +98,8 @@ export function createGrpcServer(node: Backend, options: GrpcServerOptions): Grp
         graceMs,
       );
       server.forceShutdown();
-      // grpc-js only tracks its connections with channelz, and forceShutdown closes only those it tracks.
+      // Destroy the sockets here, because forceShutdown closes only connections that grpc-js tracks, and it tracks them
+      // only if channelz is enabled.
       for (const socket of sockets) socket.destroy();
     },
   };

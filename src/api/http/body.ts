@@ -17,8 +17,8 @@ export function declaredBodyBytes({ headers }: IncomingMessage): number | undefi
 }
 
 /**
- * Rejects with 413 if the body exceeds `limit` bytes, and with 400 if the caller disconnects.
- * @param lease is told about the progress
+ * Reads a request's body. Rejects with 413 if the body exceeds `limit` bytes, and with 400 if the caller disconnects.
+ * @param lease is notified as bytes arrive
  */
 export async function readBody(request: IncomingMessage, limit: number, lease: Lease): Promise<Buffer> {
   const declared = declaredBodyBytes(request);
@@ -38,7 +38,10 @@ export function discardBody(request: IncomingMessage, limit: number): Promise<vo
   return receive(request, limit, () => undefined);
 }
 
-/** @param onPart called with each part of the body that is within the limit */
+/**
+ * Receives a request's body.
+ * @param onPart called with each part of the body that is within the limit
+ */
 function receive(request: IncomingMessage, limit: number, onPart: (part: Buffer) => void): Promise<void> {
   return new Promise((resolve, reject) => {
     let bytes = 0;

@@ -35,7 +35,10 @@ export class EventStream {
   private readonly heartbeat: NodeJS.Timeout;
   private stalled = false;
 
-  /** @param stop aborted when the server closes */
+  /**
+   * Creates the event stream of one response.
+   * @param stop aborted when the server closes
+   */
   constructor(
     private readonly response: ServerResponse,
     private readonly lease: Lease,

@@ -1,6 +1,6 @@
 /**
- * Schemas for the fields of request bodies. Their messages continue the name of the field: `amount must be text`. Money
- * and ids are validated later, by the code that gRPC uses too.
+ * Schemas for the fields of request bodies. Their error messages are appended to the field's name, as in `amount must
+ * be text`. Money and ids are validated later, by the code that gRPC uses too.
  */
 import { z } from 'zod';
 import { MAX_TEXT_BYTES } from '../../proto/field-limits';
@@ -10,7 +10,10 @@ import { NAMED_SCHEMAS } from './schemas';
 import { ApiError } from '../../service/errors';
 import { invalidJson } from './body';
 
-/** Text whose validator checks the size first and has its own error code for it, such as an id or an amount. */
+/**
+ * A text field without a length limit in the schema, such as an id or an amount. Its own validator checks the length
+ * and has a specific error code for it.
+ */
 export function unboundedText(example = 'text'): z.ZodString {
   return z.string(`must be text, such as "${example}"`);
 }
@@ -27,8 +30,8 @@ export function oneOf<const Word extends string>(words: readonly Word[]): z.ZodT
 }
 
 export const flag = z.boolean('must be true or false');
-const NOT_WHOLE = 'must be a whole number, from 0 to 2^53 - 1';
-export const wholeNumber = z.int(NOT_WHOLE).min(0, NOT_WHOLE);
+const WHOLE_NUMBER_MESSAGE = 'must be a whole number, from 0 to 2^53 - 1';
+export const wholeNumber = z.int(WHOLE_NUMBER_MESSAGE).min(0, WHOLE_NUMBER_MESSAGE);
 
 /** An integer for a 64-bit field of a proto message, which holds it as text. */
 export const wholeNumberAsText = wholeNumber.transform(String).default('0');
@@ -52,7 +55,10 @@ export function base64(example?: string): z.ZodType<Buffer, string> {
 
 export const metadata = base64('dmlw').default(Buffer.alloc(0)).describe('At most 1 KiB.');
 
-/** A list whose items the handler parses with `item.parse`, so that it stops at the first error and says where it is. */
+/**
+ * A list field. The handler parses its items with `item.parse`, so that parsing stops at the first invalid item and the
+ * error gives its position.
+ */
 export function listOf(item: RequestBody<unknown>): z.ZodType<readonly unknown[]> {
   const $ref = `#/components/schemas/${NAMED_SCHEMAS.get(item.schema)?.id}`;
   return z.custom<readonly unknown[]>(Array.isArray, 'must be a list').meta({ type: 'array', items: { $ref } });

@@ -18,6 +18,7 @@ export class RequestGuard {
   private knownHost: string | undefined;
 
   /**
+   * Creates the guard.
    * @param cors decides which other origins may read: the consoles of the cluster's members
    * @param bindHost the configured listen address
    * @param allowedHosts additional host names of this server, without ports; `*.example.com` matches every subdomain
@@ -29,8 +30,8 @@ export class RequestGuard {
   ) {
     this.names = new Set(['localhost', bindHost, ...allowedHosts].map((name) => unbracketed(name.toLowerCase())));
     this.domains = allowedHosts.filter((name) => name.startsWith('*.')).map((name) => name.slice(1).toLowerCase());
-    // When we listen on all addresses, any IP address may be ours. That is safe: a page can only have an IP address as its
-    // origin if it was served from there.
+    // If the server listens on all addresses, any IP address may refer to it. That is safe: a page can only have an IP
+    // address as its origin if it was served from there.
     this.anyAddress = WILDCARDS.has(unbracketed(bindHost));
   }
 
@@ -80,7 +81,10 @@ function isLoopback(name: string): boolean {
   return name === '::1' || (isIP(name) === 4 && name.startsWith('127.'));
 }
 
-/** For our own page, a browser sends an Origin that matches the Host header exactly. */
+/**
+ * Whether a request comes from this server's own page. A browser then sends an Origin that matches the Host header
+ * exactly.
+ */
 function isSameOrigin(origin: string, host: string): boolean {
   return (
     origin.toLowerCase() === `http://${host}`.toLowerCase() || origin.toLowerCase() === `https://${host}`.toLowerCase()

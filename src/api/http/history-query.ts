@@ -53,7 +53,10 @@ export function parseMoment(query: URLSearchParams): HistoryPoint | undefined {
   throw invalid('by', 'MOMENT_INVALID', 'A balance by effective time needs a point in time: specify it with at.');
 }
 
-/** @param account the account of a statement; undefined for transfer lists, which take it from the query */
+/**
+ * Parses the query parameters of a transfer list or a statement.
+ * @param account the account of a statement; undefined for transfer lists, which take it from the query
+ */
 export function parseListRequest(query: URLSearchParams, account: string | undefined): TransferListRequest {
   const { from, to } = parseRange(query);
   const text = (name: string): string => query.get(name) ?? '';
@@ -89,7 +92,7 @@ function parseCode(text: string): number {
   throw invalid('code', 'QUERY_INVALID', `A code must be an unsigned 32-bit integer, not ${JSON.stringify(text)}.`);
 }
 
-/** An empty parameter, as a web form sends it, leaves that end open. */
+/** Parses `from` and `to`. An empty parameter, as sent by a web form, leaves that end of the range open. */
 function parseRange(query: URLSearchParams): { readonly from: Point | undefined; readonly to: Point | undefined } {
   const end = (name: 'from' | 'to'): Point | undefined =>
     (query.get(name) ?? '') === '' ? undefined : parsePoint(query, name, name);
@@ -102,14 +105,14 @@ function parsePoint(query: URLSearchParams, name: string, end: 'from' | 'to'): P
   return point;
 }
 
-/** Parses a date or a time where an offset has no meaning. An empty value counts as absent. */
+/** Parses a parameter that may be a date or a time, but not an offset. An empty value counts as absent. */
 export function parseTime(text: string | null, name: string): number | undefined {
   const time = text ? readTime(text) : undefined;
   if (typeof time === 'string') throw invalid(name, 'MOMENT_INVALID', `${name}: ${time}.`);
   return time;
 }
 
-/** Refuses `from=20240531`, which would be read as an offset. */
+/** Refuses dates without separators, such as `from=20240531`, which would be mistaken for an offset. */
 export function refuseTimesAsOffsets(query: URLSearchParams, lastOffset: number): void {
   const range = parseRange(query);
   for (const end of ['from', 'to'] as const) {

@@ -1,4 +1,7 @@
-/** The header `Idempotency-Key`. A write honours it or refuses it: ignoring it would make the caller's retries unsafe. */
+/**
+ * The header `Idempotency-Key`. Every write either honours or rejects the header, because ignoring it would make the
+ * caller's retries unsafe.
+ */
 import { type IncomingMessage } from 'node:http';
 import { formatId, normaliseId } from '../../ledger/commands/identifiers';
 import { type ApiError, invalid } from '../../service/errors';
@@ -32,7 +35,7 @@ export function withIdempotencyKey(
 ): JsonObject {
   if (key === undefined) return body;
   const bodyValue = body[field] ?? '';
-  // The validation of the body reports a field of the wrong type.
+  // A field of the wrong type is reported later, when the body is validated.
   if (typeof bodyValue !== 'string') return body;
   if (bodyValue === '') return { ...body, [field]: key };
   if (bodyValue === key || (field !== 'idempotency_key' && canonicalId(bodyValue) === canonicalId(key))) return body;

@@ -10,7 +10,10 @@ import { Text } from './schemas';
 
 export const LabelsJson = z.record(Text, Text).describe('The current labels.');
 
-/** The object is kept as it is, because zod would silently drop a key named `__proto__`. */
+/**
+ * Returns the schema of a label object. It passes the object through unchanged, because zod would silently drop a key
+ * named `__proto__`.
+ */
 function labelObject<Value>(
   isValue: (value: unknown) => boolean,
   expected: string,

@@ -14,7 +14,7 @@ import { type Reply, serialize } from './reply';
 const NO_BODY = Buffer.alloc(0);
 
 export class LimitedRequest implements LeaseHolder {
-  /** The size that the headers declare; undefined for a chunked body. */
+  /** The body size that the headers declare. Undefined for a chunked body. */
   readonly bodyBytes: number | undefined;
   /** Whether reading or discarding the body has started. */
   isBodyConsumed = false;
@@ -22,7 +22,7 @@ export class LimitedRequest implements LeaseHolder {
   private access: Access | undefined;
   private canUseReserve: boolean | undefined;
   private callClass: CallClass = 'public';
-  /** The lease lasts until the handler has finished and the response is closed, in either order. */
+  /** Number of events still needed before the lease is released: the handler finishing and the response closing. */
   private pending = 2;
 
   constructor(
@@ -35,7 +35,10 @@ export class LimitedRequest implements LeaseHolder {
     response.on('close', () => this.finish());
   }
 
-  /** Rejects if admission refuses the caller, or with RESOURCE_EXHAUSTED if the caller is over a quota. */
+  /**
+   * Admits the request. Rejects if admission refuses the caller, or with RESOURCE_EXHAUSTED if the caller is over a
+   * quota.
+   */
   async admit(callClass: CallClass, admission: Access | Promise<Access>): Promise<{ access: Access; lease: Lease }> {
     const { connection, limiter, request } = this;
     const headerBytes = request.rawHeaders.reduce((sum, text) => sum + text.length, request.url?.length ?? 0);
@@ -67,7 +70,7 @@ export class LimitedRequest implements LeaseHolder {
     return body;
   }
 
-  /** Rejects like `readBody`, but keeps nothing. */
+  /** Reads and discards the body. Rejects like `readBody`. */
   discardBody(maxBytes: number): Promise<void> {
     this.isBodyConsumed = true;
     return discardBody(this.request, maxBytes);

@@ -13,7 +13,7 @@ const REPLAYED_HEADER = {
   },
 };
 
-/** Examples of path parameters, by the segment before them. */
+/** Example values of path parameters, keyed by the path segment that precedes the parameter. */
 const PATH_EXAMPLES: Readonly<Record<string, string>> = {
   accounts: 'Alice',
   consumers: 'billing',
@@ -68,7 +68,10 @@ function removeImpliedBounds({ jsonSchema }: { jsonSchema: z.core.JSONSchema.Bas
   if (jsonSchema.maximum === Number.MAX_SAFE_INTEGER) delete jsonSchema.maximum;
 }
 
-/** Type generators treat a field with the keyword `default` as always present, so the description states it instead. */
+/**
+ * Moves a schema's `default` into its description, because type generators treat a field with that keyword as always
+ * present.
+ */
 function describeDefault(schema: z.core.JSONSchema.BaseSchema): void {
   if (schema.default !== undefined && schema.default !== '') {
     schema.description = `${schema.description ?? ''} Default: ${JSON.stringify(schema.default)}.`.trimStart();

@@ -21,7 +21,8 @@ export async function ledgerOfAccounts(node: Backend, item: Transfer, context: C
     const account = node.ledger.reader.account(name);
     return account && access.grants.allowsAccount(side, account) ? account.ledger.code : undefined;
   };
-  // An account never changes its ledger, so a local match is final. Undefined means that this node may lack an account.
+  // An account never changes its ledger, so an answer from this node's state is final. The result is undefined if this
+  // node may not have an account yet.
   const decide = (): string | undefined => {
     const ledgers = [ledgerOf('debit', from), ledgerOf('credit', to)];
     if (ledgers.includes(DEFAULT_LEDGER)) return DEFAULT_LEDGER;

@@ -33,7 +33,7 @@ export const PAGE = {
 export const PARTITION = { partition: Integer.min(0).default(0).describe('Number of the partition.') };
 
 export const LABEL_PREFIX = 'label.';
-/** This name stands for every parameter with its prefix. */
+/** Placeholder name for all query parameters that begin with the label prefix. */
 const LABEL_PARAMETER = `${LABEL_PREFIX}{key}`;
 
 export const LABEL_FILTER = {
@@ -42,7 +42,7 @@ export const LABEL_FILTER = {
   ),
 };
 
-/** For probes, some of which add parameters of their own. */
+/** Marks a route that accepts any query parameters. Health probes use it, because some probers add their own. */
 export const ANY_PARAMETERS = 'any';
 
 /** The parameters that a route accepts. */
@@ -92,7 +92,10 @@ export function quoted(word: string): string {
   return JSON.stringify(word.length > MAX_QUOTED ? `${word.slice(0, MAX_QUOTED)}…` : word);
 }
 
-/** `?consistency=linearizable|at_least|stale&token=…&max_staleness_ms=…`; a token alone means at_least. */
+/**
+ * Parses the parameters `consistency` (linearizable, at_least or stale), `token` and `max_staleness_ms`. A token alone
+ * means at_least.
+ */
 export function consistencyOf(query: URLSearchParams): Consistency {
   const token = query.get('token') ?? '';
   const level = query.get('consistency') ?? (token === '' ? 'linearizable' : 'at_least');
@@ -119,7 +122,7 @@ export function wholeNumber(query: URLSearchParams, name: string): number {
   return Number(value);
 }
 
-/** Returns undefined if the parameter is absent. */
+/** Parses a parameter that has one of a fixed set of values. Returns undefined if the parameter is absent. */
 export function enumParameter<const T extends string>(
   query: URLSearchParams,
   name: string,

@@ -18,6 +18,7 @@ const SIGNED_MINOR: ReadonlySet<string> = new Set(['default_min_balance', 'defau
 const UUIDS: ReadonlySet<string> = new Set(['id', 'pending_id', 'reverses', 'group_id', 'hold_id']);
 
 /**
+ * Converts a log record to JSON.
  * @param start the record that began a cross-partition transfer, for steps that do not contain the transfer themselves
  */
 export function recordJson(
@@ -67,7 +68,10 @@ function embeddedTransferFields(step: unknown): Record<string, JsonScalar> {
   return isObject(step) && isObject(step['transfer']) ? scalarFields(step['transfer']) : {};
 }
 
-/** Returns the labels of a transfer or a new account as `labels`, and likewise a change, with null for a deletion. */
+/**
+ * Returns the label fields of a record: the labels of a transfer or a new account, or a label change, in which null
+ * means a deletion.
+ */
 function labelFields(message: unknown): object {
   if (!isObject(message)) return {};
   if (isObject(message['transfer'])) return labelFields(message['transfer']);

@@ -22,7 +22,7 @@ export function text(body: string, contentType: string, headers: ReplyHeaders = 
   return { status: 200, body, contentType, headers };
 }
 
-/** Marks the response to a repeated request. */
+/** Returns the header that marks the response to a repeated request. */
 export function replayHeaders(isReplayed: boolean): ReplyHeaders {
   return isReplayed ? { 'Idempotency-Replayed': 'true' } : {};
 }
@@ -60,6 +60,7 @@ export function send(response: ServerResponse, reply: Reply): void {
     'X-Content-Type-Options': 'nosniff',
   };
   response.writeHead(reply.status, Object.assign(headers, reply.headers));
-  // Node.js joins a string to the headers, which is cheaper. But it counts unsent characters, and quotas count bytes.
+  // Small bodies are sent as strings, which Node.js joins to the headers cheaply. Large ones are sent as Buffers,
+  // because Node.js counts unsent strings in characters, and quotas need bytes.
   response.end(body.length > SMALL_MESSAGE_BYTES ? Buffer.from(body, 'utf8') : body);
 }

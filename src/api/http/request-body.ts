@@ -10,17 +10,23 @@ export function failWith(error: (field: string) => ApiError): { abort: true; par
   return { abort: true, params: { error } };
 }
 
-/** Stands for the check for unknown fields in `errorOrder`. */
+/** Placeholder in `errorOrder` for the check that there are no unknown fields. */
 export const UNKNOWN_FIELDS = '*';
 
 export interface BodyOptions<Field extends string> {
   readonly description?: string;
   readonly example?: object;
-  /** Fields that are documented as required although the schema accepts their absence, for the handler to report it. */
+  /**
+   * Fields that are documented as required but are optional in the schema, so that the handler can report their
+   * absence.
+   */
   readonly required?: readonly Field[];
-  /** Which of several errors is reported. Fields that are not listed follow in their own order, then unknown fields. */
+  /**
+   * The order in which fields are checked, which decides the error that is reported. Unlisted fields follow in schema
+   * order, and unknown fields come last.
+   */
   readonly errorOrder?: readonly (Field | typeof UNKNOWN_FIELDS)[];
-  /** Accepts only these of the fields. The others get their defaults. */
+  /** If set, only these fields are accepted, and all other fields get their defaults. */
   readonly only?: readonly string[];
   /** Whether an empty body counts as an empty object. */
   readonly mayBeEmpty?: boolean;
@@ -40,7 +46,10 @@ export interface RequestBody<Body> {
 
 export type BodyOf<Definition> = Definition extends RequestBody<infer Body> ? Body : never;
 
-/** @param name the name of the schema in the OpenAPI document; undefined to describe it where it is used */
+/**
+ * Defines the schema and the parser of a request body.
+ * @param name the name of the schema in the OpenAPI document; undefined to describe it where it is used
+ */
 export function requestBody<Shape extends Record<string, z.ZodType>>(
   name: string | undefined,
   shape: Shape,

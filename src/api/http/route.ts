@@ -1,6 +1,6 @@
 /**
  * The definition of an HTTP route. The router, the permission check, the validation of requests and the OpenAPI
- * document all follow from it. routes/index.ts lists the routes.
+ * document are all derived from it. routes/index.ts lists the routes.
  */
 import { z } from 'zod';
 import { type Limits } from '../../group/limits';
@@ -53,8 +53,8 @@ export interface HttpRequest<Body = unknown, Params = object> extends CallContex
 }
 
 /**
- * Describes the responses by status. Text alone describes an error. Otherwise the description is followed by the
- * forms of the body, each a JSON schema or the media type of a text.
+ * Describes a route's responses by HTTP status. A string alone describes an error. A tuple has the description followed
+ * by the possible bodies, each given as a JSON schema or as a text media type.
  */
 export type Responses = Readonly<Record<number, string | readonly [string, ...(z.ZodType | string)[]]>>;
 
@@ -83,11 +83,11 @@ export interface RouteDefinition<
   /** Maximum number of items in a list in the body, if that is more than the batch limit. */
   readonly maxItems?: number;
   /**
-   * The field that the header `Idempotency-Key` supplies. The handler itself applies `idempotency_key`, which is in a
-   * list. Other writes refuse the header.
+   * The body field that the `Idempotency-Key` header supplies. `idempotency_key` is inside a list, so the handler
+   * applies it itself. Writes without this setting reject the header.
    */
   readonly idempotencyKey?: 'request_id' | 'id' | 'idempotency_key';
-  /** The errors that every route can have are added to these. */
+  /** The route's own responses. The errors that any route can return are added automatically. */
   readonly responses: R;
   readonly handle: (request: HttpRequest<Body, Params>, services: Services) => Result | Promise<Result>;
 }
@@ -109,7 +109,7 @@ export function route<Call extends `${Method} /${string}`, const R extends Respo
   const [method, path] = call.split(' ') as [Method, string];
   const { permission, query = {} } = definition;
   const queryNames = query === ANY_PARAMETERS ? undefined : namesOf(query);
-  // The router supplies the parameters of the pattern, and the server the parsed body.
+  // The cast is safe, because the router supplies the pattern's parameters and the server supplies the parsed body.
   const untyped = definition as unknown as RouteDefinition;
   return { ...untyped, call, method, path, callClass: classOfCall(call, permission), queryNames };
 }

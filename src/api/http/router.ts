@@ -23,7 +23,10 @@ export class Router {
     }
   }
 
-  /** Throws 404 for an unknown path, 405 with the allowed methods, or 400 for a path that cannot be decoded. */
+  /**
+   * Finds the route for a method and URL. Throws 404 for an unknown path, 405 with the allowed methods, or 400 for a
+   * path that cannot be decoded.
+   */
   match(method: string, url: string): Match {
     const queryStart = url.indexOf('?');
     const path = queryStart < 0 ? url : url.slice(0, queryStart);

@@ -25,8 +25,9 @@ type ViewFields<Source, Shape> = {
 };
 
 /**
- * Defines each field of a JSON form once, by its schema and its value. The two calls let TypeScript infer the fields
- * while the source is given: `view<Stream>()({ name: [Text, (stream) => stream.name] })`.
+ * Defines how a value is shown as JSON, with a schema and a getter for each field. The function is curried so that
+ * TypeScript can infer the fields while the source type is explicit: `view<Stream>()({ name: [Text, (stream) =>
+ * stream.name] })`.
  */
 export function view<Source>(): <Shape extends z.ZodRawShape>(
   fields: ViewFields<Source, Shape>,

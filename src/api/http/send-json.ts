@@ -1,4 +1,7 @@
-/** The field `send` of a transaction, and the fields that it shares with follow-ups (docs/money-flows.md). */
+/**
+ * The field `send` of a transaction, and the fields that it shares with posts, voids and reversals of whole
+ * transactions (docs/money-flows.md).
+ */
 import { type z } from 'zod';
 import { type SendRequest } from '../../proto/ledger-v1';
 import * as field from './fields';

@@ -38,7 +38,8 @@ import { sendParts, type StreamedReply } from './streamed-reply';
 const HEADERS_TIMEOUT_MS = 10_000;
 const REQUEST_TIMEOUT_MS = 30_000;
 /**
- * Load balancers reuse an idle connection for a minute. If the server closed it first, their next request would fail.
+ * Timeout of an idle connection. Load balancers reuse an idle connection for a minute, and if the server closed it
+ * first, their next request would fail.
  */
 const KEEP_ALIVE_MS = 75_000;
 const CHECK_INTERVAL_MS = 1_000;
@@ -70,7 +71,7 @@ export interface HttpServerOptions {
   readonly refusalQuota?: RefusalQuota;
   /** Applies the quotas of callers. It is shared with the node's gRPC server. */
   readonly limiter?: Limiter;
-  /** Undefined if the node sends no traces. */
+  /** The tracer. Undefined if the node sends no traces. */
   readonly tracer?: CallTracer | undefined;
   /** If set, the server speaks HTTPS. */
   readonly tls?: LiveCertificates;
@@ -130,7 +131,7 @@ class HttpApi {
     private readonly limits: Limits,
     private readonly options: HttpServerOptions,
   ) {
-    // Every open event stream adds a listener.
+    // Remove the listener limit, because every open event stream adds a listener.
     setMaxListeners(0, this.stop.signal);
     this.budget = budgetOf(Infinity, limits.deadlineMs);
     this.limiter = options.limiter ?? new Limiter();
@@ -155,7 +156,10 @@ class HttpApi {
     this.services.metrics.stop();
   }
 
-  /** @param awaitsContinue whether the caller sends its body only after `100 Continue` */
+  /**
+   * Handles one request.
+   * @param awaitsContinue whether the caller sends its body only after `100 Continue`
+   */
   serve(request: IncomingMessage, response: ServerResponse, awaitsContinue = false): void {
     // Set the CORS headers on errors too, so that the console can see that it needs an access token.
     for (const [name, value] of Object.entries(this.cors.headersFor(request))) response.setHeader(name, value);
@@ -192,7 +196,10 @@ class HttpApi {
     this.serve(request, response, true);
   }
 
-  /** A request that matches no route has the general limit, and `handle` reports its error. */
+  /**
+   * Returns the body size limit of a request's route. If no route matches, the general limit applies, and `handle`
+   * reports the error.
+   */
   private bodyLimit({ method = '', url = '' }: IncomingMessage): number {
     try {
       return this.router.match(method, url).route.file?.maxBytes ?? this.limits.bodyBytes;
@@ -219,7 +226,8 @@ class HttpApi {
     const { request, response } = limited;
     if (this.stopping || (limited.isBodyConsumed && !request.complete)) response.setHeader('Connection', 'close');
     if (!limited.isBodyConsumed && limited.bodyBytes !== 0) {
-      // Closing the connection while the body is still arriving could destroy the refusal before the caller reads it.
+      // Closing the connection while the body is still arriving could discard the error response before the caller
+      // reads it.
       limited.discardBody(this.bodyLimit(request)).catch(() => {
         if (!request.complete) request.socket.destroy();
       });
@@ -227,7 +235,10 @@ class HttpApi {
     send(response, reply);
   }
 
-  /** Resolves when the stream ends: the reader has disconnected, the server is closing, or an error occurred. */
+  /**
+   * Sends server-sent events. Resolves when the stream ends: the reader has disconnected, the server is closing, or an
+   * error occurred.
+   */
   private async stream(reply: Leased<EventReply>, request: IncomingMessage, response: ServerResponse): Promise<void> {
     if (request.method === 'HEAD') {
       response.writeHead(200, EVENT_HEADERS).end();
@@ -365,7 +376,9 @@ const CLIENT_ERROR_STATUS: Readonly<Record<string, string>> = {
   HPE_CHUNK_EXTENSIONS_OVERFLOW: '413 Payload Too Large',
 };
 
-/** Node.js has no response object for malformed or slow requests, so we write the response ourselves. */
+/**
+ * Answers a malformed or slow request. Node.js has no response object for these, so this writes directly to the socket.
+ */
 function refuseConnection(error: NodeJS.ErrnoException, socket: Socket): void {
   if (!socket.writable || error.code === 'ECONNRESET') {
     socket.destroy();

@@ -10,12 +10,16 @@ const STALL_MS = 60_000;
 
 export interface StreamedReply {
   readonly contentType: string;
-  /** @param signal aborted when the reader has disconnected, has lost its permissions, or the server closes */
+  /**
+   * Yields the parts of the body.
+   * @param signal aborted when the reader has disconnected, has lost its permissions, or the server closes
+   */
   readonly parts: (signal: AbortSignal) => AsyncIterable<string>;
 }
 
 /**
- * The headers are sent with the first part. Rejects if the body cannot be completed, and leaves the response open.
+ * Sends a streamed reply, with the headers before the first part. Rejects if the body cannot be completed, and leaves
+ * the response open.
  * @param stop aborted when the server closes
  */
 export async function sendParts(

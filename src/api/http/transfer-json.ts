@@ -48,7 +48,10 @@ export const STORED_FIELDS = {
   ...attributesByName(({ help }) => field.wholeNumberAsText.describe(`Microseconds since the Unix epoch; ${help}.`)),
 };
 
-/** A field that has the name and type of one in the proto message `Transfer` needs nothing but its line here. */
+/**
+ * The fields of a transfer request. A field with the same name and type as in the proto message `Transfer` only has to
+ * be listed here, and needs no conversion code.
+ */
 const FIELDS = {
   ...BASIC_FIELDS,
   kind: field.oneOf(['plain', 'pending', 'post', 'void', 'adjust']).default('plain'),
@@ -133,7 +136,7 @@ interface CompletedTransfer {
   readonly reader: LedgerReader;
 }
 
-/** The response to a replay differs only in its consistency token. */
+/** The response to a completed transfer. The response to a duplicate differs only in its consistency token. */
 export const COMPLETED_TRANSFER = view<CompletedTransfer>()({
   request_id: [Text, ({ command }) => formatId(command.id)],
   kind: [Kind, ({ command }) => kindOf(command)],
@@ -151,7 +154,7 @@ function amountHeld({ effect, amount, scale }: OutcomeRow): string {
   return formatMinor(effect === 'held' ? amount : 0n, scale);
 }
 
-/** A payee in another partition may not be known here yet. */
+/** Returns the payee's name, allowing for a payee in another partition that this node does not know yet. */
 function payeeOf({ command: { credit }, outcome, reader }: CompletedTransfer): string | null {
   return reader.accountByHandle(outcome.creditHandle)?.name ?? (credit && 'name' in credit ? credit.name : null);
 }

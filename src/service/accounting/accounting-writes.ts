@@ -10,7 +10,10 @@ import { errorForResult } from '../errors';
 import { requireAccounting } from '../ledger/require-rules';
 import { knownState } from '../ledger/submit-items';
 
-/** Resolves when every partition has the change, and this node has applied it. Rejects if it is refused. */
+/**
+ * Commits a change to a chart or a period. Resolves when every partition has the change, and this node has applied it.
+ * Rejects if it is refused.
+ */
 export async function writeAccounting(
   node: Backend,
   command: AccountingCommand,

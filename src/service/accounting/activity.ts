@@ -1,4 +1,4 @@
-/** The volume by day, the refusals by reason and the open holds of a ledger. */
+/** Reports a ledger's activity: volume per day, refusals by reason, and open holds. */
 import { formatMinor } from '../../ledger/commands/amounts';
 import { type Ledger } from '../../partitions/ledger';
 import { groupBy, compareText } from '../../platform/values';
@@ -17,7 +17,10 @@ export interface Activity {
   readonly complete: boolean;
 }
 
-/** @param from microseconds since the Unix epoch */
+/**
+ * Reads the activity of a ledger since a given time.
+ * @param from microseconds since the Unix epoch
+ */
 export async function readActivity(
   ledger: Ledger,
   code: string,

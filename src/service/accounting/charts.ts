@@ -16,12 +16,12 @@ import { type Consistency } from '../../group/node-port';
 
 const NO_LIMIT = 'none';
 
-/** An entry as callers write it. What it leaves out is taken from the ledger. */
+/** A chart entry as given in a request. Omitted fields default to the ledger's settings. */
 export interface ChartEntrySpec {
   readonly pattern: string;
   readonly type: AccountType;
   readonly auto_open?: boolean | undefined;
-  /** A decimal, or `none`. */
+  /** The minimum balance: a decimal, or `none`. */
   readonly min_balance?: string | undefined;
   readonly max_balance?: string | undefined;
 }
@@ -63,7 +63,10 @@ export async function setChart(
   return { value: { strict, accounts: entries.map((entry) => entrySpec(entry, ledger)) }, position: { token, offset } };
 }
 
-/** The patterns name other callers' accounts, so the caller must be allowed to read the whole ledger. */
+/**
+ * Returns a ledger's chart. Its patterns reveal other callers' accounts, so the caller must be allowed to read the
+ * whole ledger.
+ */
 export function getChart(
   node: Backend,
   code: string,
@@ -104,7 +107,7 @@ function chartEntry(spec: ChartEntrySpec, ledger: LedgerView, field: string): Ch
   };
 }
 
-/** An entry never applies if an earlier one matches all of its names, so such an entry must be a mistake. */
+/** Refuses a chart with an entry that can never apply, because an earlier entry matches all of its names. */
 function refuseUnreachableEntries(entries: readonly ChartEntry[]): void {
   const patterns = entries.map(({ pattern }) => pattern);
   const list = new PatternList(patterns);

@@ -6,11 +6,11 @@ import { type CallContext } from '../call-context';
 import { type Read, readAt } from '../ledger/reads';
 
 export interface ListedLedger extends LedgerView {
-  /** Microseconds since the Unix epoch; undefined if no period is closed. */
+  /** The end of the last closed period, in microseconds since the Unix epoch. Undefined if no period is closed. */
   readonly closedBefore: number | undefined;
 }
 
-/** Lists the ledgers in which the caller may have accounts to read. */
+/** Lists the ledgers in which the caller is allowed to read at least some accounts. */
 export function listLedgers(
   ledger: Ledger,
   consistency: Consistency,

@@ -3,7 +3,7 @@ import { ResultCode, resultInfo } from '../../ledger/commands/result-codes';
 import { type LedgerReader, type LedgerView } from '../../ledger/reader';
 import { errorForResult, refusalInfo } from '../errors';
 
-/** Checks the form of a code, before it becomes part of a permission or a message. */
+/** Validates the format of a ledger code, before the code is used in a permission check or a message. */
 export function checkLedgerCode(code: string): void {
   if (!isLedgerCode(code)) throw errorForResult(refusalInfo('ledger_code_invalid'), 'ledger');
 }

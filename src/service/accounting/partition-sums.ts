@@ -15,7 +15,7 @@ export interface Sums {
 
 export interface NamedSums extends Sums {
   readonly name: string;
-  /** Index of the chart's entry, or -1. */
+  /** Index of the matching entry in the chart of accounts, or -1 if there is none. */
   readonly entry: number;
 }
 
@@ -34,7 +34,9 @@ export function closingOf({ opening, debits, credits }: Sums): bigint {
   return opening + credits - debits;
 }
 
-/** In a ledger with one partition the prefix is not reserved, so a user's account may have it. */
+/**
+ * Whether this is an in-transit account. With one partition there are none, and a user's account may have the prefix.
+ */
 export function isInTransit({ partitionCount }: Pick<Ledger, 'partitionCount'>, name: string): boolean {
   return partitionCount > 1 && name.startsWith(IN_TRANSIT_PREFIX);
 }

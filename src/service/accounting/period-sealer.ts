@@ -8,18 +8,24 @@ import { ApiError } from '../errors';
 import { closingOf, isInTransit, type NamedSums, partitionSums } from './partition-sums';
 
 const ACCOUNTS_PER_QUERY = 20_000;
-/** Hashing this many accounts takes a few milliseconds. Then other calls get their turn. */
+/** Number of accounts to hash before yielding to the event loop. Hashing them takes a few milliseconds. */
 const ACCOUNTS_PER_TURN = 500;
 const STEP_TIMEOUT_MS = 60_000;
 const POLL_INTERVAL_MS = 20;
 
-/** Builds one tree at a time and keeps the last one, because account holders mostly ask for the newest close. */
+/**
+ * Builds the Merkle tree of a closed period, one tree at a time. It caches the last tree, because most requests are for
+ * the most recently closed period.
+ */
 export class PeriodSealer {
   private last: { readonly key: string; readonly tree: Promise<SealTree>; isDone: boolean } | undefined;
 
   constructor(private readonly ledger: Ledger) {}
 
-  /** The work goes on if the caller's time runs out, so that a retry finds it done. */
+  /**
+   * Returns the tree of a period. Building continues even if the caller times out, so that a retry finds the tree
+   * ready.
+   */
   treeOf(view: LedgerView, period: ClosedPeriod): Promise<SealTree> {
     const key = `${view.code} ${period.before}`;
     if (this.last?.key === key) return this.last.tree;
@@ -29,7 +35,7 @@ export class PeriodSealer {
     }
     const current = { key, tree: this.build(view, period), isDone: false };
     this.last = current;
-    // The callers get the error. It is only kept out of the cache here.
+    // A failed build is removed from the cache. Its error reaches the callers through the returned promise.
     current.tree.then(
       () => (current.isDone = true),
       () => (this.last = undefined),
@@ -60,8 +66,9 @@ export class PeriodSealer {
   }
 
   /**
-   * A back-dated cross-partition transfer that started before the close may still arrive after it. The closing balances are
-   * final once every partition has the close and has finished the transfers that it started earlier.
+   * Waits until the closing balances are final. A back-dated cross-partition transfer that started before the close may
+   * still arrive after it. So every partition must have applied the close and finished the transfers that it started
+   * earlier.
    */
   private async untilSettled({ code }: LedgerView, { before }: ClosedPeriod): Promise<void> {
     const { ledger } = this;
@@ -85,7 +92,10 @@ export class PeriodSealer {
   }
 }
 
-/** Merges one page of each partition, up to the last name that all of them have reached. `end` is undefined at the end. */
+/**
+ * Merges one page from each partition, up to the last account name that all pages cover. `end` is that name, or
+ * undefined if no more pages follow.
+ */
 function mergedPage(pages: readonly NamedSums[][]): { accounts: NamedSums[]; end: string | undefined } {
   const ends = pages.flatMap((page) => page[ACCOUNTS_PER_QUERY - 1]?.name ?? []);
   const [end] = ends.sort(compareNames);

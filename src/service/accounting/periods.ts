@@ -23,14 +23,17 @@ import { closingOf, partitionSums } from './partition-sums';
 import { PeriodSealer } from './period-sealer';
 import { authorizeNames } from './readable-names';
 
-/** Each listed period costs a signature. */
+/** Maximum number of periods in a list. It is limited because each listed period has to be signed. */
 const MAX_LISTED_PERIODS = 1_000;
 
 export interface PeriodView {
   readonly before: number;
   readonly closedAt: number;
   readonly seal: SignedSeal | undefined;
-  /** Empty if there is no seal, or if the caller may not read the whole ledger. */
+  /**
+   * The closing balance of each account type. Empty if there is no seal, or if the caller may not read the whole
+   * ledger.
+   */
   readonly totals: readonly { readonly type: AccountType | null; readonly closing: string }[];
   readonly totalsSalt: Buffer | undefined;
 }
@@ -44,7 +47,10 @@ function sealerOf(node: Backend): PeriodSealer {
   return sealer;
 }
 
-/** The period stays unsealed if this node has no projection. A repeat of the call on another node seals it. */
+/**
+ * Closes a period and seals it. If this node has no projection, the period stays unsealed until the call is repeated on
+ * a node that has one.
+ */
 export async function closePeriod(
   node: Backend,
   code: string,
@@ -101,7 +107,10 @@ export function listClosedPeriods(
   });
 }
 
-/** @param before undefined for the newest close */
+/**
+ * Returns a proof of an account's closing balance.
+ * @param before the end of the period; undefined for the most recently closed one
+ */
 export async function proveBalance(
   node: Backend,
   name: string,

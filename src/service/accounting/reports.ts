@@ -19,10 +19,10 @@ import { authorizeNames } from './readable-names';
 export const REPORT_KINDS = ['trial-balance', 'balance-sheet', 'income'] as const;
 export type ReportKind = (typeof REPORT_KINDS)[number];
 
-/** With names of the maximum length, this many rows still fit into a gRPC message of 4 MiB. */
+/** Maximum number of rows in a report. Even with the longest names, they fit into a gRPC message of 4 MiB. */
 export const MAX_REPORT_ROWS = 10_000;
 export const MAX_REPORT_DEPTH = 64;
-/** The row for money that has left one partition and has not arrived in the other one at the end of the range. */
+/** Name of the report row for money that, at the end of the range, has left one partition but not reached the other. */
 const IN_TRANSIT_ROW = 'in-transit';
 
 export interface ReportRequest {
@@ -31,7 +31,7 @@ export interface ReportRequest {
   readonly from: number | undefined;
   readonly to: number | undefined;
   readonly by: TimeBasis;
-  /** 0 gives a row to each account. */
+  /** Number of name segments by which accounts are grouped into rows. With 0, each account has its own row. */
   readonly depth: number;
   readonly prefix: string;
 }
@@ -106,20 +106,24 @@ function checkedPrefix({ kind, from, to, depth, prefix }: ReportRequest): string
   throw invalid('prefix', 'FILTER_INVALID', 'The prefix is not the beginning of a valid account name.');
 }
 
-/** A closed period keeps the chart that it was closed with, so that a new chart does not change its reports. */
+/**
+ * Returns the chart that applies to a report's range. A closed period keeps the chart that it was closed with, so that
+ * a new chart does not change its reports.
+ */
 function chartOfRange({ chart, periods }: Books, { to }: ReportRequest): { chart: Chart | undefined; closed: boolean } {
   const period = periods.find(({ before }) => to !== undefined && to <= before);
   return { chart: period?.chart ?? chart, closed: period !== undefined };
 }
 
-/** Merges the partitions into one row for each name and type. */
+/** Merges the sums of all partitions into one row per name and account type. */
 function typedSums(ledger: Ledger, sums: readonly NamedSums[], chart: Chart | undefined): TypedSums[] {
   const withoutInTransit = sums.filter(({ name }) => !isInTransit(ledger, name));
   const rows = merged(
     withoutInTransit.map((part) => ({ ...part, type: chart?.entries[part.entry]?.type })),
     ({ name, type }) => `${type} ${name}`,
   );
-  // Every cross-partition transfer passes through two in-transit accounts, so only their net amounts mean anything.
+  // Every cross-partition transfer passes through two in-transit accounts, so only the net amounts of those accounts
+  // are meaningful.
   const { opening, debits, credits } = sums.filter(({ name }) => isInTransit(ledger, name)).reduce(addSums, NO_SUMS);
   const smallerSide = debits < credits ? debits : credits;
   const inTransit = {
@@ -134,7 +138,9 @@ function typedSums(ledger: Ledger, sums: readonly NamedSums[], chart: Chart | un
   return rows.sort((a, b) => compareNames(a.name, b.name) || typeOrder(a) - typeOrder(b));
 }
 
-/** Adds up the rows that have the same key. The result has a type only if all its rows agree. */
+/**
+ * Adds up the rows that have the same key. A merged row has an account type only if all its parts have the same type.
+ */
 function merged(rows: readonly TypedSums[], keyOf: (row: TypedSums) => string): TypedSums[] {
   const byKey = new Map<string, TypedSums>();
   for (const row of rows) {
@@ -151,7 +157,7 @@ function typeOrder({ type }: TypedSums): number {
 
 function report(kind: ReportKind, sums: readonly TypedSums[], scale: number): Omit<Report, 'closed'> {
   const isOfIncome = ({ type }: TypedSums): boolean => type === 'income' || type === 'expense';
-  const shown = sums.filter((row) => kind === 'trial-balance' || isOfIncome(row) === (kind === 'income'));
+  const reportedSums = sums.filter((row) => kind === 'trial-balance' || isOfIncome(row) === (kind === 'income'));
   const text = (minor: bigint): string => formatMinor(minor, scale);
   const rowOf = (row: TypedSums): ReportRow => ({
     name: row.name,
@@ -163,12 +169,12 @@ function report(kind: ReportKind, sums: readonly TypedSums[], scale: number): Om
     closing: text(closingOf(row)),
     amount: text(onNormalSide(row.type, kind === 'income' ? row.credits - row.debits : closingOf(row))),
   });
-  const types = merged(shown, ({ type }) => String(type)).sort((a, b) => typeOrder(a) - typeOrder(b));
+  const types = merged(reportedSums, ({ type }) => String(type)).sort((a, b) => typeOrder(a) - typeOrder(b));
   const income = sums.filter(isOfIncome).reduce(addSums, NO_SUMS);
   return {
-    rows: (kind === 'trial-balance' ? merged(shown, ({ name }) => name) : shown).map(rowOf),
+    rows: (kind === 'trial-balance' ? merged(reportedSums, ({ name }) => name) : reportedSums).map(rowOf),
     types: types.map((row) => rowOf({ ...row, name: row.type ?? '' })),
-    total: rowOf({ ...shown.reduce(addSums, NO_SUMS), name: '', type: undefined }),
+    total: rowOf({ ...reportedSums.reduce(addSums, NO_SUMS), name: '', type: undefined }),
     net_income: text(income.credits - income.debits),
   };
 }

@@ -17,7 +17,7 @@ import { authorizeNames } from './readable-names';
 export interface TotalsRequest {
   readonly ledger: string;
   readonly pattern: string;
-  /** Undefined for the current totals. */
+  /** The point in the past to report. Undefined for the current totals. */
   readonly at: HistoryPoint | undefined;
 }
 

@@ -17,7 +17,10 @@ import { changeSystem, requireRulesVersion } from './system-changes';
 import { type Backend } from '../backend';
 import { MetadataResult } from '../../ledger/metadata/metadata-result';
 
-/** @returns the new key. Only its hash is stored, so the key cannot be retrieved later. */
+/**
+ * Creates an access key.
+ * @returns the new key. Only its hash is stored, so the key cannot be retrieved later.
+ */
 export async function createAccessKey(node: Backend, text: string, context: CallContext): Promise<string> {
   const name = keyName(text);
   const key = newAccessKey();
@@ -36,7 +39,7 @@ export async function createAccessKey(node: Backend, text: string, context: Call
   throw new ApiError('ACCESS_KEY_EXISTS', message);
 }
 
-/** Refuses to revoke the last key with which an admin can authenticate. */
+/** Revokes an access key, unless it is the last key with which an admin can authenticate. */
 export async function revokeAccessKey(
   node: Backend,
   admission: Pick<Admission, 'hasAdmin'>,
@@ -45,8 +48,8 @@ export async function revokeAccessKey(
 ): Promise<void> {
   const name = keyName(text);
   const key = (await accessKeys(node, context.budget)).find((stored) => stored.name === name);
-  const hasAdmin = (without?: string): boolean =>
-    context.caller === RESCUE_CALLER || admission.hasAdmin(keyNames(node).filter((other) => other !== without));
+  const hasAdmin = (excludedKey?: string): boolean =>
+    context.caller === RESCUE_CALLER || admission.hasAdmin(keyNames(node).filter((other) => other !== excludedKey));
   if (key && !hasAdmin(name)) throw lastAdminKeyError(name);
   const result = await submitChange(node, { kind: 'revoke_access_key', name }, context);
   if (result !== MetadataResult.OK) throw notFound('ACCESS_KEY_NOT_FOUND', `There is no access key "${name}".`);
@@ -68,7 +71,9 @@ export async function accessKeys(node: Backend, budget: Budget): Promise<readonl
   return node.ledger.reader.accessKeys();
 }
 
-/** Refuses an invalid policy, and a policy that would leave the cluster without an admin. */
+/**
+ * Replaces the access policy. Refuses an invalid policy, and a policy that would leave the cluster without an admin.
+ */
 export async function setAccessPolicy(
   node: Backend,
   admission: Pick<Admission, 'checkPolicy' | 'hasAdmin'>,
@@ -101,7 +106,7 @@ async function undo(node: Backend, command: Command, { caller, budget }: CallCon
   await changeSystem(node, command, { caller, budget });
 }
 
-/** Resolves to an empty string if no policy is set. */
+/** Resolves to the text of the access policy, or to an empty string if no policy is set. */
 export async function accessPolicy(node: Backend, budget: Budget): Promise<string> {
   await catchUp(node.ledger, budget);
   return node.ledger.reader.accessPolicy();

@@ -10,17 +10,23 @@ import { PARTITION_GUARANTEES_VERSION } from '../../ledger/tables/tables';
 /** Maximum length of a node name in a request, in bytes. It is limited because error messages quote the name. */
 const MAX_NODE_NAME = 255;
 
-/** Resolves to the name of the new leader. If `name` is empty, the current leader chooses its successor. */
+/**
+ * Transfers leadership, and resolves to the name of the new leader. If `name` is empty, the current leader chooses its
+ * successor.
+ */
 export function changeLeader(cluster: Cluster, name: string, budget: Budget): Promise<string> {
   return withTimeout(cluster.transferLeadership(checkNodeName(name), budget.workMs), budget.timeoutMs, 'write');
 }
 
-/** Resolves to the index of the snapshot. */
+/** Takes a snapshot, and resolves to its index. */
 export function snapshotNow(cluster: Cluster, budget: Budget): Promise<number> {
   return withTimeout(cluster.takeSnapshot(), budget.timeoutMs, 'write');
 }
 
-/** Resolves when the setting is committed. The partitions then move in the background. */
+/**
+ * Sets how many nodes hold each partition. Resolves when the setting is committed. The partitions then move in the
+ * background.
+ */
 export async function setPartitionReplicas(node: Backend, replicas: number, context: CallContext): Promise<void> {
   if (replicas !== REPLICAS && replicas !== ON_ALL_NODES) {
     const message = `A partition is on ${REPLICAS} nodes, or with ${ON_ALL_NODES} on all nodes, but not on ${replicas}.`;

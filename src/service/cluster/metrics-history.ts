@@ -1,8 +1,8 @@
-/** Keeps an hour of a node's main metrics in memory, so that the console's charts are filled when it opens. */
+/** Keeps an hour of a node's main metrics in memory, so that the console's charts have data as soon as it is opened. */
 import { type Backend } from '../backend';
 
 export const SAMPLE_INTERVAL_MS = 5_000;
-const KEPT_MS = 3_600_000;
+const RETENTION_MS = 3_600_000;
 
 export interface MetricsSample {
   /** Microseconds since the Unix epoch, rounded to the interval so that the samples of all nodes line up. */
@@ -47,7 +47,8 @@ export class MetricsHistory {
       writes: [...counts],
     };
     if (!last) return;
-    // The records that a group had when it was opened on this node are not new.
+    // A group that was opened since the last sample contributes nothing, because its existing records are not new
+    // writes.
     const records = groups.reduce(
       (total, { group, nextOffset }) => total + nextOffset - (last.offsets.get(group) ?? nextOffset),
       0,
@@ -66,7 +67,7 @@ export class MetricsHistory {
       projection_lag_records: projection === 'off' ? null : projectionLagRecords,
       free_bytes: disk?.freeBytes ?? null,
     };
-    this.samples = [...this.samples.filter((old) => old.time < time && old.time > time - KEPT_MS * 1_000), sample];
+    this.samples = [...this.samples.filter((old) => old.time < time && old.time > time - RETENTION_MS * 1_000), sample];
   }
 }
 

@@ -8,7 +8,8 @@ import { ApiError } from '../errors';
 import { type Backend } from '../backend';
 
 /**
- * Resolves when the change has also been applied on this node. Changes that the node itself initiates have no `access`.
+ * Commits a change to the cluster's metadata. Resolves when the change has also been applied on this node. Changes that
+ * the node itself initiates have no `access`.
  */
 export async function changeSystem(
   node: Backend,

@@ -1,7 +1,8 @@
 /**
  * Reverses a transaction that crossed partitions. Each payee's partition knows how much of its own transfers is left,
- * so no single state machine can divide the amount. This node divides it from a linearizable read, by the same rule,
- * and submits an ordinary transaction. The payees' partitions still refuse it if it would take more than is left.
+ * so no single state machine can divide the amount. Instead, this node does a linearizable read, divides the amount by
+ * the state machine's rule, and submits an ordinary transaction. The payees' partitions still refuse it if it would
+ * take more than is left.
  */
 import { conditionsOfMember } from '../../ledger/commands/conditions';
 import { derivedId } from '../../ledger/commands/derived-id';
@@ -17,7 +18,10 @@ import { type FlowResult, type FlowServices, refusedFlow, runTransaction } from 
 import { reversedOf } from './transaction-state';
 import { infoOf } from '../ledger/item-error';
 
-/** @param payments the transfer of each target */
+/**
+ * Divides the amount among the transfers and submits their reversals as one transaction.
+ * @param payments the transfer of each target
+ */
 export async function reverseAcrossPartitions(
   services: FlowServices,
   request: SplitRequest & { readonly order: FollowUp },
@@ -57,16 +61,16 @@ export async function reverseAcrossPartitions(
 }
 
 /**
- * Whether a reversal was refused only because another one, or another attempt of the same one, came between the read and
- * the write. These refusals do not use up the ids, so it can be divided again.
+ * Whether a reversal was refused only because a concurrent reversal (or another attempt at this one) was applied
+ * between the read and the write. Such refusals do not use up the ids, so the amount can be divided again.
  */
-export function wasOvertaken({ legs, outcome }: FlowResult): boolean {
-  const overtaken = [
+export function lostToConcurrentReversal({ legs, outcome }: FlowResult): boolean {
+  const conflictResults = [
     'reversed_transfer_amount_exceeded',
     'exists_with_different_transfers',
     'exists_with_different_amount',
   ];
-  return legs.length > 0 && overtaken.includes(infoOf(outcome).name);
+  return legs.length > 0 && conflictResults.includes(infoOf(outcome).name);
 }
 
 /** Returns the legs of an earlier attempt, or undefined if there was none. */

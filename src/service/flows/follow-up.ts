@@ -11,7 +11,7 @@ import { type CallContext } from '../call-context';
 import { invalid } from '../errors';
 import { mayReadTransfer } from '../ledger/readable';
 import { knownState } from '../ledger/submit-items';
-import { reverseAcrossPartitions, wasOvertaken } from './cross-partition-reversal';
+import { reverseAcrossPartitions, lostToConcurrentReversal } from './cross-partition-reversal';
 import { type FlowResult, type FlowServices, refusedFlow, runSplit } from './run-flow';
 import { fieldError, positiveDecimalOf, sharedFieldsOf } from './split-request';
 import { paymentsOf, transactionNotFound } from './transaction-state';
@@ -19,12 +19,15 @@ import { paymentsOf, transactionNotFound } from './transaction-state';
 type Action = FollowUp['action'];
 
 /** A transfer to post, void or reverse, and the index of its leg in the transaction. */
-interface Found {
+interface TargetTransfer {
   readonly leg: number;
   readonly transfer: TransferView;
 }
 
-/** The pauses before a reversal is divided again. They are random, so that concurrent reversals do not meet again. */
+/**
+ * Upper bounds of the delays before successive retries of a reversal. The actual delays are random, so that concurrent
+ * reversals do not collide again.
+ */
 const MAX_PAUSES_MS = [10, 20, 50, 100, 200, 400, 800];
 
 export async function followUp(
@@ -35,7 +38,7 @@ export async function followUp(
 ): Promise<FlowResult> {
   let result = await attempt(services, action, request, context);
   for (const pauseMs of MAX_PAUSES_MS) {
-    if (action !== 'reverse' || !wasOvertaken(result)) break;
+    if (action !== 'reverse' || !lostToConcurrentReversal(result)) break;
     if (performance.now() + pauseMs > context.receivedAt + context.budget.workMs) break;
     await pause(Math.random() * pauseMs);
     result = await attempt(services, action, request, context);
@@ -97,8 +100,8 @@ function touchAccountsOf(reader: LedgerReader, transaction: TransferId): void {
 }
 
 /**
- * The caller has to be allowed to make every transfer. The refusal names no account, because the request did not.
- * Another tenant's transaction gets the same answer as an unknown one.
+ * Looks up a transaction, and checks that the caller is allowed to make every transfer in it. The error names no
+ * account, because the request named none. Another tenant's transaction is reported like an unknown one.
  */
 function usableTransaction(reader: LedgerReader, access: Access, action: Action, id: TransferId): TransactionView {
   const { grants } = access;
@@ -124,7 +127,7 @@ function usableTransaction(reader: LedgerReader, access: Access, action: Action,
   );
 }
 
-function targetsOf(reader: LedgerReader, action: Action, { members }: TransactionView): Found[] {
+function targetsOf(reader: LedgerReader, action: Action, { members }: TransactionView): TargetTransfer[] {
   const found = members.flatMap(({ index: leg, transfer }) => {
     const transfers = action === 'reverse' ? paymentsOf(reader, transfer) : transfer.hold ? [transfer] : [];
     return transfers.map((target) => ({ leg, transfer: target }));
@@ -134,14 +137,14 @@ function targetsOf(reader: LedgerReader, action: Action, { members }: Transactio
     throw invalid('transaction', 'BATCH_TOO_LARGE', message);
   }
   // Posts are sorted from oldest to newest, so that a new post does not change the positions that a retry relies on.
-  const orderOf = ({ transfer }: Found, key: 'timestamp' | 'offset'): number =>
+  const orderOf = ({ transfer }: TargetTransfer, key: 'timestamp' | 'offset'): number =>
     transfer.kind === 'post' ? transfer[key] : -1;
   return found.sort(
     (a, b) => orderOf(a, 'timestamp') - orderOf(b, 'timestamp') || orderOf(a, 'offset') - orderOf(b, 'offset'),
   );
 }
 
-function targetOf(action: Action, { leg, transfer }: Found): Target {
+function targetOf(action: Action, { leg, transfer }: TargetTransfer): Target {
   const { debitAccount, creditAccount } = transfer;
   const id = normaliseId(transfer.id);
   if (id === undefined) throw new Error(`The stored transfer at offset ${transfer.offset} has an invalid id.`);

@@ -14,7 +14,7 @@ import { type Read, readAt } from '../ledger/reads';
 import { type FlowServices, isOk } from './run-flow';
 import { fieldError } from './split-request';
 
-/** Resolves to the transfer with its new labels. */
+/** Changes a transfer's labels, and resolves to the updated transfer. */
 export async function labelTransfer(
   { ledger, transfers }: FlowServices,
   request: LabelTransferRequest,
@@ -29,15 +29,22 @@ export async function labelTransfer(
   const find = (reader: LedgerReader): TransferView => readableTransfer(reader, access, reader.transferById(id));
   const { value: transfer } = await readAt(ledger, { level: 'LINEARIZABLE' }, budget, find);
   const command: LabelTransferCommand = { kind: 'label_transfer', id, offset: transfer.offset, change };
-  const copies = await ledger.lookUp(budget.workMs, () => forPayee(ledger, transfer, command));
+  const copies = await ledger.lookUp(budget.workMs, () => payeeLabelCommands(ledger, transfer, command));
   const { outcomes, position } = await transfers.submit([command, ...copies], 'labels', context);
   const refused = outcomes.find((outcome) => !isOk(outcome));
   if (refused !== undefined) throw errorForResult(infoOf(refused), 'labels');
   return readAt(ledger, { level: 'AT_LEAST', token: position.token }, budget, find);
 }
 
-/** The payee's partition has its own copy of a cross-partition transfer, for statements and reversals. */
-function forPayee(ledger: Ledger, transfer: TransferView, command: LabelTransferCommand): LabelTransferCommand[] {
+/**
+ * Returns the command that labels the payee's copy of a cross-partition transfer, or an empty list for other transfers.
+ * The payee's partition keeps that copy for statements and reversals.
+ */
+function payeeLabelCommands(
+  ledger: Ledger,
+  transfer: TransferView,
+  command: LabelTransferCommand,
+): LabelTransferCommand[] {
   const { crossTransfer, debitAccount, id, result } = transfer;
   if (crossTransfer === undefined || result !== ResultCode.OK) return [];
   const origin = { partition: ledger.partitionOf(debitAccount), start: crossTransfer.start };

@@ -1,4 +1,7 @@
-/** Commits or dry-runs a transaction whose transfers are computed, and reports the transfers that it made. */
+/**
+ * Commits or dry-runs a transaction whose transfers the ledger computes, such as a send, and reports the transfers that
+ * it made.
+ */
 import { type AccountRef, type Command } from '../../ledger/commands/commands';
 import { idDeriver } from '../../ledger/commands/derived-id';
 import { formatId, type TransferId } from '../../ledger/commands/identifiers';
@@ -34,9 +37,12 @@ export interface FlowLeg {
 export interface FlowResult {
   /** Id of the transaction, in canonical form. */
   readonly id: string;
-  /** The outcome of the transfer that failed, of the last transfer, or of the request if it made no transfer. */
+  /**
+   * The outcome that represents the whole request: that of the failed transfer, or else of the last transfer, or of the
+   * request itself if it made no transfer.
+   */
   readonly outcome: Outcome;
-  /** Empty if the request was refused as a whole or had nothing to move. */
+  /** The transfers that were made. Empty if the request was refused as a whole or had nothing to move. */
   readonly legs: readonly FlowLeg[];
   /** In a dry run, the resulting balances. */
   readonly balances: readonly AccountState[];
@@ -57,7 +63,7 @@ export async function runSplit(
   return splitResult(request, records, await apply(services, records, isDryRun, context));
 }
 
-/** Returns the records that a split reserves. */
+/** Returns the log records of a split: one for each transfer that it could make. */
 export function splitRecords(request: SplitRequest): readonly SplitCommand[] {
   const size = maxLegsOf(request.order);
   const records: SplitCommand[] = [];
@@ -161,7 +167,7 @@ async function apply(
           .map((account) => stateOf(reader, account)),
       };
     });
-    // An account that only the dry run opened has no handle.
+    // An account that exists only in the dry run has no handle.
     const balances = states.map(({ account, balance }) => ({
       account: { ...account, handle: reader.account(account.name)?.handle ?? 0 },
       balance,

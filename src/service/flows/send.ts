@@ -1,4 +1,4 @@
-/** Turns the request of a send into a split (docs/money-flows.md). */
+/** Turns a send request into a split, the command that moves money between several accounts (docs/money-flows.md). */
 import { isLedgerCode, normaliseName } from '../../ledger/commands/identifiers';
 import { type LedgerReader, type LedgerView } from '../../ledger/reader';
 import { MAX_TIMEOUT_MS } from '../../ledger/rules/transfer-validator';
@@ -34,7 +34,7 @@ export async function send(services: FlowServices, request: SendRequest, context
     services.ledger.lookUp(context.budget.workMs, (state) => ledgerOf(request, state, context.access));
   const foundLedger = await findLedger();
   const checked = orderOf(request, foundLedger);
-  // This node may not have applied the opening of the accounts yet.
+  // The accounts may have been opened so recently that this node does not have them yet.
   if (foundLedger === undefined) await knownState(services.ledger, context.budget).catchUp();
   const ledger = foundLedger ?? (await findLedger());
   const ordered = ledger === foundLedger ? checked : orderOf(request, ledger);
@@ -51,7 +51,7 @@ export function knownSend(request: SendRequest, reader: LedgerReader, access: Ac
   return ledger && splitOf(shared, orderOf(request, ledger), ledger.code);
 }
 
-/** Validates what does not depend on the ledger. */
+/** Validates the fields whose validity does not depend on the ledger's settings. */
 function checkedFieldsOf(request: SendRequest, reader: LedgerReader): CheckedFields {
   const shared = sharedFieldsOf(request, reader);
   checkLength(request.from, MAX_SOURCES, 'from');
@@ -65,7 +65,10 @@ function splitOf(shared: CheckedFields, { order, amount }: CheckedOrder, ledger:
   return { id, order, amount, ledger, code, userData, metadata, effectiveTime, labels, conditions, listsRefusal: true };
 }
 
-/** An account that the caller may not use counts as missing, so that no error reveals its ledger. */
+/**
+ * Returns the ledger of a send. An account that the caller may not use counts as missing, so that no error reveals its
+ * ledger.
+ */
 function ledgerOf({ ledger, from, to }: SendRequest, reader: LedgerReader, { grants }: Access): LedgerView | undefined {
   if (ledger !== '') return reader.ledger(ledger);
   const ledgerAmong = (parties: readonly { account: string }[], side: 'debit' | 'credit'): LedgerView | undefined => {
@@ -112,7 +115,10 @@ function sourcesOf({ from }: SendRequest, ledger: LedgerView | undefined): Sourc
   return sources;
 }
 
-/** @param isOnly whether it is the only destination, which needs neither an amount nor a share */
+/**
+ * Validates one destination of a send.
+ * @param isOnly whether it is the only destination, which needs neither an amount nor a share
+ */
 function destinationOf(
   { account: name, amount, share }: SendDestination,
   field: string,

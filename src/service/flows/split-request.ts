@@ -1,4 +1,7 @@
-/** Validates the fields that sends and follow-ups of transactions have in common. Errors name the field. */
+/**
+ * Validates the fields that sends have in common with posts, voids and reversals of whole transactions. Errors name the
+ * field.
+ */
 import { amountErrorAt, normaliseAmount } from '../../ledger/commands/amounts';
 import { isPlausibleMicros } from '../../ledger/commands/time-numbers';
 import { type ValidationErrorName } from '../../ledger/commands/result-codes';

@@ -1,4 +1,4 @@
-/** Looks up a transaction with what has happened to its transfers since. */
+/** Looks up a transaction, including later posts, voids and reversals of its transfers. */
 import { normaliseId } from '../../ledger/commands/identifiers';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { formatMinor } from '../../ledger/commands/amounts';
@@ -9,7 +9,7 @@ import { type ApiError, notFound } from '../errors';
 import { mayReadTransfer } from '../ledger/readable';
 import { fieldError } from './split-request';
 
-/** Decimals at the ledger's scale. */
+/** The total amounts of a transaction, as decimals at the ledger's scale. */
 export interface Totals {
   /** The amount that is still on hold. */
   readonly held: string;
@@ -20,11 +20,14 @@ export interface Totals {
 
 export interface TransactionState extends Omit<TransactionView, 'members' | 'size'> {
   readonly transfers: readonly { readonly transfer: TransferView; readonly totals: Totals | undefined }[];
-  /** Undefined unless the transfers that moved or hold money are in exactly one ledger. */
+  /** The total amounts. Undefined unless all transfers that moved or hold money are in the same ledger. */
   readonly totals: Totals | undefined;
 }
 
-/** Shows only the transfers that the caller may read. Throws NOT_FOUND if there are none, as for an unknown id. */
+/**
+ * Looks up a transaction, with only the transfers that the caller may read. Throws NOT_FOUND if there are none, as for
+ * an unknown id.
+ */
 export function readableTransaction(reader: LedgerReader, access: Access, text: string): TransactionState {
   const id = normaliseId(text);
   if (id === undefined) throw fieldError('id_invalid', 'id');

@@ -25,7 +25,7 @@ const ANY_AGE: Consistency = { level: 'STALE', maxStalenessMs: 0 };
 export interface WatchedBalance {
   /** The account name that was requested. */
   readonly name: string;
-  /** Undefined if the account does not exist. */
+  /** The account and its balance. Undefined if the account does not exist. */
   readonly state: AccountState | undefined;
 }
 
@@ -101,7 +101,10 @@ function changesSince(
   return changed;
 }
 
-/** A change of limits changes the available amount without changing the balance's version. */
+/**
+ * Whether a balance is unchanged. Comparing versions is not enough, because new limits change the available amount
+ * without changing the version.
+ */
 function isSameBalance(a: AccountState | undefined, b: AccountState | undefined): boolean {
   return a?.balance.version === b?.balance.version && a?.balance.available === b?.balance.available;
 }

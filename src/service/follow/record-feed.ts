@@ -22,7 +22,7 @@ export interface FeedItem {
   readonly nextOffset: number;
 }
 
-/** Records that follow each other, or a progress message if there are none. */
+/** Consecutive records, or a progress message if there are none. */
 export interface FeedPage {
   readonly records: readonly LogRecordView[];
   readonly nextOffset: number;
@@ -36,7 +36,7 @@ export interface FeedOptions {
   /** Aborted when the reader disconnects or the server closes, which makes the feed throw. */
   readonly signal: AbortSignal;
   readonly time?: FeedClock;
-  /** The lease of the call, against which the memory of the pages is counted. */
+  /** The call's lease, which charges the memory of the pages to the caller's quota. */
   readonly lease?: Lease | undefined;
 }
 
@@ -72,7 +72,7 @@ export async function* recordPages(from: number, options: FeedOptions): AsyncGen
       continue;
     }
     if (filter) await waitUntilApplied(port, page.records, signal);
-    const records = filter ? await matching(page.records, filter, options) : page.records;
+    const records = filter ? await matchingRecords(page.records, filter, options) : page.records;
     signal.throwIfAborted();
     const last = records.at(-1);
     if (last) yield progress.report(last.offset + 1, records);
@@ -111,7 +111,8 @@ class Progress {
 }
 
 /**
- * A page fetched from a peer may be ahead of this node's state, which then lacks the accounts that the filter needs.
+ * Waits until this node has applied the page's records. A page fetched from a peer may be ahead of this node's state,
+ * which would then lack the accounts that the filter needs.
  */
 async function waitUntilApplied(
   port: GroupPort,
@@ -122,8 +123,11 @@ async function waitUntilApplied(
   if (port.position().offset < last) await port.waitForOffset(last, signal);
 }
 
-/** The log may be that of a partition on other nodes, so the filter's accounts are looked up in one of its replicas. */
-async function matching(
+/**
+ * Returns the records that match the filter. If the partition is on other nodes, the filter's accounts are looked up in
+ * one of its replicas.
+ */
+async function matchingRecords(
   records: readonly LogRecordView[],
   filter: RecordFilter,
   { port, budget }: FeedOptions,

@@ -47,12 +47,12 @@ export class RecordFilter {
   private readonly results: ReadonlySet<string>;
   private readonly names: ReadonlySet<string>;
   private readonly handles: Set<number>;
-  /** Names whose handle is not known yet: such an account may be opened later. */
+  /** Account names whose handle is not known yet, because the account may be opened later. */
   private readonly unresolved: Set<string>;
   private readonly wantsLedgerOnly: boolean;
   private readonly wantsAccounts: boolean;
 
-  /** Throws INVALID_ARGUMENT for a criterion that no record could ever match. */
+  /** Validates the criteria. Throws INVALID_ARGUMENT for a criterion that no record could ever match. */
   constructor(request: FilterRequest, limits: Limits) {
     checkCount(request, limits);
     this.types = new Set(request.types.map(checkedType));
@@ -71,7 +71,10 @@ export class RecordFilter {
     return [...this.unresolved];
   }
 
-  /** @param ledger a state at least as new as the record, so that every account in the record has a handle */
+  /**
+   * Whether the record matches the filter.
+   * @param ledger a state at least as new as the record, so that every account in the record has a handle
+   */
   matches(record: LogRecordView, ledger: Pick<LedgerReader, 'account'>): boolean {
     if (this.types.size > 0 && !this.types.has(record.type)) return false;
     if (!this.wantsLedgerOnly) return true;

@@ -1,7 +1,7 @@
 import { type HistoryQuery, type HistoryResultOf } from '../../ledger/history';
 import { type Ledger } from '../../partitions/ledger';
 
-/** Each partition answers once its projection has everything that this node has applied. */
+/** Runs a history query on every partition. Each answers once its projection has caught up with this node's state. */
 export function queryEveryPartition<Q extends HistoryQuery>(
   ledger: Ledger,
   query: Q,

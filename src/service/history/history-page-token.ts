@@ -14,7 +14,7 @@ export function encodeHistoryPageToken({ asOf, place }: HistoryPageToken, queryK
   return encodePageToken([asOf.index, asOf.offset + 1, place.time, place.offset + 1], queryKey);
 }
 
-/** Throws INVALID_ARGUMENT for an invalid token and for one that belongs to another query. */
+/** Decodes a page token. Throws INVALID_ARGUMENT for an invalid token and for one that belongs to another query. */
 export function decodeHistoryPageToken(token: string, queryKey: string): HistoryPageToken {
   const [index = -1, asOf = -1, time = -1, offset = -1] = decodePageToken(
     token,

@@ -65,7 +65,7 @@ export function checkTransferQuery(request: TransferListRequest, limits: Limits)
     ...filtersOf(request, limits),
     ...rangeOf(request),
     by: request.by,
-    // Absent if false, so that page tokens of earlier versions stay valid.
+    // The field is omitted if false, so that page tokens from earlier versions stay valid.
     ...(request.newestFirst && { newestFirst: true }),
   };
   const queryKey = JSON.stringify({ ...filters, account: request.account });
@@ -144,7 +144,10 @@ function rangeOf(
   return definedFields({ fromOffset, toOffset, fromTime, toTime });
 }
 
-/** @param by must be `posting` if the point in time is an offset */
+/**
+ * Builds a point in time from exactly one of an offset and a time.
+ * @param by must be `posting` if the point in time is an offset
+ */
 export function momentOf(offset: number | undefined, time: number | undefined, by: TimeBasis): HistoryPoint {
   if ((offset === undefined) === (time === undefined)) {
     throw invalid('at', 'MOMENT_INVALID', 'A point in time is an offset or a time: exactly one of the two.');

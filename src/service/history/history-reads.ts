@@ -29,7 +29,10 @@ export interface HistoryRead<Q extends AccountHistoryQuery> {
   readonly positionAt: (index: number, offset: number) => ReadPosition;
 }
 
-/** @param buildQuery called once this node's state is recent enough, as a lookup */
+/**
+ * Runs a history query once this node's state is as recent as `consistency` requires.
+ * @param buildQuery builds the query from that state. It runs inside `Ledger.lookUp`, so it may be called repeatedly
+ */
 export async function readHistory<Q extends AccountHistoryQuery>(
   ledger: Ledger,
   consistency: Consistency,

@@ -22,6 +22,7 @@ interface PartitionTransfer {
 const UNBOUNDED: AsOf = { index: 0, offset: 2 ** 50 };
 
 /**
+ * Reads one page of transfers, merged from all partitions.
  * @returns a page whose `asOf.index` holds the partition of its last transfer; the next query passes that value back
  */
 export async function mergedTransfers(

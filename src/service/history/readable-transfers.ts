@@ -8,7 +8,7 @@ import { Decimal } from 'decimal.js';
 import { type PastTransfer, type PastTransfersResult, type PastTransfersQuery } from '../../ledger/history';
 import { type HistoryPageToken } from './history-page-token';
 
-/** Rows fetched from the projection per query, and the maximum scanned for one page. */
+/** Number of rows fetched from the projection per query. */
 const WINDOW_ROWS = 1_000;
 const MAX_SCANNED_ROWS = 10_000;
 /** Approximate size of a page, so that transfers with long metadata make shorter pages. */
@@ -54,7 +54,10 @@ export async function readableTransfers(query: PastTransfersQuery, scan: Readabl
   }
 }
 
-/** The same filters as FILTERS in projection/history/transfer-windows.ts. */
+/**
+ * Whether a transfer matches the query. It applies the same filters as FILTERS in
+ * projection/history/transfer-windows.ts.
+ */
 function matchesFilters(transfer: PastTransfer, query: PastTransfersQuery): boolean {
   const { ledger, kinds, results, codes, minAmount, maxAmount } = query;
   const { balancing, result, hold, moved } = transfer;

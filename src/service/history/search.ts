@@ -12,9 +12,12 @@ import { queryEveryPartition } from './every-partition';
 import { readHistory } from './history-reads';
 import { transferViewOf } from './history-views';
 
-/** The most accounts, and the most transactions or single transfers, in a result. */
+/** Maximum number of accounts in a search result, and separately of transactions and single transfers. */
 export const MAX_MATCHES = 6;
-/** Matches are filtered by permission afterwards, so a caller who may read only some of them needs more candidates. */
+/**
+ * Number of candidates to fetch. Matches are filtered by permission afterwards, so a caller who may read only some
+ * accounts needs more candidates.
+ */
 const CANDIDATES = { everything: 100, some: 1_000 };
 
 export interface Matches {
@@ -57,7 +60,7 @@ export async function search(ledger: Ledger, searchText: string, context: CallCo
   const transfers = ids.length === 0 ? [] : await readTransfers(ledger, ids, context);
   return {
     accounts,
-    transfers: closest(transfers, text).map((past) => transferViewOf(past, ledger.reader)),
+    transfers: bestMatches(transfers, text).map((past) => transferViewOf(past, ledger.reader)),
   };
 }
 
@@ -77,7 +80,7 @@ async function readTransfers(
 }
 
 /** Keeps the transfers of the best matches: an exact id first, then the shortest ids. */
-function closest(transfers: readonly PastTransfer[], text: string): PastTransfer[] {
+function bestMatches(transfers: readonly PastTransfer[], text: string): PastTransfer[] {
   const keyOf = ({ group, id }: PastTransfer): string => group ?? id;
   const rank = (transfer: PastTransfer): number =>
     transfer.id === text || transfer.group === text ? 0 : keyOf(transfer).length;

@@ -58,7 +58,10 @@ export function csvEntry(line: StatementLine): string {
   ]);
 }
 
-/** @param kind `opening` or `closing` */
+/**
+ * Formats the CSV line of the opening or closing balance.
+ * @param kind `opening` or `closing`
+ */
 export function csvBalance(kind: string, posted: string): string {
   return csvLine(COLUMNS.map((column) => (column === 'kind' ? kind : column === 'balance' ? posted : '')));
 }

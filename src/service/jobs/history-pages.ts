@@ -47,7 +47,7 @@ export async function retrying<T>({ signal, access }: JobContext, query: () => P
   }
 }
 
-/** Yields the pages of the successful transfers in the order of effective time, all from one state of the ledger. */
+/** Yields the successful transfers page by page, ordered by effective time. All pages reflect the same ledger state. */
 export async function* transferPages(
   ledger: Ledger,
   filter: Pick<TransferListRequest, 'fromTime' | 'toTime' | 'labels'> & ({ account: string } | { ledger: string }),

@@ -1,6 +1,6 @@
 /**
- * Runs work whose time and memory depend on a caller's input in a process of its own. A worker thread would not do,
- * because one large allocation beyond its heap limit ends the whole process.
+ * Runs a job, meaning work whose time and memory depend on a caller's input, in a child process. A worker thread is not
+ * enough, because one large allocation beyond its heap limit would end the whole node.
  */
 import { type ChildProcess, fork } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -13,14 +13,14 @@ import { type JobCall, type JobReply, type Jobs } from './job-protocol';
 
 const JOB_HEAP_MIB = 768;
 const MAX_JOBS = 3;
-/** This limit keeps one caller from occupying all job slots. */
+/** Maximum number of concurrent jobs per caller, so that one caller cannot occupy all job slots. */
 const MAX_JOBS_PER_CALLER = 2;
 const MAX_MINUTES = { journal: 60, reconciliation: 10 } as const;
 const MAX_STDERR_CHARACTERS = 8_192;
-/** This relative path works both from the sources and from the build. */
+/** The entry point of a job's process. The relative path works both from the sources and from the build. */
 const PROGRAM = join(__dirname, '..', '..', '..', 'dist', 'service', 'jobs', 'job-main.js');
 
-/** The callers of the running jobs of each node. */
+/** For each node, the callers that have a job running. */
 const running = new WeakMap<Backend, string[]>();
 
 export interface JobContext extends CallContext {
@@ -28,7 +28,10 @@ export interface JobContext extends CallContext {
   readonly signal: AbortSignal;
 }
 
-/** Yields what `work` yields. The process and its folder last until `work` ends or is abandoned. */
+/**
+ * Starts a job's process and yields what `work` yields. The process and its temporary folder are removed when `work`
+ * ends or is abandoned.
+ */
 export async function* withJob<Kind extends keyof Jobs, T>(
   node: Backend,
   kind: Kind,
@@ -72,7 +75,7 @@ export class Job<Methods> {
 
   constructor(
     kind: keyof Jobs,
-    /** For temporary files, which both processes can use. */
+    /** A folder for temporary files, which both the node and the job's process can use. */
     readonly folder: string,
     signal: AbortSignal,
     onExit: () => void,

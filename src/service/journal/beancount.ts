@@ -8,7 +8,7 @@ const ROOTS = {
   income: 'Income',
   expense: 'Expenses',
 } as const;
-/** Beancount has no root for accounts without a type. */
+/** The parent of accounts that have no type. Beancount requires every account to be under one of its typed roots. */
 const ROOT_WITHOUT_TYPE = 'Equity:Unclassified';
 const DAY_MS = 86_400_000;
 
@@ -16,7 +16,10 @@ function quoted(text: string): string {
   return `"${text.replaceAll(/["\\]/g, '\\$&').replaceAll(/\p{C}/gu, ' ')}"`;
 }
 
-/** A component begins with a capital letter or a digit, and continues with letters, digits and dashes. */
+/**
+ * Converts a name segment to a Beancount name component, which begins with a capital letter or a digit and continues
+ * with letters, digits and dashes.
+ */
 function component(segment: string): string {
   const sanitized = segment.replaceAll(/[^A-Za-z0-9]+/g, '-').replace(/^-/, '') || 'X';
   return sanitized.charAt(0).toUpperCase() + sanitized.slice(1);
@@ -26,12 +29,12 @@ function component(segment: string): string {
 export class BeancountFormat implements JournalFormat {
   private readonly currency: string;
   private readonly names = new Map<string, string>();
-  /** How often each Beancount name has been handed out, because several real names can map to it. */
+  /** How many real account names have been mapped to each Beancount name. Repeated names get a number. */
   private readonly uses = new Map<string, number>();
 
   constructor(private readonly ledger: JournalLedger) {
     const code = ledger.code.toUpperCase().slice(0, 22);
-    // TRUE, FALSE and NULL are keywords.
+    // TRUE, FALSE and NULL are Beancount keywords, so they cannot be currency names.
     this.currency = /^[A-Z][A-Z0-9._-]*[A-Z0-9]$/.test(code) && !/^(TRUE|FALSE|NULL)$/.test(code) ? code : `X${code}X`;
   }
 
@@ -58,7 +61,10 @@ export class BeancountFormat implements JournalFormat {
     return `\n${date} * ${quoted(description)}\n${metadata}${lines.join('')}\n`;
   }
 
-  /** An assertion of Beancount applies at the start of its day, and includes the accounts below the one that it names. */
+  /**
+   * Yields the balance assertions. In Beancount, an assertion applies at the start of its day and includes the
+   * account's sub-accounts.
+   */
   *assertions(date: string, balances: ReadonlyMap<string, bigint>): Iterable<string> {
     const nextDay = new Date(Date.parse(date) + DAY_MS).toISOString().slice(0, 10);
     const totals = new Map([...this.names.values()].map((name) => [name, 0n]));

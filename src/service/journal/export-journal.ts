@@ -19,7 +19,7 @@ export interface JournalRequest {
   readonly consistency: Consistency;
 }
 
-/** Yields the text in parts. A request that cannot be served fails before the first part. */
+/** Yields the journal's text in parts. A request that cannot be served fails before the first part. */
 export async function* exportJournal(
   node: Backend,
   request: JournalRequest,
@@ -62,7 +62,7 @@ export async function* exportJournal(
   });
 }
 
-/** Resolves to undefined if the ledger has too many accounts for one report. */
+/** Resolves to the trial balance, or to undefined if the ledger has too many accounts for one report. */
 async function trialBalanceAt(
   { ledger }: Backend,
   request: JournalRequest,
@@ -77,13 +77,17 @@ async function trialBalanceAt(
   }
 }
 
-/** The assertions are sums of the exported transfers. They say something about the ledger only if it has the same sums. */
+/**
+ * Compares the sums of the exported transfers with the trial balance, because the journal's assertions are meaningful
+ * only if the two agree. Returns an empty string if they do, and otherwise a comment for the journal.
+ */
 async function comparisonComment(job: Job<JournalWriter>, report: Report | undefined): Promise<string> {
   if (report === undefined)
     return '; The ledger has too many accounts for one trial balance, so these sums were not compared with it.\n';
   const other = await job.call('differingAccount', report.rows);
   if (other === undefined) return '';
-  // A cross-partition transfer at the very end of the range is in the journal, although its payee got it just after.
+  // Sums may legitimately differ if money is in transit at the end of the range: the journal has the transfer, but its
+  // payee was credited just afterwards.
   if (report.closed && !report.rows.some(({ name }) => name === 'in-transit')) {
     throw new ApiError('JOURNAL_DIFFERS', `The journal and the trial balance differ for ${other}.`);
   }

@@ -7,7 +7,9 @@ const TYPE_CODES = { asset: 'A', liability: 'L', equity: 'E', income: 'R', expen
  * character.
  */
 const SPECIAL_IN_NAMES = /[%;\p{C}]|^[\s*!#([]|\s$|\s(?=\s)|[^\S ]/gu;
-/** A comma ends a tag, and brackets in a comment would set a date. */
+/**
+ * Characters that must be escaped in free text. For example, a comma would end a tag, and brackets would set a date.
+ */
 const SPECIAL_IN_TEXTS = /[%;|,[\]\p{C}]|[^\S ]|^[\s*!(]/gu;
 
 function escaped(text: string, special: RegExp): string {
@@ -16,7 +18,10 @@ function escaped(text: string, special: RegExp): string {
   return text.replaceAll(special, percent);
 }
 
-/** Writes hledger's journal format. Characters with a meaning there are percent-encoded, so users' text stays text. */
+/**
+ * Writes hledger's journal format. Characters with a meaning there are percent-encoded, so that user-supplied text is
+ * never read as journal syntax.
+ */
 export class HledgerFormat implements JournalFormat {
   private readonly commodity: string;
 

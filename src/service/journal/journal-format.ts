@@ -21,10 +21,10 @@ export interface JournalEntry {
   readonly postings: readonly (readonly [account: string, amount: bigint])[];
 }
 
-/** Each method returns complete lines. */
+/** Formats the elements of a journal. Each method returns complete lines. */
 export interface JournalFormat {
   header(): string;
-  /** Called before the first entry that uses the account. */
+  /** Declares an account. It is called before the first entry that uses the account. */
   declare(account: string, date: string): string;
   entry(entry: JournalEntry): string;
   /** Asserts the balances at the end of this day. */

@@ -21,7 +21,7 @@ interface JournalSetup {
 /** Rows of a trial balance. */
 type Closings = readonly { readonly name: string; readonly closing: string }[];
 
-/** Each method returns the next part of the text. `begin` is called first. */
+/** Builds the text of a journal. Each method returns the next part of the text. `begin` is called first. */
 export class JournalWriter {
   private format!: JournalFormat;
   private scale = 0;
@@ -46,7 +46,7 @@ export class JournalWriter {
       : this.write({ date: dateText(time), description: 'opening balances', labels: {}, postings });
   }
 
-  /** Consecutive transfers of one transaction on one day form one entry. */
+  /** Formats transfers as journal entries. Consecutive transfers of one transaction on one day form one entry. */
   transfers(transfers: readonly PastTransfer[]): string {
     let text = '';
     for (const transfer of transfers) {

@@ -72,7 +72,7 @@ function updatedAccount({ account: text, handle }: AccountUpdate): AccountRef | 
   return name === undefined || handle !== '0' ? itemError('account_name_invalid', 'account') : { name };
 }
 
-/** Returns undefined if the limit is to stay unchanged. */
+/** Validates a change to a balance limit. Returns undefined if the limit is to stay unchanged. */
 function limitChange(
   change: number,
   text: string,
@@ -87,7 +87,10 @@ function limitChange(
   return { kind: change === LimitChange.NONE ? 'none' : 'default' };
 }
 
-/** @param scale the ledger's scale, if this node knows it. The state machine checks the limit either way. */
+/**
+ * Validates a balance limit.
+ * @param scale the ledger's scale, if this node knows it. The state machine checks the limit either way.
+ */
 function limitSpec(text: string | undefined, side: 'min' | 'max', scale: number | undefined): LimitSpec | ItemError {
   if (text === undefined) return { kind: 'default' };
   const normalised = normaliseLimit(text, side);

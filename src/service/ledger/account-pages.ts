@@ -23,7 +23,7 @@ export interface PageRequest {
 
 export interface AccountPage {
   readonly accounts: readonly AccountState[];
-  /** Empty on the last page. */
+  /** The token for the next page. Empty on the last page. */
   readonly nextToken: string;
 }
 
@@ -47,7 +47,7 @@ export function checkPage(page: PageRequest, limits: Limits): { from: number; si
   return { from, size };
 }
 
-/** Shows only accounts that the caller may read. */
+/** Returns one page of accounts, with only those that the caller may read. */
 export function accountPage(
   reader: LedgerReader,
   access: Access,

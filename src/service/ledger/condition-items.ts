@@ -25,12 +25,12 @@ export function conditionsOf(messages: readonly ConditionMessage[]): Condition[]
   return conditions;
 }
 
-/** Numbers the conditions anew, so that all have different numbers. */
+/** Concatenates two lists of conditions and renumbers them, so that each has a unique number. */
 export function joinConditions(
   own: readonly Condition[] = [],
-  more: readonly Condition[] = [],
+  additional: readonly Condition[] = [],
 ): Condition[] | ItemError {
-  const all = [...own, ...more].map((condition, i) => ({ ...condition, number: i + 1 }));
+  const all = [...own, ...additional].map((condition, i) => ({ ...condition, number: i + 1 }));
   return all.length > MAX_CONDITIONS ? tooMany() : all;
 }
 
@@ -42,7 +42,10 @@ function conditionError(message: string): ItemError {
   return new ItemError({ ...VALIDATION_ERRORS.condition_invalid, message }, 'conditions');
 }
 
-/** Adds a message that names the failed condition. A retry with other conditions keeps the general message. */
+/**
+ * Adds a message that names the failed condition. If that condition is not in the list, as in a retry with different
+ * conditions, the outcome is returned unchanged.
+ */
 export function withFailedCondition(outcome: OutcomeRow, conditions: readonly Condition[] = []): ExplainedOutcome {
   const failed = conditions.find(({ number }) => number === outcome.condition);
   if (failed === undefined) return outcome;

@@ -49,7 +49,7 @@ export interface StateBefore {
   hadRecord(outcome: OutcomeRow): boolean;
 }
 
-/** Records how far the partitions are now. Call this before the dry run changes them. */
+/** Captures the current position of each partition. Call this before the dry run changes them. */
 export function stateBefore(partitions: readonly LedgerReader[]): StateBefore {
   const sizes = partitions.map((reader) => ({ accounts: reader.counts().accounts, nextOffset: reader.nextOffset }));
   return {
@@ -60,7 +60,10 @@ export function stateBefore(partitions: readonly LedgerReader[]): StateBefore {
   };
 }
 
-/** Throws an ApiError if the batch has too many bytes. The caller must have checked the number of items. */
+/**
+ * Validates and encodes the items of a dry run. Throws an ApiError if the batch has too many bytes. The caller must
+ * have checked the number of items.
+ */
 export function dryRunBatch(items: DryRunItems, reader: LedgerReader, limits: Limits): DryRunBatch {
   const openings = items.accounts.map((spec) => openAccountCommand(spec, reader));
   const { commands, groups } = transferBatch(items.transfers, reader);
@@ -99,8 +102,12 @@ export function splitOutcomes(
   outcomes: readonly DryRunOutcome[],
   before: StateBefore,
 ): Pick<DryRunResult, 'accounts' | 'transfers' | 'groups'> {
-  const shown = outcomes.map((outcome) => withoutProvisionalFields(outcome, before));
-  return { accounts: shown.slice(0, openings.length), transfers: shown.slice(openings.length), groups };
+  const visibleOutcomes = outcomes.map((outcome) => withoutProvisionalFields(outcome, before));
+  return {
+    accounts: visibleOutcomes.slice(0, openings.length),
+    transfers: visibleOutcomes.slice(openings.length),
+    groups,
+  };
 }
 
 /** Clears offsets and handles that exist only in the copy of the state. Replays of earlier requests keep theirs. */

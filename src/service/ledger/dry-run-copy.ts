@@ -64,10 +64,12 @@ export class DryRunCopy {
   }
 }
 
-/** A set of handles in insertion order. It uses nine bytes per existing account, however large the dry run is. */
+/**
+ * A set of handles in insertion order. It uses nine bytes per existing account at most, however large the dry run is.
+ */
 class TouchedAccounts {
   private order = new Float64Array(INITIAL_CAPACITY);
-  /** By partition, one byte for each local handle. */
+  /** Whether each account is in the set. There is one array per partition, with one byte per local handle. */
   private readonly isKnown: Uint8Array[] = [];
   private used = 0;
 

@@ -40,7 +40,7 @@ export async function dryRun(
   return { ...value, position };
 }
 
-/** Runs in one turn of the event loop, so that the state matches the position. */
+/** Evaluates the items within one turn of the event loop, so that the state matches the reported position. */
 function evaluate(
   ledger: Ledger,
   limits: Limits,
@@ -58,7 +58,8 @@ function evaluate(
     const decided = mergeOutcomes(candidates, results, 'transfers');
     return { outcomes: decided, balances: balancesOf(new Set(handlesIn(decided)), reader, before) };
   });
-  // Missing remote data is fetched first, because the refusal below is logged and must not be caused by a placeholder.
+  // Fetch missing data from other nodes first. The permission check below logs its refusals, so it must not run on
+  // placeholder data.
   ledger.prefetch(() => undefined);
   // A replayed or refused item can involve accounts that the request does not name, so the error must not reveal them.
   const { grants } = access;

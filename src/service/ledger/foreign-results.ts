@@ -24,13 +24,13 @@ import { type Ledger } from '../../partitions/ledger';
 type Outcome = OutcomeRow | ItemError;
 
 /** Results that describe the existing transfer with the same id as the command. */
-const ABOUT_SAME_ID: ReadonlySet<ResultCode | undefined> = new Set([
+const SAME_ID_RESULTS: ReadonlySet<ResultCode | undefined> = new Set([
   ResultCode.EXISTS_WITH_DIFFERENT_FLAGS,
   ResultCode.EXISTS_WITH_DIFFERENT_PENDING_ID,
   ResultCode.EXISTS_WITH_DIFFERENT_REVERSES,
 ]);
-/** Results about the transfer that the command refers to, each with its replacement. */
-const ABOUT_REFERENCE: ReadonlyMap<ResultCode | undefined, ResultCode> = new Map([
+/** Results that describe the transfer that the command refers to, mapped to the results that are reported instead. */
+const REFERENCE_RESULT_REPLACEMENTS: ReadonlyMap<ResultCode | undefined, ResultCode> = new Map([
   [ResultCode.PENDING_TRANSFER_NOT_PENDING, ResultCode.PENDING_TRANSFER_HAS_DIFFERENT_ACCOUNTS],
   [ResultCode.REVERSED_TRANSFER_NOT_POSTED, ResultCode.REVERSED_TRANSFER_HAS_DIFFERENT_ACCOUNTS],
 ]);
@@ -86,7 +86,7 @@ export function concealRows(
   const words = wordsOf(outcomes, outcomes.length);
   const found: Disclosure[] = [];
   for (let at = 0; at < words.length / OUTCOME_ROW_WORDS; at++) {
-    if (words[at * OUTCOME_ROW_WORDS] === PLAIN_OK_WORD || !ABOUT_SAME_ID.has(outcomes[at * OUTCOME_ROW_BYTES]))
+    if (words[at * OUTCOME_ROW_WORDS] === PLAIN_OK_WORD || !SAME_ID_RESULTS.has(outcomes[at * OUTCOME_ROW_BYTES]))
       continue;
     const id = { kind: 'uuid', bytes: Buffer.from(readPackedRow(rows, at * PACKED_ROW_BYTES).id) } as const;
     found.push({ at, id, replacement: ResultCode.EXISTS_WITH_DIFFERENT_DEBIT_ACCOUNT });
@@ -110,9 +110,9 @@ function disclosuresIn(items: readonly (Command | ItemError)[], outcomes: readon
     const item = items[at];
     if (result === ResultCode.OK || item instanceof ItemError) return;
     if (item?.kind !== 'transfer' && item?.kind !== 'refer') return;
-    const replacement = ABOUT_REFERENCE.get(result);
+    const replacement = REFERENCE_RESULT_REPLACEMENTS.get(result);
     if (item.kind === 'refer' && replacement !== undefined) found.push({ at, id: item.to, replacement });
-    else if (ABOUT_SAME_ID.has(result)) {
+    else if (SAME_ID_RESULTS.has(result)) {
       found.push({ at, id: item.id, replacement: ResultCode.EXISTS_WITH_DIFFERENT_DEBIT_ACCOUNT });
     }
   });
@@ -127,13 +127,14 @@ async function filterForeign(
 ): Promise<readonly Disclosure[]> {
   const foreignIn = (reader: LedgerReader): readonly Disclosure[] =>
     found.filter(({ id }) => isOwn(reader, access, id) !== true);
-  // The write is committed, so the call must not fail. Transfers that this node lacks count as foreign.
-  await ledger.barrier({ level: 'AT_LEAST', token }, budget.workMs).catch(orElse(undefined));
-  return ledger.lookUp(budget.workMs, foreignIn).catch(orElse(found));
+  // The write is committed, so the call must not fail. Transfers that this node does not have yet are treated as
+  // belonging to another caller.
+  await ledger.barrier({ level: 'AT_LEAST', token }, budget.workMs).catch(onNodeErrorReturn(undefined));
+  return ledger.lookUp(budget.workMs, foreignIn).catch(onNodeErrorReturn(found));
 }
 
 /** Returns a handler that replaces a NodeError with the value. */
-function orElse<T>(value: T): (error: unknown) => T {
+function onNodeErrorReturn<T>(value: T): (error: unknown) => T {
   return (error) => {
     if (error instanceof NodeError) return value;
     throw error;
@@ -157,13 +158,13 @@ function isOwn(reader: LedgerReader, access: Access, id: TransferId): boolean | 
 }
 
 function withReplacements(outcomes: readonly Outcome[], foreign: readonly Disclosure[]): readonly Outcome[] {
-  const shown = [...outcomes];
+  const visibleOutcomes = [...outcomes];
   for (const { at, replacement } of foreign) {
     const outcome = outcomes[at] as Outcome;
-    shown[at] =
+    visibleOutcomes[at] =
       outcome instanceof ItemError
         ? new ItemError(resultInfo(replacement), outcome.field)
         : { ...outcome, result: replacement };
   }
-  return shown;
+  return visibleOutcomes;
 }

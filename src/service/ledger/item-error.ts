@@ -34,7 +34,7 @@ export function itemError(error: ValidationErrorName, field: string, lookedUp?: 
   return new ItemError(VALIDATION_ERRORS[error], field, lookedUp);
 }
 
-/** An outcome with a message that says more than the general one of its result. */
+/** An outcome that may have a more specific message than the default one for its result code. */
 export type ExplainedOutcome = OutcomeRow & { readonly message?: string };
 
 export function infoOf(outcome: ExplainedOutcome | ItemError): ResultInfo {
@@ -43,7 +43,7 @@ export function infoOf(outcome: ExplainedOutcome | ItemError): ResultInfo {
   return outcome.message === undefined ? info : { ...info, message: outcome.message };
 }
 
-/** Returns the value, or throws the error of an invalid one. */
+/** Returns the value if it is valid, and throws if it is an ItemError. */
 export function valid<T>(value: T | ItemError): T {
   if (value instanceof ItemError) throw errorForResult(value.info, value.field);
   return value;

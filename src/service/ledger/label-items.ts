@@ -4,12 +4,12 @@ import { ResultCode, resultInfo } from '../../ledger/commands/result-codes';
 import { type Label } from '../../proto/ledger-v1';
 import { ItemError, itemError, valid } from './item-error';
 
-/** Returns undefined if there are no labels. */
+/** Validates labels. Returns undefined if there are none. */
 export function labelsOf(pairs: readonly Label[] = []): Labels | undefined | ItemError {
   return pairs.length === 0 ? undefined : checked(pairs.map(({ key, value }) => [key, value]));
 }
 
-/** Returns undefined if nothing is to change. */
+/** Validates a change to labels. Returns undefined if nothing is to change. */
 export function labelChangeOf(
   set: readonly Label[] = [],
   deleted: readonly string[] = [],

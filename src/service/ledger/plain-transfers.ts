@@ -1,7 +1,7 @@
 /**
  * Rewrites the most common transfers directly from the bytes of a request into log records, without creating a message
- * and a command for each. Anything unusual or invalid makes it decline the whole request, which `transferBatch` then
- * handles. A test with random requests checks that both produce the same records.
+ * and a command for each. Anything unusual or invalid makes this code decline the whole request, which `transferBatch`
+ * then handles. A test with random requests checks that both produce the same records.
  */
 import { MAX_DIGITS, MAX_SCALE } from '../../ledger/commands/amounts';
 import { LogRecordField } from '../../ledger/commands/command-codec';
@@ -19,9 +19,9 @@ import { MAX_LIST_ITEMS } from '../../proto/field-limits';
 /** The numbers of the fields of `ledger.v1.Transfer` that a plain transfer may have. */
 const Request = { ID: 1, DEBIT: 2, CREDIT: 3, AMOUNT: 4, LEDGER: 5, CODE: 6, USER_DATA: 7, METADATA: 8, GROUP: 18 };
 const REQUIRED = (1 << Request.ID) | (1 << Request.DEBIT) | (1 << Request.CREDIT) | (1 << Request.AMOUNT);
-/** A shorter text cannot be a UUID in any spelling. */
+/** Minimum length of a UUID in any notation. */
 const MIN_UUID_LENGTH = 32;
-/** The length, tags and transaction fields that a record has beyond the transfer's message. */
+/** Bytes that a record needs in addition to the transfer's message, for its length, tags and transaction fields. */
 const RECORD_OVERHEAD_BYTES = 16;
 const NO_RECORDS: Buffer = Buffer.alloc(0);
 
@@ -30,14 +30,17 @@ export class PlainTransfers {
   count = 0;
   /** The log records, each preceded by its length. */
   records = NO_RECORDS;
-  /** The largest number of decimal places of an amount. */
+  /** The largest number of decimal places among the amounts. */
   places = 0;
   /** The id of the transaction in canonical form, or empty. */
   transaction = '';
   /** The request's field `sequence`, if it has one. */
   sequence = 0;
 
-  /** @param request the bytes of the request, for a caller that has to decode it after all */
+  /**
+   * Creates an empty list of transfers.
+   * @param request the bytes of the request, in case it has to be decoded in the ordinary way after all
+   */
   constructor(readonly request: Buffer) {}
 }
 
@@ -58,7 +61,7 @@ export class PlainTransferReader {
 
   constructor(private readonly layout: RequestLayout) {}
 
-  /** Returns undefined unless the request is valid and has only plain transfers. */
+  /** Converts a request to log records. Returns undefined unless the request is valid and has only plain transfers. */
   read(request: Buffer): PlainTransfers | undefined {
     const { outer } = this;
     const plain = new PlainTransfers(request);

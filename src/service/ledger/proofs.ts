@@ -11,7 +11,10 @@ import { type Consistency } from '../../group/node-port';
 import { type Continuation } from '../../proof/consistency-proof';
 import { type Ledger } from '../../partitions/ledger';
 
-/** Rejects if there is no such transfer or if the part of the log that the proof needs was dropped. */
+/**
+ * Returns the inclusion proof of a transfer. Rejects if there is no such transfer or if the part of the log that the
+ * proof needs was dropped.
+ */
 export async function proofOf(
   ledger: Ledger,
   text: string,
@@ -23,7 +26,7 @@ export async function proofOf(
   const { value } = await readTransfer(ledger, id, consistency, context);
   const log = ledger.partition(ledger.partitionOf(value.debitAccount));
   if (log.prove === undefined) throw proofsUnimplemented();
-  // A batch holds other callers' transfers and produced values, which only the permission to read the log covers.
+  // A whole batch also holds other callers' transfers and produced values, so it requires permission to read the log.
   const kind = access.grants.allows('consume', EVERYTHING) ? 'batch' : 'excerpt';
   return withTimeout(log.prove(formatId(id), value.offset, kind), budget.timeoutMs, 'read');
 }
@@ -55,8 +58,8 @@ export interface HeadSizes {
 }
 
 /**
- * Returns the consistency proof between two heads. Rejects if the log is shorter than they are, or if the part that the
- * proof needs was dropped.
+ * Returns the consistency proof between two heads. Rejects if the log is shorter than either head, or if the part that
+ * the proof needs was dropped.
  */
 export async function consistencyProofOf(
   ledger: Ledger,

@@ -8,7 +8,10 @@ import { type CallContext } from '../call-context';
 import { errorForResult, notFound, refusalInfo } from '../errors';
 import { type AccountState, type Read, readAt, stateOf } from './reads';
 
-/** Throws INVALID_ARGUMENT for an invalid name, PERMISSION_DENIED, and NOT_FOUND for an unknown account. */
+/**
+ * Looks up an account that the caller may read. Throws INVALID_ARGUMENT for an invalid name, PERMISSION_DENIED, and
+ * NOT_FOUND for an unknown account.
+ */
 export function readableAccount(reader: LedgerReader, access: Access, name: string, field: string): AccountState {
   const normalised = checkedAccountName(name, field);
   const state = findReadableAccount(reader, access, normalised);
@@ -17,9 +20,10 @@ export function readableAccount(reader: LedgerReader, access: Access, name: stri
 }
 
 /**
- * An account that the caller may not read gets the same response as one that does not exist: undefined if the caller
- * could read such a name in some ledger, and otherwise PERMISSION_DENIED. The exception is a caller that may read a whole
- * ledger. It keeps the responses of version 0.1.0, and so learns that another ledger has taken the name.
+ * Looks up an account for a reader. An account that the caller may not read gets the same response as one that does not
+ * exist: undefined if the caller could read such a name in some ledger, and otherwise PERMISSION_DENIED. The exception
+ * is a caller that may read a whole ledger. For compatibility with version 0.1.0, such a caller can learn that another
+ * ledger has taken the name.
  *
  * @param name a normalised account name
  */
@@ -51,7 +55,7 @@ interface TwoParties {
   readonly creditHandle: number;
 }
 
-/** Both parties of a transfer may see it. */
+/** Whether the caller may read a transfer. Permission to read either of its accounts is enough. */
 export function mayReadTransfer(
   reader: LedgerReader,
   access: Access,
@@ -64,7 +68,9 @@ export function mayReadTransfer(
   });
 }
 
-/** Throws NOT_FOUND for an unknown transfer, and the same for one that the caller may not read. */
+/**
+ * Returns the transfer if the caller may read it. Throws NOT_FOUND both for an unknown and for an unreadable transfer.
+ */
 export function readableTransfer<T extends TwoParties>(
   reader: LedgerReader,
   access: Access,

@@ -9,7 +9,7 @@ import { type Caller } from '../../security/caller';
 import { ApiError } from '../errors';
 import { ItemError } from './item-error';
 
-/** A refusal costs about 100 bytes, so this allows one caller 100 MB an hour. */
+/** The default hourly quota. A refusal takes about 100 bytes, so one caller can use up to 100 MB an hour. */
 export const DEFAULT_REFUSALS_PER_HOUR = 1_000_000;
 
 /** Maximum number of callers tracked. Beyond it, the caller whose last refusal is oldest is evicted. */
@@ -28,6 +28,7 @@ export class RefusalQuota {
   private readonly buckets = new Map<string, Bucket>();
 
   /**
+   * Creates the quota.
    * @param perHour refusals allowed per hour; Infinity disables the quota
    * @param now returns monotonic time in milliseconds
    */

@@ -19,7 +19,7 @@ function requireRules(ledger: Ledger, version: number, features: string): void {
   if (ledger.partition(0).reader.rulesVersion() < version) {
     throw new ApiError('RULES_TOO_OLD', `${features} need all nodes to be upgraded.`);
   }
-  // The other partitions follow partition 0 within a moment, also in a new cluster, so clients should retry.
+  // The other partitions switch shortly after partition 0, even in a new cluster, so clients should retry.
   const message = 'The partitions of the ledger are switching to newer rules. Nothing was done; try again.';
   throw new NodeError('NOT_READY', message, { retryAfterMs: RETRY_AFTER_MS });
 }

@@ -16,7 +16,7 @@ import { type Saga } from '../../proto/ledger-v1';
 const MAX_SAGAS = 1_000;
 
 interface SagaSelector {
-  /** Ignored if `id` is given. */
+  /** The partition whose transfers are listed. Ignored if `id` is given. */
   readonly partition: number;
   /** Id of one transfer; empty for all transfers. */
   readonly id: string;
@@ -36,7 +36,7 @@ export async function sagasOf(
     // This throws if there is no such partition.
     ledger.partition(partition);
     return readAt(ledger.readsOf(partition), consistency, budget, () => {
-      const hasEnded = endedTest(ledger);
+      const hasEnded = isEndedPredicate(ledger);
       return inProgress(ledger.readerOf(partition), partition).filter(
         (saga) => saga.side === 'payer' || !hasEnded(saga),
       );
@@ -52,10 +52,10 @@ export async function sagasOf(
 }
 
 /**
- * Returns a test of whether a payee-side entry is obsolete. The payee's partition keeps an ended transfer until it learns that the
- * payer's partition has dropped it, which happens only with the next transfer.
+ * Returns a predicate that tells whether a payee-side entry is obsolete. The payee's partition keeps an ended transfer
+ * until it learns that the payer's partition has dropped it, which happens only with the next transfer.
  */
-function endedTest(ledger: Ledger): (saga: Saga<number>) => boolean {
+function isEndedPredicate(ledger: Ledger): (saga: Saga<number>) => boolean {
   const openStarts = new Map<number, ReadonlySet<number>>();
   return ({ from, start, status }) => {
     if (status === 'held' || from >= ledger.partitionCount) return false;
@@ -72,7 +72,10 @@ function inProgress(reader: LedgerReader, partition: number): Saga<number>[] {
   return [payers, payees].flatMap((side) => side.slice(0, MAX_SAGAS));
 }
 
-/** @param readers the readers of all partitions, indexed by partition number */
+/**
+ * Finds the payer's and the payee's side of one cross-partition transfer.
+ * @param readers the readers of all partitions, indexed by partition number
+ */
 function sidesOf(readers: readonly LedgerReader[], transferId: TransferId): Saga<number>[] {
   const id = formatId(transferId);
   const payers = readers.flatMap((reader, partition) => {
@@ -94,7 +97,7 @@ function sidesOf(readers: readonly LedgerReader[], transferId: TransferId): Saga
   return [...payers, ...payees, ...ended];
 }
 
-/** Describes a side that has finished. The transfer is kept for as long as its id is remembered. */
+/** Describes one side of a transfer that has finished. The transfer is kept for as long as its id is remembered. */
 function endedSide(
   side: 'payer' | 'payee',
   view: TransferView,
@@ -121,7 +124,10 @@ function endedSide(
   };
 }
 
-/** @param hold the hold that the transfer created, if any */
+/**
+ * Returns the status of a successful transfer.
+ * @param hold the hold that the transfer created, if any
+ */
 function statusOf(hold: TransferView['hold']): string {
   if (hold === undefined) return 'posted';
   return hold.status === 'pending' ? 'held' : hold.status;

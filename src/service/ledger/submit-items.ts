@@ -24,6 +24,7 @@ export interface SubmittedItems {
 }
 
 /**
+ * Authorizes and submits the valid items of a batch.
  * @param field name of the repeated field, for errors that concern the whole batch
  * @param writer receives the commands once they are authorized
  */
@@ -117,7 +118,7 @@ export function checkCount(count: number, limits: Limits, field: string): void {
 }
 
 export function checkBytes(bytes: number, limits: Limits, field: string): void {
-  // A chunk with a single record of maximum size is larger than the record by its framing.
+  // The 64 extra bytes allow for the chunk's framing around a single record of maximum size.
   if (bytes > limits.batchBytes + 64) {
     const message = `The batch takes ${bytes} bytes in the log; at most ${limits.batchBytes} are allowed. Send it in parts.`;
     throw invalid(field, 'BATCH_TOO_LARGE', message);

@@ -30,8 +30,8 @@ export interface TransferBatch {
 }
 
 /**
- * If one transfer of a transaction is invalid, none of its transfers goes to the log. The invalid one reports its own
- * error, and the others report that the transaction failed.
+ * Converts the transfers of a call into commands. If one transfer of a transaction is invalid, none of its transfers
+ * goes to the log. The invalid one reports its own error, and the others report that the transaction failed.
  */
 export function transferBatch(items: readonly Transfer[], reader: LedgerReader): TransferBatch {
   const commands = items.map((item) =>
@@ -71,7 +71,7 @@ function canonicalId(text: string, parsed: TransferId | undefined): string {
   return parsed === undefined ? truncateEcho(text) : formatId(parsed);
 }
 
-/** Gives the conditions of a transaction to its first and last transfer, which check them. */
+/** Attaches the conditions of a transaction to its first and last transfer, where the state machine checks them. */
 function addTransactionConditions(
   commands: (TransferItem | ItemError)[],
   { first, count }: TransactionSpan,

@@ -1,13 +1,14 @@
 /**
- * Submits the transfers, transactions and sends of concurrent calls as one chunk. Routing, forwarding and proposing then
- * happen once for all of them. Each call has been authorized by itself, and the calls of one subject keep their order.
+ * Submits the transfers, transactions and sends of concurrent calls as one chunk. Routing, forwarding and proposing
+ * then happen once for all of them. Each call has been authorized separately, and the calls of one subject keep their
+ * order.
  */
 import { type Command } from '../../ledger/commands/commands';
 import { type CommandResults, type Ledger, type RecordResults, type WriteOptions } from '../../partitions/ledger';
 import { canShareDeadline } from '../deadline';
 import { ApiError } from '../errors';
 
-/** Maximum number of commands that calls are combined into. More would save little. */
+/** Maximum number of commands in a combined chunk. Larger chunks would save little. */
 const MAX_COMMANDS = 1024;
 
 interface WaitingCall {
@@ -17,7 +18,7 @@ interface WaitingCall {
   readonly reject: (error: unknown) => void;
 }
 
-/** The calls of one subject in this turn of the event loop. The chunk has the options of the first. */
+/** The calls that one subject has made in this turn of the event loop. The chunk uses the first call's options. */
 interface OpenChunk {
   readonly options: WriteOptions;
   readonly calls: WaitingCall[];
@@ -27,14 +28,17 @@ interface OpenChunk {
 export class TransferCoalescer {
   private readonly chunks = new Map<string, OpenChunk>();
 
-  /** @param defer runs a task at the end of the event loop iteration */
+  /**
+   * Creates the coalescer.
+   * @param defer runs a task at the end of the event loop iteration
+   */
   constructor(
     private readonly ledger: Pick<Ledger, 'submit' | 'submitRecords' | 'partitionCount'>,
     private readonly defer: (task: () => void) => void = setImmediate,
   ) {}
 
   submit(commands: readonly Command[], options: WriteOptions): Promise<CommandResults> {
-    // With several partitions, one that is slow or down would hold up the calls for the others.
+    // Calls are not combined if there are several partitions, because a slow partition would delay calls to the others.
     const isAlone = commands.length > MAX_COMMANDS || options.trace !== undefined || this.ledger.partitionCount > 1;
     const open = this.chunks.get(options.subject);
     if (open && (isAlone || !accepts(open, commands, options))) this.flush(open);
@@ -72,7 +76,8 @@ export class TransferCoalescer {
       }
     };
     const onError = (error: unknown): void => {
-      // The size is checked before anything is written, and no call may be refused for the size of the others.
+      // The size is checked before anything is written, so the calls can be resubmitted. No call may be refused because
+      // of the size of other calls.
       const isTooLarge = error instanceof ApiError && error.reason === 'BATCH_TOO_LARGE';
       for (const call of calls) {
         if (isTooLarge) call.resolve(this.ledger.submit(call.commands, call.options));

@@ -82,7 +82,7 @@ function withLabelsAndConditions(command: TransferItem, item: Transfer): Transfe
 function validCommand(item: Transfer, { id, debit, credit, amount }: TransferParts, kind: number): TransferItem {
   const { ledger: code, code: number, metadata } = item;
   const userData = item.user_data === '0' ? 0n : BigInt(item.user_data);
-  // Written out twice because spreading the common fields costs more than the rest of this function.
+  // The object literal is duplicated because spreading the common fields costs more than the rest of this function.
   if (refersTo(item, kind)) {
     return {
       kind: 'refer',
@@ -150,7 +150,10 @@ function referencedId(item: Transfer, kind: number): TransferId {
   return to;
 }
 
-/** @param refers whether the transfer refers to another one and may omit its accounts */
+/**
+ * Validates the payer or payee of a transfer.
+ * @param refers whether the transfer refers to another one and may omit its accounts
+ */
 function accountRef(
   name: string,
   handle: string,
@@ -209,7 +212,7 @@ function validateRemainingFields(item: Transfer, kind: number): ItemError | unde
   const { pending_id: pending = '', reverses = '', timeout_ms: timeout = '0', imported_time: imported = '0' } = item;
   const resolves = changesHold(kind);
   const hasTimeout = kind === TransferKind.PENDING || kind === TransferKind.ADJUST;
-  // Timeouts count from the ledger's time, which means nothing for an imported hold.
+  // An imported hold cannot have a timeout, because timeouts count from the ledger's time and not the imported time.
   const mayTimeOut = hasTimeout && imported === '0' && Number(timeout) <= MAX_TIMEOUT_MS;
   if (timeout !== '0' && !mayTimeOut) return itemError('timeout_invalid', 'timeout_ms');
   if (resolves ? normaliseId(pending) === undefined : pending !== '')

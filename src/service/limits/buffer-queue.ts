@@ -7,7 +7,10 @@ import { BufferShare, type Lease, SMALL_MESSAGE_BYTES, type SpaceRequest } from 
 import { type Usage } from './usage';
 
 export interface BufferTimeouts {
-  /** Maximum wait of a refusable call while its queue makes no progress. The total wait is at most ten times this. */
+  /**
+   * Maximum time that a call that can be refused waits while its queue makes no progress. The total wait is at most ten
+   * times this.
+   */
   readonly maxWaitMs: number;
   /** A call counts as stalled once its caller has made no progress for this long. */
   readonly stallMs: number;
@@ -16,13 +19,14 @@ export interface BufferTimeouts {
 export const DEFAULT_BUFFER_TIMEOUTS: BufferTimeouts = { maxWaitMs: 3000, stallMs: 10_000 };
 
 /**
- * Waiting time is measured in sweeps rather than by the clock. A node whose event loop is busy neither reads nor
- * writes, and that time must not be counted against its callers.
+ * Interval between sweeps, the periodic checks of waiting calls. Waiting time is measured in sweeps rather than by the
+ * clock, because a node whose event loop is busy neither reads nor writes, and that time must not be counted against
+ * its callers.
  */
 const SWEEP_INTERVAL_MS = 100;
 /** A call is aborted only after this many sweeps have found it without progress. Sweeps that ran late do not count. */
 const MIN_STALLED_SWEEPS = 20;
-/** The transport buffers up to 64 KiB for each waiting call, so the number of waiting calls is limited too. */
+/** Maximum number of waiting calls per scope. It is limited because the transport buffers up to 64 KiB for each. */
 const MAX_WAITING = { caller: 1024, public: 1024, node: 4096 } as const;
 
 export interface BufferQueueOptions {
@@ -105,7 +109,7 @@ export class BufferQueue {
   private sweep(isOnTime: boolean): void {
     const now = ++this.sweeps;
     const maxWait = this.options.times.maxWaitMs / SWEEP_INTERVAL_MS;
-    const needsAnother = !isOnTime || this.abortStalled();
+    const needsAnotherSweep = !isOnTime || this.abortStalled();
     this.wake();
     for (const waiter of [...this.waiters]) {
       const { lease, share, since, refuse } = waiter;
@@ -116,7 +120,7 @@ export class BufferQueue {
       this.remove(waiter);
       refuse(this.options.refuse(full.refusal('bufferBytes'), lease.owner));
     }
-    if (needsAnother || !this.isEmpty) this.scheduleSweep();
+    if (needsAnotherSweep || !this.isEmpty) this.scheduleSweep();
   }
 
   /**

@@ -17,7 +17,7 @@ export interface Connection {
   /** The client's IP address. */
   readonly address: string;
   readonly socket: Socket;
-  /** The usages that this connection counts against; undefined while it is unclaimed. */
+  /** The usage counters that this connection is charged to. Undefined until a caller has claimed the connection. */
   owners: readonly Usage[] | undefined;
 }
 
@@ -51,7 +51,7 @@ export class Connections {
     for (const usage of owners) usage.connections++;
   }
 
-  /** Makes an unclaimed connection the last one to be dropped. */
+  /** Marks an unclaimed connection as recently used, so that it is the last one to be dropped. */
   touch(connection: Connection): void {
     if (this.removeUnclaimed(connection)) this.addUnclaimed(connection);
   }
@@ -81,7 +81,10 @@ export class Connections {
     this.unclaimedByAddress.set(connection.address, sameAddress.add(connection));
   }
 
-  /** @returns whether the connection was open and unclaimed */
+  /**
+   * Removes a connection from the unclaimed ones.
+   * @returns whether the connection was open and unclaimed
+   */
   private removeUnclaimed(connection: Connection): boolean {
     if (!this.unclaimed.delete(connection)) return false;
     const sameAddress = this.unclaimedByAddress.get(connection.address);

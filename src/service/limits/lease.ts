@@ -5,8 +5,8 @@ import { type Claimant, type Usage } from './usage';
 export type CallKind = 'calls' | 'streams';
 
 /**
- * Each kind of work may start only while the buffer is filled less than this fraction. Receiving stops before decoding
- * does, so that the node always has space left to finish the requests that it has received.
+ * For each kind of work, the fraction of the buffer that may be in use when that work starts. Receiving stops before
+ * decoding does, so that the node always has space left to finish the requests that it has received.
  */
 export const BufferShare = {
   /** Reading a full page of records ahead of a stream's reader. */
@@ -28,8 +28,8 @@ export const ITEM_BYTES = 1024;
 /** Receiving this many bytes of a request counts as progress. */
 const PROGRESS_BYTES = 16 * 1024;
 /**
- * The progress of a response cannot be observed, so it counts as stalled only after the time that it would take at this
- * rate.
+ * Minimum assumed sending rate. The progress of a response cannot be observed, so a response counts as stalled only
+ * after the time that it would take at this rate.
  */
 const MIN_SEND_BYTES_PER_MS = 512;
 
@@ -71,7 +71,7 @@ export class Lease {
   private flushListeners: (() => void)[] | undefined;
 
   /**
-   * Each of `usages` must have a free slot.
+   * Opens a lease. Each of `usages` must have a free slot.
    * @param owner identifies the caller in log messages
    */
   constructor(
@@ -120,7 +120,10 @@ export class Lease {
     return new Lease(host, owner, usages, holder, 'calls');
   }
 
-  /** Counts another message of a stream and returns 0, or returns the milliseconds until the rate limit allows it. */
+  /**
+   * Charges another message of a stream to the rate limit. Returns 0 if it is allowed now, and otherwise the
+   * milliseconds to wait.
+   */
   takeRequest(): number {
     const now = this.host.now();
     for (const usage of this.usages) {
@@ -131,7 +134,9 @@ export class Lease {
     return 0;
   }
 
-  /** Returns the first usage whose buffer is filled to `share` or beyond, if any. */
+  /**
+   * Returns the first of the call's usage counters whose buffer is filled to the fraction `share` or beyond, if any.
+   */
   fullBuffer(share: number): Usage | undefined {
     for (const usage of this.usages) if (!usage.isBelow('bufferBytes', this.holder, share)) return usage;
     return undefined;
@@ -150,7 +155,10 @@ export class Lease {
     throw this.host.refuse(full.refusal('bufferBytes'), this.owner);
   }
 
-  /** Queues the request. It also proceeds if the lease is closed meanwhile, but claims then have no effect. */
+  /**
+   * Queues the request until there is buffer space. If the lease is closed meanwhile, the request still proceeds, but
+   * its claims have no effect.
+   */
   waitForSpace(request: SpaceRequest): void {
     this.host.enqueue(this, request);
   }

@@ -31,7 +31,10 @@ const MAX_HEALTH_CHECKS = 1024;
 /** Idle callers are pruned once this many callers are tracked, or twice as many as remained after the last pruning. */
 const MIN_CALLERS_TO_PRUNE = 1024;
 
-/** @param call the name of the gRPC method or the HTTP route */
+/**
+ * Returns the class of a call, which determines the quotas that it counts against.
+ * @param call the name of the gRPC method or the HTTP route
+ */
 export function classOfCall(call: string, permission = permissionOfMethod(call)): CallClass {
   if (HEALTH_CHECKS.has(call)) return 'health';
   if (permission?.needs === 'nothing') return 'public';
@@ -40,7 +43,7 @@ export function classOfCall(call: string, permission = permissionOfMethod(call))
 
 /**
  * Whether the call may use the capacity reserved for operators. On a node that requires no credentials every caller is
- * an admin, so there only cluster operations may use it.
+ * an admin, so on such a node the reserve is limited to cluster operations.
  */
 export function mayUseReserve(access: Access, callClass: CallClass): boolean {
   const isEligible = callClass === 'operations' || (callClass === 'ordinary' && access.caller.subject !== '');
@@ -70,7 +73,7 @@ export class Limiter {
   /** Combined usage of all callers. */
   readonly node: Usage;
   private readonly publicCalls: Usage;
-  /** For each caller, the usages that its calls count against. The caller's own usage comes first. */
+  /** For each caller, the usage counters that its calls are charged to. The caller's own counter comes first. */
   private readonly subjects = new Map<string, readonly Usage[]>();
   private readonly addresses = new Map<string, readonly Usage[]>();
   private pruneAt = MIN_CALLERS_TO_PRUNE;
@@ -196,8 +199,8 @@ export class Limiter {
     if (this.subjects.size + this.addresses.size >= this.pruneAt) this.prune(now);
     const { caller } = this.quotas;
     // One address gets at most half of the quota that all calls without credentials share.
-    const half = { ...caller, calls: Math.ceil(caller.calls / 2), streams: Math.ceil(caller.streams / 2) };
-    const usages = [new Usage('caller', shared.includes(this.publicCalls) ? half : caller, now), ...shared];
+    const halfQuota = { ...caller, calls: Math.ceil(caller.calls / 2), streams: Math.ceil(caller.streams / 2) };
+    const usages = [new Usage('caller', shared.includes(this.publicCalls) ? halfQuota : caller, now), ...shared];
     callers.set(key, usages);
     return usages;
   }

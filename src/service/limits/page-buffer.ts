@@ -5,7 +5,7 @@
 import { type RecordPage } from '../../group/node-port';
 import { BufferShare, type Lease } from './lease';
 
-/** Small pages let many slow readers share a buffer, at the price of more reads. */
+/** Page size while the buffer is filling up. Small pages let many slow readers share a buffer, but need more reads. */
 const SMALL_PAGE_BYTES = 32 * 1024;
 /** Bytes claimed while a page is being read, because even a small page needs a whole log batch and its outcomes. */
 const READ_BYTES = 2 * 1024 * 1024;
@@ -15,7 +15,10 @@ const RECORD_BYTES = 256;
 export class PageBuffer {
   private claimedBytes = 0;
 
-  /** @param signal aborted when the reader needs no more pages */
+  /**
+   * Creates the buffer of one stream.
+   * @param signal aborted when the reader needs no more pages
+   */
   constructor(
     private readonly lease: Lease,
     private readonly signal: AbortSignal,

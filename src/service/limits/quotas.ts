@@ -30,11 +30,11 @@ export interface QuotaOverrides {
 /** Operators may exceed each node-wide limit by this fraction. */
 export const OPERATOR_RESERVE = 1 / 8;
 
-/** A smaller buffer could be filled by a single request of maximum size and its response. */
+/** Minimum buffer size. A smaller buffer could be filled by a single request of maximum size and its response. */
 export const MIN_BUFFER_BYTES = 32 * MIB;
 const MAX_DEFAULT_BUFFER_BYTES = 1024 * MIB;
 
-/** The per-caller defaults are high, because many programs without credentials may share one address. */
+/** The default limits. Those per caller are high, because many programs without credentials may share one address. */
 export const DEFAULT_COUNTS = {
   caller: { connections: 4096, calls: 10_000, streams: 2000, requestRate: 200_000 },
   node: { connections: 8192, calls: 20_000, streams: 5000, requestRate: 400_000 },

@@ -15,11 +15,19 @@ export interface Claimant {
 }
 
 const REFUSALS = {
-  connections: { reason: 'TOO_MANY_CONNECTIONS', what: 'open connections', advice: 'Close some, or reuse them.' },
-  calls: { reason: 'TOO_MANY_CALLS', what: 'calls in flight', advice: 'Wait for responses first.' },
-  streams: { reason: 'TOO_MANY_STREAMS', what: 'open streams', advice: 'Close some, or ask another node.' },
-  requestRate: { reason: 'RATE_LIMITED', what: 'requests per second', advice: 'Slow down, or send batches.' },
-  bufferBytes: { reason: 'BUFFER_FULL', what: 'buffered bytes', advice: 'Send less at once, and read the responses.' },
+  connections: {
+    reason: 'TOO_MANY_CONNECTIONS',
+    resourceName: 'open connections',
+    advice: 'Close some, or reuse them.',
+  },
+  calls: { reason: 'TOO_MANY_CALLS', resourceName: 'calls in flight', advice: 'Wait for responses first.' },
+  streams: { reason: 'TOO_MANY_STREAMS', resourceName: 'open streams', advice: 'Close some, or ask another node.' },
+  requestRate: { reason: 'RATE_LIMITED', resourceName: 'requests per second', advice: 'Slow down, or send batches.' },
+  bufferBytes: {
+    reason: 'BUFFER_FULL',
+    resourceName: 'buffered bytes',
+    advice: 'Send less at once, and read the responses.',
+  },
 } as const;
 
 const LIMIT_MESSAGES: Readonly<Record<Scope, string>> = {
@@ -35,10 +43,13 @@ export class Usage {
   bufferBytes = 0;
   /** Number of calls that are waiting for buffer space. */
   waiting = 0;
-  /** The token bucket of the request rate. It is negative while operators draw on their reserve. */
+  /** Tokens left in the rate limit's token bucket. The number is negative while operators draw on their reserve. */
   private tokens: number;
 
-  /** @param refilledAt the current time in milliseconds */
+  /**
+   * Creates a counter with nothing in use.
+   * @param refilledAt the current time in milliseconds
+   */
   constructor(
     readonly scope: Scope,
     readonly quota: Quota,
@@ -69,16 +80,16 @@ export class Usage {
     this.tokens--;
   }
 
-  /** Whether this usage is the same as a new one, so that it can be discarded. */
+  /** Whether nothing is in use and the token bucket is full, so that this object can be discarded. */
   isIdle(now: number): boolean {
     const isRefilled = now - this.refilledAt >= 1000;
     return isRefilled && this.connections + this.calls + this.streams + this.bufferBytes + this.waiting === 0;
   }
 
   refusal(resource: keyof Quota, retryAfterMs?: number): ApiError {
-    const { reason, what, advice } = REFUSALS[resource];
+    const { reason, resourceName, advice } = REFUSALS[resource];
     const limit = this.quota[resource];
-    const message = `${LIMIT_MESSAGES[this.scope]} of ${limit} ${what}; nothing was done. ${advice}`;
+    const message = `${LIMIT_MESSAGES[this.scope]} of ${limit} ${resourceName}; nothing was done. ${advice}`;
     return new ApiError(reason, message, {
       details: { scope: this.scope, limit: String(limit) },
       ...(retryAfterMs !== undefined && { retryAfterMs }),

@@ -18,9 +18,9 @@ import { DISTANT_LABEL, reconciledLabel } from './reconciled-label';
 import { type Reconciler } from './reconciler';
 import { type Lists, type MoneyIn, type ReconciledAccount, type Write } from './reconciliation-types';
 
-/** This many bookings with the longest text fit into one batch. */
+/** Maximum number of writes per batch. This many bookings fit into one batch even with the longest text. */
 const WRITES_AT_ONCE = 250;
-/** The maximum number of ids that are tried for a line. A run whose booking is refused may use up one id. */
+/** Maximum number of ids that are tried for a statement line. Each run whose booking is refused may use up one id. */
 const MAX_ATTEMPTS = 20;
 
 interface Target {
@@ -113,7 +113,10 @@ async function bookLines(
   }
 }
 
-/** A refusal in the current run is not counted, so that it is reported and the next run tries again. */
+/**
+ * Whether a line's id was used up earlier. A refusal in the current run does not count, so that it is reported and the
+ * next run tries again.
+ */
 function isIdUsedUp(reader: LedgerReader, id: TransferId, outcome: OutcomeRow | ItemError, account: string): boolean {
   if (isOk(outcome)) return false;
   const isReplayed = !(outcome instanceof ItemError) && outcome.replayed;

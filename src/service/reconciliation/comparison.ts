@@ -13,7 +13,10 @@ export interface LedgerTransfer extends LedgerItem {
 
 export interface Comparison extends Matching<BankLine, LedgerTransfer> {
   readonly moneyIn: MoneyIn;
-  /** False if neither the matches, the chart nor the caller said on which side money comes in. */
+  /**
+   * False if it is unknown whether incoming money is a debit or a credit: neither the matches, the chart nor the caller
+   * determined it.
+   */
   readonly isSideKnown: boolean;
   readonly onlyAtBank: readonly BankLine[];
   readonly onlyInLedger: readonly LedgerTransfer[];
@@ -25,13 +28,19 @@ export interface Comparison extends Matching<BankLine, LedgerTransfer> {
 
 export interface CompareOptions {
   readonly days: number;
-  /** The sides to try. The first wins a tie. Empty if nothing is known about the account. */
+  /**
+   * The sides (debit or credit) to try for incoming money. The first wins a tie. Empty if nothing is known about the
+   * account.
+   */
   readonly sides: readonly MoneyIn[];
   /** Credits minus debits at the end of the statement's last day. */
   readonly balance: bigint;
 }
 
-/** @param transfers their amounts are credits minus debits */
+/**
+ * Matches the statement's lines to the transfers, and compares the closing balances.
+ * @param transfers their amounts are credits minus debits
+ */
 export function compare(
   lines: readonly BankLine[],
   transfers: readonly LedgerTransfer[],
@@ -59,7 +68,7 @@ export function compare(
   };
 }
 
-/** Whole days in UTC. A statement with a line without a date covers all time. */
+/** Returns the time range of a statement, in whole UTC days. If any line has no date, the range is unbounded. */
 export function rangeOf(lines: readonly BankLine[]): { start: number; end: number } {
   if (lines.some(({ time }) => time === undefined)) return { start: -Infinity, end: Infinity };
   const days = lines.map(({ time = 0 }) => Math.floor(time / DAY_MICROS));

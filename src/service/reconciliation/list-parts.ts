@@ -1,4 +1,4 @@
-/** This many rows with the longest text fit into a gRPC message of 4 MiB. */
+/** Maximum number of rows per part. Even with the longest text, they fit into a gRPC message of 4 MiB. */
 const ROWS_PER_PART = 1_000;
 
 /** Divides a list into the parts that are sent at once. An empty list has one empty part. */

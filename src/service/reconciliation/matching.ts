@@ -7,7 +7,7 @@ import { lastIndexWhere } from '../../log/binary-search';
 
 export interface Item {
   readonly amount: bigint;
-  /** Microseconds since the Unix epoch. A statement line may have no date. */
+  /** The time in microseconds since the Unix epoch. Undefined for a statement line without a date. */
   readonly time: number | undefined;
   /** Ids, label values and words by which the other side may name this item. */
   readonly references: readonly string[];
@@ -19,7 +19,7 @@ export interface StatementLine extends Item {
 
 export interface LedgerItem extends Item {
   readonly time: number;
-  /** The id of the statement line that an earlier reconciliation matched it to. */
+  /** The id of the statement line that an earlier reconciliation matched this transfer to. */
   readonly reconciledWith: string | undefined;
 }
 
@@ -32,13 +32,19 @@ export interface Matching<Line, Transfer> {
   readonly doubts: ReadonlyMap<Line, Doubt>;
 }
 
-/** A match can remove the rival of another pair. More rounds than this would need a contrived statement. */
+/**
+ * Maximum number of matching rounds. Several are needed because one match can remove the competing candidate of another
+ * pair. Only a contrived statement would need more.
+ */
 const MAX_ROUNDS = 20;
 
-/** Up to two candidates of an item, which is enough to tell none, one and several apart. */
+/** Finds up to two candidates for an item, which is enough to distinguish none, one and several. */
 type Finder<T> = (item: Item) => readonly T[];
 
-/** @param period the times that the statement covers; the end is exclusive */
+/**
+ * Matches statement lines to transfers.
+ * @param period the times that the statement covers; the end is exclusive
+ */
 export function match<Line extends StatementLine, Transfer extends LedgerItem>(
   allLines: readonly Line[],
   allTransfers: readonly Transfer[],
@@ -71,8 +77,8 @@ export function match<Line extends StatementLine, Transfer extends LedgerItem>(
       pair('reference', (items) => byReference(items, true)) ||
       pair('amount', (items) => byAmount(items, windowMicros));
   }
-  // A transfer of this period that was reconciled with a line which the statement lacks may belong to one of its lines,
-  // because another export of the same statement can give that line another id.
+  // Find the transfers of this period that were reconciled with a line that is not in this statement. They may still
+  // match one of its lines, because another export of the same statement can give that line a different id.
   const orphans = [...earlier.values()].filter(
     ({ reconciledWith, time }) => reconciledWith !== undefined && time >= period.start && time < period.end,
   );
@@ -124,7 +130,9 @@ function byReference<T extends Item>(items: readonly T[], needsSameAmount: boole
   };
 }
 
-/** A line without a date is a candidate at any time. */
+/**
+ * Returns a function that finds items with the same amount and a nearby date. An item without a date matches any date.
+ */
 function byAmount<T extends Item>(items: readonly T[], windowMicros: number): Finder<T> {
   const sorted = items.filter(({ time }) => time !== undefined).sort((a, b) => (a.time as number) - (b.time as number));
   const datedByAmount = grouped(sorted, ({ amount }) => [amount]);

@@ -25,7 +25,7 @@ import { comparable, referencesIn } from './references';
 const MAX_ROWS = 200_000;
 /** Extra allowance for titles, headers and balances, which do not count towards MAX_ROWS. */
 const MAX_OTHER_ROWS = 1_000;
-/** Only a few errors are listed, because an error message of the API has at most 512 characters. */
+/** Maximum number of errors to list. It is small because an API error message has at most 512 characters. */
 const MAX_ERRORS_SHOWN = 3;
 const GZIP_MAGIC = 0x1f8b;
 /** The readers require an abort signal. This one never fires, because the node cancels a job by ending its process. */
@@ -44,7 +44,7 @@ export interface BankLine extends StatementLine {
 
 export interface Statement {
   readonly lines: readonly BankLine[];
-  /** Undefined if the file does not state it. */
+  /** The closing balance. Undefined if the file does not state it. */
   readonly closing: bigint | undefined;
 }
 
@@ -54,7 +54,10 @@ export interface Upload {
   readonly reading: ReadingOptions;
 }
 
-/** @param folder for temporary files */
+/**
+ * Reads an uploaded statement.
+ * @param folder for temporary files
+ */
 export async function readStatement(upload: Upload, folder: string): Promise<Statement> {
   try {
     const sheetName = upload.reading.sheet || undefined;
@@ -65,7 +68,9 @@ export async function readStatement(upload: Upload, folder: string): Promise<Sta
       maxBytes: MAX_STATEMENT_BYTES,
     });
     const form = { isSheet: sheet !== undefined, format: upload.reading.format || undefined, folder, signal };
-    return await firstThatFits(profilesToTry(upload), (overrides) => readWith(overrides, { ...upload, path }, form));
+    return await readWithFirstFittingProfile(profilesToTry(upload), (overrides) =>
+      readWith(overrides, { ...upload, path }, form),
+    );
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
     const message = error.message
@@ -76,22 +81,22 @@ export async function readStatement(upload: Upload, folder: string): Promise<Sta
   }
 }
 
-/** Returns the path of the file without its gzip compression, if it has any. */
+/** Decompresses the file if it is gzipped, and returns the path of the uncompressed content. */
 async function unpacked(path: string, folder: string): Promise<string> {
   const bytes = readFileSync(path);
   if (bytes.length < 2 || bytes.readUInt16BE(0) !== GZIP_MAGIC) return path;
   let size = 0;
-  const tooMuch = tooLarge(`${MAX_STATEMENT_BYTES} bytes when it is unpacked`);
+  const sizeError = tooLarge(`${MAX_STATEMENT_BYTES} bytes when it is unpacked`);
   async function* limited(parts: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
     for await (const part of parts) {
-      if ((size += part.length) > MAX_STATEMENT_BYTES) throw tooMuch;
+      if ((size += part.length) > MAX_STATEMENT_BYTES) throw sizeError;
       yield part;
     }
   }
   const target = join(folder, 'unpacked');
   await pipeline(createReadStream(path), createGunzip(), limited, createWriteStream(target)).catch(
     (error: NodeJS.ErrnoException) => {
-      if (size > MAX_STATEMENT_BYTES) throw tooMuch;
+      if (size > MAX_STATEMENT_BYTES) throw sizeError;
       throw error.code?.startsWith('Z_')
         ? new UsageError(`the file cannot be unpacked with gzip: ${messageOf(error)}`)
         : error;
@@ -106,7 +111,7 @@ function profilesToTry({ account, reading }: Upload): GivenProfile[] {
   const set = { counter_account: PLACEHOLDER, fee_account: PLACEHOLDER, ...flags.set };
   const asStatement = { ...flags, 'own-account': account.name, set };
   const withBankProfile = reading.profile === '' ? [{ baseProfile: profileOf('bank'), flags: asStatement }] : [];
-  // A file that names both accounts of each row is not a statement, so it is tried last.
+  // A file that names both accounts in each row is not a statement, so that format is tried last.
   return [{ baseProfile, flags: asStatement }, ...withBankProfile, { baseProfile, flags }];
 }
 
@@ -121,8 +126,11 @@ function profileOf(text: string): ImportProfile {
   throw new UsageError(`profile must be ${[...BUILT_IN_PROFILES.keys()].join(', ')}, or the text of a profile`);
 }
 
-/** A UsageError means that the options do not fit the file. If none fit, the error of the last statement reading is reported. */
-async function firstThatFits(
+/**
+ * Reads the file with each profile in turn, and returns the first success. A UsageError means that a profile does not
+ * fit the file. If none fits, the error from the last attempt to read the file as a statement is reported.
+ */
+async function readWithFirstFittingProfile(
   profiles: readonly GivenProfile[],
   read: (overrides: GivenProfile) => Promise<Statement>,
 ): Promise<Statement> {
@@ -162,14 +170,14 @@ async function readWith(
   });
   const list = errors.list(MAX_ERRORS_SHOWN);
   if (errors.firstMismatch !== undefined)
-    throw mistake(`The file does not add up; --ignore-balances reads it anyway.${list}`);
-  if (list !== '') throw mistake(`The file has rows that cannot be read.${list}`);
+    throw statementError(`The file does not add up; --ignore-balances reads it anyway.${list}`);
+  if (list !== '') throw statementError(`The file has rows that cannot be read.${list}`);
   const [own, other] = figures.filter((one) => normaliseName(one.account) === account.name);
   const closing = other ? undefined : own?.closing;
   return { lines: await linesOf(passes.rows(), account), closing: closing && minorUnits(closing.toFixed(), account) };
 }
 
-function mistake(message: string): NodeError {
+function statementError(message: string): NodeError {
   return new NodeError('FILE_HAS_MISTAKES', message, { field: 'file' });
 }
 
@@ -182,16 +190,16 @@ async function linesOf(pages: AsyncIterable<readonly ImportRow[]>, account: Reco
   const ids = new Set<string>();
   for await (const rows of pages) {
     for (const row of rows) {
-      if (row.parseError !== undefined) throw mistake(`line ${row.line}: ${row.parseError}`);
+      if (row.parseError !== undefined) throw statementError(`line ${row.line}: ${row.parseError}`);
       for (const transfer of transfersOf(row)) {
         const line = lineOf(transfer, row, account);
-        // An import pays a repeated row once, so it counts once here too.
+        // An import books a duplicate row only once, so it counts only once here too.
         if (line && !ids.has(line.id)) lines.push(line);
         ids.add(transfer.id);
       }
     }
   }
-  // Without a line there is no date either, so every transfer would be reported as missing at the bank.
+  // A statement without lines has no date range, so every transfer would be reported as missing at the bank.
   if (lines.length === 0) throw new UsageError(`no row of the file is a payment of ${account.name}`);
   return lines;
 }
@@ -206,7 +214,7 @@ function lineOf(
     normaliseName(creditAccount) === account.name ? 1n : normaliseName(debitAccount) === account.name ? -1n : 0n;
   if (sign === 0n) return undefined;
   if (ledger !== account.ledger || kind !== 'plain' || transfer.balancing === true || amount === '') {
-    throw mistake(`line ${line}: the row is not a plain payment in ${account.ledger}`);
+    throw statementError(`line ${line}: the row is not a plain payment in ${account.ledger}`);
   }
   const text = Buffer.from(transfer.metadata ?? []).toString('utf8');
   // Banks put a reference into all kinds of columns, so the whole row is searched.
@@ -222,6 +230,6 @@ function minorUnits(decimal: string, { ledger, scale }: ReconciledAccount): bigi
     .replace(/(\.\d*?)0+$/, '$1')
     .replace(/\.$/, '');
   const converted = /^0+$/.test(digits) ? { minor: 0n } : minorFromText(digits, scale, 'reject');
-  if ('error' in converted) throw mistake(`${decimal} is not an amount in ${ledger}`);
+  if ('error' in converted) throw statementError(`${decimal} is not an amount in ${ledger}`);
   return decimal.startsWith('-') ? -converted.minor : converted.minor;
 }

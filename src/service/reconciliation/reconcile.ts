@@ -1,4 +1,7 @@
-/** Reconciles an account with a bank statement. The node does the reads and writes, and a job does the rest. */
+/**
+ * Reconciles an account with a bank statement. The node does the reads and writes, and a child process (a job) parses
+ * the file and does the matching.
+ */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Consistency } from '../../group/node-port';
@@ -59,7 +62,7 @@ interface Subject extends ReconciledAccount {
   readonly sides: readonly MoneyIn[];
 }
 
-/** The summary comes first, and then the lists, one after the other. */
+/** One part of a streamed result. The summary comes first, followed by the lists. */
 export type ReconciliationPart = { readonly summary: Summary; readonly position: ReadPosition } | ListPart;
 
 /** Yields the result in parts. All writes are done, and any refusal is thrown, before the first part. */
@@ -112,7 +115,10 @@ function subjectOf(reader: LedgerReader, access: Access, request: ReconcileReque
   return { name, handle, ledger: ledger.code, scale: ledger.scale, sides };
 }
 
-/** An asset is debited when money comes in, whereas `ledger import` credits the account of a statement. */
+/**
+ * Returns the sides on which incoming money is probably booked, most likely first. An asset is debited when money comes
+ * in, whereas `ledger import` credits the statement's account.
+ */
 function likelySides(reader: LedgerReader, ledger: string, name: string): MoneyIn[] {
   const entries = reader.books(ledger).chart?.entries ?? [];
   const type = entries[new PatternList(entries.map(({ pattern }) => pattern)).indexOf(name)]?.type;

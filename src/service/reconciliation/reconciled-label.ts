@@ -9,7 +9,10 @@ const MAX_LABEL_KEY_BYTES = 64;
  */
 export const DISTANT_LABEL = { key: LABEL_PREFIX, value: 'distant date' } as const;
 
-/** A transfer between two bank accounts is on both statements, so the label names the account. */
+/**
+ * Returns the label key that marks a transfer as reconciled. The key includes the account, because a transfer between
+ * two bank accounts is on both statements.
+ */
 export function reconciledLabel(account: string): string {
   const key = LABEL_PREFIX + account;
   if (Buffer.byteLength(key) <= MAX_LABEL_KEY_BYTES) return key;
@@ -17,8 +20,9 @@ export function reconciledLabel(account: string): string {
 }
 
 /**
- * Returns the text that follows the id of the statement line in a transfer's label. A post or reversal inherits the labels
- * of the transfer that it refers to, so a label that is meant for it has to name it.
+ * Returns the text that follows the id of the statement line in a transfer's label. A post or reversal inherits the
+ * labels of the transfer that it refers to, so a label that is meant for the post or reversal itself must include its
+ * id.
  */
 export function labelSuffix({ id, refersTo }: { readonly id: string; readonly refersTo?: string }): string {
   return refersTo === undefined ? '' : ` for ${id}`;

@@ -30,16 +30,19 @@ import { comparable } from './references';
 const REFERENCE_DAYS = 60;
 const MAX_TRANSFERS = 500_000;
 
-/** Effective times. Each is undefined if there is no such bound. */
+/** The range of effective times that a statement covers. Each bound is undefined if it does not exist. */
 export interface StatementRange {
-  /** The transfers that can match a line. */
+  /** The start of the range in which transfers can match a statement line. `toTime` is its end. */
   readonly fromTime: number | undefined;
   readonly toTime: number | undefined;
   /** The end of the statement's last day. */
   readonly end: number | undefined;
 }
 
-/** The node calls `read`, then `addTransfers` and `compare` once or twice, and takes the results of the last comparison. */
+/**
+ * Holds the state of one reconciliation. The node calls `read`, then `addTransfers` and `compare` once or twice, and
+ * takes the results of the last comparison.
+ */
 export class Reconciler {
   private account!: ReconciledAccount;
   private statement!: Statement;
@@ -115,7 +118,7 @@ export class Reconciler {
     return this.writes.splice(0, count);
   }
 
-  /** Returns undefined after the last part. Each list has at least one part. */
+  /** Returns the next part of the result lists, or undefined after the last part. Each list has at least one part. */
   nextPart(): ListPart | undefined {
     return (this.parts ??= this.allParts()).next().value;
   }

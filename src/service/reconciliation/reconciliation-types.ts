@@ -56,7 +56,7 @@ export interface Lists {
 /** Some consecutive rows of one list. */
 export type ListPart = { [Name in keyof Lists]: { readonly list: Name; readonly rows: Lists[Name] } }[keyof Lists];
 
-/** Stores a match in a label of the transfer, or books a line that has no candidate. */
+/** A write that stores a result: it either labels a matched transfer, or books a line that matches no transfer. */
 export type Write = { readonly line: number; readonly id: string } & (
   | { readonly transfer: string; readonly isDistant: boolean }
   | { readonly amount: bigint; readonly time: number | undefined; readonly text: string }

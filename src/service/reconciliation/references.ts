@@ -1,6 +1,6 @@
-/** The forms in which a statement and the ledger can name the same payment. */
+/** Extracts and normalizes the references by which a bank statement and the ledger can identify the same payment. */
 
-/** Banks change the letter case of references, and some drop their punctuation. */
+/** Normalizes a reference for comparison, because banks change its letter case and some drop its punctuation. */
 export function comparable(reference: string): string {
   return reference
     .normalize('NFKC')
@@ -8,7 +8,10 @@ export function comparable(reference: string): string {
     .replaceAll(/[^\p{L}\p{N}]+/gu, '');
 }
 
-/** Returns the whole text, its cells, and its words. A colon or a plus sign may be part of a reference, or introduce one. */
+/**
+ * Returns the possible references in a text: the whole text, its cells, and its words. A colon or a plus sign may be
+ * either part of a reference or a separator before one.
+ */
 export function referencesIn(text: string): string[] {
   const parts = [/[\t,;"]+/, /[\s,;/#=()"]+/, /[\s,;/#=()":+]+/].flatMap((separator) => text.split(separator));
   return [...new Set([text, ...parts])].map(comparable).filter(Boolean);

@@ -41,7 +41,8 @@ export class AppendCombiner {
     const first = records[0]!;
     const bytes = records.reduce((sum, { value, key }) => sum + value.length + key.length, 0);
     let chunk = this.chunks.get(to.group);
-    // A chunk is refused as a whole, so a record that may be refused as a duplicate or out of sequence stays alone.
+    // A chunk is refused as a whole, so a record that may be refused as a duplicate or out of sequence gets its own
+    // chunk.
     const isAlone = first.producer !== undefined || first.idempotencyKey !== '' || context.trace !== undefined;
     if (chunk && (isAlone || !accepts(chunk, records, bytes, context))) {
       chunk.submit();
@@ -70,7 +71,7 @@ export class AppendCombiner {
       },
     };
     this.chunks.set(group, chunk);
-    // The next tick follows all promise callbacks that are due, which include the other calls of the same batch.
+    // The next tick runs after all pending promise callbacks, which include the other calls of the same batch.
     process.nextTick(chunk.submit);
     return chunk;
   }

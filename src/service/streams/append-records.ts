@@ -85,7 +85,7 @@ export function commitRecords(
   );
 }
 
-/** Callers get a reused idempotency key with the same status as a reused transfer id. */
+/** Rethrows an error. A reused idempotency key is converted so that it has the same status as a reused transfer id. */
 function throwAsConflict(error: unknown): never {
   const isConflict = error instanceof NodeError && error.reason === 'IDEMPOTENCY_KEY_REUSED';
   throw isConflict ? new ApiError(error.reason, error.message) : error;

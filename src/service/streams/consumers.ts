@@ -20,19 +20,19 @@ const WEBHOOK_STOP_POLL_MS = 100;
 
 export interface ConsumerName {
   readonly consumer: string;
-  /** Empty for the default stream. */
+  /** The stream's name. Empty for the default stream. */
   readonly stream: string;
 }
 
 export interface ConsumerReset extends ConsumerName {
-  /** Undefined for all partitions. */
+  /** The partition to reset. Undefined for all partitions. */
   readonly partition: number | undefined;
-  /** `earliest` or `latest`; empty if `offset` is given. */
+  /** The new position: `earliest` or `latest`; empty if `offset` is given. */
   readonly to: string;
   readonly offset: number | undefined;
 }
 
-/** Resolves to the new positions. */
+/** Moves a named consumer, and resolves to its new positions. */
 export async function resetConsumer(
   node: Backend,
   partitions: Partitions,
@@ -90,7 +90,10 @@ function partitionsToReset(
   throw notFound('PARTITION_NOT_FOUND', `The stream has no partition ${partition}; its last one is ${all.length - 1}.`);
 }
 
-/** A webhook that was paused a moment ago is still a member of its consumer, so this waits until it has left. */
+/**
+ * Submits a change to a consumer. A webhook that was paused a moment ago is still a member of its consumer, so this
+ * waits until the webhook has left.
+ */
 async function submitChange(node: Backend, request: ConsumerChange, { budget }: CallContext): Promise<void> {
   const deadline = performance.now() + budget.workMs;
   const remainingMs = (): number => Math.max(1, deadline - performance.now());

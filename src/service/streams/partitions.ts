@@ -18,9 +18,9 @@ export interface StreamPartition {
 
 /** The fields that determine which partition a record goes to. */
 export interface RecordDestination {
-  /** Empty for the default stream. */
+  /** The stream's name. Empty for the default stream. */
   readonly stream: string;
-  /** If undefined, the key selects the partition. */
+  /** The partition that the caller chose. If undefined, the key selects the partition. */
   readonly partition: number | undefined;
   /** The record's key, or else its idempotency key. If empty, the partition is chosen round-robin. */
   readonly key: Buffer;
@@ -45,7 +45,7 @@ export class Partitions {
     this.defaultPartition = { partition: 0, group: 0, port: node.streams.group(0) };
   }
 
-  /** Rejects with NOT_FOUND if there is no such stream or partition. */
+  /** Returns the port of a stream's partition. Rejects with NOT_FOUND if there is no such stream or partition. */
   async find(name: string, partition: number, budget: Budget): Promise<GroupPort> {
     // Reading the default stream reads the logs of the ledger's partitions. Produced records go only to partition 0.
     if (name === '' && partition > 0) {
@@ -89,7 +89,7 @@ export class Partitions {
 
   private lookUp(name: string): CatalogStream | undefined {
     const { catalog } = this.node.ledger.reader;
-    // A snapshot may have replaced the catalog.
+    // Check the catalog's identity as well as its revision, because a snapshot may have replaced the catalog.
     if (this.cachedCatalog !== catalog || this.cachedRevision !== catalog.revision) {
       this.cached = new Map();
       this.cachedCatalog = catalog;
@@ -100,14 +100,20 @@ export class Partitions {
     return cached;
   }
 
-  /** @param stream undefined for the default stream */
+  /**
+   * Returns the port of one partition of a stream.
+   * @param stream undefined for the default stream
+   */
   private portOf(stream: CatalogStream | undefined, partition: number): GroupPort {
     if (partition >= countOf(stream)) throw partitionNotFound(stream, partition);
     const group = stream?.partitions[partition]?.group;
     return this.node.streams.group(group ?? 0);
   }
 
-  /** @param chosen the round-robin counter values that this call has already used, by stream */
+  /**
+   * Chooses the partition for records that have no key.
+   * @param chosen the round-robin counter values that this call has already used, by stream
+   */
   private nextRoundRobinPartition(stream: CatalogStream | undefined, chosen: Map<string, number>): number {
     if (!stream) return 0;
     const { name } = stream;
@@ -122,7 +128,7 @@ export class Partitions {
   }
 }
 
-/** The default stream has one partition. */
+/** Returns the number of partitions of a stream. The default stream (undefined) has one. */
 function countOf(stream: CatalogStream | undefined): number {
   return stream?.partitions.length ?? 1;
 }

@@ -134,7 +134,10 @@ export async function listStreams(
     .sort((a, b) => compareText(a.name, b.name));
 }
 
-/** @param name empty for the default stream */
+/**
+ * Returns the partitions and consumer positions of a stream.
+ * @param name empty for the default stream
+ */
 export async function describeStream(
   node: Backend,
   partitions: Partitions,
@@ -178,7 +181,10 @@ function consumerPositions(node: Backend, stream: string, partitions: readonly P
   );
 }
 
-/** @param names node names by node id */
+/**
+ * Returns the leader, members and offset range of one partition.
+ * @param names node names by node id
+ */
 async function describePartition(
   node: Backend,
   { partition, group, members }: CatalogPartition,

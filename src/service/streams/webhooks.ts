@@ -31,7 +31,7 @@ import { catchUp } from '../ledger/reads';
 export interface NewWebhook {
   readonly name: string;
   readonly url: string;
-  /** Undefined for all records. */
+  /** Selects the records to deliver. Undefined for all records. */
   readonly filter: FilterRequest | undefined;
   /**
    * Offset of the first record to deliver in each partition of the ledger. If undefined, only new records are
@@ -57,7 +57,10 @@ const STATES = {
 const DEFAULT_OVERLAP_MS = 86_400_000;
 const PAUSED_BY_OPERATOR = 'Paused by an operator.';
 
-/** @returns the signing secret, which the API never shows again */
+/**
+ * Creates a webhook.
+ * @returns the signing secret, which the API never shows again
+ */
 export async function createWebhook(node: Backend, spec: NewWebhook, context: CallContext): Promise<string> {
   const { name, filter, from } = spec;
   checkName(name);

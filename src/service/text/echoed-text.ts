@@ -1,6 +1,6 @@
 /** Truncates request text that is echoed in a response or a log line. */
 
-/** This limit is longer than any valid name or id, so those are never truncated. */
+/** Maximum length of echoed text. It is longer than any valid name or id, so those are never truncated. */
 const MAX_ECHOED_LENGTH = 256;
 
 export function truncateEcho(text: string): string {

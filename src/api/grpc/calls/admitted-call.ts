@@ -18,7 +18,7 @@ import { type GrpcApi } from '../grpc-api';
 import { RequestReader, type RequestSink } from './request-reader';
 import { type ServedMethod } from './served-method';
 
-/** The same limit that Node.js applies to the headers of an HTTP/1.1 request. */
+/** Maximum size of a call's headers. Node.js applies the same limit to an HTTP/1.1 request. */
 const MAX_HEADER_BYTES = 16 * 1024;
 /** How long a caller may go on sending after its call has ended, before the stream is reset (RFC 9113, 8.1). */
 const LINGER_MS = 1000;

@@ -27,7 +27,7 @@ export class ConnectionCallers {
     });
   }
 
-  /** Returns undefined if the connection has closed. */
+  /** Returns the client connection of an HTTP/2 session, or undefined if the connection has closed. */
   of(session: Http2Session | undefined): ClientConnection | undefined {
     if (session === undefined) return undefined;
     let client = this.bySession.get(session);
@@ -41,7 +41,8 @@ export class ConnectionCallers {
 }
 
 /**
- * The key includes the local address, because one client port can be connected to several addresses of this machine.
+ * Returns the key that identifies a connection. It includes the local address, because one client port can be connected
+ * to several addresses of this machine.
  */
 function keyOf({ remoteAddress, remotePort, localAddress }: Socket): string {
   return `${remoteAddress}:${remotePort} ${localAddress}`;

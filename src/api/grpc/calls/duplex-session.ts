@@ -15,13 +15,16 @@ export abstract class DuplexSession<Request, Response> {
   private wake: (() => void) | undefined;
   private readonly lifetime: ReturnType<typeof lifetimeOf>;
 
-  /** @param name the method name, which is logged with unexpected errors */
+  /**
+   * Creates the session of one call.
+   * @param name the method name, which is logged with unexpected errors
+   */
   constructor(
     protected readonly api: GrpcApi,
     protected readonly call: ServerDuplexStream<Request, Response>,
     private readonly name: string,
   ) {
-    // Shutdown doesn't cut the stream: requests in flight still get their response.
+    // Shutdown does not abort the stream, so that requests in flight still get their response.
     this.lifetime = lifetimeOf(call);
     call.on('data', (request: Request) => this.receive(request));
     call.on('end', () => this.endWith(undefined));
@@ -67,6 +70,7 @@ export abstract class DuplexSession<Request, Response> {
   }
 
   /**
+   * Sends a response.
    * @param onSent called when the response has left this process
    * @returns a promise to await before the next write if there is backpressure, otherwise undefined
    */
@@ -75,7 +79,7 @@ export abstract class DuplexSession<Request, Response> {
     return this.call.write(response, onSent) ? undefined : drained(this.call, this.lifetime.signal);
   }
 
-  /** Subclasses call this after removing requests from their queue. */
+  /** Resumes reading if the queue has space. Subclasses call this after removing requests from their queue. */
   protected resumeUnlessFull(): void {
     if (this.ending === undefined && !this.isFull()) this.call.resume();
   }

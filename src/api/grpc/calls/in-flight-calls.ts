@@ -7,7 +7,7 @@ export class InFlightCalls {
   private readonly stop = new AbortController();
 
   constructor() {
-    // Every open stream adds a listener.
+    // Remove the listener limit, because every open stream adds a listener.
     setMaxListeners(0, this.stop.signal);
   }
 

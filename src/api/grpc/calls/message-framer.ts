@@ -1,6 +1,6 @@
 /** Splits the data of an HTTP/2 stream into messages (gRPC over HTTP/2, Length-Prefixed-Message). */
 
-/** One byte says whether the message is compressed, and four give its length. */
+/** Size of a message's prefix: one byte that says whether the message is compressed, and four for its length. */
 const PREFIX_BYTES = 5;
 const EMPTY = Buffer.alloc(0);
 

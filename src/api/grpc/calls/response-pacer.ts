@@ -9,7 +9,10 @@ export class ResponsePacer {
   private sent = 0;
   private readonly waiting: (() => void)[] = [];
 
-  /** @param defer runs a task at the end of the event loop iteration */
+  /**
+   * Creates the pacer.
+   * @param defer runs a task at the end of the event loop iteration
+   */
   constructor(private readonly defer: (task: () => void) => void) {}
 
   /** Returns undefined if a response may be sent now, and otherwise a promise that resolves when it may. */

@@ -8,7 +8,7 @@ import { type CallClass, classOfCall } from '../../../service/limits/limiter';
 const ANSWERS_EACH_REQUEST = /\/(SubmitBatches|ProduceStream|DryRunStream|ServerReflectionInfo)$/;
 const READS = /\/(Get\w+|List\w+|Describe\w+|Consume|DryRun|Sql)$/;
 /** The method whose request contains a whole file. */
-const UPLOADS = 'ledger.v1.Accounting/Reconcile';
+const UPLOAD_METHOD = 'ledger.v1.Accounting/Reconcile';
 const UPLOAD_MESSAGE_BYTES = 16 * 1024 * 1024;
 
 export interface ServedMethod {
@@ -43,7 +43,7 @@ export function servedMethod(definition: MethodDefinition<unknown, unknown>, lim
     // Health and reflection requests contain only a name, so a small limit is enough.
     maxRequestBytes: needsNoCredentials
       ? SMALL_MESSAGE_BYTES
-      : name === UPLOADS
+      : name === UPLOAD_METHOD
         ? UPLOAD_MESSAGE_BYTES
         : limits.messageBytes,
     decode: definition.requestDeserialize,

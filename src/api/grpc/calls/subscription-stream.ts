@@ -7,7 +7,10 @@ import { drained, lifetimeOf, StreamEnded, type StreamingCall } from './stream-w
 
 export type SubscriptionCall<Request, Response> = ServerWritableStream<Request, Response>;
 
-/** @param follow runs until it throws. Its `signal` is aborted when the reader disconnects or the server closes. */
+/**
+ * Creates the handler of an open-ended server stream.
+ * @param follow runs until it throws. Its `signal` is aborted when the reader disconnects or the server closes.
+ */
 export function subscriptionStream<Request, Response>(
   api: GrpcApi,
   name: string,
@@ -43,7 +46,7 @@ export async function serveStream(
   }
 }
 
-/** Resolves when the reader has caught up. */
+/** Writes a response, and resolves when the stream can accept more. */
 export async function writeTo<Response>(
   call: SubscriptionCall<unknown, Response>,
   response: Response,
@@ -54,8 +57,8 @@ export async function writeTo<Response>(
 }
 
 /**
- * Resolves when the response has left this process. Use it for large responses, because `writeTo` would buffer up to
- * sixteen.
+ * Writes a response, and resolves when it has left this process. Use it for large responses, because `writeTo` would
+ * buffer up to sixteen.
  */
 export function writeAndFlush<Response>(
   call: SubscriptionCall<unknown, Response>,

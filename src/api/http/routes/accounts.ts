@@ -53,7 +53,7 @@ const changedLimit = z
   .nullish()
   .describe("Decimal text, `default` for the ledger's default, or null for no limit. Unchanged if omitted.");
 
-// Null could mean either closing or reopening.
+// Null is rejected for `closed`, because it could mean either closing or reopening.
 const NULL_CLOSED = 'closed must be true or false, not null. Omit it to leave it unchanged.';
 
 const AccountUpdate = requestBody(

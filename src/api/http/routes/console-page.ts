@@ -6,7 +6,7 @@ import { notFound } from '../../../service/errors';
 import { text } from '../reply';
 import { route } from '../route';
 
-/** The path is the same from src/api/http and dist/api/http. */
+/** The folder of the built console. The relative path is the same from the sources and from the build. */
 const FOLDER = join(__dirname, '..', '..', '..', '..', 'dist', 'console');
 const TYPES: Readonly<Record<string, string>> = {
   '.css': 'text/css; charset=utf-8',
@@ -29,8 +29,8 @@ const POLICY = [
 ].join('; ');
 
 /**
- * The Content Security Policy of an open page cannot change, so the console calls nodes that joined later through this
- * empty page in a frame. See src/console/reach.ts.
+ * An empty page that the console loads in a frame to call nodes that joined after the console was opened. It is needed
+ * because the Content Security Policy of an open page cannot change. See src/console/reach.ts.
  */
 const REACH_PAGE = '<!doctype html><title>Calls of other nodes</title>';
 const REACH_POLICY = "default-src 'none'; base-uri 'none'; form-action 'none'; frame-ancestors 'self'";
@@ -45,7 +45,10 @@ interface ConsoleFiles {
 
 let files: ConsoleFiles | undefined;
 
-/** The page and its assets are read together and once, so that they match even if the package is replaced. */
+/**
+ * Returns the console's page and assets. They are read once and together, so that they match even if the package is
+ * replaced.
+ */
 function consoleFiles(): ConsoleFiles {
   const contentOf = (...path: string[]): string => readFileSync(join(FOLDER, ...path), 'utf8');
   return (files ??= {
@@ -54,7 +57,10 @@ function consoleFiles(): ConsoleFiles {
   });
 }
 
-/** The files are the same on every cluster, so they need no credentials. The page fetches its data with other calls. */
+/**
+ * The routes of the console's files. They need no credentials, because the files are the same on every cluster and
+ * contain no data.
+ */
 export const CONSOLE_ROUTES = [
   route('GET /', {
     summary: 'Get the console',

@@ -18,7 +18,10 @@ import { Integer, type Json, namedSchema } from '../schemas';
 /** Maximum number of records per request. A body of 1 MiB cannot hold this many unless they are empty. */
 const MAX_RECORDS = 80_000;
 
-/** JSON allows unpaired surrogates, but UTF-8 cannot encode them, so different keys would become equal. */
+/**
+ * Rejects text with unpaired surrogates. JSON allows them but UTF-8 cannot encode them, so different keys would become
+ * equal.
+ */
 function utf8(text: z.ZodString): z.ZodOptional<z.ZodString> {
   return text.refine((value) => !/\p{Surrogate}/u.test(value), 'has an unpaired surrogate').optional();
 }

@@ -128,7 +128,7 @@ export const STREAM_ROUTES = [
   ...consumerRoutes('/api/v1/streams/{name}/consumers/{consumer}', 'StreamConsumer'),
 ];
 
-/** A path without a stream refers to the log of the ledger. */
+/** Returns the routes that reset and delete a consumer. A path without a stream refers to the ledger's log. */
 function consumerRoutes(
   path: '/api/v1/consumers/{consumer}' | '/api/v1/streams/{name}/consumers/{consumer}',
   noun: string,

@@ -65,13 +65,15 @@ const TransferList = requestBody(
   { errorOrder: ['dry_run'] },
 );
 
-/** Without `send`, the field `transfers` is required. */
+/** The body of a transaction request. It must have `transfers` unless it has `send`. */
 const TransactionRequest: typeof AnyTransaction = {
   ...AnyTransaction,
   parse: (value) => ((asObject(value)['send'] ?? null) === null ? TransferList : AnyTransaction).parse(value),
 };
 
-/** Top-level fields that only a send accepts. In a list of `transfers`, each transfer has its own. */
+/**
+ * Top-level fields that only a send accepts. In a list of `transfers`, these fields belong to the individual transfers.
+ */
 const SEND_ONLY = ['kind', 'timeout_ms', 'code', 'user_data', 'metadata', 'effective_time'];
 
 const FollowUpRequest = requestBody(
@@ -198,10 +200,14 @@ function followUpRoute(action: FollowUp['action'], summary: string): Route {
   });
 }
 
-/** The transfers get the labels of the transaction, except for keys that they set themselves. */
+/**
+ * Returns the transfers of a transaction request. The transfers get the labels of the transaction, except for keys that
+ * they set themselves.
+ */
 function membersOf({ body, json }: HttpRequest<BodyOf<typeof TransactionRequest>>): Transfer[] {
-  const misplaced = SEND_ONLY.find((name) => (json[name] ?? null) !== null);
-  if (misplaced !== undefined) throw invalidJson(`${misplaced} belongs to a send, or into each of the transfers`);
+  const sendOnlyField = SEND_ONLY.find((name) => (json[name] ?? null) !== null);
+  if (sendOnlyField !== undefined)
+    throw invalidJson(`${sendOnlyField} belongs to a send, or into each of the transfers`);
   const shared = labelPairs(body.labels);
   const conditions = parseConditions(body.if);
   return parseTransfers(body.transfers ?? []).map((transfer, i) => ({

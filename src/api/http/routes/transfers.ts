@@ -45,8 +45,11 @@ const TransferRequest = transferBody('TransferRequest', {
   description: 'from, to and amount are required, except in a post, void or reversal.',
   example: { from: 'Alice', to: 'Bob', amount: '0.5', request_id: EXAMPLE_ID },
 });
-const followRequest = (name: string, more: readonly string[] = [], example = {}): RequestBody<TransferBody> =>
-  transferBody(name, { only: [...FOLLOW_UP_FIELDS, ...more], example: { request_id: 'order-7-end', ...example } });
+const followRequest = (name: string, extraFields: readonly string[] = [], example = {}): RequestBody<TransferBody> =>
+  transferBody(name, {
+    only: [...FOLLOW_UP_FIELDS, ...extraFields],
+    example: { request_id: 'order-7-end', ...example },
+  });
 const FollowRequest = followRequest('FollowRequest', ['keep_rest']);
 const AdjustRequest = followRequest('AdjustRequest', ['timeout_ms'], { amount: '80.00' });
 
@@ -155,8 +158,8 @@ async function createTransfer(
   let submitted = await transfers.submit([command], 'transfer', request);
   const isInferred = explicitLedger === undefined && ledger !== DEFAULT_LEDGER;
   if (isInferred && singleOutcome(submitted.outcomes).result === ResultCode.EXISTS_WITH_DIFFERENT_LEDGER) {
-    // An earlier attempt may have used the default ledger because its accounts did not exist yet. Resubmit with that
-    // ledger to get its result. The id is already taken, so no money can move.
+    // An earlier attempt may have used the default ledger because the payment's accounts did not exist yet. Resubmit
+    // with that ledger to get its result. The id is already taken, so no money can move.
     submitted = await transfers.submit([{ ...command, ledger: DEFAULT_LEDGER }], 'transfer', request);
   }
   if (hasExtendedFields(request.json)) return detailedReply(node, request, command, submitted);
@@ -231,7 +234,7 @@ async function readPayment(node: Backend, id: TransferId, item: Transfer, budget
   return { ...command, debit: { name: debit }, credit: { name: credit } };
 }
 
-/** Ledgers never change, so we ask the leader only for those that this node doesn't know. */
+/** Looks up a ledger. Ledgers never change, so the leader is asked only if this node does not know the ledger. */
 async function findLedger(node: Backend, code: string, budget: Budget): Promise<LedgerView | undefined> {
   const existingLedger = node.ledger.reader.ledger(code);
   if (existingLedger !== undefined) return existingLedger;

@@ -19,10 +19,16 @@ import { type BodyOf, failWith, requestBody, UNKNOWN_FIELDS } from '../request-b
 import { type Route, route } from '../route';
 import { Integer, Microseconds, namedSchema, Text, view } from '../schemas';
 
-/** A webhook sends any records that it is configured for, without further checks. */
+/**
+ * Managing webhooks requires the admin permission, because a webhook sends its records without further permission
+ * checks.
+ */
 const permission = everything('admin');
 
-/** Numbers and text are both accepted, because handles and types can be written either way. */
+/**
+ * The schema of a list in a filter. It accepts both numbers and text, because handles and types can be written either
+ * way.
+ */
 function filterList(type: 'string' | 'integer'): z.ZodOptional<z.ZodType<readonly (string | number)[]>> {
   const isPlain = (item: unknown): boolean => typeof item === 'string' || typeof item === 'number';
   const notAList = failWith((name) => invalidJson(`filter.${name} must be a list`));
