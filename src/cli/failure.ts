@@ -17,8 +17,8 @@ interface Failure {
 }
 
 /**
- * Reasons that have the same gRPC codes as an unreachable cluster, but come from a node that did respond: it rejected
- * the read, for example because its projection is lagging or disabled.
+ * Error reasons that have the same gRPC codes as an unreachable cluster, but come from a node that did respond. The
+ * node rejected the read, for example because its projection is lagging or disabled.
  */
 const REJECTED_READ_REASONS: ReadonlySet<string> = new Set([
   'NO_PROJECTION',

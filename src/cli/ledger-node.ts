@@ -107,8 +107,8 @@ async function main(): Promise<void> {
   await addCommands(program, process.argv.slice(2));
   program.action(async () => {
     const config = configOf(program);
-    // Loaded lazily, so that usage errors and other commands don't pay for it. This uses require() because import()
-    // would first scan the whole bundle for its exports, which takes longer than running it.
+    // Load the node's code lazily, so that it does not slow down usage errors and other commands. This uses require()
+    // because import() would first scan the whole bundle for its exports, which takes longer than running it.
     const { runNode } = createRequire(__filename)('../node/run.js') as typeof Run;
     // Call this only after loading: module loading code is not worth optimising, and changing a V8 flag invalidates
     // Node's built-in code cache.

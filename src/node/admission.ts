@@ -64,7 +64,8 @@ export async function openNodeAdmission(
 }
 
 /**
- * The policy and the access keys are stored in the first group, so the other partitions do not need to have caught up.
+ * Returns the state that holds the policy and the access keys. Both are stored in the first group, so the other
+ * partitions need not have caught up.
  */
 function accessState(node: ServingState, needsCredentials: () => boolean): AccessState {
   return {

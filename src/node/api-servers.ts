@@ -27,7 +27,8 @@ export class ApiServers {
   }
 
   /**
-   * Must be called before `grpc` and `http`. Rejects with a StartupError if a file cannot be used.
+   * Sets up authentication and authorization. Call this before `grpc` and `http`. Rejects with a StartupError if a file
+   * cannot be used.
    * @returns a function that stops watching the policy files
    */
   async openAdmission(certificates: NodeCertificates): Promise<() => void> {

@@ -16,8 +16,9 @@ interface Partition {
 }
 
 /**
- * Only the leader knows the end of a log, so each node counts the partitions that it leads, and the total lag is the
- * sum over all nodes. Consumers of streams in which this node leads no partition are omitted.
+ * Returns the lag of each named consumer. Only the leader knows the end of a log, so each node counts the partitions
+ * that it leads, and the total lag is the sum over all nodes. Consumers of streams in which this node leads no
+ * partition are omitted.
  * @param ledgerPartitions number of partitions of the ledger
  * @param groupOf returns the state of a group if this node has a replica of it
  */

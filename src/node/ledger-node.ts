@@ -162,7 +162,7 @@ export class LedgerNode {
     return this.stopping;
   }
 
-  /** Resolves when the node is serving. Rejects with a StartupError or another error. */
+  /** Starts the node and resolves when it is serving. Rejects with a StartupError or another error. */
   start(): Promise<void> {
     this.starting = this.startParts();
     return this.starting;
@@ -219,7 +219,8 @@ export class LedgerNode {
   }
 
   /**
-   * Call this before `stop` if the node was removed, because some of its groups cannot commit the removal without it.
+   * Waits until the groups no longer need this node. Call this before `stop` if the node was removed, because some of
+   * its groups cannot commit the removal without it.
    */
   async leaveGroups(): Promise<void> {
     await this.groups?.leave(LEAVE_TIMEOUT_MS);
@@ -494,7 +495,7 @@ export class LedgerNode {
     });
   }
 
-  /** A bootstrap member creates the `USD` ledger. Only the first start waits for that. */
+  /** Creates the `USD` ledger if this node is a bootstrap member. Only the node's first start waits for the result. */
   private async makeFirstLedger(
     data: DataDirectory,
     group: GroupRuntime,
@@ -505,7 +506,7 @@ export class LedgerNode {
     if (!needsFirstLedger(group, pointer?.index === 0 ? pointer.configuration : undefined)) return;
     const follow = (): void =>
       addresses.follow(group.replica.status().configuration.servers, gossip.members(), data.clusterId);
-    // This needs the other bootstrap members, whose addresses may have changed.
+    // Creating the ledger needs the other bootstrap members, whose addresses may have changed.
     const stopFollowing = systemScheduler.every(ADDRESS_REFRESH_INTERVAL_MS, follow);
     const created = createFirstLedger(group, this.config, this.events).finally(stopFollowing);
     const { configuration, lastIndex } = group.replica.status();
@@ -604,7 +605,10 @@ export class LedgerNode {
   }
 }
 
-/** @param actual the number of ledger partitions that the cluster was created with */
+/**
+ * Warns if `--partitions` differs from the cluster's actual number of partitions.
+ * @param actual the number of ledger partitions that the cluster was created with
+ */
 function checkPartitions({ partitions }: NodeConfig, actual: number, events: EventLog): void {
   if (partitions > 1 && partitions !== actual) {
     events.warn({}, `--partitions ${partitions} has no effect: the cluster was created with ${actual}`);

@@ -13,11 +13,11 @@ export interface MetricsSource {
   accounts(): number;
   projectionLagRecords(): number;
   writeTimes(): Pick<WriteTimes, 'bounds' | 'counts' | 'sum'>;
-  /** Undefined until the node has opened its storage. */
+  /** Returns the disk's status, or undefined until the node has opened its storage. */
   disk(): { readonly full: boolean; readonly freeBytes: number } | undefined;
-  /** Undefined without an archive. */
+  /** Returns the archive's status, or undefined if there is no archive. */
   archive?(): ArchiveStatus | undefined;
-  /** Undefined until the node belongs to a cluster. */
+  /** Returns the cluster's id and name, or undefined until the node belongs to a cluster. */
   cluster(): { readonly id: string; readonly name: string } | undefined;
   /** Consumer lag in the partitions that this node leads. */
   consumerLags(): readonly ConsumerLag[];
@@ -99,7 +99,7 @@ type Sample = readonly [labels: Labels, value: number];
 export class NodeMetrics {
   readonly close: () => void;
   private readonly registry = new Registry();
-  /** Read once per scrape, because there may be thousands of groups. */
+  /** The metrics of the groups. They are read once per scrape, because there may be thousands of groups. */
   private groups: readonly GroupMetrics[] = [];
 
   constructor(private readonly source: MetricsSource) {

@@ -18,7 +18,7 @@ export interface NodeProjection {
   view(): { readonly state: string; readonly lagRecords: number };
   /** Resolves when the rows reflect the batches at these positions. Rejects with ReadRefusedError. */
   reached(positions: readonly GroupPosition[], timeoutMs: number): Promise<void>;
-  /** Rejects with ReadRefusedError. */
+  /** Runs a user's SQL statement. Rejects with ReadRefusedError. */
   read(request: ReadRequest, signal?: AbortSignal): Promise<ReadResult>;
   /**
    * Runs a history query. Rejects with a NodeError.
@@ -146,7 +146,7 @@ class LedgerProjection implements NodeProjection {
     await Promise.all(positions.map(({ group, index }) => this.processOf(group).waitForIndex(index, timeoutMs, group)));
   }
 
-  /** Every process can read the rows of all partitions. */
+  /** Runs a statement in any running process, because each of them can read the rows of all partitions. */
   read(request: ReadRequest, signal?: AbortSignal): Promise<ReadResult> {
     const running = this.processes.find((process) => process.status().state === 'running');
     return (running ?? this.processOf(0)).read(request, signal);

@@ -60,7 +60,10 @@ async function runUntilStopped(
   return stopped;
 }
 
-/** A removed node must stop serving. If it is restarted, the leader tells it again that it was removed. */
+/**
+ * Waits until the node is removed from the cluster, and then stops it. If the node is restarted, the leader tells it
+ * again that it was removed.
+ */
 async function stopWhenRemoved(node: LedgerNode, log: ReturnType<typeof nodeLogger>): Promise<number> {
   await node.untilRemoved;
   log.fatal(
@@ -90,7 +93,8 @@ function stopOnSignals(node: LedgerNode, log: ReturnType<typeof nodeLogger>): Pr
     };
     process.on('SIGTERM', stop);
     process.on('SIGINT', stop);
-    // A terminal sends SIGHUP when it closes. Without a terminal, installing a handler would undo the effect of nohup.
+    // A terminal sends SIGHUP when it closes. Handle it only if there is a terminal, because a handler would undo the
+    // effect of nohup.
     if (process.stdin.isTTY || process.stdout.isTTY || process.stderr.isTTY) process.on('SIGHUP', stop);
   });
 }

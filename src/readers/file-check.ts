@@ -80,7 +80,10 @@ export class FileCheck {
     this.errors.add(line, message);
   }
 
-  /** @param columns number of columns in the header */
+  /**
+   * Throws a UsageError if a stray quote has joined several rows into one record.
+   * @param columns number of columns in the header
+   */
   private rejectJoinedRows({ bytes, line }: InputRecord, rowError: string | undefined, columns: number): void {
     if (!bytes.includes(LINE_FEED)) return;
     const { separator = ',' } = this.options.table?.layout ?? {};

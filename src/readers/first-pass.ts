@@ -23,7 +23,7 @@ export interface ScanContext {
   readonly haveThreeDecimals: (owners: readonly AmountOwner[]) => Promise<boolean>;
 }
 
-/** Throws a UsageError if the format of the file is ambiguous. */
+/** Scans the file. Throws a UsageError if its format is ambiguous. */
 export async function scanFile(first: FilePasses, context: ScanContext): Promise<ScannedFile> {
   const { profile, folder, isResumed = false } = context;
   const { table } = first.reader;

@@ -4,7 +4,10 @@ const LINE_FEED = 0x0a;
 const CARRIAGE_RETURN = 0x0d;
 const QUOTE = 0x22;
 const SPACE = 0x20;
-/** Far larger than any valid row. Without this limit, an unclosed quote would swallow the rest of the input. */
+/**
+ * Maximum size of a record, far above that of any valid row. Without a limit, an unclosed quote would swallow the rest
+ * of the input.
+ */
 export const MAX_RECORD_BYTES = 64 * 1024;
 
 /** One line of the input, or several lines if a quoted field contains line breaks. */

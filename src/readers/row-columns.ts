@@ -16,7 +16,10 @@ function money(value: unknown): string {
   return text(value);
 }
 
-/** Accepts `17.0`, because data frame libraries write integers that way if any cell in the column is empty. */
+/**
+ * Matches a whole number. It also accepts `17.0`, because data frame libraries write integers that way if any cell in
+ * the column is empty.
+ */
 const WHOLE_NUMBER = /^ *(\d{1,20})(?:\.0+)? *$/;
 
 function integer(value: unknown): number {
@@ -67,7 +70,7 @@ function limit(value: unknown): string | null {
   return cellText.toLowerCase() === 'none' ? null : cellText;
 }
 
-/** Accepts an object, or the JSON text of one. */
+/** Parses labels, given as an object or as the JSON text of an object. */
 function labels(value: unknown): unknown {
   const rule = 'must be a JSON object of at most 32 texts and 2 KiB';
   let object = value;
@@ -118,7 +121,10 @@ export const ACCOUNT_COLUMNS: Columns = new Map<string, readonly [string, ValueR
   ['imported_time', ['importedTime', time]],
 ]);
 
-/** Tables of other systems have columns named `labels` with other content, so only JSON and exports can set labels. */
+/**
+ * The columns of JSON input. Only JSON and exports can set labels, because tables from other systems use a column named
+ * `labels` for other content.
+ */
 export const JSON_COLUMNS: Readonly<Record<ImportKind, Columns>> = {
   accounts: new Map([...ACCOUNT_COLUMNS, ['labels', ['labels', labels]]]),
   transfers: new Map([...TRANSFER_COLUMNS, ['labels', ['labels', labels]]]),

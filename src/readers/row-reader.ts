@@ -84,8 +84,8 @@ export class RowReader {
   headerBytes: Buffer | undefined;
 
   /**
-   * Returns undefined if the record is not a row, such as the header or an empty line. Throws a UsageError if the
-   * header is invalid.
+   * Parses a record into a row. Returns undefined if the record is not a row, such as the header or an empty line.
+   * Throws a UsageError if the header is invalid.
    */
   read(record: InputRecord): ImportRow | undefined {
     const { bytes, line } = record;
@@ -102,7 +102,10 @@ export class RowReader {
     }
   }
 
-  /** @param line the row's original line number, if it comes from a file of refused rows */
+  /**
+   * Parses a JSON value into a row.
+   * @param line the row's original line number, if it comes from a file of refused rows
+   */
   private readJson(record: InputRecord, value: unknown, line = record.line): ImportRow | undefined {
     if (typeof value !== 'object' || value === null || Array.isArray(value)) {
       throw new RowError('the row is not a JSON object');

@@ -12,6 +12,6 @@ export interface ScannedFile {
   readonly check: FileCheck;
   readonly errors: ValidationErrors;
   readonly notes: readonly string[];
-  /** Present if the file is a statement. */
+  /** The totals and balances of each account, if the file is a statement. */
   readonly figures?: readonly AccountFigures[];
 }

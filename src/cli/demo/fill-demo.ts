@@ -8,7 +8,7 @@ export async function fillDemo(address: string, hasProjection: boolean): Promise
   const client = await LedgerClient.connect({ addresses: [address], timeoutMs: TIMEOUT_MS });
   try {
     await writeMarketplaceData(client);
-    // The console needs the projection, so the demo is ready only when that has caught up.
+    // The console needs the projection, so the demo is ready only once the projection has caught up.
     if (hasProjection) await client.accounting.trialBalance('EUR', { depth: 1 });
   } finally {
     await client.close();

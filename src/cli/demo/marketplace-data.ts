@@ -1,4 +1,4 @@
-/** Three months of a marketplace, for `ledger-node --dev --demo`. The model is that of examples/marketplace. */
+/** Generates three months of marketplace data for `ledger-node --dev --demo`, modelled on examples/marketplace. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { type LedgerClient } from '../../client';
 import { formatMinor } from '../../ledger/commands/amounts';
@@ -36,7 +36,7 @@ interface Outcome {
   readonly message: string;
 }
 
-/** Repeats a write while it is in progress between partitions. Its id makes that safe. */
+/** Retries a write for as long as it is in progress between partitions. The write has an id, so retrying is safe. */
 async function complete(write: () => Promise<Outcome>): Promise<void> {
   const deadline = performance.now() + MAX_WRITE_MS;
   let outcome = await write();
@@ -77,7 +77,10 @@ class Marketplace {
     );
   }
 
-  /** Orders are more frequent at the end of each week, and grow over time. Sellers are paid once a week. */
+  /**
+   * Writes one day of business. Orders are more frequent at the end of each week, and grow over time. Sellers are paid
+   * once a week.
+   */
   async trade(day: number, startMs: number): Promise<void> {
     const count = 5 + Math.floor(day / 10) + (day % 7 >= 5 ? 5 : 0) + this.random(4);
     const orders = Array.from({ length: count }, (_, i) => ({
@@ -102,7 +105,7 @@ class Marketplace {
     if (day % 5 === 0) await this.overdraw(startMs + DAY_MS / 2);
   }
 
-  /** Leaves holds in each state, and refusals, among the newest transactions. */
+  /** Adds holds in each state and some refusals, so that they appear among the newest transactions. */
   async finish(): Promise<void> {
     const { client } = this;
     await this.overdraw(Date.now());
@@ -127,7 +130,7 @@ class Marketplace {
     await complete(() => client.postTransaction(`order-${first + 1}`, { id: `capture-${first + 1}` }));
   }
 
-  /** Without a time, the order has not been shipped yet, so its money is only put on hold. */
+  /** Places an order. If `ms` is undefined, the order has not been shipped yet, so its money is only put on hold. */
   private order(customer: string, cents: number, ms: number | undefined): Promise<void> {
     const order = String(this.nextOrder++);
     const seller = this.pick(SELLERS);
@@ -147,7 +150,7 @@ class Marketplace {
     );
   }
 
-  /** Reserves the price of an order from the customer's cash, after a deposit if that is necessary. */
+  /** Deducts an order's price from the customer's tracked funds, and makes a deposit first if they are too low. */
   private async topUp(customer: string, cents: number, ms: number): Promise<void> {
     const left = (this.funds.get(customer) ?? 0) - cents;
     const deposit = left < 0 ? 25_000 + 5_000 * this.random(4) : 0;
@@ -157,12 +160,12 @@ class Marketplace {
 
   private async payOut(seller: string, ms: number): Promise<void> {
     const { posted } = await this.client.balance(payableOf(seller));
-    // A reserve for refunds stays in the account.
+    // Pay out only part of the balance, so that a reserve for refunds stays in the account.
     const cents = Math.floor(Number(posted.replace('.', '')) / 10_000) * 7_500;
     if (cents > 0) await this.pay('payout', payableOf(seller), BANK, euros(cents), ms);
   }
 
-  /** A customer tries to withdraw more than any of them has, which the ledger refuses. */
+  /** Makes a customer try to withdraw more than any customer has, which the ledger refuses. */
   private async overdraw(ms: number): Promise<void> {
     const id = `withdrawal-${this.nextPayment++}`;
     await this.client.transfer({
@@ -189,7 +192,7 @@ class Marketplace {
     return names[this.random(names.length)] ?? '';
   }
 
-  /** A Lehmer generator with a fixed seed, so that every demo has the same orders. */
+  /** Returns a random number from a Lehmer generator with a fixed seed, so that every demo has the same orders. */
   private random(below: number): number {
     this.seed = (this.seed * 48_271) % 2_147_483_647;
     return this.seed % below;

@@ -26,7 +26,10 @@ const CHART = z.strictObject({
   ),
 });
 
-/** @param file the name of the text in error messages */
+/**
+ * Parses the YAML form of a chart.
+ * @param file the name of the text in error messages
+ */
 export function parseChart(
   file: string,
   text: string,
@@ -48,7 +51,10 @@ export function parseChart(
   return { ledger, chart: { strict, accounts: entries } };
 }
 
-/** The failsafe schema reads every value as text, so that a limit never passes through a floating-point number. */
+/**
+ * Parses YAML with the failsafe schema, which reads every value as text, so that a limit never becomes a floating-point
+ * number.
+ */
 function parseYaml(file: string, text: string): unknown {
   try {
     // YAML allows a lone carriage return as a line break, but the library does not.
@@ -61,7 +67,7 @@ function parseYaml(file: string, text: string): unknown {
   }
 }
 
-/** The result can be edited and set again. */
+/** Formats a chart as YAML that can be edited and set again. */
 export function chartYaml(ledger: string, { strict, accounts }: ChartView): string {
   const entries = accounts.map(({ pattern, type, autoOpen, minBalance, maxBalance }) => ({
     pattern,

@@ -27,8 +27,8 @@ function listedAmount({
 }
 
 /**
- * A timeout is exported only while it applies. Otherwise the hold could expire during an import, before the row that ends
- * it or gives it another timeout.
+ * Returns a hold's timeout if it still applies. An outdated timeout is not exported, because the hold could then expire
+ * during an import, before the row that ends it or gives it another timeout.
  */
 function currentTimeout({ changedHold, hold = changedHold, timeoutMs, timestamp }: ListedTransfer): number | undefined {
   const applies = hold === undefined || (hold.status === 'pending' && hold.expiresAt === timestamp + timeoutMs * 1000);

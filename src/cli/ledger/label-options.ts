@@ -1,9 +1,9 @@
-/** The options `--label` and `--if`, and labels as text. */
+/** Parses the options `--label` and `--if`, and formats labels as text. */
 import { type Condition, type LabelChange, type Labels } from '../../client';
 import { type Cell } from './output';
 import { UsageError } from './terminal';
 
-/** Adds one `key=value` to the labels of the earlier `--label` options. */
+/** Parses one `key=value` and adds it to the labels from earlier `--label` options. */
 export function addLabel(text: string, earlier: Labels = {}): Labels {
   const at = text.indexOf('=');
   if (at < 1) throw new UsageError(`"${text}" is not a label: write key=value, such as order=1234`);
@@ -27,7 +27,7 @@ const BOUNDS: Readonly<Record<string, keyof Condition>> = {
   'posted<=': 'postedLte',
 };
 
-/** Adds one condition, such as `Alice available>=10`, to those of the earlier `--if` options. */
+/** Parses one condition, such as `Alice available>=10`, and adds it to the conditions from earlier `--if` options. */
 export function addCondition(text: string, earlier: readonly Condition[] = []): Condition[] {
   const [, account, test = '', value = ''] = CONDITION.exec(text) ?? [];
   if (account === undefined) {

@@ -3,7 +3,7 @@ import { Refused, UsageError } from './terminal';
 
 export const LEDGER_OPTION = ['--ledger <code>', 'ledger (default: the only one)'] as const;
 
-/** Finds the ledger that `--ledger` names. Without the option, the cluster must have only one that the caller can see. */
+/** Finds the ledger that `--ledger` names. Without the option, exactly one ledger must be visible to the caller. */
 export async function chosenLedger(client: LedgerClient, code: string | undefined): Promise<LedgerInfo> {
   const ledgers = await client.accounting.ledgers();
   const chosen = ledgers.find((ledger) => (code === undefined ? ledgers.length === 1 : ledger.code === code));

@@ -1,7 +1,7 @@
 import { UsageError } from './terminal';
 
 const LINE_FEED = 0x0a;
-/** No server accepts a longer record, because messages are limited to 4 MiB. */
+/** Maximum length of a line. No server accepts a longer record, because messages are limited to 4 MiB. */
 const MAX_LINE_BYTES = 4 * 1024 * 1024;
 
 /** Splits a stream into lines and strips their line feeds. The last line does not need a line feed. */

@@ -142,7 +142,10 @@ export function json(value: object): string {
   return JSON.stringify(value, (_, item: unknown) => (typeof item === 'bigint' ? item.toString() : item));
 }
 
-/** The client returns an empty string for an amount that does not apply, which is shown as a missing value. */
+/**
+ * Converts an amount to a table cell. The client returns an empty string for an amount that does not apply, which is
+ * shown as a missing value.
+ */
 export function amountCell(amount: string): Cell {
   return amount === '' ? undefined : amount;
 }

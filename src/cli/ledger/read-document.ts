@@ -4,10 +4,13 @@ import { reasonOf } from '../../platform/error-text';
 import { decodeJson } from '../../service/text/json-text';
 import { type Terminal, UsageError } from './terminal';
 
-/** The server accepts requests of 1 MiB, but a document is larger than its encoded request. */
+/**
+ * Maximum size of a document. The server accepts requests of 1 MiB, but a document is larger than its encoded request.
+ */
 const MAX_BYTES = 8 * 1024 * 1024;
 
 /**
+ * Reads a whole file or standard input.
  * @param command the name of the command, with which error messages begin
  * @param file a path, or "-" for standard input
  */

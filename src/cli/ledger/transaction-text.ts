@@ -30,7 +30,7 @@ const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$
 
 interface OtherField {
   readonly expected: string;
-  /** Returns undefined if the value is invalid. */
+  /** Parses the field's value. Returns undefined if the value is invalid. */
   readonly read: (value: unknown) => Partial<TransferInput> | undefined;
 }
 const KINDS: readonly unknown[] = ['plain', 'pending', 'post', 'void', 'adjust'];
@@ -58,7 +58,7 @@ const OTHER_FIELDS: Readonly<Record<string, OtherField>> = {
     expected: 'true or false',
     read: (value) => (typeof value === 'boolean' ? { keepRest: value } : undefined),
   },
-  // The client validates the contents of these two.
+  // The client validates the contents of `labels` and `if`.
   labels: {
     expected: 'an object, such as {"order": "1234"}',
     read: (value) => (isObject(value) ? { labels: value as Labels } : undefined),
@@ -87,7 +87,10 @@ export interface ParsedTransaction extends TransactionInput {
   readonly dryRun: boolean;
 }
 
-/** @param id the transaction id, which overrides the one in the text */
+/**
+ * Parses the text of a transaction.
+ * @param id the transaction id, which overrides the one in the text
+ */
 export function readTransaction(text: string, id: string | undefined): ParsedTransaction {
   const root = tryParseJson(text) ?? linesOf(text);
   if (isObject(root) && Array.isArray(root['transfers'])) return documentOf(root, root['transfers'], id);
@@ -114,7 +117,10 @@ export function transferJson(transfer: TransferInput): object {
   };
 }
 
-/** Accepts the same fields as the HTTP API, including `dry_run`: ignoring that field would move real money. */
+/**
+ * Parses a transaction document. It accepts the same fields as the HTTP API, including `dry_run`, because ignoring that
+ * field would move real money.
+ */
 function documentOf(root: JsonObject, transfers: readonly unknown[], id: string | undefined): ParsedTransaction {
   const unknownField = Object.keys(root).find((name) => !TRANSACTION_FIELDS.includes(name));
   if (unknownField !== undefined) {
@@ -159,7 +165,10 @@ function malformedDocumentError(text: string): UsageError {
   return new UsageError('transaction: this is not a JSON object or list');
 }
 
-/** Rejects unknown fields, because ignoring one could result in a different transfer than intended. */
+/**
+ * Parses one transfer. Unknown fields are rejected, because ignoring one could result in a different transfer than
+ * intended.
+ */
 function transferOf(value: unknown, where: string): TransferInput {
   if (!isObject(value)) throw new UsageError(`transaction: ${where} is not a JSON object`);
   return Object.assign(
@@ -174,7 +183,7 @@ function fieldOf(name: string, value: unknown, where: string): Partial<TransferI
   if (value === null) return {};
   if (Object.hasOwn(STRING_FIELDS, name)) {
     if (typeof value !== 'string') throw invalidField(name === 'amount' ? 'text, such as "0.50"' : 'text');
-    // With an empty reference to the earlier transfer, this would become an independent payment.
+    // Reject an empty reference to the earlier transfer, which would turn this transfer into an independent payment.
     if (value === '' && (name === 'reverses' || name === 'pending_id')) throw invalidField('the id of a transfer');
     if (value === '' && name === 'amount') throw invalidField('a decimal, such as "0.50"');
     return { [STRING_FIELDS[name as keyof typeof STRING_FIELDS]]: value };

@@ -24,11 +24,11 @@ export interface ArchiveRestoreOptions extends ArchiveOptions {
 
 interface RestoredGroup {
   readonly group: number;
-  /** The last entry of the snapshot that the restore began with; 0 if there was none. */
+  /** The last entry of the snapshot from which the restore started; 0 if there was none. */
   readonly snapshotIndex: number;
   readonly lastIndex: number;
   readonly nextOffset: number;
-  /** Records that the archive has after the restored ones. */
+  /** Number of records in the archive that come after the restore point. */
   readonly recordsLeftOut: number;
   /** Every write that was acknowledged before this time was in the archive. */
   readonly archivedUntil: string;

@@ -32,7 +32,8 @@ export function printArchiveCheck(from: string, options: ArchiveOptions, printer
 
 function restorableRange(groups: readonly ArchivedGroupReport[]): Record<'from' | 'until', string> {
   const partitions = groups.filter(({ group }) => group < FIRST_STREAM_GROUP);
-  // A restore keeps what is before its time, so the earliest time is just after the first entry.
+  // A restore keeps only the entries before the given time, so the earliest possible time is just after the first
+  // entry.
   const from = Math.max(...partitions.map((partition) => partition.from ?? 0)) + 1;
   return { from: timeText(from), until: timeText(Math.min(...partitions.map(({ until }) => until ?? 0))) };
 }

@@ -13,8 +13,8 @@ interface CertsOptions {
 }
 
 /**
- * Names are restricted because they become directory names, and because a certificate's common name is limited to 64
- * characters.
+ * Matches a node's name, optionally followed by `=` and its hosts. Names are restricted because they become directory
+ * names, and because a certificate's common name is limited to 64 characters.
  */
 const NODE_ARGUMENT = /^([A-Za-z0-9][A-Za-z0-9._-]{0,62})(?:=(.+))?$/;
 const CLIENT_NAME = /^[A-Za-z0-9][A-Za-z0-9@._-]{0,63}$/;

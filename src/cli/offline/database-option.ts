@@ -6,7 +6,10 @@ export function addDatabaseOption(command: Command): Command {
   return command.option('--database-url <URL>', 'the --database-url of the node (default: the embedded Postgres)');
 }
 
-/** @throws OptionError if the URL is `off` */
+/**
+ * Parses the `--database-url` option.
+ * @throws OptionError if the URL is `off`
+ */
 export function databaseOf(url: string | undefined): NodeConfig['database'] {
   if (url === undefined) return { kind: 'embedded' };
   const database = parseDatabase(url);

@@ -15,7 +15,7 @@ import { ProgressBar } from './progress-bar';
 
 const EXIT_DAMAGED = 1;
 const KINDS = ['records', 'no-op', 'configuration', 'system', 'version'];
-/** Longer values are truncated, except in JSON output. */
+/** Maximum length of a printed value. Longer values are truncated, except in JSON output. */
 const MAX_VALUE_CHARACTERS = 200;
 const SECRET_FIELDS = ['secret', 'hash', 'bytes'];
 

@@ -43,8 +43,8 @@ export async function* onlineBackup(
 }
 
 /**
- * This command has no credential options, so they come from LEDGER_CA_FILE and related variables, or from
- * LEDGER_CONTEXT.
+ * Returns the credentials for calling a node. This command has no credential options, so they come from LEDGER_CA_FILE
+ * and related variables, or from LEDGER_CONTEXT.
  */
 function credentialsFor(address: string): ClientCredentials {
   try {

@@ -1,7 +1,7 @@
 import type { Writable } from 'node:stream';
 
 const WIDTH = 30;
-/** Redraws are throttled, because drawing takes longer than most of the steps being counted. */
+/** Minimum interval between redraws, because drawing takes longer than most of the steps being counted. */
 const REDRAW_INTERVAL_MS = 100;
 const CLEAR_LINE = '\r\u001b[2K';
 
@@ -11,12 +11,15 @@ export class ProgressBar {
   private isDrawn = false;
 
   constructor(
-    /** Undefined if progress is disabled. */
+    /** The stream to draw on, or undefined if progress is disabled. */
     private readonly stream: (Writable & { readonly isTTY?: boolean }) | undefined,
     private readonly now: () => number = () => performance.now(),
   ) {}
 
-  /** @param total 0 if unknown */
+  /**
+   * Shows a progress bar.
+   * @param total 0 if unknown
+   */
   show(done: number, total: number, label: string): void {
     this.draw(() => line(done, total, label));
   }

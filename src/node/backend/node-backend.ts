@@ -23,8 +23,8 @@ interface NodeBackendOptions extends ServingStateOptions, NodeClusterOptions {
 }
 
 /**
- * Composes the three interfaces that the APIs call. Until the node is serving, they refuse calls with an error that
- * says why.
+ * Composes the three interfaces that the APIs call. Until the node is serving, these interfaces refuse calls with an
+ * error that says why.
  */
 export class NodeBackend implements Backend {
   readonly state: ServingState;
@@ -57,14 +57,14 @@ export class NodeBackend implements Backend {
     });
   }
 
-  /** Starts rejecting new calls. Pending calls are completed by the parts as they stop. */
+  /** Starts rejecting new calls. Each part of the node completes its pending calls when it stops. */
   beginStop(): void {
     this.state.beginStop();
     this.dryRuns.stop(stoppingError());
   }
 }
 
-/** Captures every partition. If one fails, no state is left captured. */
+/** Captures the state of every partition for a dry run. If one capture fails, the others are released. */
 async function dryRunSources(state: ServingState, deadlineMs: number): Promise<readonly AnyDryRunSource[]> {
   const capture = async (partition: number): Promise<AnyDryRunSource> =>
     state.remotePartition(partition)?.withReplica(deadlineMs, remoteDryRunSource) ??

@@ -20,7 +20,7 @@ import type { MemberParts, ServingState } from './serving-state';
 
 export interface NodeClusterOptions {
   readonly metricsText: () => Promise<string>;
-  /** Undefined until it is loaded. */
+  /** Returns the node's signing key, or undefined until the key is loaded. */
   readonly signingKey: () => KeyObject | undefined;
   readonly projectionStatus: () => { readonly state: string; readonly lagRecords: number };
   readonly archiveStatus?: () => NodeStatus['archive'];
@@ -82,7 +82,7 @@ export class NodeCluster implements Cluster {
     };
   }
 
-  /** A follower forwards the call to the leader. */
+  /** Transfers leadership to another node. A follower forwards the call to the leader. */
   async transferLeadership(name: string, deadlineMs: number): Promise<string> {
     const { first: group } = this.state.running();
     const deadline = performance.now() + deadlineMs;
@@ -153,7 +153,7 @@ export class NodeCluster implements Cluster {
     return { prepare: () => remote.withReplica(deadlineMs, prepareRemoteBackup) };
   }
 
-  /** The numbers of the ledger's partitions from 1 up. */
+  /** Returns the numbers of all ledger partitions except partition 0. */
   private otherPartitions(): number[] {
     return Array.from({ length: this.state.partitionCount - 1 }, (_, i) => i + 1);
   }

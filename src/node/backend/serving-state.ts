@@ -28,7 +28,10 @@ export interface MemberParts {
 
 export interface ServingStateOptions {
   readonly info: () => NodeInfo;
-  /** Returns undefined until the node belongs to a cluster. The APIs listen before that, and explain why they refuse. */
+  /**
+   * Returns the node's parts, or undefined until it belongs to a cluster. The APIs already listen before that, and
+   * refuse calls with an explanation.
+   */
   readonly parts: () => MemberParts | undefined;
   /** The state that readers see before a group is open. */
   readonly emptyReader: LedgerReader;
@@ -37,7 +40,9 @@ export interface ServingStateOptions {
 const LEADER_POLL_INTERVAL_MS = 20;
 const LEARN_COMMIT_TIMEOUT_MS = 2_000;
 
-/** Knows whether the node is starting, serving or stopping, and hands out its groups only while it is serving. */
+/**
+ * Tracks whether the node is starting, serving or stopping, and gives access to its groups only while it is serving.
+ */
 export class ServingState implements PartitionSource {
   private readonly localPorts = new Map<number, LocalGroup>();
   private isOpen = false;
@@ -72,7 +77,7 @@ export class ServingState implements PartitionSource {
     void this.catchUp(this.running().first.leaderSignal);
   }
 
-  /** Starts rejecting new calls. Pending calls are completed by the parts as they stop. */
+  /** Starts rejecting new calls. Each part of the node completes its pending calls when it stops. */
   beginStop(): void {
     this.isStopping = true;
     this.parts?.first.appliedSignal.notify();
@@ -123,7 +128,7 @@ export class ServingState implements PartitionSource {
     return this.remotePartition(partition)?.hasLedgers ?? this.reader(partition).ledgers().length > 0;
   }
 
-  /** The id of a ledger partition's leader, as far as this node knows; empty if it knows none. */
+  /** Returns the id of a ledger partition's leader, or an empty string if this node does not know the leader. */
   leaderOf(partition: number): string {
     return this.remotePartition(partition)?.leaderId() ?? this.runtime(partition)?.replica.leaderId ?? '';
   }
@@ -149,8 +154,9 @@ export class ServingState implements PartitionSource {
   }
 
   /**
-   * Returns the port for the steps of cross-partition transfers. A joining node receives the partitions one at a time, and
-   * may lead the first before it has the last. No other node can drive its transfers, so it forwards their steps.
+   * Returns the port for the steps of cross-partition transfers. A joining node receives the partitions one at a time,
+   * so it may lead one partition while it still lacks another. Only this node can drive that partition's transfers, so
+   * it forwards their steps to other nodes.
    */
   stepPort(partition: number): Pick<GroupPort, 'submit'> {
     const { others, partitionCount } = this.running();

@@ -30,7 +30,7 @@ export type DatabaseConfig =
   { readonly kind: 'embedded' | 'off' } | { readonly kind: 'postgres'; readonly url: string };
 
 const LOG_LEVELS = ['fatal', 'error', 'warn', 'info', 'debug', 'trace'] as const;
-/** A hundred years. */
+/** Maximum value of `--dedup-age`: a hundred years. */
 const MAX_DEDUP_AGE_MS = 100 * 366 * 24 * 3600 * 1000;
 const NODE_NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/;
 
@@ -220,8 +220,8 @@ function resolveOptions(raw: RawOptions, isTerminal: boolean) {
 }
 
 /**
- * Expands `$(NODE_NAME)` in the URL, so that all nodes can share one setting, such as a Kubernetes Secret, whose value
- * Kubernetes does not expand.
+ * Expands `$(NODE_NAME)` in the URL, so that all nodes can share one setting. Kubernetes itself does not expand
+ * variables in the value of a Secret.
  */
 function databaseOfNode(database: DatabaseConfig, nodeName: string): DatabaseConfig {
   if (database.kind !== 'postgres') return database;

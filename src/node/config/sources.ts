@@ -62,9 +62,9 @@ function readEnvironment(environment: Readonly<Record<string, string | undefined
 }
 
 /**
- * Kubernetes gives every pod environment variables for the Services in its namespace. Those of a Service named
- * `ledger-node` look like this program's options: LEDGER_NODE_SERVICE_HOST, LEDGER_NODE_PORT=tcp://10.96.0.7:8300,
- * LEDGER_NODE_HTTP_PORT_8000_TCP_ADDR.
+ * Whether an environment variable was set by Kubernetes for a Service. Kubernetes gives every pod environment variables
+ * for the Services in its namespace. Those of a Service named `ledger-node` look like this program's options:
+ * LEDGER_NODE_SERVICE_HOST, LEDGER_NODE_PORT=tcp://10.96.0.7:8300, LEDGER_NODE_HTTP_PORT_8000_TCP_ADDR.
  */
 function isServiceLink(variable: string, text = ''): boolean {
   return (
@@ -102,7 +102,10 @@ function readFile(file: string): RawOptions {
   return found;
 }
 
-/** Replaces the parser's errors and warnings, because they quote the file, which may contain the database password. */
+/**
+ * Parses YAML. The parser's own errors and warnings are replaced, because they quote the file, which may contain the
+ * database password.
+ */
 function parseYaml(text: string): unknown {
   const lineCounter = new LineCounter();
   try {

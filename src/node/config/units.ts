@@ -75,7 +75,9 @@ export function parseSize(text: string): number {
   return value;
 }
 
-/** `127.0.0.1:8300`, `node1:8300`, `[::1]:8300`; a port of 0 asks the system for a free one. */
+/**
+ * Parses an address such as `127.0.0.1:8300`, `node1:8300` or `[::1]:8300`. Port 0 lets the system choose a free port.
+ */
 export function parseAddress(text: string): Address {
   const match = /^(?:\[([0-9a-fA-F:.]+)\]|([^:\s[\]]+)):(\d{1,5})$/.exec(text.trim());
   const host = match?.[1] ?? match?.[2];

@@ -5,8 +5,8 @@ import { readFileStart, withFile } from '../../platform/files';
 import { VOTE_RECORD, type VoteRecord } from '../membership/bootstrap-vote';
 
 /**
- * Stores this node's vote on bootstrapping a cluster (`--bootstrap-expect`). The file is never deleted, because a
- * bootstrap member that missed the decision may ask for it much later.
+ * The file that stores this node's vote on bootstrapping a cluster (`--bootstrap-expect`). The file is never deleted,
+ * because a bootstrap member that missed the decision may ask for it much later.
  */
 export const BOOTSTRAP_VOTE_FILE = 'founding.json';
 

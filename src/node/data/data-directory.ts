@@ -65,7 +65,7 @@ export class DataDirectory {
     }
   }
 
-  /** A directory that only exists in this process's memory. */
+  /** Creates a data directory that exists only in this process's memory. */
   static async inMemory(config: NodeConfig, capacityBytes: number): Promise<DataDirectory> {
     const files = new MemoryFiles(capacityBytes);
     const keyValues = new MemoryKeyValues();
@@ -135,7 +135,7 @@ export class DataDirectory {
   async beginCluster({ clusterId, partitions, configuration }: BootstrapPlan): Promise<void> {
     if (!this.stable.groups().includes(FIRST_GROUP)) await this.stable.createGroup(FIRST_GROUP);
     await this.stable.saveSnapshot(FIRST_GROUP, { index: 0, term: 0, file: '', configuration });
-    // Do this last, so that the node can still bootstrap or join after a crash in an earlier step.
+    // Record the cluster id last, so that the node can still bootstrap or join after a crash in an earlier step.
     await this.stable.joinCluster(clusterId, partitions);
   }
 

@@ -80,7 +80,7 @@ function parsePrivateKey(pem: string): KeyObject | undefined {
   try {
     return createPrivateKey(pem);
   } catch {
-    // The caller's message is more helpful than OpenSSL's.
+    // Discard OpenSSL's error, because the caller's message is more helpful.
     return undefined;
   }
 }

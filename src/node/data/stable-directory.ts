@@ -59,7 +59,10 @@ export async function openStable(options: StableDirectoryOptions): Promise<Stabl
   }
 }
 
-/** @returns the store, or a description of the problem if the database is unusable */
+/**
+ * Opens the stable store.
+ * @returns the store, or a description of the problem if the database is unusable
+ */
 async function openUnlessDamaged(
   { config: { dataDir }, files }: StableDirectoryOptions,
   problems: readonly LevelProblem[],

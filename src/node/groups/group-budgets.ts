@@ -11,8 +11,8 @@ export const IDLE_CACHE_BYTES = 64 << 10;
 const QUEUE_BYTES = 64 << 20;
 
 /**
- * Returns the size limit at which several logs fit into `maxBytes` together. Logs below the limit keep everything, and
- * the larger ones all get the same size.
+ * Returns the per-log size limit at which several logs fit into `maxBytes` together. Logs below the limit keep
+ * everything, and the larger ones all get the same size.
  */
 export function fairShare(sizes: readonly number[], maxBytes: number): number {
   const ascending = [...sizes].sort((a, b) => a - b);

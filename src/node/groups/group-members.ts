@@ -39,8 +39,8 @@ export function nextMemberChange(view: MembersView): MemberChange | undefined {
 }
 
 /**
- * Turns the voters that may no longer vote into learners, once every node that may vote is a voter. The leader keeps its
- * vote, because it hands over first.
+ * Turns the voters that may no longer vote into learners, once all nodes that may vote have become voters. The leader
+ * keeps its vote until it has handed over leadership.
  */
 function nextDemotion({ self, configuration, servers, mayVote }: MembersView): MemberChange | undefined {
   const voters = configuration.voters.filter((id) => id === self || mayVote(id));

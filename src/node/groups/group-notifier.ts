@@ -13,8 +13,7 @@ interface Round<T> {
 
 /**
  * Notifies all groups of an event concerning a peer, a few groups at a time. A node that fails may have led a thousand
- * groups. If they all held elections at once, the ledger would have to wait for them, even though its own election
- * started first.
+ * groups. If they all held elections at once, they would delay the ledger's election, even though it started first.
  */
 export class GroupNotifier<T> {
   private readonly rounds = new Map<string, Round<T>>();
@@ -26,7 +25,10 @@ export class GroupNotifier<T> {
     private readonly scheduler: Pick<Scheduler, 'every'>,
   ) {}
 
-  /** @param event identifies the event; repetitions during a round are merged into one further round */
+  /**
+   * Calls `notify` for every group.
+   * @param event identifies the event; repetitions during a round are merged into one further round
+   */
   notify(event: string, notify: (group: T) => void): void {
     if (this.isStopped) return;
     const running = this.rounds.get(event);

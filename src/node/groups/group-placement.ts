@@ -24,7 +24,7 @@ export function groupsPerNode(groups: readonly PlacedGroup[], nodes: readonly No
 /**
  * Chooses the initial members of each unplaced group: the nodes with the fewest groups.
  * @param nodes all members of the cluster
- * @param alive the nodes that are reachable now. The others are used only if there are too few of these
+ * @param alive the nodes that are reachable now. Unreachable nodes are used only if too few are reachable
  */
 export function firstPlacements(
   groups: readonly PlacedGroup[],
@@ -47,7 +47,8 @@ export function firstPlacements(
 }
 
 /**
- * Places the ledger partitions from 1 up on all members. Returns all partitions that are not placed yet, or else the next one that needs a membership change.
+ * Places every ledger partition except partition 0 on all members. Returns the placements of all unplaced partitions
+ * or, if there are none, the next membership change.
  * @param voters the cluster's voters. They are a partition's initial members, since all initial members vote
  */
 export function ledgerPlacements(
@@ -75,8 +76,8 @@ export function ledgerPlacements(
 }
 
 /**
- * Places the ledger partitions from 1 up on REPLICAS nodes each. They are balanced apart from the streams, which do far
- * less work. Returns all partitions that are not placed yet, or else the next move.
+ * Places every ledger partition except partition 0 on REPLICAS nodes. They are balanced separately from the streams,
+ * which do far less work. Returns the placements of all unplaced partitions or, if there are none, the next move.
  * @param groups the ledger partitions, in the order in which they are considered
  * @param nodes members of the cluster that may hold groups
  */

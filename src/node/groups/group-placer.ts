@@ -22,7 +22,7 @@ interface GroupPlacerOptions {
   readonly catalog: () => CatalogReader;
   /** Returns the members of the cluster, all of which replicate group 0. */
   readonly members: () => readonly NodeId[];
-  /** Returns the members that may host streams and spread partitions. */
+  /** Returns the members that may host streams, and ledger partitions that are not on all nodes. */
   readonly nodes: () => readonly NodeId[];
   /** Returns the members that are alive according to gossip. */
   readonly alive: () => ReadonlySet<NodeId>;
@@ -56,7 +56,7 @@ export class GroupPlacer {
 
   constructor(private readonly options: GroupPlacerOptions) {}
 
-  /** Called when the catalog has changed, and every second. Never rejects. */
+  /** Places or moves groups if necessary. Called when the catalog has changed, and every second. Never rejects. */
   async step(): Promise<void> {
     const { replica, events } = this.options;
     if (this.busy || !replica.isLeader || this.nextPlacements().length === 0) return;

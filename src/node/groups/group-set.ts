@@ -30,7 +30,7 @@ interface GroupSetOptions {
 
 type Task = 'open' | 'create' | 'leave' | 'delete';
 
-/** Several groups are opened concurrently, because opening one mostly waits for the disk. */
+/** Maximum number of groups that are opened concurrently. Opening a group mostly waits for the disk. */
 const MAX_CONCURRENT_TASKS = 8;
 /** Delay before a retry after a failure, such as a full disk. */
 const RETRY_DELAY_MS = 5_000;
@@ -80,7 +80,7 @@ export class GroupSet {
     this.startTasks();
   }
 
-  /** Resolves when all groups are closed. */
+  /** Closes all groups, and resolves when they are closed. */
   async stop(): Promise<void> {
     this.isStopped = true;
     await Promise.all(this.working.values());
@@ -104,7 +104,7 @@ export class GroupSet {
 
   private taskOf(group: number): Task | undefined {
     const { data, catalog } = this.options;
-    // Leave the group alone during a backup, which would otherwise be cut off.
+    // Don't touch the group during a backup, because that would abort the backup.
     if (this.running.get(group)?.backup.isRunning === true) return undefined;
     const placed = catalog().group(group);
     const isMember = placed?.members.includes(data.nodeId) === true;
@@ -188,8 +188,8 @@ export class GroupSet {
   }
 
   /**
-   * All initial members start with the same configuration. A member that joins later gets the configuration from the
-   * leader.
+   * Returns the configuration with which this node creates a group. All initial members start with the same one. A
+   * member that joins later starts with an empty one, and gets the real one from the leader.
    */
   private firstConfiguration({ members, isBootstrap }: CatalogPartition): Configuration {
     if (!isBootstrap) return EMPTY_CONFIGURATION;

@@ -10,14 +10,14 @@ interface HeldPartitionsOptions {
   readonly self: NodeId;
   /** Returns this node's state of group 0. */
   readonly first: () => LedgerReader;
-  /** Undefined if the group is not open on this node. */
+  /** Returns a ledger partition, or undefined if it is not open on this node. */
   readonly open: (partition: number) => GroupRuntime | undefined;
   readonly remoteOptions: (partition: number) => RemoteGroupOptions;
 }
 
 /**
  * Decides whether this node serves a ledger partition from its own replica or from other nodes. Having a replica is not
- * enough: a new one starts empty, and one that is moving away no longer gets the log.
+ * enough: a new replica starts empty, and a replica that is being moved away no longer receives the log.
  */
 export class HeldPartitions {
   /**
@@ -48,7 +48,7 @@ export class HeldPartitions {
     if (group.id < this.options.count) this.remote(group.id).onOpen(group);
   }
 
-  /** Called when the catalog has changed, and every second. */
+  /** Updates which partitions are assigned to this node. Called when the catalog has changed, and every second. */
   step(): void {
     const { count, self, first } = this.options;
     const reader = first();

@@ -28,7 +28,10 @@ interface LedGroupsOptions {
 
 /** Maximum lag, in entries, at which a learner is promoted or a voter can take over leadership. */
 const CAUGHT_UP_LAG = 64;
-/** A move takes several membership changes, which are made at this interval rather than once a second. */
+/**
+ * Interval between the membership changes of a move. A move needs several, so they don't wait for the next one-second
+ * step.
+ */
 const CHANGE_INTERVAL_MS = 50;
 const MAX_CHANGE_STEPS = 20;
 const HANDOVER_TIMEOUT_MS = 1_000;
@@ -51,7 +54,7 @@ export class LedGroups {
     this.pause = new ChangeSignal(options.environment.after);
   }
 
-  /** Called every second. Never rejects. */
+  /** Makes the membership changes and leadership transfers that are due. Called every second. Never rejects. */
   async step(): Promise<void> {
     if (this.busy) return;
     this.busy = true;
@@ -71,7 +74,7 @@ export class LedGroups {
     return [...this.options.groups()].filter(({ replica }) => replica.isLeader);
   }
 
-  /** Makes the next membership change in each group that needs one. Resolves to true if any did. */
+  /** Makes the next membership change in each group that needs one. Resolves to true if any group did. */
   private async changeMembers(): Promise<boolean> {
     const changing = this.led().filter((group) => this.nextChange(group) !== undefined);
     if (changing.length === 0) return false;
@@ -114,8 +117,8 @@ export class LedGroups {
   }
 
   /**
-   * A ledger partition that is on all nodes has the same voters as group 0. Other groups are placed only on nodes that may
-   * vote.
+   * Whether a node may be a voter in the group. A ledger partition that is on all nodes has the same voters as group 0.
+   * Other groups are placed only on nodes that may vote.
    */
   private mayVote(group: number, id: NodeId): boolean {
     const { catalog, configuration, isSpread } = this.options;
@@ -144,8 +147,9 @@ export class LedGroups {
   }
 
   /**
-   * Asks a leader that is no longer in the cluster to hand over. A node that was removed while it was unreachable may
-   * never learn of that. It no longer receives the catalog, so the group would keep its old members forever.
+   * Asks group leaders that are no longer in the cluster to hand over leadership. A node that was removed while it was
+   * unreachable may never learn of its removal. It no longer receives the catalog, so its group would keep its old
+   * members forever.
    */
   private async replaceRemovedLeaders(): Promise<void> {
     const { groups, configuration, caughtUp, self } = this.options;
@@ -155,7 +159,7 @@ export class LedGroups {
       !configuration().servers.some(({ id }) => id === replica.leaderId);
     const affected = [...groups()].filter(hasRemovedLeader).slice(0, MAX_HANDOVERS_PER_STEP);
     if (affected.length === 0) return;
-    // The leader may instead be a new member that this node does not know yet.
+    // Catch up first, because an unknown leader may also be a new member that this node does not know yet.
     await caughtUp();
     for (const group of affected.filter(hasRemovedLeader)) await handOver(group, self, this.options.environment.clock);
   }

@@ -12,9 +12,9 @@ import { type LeaderWrite } from '../../group/leader-write';
 interface LedgerGroupsOptions {
   /** Number of partitions of the ledger. */
   readonly count: number;
-  /** Undefined if the partition is not open on this node. */
+  /** Returns a ledger partition, or undefined if it is not open on this node. */
   readonly group: (partition: number) => GroupRuntime | undefined;
-  /** Throws a NodeError if the node is not currently serving calls. */
+  /** Returns the port of a partition. Throws a NodeError if the node is not currently serving calls. */
   readonly port: (partition: number) => Pick<GroupPort, 'submit'>;
   readonly emptyReader: LedgerReader;
   readonly scheduler: Scheduler;
@@ -54,7 +54,10 @@ export class LedgerGroups {
     );
   }
 
-  /** Makes the leader's write complete cross-partition transfers, if the group is a partition of the ledger. */
+  /**
+   * Wraps the leader's write function so that it also completes cross-partition transfers, if the group is a ledger
+   * partition.
+   */
   wrapWrite(group: number, write: LeaderWrite): LeaderWrite {
     const { time = systemCrossTransferClock } = this.options;
     const driver = this.drivers[group];

@@ -108,7 +108,7 @@ async function ledgerBackups(
 }
 
 /**
- * Finds a consistent cut between two sets of log ends.
+ * Finds a consistent cut that lies between two sets of log ends, `from` and `to`.
  * @param from the earlier ends; no entry up to them depends on an entry after `to`
  */
 async function findConsistentEnds(

@@ -96,8 +96,8 @@ export class NodeGroups {
       alive,
       isSpread: () => this.isSpread,
       membersOf: (group) => this.membersOf(group),
-      // Place the other partitions only once this rules version is active, because older versions serve calls for any
-      // group from group 0.
+      // Place the other partitions only once this rules version is active, because older versions would answer calls
+      // for any group with the state of group 0.
       partitions: () => (first.machine.rulesVersion >= ACCESS_CONTROL_VERSION ? data.partitions : 1),
       events,
     });
@@ -151,7 +151,7 @@ export class NodeGroups {
     await this.set.stop();
   }
 
-  /** Undefined if the group is not open on this node. */
+  /** Returns a group, or undefined if it is not open on this node. */
   get(group: number): GroupRuntime | undefined {
     return this.set.get(group);
   }
@@ -213,10 +213,9 @@ export class NodeGroups {
   }
 
   /**
-   * Called on a node that was removed from the cluster. A group with two voters needs both to commit the removal of
-   * one, so this node must keep running until then. So does a spread partition, whose other members may be removed at
-   * the same time. Resolves when no group needs this node any more, or at the
-   * deadline.
+   * Keeps a node that was removed from the cluster running until no group needs it any more, or until the deadline. A
+   * group with two voters needs both of them to commit the removal of one. A partition that is not on all nodes may
+   * need this node too, because its other members may be removed at the same time.
    */
   async leave(deadlineMs: number): Promise<void> {
     const { clock } = this.environment;
@@ -235,8 +234,8 @@ export class NodeGroups {
   }
 
   /**
-   * Returns a spread partition that would lose its majority without this node, because another of its members is down or
-   * was removed and has not been replaced yet.
+   * Among the partitions that are not on all nodes, returns one that would lose its majority without the given node,
+   * because another of its members is down or was removed and has not been replaced yet.
    */
   async partitionThatNeeds(id: NodeId): Promise<number | undefined> {
     const { first, data, alive } = this.options;
@@ -333,7 +332,8 @@ export class NodeGroups {
       // Group 0 activates new rules first. Until it has, polling the members of each group would only keep quiescent
       // groups awake.
       const { rulesVersion } = this.options.first.machine;
-      // Writes wait until all partitions of the ledger have the same rules, so these follow even if a member is down.
+      // Writes wait until all ledger partitions have the same rules version, so ledger partitions upgrade even if a
+      // member is down.
       if (machine.rulesVersion < rulesVersion)
         void rulesUpgrade.step(id < this.options.data.partitions ? rulesVersion : undefined);
       for (const server of replica.status().configuration.servers)
@@ -375,13 +375,16 @@ function ignoreNodeError(error: unknown): void {
   if (!(error instanceof NodeError)) throw error;
 }
 
-/** A retryable error. The retry then gets the error that the stream does not exist. */
+/** Returns a retryable error for a group that was deleted. The retry then reports that the stream does not exist. */
 function groupGoneError(group: number): NodeError {
   const message = `Group ${group} is no longer in the cluster; try again.`;
   return new NodeError('NOT_READY', message, { retryAfterMs: QUERY_TIMEOUT_MS });
 }
 
-/** Adds the group number to every event, and demotes info to debug, because a node may have a thousand groups. */
+/**
+ * Returns a logger that adds the group number to every event. It logs info events at debug level, because a node may
+ * have a thousand groups.
+ */
 function eventsOf(group: number, events: EventLog): EventLog {
   return {
     debug: (fields, message) => events.debug({ group, ...fields }, message),

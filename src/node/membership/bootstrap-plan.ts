@@ -23,7 +23,7 @@ export function isClusterId(text: string): boolean {
   return CLUSTER_ID.test(text);
 }
 
-/** The first MAX_VOTERS servers, ordered by name, are voters. The others are learners. */
+/** Returns the initial configuration. The first MAX_VOTERS servers by name are voters, and the others are learners. */
 export function firstConfiguration(servers: readonly Server[]): Configuration {
   const ids = [...servers].sort((a, b) => (a.name < b.name ? -1 : 1)).map(({ id }) => id);
   return { voters: ids.slice(0, MAX_VOTERS), votersOutgoing: [], learners: ids.slice(MAX_VOTERS), servers };

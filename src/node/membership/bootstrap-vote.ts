@@ -41,7 +41,10 @@ export class BootstrapVote {
     private readonly save: (record: VoteRecord) => Promise<void>,
   ) {}
 
-  /** Returns a new ballot. This node promises it first, so that it cannot use the same ballot again after a crash. */
+  /**
+   * Returns a new ballot. This node first stores a promise for the ballot, so that it cannot use the same one again
+   * after a crash.
+   */
   newBallot(proposer: NodeId, afterRound: number): Promise<Ballot> {
     return this.serialized(async () => {
       const { promised, accepted } = this.record;

@@ -38,9 +38,12 @@ export interface ClusterEntryOptions {
 
 const CLUSTER_ID_BYTES = 16;
 const CALL_TIMEOUT_MS = 1_000;
-/** Search time on loopback. Members on the same machine try to reach a lost member four times a second. */
+/**
+ * How long to search for a cluster on loopback. Members on the same machine try to reach a lost member four times a
+ * second.
+ */
 const LOCAL_SEARCH_MS = 750;
-/** Search time over a network, where a connection attempt can take seconds. */
+/** How long to search for a cluster over a network, where a connection attempt can take seconds. */
 const SEARCH_MS = 3_000;
 /** Time allowed for the join addresses to respond. */
 const RESPONSE_TIMEOUT_MS = 1_000;
@@ -130,7 +133,7 @@ export class ClusterEntry {
     });
   }
 
-  /** If several nodes with `--bootstrap` find each other, only the first by name may bootstrap a cluster. */
+  /** Fails the startup if other nodes were also started with `--bootstrap`, unless this node's name sorts first. */
   private failIfOthersBootstrap(): void {
     const { name, id } = this.self;
     for (const { member, introduction } of this.neighbours.all()) {

@@ -88,8 +88,8 @@ function decisiveResult(options: ClusterSearchOptions): SearchResult | undefined
 }
 
 /**
- * Handles a cluster that never said whether it knows this node. Neither bootstrapping nor joining is safe, so the
- * operator has to decide.
+ * Handles a cluster that never confirmed whether this node is one of its members. Neither bootstrapping nor joining is
+ * safe, so the operator has to decide.
  */
 function resultForUnconfirmed(options: ClusterSearchOptions, clusterId: string): SearchResult {
   const answer = options.gossip.joinAddresses().find((item) => item.clusterId === clusterId);

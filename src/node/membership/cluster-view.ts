@@ -63,7 +63,7 @@ export class ClusterView {
     return newestMembers(this.options.gossip()).some(({ tags }) => tags.name === name && tags.nonVoter);
   }
 
-  /** The other members; live ones first. */
+  /** Returns the other members, with the live ones first. */
   livePeers(self: NodeId): NodeId[] {
     const others = this.members().filter((member) => member.suffrage !== 'none' && member.nodeId !== self);
     const alive = others.filter((member) => member.liveness === 'alive');

@@ -10,6 +10,7 @@ export interface TagSource {
 }
 
 /**
+ * Returns the tags that this node gossips.
  * @param rulesVersion the newest rules version that this program supports. It is only informative, because the leader
  * checks the version over RPC.
  */

@@ -3,13 +3,13 @@ import { decodeBody, decodeJson, PEER_IDENTITY } from '../../group/peers/peer-ca
 import type { Configuration } from '../../raft/core';
 import { BOOTSTRAP_PLAN, type BootstrapPlan, isBootstrapMember } from './bootstrap-plan';
 
-/** The node that requests an introduction. */
+/** The node that asks another node to identify itself. */
 export interface Requester {
   readonly name: string;
   readonly nodeId: string;
 }
 
-/** `alone` for `--bootstrap`; the number of nodes for `--bootstrap-expect`. */
+/** How a node bootstraps a cluster: `alone` for `--bootstrap`, or the number of nodes for `--bootstrap-expect`. */
 export type BootstrapMode = 'alone' | number;
 
 /** The response to `PEER_CALLS.identify`. Version 0.1.0 omits the optional fields. */
@@ -27,7 +27,9 @@ export const INTRODUCTION = PEER_IDENTITY.extend({
 
 export type Introduction = Readonly<z.infer<typeof INTRODUCTION>>;
 
-/** Returns undefined for callers running version 0.1.0, which do not identify themselves. */
+/**
+ * Decodes the caller's identity. Returns undefined for callers running version 0.1.0, which do not identify themselves.
+ */
 export function decodeRequester(body: Buffer): Requester | undefined {
   if (decodeJson(body)['name'] === undefined) return undefined;
   return decodeBody(z.object({ name: z.string(), nodeId: z.string() }), body);

@@ -31,7 +31,7 @@ export type Objection = (clusterId: string) => Promise<string | undefined>;
 
 const ADDRESSEE = z.object({ nodeId: z.string() });
 const ADOPTION = ADDRESSEE.extend({ clusterId: z.string(), partitions: z.int() });
-/** Leaders running version 0.1.0 send only the reason. */
+/** The body of a call that refuses this node. Leaders running version 0.1.0 send only the reason. */
 const REFUSAL = ADDRESSEE.extend({ reason: z.string(), requiredRules: z.int().optional() });
 
 interface PendingJoin {
@@ -127,7 +127,10 @@ export class JoinService {
     return encodeJson({});
   }
 
-  /** No cluster check is needed here, because the handshake has already refused callers from other clusters. */
+  /**
+   * Handles the notice that this node was removed. No cluster check is needed, because the handshake has already
+   * refused callers from other clusters.
+   */
   async removed(call: IncomingCall): Promise<Buffer> {
     this.checkAddressee(decodeBody(ADDRESSEE, call.body).nodeId);
     if (this.identity.clusterId === '') throw refusal('NOT_JOINING', 'this node belongs to no cluster');
@@ -139,7 +142,10 @@ export class JoinService {
     return this.options.identity();
   }
 
-  /** Any cluster may call, but only the one that this node was configured to join may adopt or refuse it. */
+  /**
+   * Checks that the calling cluster is the one that this node was configured to join. Any cluster can call, but no
+   * other may adopt or refuse this node.
+   */
   private async checkClusterAllowed(clusterId: string): Promise<void> {
     if (!this.waiting) throw this.notJoiningError();
     const { waiting } = this;

@@ -38,7 +38,8 @@ export interface JointBootstrapOptions {
 
 const POLL_INTERVAL_MS = 200;
 /**
- * The first node by name proposes. After this many polls the others also propose, in case it cannot reach all of them.
+ * Number of polls during which only the first node by name proposes. After that the others propose too, in case the
+ * first node cannot reach all of them.
  */
 const POLLS_FOR_FIRST_NODE = 25;
 
@@ -116,7 +117,10 @@ export class JointBootstrap {
     });
   }
 
-  /** A node whose own address is not among the join addresses cannot be a bootstrap member. It joins later. */
+  /**
+   * Whether this node's own address is among the join addresses. If not, it cannot be a bootstrap member and joins
+   * later.
+   */
   private isListed(): boolean {
     const { gossip, addresses, expected } = this.options;
     return addresses < expected || gossip.joinAddresses().some(({ gossipAddr }) => gossipAddr === gossip.gossipAddr);

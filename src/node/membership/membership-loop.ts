@@ -23,7 +23,10 @@ export interface MembershipLoopOptions {
   readonly scheduler?: Pick<Scheduler, 'every'>;
 }
 
-/** The same interval as other maintenance tasks, so that an idle node wakes only once for all of them. */
+/**
+ * Interval between steps. It matches that of other maintenance tasks, so that an idle node wakes only once for all of
+ * them.
+ */
 const STEP_INTERVAL_MS = 250;
 const CALL_TIMEOUT_MS = 2_000;
 /** Number of steps between checks of whether all members support a newer rules version. */

@@ -43,7 +43,7 @@ export class MembershipManager {
 
   constructor(private readonly options: MembershipManagerOptions) {}
 
-  /** Makes at most one change. Called regularly; does nothing on a follower. */
+  /** Makes at most one membership change. Called regularly; does nothing on a follower. */
   async step(): Promise<void> {
     if (this.working || !this.options.replica.isLeader) return;
     this.working = true;
@@ -52,7 +52,7 @@ export class MembershipManager {
       action = this.nextAction();
       if (action) await this.execute(action);
     } catch (error) {
-      // Usually a node did not respond. A later step retries.
+      // The usual cause is a node that did not respond. A later step retries.
       const nodeId = action && 'candidate' in action ? action.candidate.nodeId : (action?.id ?? '');
       this.logError(nodeId, error);
       if (action && action.kind !== 'update_address') this.postpone(nodeId);

@@ -30,7 +30,7 @@ export type MembershipAction =
   | { readonly kind: 'add'; readonly candidate: Candidate; readonly replaces: NodeId | undefined }
   | { readonly kind: 'promote'; readonly id: NodeId }
   | { readonly kind: 'update_address'; readonly id: NodeId; readonly rpcAddr: string }
-  /** Tell a removed node that it was removed, in case it does not know. */
+  /** Notify a node of its removal, which it may not know about. */
   | { readonly kind: 'tell_removed'; readonly candidate: Candidate }
   /** Tell the node that its name is taken, provided that `nameOwner`, the member with that name, responds. */
   | {

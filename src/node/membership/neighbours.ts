@@ -15,7 +15,7 @@ export interface NeighboursOptions {
 
 export interface Neighbour {
   readonly member: GossipMember;
-  /** Undefined until the node has responded. */
+  /** The node's introduction, or undefined until it has responded. */
   readonly introduction: Introduction | undefined;
 }
 
@@ -48,7 +48,10 @@ export class Neighbours {
       .map((member) => ({ member, introduction: this.introductionOf(member) }));
   }
 
-  /** The result is `stranger` only after all live members have responded, because some of them may lag behind. */
+  /**
+   * Returns whether the cluster has a member with this node's name. The result is `stranger` only after all live
+   * members have responded, because some of them may lag behind.
+   */
   acquaintance(clusterId: string): Acquaintance {
     const answers = this.all()
       .filter(({ member }) => member.tags.clusterId === clusterId)
@@ -78,7 +81,7 @@ export class Neighbours {
       const response = decodeBody(INTRODUCTION, await callAddress(tags.rpcAddr, PEER_CALLS.identify, encodeJson(self)));
       if (response.nodeId === tags.nodeId) this.introductions.set(tags.nodeId, response);
     } catch (error) {
-      // The node is paused, busy or gone. The next call of `ask` retries.
+      // The node is paused, busy or gone. The next call of `requestIntroductions` retries.
       this.options.events.debug({ node: tags.name, err: error }, 'a neighbour did not introduce itself');
     } finally {
       this.inFlight.delete(tags.nodeId);

@@ -64,7 +64,7 @@ export class PageUrls {
   }
 }
 
-/** Accepts only an exact origin, because the URL becomes part of an HTTP header. */
+/** Parses a peer's console URL. Only an exact origin is accepted, because the URL becomes part of an HTTP header. */
 function parseOrigin(field: unknown): string | undefined {
   if (typeof field !== 'string' || !/^https?:\/\//.test(field) || !URL.canParse(field)) return undefined;
   return new URL(field).origin === field ? field : undefined;

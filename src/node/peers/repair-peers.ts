@@ -29,8 +29,8 @@ export function repairPeers(options: RepairPeersOptions): RepairPeers {
       .flatMap(({ tags }) => (tags.nodeId === data.nodeId ? [] : [tags.nodeId]));
   return {
     peers: () => {
-      // Only group 0 needs this. The other groups open after it is running, and their members are a subset of its
-      // members.
+      // Only group 0 needs its addresses set here. The other groups open after it is running, and all their members are
+      // also members of group 0.
       if (group === FIRST_GROUP) addresses.follow(stored(), gossip(), data.clusterId);
       return [...new Set([...alive(), ...stored().map(({ id }) => id)])];
     },

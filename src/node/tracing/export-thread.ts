@@ -14,7 +14,9 @@ function post(message: FromExportThread): void {
   port.postMessage(message);
 }
 
-/** Redacts quoted text, because errors about a header quote its value, which may be a credential. */
+/**
+ * Reports a warning. Quoted text is redacted, because errors about a header quote its value, which may be a credential.
+ */
 function warn(text: string): void {
   post({ kind: 'warning', text: text.replace(/".*"/s, '"…"') });
 }
@@ -67,7 +69,10 @@ function readableSpan(span: Span, resource: Resource): ReadableSpan {
   };
 }
 
-/** Rounds to microseconds, because a double cannot represent the current time more precisely. */
+/**
+ * Converts a time to OpenTelemetry's format. It is rounded to microseconds, because a double cannot represent the
+ * current time more precisely.
+ */
 function hrTime(timeMs: number): HrTime {
   const micros = Math.round(timeMs * 1_000);
   return [Math.floor(micros / 1e6), (micros % 1e6) * 1_000];

@@ -55,7 +55,10 @@ export function otlpSettings(
   return { protocol, url, batching: batchingOf(variables, warn), variables: Object.fromEntries(others) };
 }
 
-/** The trace-specific variable takes precedence over the one for all signals. */
+/**
+ * Returns the name of the variable that provides a setting. The variable for traces takes precedence over the one for
+ * all signals.
+ */
 function variableFor(setting: string, variables: Environment): string | undefined {
   return [`OTEL_EXPORTER_OTLP_TRACES_${setting}`, `OTEL_EXPORTER_OTLP_${setting}`].find((name) => name in variables);
 }
@@ -79,7 +82,8 @@ function protocolOf(variables: Environment, warn: (message: string) => void): Ot
 }
 
 /**
- * Returns undefined if the text is not a valid endpoint for this protocol. Only a gRPC endpoint may omit the scheme.
+ * Returns the URL of an endpoint, or undefined if the text is not valid for this protocol. Only a gRPC endpoint may
+ * omit the scheme.
  */
 function urlOf(text: string, protocol: OtlpProtocol, isBase: boolean): string | undefined {
   if (protocol === 'grpc' && !text.includes('://')) return URL.canParse(`https://${text}`) ? text : undefined;

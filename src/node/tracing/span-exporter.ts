@@ -34,7 +34,10 @@ export class SpanExporter {
   private isBusy = true;
   private hasExited = false;
 
-  /** Returns undefined, without loading anything, if neither the option nor the environment enables traces. */
+  /**
+   * Starts the exporter. Returns undefined, without loading anything, if neither the option nor the environment enables
+   * traces.
+   */
   static open({ endpoint, environment, resource, events }: SpanExporterOptions): SpanExporter | undefined {
     const settings = otlpSettings(endpoint, environment, (message) => events.warn({}, message));
     return settings && new SpanExporter({ settings, resource }, events);

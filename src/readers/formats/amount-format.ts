@@ -74,7 +74,7 @@ export interface AmountOwner {
   readonly transfer?: string | undefined;
 }
 
-/** Maximum number of owners to record, so that they can all be looked up in one call. */
+/** Maximum number of `AmountOwner` entries to record, so that they can all be looked up in one call. */
 const MAX_OWNERS = 1000;
 
 export interface Amount {
@@ -110,15 +110,18 @@ export class AmountFormat {
     else if (WITH_DECIMAL_POINT.test(text)) this.point ??= { line, text };
   }
 
-  /** Records the owner of a row that has an ambiguous amount. Call this after `learn` has seen the row's amounts. */
+  /**
+   * Records the fields that identify the ledger of a row with an ambiguous amount. Call this after `learn` has seen the
+   * row's amounts.
+   */
   noteOwner(line: number, owner: AmountOwner): void {
     if (line !== this.lastAmbiguousLine || this.owners.size >= MAX_OWNERS) return;
     this.owners.set(JSON.stringify(owner), owner);
   }
 
   /**
-   * The owners of rows with ambiguous amounts such as `1.500`. Empty if something else in the file determines the
-   * decimal mark.
+   * The fields that identify the ledgers of rows with ambiguous amounts such as `1.500`. Empty if something else in the
+   * file determines the decimal mark.
    */
   get ambiguousOwners(): readonly AmountOwner[] {
     return this.mark || this.point || this.comma || this.hasAmbiguousComma ? [] : [...this.owners.values()];

@@ -59,7 +59,7 @@ export class DateFormat {
       this.ambiguous ??= { line, text };
       return;
     }
-    // No country uses dots as separators with the month first.
+    // A date with dots has the day first, because no country uses dots with the month first.
     if (separator === '.' || Number(first) > 12) this.dayFirst ??= { line, text };
     else if (Number(second) > 12) this.monthFirst ??= { line, text };
     else if (first !== second) this.ambiguous ??= { line, text };
@@ -85,7 +85,7 @@ export class DateFormat {
     return this.ambiguous && `--dates ${this.order ?? 'dmy'}`;
   }
 
-  /** Returns microseconds since the Unix epoch, or the error message. */
+  /** Parses a date. Returns microseconds since the Unix epoch, or an error message. */
   read(explicit: string): number | string {
     if (this.lastRead?.explicit !== explicit) this.lastRead = { explicit, time: this.parse(explicit) };
     return this.lastRead.time;

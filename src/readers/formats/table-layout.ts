@@ -28,7 +28,10 @@ export function formatLine({ amounts, dates }: TableOptions): string {
   return options.length === 0 ? '' : `read with ${options.join(' ')}\n`;
 }
 
-/** @param head the start of the file */
+/**
+ * Detects the layout and the formats of a table.
+ * @param head the start of the file
+ */
 export function tableOptions(head: string, profile: ImportProfile, isBankFile: boolean): TableOptions {
   const explicitMapping = mappingOf(profile);
   const [, decimal, dates] = FORMAT_LINE.exec(head.replace(/^\ufeff/, '')) ?? [];
@@ -65,6 +68,7 @@ function statementRules(format: AmountFormat, profile: ImportProfile, isBankFile
 }
 
 /**
+ * Finds the separator and the header line of a table.
  * @param head the start of the file
  * @param mappedNames the columns that the mapping refers to
  * @param columns the value of `--columns`

@@ -33,7 +33,7 @@ export interface TableOptions {
   readonly mapping: MappingRules;
   /** Set only for a statement, whose amounts are relative to the statement's own account. */
   readonly statement?: StatementRules;
-  /** Lines that are labelled like a total but turned out to be accounts. */
+  /** Lines that are labelled like a total but turned out to define accounts. */
   readonly dataLines?: ReadonlySet<number>;
   /** True during the first pass, which only detects the formats of amounts and dates without parsing them. */
   readonly isLearning: boolean;

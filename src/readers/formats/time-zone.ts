@@ -104,7 +104,10 @@ export class TimeZone {
     return `${/\d[T ] *\d/i.test(text) ? text : `${text} 00:00`}${this.offsetAt(local)}`;
   }
 
-  /** @param local the local wall-clock time, in milliseconds as if it were UTC */
+  /**
+   * Returns the zone's UTC offset at a local time.
+   * @param local the local wall-clock time, in milliseconds as if it were UTC
+   */
   private offsetAt(local: number): string {
     if (this.fixed !== undefined) return this.fixed;
     const hour = Math.floor(local / MS_PER_HOUR);

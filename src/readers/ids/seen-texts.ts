@@ -6,7 +6,7 @@ const CLOSING_BRACE = 0x7d;
 const CAPITAL_A = 0x41;
 const CAPITAL_Z = 0x5a;
 const INITIAL_SLOTS = 1 << 10;
-/** At this size, the table uses 384 MiB of memory. */
+/** Maximum number of texts. At this size, the table uses 384 MiB of memory. */
 const MAX_TEXTS = 16_000_000;
 
 /**
@@ -23,6 +23,7 @@ export class SeenTexts {
   private lastLow = 0;
 
   /**
+   * Records that a text was seen on a line.
    * @param isUuid whether to treat different spellings of a UUID as equal
    * @returns the line on which the text was first seen, or undefined if it is new
    */

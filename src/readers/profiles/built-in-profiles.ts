@@ -69,9 +69,9 @@ const PAYPAL: ImportProfile = {
 };
 
 /**
- * If a file has several candidate columns for the id, the date or the description, the first in the list is used. These
- * three fields identify rows that were imported before, so append new names at the end of a list, and never add to the
- * list of ids.
+ * The profile for bank statements. If a file has several candidate columns for the id, the date or the description, the
+ * first in the list is used. These three fields identify rows that were imported before, so append new names at the end
+ * of a list, and never add to the list of ids.
  */
 const BANK: ImportProfile = {
   description:

@@ -22,8 +22,8 @@ const TRANSFER_FIELDS = TRANSFER_EXPORT_COLUMNS.filter(
 );
 const IN_TRANSIT = /^in-transit:\d+:\d+:[\w.-]+$/;
 /**
- * Limit on remembered transaction ids. It is enough, because the rows of a multi-partition transaction are at most
- * seconds apart.
+ * Maximum number of remembered transaction ids. This is enough, because the rows of a multi-partition transaction are
+ * at most seconds apart.
  */
 const MAX_REMEMBERED_TRANSACTIONS = 100_000;
 
@@ -128,8 +128,8 @@ function pickNonEmpty(row: Row, names: readonly string[]): Row {
 }
 
 /**
- * An expiry has no id and is imported as a void. This derives the void's id from the hold, so that it is the same in
- * every import.
+ * Derives the id of the void that replaces an expiry, which has no id of its own. The id depends only on the hold, so
+ * that it is the same in every import.
  */
 function expiryId(hold: string): string {
   return `expiry-${createHash('sha256').update(hold).digest('hex').slice(0, 32)}`;

@@ -9,6 +9,7 @@ import { UsageError } from '../../errors/command-errors';
 import { writeSheetAsCsv, type WrittenSheet } from './workbook/sheet-as-csv';
 
 /**
+ * Prepares the input as a file that can be read several times.
  * @param file the path of the input, or `-` for stdin
  * @param sheetName the value of `--sheet`
  * @param use called with the path to read. For a workbook, this is the path of the converted CSV, and `sheet` is set.

@@ -14,8 +14,8 @@ interface StatedBalance {
 }
 
 /**
- * Each balance in a statement implies an opening balance, and all of them must imply the same one. Rows must be added
- * oldest first.
+ * Checks the balances of a statement. Each of them implies an opening balance, and all must imply the same one. Rows
+ * must be added oldest first.
  */
 export class BalanceCheck {
   /** The sum of the rows so far. */
@@ -79,7 +79,10 @@ export class BalanceCheck {
     }
   }
 
-  /** @param opening the opening balance row, if `value` was computed from it */
+  /**
+   * Checks that a stated balance implies the same opening balance as the previous one.
+   * @param opening the opening balance row, if `value` was computed from it
+   */
   private compare(line: number, value: Decimal, check: string, opening?: StatedBalance): void {
     const { impliedOpening, sum, anchor } = this;
     const implied = value.minus(sum);

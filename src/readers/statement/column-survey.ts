@@ -28,7 +28,10 @@ const FALSE_VALUE = /^(?:|no?|false|0|nein|non|nee|-)$/;
 
 /** An ambiguity in the file that the user must resolve with an option. */
 export interface Ambiguity {
-  /** Lines that the column would affect. If the balances verify one of them and add up, the column is irrelevant. */
+  /**
+   * Lines that the column would affect. The column is irrelevant if the balance check covers one of these lines and
+   * passes.
+   */
   readonly lines: readonly number[];
   readonly message: string;
 }
@@ -192,8 +195,8 @@ export class ColumnSurvey {
   }
 
   /**
-   * Reports a mapping that has only one of the debit and credit columns, which makes the rows of the other look as if
-   * they moved no money.
+   * Reports a mapping that has only one of the debit and credit columns. Rows that use the other column would then seem
+   * to move no money.
    */
   private missingColumnAmbiguities(header: HeaderMapping): Ambiguity[] {
     const missing = ['debit', 'credit'].find((field) => !header.isDecided(field));

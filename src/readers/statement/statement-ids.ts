@@ -23,7 +23,10 @@ export function comparableText(text: string): string {
 export class ContentIds {
   private readonly seen = new SeenTexts();
 
-  /** @param known the occurrence number given in a file of refused rows */
+  /**
+   * Returns the id of the next row.
+   * @param known the occurrence number given in a file of refused rows
+   */
   next(content: RowContent, known: number | undefined): { readonly id: string; readonly occurrence: number } {
     const { account, localTime, amount, text } = content;
     const key = JSON.stringify(['statement', account, localTime, amount, comparableText(text)]);

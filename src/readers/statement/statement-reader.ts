@@ -19,7 +19,10 @@ import { derivedId } from '../../ledger/commands/derived-id';
 import { formatId, normaliseId } from '../../ledger/commands/identifiers';
 
 const MAX_METADATA_BYTES = 1024;
-/** Limits memory use, because the reader keeps a running balance for each account. */
+/**
+ * Maximum number of accounts in a statement. This limits memory use, because the reader keeps a running balance for
+ * each account.
+ */
 const MAX_ACCOUNTS = 200_000;
 
 /** A row with an amount, whether it is imported or not. */
@@ -90,7 +93,10 @@ export class StatementReader {
     observer?.summary({ line, kind, account: undefined, balance, totals: { amount: figure }, looksLikePayment: false });
   }
 
-  /** Returns undefined if the row is not a payment, is excluded, or moves no money. Throws RowError. */
+  /**
+   * Parses a statement row. Returns undefined if the row is not a payment, is excluded, or moves no money. Throws
+   * RowError.
+   */
   read(record: InputRecord, cells: readonly string[]): ImportRow | undefined {
     const { header } = this;
     const { table } = this.options;
@@ -138,7 +144,8 @@ export class StatementReader {
   }
 
   /**
-   * Ignores parse errors in a row that `--only` or `--skip` excludes. If the row mattered, the balance check will fail.
+   * Parses a row that `--only` or `--skip` excludes, and ignores any errors in it. If the row mattered, the balance
+   * check will fail.
    */
   private filteredEntry(row: TableRow, line: number): StatementEntry | undefined {
     try {
@@ -173,7 +180,7 @@ export class StatementReader {
     const balanceAfter = balance ?? (isCounted ? before?.plus(amounts.net) : before);
     if (balanceAfter) this.setBalance(account, balanceAfter);
     const reason = omission ?? (isCounted ? undefined : 'unbooked');
-    // Spreading the amounts into the entry would make a large import several times slower.
+    // Copy the amounts field by field, because object spread would make a large import several times slower.
     const { gross, fee, net, currency } = amounts;
     const entry: StatementEntry = {
       gross,
@@ -286,7 +293,10 @@ function accountKey(texts: FieldTexts): string {
 
 type Movement = Required<Pick<NamedTransfer, 'debitAccount' | 'creditAccount' | 'amount'>>;
 
-/** @param amount the amount that the statement's own account receives */
+/**
+ * Returns the accounts and the amount of a transfer, or undefined if the amount is zero.
+ * @param amount the amount that the statement's own account receives
+ */
 function movement(amount: Decimal, own: string, texts: FieldTexts, field: string): Movement | undefined {
   if (amount.isZero()) return undefined;
   const other = texts.get(field);

@@ -19,7 +19,7 @@ interface StatementContext {
   readonly isRefusedRowsFile: boolean;
 }
 
-/** Throws a UsageError if the meaning of a column is ambiguous. */
+/** Scans a statement. Throws a UsageError if the meaning of a column is ambiguous. */
 export async function scanStatement(first: FilePasses, context: StatementContext): Promise<ScannedFile> {
   const { profile, folder, isRefusedRowsFile } = context;
   const { table } = first.reader;

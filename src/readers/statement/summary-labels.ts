@@ -2,8 +2,8 @@
 import { foldText } from './words';
 
 /**
- * `balance` is a balance that is not labelled as opening or closing. `other` is a figure that cannot be checked, such
- * as a count.
+ * The kind of a summary row. `balance` is a balance that is not labelled as opening or closing. `other` is a figure
+ * that cannot be checked, such as a count.
  */
 export type SummaryKind = 'opening' | 'closing' | 'balance' | 'total' | 'total-in' | 'total-out' | 'other';
 

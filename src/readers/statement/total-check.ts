@@ -72,7 +72,10 @@ export class TotalCheck {
     if (this.waiting.length > MAX_WAITING) this.finish([]);
   }
 
-  /** @param accounts the sums of each account, since a file with several currencies has a total for each */
+  /**
+   * Checks the remaining totals at the end of the file.
+   * @param accounts the sums of each account, since a file with several currencies has a total for each
+   */
   finish(accounts: readonly Sums[]): void {
     this.dropMatchedTotals([this.section, this.fileTotals]);
     for (const total of this.waiting) {

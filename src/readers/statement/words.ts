@@ -5,7 +5,9 @@ export const DIRECTIONS = ['in', 'out'] as const;
 export type Direction = (typeof DIRECTIONS)[number];
 
 export const STATUS_CHOICES = ['take', 'skip'] as const;
-/** `take` and `skip` are chosen by the user. The other values are the meanings of built-in words. */
+/**
+ * The status of a row. `take` and `skip` are chosen by the user. The other values are the meanings of built-in words.
+ */
 export type Status = (typeof STATUS_CHOICES)[number] | 'booked' | 'pending' | 'failed';
 
 /**

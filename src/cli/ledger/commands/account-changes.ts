@@ -7,7 +7,10 @@ import { type Session } from '../session';
 import { Refused, UsageError } from '../terminal';
 import { labelChangeOf } from '../label-options';
 
-/** @param account the parent command, `ledger account` */
+/**
+ * Adds the subcommands that change an account.
+ * @param account the parent command, `ledger account`
+ */
 export function addAccountChanges(account: Command, session: () => Session): void {
   account
     .command('close')

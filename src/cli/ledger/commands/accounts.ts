@@ -203,6 +203,7 @@ function accountRows(account: AccountView): [string, Cell][] {
 }
 
 /**
+ * Returns the table rows that show a balance.
  * @param when which balance this is. Past balances have no change count, and balances by effective time also have no
  * pending or available amounts.
  */

@@ -128,7 +128,10 @@ async function consume(session: Session, options: ConsumeFlags): Promise<void> {
   });
 }
 
-/** Without --partition, reads the partitions one after another, or concurrently if --follow is given. */
+/**
+ * Reads a named stream. Without --partition, it reads the partitions one after another, or concurrently if --follow is
+ * given.
+ */
 async function consumeNamed(session: Session, options: ConsumeFlags): Promise<void> {
   const { stream: name, follow } = options;
   await session.connected(async (client) => {
@@ -201,7 +204,10 @@ async function consumeOptions(
   return { ...common, from, until: nextOffset, onProgress };
 }
 
-/** @param partition the record's partition, if it was read from a named stream */
+/**
+ * Prints one record.
+ * @param partition the record's partition, if it was read from a named stream
+ */
 function print(session: Session, record: RecordView, partition?: number): void {
   const { output } = session;
   const { offset, term, timestamp, type, value, subject, key } = record;

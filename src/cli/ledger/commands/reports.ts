@@ -90,7 +90,9 @@ async function report(session: Session, { method, print }: ReportDefinition, fla
   print(session.output, result);
 }
 
-/** A CSV file has no rows of totals, because a sum over its column would count them twice. */
+/**
+ * Prints a trial balance. CSV output has no row of totals, because summing a column would then count everything twice.
+ */
 function printTrialBalance(output: Output, result: Report): void {
   const rows = [...result.rows, ...(output.format === 'csv' ? [] : [{ ...result.total, name: 'total' }])];
   const cells = rows.map(({ name, type, opening, debits, credits, closing }) => [

@@ -41,7 +41,9 @@ async function* linesFrom({ terminal }: Session): AsyncGenerator<string> {
   for await (const line of linesOf(terminal.stdin)) yield line.toString('utf8');
 }
 
-/** The account stores the id of the request that opened it, so retrying the same request gives the same result. */
+/**
+ * Registers one user name. The account stores the id of the request that opened it, so a retry gives the same result.
+ */
 async function signUpOne(
   { output }: Session,
   client: LedgerClient,

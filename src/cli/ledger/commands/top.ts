@@ -47,7 +47,10 @@ async function top(session: Session, { interval, count = Infinity }: TopOptions)
   });
 }
 
-/** Returns an empty list if no node responds, so that the display reports this and keeps refreshing. */
+/**
+ * Returns the status of the nodes, or an empty list if none responds, so that the display can report this and keep
+ * refreshing.
+ */
 async function fetchStatus(client: LedgerClient): Promise<readonly ServerStatus[]> {
   return client.status({ timeoutMs: 2_000 }).catch(() => []);
 }

@@ -65,7 +65,10 @@ export function addBalanceCommand(program: Command, session: () => Session): voi
     .action((name: string, options: BalanceOptions) => balance(session(), name, options));
 }
 
-/** @param attributes the times that the command accepts */
+/**
+ * Adds the options that all kinds of transfers share.
+ * @param attributes the times that the command accepts
+ */
 export function addCommonOptions(command: Command, attributes = TRANSFER_ATTRIBUTES.slice()): Command {
   command
     .option(

@@ -26,7 +26,10 @@ export function addWatchCommand(program: Command, session: () => Session): void 
     });
 }
 
-/** The consistency options apply to the first response. Later responses are always newer than the first. */
+/**
+ * Prints the balances whenever they change. The consistency options apply only to the first response, since later ones
+ * are always newer.
+ */
 async function watch(session: Session, names: readonly string[], flags: WatchFlags): Promise<void> {
   const { output, terminal } = session;
   const consistency = consistencyOf(flags);

@@ -23,7 +23,10 @@ export interface Explanation {
   readonly advice: string;
 }
 
-/** @param name a result name or an error reason, in upper or lower case */
+/**
+ * Returns the explanation of a name, or undefined if it is unknown.
+ * @param name a result name or an error reason, in upper or lower case
+ */
 export function explain(name: string): Explanation | undefined {
   const lower = name.toLowerCase();
   const result = resultInfoByName(lower);

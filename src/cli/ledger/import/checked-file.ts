@@ -18,6 +18,9 @@ export interface CheckedFile {
    * id.
    */
   wrapSink(client: LedgerClient, sink: RowSink): RowSink;
-  /** @param isDone whether all rows have been sent */
+  /**
+   * Returns the report of the import.
+   * @param isDone whether all rows have been sent
+   */
   report(client: LedgerClient, isDone: boolean): Promise<ImportReport>;
 }

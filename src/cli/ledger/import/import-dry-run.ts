@@ -25,7 +25,9 @@ export interface ImportDryRunOptions {
   readonly isJson: boolean;
 }
 
-/** Fails like a real import: throws Refused if any row would be refused or if the run is interrupted. */
+/**
+ * Dry-runs an import. Like a real import, it throws Refused if any row would be refused or if the run is interrupted.
+ */
 export async function dryRunImport(
   client: LedgerClient,
   session: Session,

@@ -49,7 +49,10 @@ export class ImportRun {
     this.repeats = options.from?.repeats ?? 0;
   }
 
-  /** @returns false if the run was interrupted and can be resumed */
+  /**
+   * Runs the import.
+   * @returns false if the run was interrupted and can be resumed
+   */
   async run(input: Readable): Promise<boolean> {
     const { signal } = this.options;
     const stop = (): void => void input.destroy();

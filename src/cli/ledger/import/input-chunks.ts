@@ -71,7 +71,7 @@ export class ChunkBuilder {
 
   /**
    * Returns whether the row belongs to the open unit. An unreadable row might be part of the adjacent transaction, so
-   * it joins it; this prevents the transaction from being applied without that row.
+   * it is added to that unit. This prevents the transaction from being applied without the row.
    */
   private joinsOpenUnit({ transaction }: ImportRow): boolean {
     const { openUnit } = this;

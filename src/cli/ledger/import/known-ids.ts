@@ -3,12 +3,15 @@ import { type LedgerClient, LedgerError, type TransferView, whyUnsendable } from
 import { normaliseId } from '../../../ledger/commands/identifiers';
 import { type NamedTransfer } from '../../../readers/import-row';
 
-/** A dry run blocks the node while it runs, so requests stay well below its limits of 8,190 items and 1 MiB. */
+/**
+ * Maximum number of items per request. A dry run blocks the node, so requests stay well below its limits of 8,190 items
+ * and 1 MiB.
+ */
 const MAX_ITEMS = 1000;
 const MAX_BYTES = 640 * 1024;
 const CONCURRENT_LOOKUPS = 100;
 
-/** `different` means that the id belongs to a transfer with different content. */
+/** The state of an id in the ledger. `different` means that the id belongs to a transfer with different content. */
 export type IdState = 'done' | 'refused' | 'different';
 
 /** Estimates the size of a transfer in a request. */

@@ -77,7 +77,8 @@ function fitsPackedRow(transfer: TransferInput): boolean {
   const { kind = 'plain', pendingId, timeoutMs, reverses, metadata, labels, keepRest } = transfer;
   const rest = pendingId ?? timeoutMs ?? reverses ?? metadata ?? labels ?? keepRest;
   if (TRANSFER_ATTRIBUTES.some(({ key }) => transfer[key] !== undefined)) return false;
-  // Looking up an oversized name would fail the whole import. As a message, only its own row is refused.
+  // Looking up an oversized name would fail the whole import. If the transfer is sent as a message, only its own row is
+  // refused.
   const hasShortNames = [transfer.debitAccount, transfer.creditAccount].every(
     (name = '') => name.length <= NAME_MAX_BYTES,
   );

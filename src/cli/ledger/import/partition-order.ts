@@ -42,7 +42,7 @@ export class PartitionOrder {
         ids.clear();
       }
       ids.add(id);
-      // The changes of one hold depend on each other.
+      // Changes to the same hold depend on each other.
       if (pendingId !== undefined) ids.add(pendingId);
       if (funds.has(debitAccount)) funds.set(debitAccount, (funds.get(debitAccount) ?? ZERO).minus(amount));
       const isCertain = kind !== 'pending' && balancing !== true;

@@ -6,7 +6,10 @@ import { BUILT_IN_PROFILES } from '../../../readers/profiles/built-in-profiles';
 import { type ImportProfile } from '../../../readers/profiles/import-profile';
 import { parseProfile } from '../../../readers/profiles/profile-text';
 
-/** @param name the name of a built-in profile, or the path of a profile file */
+/**
+ * Loads an import profile.
+ * @param name the name of a built-in profile, or the path of a profile file
+ */
 export function loadProfile(name: string): ImportProfile {
   const builtIn = BUILT_IN_PROFILES.get(name);
   if (builtIn) return builtIn;

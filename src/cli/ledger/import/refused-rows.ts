@@ -39,7 +39,7 @@ export class RefusedRows {
     return this.length;
   }
 
-  /** Call this when starting a new import. Throws a UsageError if the file exists, so that it is not overwritten. */
+  /** Starts the file for a new import. Throws a UsageError if the file exists, so that it is not overwritten. */
   begin(): void {
     if (!existsSync(this.path)) return;
     throw new UsageError(
@@ -58,7 +58,10 @@ export class RefusedRows {
     this.length = bytes;
   }
 
-  /** @param header the header of the input, if it has one */
+  /**
+   * Appends refused rows to the file.
+   * @param header the header of the input, if it has one
+   */
   add(refused: readonly RowResult[], header: Buffer | undefined): void {
     if (refused.length === 0) return;
     this.fd ??= openSync(this.path, 'w');

@@ -172,7 +172,10 @@ export function linkedFailed(row: ImportRow): RowResult {
   return { row, result: 'linked_transfer_failed', message, replayed: false };
 }
 
-/** If the client rejected the transfer before sending it, the row is malformed. Any other error aborts the import. */
+/**
+ * Returns the result for a row that the client rejected as invalid before sending it. Any other error is rethrown and
+ * aborts the import.
+ */
 function refusedByClient(row: ImportRow, error: unknown): RowResult {
   const isRowError = error instanceof LedgerError && error.reason === ClientReason.INVALID_ARGUMENT;
   if (!isRowError) throw error;

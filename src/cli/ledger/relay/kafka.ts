@@ -16,10 +16,10 @@ import { type RelayedMessage } from './relayed-message';
 
 const REQUEST_TIMEOUT_MS = 10_000;
 const CONNECT_TIMEOUT_MS = 5_000;
-/** Partitions added to the topic are picked up within this time, as in Kafka's own clients. */
+/** Maximum age of the topic's metadata. New partitions are picked up within this time, as in Kafka's own clients. */
 const MAX_METADATA_AGE_MS = 300_000;
 
-/** The batch exceeds `max.message.bytes` or `segment.bytes` of the topic. */
+/** The errors for a batch that exceeds the topic's `max.message.bytes` or `segment.bytes`. */
 const TOO_LARGE: ReadonlySet<string> = new Set(['MESSAGE_TOO_LARGE', 'RECORD_LIST_TOO_LARGE']);
 /** Kafka protocol errors for which a retry would fail in the same way. */
 const PERMANENT_ERRORS: ReadonlySet<string> = new Set([
@@ -30,7 +30,7 @@ const PERMANENT_ERRORS: ReadonlySet<string> = new Set([
   'UNSUPPORTED_FOR_MESSAGE_FORMAT',
 ]);
 
-/** Rejects if no broker can be reached or there is no such topic. */
+/** Connects to Kafka. Rejects if no broker can be reached or the topic does not exist. */
 export async function openKafka(settings: BrokerSettings, topic: string): Promise<Broker> {
   const kafka = new Kafka({
     clientId: 'ledger-relay',
@@ -107,13 +107,16 @@ class KafkaBroker implements Broker {
     await producer?.disconnect();
   }
 
-  /** @returns false if a batch was too large, in which case the next request will be smaller */
+  /**
+   * Sends one request.
+   * @returns false if a batch was too large, in which case the next request will be smaller
+   */
   private async sendRequest(batches: readonly Batch[]): Promise<boolean> {
     const producer = (this.producer ??= await this.openProducer());
     try {
       await producer.send({ topic: this.topic, acks: -1, messages: batches.flatMap(kafkaMessages) });
     } catch (error) {
-      // The sequence numbers of this producer may no longer match those of the broker.
+      // Close the producer, because its sequence numbers may no longer match those of the broker.
       await this.close();
       const type = typeOf(error);
       if (PERMANENT_ERRORS.has(type)) throw new RefusedMessage(`Kafka refused a record: ${errorText(error)}`);

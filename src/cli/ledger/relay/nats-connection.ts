@@ -12,8 +12,8 @@ const CONNECT_TIMEOUT_MS = 5_000;
 const RECONNECT_DELAY_MS = 500;
 
 /**
- * Rejects if no server can be reached or the credentials are rejected. Once connected, the client reconnects
- * automatically.
+ * Connects to NATS. Rejects if no server can be reached or the credentials are rejected. Once connected, the client
+ * reconnects automatically.
  */
 export async function connectToNats(settings: BrokerSettings): Promise<NatsConnection> {
   try {

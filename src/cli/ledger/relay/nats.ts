@@ -34,8 +34,8 @@ export interface NatsDestination {
 }
 
 /**
- * Rejects if no server can be reached, or if no JetStream stream is bound to the subject. The latter is checked only if
- * the user has permission to look up streams.
+ * Connects to NATS JetStream. Rejects if no server can be reached, or if no JetStream stream is bound to the subject.
+ * The latter is checked only if the user has permission to look up streams.
  */
 export async function openNats(settings: BrokerSettings, destination: NatsDestination): Promise<Broker> {
   const connection = await connectToNats(settings);
@@ -76,7 +76,10 @@ function noStreamMessage(subject: string, detail: string): string {
 
 class NatsBroker implements Broker {
   private readonly jetStream: JetStreamClient;
-  /** Loaded just before the first batch, when the relay that previously owned the partitions has stopped. */
+  /**
+   * The ids of the last records that an earlier release sent. They are loaded just before the first batch, when the
+   * relay that previously owned the partitions has stopped.
+   */
   private legacyIds: Set<string> | undefined;
   /**
    * Messages that the broker has acknowledged. A retry skips them, because it may happen after the stream's duplicate
@@ -93,8 +96,8 @@ class NatsBroker implements Broker {
   }
 
   /**
-   * Sends different keys concurrently. Within a key, each message waits for the previous one, so that a retry preserves
-   * the order.
+   * Sends messages with different keys concurrently. Within a key, each message waits for the previous one, so that a
+   * retry preserves the order.
    */
   async send(messages: readonly RelayedMessage[]): Promise<void> {
     if (this.connection.isClosed()) {
@@ -131,7 +134,7 @@ class NatsBroker implements Broker {
     }
   }
 
-  /** Returns a RefusedMessage if a retry would fail in the same way. */
+  /** Converts an error to a RefusedMessage if a retry would fail in the same way. */
   private explain(error: unknown, { id, value }: RelayedMessage): unknown {
     const { subject } = this.destination;
     if (causeOf(error, errors.NoRespondersError)) {
@@ -159,7 +162,7 @@ class NatsBroker implements Broker {
   }
 }
 
-/** Messages without a key are grouped by their partition. */
+/** Groups messages by partition and key. All messages of a partition that have no key form one group. */
 function groupByKey(messages: readonly RelayedMessage[]): Iterable<readonly RelayedMessage[]> {
   return groupBy(messages, ({ partition, key }) => `${partition}/${key.toString('latin1')}`).values();
 }

@@ -40,7 +40,10 @@ export async function relay(options: RelayOptions): Promise<void> {
   }
 }
 
-/** @returns false if the signal was aborted before everything was sent */
+/**
+ * Sends the records, retrying after temporary errors.
+ * @returns false if the signal was aborted before everything was sent
+ */
 async function sendAll(records: readonly ConsumedRecord[], options: RelayOptions): Promise<boolean> {
   const { broker, stream, signal, onSent, onRetry } = options;
   const messages = records.map((record) => messageOf(record, stream));

@@ -14,7 +14,8 @@ export interface RelayedMessage {
 }
 
 /**
- * The id includes the timestamp, because a stream that is deleted and recreated reuses offsets for different records.
+ * Converts a record to a message. The message id includes the timestamp, because a stream that is deleted and recreated
+ * reuses offsets for different records.
  * @param stream the stream name, or empty for the default stream
  */
 export function messageOf(record: ConsumedRecord, stream: string): RelayedMessage {

@@ -15,7 +15,7 @@ export class HistoryFile {
     this.path = join(state, 'ledger-node', 'history');
   }
 
-  /** Returns the newest line first, as readline expects. */
+  /** Returns the stored lines, newest first, as readline expects. */
   read(): string[] {
     try {
       return readFileSync(this.path, 'utf8').trimEnd().split('\n').slice(-MAX_HISTORY_LINES).reverse();

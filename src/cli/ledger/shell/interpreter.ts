@@ -57,7 +57,10 @@ export class Interpreter {
     if (this.transaction) this.transaction = 'aborted';
   }
 
-  /** @throws UsageError, after which the caller must {@link abort} */
+  /**
+   * Executes one statement.
+   * @throws UsageError, after which the caller must call {@link abort}
+   */
   async execute(statement: Statement): Promise<StepResult> {
     if ('sql' in statement) {
       if (this.transaction) throw new UsageError('SQL cannot be used inside a transaction');

@@ -9,7 +9,7 @@ const TOKEN =
   /(?<!\w)e'(?:[^'\\]|\\[^])*'|'[^']*'|"[^"]*"|\$([a-z_]\w*|)\$[^]*?\$\1\$|--.*|\/\*[^]*?\*\/|(?<open>['"]|\$(?:[a-z_]\w*)?\$|\/\*)|\w+|\S/gi;
 /** Tokens that cannot end a statement. */
 const NEEDS_MORE = /^(?:,|=|select|with|explain|from|where|join|on|and|or|by|having|union|all|as)$/i;
-/** A line that starts with one of these continues the previous statement. */
+/** Matches the keywords with which a line continues the previous statement. */
 const CLAUSE =
   /^\s*(?:[,;)]|(?:from|where|join|left|right|inner|full|cross|on|using|and|or|group|order|having|limit|offset|fetch|window|union|intersect|except)(?![\w:.-]))/i;
 

@@ -5,11 +5,14 @@ import { UsageError } from '../terminal';
 import { beginsSql, continuesSql, splitSql } from './sql-text';
 
 /**
- * SQL may end without a semicolon. The next line continues the statement if it arrives within this time and starts with
- * a clause.
+ * How long to wait for another line after SQL without a semicolon. The line continues the statement if it starts with a
+ * clause.
  */
 const LOOKAHEAD_MS = 100;
-/** Without this limit, an unclosed quote would swallow the whole input, which would be rescanned for each line. */
+/**
+ * Maximum number of lines in a statement. Without a limit, an unclosed quote would swallow the whole input, which would
+ * be rescanned for each line.
+ */
 const MAX_STATEMENT_LINES = 1_000;
 const COMMENT = /^(?:#|--(?:\s|-|$))/;
 
@@ -69,7 +72,10 @@ export class StatementReader {
     return { sql };
   }
 
-  /** @returns false at the end of the input */
+  /**
+   * Reads another line into `text`.
+   * @returns false at the end of the input
+   */
   private async append(): Promise<boolean> {
     this.prompt(this.text !== '');
     const next = await (this.next ?? this.lines.next());

@@ -24,7 +24,7 @@ export async function transferOfLine(words: readonly string[]): Promise<Transfer
   return transfer;
 }
 
-/** The ledger may follow the amount as a fourth word. */
+/** Converts a ledger code that follows the amount, as the fourth word, to a `--ledger` option. */
 function withLedgerOption(words: readonly string[]): readonly string[] {
   const isFourthWord = words.length >= 4 && !words.slice(0, 4).some((word) => word.startsWith('--'));
   return isFourthWord ? [...words.slice(0, 3), '--ledger', ...words.slice(3)] : words;

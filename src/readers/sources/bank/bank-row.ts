@@ -14,7 +14,7 @@ export interface BankRow {
   readonly date?: string;
   /** The bank's id for the payment. */
   readonly reference?: string | undefined;
-  /** References that the payer gave. They are not imported, but `ledger reconcile` matches by them. */
+  /** References that the payer gave. They are not imported, but `ledger reconcile` uses them to match payments. */
   readonly payerReferences?: string | undefined;
   /** Name of the counterparty. `counterAccount` is its account number. */
   readonly name?: string | undefined;

@@ -5,8 +5,8 @@ import { BankFileError, type BankRow, MAX_TEXT_LENGTH } from './bank-row';
 
 const TAG = /^:(13D?|2[01]|25P?|28[CD]?|34F|6[02][FM]?|6[145]|86|90[CD]|NS):/;
 /**
- * Tags that can be false matches: if a description wraps in the middle of a time such as 13:20:11, the next line starts
- * with something that looks like one.
+ * Matches the tags that may be false positives. If a description wraps in the middle of a time such as 13:20:11, the
+ * next line starts with something that looks like a tag.
  */
 const LIKE_A_TIME = /^(?:13|2[0158])$/;
 /** Matches a balance: credit/debit mark, date, currency and amount. */
@@ -142,7 +142,10 @@ function paymentOf({ line, text }: Field, details: string, { account, currency }
   };
 }
 
-/** Clamps 30 February, which banks that count 30 days in every month can write, to the last day of the month. */
+/**
+ * Returns a date. Banks that count 30 days in every month may write 30 February, which is clamped to the last day of
+ * the month.
+ */
 function dateOf(year: number, month: string, day: string): string {
   const last = new Date(Date.UTC(year, 2, 0)).getUTCDate();
   return `${year}-${month}-${month === '02' && Number(day) <= 30 && Number(day) > last ? last : day}`;

@@ -118,7 +118,7 @@ class OfxReader {
   }
 }
 
-/** OFX has no thousands separators, and allows a decimal comma. */
+/** Parses an amount. OFX has no thousands separators, and allows a decimal comma. */
 function decimalOf(text: string, line: number): string {
   const [, sign, integerPart = '', fraction = ''] = /^([+-]?) *(\d*)(?:[.,](\d*))?$/.exec(text) ?? [];
   if (integerPart === '' && fraction === '') throw new BankFileError(line, `${JSON.stringify(text)} is not an amount`);

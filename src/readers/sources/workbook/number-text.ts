@@ -21,7 +21,10 @@ const BUILT_IN_TIMES: ReadonlySet<number> = new Set([18, 19, 20, 21, 45, 46, 47]
 const isBuiltInDate = (id: number): boolean =>
   (id >= 14 && id <= 22) || (id >= 27 && id <= 36) || (id >= 50 && id <= 58);
 
-/** @param code the format code, for custom formats that the workbook defines */
+/**
+ * Returns how a cell with this number format is displayed.
+ * @param code the format code, for custom formats that the workbook defines
+ */
 export function formOf(id: number, code: string | undefined): NumberForm {
   if (code === undefined) {
     if (BUILT_IN_TIMES.has(id)) return 'time';
@@ -35,7 +38,10 @@ export function formOf(id: number, code: string | undefined): NumberForm {
   return /[yd]/i.test(bare) ? 'date' : /[hs]/i.test(bare) ? 'time' : 'date';
 }
 
-/** @param value the raw value in the file, such as `0.30000000000000004` */
+/**
+ * Returns the text of a numeric cell.
+ * @param value the raw value in the file, such as `0.30000000000000004`
+ */
 export function numberText(value: string, form: NumberForm, dateSystem: keyof typeof EPOCH): string {
   const exact = new Exact(value);
   if (form === 'date' || form === 'time') return dateText(exact.toNumber(), form, dateSystem) ?? digitsOf(value, exact);

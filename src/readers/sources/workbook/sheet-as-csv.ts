@@ -16,6 +16,7 @@ export interface WrittenSheet {
 }
 
 /**
+ * Writes one sheet of a workbook to a CSV file.
  * @param sheetName the sheet to convert (default: the first visible sheet)
  * @param maxBytes the maximum size of the CSV file
  */

@@ -58,7 +58,7 @@ export class SheetRows implements XmlVisitor {
     this.hidden.first ||= this.rowNumber;
   }
 
-  /** A row or cell without an explicit position follows the previous one. */
+  /** Starts a row. A row or cell without an explicit position follows the previous one. */
   private openRow({ r: reference, hidden }: Readonly<Record<string, string>>): void {
     this.isHidden = isTrue(hidden);
     const number = reference === undefined ? this.rowNumber + 1 : Number(reference);

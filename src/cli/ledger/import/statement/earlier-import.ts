@@ -21,7 +21,7 @@ const MAX_TIME_DIFFERENCE_MICROS = 36 * 3_600_000_000;
 /** States of the transfer that a line of the earlier file created. */
 const UNCLAIMED = 1;
 const CLAIMED = 2;
-/** The row now on that line resembles the transfer, but is parsed differently. */
+/** The row that is now on that line resembles the earlier transfer, but is parsed differently. */
 const CONFLICT = 3;
 
 export class EarlierImport {
@@ -35,7 +35,7 @@ export class EarlierImport {
   ) {}
 
   /**
-   * Returns undefined if no line-based id of the namespace is in use.
+   * Loads the transfers of the earlier import. Returns undefined if no line-based id of the namespace is in use.
    * @param sample any transfer of the statement, used as a template to probe many ids in one dry run
    */
   static async find(
@@ -93,8 +93,9 @@ export class EarlierImport {
   }
 
   /**
-   * Call this with all rows after a matching pass. A row that the earlier import parsed differently, for example with
-   * the wrong direction, keeps its line-based id. The ledger then refuses the row instead of paying it a second time.
+   * Marks the rows that conflict with the earlier import. Call this with all rows after a matching pass. A row that the
+   * earlier import parsed differently, for example with the wrong direction, keeps its line-based id. The ledger then
+   * refuses the row instead of paying it a second time.
    */
   async markConflicts(rows: readonly ImportRow[]): Promise<void> {
     const unmatched = rows.filter(

@@ -111,8 +111,8 @@ export class CheckedStatement implements CheckedFile {
 }
 
 /**
- * A dry run that spans several requests needs broad permissions and a node that can copy its state, so it may be
- * unavailable.
+ * Whether the error means that the dry run is not available. A dry run that spans several requests needs broad
+ * permissions and a node that can copy its state.
  */
 function isDryRunUnavailable(error: unknown): error is LedgerError {
   if (!(error instanceof LedgerError)) return false;

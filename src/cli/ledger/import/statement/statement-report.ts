@@ -8,7 +8,7 @@ import { Refused } from '../../terminal';
 import { formatDecimal } from '../../../../readers/statement/exact';
 import { type AccountFigures } from '../../../../readers/statement/statement-audit';
 
-/** Maximum number of accounts in the report. A journal can have many more than a user would read. */
+/** Maximum number of accounts in the report. A journal can have many more accounts than a user would want to read. */
 const MAX_REPORTED = 100;
 const NAMES_PER_CALL = 1000;
 
@@ -43,7 +43,10 @@ export async function balancesOf(
   return found;
 }
 
-/** @param client undefined if the rows were not applied, in which case the ledger's balances are irrelevant */
+/**
+ * Builds the report of a statement import.
+ * @param client undefined if the rows were not applied, in which case the ledger's balances are irrelevant
+ */
 export async function statementReport(
   client: LedgerClient | undefined,
   all: readonly AccountFigures[],
