@@ -110,13 +110,14 @@ export class LedgerCalls {
     );
   }
 
-  async send(id: string, input: SendInput, options: Timed<CallOptions>): Promise<FlowOutcome> {
+  send(id: string, input: SendInput, options: Timed<CallOptions>): Promise<FlowOutcome> {
     const request = LEDGER.Send.requestSerialize(sendOut(id, input));
-    return this.caller.untilDecided(options, async (limits) => {
-      const response = await this.batchedWrite(limits, LEDGER.Send, request);
-      this.recordPosition(response.position);
-      return flowOutcome(response);
-    });
+    return this.caller.untilDecided(options, (limits) =>
+      this.batchedWrite(limits, LEDGER.Send, request).then((response) => {
+        this.recordPosition(response.position);
+        return flowOutcome(response);
+      }),
+    );
   }
 
   async followUp(

@@ -198,7 +198,7 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
   private finish({ call, method, lease }: OpenCall, result: unknown): void {
     try {
       if (result instanceof FailedCall) throw result.error;
-      const response = method.encode(result);
+      const response = Buffer.isBuffer(result) ? result : method.encode(result);
       if (method.isUnaryRead && response.length > SMALL_MESSAGE_BYTES) lease?.requireSpace();
       this.addResult({ id: call.id, response, status: EMPTY });
     } catch (error) {

@@ -11,12 +11,14 @@ import {
 } from './flow-types';
 import { conditionsOut, labelsIn, labelsOut } from './label-messages';
 
+const NO_METADATA = Buffer.alloc(0);
+
 function flowOut(id: string, input: FlowInput): wire.SendRequestOut & wire.FollowUpRequestOut {
   return {
     id,
     code: input.code ?? 0,
     user_data: String(input.userData ?? 0),
-    metadata: Buffer.from(input.metadata ?? []),
+    metadata: input.metadata ? Buffer.from(input.metadata) : NO_METADATA,
     effective_time: String(input.effectiveTime ?? 0),
     labels: labelsOut(input.labels),
     conditions: conditionsOut(input.if),
@@ -42,22 +44,17 @@ export function followUpOut(id: string, transaction: string, input: FollowUpInpu
 }
 
 export function flowOutcome(response: wire.TransactionResponse): FlowOutcome {
-  const transfers = response.transfers.map(({ id, debit_account, credit_account, result }) => ({
-    id,
-    from: debit_account,
-    to: credit_account,
-    amountMoved: result?.amount_moved ?? '',
-    amountHeld: result?.amount_held ?? '',
-    ...itemOutcome(result?.result ?? null),
-  }));
+  // The fields are listed, because spreading them would take longer than decoding the response.
+  const transfers = response.transfers.map(({ id, debit_account: from, credit_account: to, result: leg }) => {
+    const { result, message, offset, timestamp, replayed } = itemOutcome(leg?.result ?? null);
+    const amountMoved = leg?.amount_moved ?? '';
+    const amountHeld = leg?.amount_held ?? '';
+    return { id, from, to, amountMoved, amountHeld, result, message, offset, timestamp, replayed };
+  });
   const { token } = positionOf(response.position);
-  return {
-    id: response.id,
-    transfers,
-    balances: response.balances.map(balanceView),
-    token,
-    ...itemOutcome(response.result),
-  };
+  const { result, message, offset, timestamp, replayed } = itemOutcome(response.result);
+  const balances = response.balances.map(balanceView);
+  return { id: response.id, transfers, balances, token, result, message, offset, timestamp, replayed };
 }
 
 const NO_TOTALS: TransactionTotals = { held: '', posted: '', reversed: '' };

@@ -10,7 +10,7 @@ const TIME_BYTES = 6;
  * which is usually its index. If the transaction's id contains a timestamp, the result is a version 7 UUID with the same
  * timestamp, which clusters with --dedup-age need. Otherwise it is a version 8 UUID (RFC 9562, 5.7 and 5.8).
  */
-export function idDeriver(transaction: TransferId): (part: number | string) => TransferId {
+export function idDeriver(transaction: TransferId): (part: number | string) => Extract<TransferId, { kind: 'uuid' }> {
   const prefix = `${formatId(transaction)}\n`;
   const timeMs = timeOfIdMs(transaction);
   return (part) => {

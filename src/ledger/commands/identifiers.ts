@@ -21,8 +21,10 @@ export type TransferId =
 // hyphens, in braces, and as a URN.
 const UUID_BODY = '([0-9a-f]{8})(-?)([0-9a-f]{4})\\2([0-9a-f]{4})\\2([0-9a-f]{4})\\2([0-9a-f]{12})';
 const UUID = new RegExp(`^(?:urn:uuid:)?${UUID_BODY}$|^\\{${UUID_BODY.replaceAll('\\2', '\\8')}\\}$`, 'i');
+export const UUID_TEXT_LENGTH = 36;
 const HYPHEN = 0x2d;
 const HEX_DIGITS = '0123456789abcdef';
+const HEX_CODES = Uint8Array.from(HEX_DIGITS, (digit) => digit.charCodeAt(0));
 /** The characters of the UUID that `formatUuid` is working on. */
 const uuidCodes = Array.from({ length: 36 }, () => HYPHEN);
 /** The value of each ASCII character as a hexadecimal digit, or -1 if it is not one. */
@@ -90,6 +92,16 @@ export function formatUuid(bytes: Uint8Array): string {
   // Build the string in one call. Concatenation would allocate a string for each part, and one more when the result is
   // first read.
   return String.fromCharCode(...uuidCodes);
+}
+
+/** Like `formatUuid`, but writes the text to `target` as ASCII. */
+export function writeUuidText(bytes: Uint8Array, target: Uint8Array): void {
+  for (let i = 0, at = 0; i < 16; i++, at += 2) {
+    if (isAfterHyphen(i)) target[at++] = HYPHEN;
+    const byte = bytes[i] as number;
+    target[at] = HEX_CODES[byte >>> 4] as number;
+    target[at + 1] = HEX_CODES[byte & 0x0f] as number;
+  }
 }
 
 function isAfterHyphen(byteIndex: number): boolean {

@@ -40,9 +40,11 @@ export class AccountFields {
   nameLength = 0;
   handleLow = 0;
   handleHigh = 0;
+  /** The handle of the named account if it has been looked up already, otherwise 0. It is not part of the command. */
+  handleOfName = 0;
 
   clear(): void {
-    this.nameStart = this.nameLength = this.handleLow = this.handleHigh = 0;
+    this.nameStart = this.nameLength = this.handleLow = this.handleHigh = this.handleOfName = 0;
   }
 
   get hasName(): boolean {

@@ -8,6 +8,7 @@ import { decimalOf128, toBigInt64, word } from '../commands/words';
 import { DIGEST_WORDS } from '../tables/transaction-table';
 
 const DOMAIN = Buffer.from('ledger-node/linked-group/v1\0');
+const MINOR_PREFIX = Buffer.from('minor ');
 const UUID_BYTES = 16;
 
 /**
@@ -73,11 +74,19 @@ export class TransactionContent {
     else for (let i = 0; i < 4; i++) out.word(word(id.words, i));
   }
 
+  /** Writes the prefix and the digits separately, because reading a concatenated string is slow. */
+  private addMinor(field: number, digits: string): void {
+    const { out } = this;
+    out.beginBytes(field, MINOR_PREFIX.length + digits.length);
+    out.raw(MINOR_PREFIX);
+    for (let i = 0; i < digits.length; i++) out.byte(digits.charCodeAt(i));
+  }
+
   private addAmount(field: number, fields: TransferFields): void {
     const { decimal, out } = this;
     const { amountStart: start, amountLength: length, source } = fields;
     if (fields.amountForm === AmountForm.NONE) return;
-    if (fields.amountForm === AmountForm.MINOR) return out.string(field, `minor ${decimalOf128(fields.amount, 0)}`);
+    if (fields.amountForm === AmountForm.MINOR) return this.addMinor(field, decimalOf128(fields.amount, 0));
     if (!decimal.scan(source, start, length) || decimal.checkAtAnyScale() !== ResultCode.OK) {
       return out.range(field, source, start, length);
     }

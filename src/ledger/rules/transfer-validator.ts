@@ -134,6 +134,7 @@ export class TransferValidator {
 
   private handleOf(fields: TransferFields, account: AccountFields): number {
     const { accounts } = this.tables;
+    if (account.handleOfName !== 0) return account.handleOfName;
     return account.hasName
       ? accounts.findName(fields.source, account.nameStart, account.nameLength)
       : accounts.findHandle(account.handleLow, account.handleHigh);

@@ -1,7 +1,15 @@
+import { normaliseId, readUuidBytes, type TransferId } from '../commands/identifiers';
+import { textOf } from '../commands/message-fields';
 import { WireType } from '../commands/wire';
 
 /** Maximum length of a varint. Eight bytes are enough for every safe integer. */
 const MAX_VARINT_BYTES = 8;
+const UPPER_CASE_A = 0x41;
+const UPPER_CASE_F = 0x46;
+const uuid = { kind: 'uuid', bytes: Buffer.alloc(16) } as const;
+/** Recent results of `text`, by a hash of their bytes. The length is a power of two. */
+const recentTexts = new Array<string>(256).fill('');
+const MAX_RECENT_TEXT_LENGTH = 32;
 
 /** A part of a buffer. */
 export interface ByteRange {
@@ -10,6 +18,27 @@ export interface ByteRange {
 }
 
 export const NO_RANGE: ByteRange = { start: 0, length: 0 };
+
+export function textIn(bytes: Uint8Array, { start, length }: ByteRange): string {
+  return textOf(bytes, start, start + length);
+}
+
+/**
+ * Reads an id from ASCII bytes. Returns undefined unless it is valid and `formatId` would return the same text. The
+ * result is valid until the next call.
+ */
+export function canonicalId(bytes: Uint8Array, range: ByteRange): TransferId | undefined {
+  const { start, length } = range;
+  if (!readUuidBytes(bytes, start, length, uuid.bytes)) {
+    const id = normaliseId(textIn(bytes, range));
+    return id?.kind === 'text' ? id : undefined;
+  }
+  for (let at = start; at < start + length; at++) {
+    const byte = bytes[at] as number;
+    if (byte >= UPPER_CASE_A && byte <= UPPER_CASE_F) return undefined;
+  }
+  return uuid;
+}
 
 /**
  * Reads a protobuf message only if it is encoded exactly as `WireWriter` would encode it: with the fields in the order
@@ -57,6 +86,23 @@ export class CanonicalReader {
     if (bits < 0x80) return range;
     this.at = before;
     return NO_RANGE;
+  }
+
+  /**
+   * Like `ascii`, but returns a string, or undefined if the field is absent. Shares, ledgers and many amounts recur, and
+   * comparing them with an earlier string is cheaper than creating one.
+   */
+  text(field: number): string | undefined {
+    const { bytes } = this;
+    const { start, length } = this.ascii(field);
+    if (length === 0) return undefined;
+    if (length > MAX_RECENT_TEXT_LENGTH) return textOf(bytes, start, start + length);
+    let slot = 0;
+    for (let i = 0; i < length; i++) slot = (slot * 31 + (bytes[start + i] as number)) & (recentTexts.length - 1);
+    const recent = recentTexts[slot] as string;
+    let isSame = recent.length === length;
+    for (let i = 0; isSame && i < length; i++) isSame = recent.charCodeAt(i) === bytes[start + i];
+    return isSame ? recent : (recentTexts[slot] = textOf(bytes, start, start + length));
   }
 
   /** Returns a reader for a nested message, or undefined if another field is next. */

@@ -4,7 +4,8 @@ import { ResultCode } from '../commands/result-codes';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { type Tables } from '../tables/tables';
 import { divide, smaller, sumOf, weightsOf } from './shares';
-import { type Destination, type Leg, type Send, sendChoice, type SplitRequest } from './split';
+import { type Destination, type Leg, type Send, sendChoice, type Source, type SplitRequest } from './split';
+import { StoredParty } from './stored-send';
 
 /**
  * Returns the legs in order, or the reason why the whole send is refused.
@@ -16,18 +17,18 @@ export function sendLegs(
   send: Send,
   extraOf?: (handle: number) => bigint,
 ): readonly Leg[] | ResultCode {
-  const handles = send.sources.map(({ account }) => tables.accounts.findText(account));
+  const handles = send.sources.map((source) => handleOf(tables, source));
   const missing = handles.includes(0) ? send.sources.filter((_, i) => handles[i] === 0) : [];
   const ledger = ledgerOf(tables, request.ledger, handles, missing);
   if (typeof ledger === 'number') return ledger;
   const requested = optionalMinor(ledger, request.amount);
   if (typeof requested === 'number') return requested;
   const capacities: (bigint | undefined)[] = [];
-  for (const { account, max: maxText } of send.sources) {
-    const max = optionalMinor(ledger, maxText);
+  for (const source of send.sources) {
+    const max = optionalMinor(ledger, source.max);
     if (typeof max === 'number') return max;
     const handle = handles[capacities.length] ?? 0;
-    const available = availableIn(tables, handle, ledger, account, extraOf?.(handle) ?? 0n);
+    const available = availableIn(tables, handle, ledger, source, extraOf?.(handle) ?? 0n);
     capacities.push(available === undefined || max === undefined ? (available ?? max) : smaller(available, max));
   }
   if (requested === 0n) return ResultCode.AMOUNT_MUST_NOT_BE_ZERO;
@@ -39,6 +40,10 @@ export function sendLegs(
   if (typeof wanted === 'number') return wanted;
   const offered = capacities.map((capacity) => capacity ?? total);
   return sumOf(offered) < total ? ResultCode.INSUFFICIENT_FUNDS : matchInOrder(offered, wanted);
+}
+
+function handleOf({ accounts }: Tables, source: Source): number {
+  return source instanceof StoredParty ? source.findIn(accounts) : accounts.findText(source.account);
 }
 
 /**
@@ -67,11 +72,11 @@ function availableIn(
   { accounting, accounts, limits }: Tables,
   handle: number,
   ledger: LedgerEntry,
-  name: string,
+  source: Source,
   extra: bigint,
 ): bigint | undefined {
   const minimum = limits.minimum(
-    handle === 0 ? accounting.openingPolicy(ledger, name).limits : accounts.limitsOf(handle),
+    handle === 0 ? accounting.openingPolicy(ledger, source.account).limits : accounts.limitsOf(handle),
   );
   if (minimum === undefined) return undefined;
   const available =

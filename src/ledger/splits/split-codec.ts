@@ -50,7 +50,6 @@ const FIELD_TYPES = `${'bnbnnbnbbnnbnbbbbb'.padEnd(Field.MAY_WAIT - 1, '-')}n---
 
 const UUID_BYTES = 16;
 const PARTITION_BYTES = 4;
-const DIGEST_BYTES = 32;
 
 /**
  * Shared readers and a writer. Sharing is safe because the functions that use them are synchronous and keep no
@@ -64,11 +63,16 @@ const scratch = {
 };
 
 export function writeSplit(out: WireWriter, { id, index, size, request }: SplitCommand): void {
+  writeSplitPosition(out, id, index, size);
+  if (request !== undefined) out.nested(4, writeRequest, request);
+}
+
+/** Writes the fields that every record of a split has. */
+export function writeSplitPosition(out: WireWriter, id: TransferId, index: number, size: number): void {
   if (id.kind !== 'uuid') throw new RangeError('The id of a leg must be a UUID.');
   out.bytes(1, id.bytes);
   out.uint(2, index);
   out.uint(3, size);
-  if (request !== undefined) out.nested(4, writeRequest, request);
 }
 
 /**
@@ -79,15 +83,13 @@ export function requestDigest(request: SplitRequest): Buffer {
   const { writer } = scratch;
   writer.clear();
   writeComparedFields(writer, request);
-  return digestOf(writer.finish());
+  return Buffer.from(digestOf(writer.finish()), 'latin1');
 }
 
-/** Hashes the encoded fields that `requestDigest` covers. */
-export function digestOf(comparedFields: Uint8Array): Buffer {
-  const text = hash('sha256', comparedFields, 'binary');
-  const digest = Buffer.allocUnsafe(DIGEST_BYTES);
-  for (let i = 0; i < DIGEST_BYTES; i++) digest[i] = text.charCodeAt(i);
-  return digest;
+/** Hashes the encoded fields that `requestDigest` covers. The result has one character for each byte. */
+export function digestOf(comparedFields: Uint8Array): string {
+  // Such a string is much cheaper to create than a Buffer.
+  return hash('sha256', comparedFields, 'binary');
 }
 
 function writeComparedFields(out: WireWriter, request: SplitRequest): void {
@@ -140,33 +142,53 @@ function writeTarget(out: WireWriter, { id, debit, credit, leg }: Target): void 
   out.uint(4, leg);
 }
 
+/** A `SplitCommand` whose id has not been copied out of the record. */
+export interface SplitRecord extends Pick<SplitCommand, 'index' | 'size' | 'request'> {
+  /** The position of the 16 bytes of the id. */
+  readonly idStart: number;
+}
+
+/** Returns undefined if the record is malformed. */
+export function decodeSplit(bytes: Uint8Array, start: number, end: number): SplitCommand | undefined {
+  const record = readSplitRecord(bytes, start, end, readRequest);
+  if (record === undefined) return undefined;
+  const { index, size, request } = record;
+  const id = legIdOf(bytes, record);
+  return request === undefined ? { kind: 'split', id, index, size } : { kind: 'split', id, index, size, request };
+}
+
+/** @param bytes the buffer that the record was read from */
+export function legIdOf(bytes: Uint8Array, { idStart }: SplitRecord): TransferId {
+  return { kind: 'uuid', bytes: copyOf(bytes, idStart, idStart + UUID_BYTES) };
+}
+
 /**
  * Decodes a `ledger.v1.Split`. Returns undefined if it is malformed.
  * @param read decodes the request
  */
-export function decodeSplit<Bytes extends Uint8Array>(
+export function readSplitRecord<Bytes extends Uint8Array>(
   bytes: Bytes,
   start: number,
   end: number,
-  read: (bytes: Bytes, start: number, end: number) => SplitRequest | undefined = readRequest,
-): SplitCommand | undefined {
+  read: (bytes: Bytes, start: number, end: number) => SplitRequest | undefined,
+): SplitRecord | undefined {
   const { reader } = scratch;
   reader.reset(bytes, start, end);
   let index = 0;
   let size = 0;
-  let id: TransferId | undefined;
+  let idStart = -1;
   let request: SplitRequest | undefined;
   while (reader.next()) {
     const { field, type, start: at, length } = reader;
     if (type !== (field === 2 || field === 3 ? WireType.VARINT : WireType.BYTES)) return undefined;
-    if (field === 1 && length === UUID_BYTES) id = { kind: 'uuid', bytes: copyOf(bytes, at, at + length) };
+    if (field === 1 && length === UUID_BYTES) idStart = at;
     else if (field === 2) index = reader.value;
     else if (field === 3) size = reader.value;
     else if (field !== 4 || (request = read(bytes, at, at + length)) === undefined) return undefined;
   }
-  if (reader.malformed || id === undefined || index >= size) return undefined;
-  if (request === undefined) return index === 0 ? undefined : { kind: 'split', id, index, size };
-  return index === 0 && size === maxLegsOf(request.order) ? { kind: 'split', id, index, size, request } : undefined;
+  if (reader.malformed || idStart < 0 || index >= size) return undefined;
+  const isValid = request === undefined ? index > 0 : index === 0 && size === maxLegsOf(request.order);
+  return isValid ? { idStart, index, size, request } : undefined;
 }
 
 export function readRequest(bytes: Uint8Array, start: number, end: number): SplitRequest | undefined {

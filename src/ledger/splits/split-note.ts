@@ -11,13 +11,14 @@ import { type ResultCode } from '../commands/result-codes';
 import { fromBigInt128, highWord, lowWord, word } from '../commands/words';
 import { type Leg } from './split';
 
-export const NOTE_DIGEST_BYTES = 16;
+const NOTE_DIGEST_BYTES = 16;
 const HEADER_BYTES = 34;
 const LEG_BYTES = 18;
 const amountWords = new Uint32Array(4);
 
 export interface SplitNote {
-  readonly digest: Buffer;
+  /** One character for each byte. */
+  readonly digest: string;
   readonly labels: Buffer;
   readonly offset: number;
   readonly time: number;
@@ -33,21 +34,28 @@ export interface SplitNote {
 
 export function encodeSplitNote({ digest, labels, offset, time, legs, result, condition }: SplitNote): Buffer {
   const bytes = Buffer.allocUnsafe(HEADER_BYTES + legs.length * LEG_BYTES + labels.length);
-  for (let i = 0; i < NOTE_DIGEST_BYTES; i++) bytes[i] = digest[i] as number;
-  bytes.writeUIntLE(offset, 16, 6);
-  bytes.writeUInt32LE(lowWord(time), 22);
-  bytes.writeUInt32LE(highWord(time), 26);
-  bytes.writeUInt8(result, 30);
-  bytes.writeUInt8(condition, 31);
-  let at = bytes.writeUInt16LE(legs.length, 32);
+  for (let i = 0; i < NOTE_DIGEST_BYTES; i++) bytes[i] = digest.charCodeAt(i);
+  put(bytes, 16, lowWord(offset), 4);
+  put(bytes, 20, highWord(offset), 2);
+  put(bytes, 22, lowWord(time), 4);
+  put(bytes, 26, highWord(time), 4);
+  bytes[30] = result;
+  bytes[31] = condition;
+  put(bytes, 32, legs.length, 2);
+  let at = HEADER_BYTES;
   for (const { selector, amount } of legs) {
-    bytes.writeUInt16LE(selector, at);
+    put(bytes, at, selector, 2);
     fromBigInt128(amountWords, 0, amount);
-    for (let i = 0; i < 4; i++) bytes.writeUInt32LE(word(amountWords, i), at + 2 + 4 * i);
+    for (let i = 0; i < 4; i++) put(bytes, at + 2 + 4 * i, word(amountWords, i), 4);
     at += LEG_BYTES;
   }
   if (labels.length > 0) labels.copy(bytes, at);
   return bytes;
+}
+
+/** Writes a little-endian integer. The methods of Buffer are slower, because they validate their arguments. */
+function put(bytes: Uint8Array, at: number, value: number, length: 2 | 4): void {
+  for (let i = 0; i < length; i++) bytes[at + i] = value >>> (8 * i);
 }
 
 export function decodeSplitNote(bytes: Buffer): SplitNote {
@@ -56,7 +64,7 @@ export function decodeSplitNote(bytes: Buffer): SplitNote {
     return { selector: bytes.readUInt16LE(at), amount: u128FromBytes(bytes, at + 2) };
   });
   return {
-    digest: bytes.subarray(0, NOTE_DIGEST_BYTES),
+    digest: bytes.toString('latin1', 0, NOTE_DIGEST_BYTES),
     labels: bytes.subarray(HEADER_BYTES + legs.length * LEG_BYTES),
     offset: bytes.readUIntLE(16, 6),
     time: Number(bytes.readBigUInt64LE(22)),

@@ -3,7 +3,6 @@ import { conditionsOfMember } from '../commands/conditions';
 import { OutcomeFlag } from '../commands/outcome-row';
 import { burnsId, ResultCode } from '../commands/result-codes';
 import { idFieldsOf, IdKind, type IdSource } from '../commands/transfer-fields';
-import { invariant } from '../invariant';
 import { encodeLabels } from '../labels/labels';
 import { type ApplyContext } from '../rules/apply-context';
 import { type TransactionRules } from '../rules/transaction-rules';
@@ -14,10 +13,10 @@ import { DIGEST_WORDS } from '../tables/transaction-table';
 import { followUpLegs, remaindersOf } from './follow-up-legs';
 import { writeWithoutLegs } from './refused-send';
 import { sendLegs } from './send-legs';
-import { type Leg, legCommand, type SplitCommand, type SplitRequest } from './split';
-import { decodeSplit, readRequest, requestDigest } from './split-codec';
-import { decodeSplitNote, encodeSplitNote, NOTE_DIGEST_BYTES, type SplitNote } from './split-note';
-import { isStoredSend, readStoredSend, setLegFields, storedDigest, type StoredSend } from './stored-send';
+import { type Leg, legCommand, type SplitRequest } from './split';
+import { legIdOf, readRequest, readSplitRecord, requestDigest, type SplitRecord } from './split-codec';
+import { decodeSplitNote, encodeSplitNote, type SplitNote } from './split-note';
+import { readStoredSend, setLegFields, storedDigest, StoredSend } from './stored-send';
 
 const LENGTH_BYTES = 4;
 const NO_BYTES = Buffer.alloc(0);
@@ -27,9 +26,9 @@ interface Split {
   /** The body of the chunk that contains the records. */
   readonly body: Buffer;
   readonly request: SplitRequest;
-  readonly records: readonly SplitCommand[];
+  readonly records: readonly SplitRecord[];
   readonly key: IdSource;
-  readonly digest: Buffer;
+  readonly digest: string;
   readonly labels: Buffer;
 }
 
@@ -71,13 +70,15 @@ export class SplitRules {
 
   private read(body: Buffer, at: number, remaining: number): Split | undefined {
     const { range } = this;
-    const records: SplitCommand[] = [];
+    const records: SplitRecord[] = [];
     for (let next = at, size = 1; records.length < size;) {
       const start = next + LENGTH_BYTES;
       next = start + body.readUInt32LE(next);
       range.find(body, start, next);
       const record =
-        range.field === LogRecordField.SPLIT ? decodeSplit(body, range.start, range.end, readAnyRequest) : undefined;
+        range.field === LogRecordField.SPLIT
+          ? readSplitRecord(body, range.start, range.end, readAnyRequest)
+          : undefined;
       if (record?.index !== records.length || record.size > remaining) return undefined;
       if (record.index > 0 && record.size !== size) return undefined;
       records.push(record);
@@ -85,8 +86,11 @@ export class SplitRules {
     }
     const request = records[0]?.request;
     if (request === undefined) return undefined;
+    if (request instanceof StoredSend) {
+      return { body, request, records, key: request.key, digest: storedDigest(request, body), labels: NO_BYTES };
+    }
     const labels = request.labels === undefined ? NO_BYTES : encodeLabels(request.labels);
-    const digest = isStoredSend(request) ? storedDigest(request, body) : requestDigest(request);
+    const digest = requestDigest(request).toString('latin1');
     return { body, request, records, key: idFieldsOf(request.id), digest, labels };
   }
 
@@ -94,11 +98,12 @@ export class SplitRules {
    * Returns the note of an earlier split that has used up this id. Cross-partition legs may have been cancelled without
    * using up the id, in which case the legs have to be computed again.
    */
-  private bindingNote({ key, records }: Split): SplitNote | undefined {
+  private bindingNote({ body, key, records }: Split): SplitNote | undefined {
     const { crossTransfers, notes, transactions, transfers } = this.tables;
     const bytes = notes.find(NoteKind.SPLIT, key.id.words);
     if (bytes === undefined) return undefined;
-    const isKnown = ({ id }: SplitCommand): boolean => {
+    const isKnown = (record: SplitRecord): boolean => {
+      const id = legIdOf(body, record);
       const { words } = idFieldsOf(id).id;
       const undecided = crossTransfers.undecidedWith(transfers.hashOf(words, 0));
       return transfers.findId(id) >= 0 || undecided.some((open) => open.id.every((part, i) => part === words[i]));
@@ -113,7 +118,7 @@ export class SplitRules {
 
   /** Submits the original legs again, so that the rules for transactions replay their outcomes. */
   private retry(split: Split, note: SplitNote, context: ApplyContext, applyRecords: ApplyRecords): void {
-    const isSame = note.digest.equals(split.digest.subarray(0, NOTE_DIGEST_BYTES));
+    const isSame = split.digest.startsWith(note.digest);
     if (!isSame || note.legs.length > split.records.length) {
       return this.writeResult(split, ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS, context);
     }
@@ -169,23 +174,22 @@ export class SplitRules {
   private applyLegs(split: Split, legs: readonly Leg[], context: ApplyContext, applyRecords: ApplyRecords): void {
     const { request } = split;
     const size = legs.length;
-    if (isStoredSend(request)) this.applyStoredLegs(split, request, legs, context);
+    if (request instanceof StoredSend) this.applyStoredLegs(split, request, legs, context);
     else applyRecords(encodeLegs(split, legs), size);
     legs.forEach(({ selector, amount }, index) => context.markLeg(size - index, selector, size, amount));
   }
 
   private applyStoredLegs(
-    { body, key, records }: Split,
+    { body, records }: Split,
     send: StoredSend,
     legs: readonly Leg[],
     context: ApplyContext,
   ): void {
     this.transactionRules.applyComputed(body, legs.length, context, (fields, index) => {
-      const id = records[index]?.id;
-      invariant(id?.kind === 'uuid', 'Each leg of a split has a record with a UUID.');
+      const { idStart } = records[index] as SplitRecord;
       fields.id.kind = IdKind.UUID;
-      for (let i = 0; i < 4; i++) fields.id.words[i] = id.bytes.readUInt32LE(4 * i);
-      setLegFields(fields, send, key.id, legs[index] as Leg);
+      for (let i = 0; i < 4; i++) fields.id.words[i] = body.readUInt32LE(idStart + 4 * i);
+      setLegFields(fields, send, legs[index] as Leg);
     });
   }
 
@@ -226,10 +230,10 @@ function readAnyRequest(bytes: Buffer, start: number, end: number): SplitRequest
   return readStoredSend(bytes, start, end) ?? readRequest(bytes, start, end);
 }
 
-function encodeLegs({ request, records }: Split, legs: readonly Leg[]): Buffer {
+function encodeLegs({ body, request, records }: Split, legs: readonly Leg[]): Buffer {
   const size = legs.length;
   const commands = legs.map((leg, index) => {
-    const position = { id: (records[index] as SplitCommand).id, index, size };
+    const position = { id: legIdOf(body, records[index] as SplitRecord), index, size };
     const conditions =
       request.conditions.length === 0 ? undefined : conditionsOfMember(request.conditions, index, size);
     return legCommand(request, leg, position, conditions);

@@ -45,7 +45,7 @@ export class ByteArena {
   /** Stores a copy of `bytes[start, start + length)`. */
   store(bytes: Uint8Array, start = 0, length = bytes.length): number {
     const ref = this.reserve(length);
-    this.pageOf(ref).set(bytes.subarray(start, start + length), this.startOf(ref));
+    this.pageOf(ref).set(length === bytes.length ? bytes : bytes.subarray(start, start + length), this.startOf(ref));
     return ref;
   }
 

@@ -1,4 +1,4 @@
-import { word } from '../commands/words';
+import { copy128, word } from '../commands/words';
 import { type ByteArena } from './byte-arena';
 import { HashIndex, hashWords } from './hash-index';
 import { PagedRows } from './paged-rows';
@@ -51,6 +51,8 @@ export class NoteTable {
   readonly rows = new PagedRows(NOTE_WORDS, NOTE_PAGE_SHIFT);
   /** An index of the newest row for each kind and key. */
   private readonly index = new HashIndex();
+  /** The kinds that have ever been indexed. Searching a large index for another kind would cost a cache miss. */
+  private readonly usedKinds: boolean[] = [];
 
   constructor(
     private readonly arena: ByteArena,
@@ -81,7 +83,7 @@ export class NoteTable {
     const row = this.rows.append();
     const page = this.rows.writablePageOf(row);
     const at = this.rows.startOf(row);
-    page.set(key, at + Word.KEY);
+    copy128(page, at + Word.KEY, key, 0);
     page[at + Word.KIND] = kind;
     page[at + Word.VALUE] = value.length === 0 ? 0 : this.arena.store(value);
     page[at + Word.PREVIOUS] = previous + 1;
@@ -109,10 +111,11 @@ export class NoteTable {
     const previous = this.wordOf(row, Word.PREVIOUS);
     if (previous !== 0) this.index.remove(hash, previous);
     this.index.insert(hash, row + 1);
+    this.usedKinds[this.wordOf(row, Word.KIND)] = true;
   }
 
   private newestRow(kind: number, key: Uint32Array): number {
-    if (this.count === 0) return -1;
+    if (this.usedKinds[kind] !== true) return -1;
     const matches = (number: number): boolean =>
       this.wordOf(number - 1, Word.KIND) === kind && key.every((part, i) => this.wordOf(number - 1, i) === part);
     return this.index.find(this.hashOf(kind, key), matches) - 1;

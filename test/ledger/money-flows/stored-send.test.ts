@@ -6,7 +6,7 @@ import { idFieldsOf, TransferFields } from '../../../src/ledger/commands/transfe
 import { WireReader } from '../../../src/ledger/commands/wire';
 import { DecimalBytes } from '../../../src/ledger/commands/decimal-bytes';
 import { TransactionContent } from '../../../src/ledger/rules/transaction-content';
-import { legCommand, sendChoice, type SplitRequest } from '../../../src/ledger/splits/split';
+import { legCommand, sendChoice, type Send, type SplitRequest } from '../../../src/ledger/splits/split';
 import { readRequest, requestDigest } from '../../../src/ledger/splits/split-codec';
 import { readStoredSend, setLegFields, storedDigest } from '../../../src/ledger/splits/stored-send';
 import { check } from '../random-runs';
@@ -62,13 +62,26 @@ function contentOf(fields: TransferFields): unknown {
   return [[...content.digest()], fields.transactionId, fields.isIdValid(fields.group), [...fields.group.words]];
 }
 
+/** Lists the fields, because a stored send has getters for some of them. */
+function fieldsOf(request: SplitRequest): unknown[] {
+  const { id, amount, ledger, code, userData, metadata, effectiveTime, labels, conditions, partitions } = request;
+  const { action, sources, destinations, isPending, timeoutMs } = request.order as Send;
+  return [
+    { id, amount, ledger, code, userData, metadata, effectiveTime, labels, conditions, partitions },
+    { action, isPending, timeoutMs, mayWait: request.mayWait, listsRefusal: request.listsRefusal },
+    sources.map(({ account, max }) => [account, max]),
+    destinations.map((to) => [to.account, to.amount, to.share]),
+  ];
+}
+
 /** Returns whether the fast path has accepted the bytes. */
 function agreesWithCodec(bytes: Buffer): boolean {
   const send = readStoredSend(bytes, 0, bytes.length);
   if (send === undefined) return false;
   const request = readRequest(bytes, 0, bytes.length)!;
-  expect({ partitions: undefined, ...send }).toMatchObject(request);
-  expect(storedDigest(send, bytes)).toEqual(requestDigest(request));
+  expect(fieldsOf(send)).toEqual(fieldsOf(request));
+  expect(send.key).toEqual(idFieldsOf(request.id));
+  expect(storedDigest(send, bytes)).toBe(requestDigest(request).toString('latin1'));
   return true;
 }
 
@@ -112,7 +125,7 @@ test('the leg of a stored send has the same content as its encoded command', () 
     decodeTransfer(new WireReader(), decoded, record, range.start, range.end);
     decoded.id.clear();
     computed.clear(bytes);
-    setLegFields(computed, send, idFieldsOf(send.id).id, leg);
+    setLegFields(computed, send, leg);
     expect(contentOf(computed)).toEqual(contentOf(decoded));
   });
   check(FILE, 200, property);

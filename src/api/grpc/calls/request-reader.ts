@@ -6,6 +6,7 @@ import { type ServerHttp2Stream } from 'node:http2';
 import { gunzipSync, inflateSync } from 'node:zlib';
 import { status } from '@grpc/grpc-js';
 import { type ApiError } from '../../../service/errors';
+import { PlainSend } from '../../../service/flows/plain-send';
 import { PlainTransfers } from '../../../service/ledger/plain-transfers';
 import { BufferShare, ITEM_BYTES, type Lease, SMALL_MESSAGE_BYTES } from '../../../service/limits/lease';
 import { MessageFramer } from './message-framer';
@@ -257,7 +258,8 @@ export class RequestReader {
  */
 export function heapBytesOf(request: unknown): number {
   if (typeof request !== 'object' || request === null || Buffer.isBuffer(request)) return 0;
-  if (request instanceof PlainTransfers) return REQUEST_BYTES + request.count * ITEM_BYTES;
+  if (request instanceof PlainTransfers || request instanceof PlainSend)
+    return REQUEST_BYTES + request.count * ITEM_BYTES;
   let bytes = REQUEST_BYTES;
   for (const name in request) {
     const value = (request as Record<string, unknown>)[name];

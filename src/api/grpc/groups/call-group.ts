@@ -33,7 +33,10 @@ export interface GroupHandler<Request, Response> {
   decode?(bytes: Buffer, access: Access): Request | undefined;
   /** Whether `next` may be in the group that begins with `first`. */
   canJoin(first: Request, next: Request): boolean;
-  /** Resolves to one result for each request. If it rejects, all calls fail with that error. */
+  /**
+   * Resolves to one result for each request. A Buffer is a response that is already encoded. If it rejects, all calls
+   * fail with that error.
+   */
   handle(requests: readonly Request[], context: CallContext): Promise<readonly (Response | FailedCall)[]>;
 }
 

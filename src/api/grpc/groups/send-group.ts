@@ -7,15 +7,17 @@ import { serverDefinition } from '../../../proto/load';
 import { Malformed } from '../../../proto/malformed';
 import { type Access } from '../../../security/access';
 import { type CallContext } from '../../../service/call-context';
+import { PlainSend, readPlainSend } from '../../../service/flows/plain-send';
 import { splitRecords, splitResult } from '../../../service/flows/run-flow';
 import { knownSend } from '../../../service/flows/send';
 import { type EncodedRequest } from '../../../service/ledger/transfer-writes';
 import { flowOut } from '../flow-calls';
 import { type GrpcApi } from '../grpc-api';
 import { type GroupHandler, isSmallWrite } from './call-group';
+import { encodeSendResponse } from './send-response';
 
-/** A send that is valid and needs no authorization of its accounts. */
-class PlainSend implements EncodedRequest {
+/** A valid send that `readPlainSend` has declined, for example because it has labels. */
+class DecodedSend implements EncodedRequest {
   readonly commands: readonly SplitCommand[];
   readonly records: Buffer;
   readonly count: number;
@@ -27,35 +29,46 @@ class PlainSend implements EncodedRequest {
   }
 }
 
-export class SendGroup implements GroupHandler<PlainSend, TransactionResponseOut> {
+type GroupedSend = PlainSend | DecodedSend;
+
+export class SendGroup implements GroupHandler<GroupedSend, TransactionResponseOut | Buffer> {
   private readonly method = serverDefinition('ledger.v1.Ledger').Send!;
 
   constructor(private readonly api: GrpcApi) {}
 
-  decode(bytes: Buffer, access: Access): PlainSend | undefined {
+  decode(bytes: Buffer, access: Access): GroupedSend | undefined {
     const { limits, node, transfers } = this.api;
     if (!transfers.mayTransferAll(access)) return undefined;
     const { reader } = node.ledger;
     if (reader.rulesVersion() < MONEY_FLOWS_VERSION) return undefined;
-    const request = this.method.requestDeserialize(bytes) as SendRequest | Malformed;
-    // Dry runs and conditions reveal balances, which requires another permission.
-    if (request instanceof Malformed || request.dry_run || request.conditions.length > 0) return undefined;
-    const split = knownSend(request, reader, access);
-    const send = split && new PlainSend(split);
+    const send = readPlainSend(bytes, reader) ?? this.decodeFully(bytes, access);
     return send && isSmallWrite(send, limits) ? send : undefined;
   }
 
   canJoin(first: object, next: object): boolean {
-    return first instanceof PlainSend && next instanceof PlainSend;
+    return isGroupedSend(first) && isGroupedSend(next);
   }
 
-  async handle(sends: readonly PlainSend[], context: CallContext): Promise<TransactionResponseOut[]> {
+  async handle(sends: readonly GroupedSend[], context: CallContext): Promise<(TransactionResponseOut | Buffer)[]> {
     const { outcomes, token, baseOffset } = await this.api.transfers.submitPlain(sends, context);
     let end = 0;
-    return sends.map(({ split, commands, count }) => {
-      const ownOutcomes = outcomes.slice(end, (end += count));
+    return sends.map((send) => {
+      const ownOutcomes = outcomes.slice(end, (end += send.count));
       const position = { token, offset: baseOffset + end - 1 };
-      return flowOut(splitResult(split, commands, { outcomes: ownOutcomes, balances: [], position }));
+      if (send instanceof PlainSend) return encodeSendResponse(send, ownOutcomes, position);
+      return flowOut(splitResult(send.split, send.commands, { outcomes: ownOutcomes, balances: [], position }));
     });
   }
+
+  private decodeFully(bytes: Buffer, access: Access): DecodedSend | undefined {
+    const request = this.method.requestDeserialize(bytes) as SendRequest | Malformed;
+    // Dry runs and conditions reveal balances, which requires another permission.
+    if (request instanceof Malformed || request.dry_run || request.conditions.length > 0) return undefined;
+    const split = knownSend(request, this.api.node.ledger.reader, access);
+    return split && new DecodedSend(split);
+  }
+}
+
+function isGroupedSend(request: object): boolean {
+  return request instanceof PlainSend || request instanceof DecodedSend;
 }

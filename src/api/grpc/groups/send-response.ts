@@ -1,0 +1,59 @@
+/** Encodes the `ledger.v1.TransactionResponse` of a plain send, with the names copied from the bytes of its request. */
+import { UUID_TEXT_LENGTH, writeUuidText } from '../../../ledger/commands/identifiers';
+import { type OutcomeRow } from '../../../ledger/commands/outcome-row';
+import { encodeWith, type ProtobufWriter } from '../../../proto/codec/protobuf-writer';
+import { type ItemResult } from '../../../proto/ledger-v1';
+import { type Int64 } from '../../../proto/log-v1';
+import { type PlainSend } from '../../../service/flows/plain-send';
+import { type ReadPosition } from '../../../service/ledger/reads';
+import { decidingMember } from '../../../service/ledger/transfer-batch';
+import { itemResult, transferResult } from '../ledger-codec';
+
+const idText = new Uint8Array(UUID_TEXT_LENGTH);
+
+/**
+ * Returns the same bytes as encoding the result of `flowOut`.
+ * @param outcomes one for each record of the send
+ */
+export function encodeSendResponse(send: PlainSend, outcomes: readonly OutcomeRow[], position: ReadPosition): Buffer {
+  let legs = 0;
+  while (outcomes[legs]?.leg !== undefined) legs++;
+  const deciding = outcomes[decidingMember({ id: '', first: 0, count: Math.max(1, legs) }, outcomes)]!;
+  return encodeWith((writer) => {
+    writer.rangeField(1, send.request, send.id.start, send.id.length);
+    writeItemResult(writer, 2, itemResult(deciding));
+    for (let index = 0; index < legs; index++) writeLeg(writer, send, index, outcomes[index]!);
+    const start = writer.beginMessage(5);
+    writer.textField(1, position.token);
+    writer.uintField(2, position.offset);
+    writer.endMessage(start);
+  });
+}
+
+function writeLeg(writer: ProtobufWriter, send: PlainSend, index: number, outcome: OutcomeRow): void {
+  const { selector } = outcome.leg!;
+  const debit = send.sources[selector >>> 8]!.name;
+  const credit = send.destinations[selector % 256]!.name;
+  const { result, amount_moved: moved, amount_held: held } = transferResult(outcome);
+  const leg = writer.beginMessage(3);
+  writeUuidText(send.legIds[index]!, idText);
+  writer.bytesField(1, idText);
+  writer.rangeField(2, send.request, debit.start, debit.length);
+  writer.rangeField(3, send.request, credit.start, credit.length);
+  const transfer = writer.beginMessage(4);
+  writeItemResult(writer, 1, result!);
+  writer.textField(2, moved);
+  writer.textField(3, held);
+  writer.endMessage(transfer);
+  writer.endMessage(leg);
+}
+
+function writeItemResult(writer: ProtobufWriter, field: number, item: ItemResult<Int64>): void {
+  const start = writer.beginMessage(field);
+  writer.textField(1, item.result);
+  writer.textField(2, item.message);
+  writer.uintField(3, Number(item.offset));
+  writer.uintField(4, Number(item.timestamp));
+  writer.uintField(5, item.replayed ? 1 : 0);
+  writer.endMessage(start);
+}
