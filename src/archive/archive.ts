@@ -20,7 +20,7 @@ import { LIST_PAGE_SIZE, type ObjectStore } from './store/object-store';
 
 export interface ArchiveSettings {
   readonly location: ArchiveLocation;
-  /** Undefined if the archive is not encrypted. */
+  /** The file with the encryption keys, or undefined if the archive is not encrypted. */
   readonly keyFile: string | undefined;
 }
 
@@ -31,7 +31,7 @@ const CHECKSUM_BYTES = 4;
 const CLUSTER_ID = /^[0-9a-f]{32}$/;
 const DEFAULT_REGION = 'us-east-1';
 
-/** All methods reject with ArchiveError. */
+/** Reads and writes the objects of an archive. All methods reject with ArchiveError. */
 export class Archive {
   constructor(
     readonly store: ObjectStore,
@@ -40,7 +40,10 @@ export class Archive {
     private readonly keyring: Keyring | undefined,
   ) {}
 
-  /** Sends no request, so an archive that is down does not keep a node from starting. Rejects with StartupError. */
+  /**
+   * Opens the archive. This sends no request, so that an archive that is down does not keep a node from starting.
+   * Rejects with StartupError.
+   */
   static async open({ location, keyFile }: ArchiveSettings, environment: NodeJS.ProcessEnv): Promise<Archive> {
     const keyring = keyFile === undefined ? undefined : await loadKeys(keyFile);
     return new Archive(await openStore(location, environment), describeLocation(location), keyring);
@@ -67,7 +70,10 @@ export class Archive {
     }
   }
 
-  /** @returns the size of the stored object */
+  /**
+   * Stores an object.
+   * @returns the size of the stored object
+   */
   async write(key: string, content: readonly Buffer[]): Promise<number> {
     const preface = Buffer.alloc(PREFACE_BYTES);
     preface.writeUInt32LE(MAGIC, 0);
@@ -82,7 +88,7 @@ export class Archive {
     return sealed.reduce((sum, { length }) => sum + length, PREFACE_BYTES);
   }
 
-  /** Resolves to undefined if there is no such object. */
+  /** Reads an object. Resolves to undefined if there is no such object. */
   async find(key: string): Promise<Buffer | undefined> {
     const bytes = await this.store.get(key);
     return bytes && this.unseal(key, bytes);
@@ -120,7 +126,7 @@ export class Archive {
     if (isEncrypted && !this.keyring) {
       throw new MissingKeyError(`${this.url}${key} is encrypted; give its key with --archive-key-file.`);
     }
-    // Otherwise anyone who can write to the store could replace an encrypted object with a plain one.
+    // Refuse a plain object, or anyone who can write to the store could substitute one for an encrypted object.
     if (!isEncrypted && this.keyring) throw this.error(key, 'is not encrypted, although --archive-key-file is given');
     const label = labelOf(bytes.subarray(0, PREFACE_BYTES), key);
     const sealed = bytes.subarray(PREFACE_BYTES);

@@ -13,7 +13,7 @@ interface Span {
   readonly lastIndex: number;
 }
 
-/** A few objects are kept, because several readers may be at different places in the history. */
+/** Maximum number of cached objects. Several are kept, because readers may be at different places in the history. */
 const MAX_CACHED_OBJECTS = 4;
 
 /** The log objects that were read last. All groups of a node share one cache. */
@@ -40,9 +40,9 @@ export class LogObjectCache {
  * ArchiveError.
  */
 export class ArchivedHistory {
-  /** No record before this offset is in the archive. It is 0 until a read has found out more. */
+  /** The archive has no record before this offset. The value is 0 until a read has found where the archive begins. */
   firstOffset = 0;
-  /** Newest first. */
+  /** The known spans, newest first. */
   private readonly spans: Span[] = [];
 
   /** @param localStart returns the boundary before the first entry that is on the local disk */
@@ -70,7 +70,10 @@ export class ArchivedHistory {
     return found;
   }
 
-  /** Returns the index of the entry with a record, or undefined if the archive begins after it. */
+  /**
+   * Returns the index of the entry that contains the record at `offset`, or undefined if the archive begins after that
+   * record.
+   */
   async indexOfOffset(offset: number): Promise<number | undefined> {
     const span = await this.findSpan((first) => first.offset <= offset);
     if (!span) return undefined;
@@ -103,14 +106,17 @@ export class ArchivedHistory {
     }
   }
 
-  /** A cluster that has not archived anything yet gets an empty span at the start of its local log. */
+  /**
+   * Returns the span of this cluster. If it has not archived anything yet, the span begins at the start of its local
+   * log.
+   */
   private async newestSpan(): Promise<Span> {
     const { index, nextOffset, time, hash } = this.localStart();
     const local = { index: index + 1, offset: nextOffset, time, previousHash: hash.toString('hex') };
     return { log: this.ownLog, first: (await this.ownLog.head())?.first ?? local, lastIndex: Infinity };
   }
 
-  /** Finds the cluster whose archived log has the entry that `next` follows. */
+  /** Finds the cluster whose archived log contains the entry just before `next`. */
   private async spanBefore(next: Head['first']): Promise<Span | undefined> {
     const { archive, group } = this.ownLog;
     const lastIndex = next.index - 1;

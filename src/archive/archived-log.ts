@@ -46,7 +46,9 @@ const HEAD = z.object({
   streams: z.array(z.object({ firstGroup: COUNT, partitions: COUNT, createdAt: COUNT })).default([]),
 });
 
-/** Says how far a group's log is archived. It is the only object that is ever replaced with other content. */
+/**
+ * The head records how far a group's log is archived. It is the only object that is ever replaced with other content.
+ */
 export type Head = z.output<typeof HEAD>;
 
 /** Returns the groups of the streams that a head lists, and that were created before a log time. */
@@ -157,7 +159,7 @@ export class ArchivedLog {
     throw this.missing(end.index + 1, lastIndex);
   }
 
-  /** Names a missing object as far as its name can be known. */
+  /** Returns the error for a missing object, with as much of the object's name as is known. */
   missing(fromIndex: number, toIndex: number | undefined): ArchiveError {
     const name = `${toIndex === undefined ? '*' : paddedIndex(toIndex)}-*`;
     const entries = toIndex === undefined ? `entry ${fromIndex}` : `entries ${fromIndex} to ${toIndex}`;

@@ -46,7 +46,7 @@ export class ArchivedSnapshots {
   }
 
   /**
-   * Names the snapshot that a restore up to `lastIndex` should start from, if its manifest is lost.
+   * Returns a warning if a restore up to `lastIndex` could have started from a newer snapshot whose manifest is lost.
    * @param found the index of the newest snapshot up to `lastIndex` that has a manifest
    * @param newest the index of the newest snapshot, according to the head
    */
@@ -91,7 +91,7 @@ export class ArchivedSnapshots {
     }
   }
 
-  /** Yields the size of each part after it was stored. */
+  /** Stores a file in parts, and yields the size of each part after it was stored. */
   async *writeFile({ name, bytes }: Attachment, read: ReadPart): AsyncGenerator<number, void, undefined> {
     const buffer = Buffer.allocUnsafe(Math.min(PART_BYTES, bytes));
     for (let at = 0; at < bytes; at += PART_BYTES) {

@@ -6,7 +6,7 @@ import { GroupUploader, LOG_OBJECT_BYTES, type Uploader } from './group-uploader
 export interface GroupArchiverOptions {
   readonly uploader: Uploader;
   readonly intervalMs: number;
-  /** Whether this node drops old segments, for which it must know how far the archive has come. */
+  /** Whether this node drops old segments. If so, it must know how much of the log is archived. */
   readonly hasRetention: boolean;
   /** A monotonic clock, in milliseconds. */
   readonly now: () => number;
@@ -48,7 +48,10 @@ export class GroupArchiver {
     this.currentAt = options.now();
   }
 
-  /** A leader whose state has diverged must not archive its outcomes and snapshots. */
+  /**
+   * Whether this node is the leader that uploads. A leader whose state has diverged does not count, because it must not
+   * archive its outcomes and snapshots.
+   */
   get isLeader(): boolean {
     return this.group.replica.isLeader && this.group.quarantine.reason === undefined;
   }
@@ -62,7 +65,7 @@ export class GroupArchiver {
     return this.isLeader && this.isBehind ? this.options.now() - this.currentAt : 0;
   }
 
-  /** Must be called about once a second. */
+  /** Returns the jobs that are due. Call this about once a second. */
   dueJobs(): readonly ArchiveJob[] {
     const { intervalMs, hasRetention, now } = this.options;
     const { id, log, snapshots } = this.group;
@@ -97,7 +100,8 @@ export class GroupArchiver {
     const { replica, log } = this.group;
     const head = await this.log.head();
     const [time, { bytes }] = [replica.logMicros(), log.stats()];
-    // After the barrier, this node has applied all that the head covers, and every write acknowledged before `time`.
+    // After this barrier, this node has applied every entry that the head covers, and every write acknowledged before
+    // `time`.
     await replica.linearizable(BARRIER_TIMEOUT_MS);
     await this.uploadApplied(head, time);
     this.uploadedAt = this.currentAt = startedAt;

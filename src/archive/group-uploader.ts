@@ -12,7 +12,7 @@ import { encodeEntry, encodeLogObjectStart } from './log-object';
 export interface UploadSource {
   /** The first index from which this node or a peer has the log. */
   firstAvailableIndex(): Promise<number>;
-  /** Reads one or more applied entries. Rejects if they are nowhere to be found. */
+  /** Reads one or more applied entries. Rejects if no node has them. */
   read(fromIndex: number, maxBytes: number): Promise<readonly StoredEntry[]>;
   /** The streams in the applied state. */
   streams(): Head['streams'];
@@ -27,7 +27,10 @@ export interface Uploader extends Pick<Head, 'clusterName' | 'nodeName' | 'parti
   readonly signal: AbortSignal;
 }
 
-/** A log object ends with the read that reaches this size. Sealing it blocks the event loop for a few milliseconds. */
+/**
+ * The target size of a log object, which ends with the read that reaches this size. Sealing an object blocks the event
+ * loop for a few milliseconds.
+ */
 export const LOG_OBJECT_BYTES = 4 << 20;
 const READ_BYTES = 512 << 10;
 
@@ -110,13 +113,16 @@ export class GroupUploader {
     }
   }
 
-  /** The archive is new or was emptied. */
+  /** Forgets which snapshots are archived. Called if the archive is new or was emptied. */
   private forgetSnapshots(): void {
     this.snapshotIndex = 0;
     this.archivedAttachments.clear();
   }
 
-  /** Copies of a cluster's disks have its id but another history, and must not write to its archive. */
+  /**
+   * Checks that the archive has the same history as the local log. A copy of a cluster's disks has the same cluster id
+   * but a different history, and must not write to the original's archive.
+   */
   private async assertSameHistory({ last }: Head, lastIndex: number): Promise<void> {
     // If there is a next entry, its link in the hash chain is checked when it is uploaded.
     if (last.index < lastIndex) return;
@@ -171,7 +177,7 @@ function firstOf({ index, baseOffset, time, previousHash }: BatchHeader): Head['
   return { index, offset: baseOffset, time, previousHash: previousHash.toString('hex') };
 }
 
-/** Keeps the highest offset for each partition. */
+/** Merges two lists of offsets, keeping the highest offset for each partition. */
 function merged(needed: SeenOffset[], seen: readonly SeenOffset[]): SeenOffset[] {
   if (seen.length === 0) return needed;
   const highest = new Map<number, number>();

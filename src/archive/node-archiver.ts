@@ -44,14 +44,17 @@ interface ArchivedGroup {
 
 const TICK_MS = 250;
 const MAX_RETRY_DELAY_MS = 5_000;
-/** Each job holds a few objects in memory. The limits are separate, so that large snapshots never hold up the log. */
+/**
+ * Maximum number of concurrent jobs of each kind, since each job holds a few objects in memory. The limits are
+ * separate, so that large snapshots never delay the log.
+ */
 const MAX_RUNNING: Readonly<Record<ArchiveJob, number>> = { log: 4, snapshot: 1, head: 2 };
-/** Applies twice: before and after the handover of leadership. */
+/** Time allowed for the last uploads during a stop. It applies twice: before and after the handover of leadership. */
 const STOP_TIMEOUT_MS = 1_500;
 
-/** Archives the groups that this node leads, in the background. No write ever waits for it. */
+/** Archives the groups that this node leads, in the background. Writes never wait for the archive. */
 export class NodeArchiver {
-  /** Ordered by when a job of the group last started, so that all groups get their turn. */
+  /** The groups, ordered by when their last job started, so that all groups get their turn. */
   private readonly groups = new Map<number, ArchivedGroup>();
   private readonly running: Record<ArchiveJob, number> = { log: 0, snapshot: 0, head: 0 };
   private readonly cache = new LogObjectCache();
@@ -100,8 +103,8 @@ export class NodeArchiver {
   }
 
   /**
-   * Call this before the node hands over its leadership. It renews the heads of the ledger's partitions, so that a
-   * restore can end at any time before the stop. No more jobs are started afterwards. Never rejects.
+   * Renews the heads of the ledger's partitions, so that a restore can end at any time before the stop. Call this
+   * before the node hands over its leadership. No more jobs are started afterwards. Never rejects.
    */
   async beginStop(): Promise<void> {
     this.stopTicking?.();
@@ -150,7 +153,7 @@ export class NodeArchiver {
     for (const group of [...this.groups.values()]) {
       const { archiver, jobs } = group;
       const dueJobs = archiver.dueJobs();
-      // The failure of a job that is no longer this node's task must not stay in the status.
+      // Clear the failures of jobs that are no longer this node's task, so that they do not stay in the status.
       for (const job of archiver.isLeader ? [jobs.head] : [jobs.log, jobs.snapshot]) job.failure = undefined;
       for (const kind of dueJobs) {
         const job = jobs[kind];
@@ -174,7 +177,7 @@ export class NodeArchiver {
       job.running = undefined;
       this.running[kind] -= 1;
     }
-    // With many groups, the jobs that are waiting must not have to wait for the next tick.
+    // Start waiting jobs now, because with many groups, waiting for the next tick would take too long.
     if (wasAtLimit && kind !== 'snapshot' && this.stopTicking) this.startDueJobs();
   }
 

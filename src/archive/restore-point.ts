@@ -6,7 +6,7 @@ import { ArchiveError } from './archive-error';
 import { type ArchivedLog, type Head } from './archived-log';
 import { type LogObjectName } from './log-object';
 
-/** The first thing that a restore leaves out: a log time in microseconds, or a record of a ledger partition. */
+/** The exclusive end of a restore: a log time in microseconds, or a record of a ledger partition. */
 export type Until = { readonly time: number } | { readonly partition: number; readonly offset: number };
 
 export interface ArchivedGroup {
@@ -72,7 +72,7 @@ async function firstEntry(
     const header = entries.find((entry) => satisfies(entry.header))?.header;
     if (!header) throw log.archive.error(log.keyOf(name), 'does not have the entries that its name promises');
     if (header.index > name.firstIndex || header.index <= head.first.index) return header;
-    // The entry before it must be seen, or a missing object could move the result.
+    // Check the previous entry too, because a missing object could otherwise shift the result.
     const previousObject: LogObjectName = await log.objectWith(header.index - 1);
     if (previousObject.lastIndex >= header.index || isInOrBefore(previousObject)) name = previousObject;
     else return header;
@@ -94,7 +94,10 @@ export async function consistentEnds(
   }
 }
 
-/** Reads only the object in which a log ends, since it says what all the entries before it depend on. */
+/**
+ * Returns the dependencies at the end of a log. Only the object that contains the end is read, because it records what
+ * all earlier entries depend on.
+ */
 async function lastDependents(
   { log, head }: ArchivedGroup,
   partition: number,

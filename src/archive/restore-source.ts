@@ -17,13 +17,16 @@ export interface GroupPlan extends ArchivedGroup {
   readonly end: PartitionEnd;
   /** Undefined if the log is replayed from its first entry. */
   readonly snapshot: SnapshotManifest | undefined;
-  /** Describes a lost or damaged snapshot that the restore does not need. */
+  /** A warning about a lost or damaged snapshot that the restore does not need. */
   readonly warning: string | undefined;
 }
 
 export type RestorePlan = readonly [GroupPlan, ...GroupPlan[]];
 
-/** Returns the only cluster in the archive, or the one that is wanted. Rejects with ArchiveError or StartupError. */
+/**
+ * Returns the id of the requested cluster, or of the only cluster in the archive. Rejects with ArchiveError or
+ * StartupError.
+ */
 export async function chooseCluster(archive: Archive, requestedId: string | undefined): Promise<string> {
   const clusters = await archive.clusters();
   const [only, ...others] = requestedId === undefined ? clusters : clusters.filter((id) => id === requestedId);
@@ -139,7 +142,7 @@ export class RestoreSource implements BackupSource {
       clusterId: log.clusterId,
       group: log.group,
       nodeName: head.nodeName,
-      // The archive is written by all nodes, and the restored node replaces them all.
+      // There is no single source node, because all nodes write to the archive.
       nodeId: '',
       configuration: EMPTY_CONFIGURATION,
       partitions: head.partitions,

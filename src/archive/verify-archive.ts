@@ -104,7 +104,10 @@ class GroupVerifier {
     for (const index of expected) if (!listed.has(index)) this.report(this.snapshots.missing(index));
   }
 
-  /** @returns the number of log objects */
+  /**
+   * Verifies all log objects.
+   * @returns the number of log objects
+   */
   private async verifyLog(): Promise<number> {
     const { log, head } = this;
     let objects = 0;

@@ -192,7 +192,7 @@ async function createNodes(
   });
 }
 
-/** Returns undefined if the node does not answer. */
+/** Returns the members according to one node, or undefined if that node does not answer. */
 async function membersOf(
   address: string,
   credentials: CredentialOptions,

@@ -6,8 +6,9 @@ import { errorCode } from '../platform/error-text';
 
 const MAX_PORTS = 64;
 /**
- * The range lies below the ephemeral ports (from 32768 on Linux, from 49152 elsewhere), because an outgoing connection
- * could take one of those before the server binds it. It starts above 10080, which browsers block.
+ * The first port of the range. The range lies below the ephemeral ports (from 32768 on Linux, from 49152 elsewhere),
+ * because an outgoing connection could take one of those before the server binds it. It starts above 10080, which
+ * browsers block.
  */
 const MIN_PORT = 10_100;
 const MAX_PORT = 32_767;

@@ -9,6 +9,7 @@ export interface Counters {
 }
 
 /**
+ * Extracts the counters from the nodes' metrics.
  * @param leader the text of the leader's /metrics
  * @param all the texts of /metrics of all nodes, including the leader
  */

@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path';
 import { type CredentialOptions } from '../client';
 import { httpGet } from './http-get';
 
-/** The path is the same from src/bench and dist/bench. */
+/** The path of the `ledger-node` program. It resolves correctly from both src/bench and dist/bench. */
 const PROGRAM = resolve(__dirname, '..', '..', 'dist', 'cli', 'ledger-node.js');
 /** Interval between two checks of a condition. */
 const POLL_INTERVAL_MS = 25;
@@ -27,7 +27,7 @@ export interface ExitStatus {
   readonly signal: NodeJS.Signals | null;
 }
 
-/** Nodes that are still running are killed when this process ends. */
+/** The running nodes, which are killed when this process exits. */
 const running = new Set<ChildProcess>();
 process.once('exit', () => {
   for (const child of running) child.kill('SIGKILL');
@@ -197,7 +197,7 @@ export class NodeProcess {
   }
 }
 
-/** Settings in the caller's environment must not affect the node. */
+/** Returns the environment without the node's settings, so that the caller's environment does not affect the node. */
 function withoutNodeSettings(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   return Object.fromEntries(Object.entries(env).filter(([name]) => !name.startsWith('LEDGER_NODE_')));
 }

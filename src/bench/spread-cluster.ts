@@ -5,8 +5,8 @@ import { REPLICAS } from '../ledger/metadata/replication';
 const POLL_INTERVAL_MS = 250;
 
 /**
- * Resolves to the partitions from 1 up, once each is on three of the members and has a leader, and no node has two more
- * partitions than another.
+ * Waits until every partition except partition 0 is on three members and has a leader, and the nodes' partition counts
+ * differ by at most one. Resolves to those partitions.
  * @param nodes the number of members that may hold partitions
  */
 export async function waitForPlacement(

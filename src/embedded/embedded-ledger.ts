@@ -24,7 +24,9 @@ export interface EmbeddedLedger {
 /** Maximum total file size of an in-memory ledger. Writes beyond it are refused as on a full disk. */
 const MEMORY_BYTES = 1024 * 1024 * 1024;
 
-/** The first start of the embedded Postgres takes a few seconds, and much longer on a busy machine. */
+/**
+ * Timeout for the embedded Postgres to start. Its first start takes a few seconds, and much longer on a busy machine.
+ */
 const SQL_START_TIMEOUT_MS = 180_000;
 const SQL_POLL_MS = 50;
 

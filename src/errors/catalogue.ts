@@ -60,7 +60,10 @@ const BY_NAME = new Map<string, ReasonInfo>(
     .map(([name, [grpc, meaning, advice]]) => [name, { grpc, meaning, advice }]),
 );
 
-/** @param name the reason in upper snake case */
+/**
+ * Looks up an error reason. Returns undefined if it is unknown.
+ * @param name the reason in upper snake case
+ */
 export function reasonByName(name: string): ReasonInfo | undefined {
   return BY_NAME.get(name);
 }
@@ -69,7 +72,10 @@ export function reasonNames(): string[] {
   return [...BY_NAME.keys()];
 }
 
-/** Checks a reason that was received from another node, which may run a newer version. */
+/**
+ * Whether this program knows the reason. A reason that comes from another node, which may run a newer version, must be
+ * checked.
+ */
 export function isReason(name: string): name is Reason {
   const code = BY_NAME.get(name)?.grpc;
   return code !== undefined && code !== 'CANCELLED';

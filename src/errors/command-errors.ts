@@ -1,4 +1,4 @@
-/** The two ways in which a command, or a reader of its input file, fails. */
+/** The two kinds of errors that commands and the readers of their input files throw. */
 
 /** A usage error, which results in exit status 2. */
 export class UsageError extends Error {

@@ -11,7 +11,9 @@ import { auditLog, type SegmentFileInfo } from './log-audit';
 import { idStoreOptions, machineWith } from './scratch-machine';
 import type { SnapshotFileInfo } from './snapshot-audit';
 
-/** The replay writes a run, and drops its rows from memory, after this many rows or bytes of extras. */
+/**
+ * After this many rows or bytes of extras, the replay writes them to a sorted file (a run) and drops them from memory.
+ */
 const RUN_SIZE = { runRows: 1 << 18, runExtras: 16 << 20, keptRows: 0, keptExtras: 0 };
 
 interface GroupFiles {
@@ -24,8 +26,8 @@ interface GroupFiles {
 }
 
 /**
- * The state for a replay that may write temporary files. It moves transfers to runs on disk as a node does, but keeps
- * fewer of them in memory. Of the ids in the snapshot's runs, it indexes only those that the log refers to.
+ * The state for a replay that may write temporary files. It moves transfers to sorted files on disk (runs) as a node
+ * does, but keeps fewer of them in memory. It indexes only those ids in the snapshot's runs that the log refers to.
  */
 export class BoundedState {
   readonly machine: LedgerMachine;
@@ -43,7 +45,7 @@ export class BoundedState {
     this.machine = machineWith(this.ids, options.seed, group);
   }
 
-  /** Resolves to undefined if the group has no state from which its log can be replayed. */
+  /** Opens the state. Resolves to undefined if the group has no state from which its log can be replayed. */
   static async open(source: GroupFiles): Promise<BoundedState | undefined> {
     const { files, folder, group, segments, snapshotFiles } = source;
     const indexBeforeLog = (segments[0]?.firstIndex ?? Infinity) - 1;

@@ -66,7 +66,7 @@ export class DirectorySource implements BackupSource {
     return DirectorySource.openGroup(files, [[FIRST_GROUP, dataDir], ...[...directories].slice(1)], ends, report);
   }
 
-  /** Opens the first of the groups. */
+  /** Opens the first group in the list. */
   private static async openGroup(
     files: FileSystem,
     [[group, dataDir], next, ...rest]: readonly [GroupPlace, ...GroupPlace[]],
@@ -155,7 +155,7 @@ class BackupPartBuilder {
   private batches: Buffer[] = [];
   private rows: Buffer[] = [];
 
-  /** Copies `batch`, because the log reader reuses its buffer. */
+  /** Adds a batch. It is copied, because the log reader reuses its buffer. */
   add(batch: Buffer, rows: Buffer): void {
     this.batches.push(Buffer.from(batch));
     this.rows.push(rows);

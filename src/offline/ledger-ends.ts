@@ -7,7 +7,9 @@ import { groupFolder } from '../raft/stable/group-folders';
 import type { OnFinding } from './finding';
 import { auditLog, listSegments } from './log-audit';
 
-/** Number of entries with dependencies that are tracked at the end of each log. Older ones cannot be left out. */
+/**
+ * Number of entries with dependencies that are tracked at the end of each log. The cut cannot exclude older entries.
+ */
 const MAX_TRACKED_ENTRIES = 100_000;
 
 interface TrackedLog extends PartitionLog {

@@ -30,7 +30,7 @@ function falseIfNotDirectory(error: unknown): false {
   throw error;
 }
 
-/** Returns undefined on a read-only file system, where no node can run and no lock is needed. */
+/** Locks the directory. Returns undefined on a read-only file system, where no node can run and no lock is needed. */
 function acquireLock(dataDir: string): DataDirLock | undefined {
   try {
     return DataDirLock.acquire(dataDir);

@@ -155,7 +155,7 @@ function checkHashChain(
   return { kind: 'damage', file: segment.path, position: 0, what };
 }
 
-/** If the header is damaged, the segment's id can still be read from its first flush mark. */
+/** Reads the segment's id from its first flush mark, for use if the header is damaged. */
 async function idOfFirstMark(file: RandomAccessFile): Promise<Buffer | undefined> {
   const bytes = Buffer.alloc(FLUSH_MARK_BYTES);
   if ((await file.read(bytes, SEGMENT_HEADER_BYTES)) < FLUSH_MARK_BYTES) return undefined;

@@ -30,9 +30,9 @@ const NODE_ID_BYTES = 8;
 const CLUSTER_ID_BYTES = 16;
 const MIB = 1024 * 1024;
 const CACHE_BYTES = 4 * MIB;
-/** Limits how much data waits in memory to be written. */
+/** Number of bytes between syncs, which limits how much data waits in memory to be written. */
 const SYNC_EVERY_BYTES = 8 * MIB;
-/** A placeholder, which the node replaces with its address when it first starts. */
+/** A placeholder address, which the node replaces with its own when it first starts. */
 const UNKNOWN_ADDRESS = '127.0.0.1:8300';
 const INCOMING_SNAPSHOT_FILE = 'incoming.snapshot';
 /** Maximum number of group placements per catalog entry. */
@@ -40,7 +40,7 @@ const MAX_PLACEMENTS_PER_ENTRY = 1_024;
 
 interface NewDirectoryOptions {
   readonly source: BackupSource;
-  /** Must not exist yet. After a failure, the caller must remove the partly written directory. */
+  /** The new data directory, which must not exist yet. After a failure, the caller must remove it. */
   readonly dataDir: string;
   readonly nodeName: string;
   readonly files: FileSystem;
@@ -100,7 +100,10 @@ class GroupWriter {
     this.folder = groupFolder(options.dataDir, this.group);
   }
 
-  /** @returns the index of the entry that makes this node the only voter */
+  /**
+   * Writes the group's snapshot and log.
+   * @returns the index of the entry that makes this node the only voter
+   */
   async run(): Promise<number> {
     const { group } = this;
     const { stable, server } = this.options;
@@ -174,7 +177,10 @@ class GroupWriter {
     await splitIntoFiles(files, [{ path, bytes }, ...attachmentFiles], source.snapshot(), onBytes);
   }
 
-  /** @returns the entry that makes this node the only voter */
+  /**
+   * Writes the group's log.
+   * @returns the entry that makes this node the only voter
+   */
   private async writeLog(): Promise<LogBoundary> {
     const { files, source } = this.options;
     const log = await this.openLog();

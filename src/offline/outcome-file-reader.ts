@@ -28,8 +28,8 @@ export class OutcomeFileReader {
   }
 
   /**
-   * @returns a row for each record of the batch, with zeros for missing ones; undefined if the segment's first offset is
-   *   unknown
+   * Reads the outcomes of a batch.
+   * @returns a row for each record, with zeros for missing ones; undefined if the segment's first offset is unknown
    */
   async read(batch: Buffer): Promise<Buffer | undefined> {
     if (this.firstOffset === undefined) return undefined;

@@ -48,7 +48,7 @@ export async function partitionsElsewhere(files: FileSystem, dataDir: string, pa
   return all.filter((group) => group !== FIRST_GROUP && !held.includes(group));
 }
 
-/** Compares two logs as Raft does in an election. */
+/** Whether the log in `directory` is more up to date than the one in `other`, as Raft compares logs in an election. */
 async function isNewer(files: FileSystem, group: number, directory: string, other: string): Promise<boolean> {
   const [one, another] = [await lastEntry(files, directory, group), await lastEntry(files, other, group)];
   return (one.term - another.term || one.index - another.index) > 0;

@@ -27,7 +27,7 @@ export class ProjectionLog implements ProjectionSource {
     private readonly committed: number,
     private readonly outcomes: OutcomeFileReader,
     private readonly onProgress: OnProgress,
-    /** The entries before `firstLocalIndex`. */
+    /** The source of the entries before `firstLocalIndex`. */
     private readonly history: GroupHistory | undefined,
   ) {
     this.firstLocalIndex = segments[0]?.firstIndex ?? 1;
@@ -35,7 +35,10 @@ export class ProjectionLog implements ProjectionSource {
     this.items = auditLog({ files, group, segments });
   }
 
-  /** @throws StartupError if the log no longer starts at its first entry, and there is no archive */
+  /**
+   * Opens a partition's log.
+   * @throws StartupError if the log no longer starts at its first entry, and there is no archive
+   */
   static async open(
     baseFiles: FileSystem,
     dataDir: string,
@@ -59,7 +62,7 @@ export class ProjectionLog implements ProjectionSource {
     return new ProjectionLog(files, group, segments, committed, new OutcomeFileReader(files), onProgress, history);
   }
 
-  /** Must be called in order, once for each entry. */
+  /** Returns the next batches. Entries must be fetched in order, and each only once. */
   async fetch(fromIndex: number, maxBytes: number): Promise<FetchResult> {
     if (fromIndex !== this.next) throw new Error(`Entry ${fromIndex} was requested, but the next one is ${this.next}.`);
     if (fromIndex < this.firstLocalIndex) return this.fetchArchived(maxBytes);

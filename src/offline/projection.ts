@@ -40,7 +40,10 @@ export interface ProjectionOptions {
   readonly onProgress: OnProgress;
 }
 
-/** @param archive has the entries that the data directory has dropped */
+/**
+ * Rebuilds the projection from the node's log.
+ * @param archive contains the entries that the data directory has dropped
+ */
 export async function rebuildProjection(options: ProjectionOptions, archive?: Archive): Promise<RebuildResult> {
   const { dataDir, files, onProgress } = options;
   const { clusterId, nodeName, partitions } = await readIdentity(files, dataDir);
@@ -72,7 +75,7 @@ export async function rebuildProjection(options: ProjectionOptions, archive?: Ar
 }
 
 interface ProjectionReport extends Comparison {
-  /** Index of the last log entry that the projection has applied. With several partitions, that of the first. */
+  /** Index of the last log entry that the projection has applied. With several partitions, this refers to the first. */
   readonly index: number;
   /** The first offset that was compared with the log. Above 0 if the replay had to start from a snapshot. */
   readonly comparedFrom: number;
@@ -145,7 +148,10 @@ async function comparePartition(
   throw new Error('The replay from the newest snapshot ended before the entry that the rows reflect.');
 }
 
-/** @param queries a new transaction, so that all reads see one state even while a projector writes to the database */
+/**
+ * Compares the projection with a replay that begins at `start`.
+ * @param queries a new transaction, so that all reads see one state even while a projector writes to the database
+ */
 async function compareFrom(
   start: ReplayStart,
   queries: Queries,

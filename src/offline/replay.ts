@@ -67,7 +67,10 @@ export class Replay {
     if (!this.started && before !== undefined) await this.ensureStateAt(before);
   }
 
-  /** Must be called for every batch, in order. After a gap, the replay continues from a later snapshot, if any. */
+  /**
+   * Replays one batch. Call this for every batch, in order. After a gap, the replay continues from a later snapshot, if
+   * there is one.
+   */
   async replayBatch(item: AuditedBatch): Promise<void> {
     const { header, bytes, position } = item;
     this.compareSnapshotPosition(header, position);

@@ -9,7 +9,7 @@ import { verifyDirectory, type VerifyReport } from './verify';
 
 export interface RestoreOptions {
   readonly source: BackupSource;
-  /** Must not exist or be empty. */
+  /** The new data directory, which must either not exist or be empty. */
   readonly dataDir: string;
   readonly nodeName: string;
   readonly files: FileSystem;

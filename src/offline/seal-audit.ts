@@ -16,7 +16,7 @@ export class SealAudit {
   private periods: readonly (readonly [ledger: string, periods: readonly ClosedPeriod[]])[] = [];
   private readonly partitions = new Map<number, PartitionBooks>();
 
-  /** Takes what it needs of a group's final state. */
+  /** Collects the closed periods and the movements from a group's final state. */
   add(group: number, machine: Pick<LedgerMachine, 'reader' | 'periodMovements'>): void {
     const { reader } = machine;
     if (group === 0) this.periods = reader.ledgers().map(({ code }) => [code, reader.books(code).periods]);

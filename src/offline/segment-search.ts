@@ -7,7 +7,7 @@ const STEP_BYTES = 64 * 1024;
 const ALIGNMENT = 8;
 
 interface IntactBatch {
-  /** The hashes in this header are copies, so they stay valid after further reads. */
+  /** The batch's header. Its hashes are copies, so they stay valid after further reads. */
   readonly header: BatchHeader;
   readonly position: number;
 }

@@ -186,7 +186,7 @@ class GroupVerifier {
     this.report({ kind: 'damage', file: join(directory, pointer.file), position: 0, what });
   }
 
-  /** A missing log is damage, unless the node was stopped during its first start. */
+  /** Reports a missing log as damage, unless the node was stopped during its first start. */
   private reportNoLog(file: string, { identity, pointer }: StableRecords): void {
     const isNew = identity?.clusterId === '' || pointer === undefined || pointer.index === 0;
     const what = 'The log has no segments.';
@@ -248,7 +248,7 @@ class GroupVerifier {
     this.report({ kind: 'note', file, position: 0, what });
   }
 
-  /** If the start of the log was dropped, a snapshot must cover the dropped entries. */
+  /** Checks that a snapshot covers the dropped entries, if the start of the log was dropped. */
   private checkBeginning(snapshots: readonly VerifiedSnapshot[], segments: readonly SegmentFileInfo[]): void {
     const first = segments[0];
     if (!first || first.firstIndex === 1) return;

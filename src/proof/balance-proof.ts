@@ -94,14 +94,14 @@ export function verifyBalanceProof(proof: BalanceProof, published: PublishedKeys
     throw new ProofError('The signature of the seal is not valid.');
   }
   const minor = /^-?\d{1,40}(\.\d{1,18})?$/.test(balance) ? BigInt(balance.replace('.', '')) : undefined;
-  // The leaf has minor units, so the point must be where the signed scale puts it.
+  // The leaf contains minor units, so the balance must have exactly as many decimal places as the signed scale says.
   const isWellFormed = minor !== undefined && formatMinor(minor, seal.scale) === balance && salt.length === HASH_BYTES;
   const root = isWellFormed && rootFromPath(balanceLeaf(salt, account, minor), index, seal.accounts, path);
   if (!root || !root.equals(seal.root)) throw new ProofError('The seal does not contain this balance.');
   return { account, balance, ledger: seal.ledger, before: seal.before, nodeId: seal.nodeId };
 }
 
-/** The JSON form of a signed seal, as the HTTP API and proof files have it. */
+/** The JSON form of a signed seal, as used in the HTTP API and in proof files. */
 export interface SealJson {
   readonly cluster: string;
   readonly node: string;
@@ -147,7 +147,7 @@ export function isBalanceProof(text: string): boolean {
   return requireObject(parseJson(text), 'The proof')['format'] === FORMAT;
 }
 
-/** Throws ProofError if the text is not a balance proof. It does not verify the proof. */
+/** Parses a balance proof without verifying it. Throws ProofError if the text is not a balance proof. */
 export function parseBalanceProof(text: string): BalanceProof {
   const proof = requireObject(parseJson(text), 'The proof');
   if (proof['format'] !== FORMAT) throw new ProofError(`The format of the proof is not "${FORMAT}".`);

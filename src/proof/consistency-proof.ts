@@ -17,7 +17,7 @@ export interface ConsistencyProof {
 /** A node's response to a caller that already has the older head. */
 export interface Continuation {
   readonly path: readonly Buffer[];
-  /** Omitted if the caller also has the newer head. */
+  /** The newer head. It is omitted if the caller already has it. */
   readonly newer?: SignedHead;
 }
 
@@ -36,7 +36,7 @@ export function continuationJson({ newer, path }: Continuation): object {
   };
 }
 
-/** Whether a document has this format. Throws ProofError if it is not JSON. */
+/** Whether a document claims to be a consistency proof. Throws ProofError if it is not JSON. */
 export function isConsistencyProof(text: string): boolean {
   return requireObject(parseJson(text), 'the proof')['format'] === FORMAT;
 }

@@ -61,7 +61,10 @@ export function openExcerpt(excerpt: Buffer, outcome: Buffer, head: SignedHead):
   };
 }
 
-/** The first line provides domain separation from heads and checkpoints, which are signed with the same key. */
+/**
+ * Returns the bytes that an excerpt's signature covers. Their first line distinguishes them from heads and checkpoints,
+ * which are signed with the same key.
+ */
 function signedBytes(head: Head, outcome: Buffer, body: Buffer): Buffer {
   return Buffer.concat([Buffer.from(`ledger-node excerpt 1\n${headText(head)}`, 'utf8'), outcome, body]);
 }

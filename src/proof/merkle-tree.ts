@@ -67,7 +67,7 @@ type LeavesOfBlocks = ReadonlyMap<number, readonly Buffer[]>;
 const NO_BLOCKS: LeavesOfBlocks = new Map();
 
 export class MerkleTree {
-  /** Level 0 has the roots of complete blocks, level n those of 2^n blocks. */
+  /** Level 0 has the roots of complete blocks, and level n has the roots of subtrees with 2^n blocks. */
   private readonly levels: HashList[] = [new HashList()];
   /** Leaves of the last, incomplete block. */
   private openBlock: Buffer[] = [];
@@ -82,7 +82,10 @@ export class MerkleTree {
     return (this.levels[0] as HashList).length;
   }
 
-  /** @param leaf must not be changed afterwards */
+  /**
+   * Appends a leaf.
+   * @param leaf must not be changed afterwards
+   */
   append(leaf: Buffer): void {
     this.openBlock.push(leaf);
     if (this.openBlock.length < BLOCK_LEAVES) return;
@@ -156,7 +159,7 @@ export class MerkleTree {
     return { first: block * BLOCK_LEAVES + 1, last: (block + 1) * BLOCK_LEAVES };
   }
 
-  /** Whether these are the leaves of this complete block. */
+  /** Whether `leaves` are the leaves of the complete block with this number. */
   isBlock(number: number, leaves: readonly Buffer[]): boolean {
     return leaves.length === BLOCK_LEAVES && rootOf(leaves).equals((this.levels[0] as HashList).at(number));
   }
@@ -181,7 +184,10 @@ export class MerkleTree {
     return Math.floor(size / BLOCK_LEAVES) + (size % BLOCK_LEAVES);
   }
 
-  /** @param hashes the concatenated hashes from `capture` */
+  /**
+   * Restores a tree.
+   * @param hashes the concatenated hashes from `capture`
+   */
   static restore(size: number, hashes: Buffer): MerkleTree {
     if (hashes.length !== MerkleTree.capturedHashCount(size) * HASH_BYTES) {
       throw new RangeError(`A tree of ${size} leaves cannot be restored from ${hashes.length} bytes.`);
@@ -201,7 +207,7 @@ export class MerkleTree {
     for (let level = 0; ; level++) {
       const column = (this.levels[level] ??= new HashList());
       column.push(hash);
-      // A hash that completes a pair also completes their parent, which is added on the next level.
+      // A hash that completes a pair also determines the pair's parent, which is added on the next level.
       if (column.length % 2 === 1) return;
       hash = nodeHash(column.at(column.length - 2), column.at(column.length - 1));
     }

@@ -32,7 +32,10 @@ export function balanceLeaf(salt: Buffer, name: string, balance: bigint): Buffer
   return sha256(Buffer.concat([ZERO, salt, Buffer.from(`${name}\0${balance}`, 'utf8')]));
 }
 
-/** Nodes sign this hash instead of the totals, because the total of a type with one account is that account's balance. */
+/**
+ * Hashes the totals. Nodes sign this hash instead of the totals, because the total of a type with one account would
+ * reveal that account's balance.
+ */
 export function totalsHash(salt: Buffer, totals: readonly bigint[]): Buffer {
   return sha256(Buffer.concat([salt, Buffer.from(totals.join(' '), 'utf8')]));
 }
@@ -40,13 +43,13 @@ export function totalsHash(salt: Buffer, totals: readonly bigint[]): Buffer {
 /** Orders names as the leaves are ordered, and as Postgres orders them in the collation "C". */
 export function compareNames(a: string, b: string): number {
   for (let i = 0; i < a.length && i < b.length; i++) {
-    // UTF-8 sorts like code points, which UTF-16 code units do not.
+    // Compare code points, because UTF-8 bytes sort in that order and UTF-16 code units do not.
     if (a.charCodeAt(i) !== b.charCodeAt(i)) return (a.codePointAt(i) as number) - (b.codePointAt(i) as number);
   }
   return a.length - b.length;
 }
 
-/** Builds the tree. It keeps 32 bytes for each account. */
+/** Builds the Merkle tree of a seal. It keeps 32 bytes for each account. */
 export class SealTree {
   private readonly tree = new MerkleTree();
   private readonly blocks: Buffer[] = [];
@@ -55,7 +58,7 @@ export class SealTree {
 
   constructor(private readonly parameters: SealParameters) {}
 
-  /** Accounts must be added in the order of `compareNames`. */
+  /** Adds an account. Accounts must be added in the order of `compareNames`. */
   add(name: string, balance: bigint): void {
     if (this.lastName !== undefined && compareNames(this.lastName, name) >= 0) {
       throw new Error(`The closing balance of "${name}" is out of order.`);

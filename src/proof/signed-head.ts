@@ -64,7 +64,10 @@ export function isSignedByItsKey(head: SignedHead): boolean {
   return isSignedWith(head.publicKey, Buffer.from(headText(head), 'utf8'), head.signature);
 }
 
-/** @param publicKey raw, 32 bytes */
+/**
+ * Verifies an Ed25519 signature.
+ * @param publicKey raw, 32 bytes
+ */
 export function isSignedWith(publicKey: Buffer, message: Buffer, signature: Buffer): boolean {
   if (publicKey.length !== PUBLIC_KEY_BYTES) return false;
   const key = createPublicKey({ key: Buffer.concat([DER_PREFIX, publicKey]), format: 'der', type: 'spki' });

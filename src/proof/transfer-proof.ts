@@ -4,10 +4,16 @@ import { type SignedHead } from './signed-head';
 import { splitProof } from './two-record-proof';
 import { messageOf } from '../platform/error-text';
 
-/** `batch` discloses all records that were written together with the transfer, `excerpt` only the transfer. */
+/**
+ * The kind of proof. `batch` discloses all records that were written together with the transfer, and `excerpt` only the
+ * transfer.
+ */
 export type ProofKind = 'batch' | 'excerpt';
 
-/** Both kinds have the same fields, so programs that only store or forward proofs need not know the kinds. */
+/**
+ * The proof of a transfer. Both kinds have the same fields, so programs that only store or forward proofs need not
+ * distinguish them.
+ */
 export interface TransferProof {
   /** The transfer id in its canonical text form. */
   readonly id: string;
@@ -15,7 +21,7 @@ export interface TransferProof {
   readonly batch: Buffer;
   /** Zero-based position of the transfer's record in the batch. Always 0 for an excerpt. */
   readonly record: number;
-  /** 64 bytes for each record of the batch or the excerpt. */
+  /** The outcome rows: 64 bytes for each record of the batch or the excerpt. */
   readonly outcomes: Buffer;
   /** The Merkle path from the batch's leaf to the root. Empty for an excerpt. */
   readonly path: readonly Buffer[];
@@ -29,7 +35,7 @@ const FORMATS: Readonly<Record<ProofKind, string>> = {
 /** Maximum number of hashes in a path. No real tree is this deep. */
 const MAX_PATH_HASHES = 64;
 
-/** A document is not a proof, or the proof is not valid. The message says why. */
+/** Thrown if a document is not a proof, or the proof is not valid. The message says why. */
 export class ProofError extends Error {
   override readonly name = 'ProofError';
 }
@@ -93,7 +99,10 @@ export function parseHead(text: string): SignedHead {
   return readHead(parseJson(text), 'the head');
 }
 
-/** @param description how error messages refer to the value, e.g. `the head` */
+/**
+ * Reads a signed head from its JSON value.
+ * @param description how error messages refer to the value, e.g. `the head`
+ */
 export function readHead(value: unknown, description: string): SignedHead {
   const head = requireObject(value, description);
   return {

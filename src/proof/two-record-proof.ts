@@ -22,7 +22,7 @@ const MAGIC = Buffer.from('LNS1', 'latin1');
 const HEADER_BYTES = 20;
 const HASH_BYTES = 32;
 
-/** Both proofs must have the same head. */
+/** Combines the proofs of a transfer's start and decision into one. Both must have the same head. */
 export function joinProofs<Proof extends RecordProof>(start: Proof, decision: Proof): Proof {
   const { record, path, outcomes, batch } = start;
   const header = Buffer.alloc(HEADER_BYTES);

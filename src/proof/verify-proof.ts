@@ -95,7 +95,9 @@ function recordOf(proof: TransferProof): LoggedRecord {
   return isExcerpt(proof.batch) ? recordOfExcerpt(proof) : recordOfBatch(proof);
 }
 
-/** Returns the transfer of a record that has the final outcome. Throws ProofError unless it has the proof's id. */
+/**
+ * Returns the transfer in a record whose outcome is final. Throws ProofError unless the transfer has the proof's id.
+ */
 function transferOf({ id, record }: TransferProof, logged: LoggedRecord): Command {
   const command = decodeLogRecord(logged.command)?.command;
   // The payer's partition can refuse a cross-partition transfer in its first step.

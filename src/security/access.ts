@@ -11,8 +11,8 @@ import { ALL_GRANTS, type Grants, type AccountToAuthorize } from './permissions/
 /** Interval at which the permissions of an idle stream are checked again. */
 const IDLE_CHECK_MS = 500;
 /**
- * Maximum number of checks that are kept for revalidation. A stream's further objects are checked only when it names
- * them again.
+ * Maximum number of checks that are kept for revalidation. Further objects are checked only when the stream names them
+ * again.
  */
 const MAX_STORED_CHECKS = 1_000;
 
@@ -60,7 +60,7 @@ export class Access {
     return this.options.forCall(call);
   }
 
-  /** Must be awaited before a response is sent. Rejects with a RefusedError. */
+  /** Checks that the call is still permitted. Await this before sending a response. Rejects with a RefusedError. */
   async checkBeforeResponse(): Promise<void> {
     const { hasObjects, isRead, policy, revalidate } = this.options;
     if (hasObjects && !this.isAuthorized) throw new Error('The handler did not check the permissions for its objects.');
@@ -83,7 +83,7 @@ export class Access {
     return this.options.grants();
   }
 
-  /** Whether the caller has `admin` on everything. Asking does not count as authorizing the call, and never refuses it. */
+  /** Whether the caller has `admin` on everything. This query neither marks the call as authorized nor refuses it. */
   isAdmin(): boolean {
     try {
       return this.options.grants().allows('admin', EVERYTHING);
@@ -107,8 +107,9 @@ export class Access {
   }
 
   /**
-   * Must be awaited before a write is authorized and submitted, because a follower may not have applied the newest policy
-   * or revocation. Returns undefined if there is nothing to wait for. Throws or rejects if the caller is refused now.
+   * Waits until this node has the newest policy and revocations, which a follower may not have applied yet. Await this
+   * before a write is authorized and submitted. Returns undefined if there is nothing to wait for. Throws or rejects if
+   * the caller is refused now.
    */
   confirm(timeoutMs: number): Promise<void> | undefined {
     const confirmation = this.options.confirm(timeoutMs);

@@ -112,8 +112,8 @@ export class Admission {
         ? authenticated.then((result) => this.createAccess(call, permission, result))
         : this.createAccess(call, permission, authenticated);
     };
-    // These calls don't depend on the cluster's policy, so they skip the wait. An operator with a certificate can then
-    // still find out why a node does not catch up.
+    // Calls that don't depend on the cluster's policy skip the wait. An operator with a certificate can then still find
+    // out why a node does not catch up.
     const needsNoPolicy = permission.needs === 'credentials' || policyFile !== undefined;
     const isCertified = credentials.authorization === undefined && credentials.connection.by === 'certificate';
     const settled = needsNoPolicy && isCertified ? undefined : policy.ensureCaughtUp();

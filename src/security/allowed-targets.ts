@@ -58,6 +58,7 @@ export class AllowedTargets {
   }
 
   /**
+   * Whether a request to this host and address is allowed.
    * @param host a lower-case host name, or an address without brackets
    * @param address the resolved address that the request would go to
    */

@@ -43,8 +43,8 @@ export class Authentication {
   }
 
   /**
-   * A bearer token takes precedence over the certificate, so that a proxy with its own certificate can forward the
-   * caller's identity.
+   * Identifies the caller. A bearer token takes precedence over the certificate, so that a proxy with its own
+   * certificate can forward the caller's identity.
    */
   authenticate({ authorization, connection }: Credentials): Authenticated | Promise<Authenticated> {
     const token = authorization === undefined ? undefined : BEARER.exec(authorization)?.[1];

@@ -3,11 +3,11 @@ import { webcrypto } from 'node:crypto';
 import { isIP } from 'node:net';
 import * as x509 from '@peculiar/x509';
 
-/** Every client accepts P-256 keys, whereas some refuse Ed25519 server certificates. */
+/** The key algorithm. Every client accepts P-256 keys, whereas some refuse Ed25519 server certificates. */
 const KEY_ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256' };
 const SIGNATURE_ALGORITHM = { name: 'ECDSA', hash: 'SHA-256' };
 const DAY_MS = 86_400_000;
-/** Certificates are backdated, because the clocks of other machines may be behind this one. */
+/** How far certificates are backdated, because the clocks of other machines may be behind this one. */
 const BACKDATED_MS = 3_600_000;
 const SERIAL_BYTES = 16;
 
@@ -56,7 +56,7 @@ export class Authority {
     return new Authority({ cert: pem(certificate), key: await privatePem(keys) }, certificate, keys.privateKey);
   }
 
-  /** Throws if the certificate or the key is malformed. */
+  /** Loads an authority. Throws if the certificate or the key is malformed. */
   static async load(pair: KeyPair): Promise<Authority> {
     const der = x509.PemConverter.decodeFirst(pair.key);
     const key = await webcrypto.subtle.importKey('pkcs8', der, KEY_ALGORITHM, true, ['sign']);

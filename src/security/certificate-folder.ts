@@ -102,7 +102,10 @@ async function loadOrCreateAuthority(path: string, name: string): Promise<Author
   return created;
 }
 
-/** Writes the key first, so that a process that sees the new certificate also finds its key. */
+/**
+ * Saves a certificate and its key. The key is written first, so that a process that sees the new certificate also finds
+ * its key.
+ */
 async function savePair(path: string, { cert, key }: KeyPair): Promise<void> {
   await save(`${path}.key`, key);
   await save(`${path}.crt`, cert);

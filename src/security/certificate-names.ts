@@ -1,11 +1,12 @@
 import type { PeerCertificate } from 'node:tls';
 
 /**
- * The pattern is strict so that an access key name or a common name, such as `shop:till`, is not mistaken for a URI.
+ * Matches a URI. The pattern is strict, so that an access key name or a common name such as `shop:till` is not mistaken
+ * for one.
  */
 const URI = /^(?:[a-z][a-z0-9+.-]*:\/\/|urn:)[!-~]+$/i;
 
-/** Returns undefined unless the subject has exactly one common name. */
+/** Returns the certificate's common name, or undefined unless it has exactly one. */
 export function commonNameOf(certificate: PeerCertificate): string | undefined {
   // Node.js returns an array if there are several common names, and omits `subject` if the certificate has none.
   const name: unknown = (certificate as Partial<PeerCertificate>).subject?.CN;
@@ -14,7 +15,7 @@ export function commonNameOf(certificate: PeerCertificate): string | undefined {
 
 /** The URI among the subject alternative names, such as a SPIFFE ID. Undefined if there is none, or several. */
 export function uriOf({ subjectaltname = '' }: PeerCertificate): string | undefined {
-  // Node.js writes a name with a comma or a quote as a JSON string, in which it also escapes the comma.
+  // Splitting at commas is safe: Node.js writes a name with a comma or a quote as a JSON string, and escapes the comma.
   const [name, ...others] = subjectaltname.split(', ').filter((entry) => entry.startsWith('URI:'));
   if (name === undefined || others.length > 0) return undefined;
   const text = name.slice('URI:'.length);

@@ -4,7 +4,7 @@ import { type LedgerReader } from '../ledger/reader';
 import { type AccessKeys } from './access-keys';
 import { type Caller } from './caller';
 
-/** The prefix lets people and secret scanners recognise a key. */
+/** The prefix of every access key, which lets people and secret scanners recognise one. */
 const PREFIX = 'lnkey_';
 const SECRET_BYTES = 32;
 /** A key is `PREFIX` followed by the secret in base64url. */
@@ -14,7 +14,7 @@ export function newAccessKey(): string {
   return PREFIX + randomBytes(SECRET_BYTES).toString('base64url');
 }
 
-/** A fast, unsalted hash is enough, because a 256-bit random key cannot be brute-forced. */
+/** Hashes an access key. A fast, unsalted hash is enough, because a 256-bit random key cannot be brute-forced. */
 export function accessKeyHash(key: string): Buffer {
   return createHash('sha256').update(key).digest();
 }

@@ -27,7 +27,7 @@ const FETCH_TIMEOUT_MS = 5_000;
 const MAX_DOCUMENT_BYTES = 1 << 20;
 /** After this time the keys are fetched again, since the issuer may have withdrawn one. */
 const MAX_KEYS_AGE_MS = 300_000;
-/** Any caller can trigger a fetch with a forged token, so fetches are at least this far apart. */
+/** Minimum interval between fetches. Without it, any caller could trigger many fetches with forged tokens. */
 const MIN_FETCH_INTERVAL_MS = 1_000;
 
 /** Keys from a file, which is read again when it has changed. */

@@ -24,7 +24,10 @@ interface CachedToken {
   readonly validUntil: number;
 }
 
-/** Only asymmetric algorithms are allowed, so that the key that verifies a token cannot be used to forge one. */
+/**
+ * The accepted signature algorithms. All are asymmetric, so that the key that verifies a token cannot be used to forge
+ * one.
+ */
 const ALGORITHMS = ['RS256', 'RS384', 'RS512', 'PS256', 'PS384', 'PS512', 'ES256', 'ES384', 'ES512', 'EdDSA'];
 /** Allowed difference between the clocks of the issuer and this node. */
 const CLOCK_TOLERANCE_SECONDS = 10;
@@ -120,7 +123,7 @@ export class IssuerTokens {
       return { payload: (await jwtVerify(token, keys, this.requirements)).payload, keys };
     } catch (error) {
       if (!(error instanceof errors.JWKSMultipleMatchingKeys)) throw error;
-      // During a rotation, a token without a key id can belong to any of the published keys.
+      // A token without a key id can belong to any of the published keys during a rotation, so try each of them.
       for await (const key of error) {
         try {
           return { payload: (await jwtVerify(token, key, this.requirements)).payload, keys };

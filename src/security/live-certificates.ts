@@ -38,7 +38,7 @@ export class LiveCertificates {
     this.noteAuthorityExpiry();
   }
 
-  /** Rejects with a TlsFileError if the node cannot start with these files. */
+  /** Loads the certificates. Rejects with a TlsFileError if the node cannot start with these files. */
   static async open(options: LiveCertificatesOptions): Promise<LiveCertificates> {
     const material = await readTlsFiles(options.use, options.files);
     checkTlsMaterial(material, { ...options, now: options.now() });

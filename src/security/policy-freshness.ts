@@ -62,7 +62,10 @@ export class PolicyFreshness {
     return confirmed;
   }
 
-  /** A leader applies a change before it acknowledges it, so it only has to catch up once in each term. */
+  /**
+   * Whether this node's policy can be used without catching up. A leader applies a change before acknowledging it, so
+   * it only has to catch up once in each term.
+   */
   private isCurrent(): boolean {
     const { state } = this;
     const term = state.leaderTerm();

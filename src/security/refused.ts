@@ -1,7 +1,7 @@
 import { codeOf, type Reason } from '../errors/catalogue';
 import type { ErrorCode } from '../errors/reason-table';
 
-/** A call was refused by authentication or authorization. */
+/** Thrown if authentication or authorization refuses a call. */
 export class RefusedError extends Error {
   override readonly name = 'RefusedError';
   /**

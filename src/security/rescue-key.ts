@@ -7,7 +7,10 @@ import { type Caller } from './caller';
 import { accessKeyHash } from './issued-keys';
 import { type Grants } from './permissions/permissions';
 
-/** This object is compared by identity, so an access key or a certificate with the same name gains nothing. */
+/**
+ * The caller of the rescue key. It is compared by object identity, so an access key or a certificate with the same name
+ * gains nothing.
+ */
 export const RESCUE_CALLER: Caller = { subject: 'rescue', by: 'key' };
 
 /** The rescue key has `admin` and no other permission. */

@@ -12,7 +12,7 @@ const DEFAULT_HANDSHAKE_MS = 10_000;
 const MAX_HANDSHAKES = 512;
 
 export interface TlsAcceptorOptions {
-  /** New connections always use the latest certificates. */
+  /** The certificates. New connections always use the latest ones. */
   readonly certificates: LiveCertificates;
   /** Application protocols (ALPN), in order of preference. */
   readonly protocols?: string[];

@@ -28,7 +28,7 @@ const MAX_FILE_BYTES = 1 << 20;
 /** Caches the TLS options, because every connection to a peer needs them. */
 const TLS_OPTIONS = new WeakMap<TlsMaterial, TlsMaterial>();
 
-/** Certificates or a key that cannot be used. The message names the file and says what to do. */
+/** Thrown if certificates or a key cannot be used. The message names the file and says what to do. */
 export class TlsFileError extends StartupError {
   constructor(use: TlsUse, part: keyof TlsFiles, file: string, message: string) {
     super(`--${use}-tls-${part}-file ${file}: ${message}`, 2);

@@ -41,9 +41,12 @@ export function withTrustAnchors(pem: Buffer): Buffer {
   return Buffer.from(text, 'latin1');
 }
 
-/** The format of `openssl x509 -addtrust`: the certificate, followed by the usages for which it is trusted. */
+/**
+ * Converts a certificate to the format of `openssl x509 -addtrust`: the certificate, followed by the usages for which
+ * it is trusted.
+ */
 function asTrustedCertificate(certificate: X509Certificate): string | undefined {
-  // Trust settings override the extended key usage of the authority, so they must not exceed it.
+  // Trust settings override the extended key usage of the authority, so they must not allow more than it does.
   const allowed = (certificate.keyUsage as readonly string[] | undefined) ?? [SERVER_AUTH, CLIENT_AUTH];
   const usages = [...DER_OF_USAGE].filter(([usage]) => allowed.includes(usage)).map(([, der]) => der);
   if (usages.length === 0) return undefined;

@@ -6,7 +6,7 @@
  */
 const FORMULA = /^'*[=+\-@\t\r]/;
 
-/** Numbers such as `-12.50` and `+1.234,56` are harmless and need no escaping. */
+/** Matches numbers such as `-12.50` and `+1.234,56`, which are harmless and need no escaping. */
 const NUMBER = /^[+-]?\d[\d.,]*$/;
 
 /** Puts a quote before text that would be a formula; spreadsheets and `ledger import` read it back as the text. */

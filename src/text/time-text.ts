@@ -15,9 +15,9 @@ const ZONE = /^ *(?:(Z|UTC|GMT)|([+-])(\d\d)(?::?(\d\d)(?::?(\d\d))?)?)$/i;
 const DIGITS = /^\d+$/;
 const MICROS_PER_MS = 1000;
 const MS_PER_DAY = 86_400_000;
-/** 2^53 - 1 microseconds: in the year 2255. */
+/** The latest time that can be stored: 2^53 - 1 microseconds, which is in the year 2255. */
 const LATEST_TIME = Number.MAX_SAFE_INTEGER;
-/** A log offset has at most 15 digits. Longer numbers are times in microseconds. */
+/** Matches a log offset, which has at most 15 digits. Longer numbers are times in microseconds. */
 const OFFSET = /^\d{1,15}$/;
 
 /**
@@ -77,7 +77,7 @@ function readMicros(digits: string): number | string {
 }
 
 /**
- * Guesses which time a number was meant to be, if not microseconds, and returns it as ISO 8601. It also recognises
+ * For a number that is not in microseconds, guesses the intended time and returns it in ISO 8601. It also recognises
  * years and spreadsheet day numbers.
  */
 export function guessTimeFromDigits(digits: string): string | undefined {

@@ -12,14 +12,14 @@ import { eventOf, type WebhookEvent } from './webhook-event';
 import { type Post, type PostResponse } from './webhook-post';
 import { type Backend } from '../service/backend';
 
-/** Standard Webhooks recommends 15 to 30 seconds. */
+/** How long to wait for the receiver's response. The Standard Webhooks specification recommends 15 to 30 seconds. */
 const RESPONSE_TIMEOUT_MS = 15_000;
 const BUDGET: Budget = { workMs: 5_000, timeoutMs: 6_000 };
 /**
  * Number of consecutive failures before the webhook is reported as failing. A single failure is not worth a log record.
  */
 const FAILURES_TO_REPORT = 3;
-/** A longer `Retry-After` is reported at once, so that operators see why nothing is sent. */
+/** A `Retry-After` longer than this is reported at once, so that operators see why nothing is sent. */
 const RETRY_AFTER_TO_REPORT_MS = 5_000;
 /** HTTP 410 Gone: the receiver does not want any more deliveries. */
 const GONE = 410;
@@ -65,8 +65,8 @@ export class WebhookDelivery {
   ) {}
 
   /**
-   * Resolves when the webhook is paused. Rejects when `signal` is aborted, or with any error that the node throws. Call
-   * it only once.
+   * Delivers records, and resolves when the webhook is paused. Rejects when `signal` is aborted, or with any error that
+   * the node throws. Call it only once.
    */
   async run(signal: AbortSignal): Promise<void> {
     const member = await this.options.node.streams.joinConsumer(
@@ -167,7 +167,10 @@ export class WebhookDelivery {
     return Math.max(0, this.notBefore - performance.now());
   }
 
-  /** @returns a description of the failure, or undefined if the receiver has accepted the record */
+  /**
+   * Makes one delivery attempt.
+   * @returns a description of the failure, or undefined if the receiver has accepted the record
+   */
   private async attempt({ id, body }: WebhookEvent, signal: AbortSignal): Promise<string | undefined> {
     const { node, post } = this.options;
     // Use the wall clock, because receivers compare this timestamp with their own clocks. Log time can be ahead for

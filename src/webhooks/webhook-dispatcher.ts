@@ -89,7 +89,9 @@ export class WebhookDispatcher {
     return { createdAt: webhook.createdAt, stop, ended };
   }
 
-  /** Never rejects. After an error, the next `reconcile` starts the delivery again. */
+  /**
+   * Runs the delivery of one webhook. Never rejects: after an error, the next `reconcile` starts the delivery again.
+   */
   private async deliver(webhook: Webhook, signal: AbortSignal): Promise<void> {
     const { node, events, now, giveUpMs = GIVE_UP_MS } = this.options;
     const { name } = webhook;

@@ -8,7 +8,7 @@ import { ResultCode } from '../ledger/commands/result-codes';
 
 const READ_TIMEOUT_MS = 5_000;
 
-/** An event is identical in every delivery attempt. */
+/** The event for one record. It is identical in every delivery attempt. */
 export interface WebhookEvent {
   readonly id: string;
   /** The request body, in JSON. */
@@ -16,8 +16,8 @@ export interface WebhookEvent {
 }
 
 /**
- * Resolves to undefined for a replayed request, because it changed nothing and a receiver could mistake it for a second
- * payment. The same applies to a record that a split reserved and did not use.
+ * Builds the event for a record. Resolves to undefined for a replayed request, because it changed nothing and a
+ * receiver could mistake it for a second payment. The same applies to a record that a split reserved and did not use.
  */
 export async function eventOf(
   ledger: Ledger,
@@ -37,8 +37,8 @@ export async function eventOf(
 }
 
 /**
- * The decide and settle steps of a cross-partition transfer move money, but refer to the transfer only by the offset of
- * its first record. Resolves to that record, or to undefined if retention has dropped it.
+ * Finds the first record of a cross-partition transfer, or resolves to undefined if retention has dropped it. The
+ * decide and settle steps move money, but refer to the transfer only by that record's offset.
  */
 async function findStartRecord(
   ledger: Ledger,

@@ -44,7 +44,7 @@ export class WebhookPoster {
       });
   }
 
-  /** Rejects if there is no response within the timeout. */
+  /** Sends a POST request. Rejects if there is no response within the timeout. */
   post({ url, body, headers, timeoutMs, signal }: Post): Promise<PostResponse> {
     const host = hostOf(url);
     // An IP address bypasses the lookup function, so it has to be checked here.

@@ -9,9 +9,9 @@ export interface FolderLocation {
 export interface BucketLocation {
   readonly kind: 's3';
   readonly bucket: string;
-  /** Empty, or ends with a slash. */
+  /** The prefix of all object keys. It is either empty or ends with a slash. */
   readonly prefix: string;
-  /** Undefined for Amazon S3. */
+  /** The URL of the server, or undefined for Amazon S3. */
   readonly endpoint: string | undefined;
   readonly region: string | undefined;
 }
@@ -27,7 +27,10 @@ export function hasScheme(text: string): boolean {
   return /^[a-z][a-z0-9+.-]+:\/\//i.test(text);
 }
 
-/** Returns the location, or an error message. The message never repeats the text, which may contain a secret. */
+/**
+ * Parses an archive URL. Returns the location or an error message, which never repeats the text because it may contain
+ * a secret.
+ */
 export function parseArchiveUrl(text: string): ArchiveLocation | string {
   if (text.trim() === '') return FORMS;
   if (!hasScheme(text)) return { kind: 'folder', path: resolve(text) };

@@ -12,8 +12,8 @@ import { LIST_PAGE_SIZE, type ObjectStore } from './object-store';
 const TEMPORARY_SUFFIX = '.tmp';
 
 /**
- * Objects as files in a folder that all nodes share. Operations run one at a time, because a network file system that
- * hangs would otherwise block all the threads that the log needs for its own writes.
+ * Stores objects as files in a folder that all nodes share. Operations run one at a time, because a network file system
+ * that hangs would otherwise block all the threads that the log needs for its own writes.
  */
 export class FolderStore implements ObjectStore {
   private readonly files = new NodeFiles();
@@ -55,7 +55,7 @@ export class FolderStore implements ObjectStore {
     return (await this.readFolder(folder)).filter((entry) => entry.isDirectory()).map(({ name }) => name);
   }
 
-  /** File operations cannot be aborted, and no file stays open. */
+  /** Does nothing, because file operations cannot be aborted and no file stays open. */
   close(): void {}
 
   /**
@@ -68,7 +68,7 @@ export class FolderStore implements ObjectStore {
       const position = await this.writeWholeBlocks(path, parts);
       const rest = dropBytes(parts, position);
       const { bytesWritten } = await file.writev(rest, position);
-      // A write that fails half way is reported as a short one.
+      // A write that fails halfway returns a smaller byte count instead of an error.
       if (bytesWritten < rest.reduce((sum, { length }) => sum + length, 0))
         throw new Error('the disk is full or failing');
       await file.sync();
@@ -106,7 +106,7 @@ export class FolderStore implements ObjectStore {
     if (folder === '.' || (await this.files.exists(path))) return;
     await this.makeFolder(dirname(folder));
     await mkdir(path, { mode: 0o700 }).catch((error: NodeJS.ErrnoException) => {
-      // Another node may have just created it.
+      // Another node may have just created the folder.
       if (error.code !== 'EEXIST') throw error;
     });
     await this.files.syncDirectory(dirname(path));

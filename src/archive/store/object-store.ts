@@ -2,7 +2,7 @@
 export interface ObjectStore {
   /** Stores an object atomically and durably, replacing any with the same key. The caller may reuse `parts` afterwards. */
   put(key: string, parts: readonly Buffer[]): Promise<void>;
-  /** Resolves to undefined if there is no such object. */
+  /** Reads an object. Resolves to undefined if there is no such object. */
   get(key: string): Promise<Buffer | undefined>;
   /**
    * Lists the names of the objects directly in a folder, in ascending order, at most {@link LIST_PAGE_SIZE}.

@@ -13,13 +13,13 @@ export interface BucketAccess {
   readonly region: string;
 }
 
-/** Covers a request with its retries and its body. An object has a few MiB. */
+/** Timeout of a request, including its retries and the transfer of its body, which has a few MiB. */
 const REQUEST_TIMEOUT_MS = 60_000;
 const CONNECT_TIMEOUT_MS = 5_000;
 /** Bodies of these sizes are put together in reused buffers, because allocating them causes garbage collections. */
 const REUSED_BODY_BYTES = { min: 256 << 10, max: 6 << 20 };
 
-/** Objects in an S3-compatible bucket. */
+/** Stores objects in an S3-compatible bucket. */
 export class S3Store implements ObjectStore {
   private readonly client: S3Client;
   private readonly requests = new Set<AbortController>();

@@ -7,7 +7,7 @@ export interface LoadResult {
   readonly calls: number;
   readonly seconds: number;
   readonly perSecond: number;
-  /** Latency of a call. */
+  /** Median latency of a call. */
   readonly p50Ms: number;
   readonly p99Ms: number;
 }

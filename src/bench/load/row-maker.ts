@@ -55,7 +55,7 @@ export class RowMaker {
     return rows;
   }
 
-  /** Each id consists of the time, the run's random bits and the row number. */
+  /** Writes version 7 UUIDs. Each consists of the time, the run's random bits and the row number. */
   private writeTimedIds(words: Uint32Array, first: number): void {
     const timeMs = this.nowMs();
     const start = bigEndian(Math.floor(timeMs / 0x1_0000));
@@ -68,7 +68,10 @@ export class RowMaker {
     }
   }
 
-  /** Each word is a hash of the row number. The hash is bijective, so row numbers below 2^32 get distinct ids. */
+  /**
+   * Writes random-looking ids. Each word is a bijective hash of the row number, so row numbers below 2^32 get distinct
+   * ids.
+   */
   private writeRandomIds(words: Uint32Array, first: number): void {
     const [a, b] = this.runBits;
     for (let at = 0, n = first; at < words.length; at += PACKED_ROW_WORDS, n++) {

@@ -16,7 +16,10 @@ interface SuiteOptions extends WorkloadOptions {
   readonly onStep: (name: string) => void;
   /** Called when a step has ended. */
   readonly onResult?: (name: string, result: LoadResult) => void;
-  /** Read before and after each step; the difference is kept with its result. */
+  /**
+   * Reads the nodes' counters. It is called before and after each step, and the difference is stored with the step's
+   * result.
+   */
   readonly readCounters?: () => Promise<Counters>;
 }
 

@@ -29,7 +29,7 @@ interface PackedLoad {
   readonly seconds: number;
   /** Whether all transfers debit the same account. By default they are spread evenly. */
   readonly hot?: boolean;
-  /** `timed` by default. */
+  /** The kind of ids; `timed` by default. */
   readonly ids?: IdKind;
 }
 

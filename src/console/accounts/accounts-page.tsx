@@ -90,7 +90,7 @@ function AccountTree({ ledger }: { ledger: string }) {
     withUnused: true,
   };
   const top = useAsync(ledger, () => loadLevel(tree, ''));
-  // The list needs neither a projection nor the permission to read the whole ledger.
+  // Fall back to a plain list, which needs neither a projection nor the permission to read the whole ledger.
   if (top.error)
     return (
       <>

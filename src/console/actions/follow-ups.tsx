@@ -43,7 +43,10 @@ function useMayMake(transfers: readonly Transfer[], isReversed: boolean): boolea
   return isRestricted ? (answers?.every(({ transfer }) => transfer) ?? false) : everywhere.includes('transfer');
 }
 
-/** Without a total, the transfers are in several ledgers, and the action can only apply to all of the money. */
+/**
+ * The field for the amount. If `total` is undefined, the transfers are in several ledgers, so the action can only apply
+ * to their full amounts.
+ */
 function AmountField({ total, ledger }: { total: string | undefined; ledger: string | null | undefined }) {
   if (total === undefined) return <p>This applies to the full amount of every transfer.</p>;
   return (
@@ -61,7 +64,7 @@ function AmountField({ total, ledger }: { total: string | undefined; ledger: str
 export function FollowUps({ payment }: { payment: Payment }) {
   const { transfers, isTransaction, holdEvents } = payment;
   const totals = paymentTotals(payment);
-  // The capture of a single hold is refunded on its own page.
+  // For a single hold, leave out its captures, which are refunded on their own pages.
   const paid = [...transfers, ...(isTransaction ? holdEvents : [])].filter(
     ({ kind, amount_moved: moved }) => kind !== 'reversal' && isPositive(moved ?? ''),
   );

@@ -1,4 +1,4 @@
-/** The dialog of every action that moves money: a form, then a dry run, then the request itself. */
+/** The dialog for every action that moves money. It shows a form, then a dry run, and then sends the request. */
 import { type ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { CallError, write } from '../api/http';

@@ -7,13 +7,16 @@ import { Field, parseLabels } from '../ui/fields';
 import { focusAfterRender } from '../ui/focus';
 import { MoneyDialog, type MoneyRequest } from './money-dialog';
 
-/** A share such as `85%` or `1/3`, a fixed amount, or nothing for the rest. */
+/** Builds a destination. `part` is a share such as `85%` or `1/3`, a fixed amount, or empty for the remainder. */
 function destinationOf(account: string, part: string): object {
   if (part === '') return { account, share: 'remaining' };
   return /[%/]|^remaining$/.test(part) ? { account, share: part } : { account, amount: part };
 }
 
-/** A payment to one account is a split with one destination, so both have the same dry run. */
+/**
+ * Builds the request from the form. A payment to one account is sent as a split with one destination, so that both use
+ * the same dry run.
+ */
 function requestOf(values: FormValues, id: string, payees: number): MoneyRequest {
   const text = (name: string): string => values[name]?.trim() ?? '';
   const to = Array.from({ length: payees }, (_, i) => destinationOf(text(`to-${i}`), text(`part-${i}`)));

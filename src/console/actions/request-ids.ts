@@ -13,7 +13,10 @@ function newId(): string {
   return `${time.slice(0, 8)}-${time.slice(8)}-7${random.slice(0, 3)}-8${random.slice(3, 6)}-${random.slice(6)}`;
 }
 
-/** @param content the request without its id */
+/**
+ * Returns the id for a request.
+ * @param content the request without its id
+ */
 export function idFor(content: string): string {
   return sessionStorage.getItem(KEY_PREFIX + content) ?? newId();
 }

@@ -6,9 +6,9 @@ import { Store } from './store';
 import { type Cluster } from './types';
 
 const POLL_INTERVAL_MS = 1_000;
-/** With this timeout, a node that is down is noticed within two seconds. */
+/** Timeout of a poll. It is short, so that a node that is down is noticed within two seconds. */
 const TIMEOUT_MS = 900;
-/** If no other node could take over, a busy node or a slow network gets more time. */
+/** Timeout of a poll if no other node could take over. It is longer, to allow for a busy node or a slow network. */
 const ONLY_NODE_TIMEOUT_MS = 10_000;
 /** A node that this browser has never reached is no longer polled after this many attempts. */
 const MAX_ATTEMPTS = 3;
@@ -23,11 +23,13 @@ export interface NodeStatus {
 export interface ClusterState {
   /** The status that the current node reported last. */
   readonly cluster?: Cluster;
-  /** By the name of the node. */
+  /** The status of each node, by node name. */
   readonly nodes: ReadonlyMap<string, NodeStatus>;
   /** The name of the node that served the page. */
   readonly homeName?: string | undefined;
-  /** The newest known leader, and when it took over from which node, in milliseconds since the Unix epoch. */
+  /**
+   * The newest known leader, the time when it took over (milliseconds since the Unix epoch), and the previous leader.
+   */
   readonly leader?: { readonly name: string; readonly since: number; readonly before: string | undefined } | undefined;
   /** Set if no node answered. */
   readonly error?: CallError;
@@ -73,7 +75,7 @@ function otherUrls({ cluster, homeName }: ClusterState): string[] {
 async function fetchStatus(url: string, timeoutMs: number): Promise<NodeStatus> {
   const count = attempts.get(url) ?? 0;
   attempts.set(url, count + 1);
-  // The first request to a node also has to connect.
+  // The first request to a node also has to open the connection, so it may take longer.
   const cluster = await getFrom<Cluster>(
     url,
     '/api/v1/cluster',
@@ -88,14 +90,20 @@ function urlsOf({ members }: Cluster): string[] {
   return members.flatMap(({ suffrage, page_url: url }) => (suffrage === 'none' || url === null ? [] : [url]));
 }
 
-/** Prefers a node that knows a leader, then the node that served the page, then the current node. */
+/**
+ * Chooses the node to call. Prefers a node that knows a leader, then the node that served the page, then the current
+ * node.
+ */
 function choose(found: readonly NodeStatus[]): NodeStatus | undefined {
   const rank = ({ url, cluster }: NodeStatus): number =>
     (cluster.leader === null ? 0 : 4) + (url === HOME ? 2 : url === currentNode() ? 1 : 0);
   return found.toSorted((one, other) => rank(other) - rank(one))[0];
 }
 
-/** Prefers an error response, such as one that asks for an access token, to a connection failure. */
+/**
+ * Chooses the error to show. An error response, such as a request for an access token, is preferred to a connection
+ * failure.
+ */
 function errorOf(answers: readonly PromiseSettledResult<NodeStatus>[]): CallError {
   const errors = answers.map((answer) => (answer as PromiseRejectedResult).reason as CallError);
   return errors.find(({ status }) => status !== 0) ?? errors[0]!;

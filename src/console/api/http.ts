@@ -22,13 +22,13 @@ export class CallError extends Error {
     return this.status === 401 || this.status === 403;
   }
 
-  /** Whether a write that ended with this error may have been applied nevertheless. */
+  /** Whether a write that failed with this error may still have been applied. */
   get isOutcomeUnknown(): boolean {
     return this.code === 'no_answer' || this.status >= 500;
   }
 }
 
-/** Whether the node knows the caller, who lacks a permission. */
+/** Whether the error means that the caller is authenticated but lacks a permission. */
 export function isForbidden(error: unknown): boolean {
   return error instanceof CallError && error.status === 403;
 }
@@ -55,12 +55,15 @@ export function queryOf(parameters: Parameters): string {
   return query === '' ? '' : `?${query}`;
 }
 
-/** @example apiPath(['accounts', name, 'statement'], { page_size: 10 }) */
+/**
+ * Builds the URL path of an API call.
+ * @example apiPath(['accounts', name, 'statement'], { page_size: 10 })
+ */
 export function apiPath(segments: readonly string[], parameters: Parameters = {}): string {
   return `/api/v1/${segments.map(encodeURIComponent).join('/')}${queryOf(parameters)}`;
 }
 
-/** Resolves to undefined if the object does not exist. */
+/** Makes a GET request. Resolves to undefined if the object does not exist. */
 export function getIfExists<T>(path: string): Promise<T | undefined> {
   return get<T>(path).catch((error: unknown) => {
     if (error instanceof CallError && error.status === 404) return undefined;
@@ -92,7 +95,10 @@ export function get<T>(path: string): Promise<T> {
   return getFrom(currentNode(), path, TIMEOUT_MS);
 }
 
-/** @param node base URL of the node; see ./node.ts */
+/**
+ * Makes a GET request to a particular node.
+ * @param node base URL of the node; see ./node.ts
+ */
 export async function getFrom<T>(node: string, path: string, timeoutMs: number): Promise<T> {
   const signal = AbortSignal.timeout(timeoutMs);
   const response = await request(path, { signal }, node).catch(throwAsTimeout);
@@ -104,7 +110,10 @@ function throwAsTimeout(error: unknown): never {
   throw new CallError('This node does not answer in time.', 0, 'no_answer');
 }
 
-/** Sends a write, as JSON unless it is a file. Writes are allowed only to the node that served the page. */
+/**
+ * Sends a write request. The body is sent as JSON unless it is a file. Writes may go only to the node that served the
+ * page.
+ */
 export async function write<T>(path: string, body: object, method: 'POST' | 'PATCH' = 'POST'): Promise<T> {
   if (currentNode() !== HOME) {
     throw new CallError(

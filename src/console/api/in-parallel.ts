@@ -1,4 +1,7 @@
-/** A browser opens six connections to a node. One stays free, so that the page's other requests do not have to wait. */
+/**
+ * Maximum number of concurrent requests. A browser opens six connections to a node, and one is left free for the page's
+ * other requests.
+ */
 const REQUESTS_AT_ONCE = 5;
 
 /** Loads something for each item, several at a time, and keeps the order. No more loads start after one has failed. */

@@ -36,7 +36,7 @@ export function isReachable(url: string): boolean {
   return reachable.has(url);
 }
 
-/** `fetch` for a URL of another node. */
+/** Like `fetch`, but for a URL on another node. */
 export function fetchFromOtherNode(url: string, init: RequestInit): Promise<Response> {
   return (frame?.contentWindow ?? window).fetch(url, init);
 }

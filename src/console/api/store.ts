@@ -11,7 +11,7 @@ export class Store<T> {
     for (const changed of this.watchers) changed(value);
   }
 
-  /** Returns a function that ends the subscription. */
+  /** Calls `changed` after each change. Returns a function that ends the subscription. */
   subscribe(changed: (value: T) => void): () => void {
     this.watchers.add(changed);
     return () => void this.watchers.delete(changed);

@@ -1,4 +1,7 @@
-/** The types of the API responses, which follow from the schemas of the routes. Only types may be imported from there. */
+/**
+ * The types of the API responses, which are derived from the routes' schemas. The console may import only types from
+ * the routes.
+ */
 import type { AccountPage } from '../../api/http/routes/accounts';
 import type * as cluster from '../../api/http/routes/cluster';
 import type * as history from '../../api/http/routes/history';

@@ -2,7 +2,7 @@ import { createContext } from 'preact';
 import { useContext } from 'preact/hooks';
 import { type Access } from './types';
 
-/** The application loads the permissions once for all pages. */
+/** The caller's permissions, which the application loads once for all pages. */
 export const AccessContext = createContext<Access | undefined>(undefined);
 
 /** Returns the caller's identity and permissions, or undefined until they are known. */
@@ -10,7 +10,7 @@ export function useAccess(): Access | undefined {
   return useContext(AccessContext);
 }
 
-/** Whether the caller has this permission for at least some objects. The server decides each request. */
+/** Whether the caller has this permission for at least some objects. The server still authorizes each request. */
 export function useMay(action: Access['somewhere'][number]): boolean {
   return useAccess()?.somewhere.includes(action) ?? false;
 }

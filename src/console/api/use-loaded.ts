@@ -8,7 +8,7 @@ export interface Loaded<T> {
   readonly error: Error | undefined;
 }
 
-/** A node that is starting or catching up is asked again after this long. */
+/** Delay before a request is repeated if the node is starting or catching up. */
 const RETRY_MS = 2_000;
 
 const TYPING_PAUSE_MS = 150;
@@ -60,7 +60,9 @@ export function useLoaded<T>(path: string, intervalMs = 0): Loaded<T> {
   return useAsync(path, () => get<T>(path), intervalMs);
 }
 
-/** Returns the text as it was when the user last paused typing, so that not every key causes a request. */
+/**
+ * Debounces typed text: returns it as it was when the user last paused, so that not every keystroke causes a request.
+ */
 export function usePaused(typed: string): string {
   const [text, setText] = useState('');
   useEffect(() => {

@@ -13,14 +13,20 @@ interface Items<P, Item> {
 }
 
 export interface Pages<P, Item> extends Loaded<Items<P, Item>> {
-  /** Undefined after the last page. */
+  /** Loads the next page. Undefined after the last page. */
   readonly loadMore: (() => Promise<void>) | undefined;
 }
 
-/** The server scans a limited number of rows for a page, so a page can be empty although later pages have matches. */
+/**
+ * Maximum number of consecutive empty pages to skip. The server scans a limited number of rows per page, so a page can
+ * be empty although later pages have matches.
+ */
 const MAX_EMPTY_PAGES = 50;
 
-/** @param path must have a query string */
+/**
+ * Loads one page of a list.
+ * @param path must have a query string
+ */
 export function getPage<P>(path: string, token: string): Promise<P> {
   return get<P>(token === '' ? path : `${path}&page_token=${encodeURIComponent(token)}`);
 }

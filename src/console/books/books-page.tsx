@@ -15,7 +15,7 @@ export function BooksPage({ tab = '' }: { tab: string | undefined }) {
     href: link(['books', path], query),
     isCurrent: path === current,
   }));
-  // The account of a statement decides its ledger.
+  // Reconciliation needs no choice of ledger, because the statement's account determines it.
   if (current === 'reconcile')
     return (
       <Page title="Books">

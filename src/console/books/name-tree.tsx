@@ -21,7 +21,7 @@ export interface Tree {
   readonly parameters: Parameters;
   /** The columns after the name. */
   readonly columns: readonly Column<ReportRow>[];
-  /** The query of the links to accounts. */
+  /** The query parameters for the links to accounts. */
   readonly accountQuery: Parameters;
   /** Whether to add accounts without postings, which reports leave out. */
   readonly withUnused?: boolean;
@@ -30,7 +30,10 @@ export interface Tree {
 export interface Level {
   readonly report: Report;
   readonly rows: readonly ReportRow[];
-  /** The first accounts below this level. They tell most leaves from branches without another request. */
+  /**
+   * The names of the first accounts below this level. They are usually enough to distinguish leaves from branches
+   * without another request.
+   */
   readonly names: readonly string[];
   readonly hasAllNames: boolean;
 }

@@ -104,7 +104,7 @@ function Sections({ tree, level }: { tree: Tree; level: Level }) {
   );
 }
 
-/** Saves a line for each account. */
+/** Saves the report as a file with a line for each account. */
 async function exportReport({ report: kind, ledger, parameters }: Tree): Promise<void> {
   const { rows } = await get<Report>(apiPath(['reports', kind], { ...parameters, ledger }));
   const fields = ['name', 'type', ...(kind === 'trial-balance' ? TRIAL_FIELDS : (['amount'] as const))] as const;

@@ -1,4 +1,7 @@
-/** Amounts are decimal text. Arithmetic uses integers of minor units, never floating point. */
+/**
+ * Returns the number of decimal places. Amounts are decimal text, and arithmetic uses integers of minor units, never
+ * floating point.
+ */
 
 function scaleOf(amount: string): number {
   return amount.split('.')[1]?.length ?? 0;
@@ -36,7 +39,7 @@ export function negate(amount: string): string {
   return amount.startsWith('-') ? amount.slice(1) : `-${amount}`;
 }
 
-/** Rounds down to a minor unit. */
+/** Returns half of an amount, rounded down to a minor unit. */
 export function half(amount: string): string {
   return fromMinor(toMinor(amount, scaleOf(amount)) / 2n, scaleOf(amount));
 }

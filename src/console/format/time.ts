@@ -14,7 +14,7 @@ export function formatTime(ms: number, withSeconds = false): string {
 
 const UNITS = { day: DAY_MS, hour: 3_600_000, minute: 60_000, second: 1_000 };
 
-/** Uses the largest unit in which the duration is a whole number. */
+/** Formats a duration in the largest unit in which it is a whole number. */
 export function formatDuration(ms: number): string {
   const [unit, size] = Object.entries(UNITS).find(([, length]) => ms % length === 0) ?? ['millisecond', 1];
   return counted(ms / size, unit);
@@ -25,7 +25,10 @@ export function dayOf(ms: number): string {
   return new Date(ms).toISOString().slice(0, 10);
 }
 
-/** Converts an inclusive last day to the exclusive end that the API takes. Other text is left for the server to judge. */
+/**
+ * Converts an inclusive last day to the exclusive end that the API takes. Other text is passed on for the server to
+ * validate.
+ */
 export function dayAfter(day: string): string {
   const start = /^\d{4}-\d\d-\d\d$/.test(day) ? Date.parse(day) : Number.NaN;
   return Number.isNaN(start) ? day : dayOf(start + DAY_MS);

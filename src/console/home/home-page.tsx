@@ -22,7 +22,7 @@ import { Amount } from '../ui/values';
 const DAYS = 30;
 const LATEST_TRANSACTIONS = 8;
 const OWN_ACCOUNTS = 10;
-/** Sums cost the database far more than a list, so they are refreshed less often. */
+/** Refresh interval of the sums. They cost the database far more than a list, so they are refreshed less often. */
 const SUMS_REFRESH_MS = 60_000;
 const LIST_REFRESH_MS = 5_000;
 
@@ -124,7 +124,10 @@ function ActivityCards({ activity, ledger, from }: { activity: Loaded<Activity>;
   );
 }
 
-/** Totals need a projection, and the permission to read the whole ledger. */
+/**
+ * Whether the error means that totals are unavailable. They need a projection, and the permission to read the whole
+ * ledger.
+ */
 function rulesOutTotals(error: Error | undefined): boolean {
   return isForbidden(error) || (error instanceof CallError && error.code === 'no_projection');
 }

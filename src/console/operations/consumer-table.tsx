@@ -9,7 +9,7 @@ type Position = Consumers['positions'][number];
 interface Consumer {
   readonly name: string;
   readonly lag: number;
-  /** Its position in the partition in which it is furthest behind. */
+  /** The consumer's position in the partition in which it is furthest behind. */
   readonly slowest: Position;
 }
 
@@ -27,7 +27,7 @@ const COLUMNS: readonly Column<Consumer>[] = [
   { title: 'Records behind', isNumber: true, cell: ({ lag }) => formatCount(lag) },
 ];
 
-/** Lists each consumer once, and the one that is furthest behind first. */
+/** Lists each consumer once, beginning with the one that is furthest behind. */
 export function ConsumerTable({ positions }: Consumers) {
   const consumers = new Map<string, Consumer>();
   for (const position of positions) {

@@ -4,7 +4,10 @@ import { type Member } from '../api/types';
 import { counted } from '../format/text';
 import { type Status } from '../transactions/transfer-groups';
 
-/** Nodes are polled at slightly different moments, so under load a small difference means nothing. */
+/**
+ * A node that lags by at most this many entries counts as up to date, because nodes are polled at slightly different
+ * moments.
+ */
 const TOLERATED_ENTRIES = 100;
 
 /** Returns how many log entries a node has yet to apply, in all its groups. Undefined if it has never answered. */
@@ -37,7 +40,7 @@ export function nodeStatus(state: ClusterState, { name, liveness }: Member): Sta
     : { tone: 'good', text: 'Up to date' };
 }
 
-/** One line about the cluster. Writes need a majority of the voters. */
+/** Returns a one-line summary of the cluster's health. Writes need a majority of the voters. */
 export function healthOf(state: ClusterState): Status {
   const { cluster, error } = state;
   if (error) return { tone: 'bad', text: 'The state of the cluster is unknown' };

@@ -17,7 +17,7 @@ const MAX_RECORDS = 200;
 const INITIAL_RECORDS = 50;
 const RECONNECT_MS = 1_000;
 
-/** These results are steps on the way, and not refusals. */
+/** Titles for the results that are not refusals, although they are not `ok`. */
 const NEUTRAL_RESULTS: Readonly<Record<string, string>> = { record_unused: 'Unused', transfer_under_way: 'Started' };
 
 function Result({ outcome }: LogRecord) {

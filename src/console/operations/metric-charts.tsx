@@ -26,7 +26,10 @@ function valueOf(sample: Sample | undefined, field: keyof Sample): number | null
   return value !== null && field === 'free_bytes' ? value / 2 ** 30 : value;
 }
 
-/** A node that does not answer has no line. The table of nodes reports it. */
+/**
+ * Loads the metrics history of each node. A node that does not answer is left out of the charts, and the table of nodes
+ * reports it.
+ */
 async function loadHistories(): Promise<MetricsHistory[]> {
   const urls = [...clusterState.value.nodes.values()].filter(({ isAnswering }) => isAnswering).map(({ url }) => url);
   const answers = await Promise.allSettled(
@@ -38,7 +41,7 @@ async function loadHistories(): Promise<MetricsHistory[]> {
 }
 
 function Charts({ histories }: { histories: readonly MetricsHistory[] }) {
-  // Nodes give their samples the same round times, so that they line up.
+  // All nodes round their sample times in the same way, so that the samples line up.
   const times = sampleTimes(histories.flatMap(({ samples }) => samples.map(({ time }) => time)));
   if (times.length < 2)
     return (

@@ -7,7 +7,7 @@ import { type Column, LongTable } from '../ui/table';
 import { Badge } from '../ui/values';
 import { nextOffsetOf, nodeStatus } from './health';
 
-/** A node with a problem is shown with that problem. */
+/** Shows a node's name, and its problem if it has one. */
 function NodeBadge({ state, name }: { state: ClusterState; name: string }) {
   const member = state.cluster?.members.find((one) => one.name === name);
   const status = member && nodeStatus(state, member);

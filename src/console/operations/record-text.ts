@@ -1,4 +1,4 @@
-/** Puts the fields of a log record into words. */
+/** Converts the fields of a log record to readable text. */
 import { formatAmount, isZero } from '../format/money';
 import { decodeBase64, sentenceCase } from '../format/text';
 import { formatDuration, formatTime } from '../format/time';
@@ -19,7 +19,7 @@ export interface LogRecord {
 
 /** The flags of a transfer by bit, as in record.proto. */
 const FLAGS = ['Hold', 'Capture', 'Void', 'Balancing', 'Hold change', 'Keeping the rest'];
-/** The console's words for fields of record.proto. */
+/** The names that the console shows for fields of record.proto. */
 const NAMES: Readonly<Record<string, string>> = {
   text_id: 'id',
   debit_account: 'from',
@@ -73,7 +73,10 @@ function valueText(name: string, value: unknown, ledger: unknown): string {
   return /^[\da-f-]{36}$/.test(text) ? shortId(text) : text;
 }
 
-/** Omits fields that are empty, zero or false, and those that the title or the outcome already tell. */
+/**
+ * Describes a record. Fields are omitted if they are empty, zero or false, or if the title or the outcome already shows
+ * them.
+ */
 export function describeRecord({
   fields,
   outcome,

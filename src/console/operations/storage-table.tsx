@@ -5,7 +5,10 @@ import { counted, formatBytes, formatCount, sentenceCase } from '../format/text'
 import { type Column, Table } from '../ui/table';
 import { Badge, Time } from '../ui/values';
 
-/** @param state `off`, `starting`, `running`, or a problem and its reason, such as `failing: …` */
+/**
+ * Shows the state and the lag of a background task.
+ * @param state `off`, `starting`, `running`, or a problem and its reason, such as `failing: …`
+ */
 function Progress({ state, lag }: { state: string; lag: string }) {
   const [name = '', ...reason] = state.split(': ');
   if (name === 'off') return <span class="muted">Off</span>;

@@ -21,7 +21,7 @@ interface ApplyProps {
 
 interface Review {
   readonly result: Reconciliation;
-  /** The account against which lines are booked. It is empty if none are. */
+  /** The counter account for the lines that are booked. Empty if no lines are to be booked. */
   readonly book: string;
   readonly isBookUnknown: boolean;
 }

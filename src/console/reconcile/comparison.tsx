@@ -39,7 +39,7 @@ export const LINE_COLUMN: Column<Item & { readonly line: number; readonly text: 
   ),
 };
 
-/** The status has a column of its own, except on a phone. */
+/** Returns the columns for an item's amount and status. On a phone, the status is shown with the amount instead. */
 function amountColumns<Row extends Item>(ledger: string, status?: (row: Row) => ComponentChildren): Column<Row>[] {
   const amount = (row: Row) => (
     <>
@@ -139,7 +139,10 @@ function Summary({ result }: { result: Reconciliation }) {
   );
 }
 
-/** @param children the actions */
+/**
+ * Shows the result of a reconciliation.
+ * @param children the action buttons
+ */
 export function Comparison({ result, children }: { result: Reconciliation; children: ComponentChildren }) {
   return (
     <div class="stack comparison">

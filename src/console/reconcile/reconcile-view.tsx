@@ -12,7 +12,10 @@ import { readUpload, reconcile, type Upload } from './statement-upload';
 const DETECT = { '': 'Detect' };
 const DATE_ORDERS = { ...DETECT, dmy: 'Day, month, year', mdy: 'Month, day, year', ymd: 'Year, month, day' };
 
-/** The hints are the flags of `ledger reconcile`, because the node's error messages name them. */
+/**
+ * The fields for optional settings. Their hints name the flags of `ledger reconcile`, because the node's error messages
+ * use those names.
+ */
 function Options() {
   return (
     <details>
@@ -59,7 +62,7 @@ interface State {
 function useComparison() {
   const [state, setState] = useState<State>({});
   const attempt = useRef(0);
-  /** A result is shown only as long as the form still describes it. */
+  /** Clears the result when the form changes, because the result no longer matches the form. */
   const clear = (): void => {
     attempt.current++;
     setState({});

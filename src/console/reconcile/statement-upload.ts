@@ -5,7 +5,10 @@ import { formatBytes } from '../format/text';
 import { type FormValues } from '../ui/dialog';
 import { parseLabels } from '../ui/fields';
 
-/** The node's limit. A browser that is cut off in the middle of an upload would not show the node's refusal. */
+/**
+ * Maximum size of a statement file, which is the node's limit. It is checked here because a browser whose upload is cut
+ * off would not show the node's refusal.
+ */
 const MAX_FILE_BYTES = 15 * 2 ** 20;
 
 export interface Upload {
@@ -41,7 +44,10 @@ export async function readUpload(form: FormData): Promise<Upload> {
   };
 }
 
-/** Changes nothing unless `more` has `apply`. The node derives ids from the lines, so applying twice books once. */
+/**
+ * Compares the statement with the account. Nothing is changed unless `more` has `apply`. The node derives ids from the
+ * lines, so applying a statement twice books it only once.
+ */
 export function reconcile({ account, content, parameters }: Upload, more: Parameters = {}): Promise<Reconciliation> {
   return write(apiPath(['accounts', account, 'reconcile'], { ...parameters, ...more }), content);
 }

@@ -11,7 +11,10 @@ const LAST_LEDGER_KEY = 'ledger';
 /** The ledgers that the previous page has loaded, so that the next one can ask for its data at once. */
 let knownCodes: readonly string[] | undefined;
 
-/** Returns the codes of the ledgers. The first is that of the oldest account, so that it is not an unused one. */
+/**
+ * Returns the codes of the ledgers. The ledger of the oldest account comes first, so that the default ledger is not an
+ * unused one.
+ */
 async function loadLedgers(): Promise<readonly string[]> {
   const [{ ledgers }, { accounts }] = await Promise.all([
     get<{ ledgers: { code: string }[] }>(apiPath(['ledgers'])),
@@ -27,7 +30,7 @@ interface LedgerPageProps {
   readonly children: (ledger: string) => ComponentChildren;
 }
 
-/** A page about one ledger: the one in the URL, or else the one that was chosen last. */
+/** A page about a single ledger. It shows the ledger in the URL or, by default, the ledger that was chosen last. */
 export function LedgerPage({ title, actions, children }: LedgerPageProps) {
   const inUrl = useRoute().query['ledger'];
   const { value, error } = useAsync('ledgers', loadLedgers);

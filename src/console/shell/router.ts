@@ -32,7 +32,7 @@ export function link(segments: readonly string[], query: Parameters = {}): strin
   return `#/${segments.map(encodeURIComponent).join('/')}${queryOf(query)}`;
 }
 
-/** Changes parameters of the current page. An empty value removes one. */
+/** Changes query parameters of the current page. An empty value removes the parameter. */
 export function setQuery(changes: Parameters): void {
   history.replaceState(null, '', link(route.value.segments, { ...route.value.query, ...changes }));
   route.set(readRoute());

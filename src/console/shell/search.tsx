@@ -18,7 +18,7 @@ interface Match {
   readonly detail: ComponentChildren;
 }
 
-/** Without a projection, a node can only look up whole names and ids. */
+/** Looks up a whole name or id. This is the only search that a node without a projection supports. */
 async function lookUp(text: string): Promise<Pick<SearchResults, 'accounts' | 'transfers'>> {
   const [account, transfer] = await Promise.all([
     getIfExists<Account>(apiPath(['accounts', text])),
@@ -29,7 +29,7 @@ async function lookUp(text: string): Promise<Pick<SearchResults, 'accounts' | 't
 
 /** Finds a transaction that the projection lacks, or any transaction on a node without a projection. */
 async function lookUpTransaction(id: string): Promise<Match[]> {
-  // A browser would resolve an id of dots alone as a relative path.
+  // A browser would resolve an id that consists only of dots as a relative path.
   if (/^[.]+$/.test(id) || new TextEncoder().encode(id).length > MAX_ID_BYTES) return [];
   const found = await getIfExists<{ result: string }>(apiPath(['transactions', id]));
   if (!found) return [];
@@ -104,7 +104,7 @@ export function Search() {
   const input = useRef<HTMLInputElement>(null);
   const [typed, setTyped] = useState('');
   const [active, setActive] = useState(0);
-  /** Enter may be pressed before the matches have arrived. */
+  /** Whether Enter was pressed, which can happen before the matches have arrived. */
   const [isSubmitted, setSubmitted] = useState(false);
   const { value: matches, error } = useMatches(typed.trim());
   const count = matches?.length ?? 0;

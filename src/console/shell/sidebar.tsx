@@ -3,7 +3,7 @@ import { type Access } from '../api/types';
 import { useAccess } from '../api/use-access';
 import { Icon, type IconName } from '../ui/icon';
 
-/** A page that would only refuse the caller is not offered. */
+/** An entry of the sidebar. `isOffered` hides a page that the caller has no permission to use. */
 type Item = readonly [path: IconName, title: string, isOffered?: (access: Access) => boolean];
 
 const MONEY: readonly Item[] = [

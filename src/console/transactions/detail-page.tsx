@@ -17,7 +17,7 @@ import { Totals } from './transaction-table';
 import { amountOf, distinct, kindName } from './transfer-groups';
 
 const REFRESH_MS = 5_000;
-/** A diagram of more transfers would be unreadable. The table lists all of them. */
+/** Maximum number of transfers in a diagram, beyond which it would be unreadable. The table still lists all of them. */
 const MAX_DIAGRAM_TRANSFERS = 24;
 
 const transferLink = (id: string | null) => id !== null && <Id id={id} href={link(['transfers', id])} />;
@@ -84,7 +84,10 @@ function factsOf({ id, isTransaction, result, timestamp, labels, transfers, orig
   ];
 }
 
-/** Shown once the payment has a history, because the heading then no longer tells where the money is. */
+/**
+ * Shows the current totals of a payment once it has captures, voids or refunds, because the heading then no longer says
+ * where the money is.
+ */
 function Balance({ payment }: { payment: Payment }) {
   const totals = paymentTotals(payment);
   if (!totals || payment.holdEvents.length + payment.refunds.length === 0) return null;

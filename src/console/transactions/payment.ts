@@ -12,9 +12,9 @@ export interface Payment {
   readonly result: string;
   readonly timestamp: number;
   readonly labels: Transfer['labels'];
-  /** Empty for a split payment that was refused before it was divided. */
+  /** The transfers of the payment. Empty for a split payment that was refused before it was divided. */
   readonly transfers: readonly Transfer[];
-  /** The captures, voids and changes of its holds. */
+  /** The captures, voids and changes of the payment's holds. */
   readonly holdEvents: readonly Transfer[];
   readonly refunds: readonly Transfer[];
   /** If the transaction captures, voids or refunds, this is the transfer that its first transfer refers to. */
@@ -23,10 +23,13 @@ export interface Payment {
 
 type Head = Omit<Payment, 'holdEvents' | 'refunds' | 'origin'>;
 
-/** So many ids fit into a URL. */
+/** Maximum number of ids per request, so that they fit into a URL. */
 const IDS_PER_LIST = 50;
 
-/** Only the projection knows to which transaction a cross-partition transfer belongs. Without it, the transfer stands alone. */
+/**
+ * Looks up the transaction of each transfer. For a cross-partition transfer only the projection knows this, so without
+ * a projection the transfer is shown on its own.
+ */
 async function transactionIds(ids: readonly string[]): Promise<Map<string, string | null>> {
   if (clusterState.value.cluster?.ledger_partitions === 1) return new Map();
   const paths = Array.from({ length: Math.ceil(ids.length / IDS_PER_LIST) }, (_, i) =>
@@ -53,7 +56,7 @@ async function lookUp(ids: readonly string[]): Promise<Transfer[]> {
     .map((one) => ({ ...one, transaction: one.transaction ?? transactions.get(one.request_id) ?? null }));
 }
 
-/** A refusal that leaves its id free for another attempt is only in the history. */
+/** Loads a transfer from the history. A refused transfer whose id was not used up can be found only there. */
 async function loadFromHistory(id: string): Promise<Transfer> {
   const { transfers } = await get<TransferPage>(
     apiPath(['transfers'], { id, result: 'any', newest_first: true, page_size: 1 }),
@@ -89,7 +92,9 @@ export interface PaymentTotals {
   readonly refundable: string;
 }
 
-/** Returns undefined if the transfers are in several ledgers, whose amounts cannot be added. */
+/**
+ * Returns the totals of a payment, or undefined if its transfers are in several ledgers, whose amounts cannot be added.
+ */
 export function paymentTotals({ transfers, holdEvents, refunds }: Payment): PaymentTotals | undefined {
   const [ledger, ...others] = distinct(transfers.map((transfer) => transfer.ledger));
   if (ledger === undefined || others.length > 0) return undefined;

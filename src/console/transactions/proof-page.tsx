@@ -25,7 +25,10 @@ function factsOf({ format, head }: TransferProof): Fact[] {
   ];
 }
 
-/** Verification is left to the CLI, because a page that a node serves cannot vouch for that node. */
+/**
+ * Shows the proof of a transfer. Verification is left to the CLI, because a page that a node serves cannot vouch for
+ * that node.
+ */
 export function ProofPage({ id }: { id: string }) {
   const proof = useLoaded<TransferProof>(apiPath(['transfers', id, 'proof']));
   const download = proof.value && (

@@ -7,7 +7,7 @@ import { AccountLink, Amount } from '../ui/values';
 import { type Payment } from './payment';
 import { refusedOf } from './transfer-groups';
 
-/** The names of other results explain themselves. */
+/** Explanations of refusals. Results that are not listed here have self-explanatory names. */
 export const EXPLANATIONS: Readonly<Record<string, string>> = {
   insufficient_funds: 'The payer had less available than the amount.',
   exceeds_max_balance: 'The payee would have exceeded its maximum balance.',
@@ -22,7 +22,8 @@ export const EXPLANATIONS: Readonly<Record<string, string>> = {
 };
 
 function AvailableThen({ transfer: { from, offset, ledger } }: { transfer: Transfer }) {
-  // This is an addition to the explanation. It is left out if the caller may not read the account's history.
+  // The available balance only supplements the explanation. It is left out if the caller may not read the account's
+  // history.
   const { value } = useLoaded<{ available: string | null }>(apiPath(['accounts', from, 'balance'], { at: offset }));
   if (typeof value?.available !== 'string') return null;
   return (

@@ -104,7 +104,10 @@ const COLUMNS: readonly Column<TransferGroup>[] = [
 interface TransactionTableProps {
   readonly label: string;
   readonly transfers: readonly Transfer[];
-  /** Whether the list continues. Its last transaction may then lack transfers, so it waits for the next page. */
+  /**
+   * Whether the list has more pages. Its last transaction may then be incomplete, so it is hidden until the next page
+   * is loaded.
+   */
   readonly hasMore?: boolean;
   readonly limit?: number;
   readonly empty: ComponentChildren;

@@ -17,7 +17,10 @@ import { distinct, KIND_NAMES } from './transfer-groups';
 
 const PAGE_SIZE = 100;
 const EXPORT_PAGE_SIZE = 1_000;
-/** A kind of the filter that the API lacks. The page asks for all holds, and leaves out those that have ended. */
+/**
+ * A filter value that the API does not support. For it, the page requests all holds and leaves out those that have
+ * ended.
+ */
 export const OPEN_HOLDS = 'open';
 
 /** Converts the filters in the page's URL to a request for transfers. */

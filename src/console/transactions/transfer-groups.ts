@@ -28,12 +28,15 @@ export function timeOf(transfer: Transfer): number {
   return transfer.effective_time ?? transfer.timestamp;
 }
 
-/** An expiry has no id of its own, so it is shown under the id of its hold. */
+/** Returns the id under which a transfer is shown. An expiry has no id of its own, so it gets the id of its hold. */
 export function idOf(transfer: Transfer): string {
   return transfer.request_id || (transfer.pending_id ?? '');
 }
 
-/** Keeps the order of the list. A refused attempt is a group of its own, even if a later one with its id succeeded. */
+/**
+ * Groups transfers by transaction, keeping the order of the list. A refused attempt is a separate group, even if a
+ * later attempt with the same id succeeded.
+ */
 export function groupTransfers(transfers: readonly Transfer[]): TransferGroup[] {
   const groups = new Map<string, Transfer[]>();
   for (const [i, transfer] of transfers.entries()) {
@@ -43,20 +46,21 @@ export function groupTransfers(transfers: readonly Transfer[]): TransferGroup[] 
   }
   return [...groups.values()].map((own) => {
     const first = own.sort((one, other) => one.offset - other.offset)[0]!;
-    // A refused transaction links to the transfer that caused the refusal, because the ledger may not have kept its own id.
+    // A refused transaction links to the transfer that caused the refusal, because the ledger may not have stored the
+    // transaction's id.
     const single = first.transaction === null ? first : refusedOf(own);
     const id = first.transaction ?? idOf(first);
     return { id, href: link(single ? ['transfers', idOf(single)] : ['transactions', id]), transfers: own };
   });
 }
 
-/** Returns what a transfer moved or held, or what it asked for if it did neither. */
+/** Returns the amount that a transfer moved or held, or the requested amount if it did neither. */
 export function amountOf({ amount, amount_moved: moved, hold, balancing }: Transfer): string {
   if (moved !== null && isPositive(moved)) return moved;
   return balancing && hold ? hold.amount : amount;
 }
 
-/** Sums what the payers gave in each ledger. Money that only passes through an account counts once. */
+/** Sums the amounts that the payers paid, by ledger. Money that only passes through an account counts once. */
 export function totalsOf(transfers: readonly Transfer[]): { ledger: string | null; amount: string }[] {
   return distinct(transfers.map(({ ledger }) => ledger)).map((ledger) => {
     const ledgerTransfers = transfers.filter((transfer) => transfer.ledger === ledger);
@@ -74,7 +78,7 @@ export function distinct<T>(values: readonly T[]): T[] {
   return [...new Set(values)];
 }
 
-/** Returns the transfer that was refused for its own reason, rather than because another one was. */
+/** Returns the transfer that caused a transaction to be refused, as opposed to those that failed along with it. */
 export function refusedOf(transfers: readonly Transfer[]): Transfer | undefined {
   const refused = transfers.filter(({ result }) => result !== 'ok');
   return refused.find(({ result }) => result !== 'linked_transfer_failed') ?? refused[0];
@@ -91,7 +95,7 @@ export function statusOf(transfers: readonly Transfer[]): Status {
   if (refusedOf(transfers)) return { tone: 'bad', text: 'Refused' };
   if (holds.includes('pending')) return { tone: 'warning', text: 'On hold' };
   if (holds.includes('posted')) return { tone: 'info', text: 'Captured' };
-  // A list does not tell whether the earlier changes of a hold were captures.
+  // The list response does not say whether the earlier changes of a hold were captures.
   if (transfers.some(({ hold }) => hold?.changed_by.length)) return { tone: 'neutral', text: 'Hold ended' };
   if (holds.includes('voided') || kinds.every((kind) => kind === 'void')) return { tone: 'neutral', text: 'Voided' };
   if (holds.includes('expired') || kinds.includes('expiry')) return { tone: 'neutral', text: 'Expired' };

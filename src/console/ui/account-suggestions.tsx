@@ -12,7 +12,10 @@ async function namesBeginningWith(prefix: string): Promise<string[]> {
   return accounts.map(({ name }) => name).filter((name) => name !== prefix);
 }
 
-/** Completes the name of an account in the input whose `list` is `id`. The input also works if this fails. */
+/**
+ * Suggests account names for the input whose `list` attribute is `id`. The input still works if loading the suggestions
+ * fails.
+ */
 export function AccountSuggestions({ id, input }: { id: string; input: RefObject<HTMLInputElement | null> }) {
   const [typed, setTyped] = useState('');
   useEffect(() => {

@@ -17,7 +17,7 @@ interface ChartProps {
   readonly series: readonly Series[];
   /** Formats the value under the pointer, or the last one. */
   readonly format: (value: string) => string;
-  /** Bars stand for whole days. */
+  /** The shape of the chart. Each bar stands for a whole day. */
   readonly shape?: 'line' | 'area' | 'steps' | 'bars';
   readonly height?: number;
 }
@@ -36,7 +36,7 @@ function timeTicks(_: uPlot, ticks: number[], _axis: number, _space: number, ste
   );
 }
 
-/** A value between two gaps has no line, so it is drawn as a point. */
+/** Returns the indexes of the values that lie between two gaps. They have no line, so they are drawn as points. */
 function isolatedPoints({ data }: uPlot, series: number): number[] {
   const values = Array.from(data[series] ?? []);
   const isGap = (i: number): boolean => (values[i] ?? null) === null;
@@ -95,7 +95,10 @@ function gapsIn({ values }: Series): number {
   return Math.max(0, runs - 1);
 }
 
-/** Nodes take their samples at different moments, so a series that lacks only the last value is waited for. */
+/**
+ * Returns the index of the newest sample to show. Nodes take their samples at different moments, so the previous index
+ * is used if a series lacks only the last value.
+ */
 function newestIndex(series: readonly Series[]): number {
   const ends = series.map(({ values }) => values.findLastIndex((value) => value !== null));
   const last = Math.max(0, ...ends);
@@ -134,7 +137,10 @@ function usePlot(props: ChartProps, point: (index: number | undefined) => void) 
   return { container, moveCursor };
 }
 
-/** The caption shows the values under the pointer, those that the arrow keys have chosen, or else the last ones. */
+/**
+ * A chart with a caption. The caption shows the values under the pointer or selected with the arrow keys, and otherwise
+ * the last values.
+ */
 export function Chart(props: ChartProps) {
   const { label, times, series, format, shape } = props;
   const [pointed, setPointed] = useState<number>();

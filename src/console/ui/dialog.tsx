@@ -30,12 +30,14 @@ interface FormDialogProps {
   readonly close: () => void;
   /** If set, the dialog has a button that returns to its previous step. */
   readonly back?: (() => void) | undefined;
-  /** A rejection is shown in the dialog. It is not called again while a call is in flight. */
+  /** Submits the form. If it rejects, the dialog shows the error. It is not called again while a call is in flight. */
   readonly submit: (values: FormValues) => Promise<void> | void;
   readonly children: ComponentChildren;
 }
 
-/** Prefers a field that has yet to be filled in. In a dialog without fields, the title gets the focus. */
+/**
+ * Focuses the first field, preferring one that is still empty. In a dialog without fields, the title gets the focus.
+ */
 function focusFirstField(dialog: HTMLDialogElement): void {
   const first = ['input:invalid', 'input, select', 'h2']
     .map((one) => dialog.querySelector<HTMLElement>(one))

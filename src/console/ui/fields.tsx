@@ -2,7 +2,10 @@ import { useId, useLayoutEffect, useRef } from 'preact/hooks';
 import { setQuery, useRoute } from '../shell/router';
 import { AccountSuggestions } from './account-suggestions';
 
-/** Preact types the attributes of an input as a union by `type`, so each type needs an object of its own. */
+/**
+ * The attributes for each type of input. Preact types them as a union by `type`, so each type needs an object of its
+ * own.
+ */
 const TYPES = {
   text: { type: 'text' },
   date: { type: 'date', min: '1970-01-01', max: '9999-12-31' },
@@ -23,7 +26,7 @@ interface FieldProps {
   readonly isAccount?: boolean;
 }
 
-/** A field of a form. An amount is typed as text, because a number field would make it a float. */
+/** A field of a form. An amount uses a text input, because a number field would make it a float. */
 export function Field({
   label,
   name,
@@ -60,7 +63,7 @@ export function Field({
 }
 
 interface SelectFieldProps extends Pick<FieldProps, 'label' | 'name' | 'hint'> {
-  /** The titles by value. The first one is selected at first. */
+  /** The title of each option, by value. The first option is selected initially. */
   readonly options: Readonly<Record<string, string>>;
 }
 

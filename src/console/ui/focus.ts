@@ -1,6 +1,9 @@
-/** Keeps the keyboard's place when the page changes. */
+/** Keeps the keyboard focus in a sensible place when the page changes. */
 
-/** If the focused control is removed, such as Void after a void, its dialog's title or the page gets the focus. */
+/**
+ * Moves the focus to the dialog's title or to the page when the focused control is removed, as the Void button is after
+ * a void.
+ */
 export function keepFocusIn(main: HTMLElement): void {
   let focused: Element | undefined;
   main.addEventListener('focusin', ({ target }) => (focused = target as Element));

@@ -1,4 +1,4 @@
-/** Outlines on a grid of 24 by 24. */
+/** The SVG paths of the icons, as outlines on a grid of 24 by 24. */
 const PATHS = {
   logo: 'M5 6h14M12 6v13M5 11h3M5 15h3M16 11h3',
   home: 'M4 11l8-7 8 7v9h-5v-6H9v6H4z',

@@ -51,10 +51,14 @@ export function Card({
   );
 }
 
-/** A fact without a value is left out. */
+/** A name and a value for the `Facts` list. A fact without a value is left out. */
 export type Fact = readonly [name: string, value: ComponentChildren];
 
-/** @param look `facts` is a list with two columns, `amounts` one with right-aligned values, and `stats` a row of large figures */
+/**
+ * Shows a list of named values.
+ * @param look `facts` is a list with two columns, `amounts` one with right-aligned values, and `stats` a row of large
+ * figures
+ */
 export function Facts({
   facts,
   look = 'facts',

@@ -8,7 +8,7 @@ import { Field } from './fields';
 import { focusAfterRender } from './focus';
 import { type Tone } from './values';
 
-/** By HTTP status. */
+/** The titles of errors, by HTTP status. */
 const ERROR_TITLES: Readonly<Record<number, string>> = {
   401: 'You are not signed in',
   403: 'You do not have the permission to see this',
@@ -43,7 +43,7 @@ export function Skeleton() {
   );
 }
 
-/** Offers to sign in if an access token could help, and otherwise to try again. */
+/** Shows an error. It offers to sign in if an access token could help, and otherwise to try again. */
 export function ErrorState({ error }: { error: Error }) {
   const status = error instanceof CallError ? error.status : 0;
   const signIn = SIGN_IN_LABELS[status];
@@ -110,7 +110,10 @@ export function TaskButton({ run, children }: { run: () => Promise<void>; childr
   );
 }
 
-/** Follows a table in a card. The first new row gets the focus, because the button moves to the end of the new rows. */
+/**
+ * The button below a table that loads more rows. The first new row then gets the focus, because the button moves down
+ * past the new rows.
+ */
 export function LoadMore({ loadMore }: { loadMore: (() => Promise<void> | void) | undefined }) {
   const foot = useRef<HTMLDivElement>(null);
   if (!loadMore) return null;

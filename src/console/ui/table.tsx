@@ -7,9 +7,9 @@ const ROWS_AT_ONCE = 100;
 export interface Column<Row> {
   readonly title: string;
   readonly cell: (row: Row) => ComponentChildren;
-  /** Numbers are right-aligned. */
+  /** Whether the column has numbers, which are right-aligned. */
   readonly isNumber?: boolean;
-  /** The column is hidden on a phone, so that the amounts stay on screen. */
+  /** Whether the column is hidden on a phone, so that the amounts stay on screen. */
   readonly isOptional?: boolean;
 }
 
@@ -19,7 +19,7 @@ interface TableProps<Row> {
   readonly rows: readonly Row[];
   /** Whether a click anywhere in a row follows the row's first link. */
   readonly hasRowLinks?: boolean;
-  /** Shown instead of a table without rows. */
+  /** The content that is shown instead of the table if there are no rows. */
   readonly empty?: ComponentChildren;
 }
 

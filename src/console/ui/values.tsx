@@ -1,4 +1,4 @@
-/** How amounts, times, ids, labels and states look, on every page. */
+/** Components that display amounts, times, ids, labels and states in the same way on every page. */
 import { type ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { formatAmount, isPositive } from '../format/money';
@@ -8,7 +8,10 @@ import { Icon } from './icon';
 
 export type Tone = 'good' | 'warning' | 'bad' | 'info' | 'neutral';
 
-/** Longer ids are shortened in the middle, because both their beginning and their end can be alike. */
+/**
+ * Maximum displayed length of an id. Longer ids are shortened in the middle, because different ids can share either
+ * their beginning or their end.
+ */
 const MAX_ID_LENGTH = 24;
 
 export function Badge({ tone, children }: { tone: Tone; children: ComponentChildren }) {
@@ -83,7 +86,7 @@ export function CopyButton({ text }: { text: string }) {
   );
 }
 
-/** Browsers offer the Clipboard API only over HTTPS and on localhost. */
+/** Copies text without the Clipboard API, which browsers offer only over HTTPS and on localhost. */
 function copyWithoutClipboardApi(text: string): void {
   const fill = (event: ClipboardEvent): void => {
     event.clipboardData?.setData('text/plain', text);
@@ -107,7 +110,7 @@ export function Name({ name }: { name: string }) {
   );
 }
 
-/** The name is empty for the payee of a refused send that had several. */
+/** A link to an account. The name is empty for the payee of a refused send with several payees. */
 export function AccountLink({ name }: { name: string }) {
   if (name === '') return <span class="muted">Not recorded</span>;
   return (
@@ -117,7 +120,7 @@ export function AccountLink({ name }: { name: string }) {
   );
 }
 
-/** Each label links to the list of everything that has it. */
+/** Shows labels, each as a link to the list of everything that has that label. */
 export function Labels({
   labels,
   page,

@@ -8,8 +8,8 @@ export class AccountingReplay {
   private waitingCloses: { readonly command: ClosePeriodCommand; readonly subject: string }[] = [];
 
   /**
-   * @param wasPartitioned whether the old ledger had several partitions. The others then accepted transfers for a period
-   * until its close reached them, so the close is replayed only when the period is sealed.
+   * @param wasPartitioned whether the old ledger had several partitions. If so, the other partitions accepted transfers
+   * for a period until the close reached them, so the close is replayed only when the period is sealed.
    */
   constructor(
     private readonly ledger: NewLedger,

@@ -47,7 +47,10 @@ export class LedgerReplay {
     this.crossTransfers = new OldCrossTransfers(old, this.oldReader);
   }
 
-  /** @throws StartupError if the old ledger cannot be reproduced */
+  /**
+   * Replays all logs to their ends.
+   * @throws StartupError if the old ledger cannot be reproduced
+   */
   async run(): Promise<void> {
     for (const partition of this.old) await partition.refill();
     for (let next = this.nextPartition(); next; next = this.nextPartition()) {
@@ -115,7 +118,8 @@ export class LedgerReplay {
     } else if (command.kind === 'split') {
       this.transfers.placeWithoutLegs(command, outcome, subject);
     } else if (outcome.result === ResultCode.OK && !outcome.replayed) {
-      // All other partitions have only copies of the commands that concern the whole ledger.
+      // Commands that concern the whole ledger are replayed from partition 0 only, because the other partitions just
+      // have copies.
       if (!this.replayPartitionCommand(partition, command, subject, outcome) && partition === 0)
         this.replayLedgerCommand(command, subject);
     }
@@ -132,7 +136,9 @@ export class LedgerReplay {
     add(this.ledger.partitionOf(name), { kind: 'open_account', name, ledger, ...DEFAULT_SETTINGS }, '');
   }
 
-  /** Returns false unless the command concerns an account or a transfer of the old partition. */
+  /**
+   * Replays a command that concerns an account or a transfer of the old partition. Returns false for any other command.
+   */
   private replayPartitionCommand(partition: number, command: Command, subject: string, outcome: OutcomeRow): boolean {
     const { ledger } = this;
     switch (command.kind) {
@@ -182,7 +188,8 @@ export class LedgerReplay {
         break;
       }
       case 'claim_id':
-        // Every node finds the ids that the new partitions have used in its own replicas.
+        // Claims are not replayed, because every node can look up the used ids in its own replicas of the new
+        // partitions.
         break;
       case 'set_replication':
         // The setting is not replayed, because the new partitions start on all nodes and partition 0 has accounts.
@@ -195,7 +202,8 @@ export class LedgerReplay {
       case 'delete_webhook':
       case 'report_webhook':
       case 'rotate_webhook_secret':
-        // A webhook's positions would be wrong in other partitions, so it is kept only if there are none.
+        // A webhook's positions would be wrong after repartitioning, so it is kept only if both ledgers have a single
+        // partition.
         if (partitions.length === 1 && this.old.length === 1) add(first, command, subject);
         break;
       default:

@@ -40,7 +40,7 @@ export class NewLedger {
     return this.at(this.reader.partitionOf(account));
   }
 
-  /** Must be called before the first ledger is created. */
+  /** Makes the new ledger place accounts by their keys. Call this before the first ledger is created. */
   usePlacementKeys(): void {
     if (this.reader.hasPlacementKeys()) return;
     add(this.at(0), { kind: 'use_placement_keys' }, '');
@@ -58,7 +58,10 @@ export class NewLedger {
     for (const partition of this.partitions) partition.write(this.kind, this.time);
   }
 
-  /** Call this only between transactions, whose records must be in one entry. */
+  /**
+   * Writes the buffered records if the buffer is full. Call this only between transactions, because a transaction's
+   * records must be in one entry.
+   */
   flushIfFull(): void {
     if (this.partitions.some(({ bufferedBytes }) => bufferedBytes > MAX_BUFFERED_BYTES)) this.flush();
   }
@@ -98,7 +101,7 @@ export class NewLedger {
     }
   }
 
-  /** Changes the labels of a transfer, on both sides if it has two. */
+  /** Changes the labels of a transfer. A cross-partition transfer is changed in both partitions. */
   label({ id, change }: LabelTransferCommand, subject: string): void {
     this.flush();
     const [number] = this.reader.partitionsWith(id);

@@ -113,7 +113,7 @@ export class NewPartition {
     await this.machine.close();
   }
 
-  /** The machine archives no ids, so it needs no preparation for a batch. */
+  /** Appends a batch and applies it. No archived ids have to be preloaded, because this state machine archives none. */
   private append(kind: number, count: number, time: number, payload: readonly Buffer[]): Buffer {
     const { end } = this;
     const takesOffsets = kind === BatchKind.Records;

@@ -25,7 +25,7 @@ interface UndecidedTransfer {
   /** False while the transfer waits for the payee's partition to accept it. */
   isAccepted: boolean;
   isReplayed: boolean;
-  /** For a transfer of a multi-payer transaction, the outcome of its start. */
+  /** For a transfer of a multi-payer transaction, the outcome of its start record. */
   readonly started?: OutcomeRow | undefined;
 }
 
@@ -51,7 +51,7 @@ export class OldCrossTransfers {
     private readonly reader: LedgerReader,
   ) {}
 
-  /** Whether the steps that came before this one in other partitions have been taken. */
+  /** Whether the earlier steps of this transfer, which are in other partitions, have been replayed. */
   isReady(partition: number, command: CrossTransferCommand, { result, replayed }: OutcomeRow): boolean {
     const proposal = command.kind === 'start_crossing' ? command.multiPayer?.proposal : undefined;
     if (proposal && !replayed) return this.hasStarted({ from: proposal.partition, start: proposal.start });
@@ -89,7 +89,7 @@ export class OldCrossTransfers {
       const started = this.undecided.get(keyOf(command.from, command.start));
       if (!started) return { opened };
       started.isAccepted = true;
-      // A hold waits for its decision, because its timeout counts from there.
+      // A hold is replayed only at its decision, because its timeout starts there.
       started.isReplayed = command.settles === true && !isPending(started.transfer);
       return { opened, transfer: started.isReplayed ? this.decided(started, outcome) : undefined };
     }
@@ -117,14 +117,14 @@ export class OldCrossTransfers {
     const { multiPayer, transfer } = command;
     const [key, proposal] = [keyOf(partition, outcome.offset), multiPayer?.proposal];
     const hasStarted = outcome.result === ResultCode.TRANSFER_UNDER_WAY;
-    // A proposal is repeated in the partition of its payer.
+    // This record is only the proposal. The transfer starts with a second record in its payer's partition.
     if (multiPayer && !proposal) {
       if (hasStarted) this.proposals.set(key, undefined);
       return {};
     }
     const subject = proposal?.subject ?? writer;
     if (!hasStarted) return { transfer: this.decided({ transfer, subject }, outcome) };
-    // A step that holds nothing changes an existing hold, which the payee has already accepted.
+    // A step that puts nothing on hold changes an existing hold, which the payee has already accepted.
     const isAccepted = outcome.effect !== 'held';
     const undecided = { transfer, subject, isAccepted, isReplayed: false, started: proposal && outcome };
     this.undecided.set(key, undecided);
@@ -207,7 +207,7 @@ function keyOf(from: number, start: number): string {
   return `${from} ${start}`;
 }
 
-/** A cross-partition transfer always has the names of both accounts. */
+/** Returns the name of one of the accounts. A cross-partition transfer always gives both accounts by name. */
 function nameOf(transfer: CrossTransferRequest, side: 'debit' | 'credit'): string {
   const account = transfer[side];
   return 'name' in account ? account.name : '';

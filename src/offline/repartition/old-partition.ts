@@ -12,7 +12,7 @@ export interface OldRecord {
   readonly type: number;
   readonly bytes: Buffer;
   readonly subject: string;
-  /** Undefined for a produced value, and for a record that the ledger refused as malformed. */
+  /** The decoded command. Undefined for a produced value, and for a record that the ledger refused as malformed. */
   readonly command: Command | undefined;
   readonly outcome: OutcomeRow;
 }

@@ -15,7 +15,9 @@ import { SpooledLog } from './spooled-log';
 interface RepartitionOptions extends RestoreOptions {
   /** Number of ledger partitions in the new cluster. */
   readonly partitions: number;
-  /** Places accounts by the keys in their names. A ledger that already does so always continues to. */
+  /**
+   * Whether to place accounts by the keys in their names. This cannot be turned off for a ledger that already does so.
+   */
   readonly placementKeys?: boolean;
 }
 

@@ -5,8 +5,9 @@ const HEADER_BYTES = 8;
 const PART_BYTES = 1 << 20;
 
 /**
- * A log in a temporary file. A new partition needs one because its backup header is known only when it is complete, and
- * the old partitions because they are read side by side, while a backup has them one after the other.
+ * A log in a temporary file. A new partition needs one because its backup header is known only when the partition is
+ * complete. The old partitions need one each because they are read side by side, whereas a backup stores them one after
+ * the other.
  */
 export class SpooledLog {
   private buffered: Buffer[] = [];
@@ -66,5 +67,5 @@ export class SpooledLog {
 }
 
 async function* emptySnapshot(): AsyncGenerator<Buffer, void, undefined> {
-  // There is no snapshot.
+  // A spooled log has no snapshot.
 }

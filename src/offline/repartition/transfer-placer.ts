@@ -36,7 +36,10 @@ export class TransferPlacer {
     private readonly isReordered: boolean,
   ) {}
 
-  /** @param transfers a single transfer, or all transfers of one transaction */
+  /**
+   * Writes the records that reproduce these transfers.
+   * @param transfers a single transfer, or all transfers of one transaction
+   */
   place(transfers: readonly DecidedTransfer[]): void {
     const [first] = transfers as readonly [DecidedTransfer, ...DecidedTransfer[]];
     if (transfers.some(({ outcome }) => outcome.replayed)) return;
@@ -59,13 +62,16 @@ export class TransferPlacer {
       if (transfer.outcome.result === ResultCode.OK) this.placeSuccessful(transfer);
       else if (burnsId(transfer.outcome.result)) this.placeRefused(transfer, first.command.group !== undefined);
     }
-    // The retry of a refused send may have other legs than the one that failed, but it always has a first one.
+    // Use up the id of a refused send's first leg. A retry may compute different legs than the one that failed, but it
+    // always has a first leg.
     if (first.outcome.leg && first.outcome.result === ResultCode.LINKED_TRANSFER_FAILED) {
       this.spend(first.command.id, this.nameOf(first.command.debit, 0) ?? '', first.subject);
     }
   }
 
-  /** Places a send that had nothing to move or was refused as a whole, so that its retry does not turn into a payment. */
+  /**
+   * Replays a send that had nothing to move or was refused as a whole, so that a retry does not turn into a payment.
+   */
   placeWithoutLegs({ id, request }: SplitCommand, { result, replayed }: OutcomeRow, subject: string): void {
     if (request?.order.action !== 'send' || replayed || (result !== ResultCode.OK && !burnsId(result))) return;
     this.changedRefusals++;
@@ -81,8 +87,8 @@ export class TransferPlacer {
   }
 
   /**
-   * A refusal may not come about in the same way if the order has changed, or if it concerns a transfer that is now in
-   * another partition. Such refusals are tried out first.
+   * Whether the transfers would get their original results in this partition. A refusal may not recur if the order has
+   * changed, or if it concerns a transfer that is now in another partition, so such cases are checked with a dry run.
    */
   private hasSameResultsIn(partition: NewPartition, transfers: readonly DecidedTransfer[]): boolean {
     if (transfers.every(({ outcome }) => outcome.result === ResultCode.OK)) return true;
@@ -134,7 +140,9 @@ export class TransferPlacer {
     );
   }
 
-  /** Returns false, and writes nothing, if the partitions cannot decide these transfers together. */
+  /**
+   * Executes a transaction. Returns false, and writes nothing, if the partitions cannot decide its transfers together.
+   */
   private executeTransaction(transfers: readonly DecidedTransfer[]): boolean {
     const commands = transfers.map((transfer) => this.commandOf(transfer));
     const outcomes = this.ledger.execute(commands, transfers[0]?.subject ?? '');
@@ -239,8 +247,8 @@ export class TransferPlacer {
 
   /**
    * Replaces account handles with names, because handles change. An account that the command omits, to inherit it from
-   * the transfer that it refers to, stays omitted. The conditions of a successful transfer are dropped, because they held
-   * at the time, and the versions of balances change.
+   * the transfer that it refers to, stays omitted. The conditions of a successful transfer are dropped, because they
+   * were met at the time, and repartitioning changes the balance versions.
    */
   private commandOf({ command, outcome }: DecidedTransfer): AnyTransfer {
     const withNames = (ref: AccountRef | undefined, handle: number): AccountRef | undefined => {
@@ -256,7 +264,10 @@ export class TransferPlacer {
     } as AnyTransfer;
   }
 
-  /** @param handle the handle from the outcome, which is 0 if the account did not exist at the time */
+  /**
+   * Returns an account's name, or undefined if it is unknown.
+   * @param handle the handle from the outcome, which is 0 if the account did not exist at the time
+   */
   private nameOf(ref: AccountRef | undefined, handle: number): string | undefined {
     if (ref && 'name' in ref) return ref.name;
     return handle === 0 ? undefined : this.oldReader.accountByHandle(handle)?.name;

@@ -17,7 +17,10 @@ export class AccountDecisionCache {
   /** @param onPage called before a page is added */
   constructor(private readonly onPage: () => void) {}
 
-  /** @param operation index into ACCOUNT_OPERATIONS, 0 to 3 */
+  /**
+   * Returns the cached decision, or undefined if there is none.
+   * @param operation index into ACCOUNT_OPERATIONS, 0 to 3
+   */
   get(handle: number, operation: number): boolean | undefined {
     const page = this.pages.get(Math.floor(handle / PAGE_SIZE));
     const bits = ((page?.[handle % PAGE_SIZE] ?? 0) >> (BITS_PER_OPERATION * operation)) & (DECIDED | ALLOWED);

@@ -15,20 +15,23 @@ export class ClusterPolicy {
     private readonly events: Pick<EventLog, 'info' | 'warn'>,
   ) {}
 
-  /** Checks the state on every call, so that a new policy takes effect as soon as it is applied. */
+  /**
+   * Returns the current permissions. The state is checked on every call, so that a new policy takes effect as soon as
+   * it is applied.
+   */
   permissions(): Permissions | undefined {
     const text = this.applied();
     if (text !== this.text) this.load(text);
-    // Always store the string. After a snapshot it is an equal but distinct string, and comparing that with the old one
-    // would scan the whole text on every call.
+    // Store the string even if it is unchanged. After a snapshot it is an equal but distinct string, and comparing it
+    // with the old one would scan the whole text on every call.
     this.text = text;
     if (this.invalid) throw this.invalid;
     return this.current;
   }
 
   /**
-   * The policy was validated before it was set, but possibly by another version of the program, so parsing can still
-   * fail.
+   * Parses a new policy. This can fail although the policy was validated when it was set, because another version of
+   * the program may have validated it.
    */
   private load(text: string): void {
     try {

@@ -12,8 +12,9 @@ export const EVERYTHING = '*';
 export const ledgerObject = (code: string): string => `ledger/${code}`;
 
 /**
- * @param name the name of a stream. The default stream has an empty name and holds the ledger's records, so it maps to
- * `*`
+ * Returns the policy object for a stream.
+ * @param name the name of the stream. The default stream has an empty name and holds the ledger's records, so it maps
+ * to `*`
  */
 export const streamObject = (name: string): string => (name === '' ? EVERYTHING : `stream/${name}`);
 
@@ -26,6 +27,7 @@ export function actionOf(operation: AccountOperation): Action {
 }
 
 /**
+ * Returns the policy object for an operation on an account.
  * @param ledger code of the account's ledger. Codes contain no slash, so account names may contain slashes without
  * ambiguity.
  */
@@ -33,7 +35,10 @@ export function accountObject(operation: AccountOperation, ledger: string, name:
   return `${operation === 'debit' || operation === 'credit' ? operation : 'account'}/${ledger}/${name}`;
 }
 
-/** Names an account in a refusal without revealing whether it exists, or in which ledger. */
+/**
+ * Returns the policy object that a refusal shows for an account. It reveals neither whether the account exists nor its
+ * ledger.
+ */
 export function objectInAnyLedger(
   operation: AccountOperation,
   ledgers: readonly { readonly code: string }[],

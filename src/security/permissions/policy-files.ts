@@ -31,7 +31,7 @@ export class PolicyFiles {
     private readonly current: Permissions,
   ) {}
 
-  /** Rejects with a StartupError if the files cannot be used. */
+  /** Loads the policy. Rejects with a StartupError if the files cannot be used. */
   static async open(names: PolicyFileNames, events: Pick<EventLog, 'info' | 'warn'>): Promise<PolicyFiles> {
     try {
       const texts = await read(names);

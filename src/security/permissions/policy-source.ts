@@ -3,8 +3,8 @@ import { type Permissions } from './permissions';
 /** Supplies the policy that this node enforces. */
 export interface PolicySource {
   /**
-   * Returns undefined if there is no policy, in which case every authenticated caller may do everything. Throws if the
-   * policy is unusable.
+   * Returns the current permissions, or undefined if there is no policy, in which case every authenticated caller may
+   * do everything. Throws if the policy is unusable.
    */
   permissions(): Permissions | undefined;
   /**

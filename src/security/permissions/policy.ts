@@ -146,7 +146,10 @@ export class Policy {
     return [...this.subjects()].filter((subject) => this.grantsOf(subject).allows('admin', EVERYTHING));
   }
 
-  /** Undefined if the model does not compare objects in a recognised way. Such a model reserves no names. */
+  /**
+   * The account names that the policy reserves for tenants. Undefined if the model does not compare objects in a
+   * recognised way, in which case no names are reserved.
+   */
   get reservedNames(): ReservedNames | undefined {
     return this.matchesObject && (this.reserved ??= new ReservedNames(this.lines));
   }
@@ -160,7 +163,7 @@ export class Policy {
     return onlyAllows && (conditions?.has('r_sub==p_sub') === true || conditions?.has('g(r_sub,p_sub)') === true);
   }
 
-  /** Whether lines only allow, and each names one object or all objects with a prefix. */
+  /** Whether the policy has only allow lines, each of which names one object or all objects with a prefix. */
   get matchesByPrefix(): boolean {
     return this.matchesObject !== undefined;
   }
@@ -170,7 +173,10 @@ export class Policy {
     return this.onlyAllows;
   }
 
-  /** @param lines the result of `linesFor` for the subject and the action */
+  /**
+   * Whether the subject may perform the action on the object.
+   * @param lines the result of `linesFor` for the subject and the action
+   */
   allows(subject: string, object: string, action: Action, lines: readonly string[][]): boolean {
     const { matchesObject } = this;
     if (matchesObject) return lines.some((line) => matchesObject(object, line[1] ?? ''));
@@ -216,7 +222,10 @@ export class SubjectPolicy {
     return !this.policy.isSimpleAllowList || this.actionRules(action).lines.length > 0;
   }
 
-  /** No name contains U+0000, so only a line that covers the whole prefix can match the object that is tried here. */
+  /**
+   * Whether the action is allowed on every object with this prefix. It tests the prefix followed by U+0000, which no
+   * name contains, so only a line that covers the whole prefix can match.
+   */
   allowsPrefix(action: Action, prefix: string): boolean {
     return this.allowsAll(action) || (this.policy.matchesByPrefix && this.allows(action, `${prefix}\0`));
   }
@@ -328,7 +337,10 @@ function definition(model: Model, section: string): Assertion {
   return found;
 }
 
-/** @param conditions the conditions of a matcher that matches subjects in a recognised way */
+/**
+ * Returns a fast function that compares objects, or undefined if the matcher's form is not recognised.
+ * @param conditions the conditions of a matcher that matches subjects in a recognised way
+ */
 function objectMatcher(
   conditions: ReadonlySet<string> | undefined,
 ): ((object: string, pattern: string) => boolean) | undefined {

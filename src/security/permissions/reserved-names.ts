@@ -32,6 +32,7 @@ export class ReservedNames {
   }
 
   /**
+   * Whether the caller may open an account with this name by paying into it.
    * @param own the caller's lines with the action `transfer`
    * @param mayDebit whether the caller may debit the new account
    */

@@ -57,7 +57,10 @@ export function authorizeWrites(access: Access, writes: Writes, state: LedgerSta
   });
 }
 
-/** @param rows packed transfers whose format has already been validated */
+/**
+ * Like `authorizeWrites`, for packed rows.
+ * @param rows packed transfers whose format has already been validated
+ */
 export function authorizeRows(access: Access, rows: Buffer, state: LedgerState): Promise<void> {
   return authorizeWithCatchUp(access, state, (authorizer) => {
     state.prefetch((reader) => authorizer.forUndecided(rows, (_, handle) => reader.accountByHandle(handle)));
@@ -71,7 +74,8 @@ export function authorizeDryRun(access: Access, writes: Writes, reader: LedgerRe
 }
 
 /**
- * Reads the accounts and transfers that authorization depends on, so that a node can fetch those that it lacks together.
+ * Reads the accounts and transfers that authorization depends on, so that a node can fetch all the missing ones at
+ * once.
  * @param skipsTransfers true if the caller may make any transfer
  */
 export function touchWrites({ commands, lookedUp }: Writes, reader: LedgerReader, skipsTransfers: boolean): void {
@@ -198,17 +202,23 @@ class WriteAuthorizer {
       this.authorize('open', accountObject('open', command.ledger, command.name));
     else if (command.kind === 'split') this.split(command);
     else if (command.kind === 'label_transfer') this.labelTransfer(command);
-    // Only the node itself writes the other commands.
+    // All other commands are written only by the node itself.
     else throw this.access.refusal('admin', EVERYTHING);
     return command;
   }
 
-  /** The result of a condition reveals the balance, so the caller must be allowed to read it. */
+  /**
+   * Authorizes conditions. The result of a condition reveals a balance, so the caller must be allowed to read the
+   * account.
+   */
   private conditions(conditions: readonly Condition[]): void {
     for (const { account } of conditions) this.account('read', { name: account }, '');
   }
 
-  /** Every account that the state machine can choose is authorized. It refuses a target that has other accounts. */
+  /**
+   * Authorizes a split by checking every account that the state machine can choose. The state machine refuses a target
+   * whose accounts differ from the authorized ones.
+   */
   private split({ request }: SplitCommand): void {
     if (request === undefined) return;
     const { order, ledger, conditions } = request;
@@ -228,8 +238,8 @@ class WriteAuthorizer {
   }
 
   /**
-   * A caller that may make a transfer may also change its labels. The refusal names no account, because the request
-   * named none.
+   * Authorizes a change of labels, which is allowed if the caller may make the transfer. A refusal names no account,
+   * because the request named none.
    */
   private labelTransfer({ id }: LabelTransferCommand): void {
     if (this.grants.allowsAll('transfer')) return;
@@ -289,7 +299,10 @@ class WriteAuthorizer {
     return { debit: { name: payer.name }, credit: { name: payee.name }, ledger: '' };
   }
 
-  /** If several transfers have the same id, the first one wins. */
+  /**
+   * Records a transfer's accounts for later commands of the call. If several transfers have the same id, the first one
+   * wins.
+   */
   private remember({ id }: TransferCommand | ReferringCommand, { debit, credit, ledger }: Parties): void {
     const key = formatId(id);
     if (!this.earlier.has(key)) this.earlier.set(key, { debit, credit, ledger });
@@ -321,8 +334,8 @@ class WriteAuthorizer {
   }
 
   /**
-   * Decides for an account that does not exist yet. It may be opened before the write is applied, and the state machine
-   * then requires it to be in the ledger that the write names.
+   * Whether an operation is allowed on an account that does not exist yet. The account may be opened before the write
+   * is applied, and the state machine then requires it to be in the ledger that the write names.
    */
   private allowsMissing(operation: AccountOperation, ref: AccountRef, ledger: string): boolean {
     const action = actionOf(operation);
@@ -335,8 +348,8 @@ class WriteAuthorizer {
   }
 
   /**
-   * Unless the caller may read the account, the refusal only repeats what the request said, so that it does not reveal
-   * whether the account exists.
+   * Builds a refusal. Unless the caller may read the account, it only repeats what the request said, so that it does
+   * not reveal whether the account exists.
    */
   private refusal(
     operation: AccountOperation,
@@ -364,7 +377,7 @@ class WriteAuthorizer {
    */
   private authorizeAutoOpen(ref: AccountRef, ledger: string): void {
     if (!('name' in ref) || ledger === '') return;
-    // A chart may open the name, now or by the time the transfer is applied.
+    // A chart can enable auto-open for the name, now or by the time the transfer is applied.
     if (this.reader.ledger(ledger)?.autoOpen === false && this.reader.books(ledger).chart === undefined) return;
     if (this.grants.mayOpenByPaying(ledger, ref.name)) return;
     if (!this.options.isUpToDate) throw new StateMayBeStale();
