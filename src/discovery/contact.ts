@@ -19,12 +19,13 @@ export interface ClusterContactOptions {
 
 const SEEDS_PER_ATTEMPT = 16;
 /**
- * Number of failed or silent hosts contacted per resync. There are several because a member that has lost its disk
+ * Number of failed or silent hosts contacted per resync. It is more than one because a member that has lost its disk
  * waits only a few seconds for its cluster to find it.
  */
 const UNREACHABLE_HOSTS_PER_RESYNC = 4;
 /**
- * Updates are piggybacked on probes, so a full exchange with a live member is only a safeguard and can be infrequent.
+ * Number of resyncs between two full exchanges with a live member. Updates are piggybacked on probes, so such an
+ * exchange is only a safeguard and can be infrequent.
  */
 const RESYNCS_PER_EXCHANGE = 5;
 /** Above this cluster size, full exchanges become less frequent. Otherwise their traffic would grow quadratically. */

@@ -12,11 +12,12 @@ export interface DatagramGuardOptions {
   /** Called when this node pings itself, because its own address is among its join addresses. */
   readonly onOwnPing: (seq: number) => void;
   readonly clusterId: () => string;
-  /** Empty if this node has no cluster name. */
+  /** This node's cluster name. Empty if it has none. */
   readonly clusterName: string;
   /**
-   * Called when a node with a different cluster name expects a reply, so that one can be sent. That node drops the
-   * reply but logs both names as well, which helps because it is probably the node that was given the wrong address.
+   * Called when a node with a different cluster name expects a reply, so that a reply can be sent. That node drops the
+   * reply, but logs both cluster names. This helps the operator, because that node is probably the one that was given
+   * the wrong address.
    */
   readonly onClusterNameMismatch: (from: string) => void;
   readonly keyring: Keyring | undefined;
@@ -28,9 +29,9 @@ export interface DatagramGuardOptions {
 
 export interface AcceptedDatagram {
   readonly sender: string;
-  /** Empty while the sender is joining. */
+  /** The sender's cluster id. Empty while the sender is joining. */
   readonly clusterId: string;
-  /** Empty if the sender has no cluster name. */
+  /** The sender's cluster name. Empty if it has none. */
   readonly clusterName: string;
   readonly messages: readonly GossipMessage[];
 }

@@ -56,7 +56,10 @@ export class DropCounter {
     private readonly clock: Clock,
   ) {}
 
-  /** @param advice message to log instead of the default one for this reason */
+  /**
+   * Counts one drop, and logs it unless its reason was logged recently.
+   * @param advice message to log instead of the default one for this reason
+   */
   count(reason: DropReason, fields: Readonly<Record<string, unknown>>, advice = LOG_MESSAGES[reason]): void {
     this.counts.set(reason, (this.counts.get(reason) ?? 0) + 1);
     if (advice === undefined) return;

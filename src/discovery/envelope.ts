@@ -47,13 +47,13 @@ export const MAX_DATAGRAM_BYTES = 1_372;
 export interface OpenedEnvelope {
   /** The gossip address that the sender claims to have. */
   readonly sender: string;
-  /** Empty while the sender is joining. */
+  /** The sender's cluster id. Empty while the sender is joining. */
   readonly clusterId: string;
-  /** Empty if the sender has no cluster name. */
+  /** The sender's cluster name. Empty if it has none. */
   readonly clusterName: string;
   readonly session: Session;
   readonly counter: number;
-  /** False for plaintext, which anyone can forge. */
+  /** Whether the datagram was authenticated. False for plaintext, which anyone can forge. */
   readonly authentic: boolean;
   readonly message: Buffer;
 }
@@ -67,7 +67,10 @@ export class EnvelopeSealer {
   private sessionBytes: Buffer;
   private counter = 0;
 
-  /** @param clusterName empty if the cluster has no name */
+  /**
+   * Starts a new session.
+   * @param clusterName empty if the cluster has no name
+   */
   constructor(
     private readonly sender: string,
     private readonly keyring: Keyring | undefined,
@@ -88,7 +91,10 @@ export class EnvelopeSealer {
     return MAX_DATAGRAM_BYTES - HEADER_BYTES - SENDER_AT - Buffer.byteLength(this.sender) - nameBytes - AUTH_TAG_BYTES;
   }
 
-  /** @param format `nameless` for receivers whose version may not support cluster names */
+  /**
+   * Wraps a message in an envelope, and returns the datagram.
+   * @param format `nameless` for receivers whose version may not support cluster names
+   */
   seal(clusterId: string, message: Buffer, format: 'current' | 'nameless' = 'current'): Buffer {
     if (this.counter > MAX_COUNTER) this.beginSession();
     const header = Buffer.alloc(HEADER_BYTES);

@@ -321,9 +321,9 @@ export class Gossip extends EventEmitter<GossipEvents> {
 
   /**
    * Introduces this node, once per prober, while it has no cluster. A cluster may still be probing a node that
-   * previously had this address. Starting a full exchange lets the new node learn about that cluster and tells the
-   * prober who is here now. It does not matter whether the prober is already known, because an earlier update may have
-   * mentioned it.
+   * previously had this address. Starting a full exchange lets this node learn about that cluster, and tells the prober
+   * which node has the address now. It does not matter whether the prober is already known, because an earlier update
+   * may have mentioned it.
    */
   private introduceSelf(sender: string, from: string): void {
     if (this.swim.tags.clusterId !== '' || this.introducedTo.has(sender) || this.introducedTo.size > this.maxMembers)

@@ -5,7 +5,7 @@ export interface AddressAnswer {
   readonly address: string;
   /** Address that the answering node uses for itself. It can differ from `address`, for example if that is a host name. */
   readonly gossipAddr: string;
-  /** Empty if the answering node has no cluster yet. */
+  /** The answering node's cluster id. Empty if it has no cluster yet. */
   readonly clusterId: string;
 }
 

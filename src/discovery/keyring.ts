@@ -28,7 +28,7 @@ export class Keyring {
     this.keys = keys;
   }
 
-  /** Throws `KeyringError` if the text is not a keyring. */
+  /** Parses the text of a key file. Throws `KeyringError` if it is invalid. */
   static parse(text: string): Keyring {
     const keys: Buffer[] = [];
     for (const [at, line] of text.split(/\r?\n/).entries()) {

@@ -1,6 +1,7 @@
 import { isReachable } from './address';
 
 /**
+ * The state of a member:
  * - `alive`: the member answers probes.
  * - `suspect`: it missed a probe and has a short time to refute the suspicion.
  * - `failed`: it did not refute the suspicion, or announced that it is stopping.
@@ -14,9 +15,9 @@ export type MemberRole = 'member' | 'joining';
  * The attributes that a node advertises. The size of every field is limited, so that all of them fit into one datagram.
  */
 export interface Tags {
-  /** 32 hex digits; empty while the node does not belong to a cluster yet. */
+  /** The cluster's id, as 32 hex digits. Empty while the node does not belong to a cluster yet. */
   readonly clusterId: string;
-  /** 16 hex digits. A node that starts with a new disk gets a new id. */
+  /** The node's id, as 16 hex digits. A node that starts with a new disk gets a new id. */
   readonly nodeId: string;
   readonly name: string;
   readonly rpcAddr: string;
@@ -65,7 +66,7 @@ export function tagsValidationError(tags: Tags): string | undefined {
   return undefined;
 }
 
-/** Suspected members count as live, because they may still refute the suspicion. */
+/** Whether a member counts as live. Suspected members do, because they may still refute the suspicion. */
 export function isLive(state: MemberState): boolean {
   return state === 'alive' || state === 'suspect';
 }

@@ -21,7 +21,10 @@ export const SYNC = 12;
 const ACK = 13;
 export const UPDATE = 14;
 
-/** Larger than any realistic clock value in milliseconds, and small enough that increments stay exact. */
+/**
+ * Maximum incarnation number. It is larger than any realistic clock value in milliseconds, and small enough that
+ * increments stay exact.
+ */
 const MAX_INCARNATION = 2 ** 50;
 const MAX_AGE_MS = 2 ** 50;
 const STATES: readonly MemberState[] = ['alive', 'suspect', 'failed', 'left'];

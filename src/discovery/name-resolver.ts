@@ -23,7 +23,10 @@ export class NameResolver {
   private readonly names = new Map<string, CacheEntry>();
   private busy = false;
 
-  /** @param now milliseconds on the monotonic clock */
+  /**
+   * Creates a resolver with an empty cache.
+   * @param now milliseconds on the monotonic clock
+   */
   constructor(
     private readonly family: 4 | 6,
     private readonly now: () => number,

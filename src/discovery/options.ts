@@ -42,15 +42,18 @@ export interface GossipOptions {
   readonly bindAddr: string;
   /** Address advertised to other nodes. Defaults to the bound address. */
   readonly advertiseAddr?: string | undefined;
-  /** `tags.clusterId` is this node's cluster; empty while it is joining. */
+  /** The attributes that this node advertises. `tags.clusterId` is empty while the node is joining. */
   readonly tags: Tags;
-  /** `--cluster-name`. Datagrams from nodes with another name are dropped. */
+  /** The value of `--cluster-name`. Datagrams from nodes with another name are dropped. */
   readonly clusterName?: string | undefined;
   /** Gossip addresses of the cluster to join; empty for its first node. */
   readonly joinAddrs: readonly string[];
   /** Gossip addresses from an earlier run. */
   readonly knownPeers?: readonly string[] | undefined;
-  /** Without a keyring gossip is neither encrypted nor authenticated. Use that only on loopback or a trusted network. */
+  /**
+   * The encryption keys. Without them, gossip is neither encrypted nor authenticated, which is safe only on loopback or
+   * a trusted network.
+   */
   readonly keyring?: Keyring | undefined;
   readonly clock: Clock;
   readonly random: Random;

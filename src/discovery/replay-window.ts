@@ -3,8 +3,8 @@ import { setRecent } from '../platform/values';
 const WORD_BITS = 32;
 const WORDS = 32;
 /**
- * Numbers this far or further behind the highest one can no longer be checked. One word of the ring buffer is always
- * being reused, so it does not count.
+ * Size of the replay window. Counter values this far or further behind the highest one can no longer be checked. One
+ * word of the ring buffer is always being reused, so it does not count.
  */
 const WINDOW_SIZE = (WORDS - 1) * WORD_BITS;
 
@@ -13,7 +13,7 @@ export class ReplayWindow {
   private readonly bits = new Uint32Array(WORDS);
   private highest = -1;
 
-  /** True for a new number; false for a repeated one, and for one that is too old to check. */
+  /** Records a counter value. Returns true if it is new, and false if it is repeated or too old to check. */
   accept(number: number): boolean {
     if (number > this.highest) {
       this.moveTo(number);
@@ -67,10 +67,16 @@ const TAKEOVER_SILENCE_MS = 10_000;
 export class SenderSessions {
   private readonly senders = new Map<string, SenderState>();
 
-  /** @param limit maximum number of tracked senders; the one that has been silent the longest is evicted first */
+  /**
+   * Creates an empty tracker.
+   * @param limit maximum number of tracked senders; the one that has been silent the longest is evicted first
+   */
   constructor(private readonly limit: number) {}
 
-  /** @param now milliseconds on the monotonic clock */
+  /**
+   * Checks a datagram's session and counter, and records them if the datagram is not a replay.
+   * @param now milliseconds on the monotonic clock
+   */
   accept(sender: string, session: Session, number: number, now: number): SessionVerdict {
     const senderEntry = this.senders.get(sender);
     if (senderEntry?.session.id === session.id) {

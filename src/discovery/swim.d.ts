@@ -12,7 +12,7 @@ declare module 'swim' {
     interface MemberData<Meta> {
       meta: Meta;
       host: string;
-      /** 0 alive, 1 suspect, 2 faulty. */
+      /** The member's state: 0 alive, 1 suspect, 2 faulty. */
       state: 0 | 1 | 2;
       incarnation: number;
     }

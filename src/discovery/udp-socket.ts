@@ -10,7 +10,7 @@ export interface DatagramSocket {
   /** The bound address with its actual port. */
   readonly bound: Address;
   send(datagram: Buffer, to: string): void;
-  /** Replaces the previous handler. */
+  /** Sets the handler for incoming datagrams, replacing the previous one. */
   onDatagram(handler: (datagram: Buffer, from: string) => void): void;
   close(): Promise<void>;
 }

@@ -24,7 +24,7 @@ export const MAX_TOKEN_LENGTH = Math.ceil(
   ((MULTI_POSITION_HEADER_BYTES + MAX_TOKEN_POSITIONS * POSITION_BYTES) * 4) / 3,
 );
 
-/** All calls that are answered from the same batch or state get the same token, so the latest one is kept. */
+/** Caches the most recent token, because all calls that are answered from the same batch or state get the same one. */
 let latest = { clusterId: '', group: -1, index: -1, token: '' };
 
 export function encodeToken(clusterId: string, { group, index }: GroupPosition): string {
@@ -40,8 +40,8 @@ export function encodeToken(clusterId: string, { group, index }: GroupPosition):
 }
 
 /**
- * Returns the position, or a message that says why this node can't use the token. The projection's SQL views use the
- * same messages.
+ * Decodes a token. Returns its position, or a message that says why this node can't use the token. The projection's SQL
+ * views use the same messages.
  */
 export function decodeToken(clusterId: string, token: string): GroupPosition | string {
   if (!/^[A-Za-z0-9_-]{27}$/.test(token)) return 'the token is not one that a node of this software gave';
@@ -57,7 +57,10 @@ export function decodeToken(clusterId: string, token: string): GroupPosition | s
   return { group: (bytes.readUInt8(1) << 16) | bytes.readUInt16LE(2), index: Number(index) };
 }
 
-/** @param positions at least one position, and at most one per partition */
+/**
+ * Encodes a token that covers several partitions.
+ * @param positions at least one position, and at most one per partition
+ */
 export function encodePositions(clusterId: string, positions: readonly GroupPosition[]): string {
   const [first] = positions;
   if (first === undefined || positions.length > MAX_TOKEN_POSITIONS) {
@@ -94,7 +97,10 @@ export function decodePositions(clusterId: string, token: string): readonly Grou
   });
 }
 
-/** @param field path of the token in the request */
+/**
+ * Builds the error for an invalid consistency token.
+ * @param field path of the token in the request
+ */
 export function tokenInvalid(field: string, message: string): NodeError {
   return new NodeError('TOKEN_INVALID', message, { field });
 }

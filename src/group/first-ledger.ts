@@ -42,7 +42,7 @@ export async function createFirstLedger(
   // The dedup age and the ledger go into one entry. Otherwise an id could be used before the age is set, and be
   // forgotten too early.
   const limit = dedupAge === undefined ? [] : [encodeCommand({ kind: 'set_dedup_age', ageMs: dedupAge })];
-  // For the same reason, no account can be opened before the placement is set.
+  // The placement goes into the same entry, so that no account can be opened before it is set.
   const placement = placementKeys ? [encodeCommand({ kind: 'use_placement_keys' })] : [];
   const isSpread = partitionReplicas === '3';
   const replication = isSpread ? [encodeCommand({ kind: 'set_replication', replicas: REPLICAS })] : [];

@@ -38,9 +38,9 @@ export function expiryRecords(
 }
 
 /**
- * Runs on the leader and writes the records that release expired holds. A hold expires on time even without its record,
- * which only determines when the funds become available again. So a late leader does no harm, and a superfluous record
- * has no effect.
+ * Runs on the leader and writes the records that release expired holds. A hold expires on time even without such a
+ * record, which only makes the funds available again. So a late record does no harm, and a superfluous one has no
+ * effect.
  */
 export class HoldExpiry {
   private readonly environment: GroupEnvironment;
@@ -58,7 +58,7 @@ export class HoldExpiry {
     this.stopPolling = this.environment.maintenance.every(POLL_INTERVAL_MS, () => this.scheduleNext());
   }
 
-  /** Resolves when the current step has finished. */
+  /** Stops releasing holds, and resolves when the current step has finished. */
   async stop(): Promise<void> {
     this.stopPolling?.();
     this.stopPolling = undefined;

@@ -42,7 +42,7 @@ export class Leadership {
     }
   }
 
-  /** Serves PEER_CALLS.transferLeadership. */
+  /** Answers a peer's request to transfer leadership (PEER_CALLS.transferLeadership). */
   async serve(body: Buffer): Promise<Buffer> {
     if (!this.options.replica.isLeader) {
       throw new CallError('UNAVAILABLE', 'NOT_LEADER', 'this node does not lead', { sent: true });

@@ -39,18 +39,20 @@ export class LedgerMachine implements StateMachine {
 
   constructor(
     private readonly outcomes: Pick<OutcomeStore, 'write' | 'sync'> & Partial<Pick<OutcomeStore, 'backlog'>>,
-    /** Differs between nodes, so that an attacker can't choose ids and names that collide in the hash tables. */
+    /**
+     * The seed of the hash tables. It differs between nodes, so that an attacker can't choose colliding ids and names.
+     */
     private readonly hashSeed: number,
     readonly rules: Rules = new Rules(),
     /** Stores old transfer rows on the disk. Without it, all rows stay in memory. */
     private readonly ids?: IdStore,
-    /** See firstRulesOf. */
+    /** The rules version that the group starts with. See firstRulesOf. */
     private readonly firstRules = 1,
   ) {
     this.state = this.emptyState(ids?.archive);
   }
 
-  /** Don't cache the reader: a snapshot may replace the state, and the reader with it. */
+  /** The current state. Don't cache the reader, because a snapshot may replace it. */
   get reader(): LedgerReader {
     return this.state.reader;
   }
@@ -59,7 +61,7 @@ export class LedgerMachine implements StateMachine {
     return this.state.transfersByResult;
   }
 
-  /** Don't cache the tree: a snapshot may replace it. */
+  /** The Merkle tree over the log. Don't cache it, because a snapshot may replace it. */
   get logTree(): LogTree {
     return this.currentTree;
   }
@@ -139,7 +141,7 @@ export class LedgerMachine implements StateMachine {
     for (const part of rowsToStore(batch, rows)) this.outcomes.write(part.offset, part.rows);
   }
 
-  /** See LedgerState.dryRunSteps. Nothing is written, and the state stays as it is. */
+  /** Runs a dry run (see LedgerState.dryRunSteps). Nothing is written, and the state stays as it is. */
   runDryRun<T>(time: number, work: (apply: (chunk: Buffer) => Buffer) => T, firstOffset?: number): T {
     return this.state.dryRunSteps(time, work, firstOffset);
   }
@@ -192,7 +194,7 @@ export class LedgerMachine implements StateMachine {
     try {
       await this.restoreState(archive, chunks, at);
     } catch (error) {
-      // If no other snapshot is restored, the empty state must not keep the archive of the failed one.
+      // Reset the state, so that it does not keep the failed snapshot's archive if no other snapshot is restored.
       if (this.records === 0) this.state = this.emptyState(await this.ids?.restore([]));
       throw error;
     }
@@ -258,8 +260,8 @@ export class LedgerMachine implements StateMachine {
   }
 
   /**
-   * Throws if this program does not support the new rules. Continuing with the old ones would make the state diverge
-   * from that of other nodes.
+   * Activates a rules version, and throws if this program does not support it. Continuing with the old ones would make
+   * the state diverge from that of other nodes.
    */
   private switchRules(version: number, index: number): void {
     this.rules.check(version, `Entry ${index} of the log switches on`);

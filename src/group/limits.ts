@@ -44,5 +44,5 @@ export const DEFAULT_LIMITS: Limits = {
 /** Default page size. */
 export const DEFAULT_PAGE_ITEMS = 100;
 
-/** More voters would make writes slower without tolerating many more failures. */
+/** Maximum number of voters. More would make writes slower without tolerating many more failures. */
 export const MAX_VOTERS = 5;

@@ -60,7 +60,7 @@ const CHANGE_RESPONSE = z.object({ why: z.string().optional(), began: BEGAN });
 export class MemberChanges {
   constructor(private readonly options: MemberChangesOptions) {}
 
-  /** Resolves when the change is committed. Rejects with NodeError. */
+  /** Adds or removes a member. Resolves when the change is committed. Rejects with NodeError. */
   async make(change: MemberChange, name: string, deadlineMs: number): Promise<void> {
     const { now, pause } = this.options;
     const deadline = now() + deadlineMs;
@@ -75,7 +75,7 @@ export class MemberChanges {
     throw new NodeError('MEMBERSHIP_BUSY', message, { retryAfterMs: 500 });
   }
 
-  /** Serves PEER_CALLS.changeMember. */
+  /** Answers a peer's request to add or remove a member (PEER_CALLS.changeMember). */
   async serve(body: Buffer): Promise<Buffer> {
     const { replica } = this.options;
     if (!replica.isLeader) throw new CallError('UNAVAILABLE', 'NOT_LEADER', 'this node does not lead', { sent: true });
@@ -190,7 +190,7 @@ function nextRemoveStep(status: CoreStatus, name: string, alive: readonly NodeId
   return server.id === status.id ? 'hand_over' : change;
 }
 
-/** Like etcd's strict reconfiguration check: a majority of the remaining voters must be alive. */
+/** Throws unless a majority of the remaining voters is alive, like etcd's strict reconfiguration check. */
 function assertQuorumLeft(name: string, remainingVoters: readonly NodeId[], live: readonly NodeId[]): void {
   const alive = remainingVoters.filter((id) => live.includes(id));
   const needed = Math.floor(remainingVoters.length / 2) + 1;

@@ -13,10 +13,10 @@ import { type Limits } from './limits';
 import { type CallReplica } from './queries/call-replica';
 
 export interface NodeInfo {
-  /** 32 hexadecimal digits. */
+  /** The cluster's id, as 32 hexadecimal digits. */
   readonly clusterId: string;
   readonly nodeName: string;
-  /** 16 hexadecimal digits. A node gets a new id when its data directory is replaced. */
+  /** The node's id, as 16 hexadecimal digits. A node gets a new id when its data directory is replaced. */
   readonly nodeId: string;
   /** Version of the program. */
   readonly version: string;
@@ -37,7 +37,7 @@ export type Consistency =
 export interface SubmitRequest {
   /** 0 for producer values, 1 for ledger commands. */
   readonly type: 0 | 1;
-  /** `system` records have no offsets. */
+  /** The kind of entry. `system` records have no offsets. */
   readonly kind: 'records' | 'system';
   /** One encoded chunk, see src/log/chunk.ts. */
   readonly chunk: Buffer;
@@ -45,7 +45,7 @@ export interface SubmitRequest {
   readonly count: number;
   /** The authenticated subject of the caller; empty without authentication. */
   readonly subject: string;
-  /** Present only if the caller's trace is sampled. */
+  /** The traces that the write belongs to. Present only if the caller's trace is sampled. */
   readonly trace?: WriteTrace | undefined;
 }
 
@@ -191,24 +191,24 @@ export interface PartitionView {
 
 export interface StatusView {
   readonly groups: readonly GroupStatusView[];
-  /** Present only if requested. */
+  /** The placement of the ledger's partitions. Present only if requested. */
   readonly placement?: PlacementView | undefined;
   readonly projectionLagRecords: number;
-  /** `off`, `starting`, `running` or `paused: <why>`. */
+  /** The state of the projection: `off`, `starting`, `running` or `paused: <why>`. */
   readonly projection: string;
   /** The disk with the data directory; undefined until the node belongs to a cluster. */
   readonly disk?: DiskView | undefined;
 }
 
 interface DiskView {
-  /** If true, this node refuses writes while it is the leader. */
+  /** Whether the disk is full. If so, this node refuses writes while it is the leader. */
   readonly full: boolean;
   readonly freeBytes: number;
 }
 
 /** A backup in progress. The log is not trimmed until it is closed. */
 export interface RunningBackup {
-  /** Approximate size. */
+  /** Approximate size of the backup in bytes. */
   readonly expectedBytes: number;
   readonly bytes: AsyncIterable<Buffer>;
   close(): Promise<void>;
@@ -241,7 +241,7 @@ export interface RowsResult {
 
 export interface Readiness {
   readonly ready: boolean;
-  /** The reason, in one sentence. */
+  /** Explains in one sentence why the node is or is not ready. */
   readonly why: string;
   /** A one-sentence warning for the operator, although the node is ready. */
   readonly warning?: string;
@@ -341,7 +341,10 @@ export type WatchPort = ReadPort & Pick<GroupPort, 'waitForOffset'>;
 /** A stream partition that is assigned to a member of a named consumer. */
 export interface AssignedPartition {
   readonly partition: number;
-  /** Increases each time the partition is assigned, so a member can tell if another member had it in between. */
+  /**
+   * The assignment's epoch. It increases each time the partition is assigned, so a member can tell if another member
+   * had it in between.
+   */
   readonly epoch: number;
   /** Offset at which to start reading. */
   readonly nextOffset: number;
@@ -370,7 +373,7 @@ export interface ConsumerMembership {
 /** Resets or deletes a named consumer. */
 export interface ConsumerChange {
   readonly consumer: string;
-  /** Empty for the default stream. */
+  /** The stream's name. Empty for the default stream. */
   readonly stream: string;
   /** The new positions in some partitions, or `delete`. */
   readonly to: readonly Omit<AssignedPartition, 'epoch'>[] | 'delete';

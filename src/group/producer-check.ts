@@ -48,7 +48,10 @@ export class ProducerCheck implements AppendCheck {
   /** One element per unapplied entry, followed by those for records that are about to be appended. */
   private unapplied: UnappliedChanges[] = [];
 
-  /** @param machine the state that this node has applied */
+  /**
+   * Creates the check for one group.
+   * @param machine the state that this node has applied
+   */
   constructor(
     private readonly machine: { readonly reader: Pick<LedgerReader, 'producers'>; readonly rulesVersion: number },
     private readonly logMicros: () => number,
@@ -170,7 +173,10 @@ function partlyRepeated(): WriteRefusedError {
   );
 }
 
-/** @param offset offset of the record that first used the key; undefined if that record is in the same request */
+/**
+ * Builds the error for an idempotency key that was reused with different content.
+ * @param offset offset of the record that first used the key; undefined if that record is in the same request
+ */
 function keyReused(key: string, offset?: number): WriteRefusedError {
   const first = offset === undefined ? 'an earlier record of this request' : `the record at offset ${offset}`;
   return refusal(

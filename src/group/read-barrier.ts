@@ -16,7 +16,7 @@ export class ReadBarrier {
     private readonly clusterId: () => string,
   ) {}
 
-  /** Rejects with NodeError. */
+  /** Resolves when the applied state satisfies the consistency level. Rejects with NodeError. */
   async wait(consistency: Consistency, deadlineMs: number): Promise<void> {
     switch (consistency.level) {
       case 'LINEARIZABLE':

@@ -28,11 +28,11 @@ interface WriteForwardingOptions {
   readonly call: CallMember;
   readonly nameOf: (id: NodeId) => string;
   readonly now: () => number;
-  /** Present only if the node exports traces. */
+  /** Resumes the traces of a forwarded write. Present only if the node exports traces. */
   readonly resumeTraces?: ResumeTraces | undefined;
   /** The version of the rules that this node has applied. */
   readonly rulesVersion: () => number;
-  /** Resolves after `millis`, or as soon as the leader changes. */
+  /** Resolves after `ms` milliseconds, or as soon as the leader changes. */
   readonly leaderChange: (ms: number) => Promise<void>;
 }
 
@@ -61,7 +61,7 @@ const MALFORMED_WRITE_REASON = 'FORWARDED_WRITE_MALFORMED';
 export class WriteForwarding {
   constructor(private readonly options: WriteForwardingOptions) {}
 
-  /** Rejects with NodeError. */
+  /** Commits a write through the leader. Rejects with NodeError. */
   async submit(originalRequest: SubmitRequest, deadlineMs: number): Promise<Committed> {
     const request = this.embedSubject(originalRequest);
     const deadlineAt = this.options.now() + deadlineMs;
@@ -96,12 +96,12 @@ export class WriteForwarding {
     return { ...request, chunk: withSubject(request.chunk, subject) };
   }
 
-  /** Serves PEER_CALLS.submit. Never forwards the write again. */
+  /** Commits a write that a peer has forwarded (PEER_CALLS.submit). It never forwards the write again. */
   serve(body: Buffer, deadlineMs: number): Promise<Buffer> {
     return this.reply(() => decodeSubmit(body), deadlineMs);
   }
 
-  /** Serves PEER_CALLS.submitTraced. */
+  /** Like `serve`, for a write that carries traces (PEER_CALLS.submitTraced). */
   serveTraced(body: Buffer, deadlineMs: number): Promise<Buffer> {
     const decode = (): SubmitRequest => {
       const { parents, submit } = decodeTraced(body);

@@ -31,9 +31,12 @@ interface Candidate {
 /** Counters since startup, for benchmarks. */
 interface ArchiveCounts {
   lookups: number;
-  /** Ids that passed a filter. */
+  /** Number of ids that a filter reported as possible matches. */
   candidates: number;
-  /** Candidates that were found in the row following the previous match, which saved reading their index entry. */
+  /**
+   * Number of candidates that were found in the row following the previous match, which saved reading their index
+   * entry.
+   */
   next: number;
   found: number;
 }
@@ -54,7 +57,7 @@ export class IdArchive implements RowArchive {
   constructor(
     seed: number,
     readonly runs: IdRun[],
-    /** Each index covers one or more whole runs. Together they cover all rows. */
+    /** The indexes. Each covers one or more whole runs, and together they cover all rows. */
     private indexes: IdIndex[],
     /** Called when a synchronous read finds corruption. Returns the error to throw to the caller of that read. */
     private readonly onDamage: (error: IdFileDamageError) => Error = (error) => error,
@@ -137,7 +140,7 @@ export class IdArchive implements RowArchive {
   }
 
   /**
-   * Waits for lookups in progress before closing the files, because the OS could reuse their descriptors for other
+   * Closes the files. It first waits for lookups in progress, because the OS could reuse their descriptors for other
    * files.
    */
   async close(): Promise<void> {
@@ -256,7 +259,10 @@ export class IdArchive implements RowArchive {
     return { row, words, extras: run.extrasOfRow(row, bytes, await block.extras) };
   }
 
-  /** Reads each block only once per batch, since ids that were added together are in the same blocks. */
+  /**
+   * Returns the block that holds a row. Each block is read only once per batch, since ids that were added together are
+   * in the same blocks.
+   */
   private blockOf(blocks: Blocks, row: number): Promise<ReadBlock> {
     const number = Math.floor(row / BLOCK_ROWS);
     let block = blocks.get(number);

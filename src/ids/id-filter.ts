@@ -1,6 +1,6 @@
 import type { IdHashes } from './id-hashes';
 
-/** A bucket holds about 2^3 ids. */
+/** Base-2 logarithm of the approximate number of ids in a bucket. */
 const BUCKET_SHIFT = 3;
 
 /**
@@ -25,7 +25,7 @@ export interface FilterParts {
   /** Minimum and maximum of the ids' first six bytes, read as a number. */
   readonly minPrefix: number;
   readonly maxPrefix: number;
-  /** See {@link IdFilter.bloomBits}. Computed from the other parts if omitted. */
+  /** The Bloom filter (see {@link IdFilter.bloomBits}). It is computed from the other parts if omitted. */
   readonly bloomBits?: Uint32Array;
 }
 

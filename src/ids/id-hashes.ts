@@ -2,7 +2,7 @@ import { hashWords } from '../ledger/tables/hash-index';
 import { word } from '../ledger/commands/words';
 
 const ID_WORDS = 4;
-/** Makes the second hash of an id independent of the first. */
+/** The seed that makes the second hash of an id independent of the first. */
 const SECOND_SEED = 0x9e3779b9;
 
 /** The hashes of a batch of ids, calculated once for all filters. */

@@ -35,7 +35,10 @@ interface ExtrasLocation {
   readonly bytes: number;
 }
 
-/** Reads the rows of one run and their extras. Rows are addressed by their number in the table. */
+/**
+ * Reads one run, which is an immutable file of transfer rows and their extras (variable-length fields). Rows are
+ * addressed by their number in the table.
+ */
 export class IdRun {
   private constructor(
     private readonly files: FileSystem,
@@ -129,7 +132,9 @@ export class IdRun {
     await this.file.close();
   }
 
-  /** Reads by path, so it fails if the file has been quarantined as corrupt since it was opened. */
+  /**
+   * Reads a block synchronously. It opens the file by path, so it fails if the file has been quarantined as corrupt.
+   */
   private readIntoSync(block: Buffer, position: number): number {
     const { path } = this.file;
     try {
@@ -195,7 +200,7 @@ async function extrasIn(file: RandomAccessFile, location: ExtrasLocation): Promi
   return checkedExtras(file.path, location, read.subarray(0, await file.read(read, location.position)));
 }
 
-/** Verifies and removes the checksum. Throws IdFileDamageError. */
+/** Verifies the checksum of a block's extras, and returns them without it. Throws IdFileDamageError. */
 function checkedExtras(file: string, { first, position, bytes }: ExtrasLocation, read: Buffer): Buffer {
   const extras = read.subarray(0, bytes);
   const isComplete = read.length === bytes + EXTRAS_CRC_BYTES;
@@ -220,7 +225,7 @@ function addAll(hashes: IdHashes, unit: Uint32Array): void {
   for (let i = 0; i < CHAIN_ROWS; i++) hashes.add(unit, i * TRANSFER_WORDS);
 }
 
-/** Blocks per read. */
+/** Number of blocks that are read at once. */
 const READ_BLOCKS = 64;
 const READ_ROWS = READ_BLOCKS * BLOCK_ROWS;
 
@@ -241,7 +246,7 @@ function checkedBlocks(path: string, name: RunName, inRun: number, read: Buffer)
 interface ReadUnit {
   /** The words of CHAIN_ROWS rows. Valid only until the next unit is read. */
   readonly words: Uint32Array;
-  /** Position of the extras; see `sealBlock`. */
+  /** Position of these rows' extras within the run's extras; see `sealBlock`. */
   readonly at: number;
 }
 

@@ -20,11 +20,11 @@ import { TRANSFER_WORDS } from '../ledger/tables/transfer-row';
 
 /** Name of the folder that holds a group's runs. */
 export const IDS_DIRECTORY = 'ids';
-/** Rows per run; a multiple of CHAIN_ROWS. */
+/** Number of rows in a run file. It is a multiple of CHAIN_ROWS. */
 export const RUN_ROWS = 1 << 20;
 /** Number of most recent rows that stay in memory. */
 const KEPT_ROWS = 1 << 21;
-/** A run ends early once its extras have this many bytes. */
+/** A run ends early once the extras (variable-length fields) of its rows have this many bytes. */
 const RUN_EXTRAS_BYTES = 64 << 20;
 /** Approximate limit in bytes for extras that stay in memory after they have been written to runs. */
 const KEPT_EXTRAS_BYTES = 64 << 20;
@@ -47,14 +47,20 @@ export interface IdStoreOptions extends RunFolder {
   readonly wanted?: WantedIds | undefined;
 }
 
-/** Writes runs in the background and drops their rows from memory. Consensus never waits for it. */
+/**
+ * Writes older transfer rows to immutable files (runs) in the background, and drops them from memory. Consensus never
+ * waits for this.
+ */
 export class IdStore {
   private archived: IdArchive;
   private writing: Promise<void> | undefined;
   private repairing: Promise<void> | undefined;
   private retryAt = 0;
   private stopped = false;
-  /** An offline store neither uses nor changes the indexes on disk, and quarantines nothing. */
+  /**
+   * Whether the store is used by an offline tool. It then neither uses nor changes the indexes on disk, and quarantines
+   * nothing.
+   */
   private isOffline = false;
   private mayMerge = false;
   private readonly indexes: IndexManager;
@@ -71,7 +77,7 @@ export class IdStore {
     this.archived = this.archiveOf([], []);
   }
 
-  /** Creates the folder if necessary, and removes incomplete files. */
+  /** Opens the store. It creates the folder if necessary, and removes incomplete files. */
   static async open(options: IdStoreOptions): Promise<IdStore> {
     const { files, directory, runRows = RUN_ROWS } = options;
     if (runRows < CHAIN_ROWS || runRows % CHAIN_ROWS !== 0) {

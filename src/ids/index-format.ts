@@ -9,7 +9,7 @@ import { runFile, parseRunFileName, type RunName } from './run-format';
 export const INDEX_HEADER_BYTES = 64;
 export const INDEX_BLOCK_BYTES = 4_096;
 const ENTRY_BYTES = 8;
-/** The last eight bytes of a block hold its checksum and zeros. */
+/** Number of entries in a block. The last eight bytes of a block hold its checksum and zeros. */
 export const BLOCK_ENTRIES = INDEX_BLOCK_BYTES / ENTRY_BYTES - 1;
 const MAGIC = 0x58494e4c;
 const VERSION = 2;
@@ -33,7 +33,7 @@ export function indexFile(name: RunName): string {
   return runFile({ ...name, extras: 0 }).slice(0, -RUN_SUFFIX.length) + INDEX_SUFFIX;
 }
 
-/** Returns undefined if this is not the name of an index. */
+/** Parses the file name of an index. Returns undefined for any other name. */
 export function parseIndexFileName(file: string): RunName | undefined {
   const name = file.endsWith(INDEX_SUFFIX)
     ? parseRunFileName(file.slice(0, -INDEX_SUFFIX.length) + RUN_SUFFIX)
@@ -58,7 +58,7 @@ export function encodeIndexHeader(filter: IdFilter, seed: number): Buffer {
   return header;
 }
 
-/** Returns undefined if the header is damaged or has another version. */
+/** Decodes the header of an index. Returns undefined if it is damaged or has another version. */
 export function decodeIndexHeader(header: Buffer): IndexHeader | undefined {
   if (header.length < INDEX_HEADER_BYTES || header.readUInt32LE(0) !== MAGIC) return undefined;
   if (crc32(header.subarray(CRC_AT + 4, INDEX_HEADER_BYTES)) !== header.readUInt32LE(CRC_AT)) return undefined;
@@ -83,7 +83,7 @@ export function filterLength({ rows, bits }: Pick<IndexHeader, 'rows' | 'bits'>)
   return 4 * (2 ** bits + 1) + 3 * rows;
 }
 
-/** Returns undefined if the bytes don't match the header. */
+/** Decodes the filter of an index. Returns undefined if the bytes don't match the header. */
 export function decodeFilter(header: IndexHeader, bytes: Buffer): IdFilter | undefined {
   if (bytes.length !== filterLength(header) || crc32(bytes) !== header.filterChecksum) return undefined;
   const { bits, rows, minPrefix, maxPrefix } = header;
@@ -127,7 +127,7 @@ export function isValidEntryBlock(block: Buffer, number: number): boolean {
 
 const blockNumberBytes = Buffer.alloc(4);
 
-/** The checksum includes the block number, so that a block at the wrong position is detected. */
+/** Computes a block's checksum. It includes the block number, so that a block at the wrong position is detected. */
 function entriesChecksum(block: Buffer, number: number): number {
   blockNumberBytes.writeUInt32LE(number, 0);
   return crc32(block.subarray(0, ENTRY_BYTES * BLOCK_ENTRIES), crc32(blockNumberBytes));

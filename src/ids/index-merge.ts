@@ -44,7 +44,7 @@ function findMergeAtLevel<T extends Named>(indexes: readonly T[], level: number)
   return undefined;
 }
 
-/** Indexes of level n have at least 4^n rows, but fewer than 4^(n+1). */
+/** Returns the merge level of an index. Indexes of level n have at least 4^n rows, but fewer than 4^(n+1). */
 function levelOf({ name }: Named): number {
   return (31 - Math.clz32(name.count)) >>> 1;
 }
@@ -180,13 +180,13 @@ class IndexMerge {
   }
 }
 
-/** Blocks per read. */
+/** Number of blocks that are read at once. */
 const READ_BLOCKS = 64;
 const BLOCK_WORDS = INDEX_BLOCK_BYTES / 4;
 
 /** Reads the entries of an index bucket by bucket. */
 class EntryStream {
-  /** The entries of the current bucket; `to` is exclusive. */
+  /** The range of entries in the current bucket, from `from` up to but excluding `to`. */
   from = 0;
   to = 0;
   /**

@@ -39,7 +39,10 @@ export class IndexWriter {
     return new IndexWriter(folder, name, IdFilter.bitsFor(name.count), file);
   }
 
-  /** @param entries two words each: the first hash of an id, and its row number relative to the start of the index */
+  /**
+   * Appends entries to the index.
+   * @param entries two words each: the first hash of an id, and its row number relative to the start of the index
+   */
   async add(entries: Int32Array): Promise<void> {
     for (let at = 0; at < entries.length;) {
       const blockInBuffer = Math.floor(this.entries / BLOCK_ENTRIES) % BLOCKS_PER_WRITE;
@@ -65,7 +68,7 @@ export class IndexWriter {
     await files.syncDirectory(directory);
   }
 
-  /** Safe to call more than once, and after `finish`. */
+  /** Closes the file. It is safe to call more than once, and after `finish`. */
   async close(): Promise<void> {
     if (!this.isOpen) return;
     this.isOpen = false;

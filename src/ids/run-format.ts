@@ -29,7 +29,7 @@ export interface RunName {
   readonly first: number;
   /** Number of rows. Both `count` and `first` are multiples of CHAIN_ROWS. */
   readonly count: number;
-  /** 64 hexadecimal digits. */
+  /** The hash of all rows up to the run's last one, as 64 hexadecimal digits. */
   readonly chain: string;
   /** Length of the extras after the rows, including their checksums. 0 in the name of an index. */
   readonly extras: number;
@@ -40,13 +40,13 @@ export interface RunHeader {
   readonly count: number;
   readonly chainBefore: Buffer;
   readonly chainAfter: Buffer;
-  /** Same as {@link RunName.extras}. */
+  /** Length of the extras after the rows. See {@link RunName.extras}. */
   readonly extras: number;
-  /** The first row that contains the length of its extras. Earlier rows have no extras in the run. */
+  /** Number of the first row that stores the length of its extras. Earlier rows have no extras in the run. */
   readonly lengthsFrom: number;
 }
 
-/** A run or an index is damaged. */
+/** Thrown if a run or an index is damaged. */
 export class IdFileDamageError extends Error {
   override readonly name = 'IdFileDamageError';
 
@@ -74,7 +74,7 @@ export function runFile({ first, count, chain, extras }: RunName): string {
   return `${first}-${count}-${chain}${extras === 0 ? '' : `-${extras}`}.rows`;
 }
 
-/** Returns undefined if this is not the name of a run. */
+/** Parses the file name of a run. Returns undefined for any other name. */
 export function parseRunFileName(file: string): RunName | undefined {
   const [, first, count, chain, extras = '0'] = FILE_NAME_PATTERN.exec(file) ?? [];
   if (first === undefined || count === undefined || chain === undefined) return undefined;
@@ -109,7 +109,7 @@ export function encodeRunHeader(header: RunHeader): Buffer {
   return bytes;
 }
 
-/** Throws IdFileDamageError if the header is damaged or does not match the name. */
+/** Decodes the header of a run. Throws IdFileDamageError if the header is damaged or does not match the name. */
 export function decodeRunHeader(file: string, bytes: Buffer, name: RunName): RunHeader {
   const damaged = (what: string): IdFileDamageError => new IdFileDamageError(file, 0, what);
   if (bytes.length < RUN_HEADER_BYTES) throw damaged(`it ends after ${bytes.length} bytes`);
@@ -169,7 +169,10 @@ export function extrasBefore(block: Buffer, rows: number, first: number, lengths
   return bytes;
 }
 
-/** @param first number of the block's first row */
+/**
+ * Computes the checksum of a block's extras.
+ * @param first number of the block's first row
+ */
 export function extrasChecksum(extras: Uint8Array, first: number): number {
   writeU64(rowNumberBytes, first, 0);
   return crc32(extras, crc32(rowNumberBytes));

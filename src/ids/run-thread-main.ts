@@ -30,7 +30,10 @@ class IncomingRows implements RunSource {
   private readonly chunks: RunUnit[] = [];
   private at = 0;
   private extrasAt = 0;
-  /** The buffer of a chunk whose last unit has been returned. It can be reused once the next unit is requested. */
+  /**
+   * The buffer of a chunk whose last unit (group of CHAIN_ROWS rows) has been returned. It can be reused once the next
+   * unit is requested.
+   */
   private used: Uint32Array | undefined;
   private resolvePending: ((unit: RunUnit) => void) | undefined;
   private row: number;
@@ -53,7 +56,7 @@ class IncomingRows implements RunSource {
     resolvePending?.(this.next());
   }
 
-  /** Returns the next unit. Must not be called again until the previous result has resolved. */
+  /** Returns the next CHAIN_ROWS rows. Must not be called again until the previous result has resolved. */
   unit(): RunUnit | Promise<RunUnit> {
     if (this.used) this.requester.request(this.used);
     this.used = undefined;
@@ -135,7 +138,10 @@ class RunThreadMain implements RowRequester {
     );
   }
 
-  /** @param moved arrays whose memory is transferred instead of copied */
+  /**
+   * Sends a message to the main thread.
+   * @param moved arrays whose memory is transferred instead of copied
+   */
   private send(message: FromThread, moved: readonly { readonly buffer: ArrayBufferLike }[] = []): void {
     this.port.postMessage(
       message,

@@ -19,7 +19,10 @@ export class WantedIds {
 
   constructor(private readonly seed: number) {}
 
-  /** @param ids four words each */
+  /**
+   * Adds ids that will be looked up.
+   * @param ids four words each
+   */
   add(ids: Uint32Array): void {
     for (let at = 0; at < ids.length; at += ID_WORDS) {
       this.added ??= new IdHashes(IDS_PER_FILTER, this.seed);

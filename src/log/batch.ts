@@ -210,7 +210,7 @@ export function statedLength(buf: Buffer, at: number): number {
   return buf.readUInt32LE(at + LENGTH_AT);
 }
 
-/** @returns a view of the payload without padding */
+/** Returns a view of a batch's payload, without its padding. */
 export function payloadOf(batch: Buffer): Buffer {
   return batch.subarray(BATCH_HEADER_BYTES, BATCH_HEADER_BYTES + batch.readUInt32LE(44));
 }

@@ -53,10 +53,10 @@ export class Chunk {
   private cursorAt = 0;
 
   constructor(
-    /** See {@link RecordType}. Other values are types that this program does not know. */
+    /** The type of the records (see {@link RecordType}). Other values are types that this program does not know. */
     readonly type: number,
     readonly count: number,
-    /** 0 if each record has its own length. */
+    /** The size of each record in bytes, or 0 if each record has its own length. */
     readonly width: number,
     readonly body: Buffer,
     /** Name of the caller that wrote the records; empty if the caller was not authenticated. */

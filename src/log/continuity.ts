@@ -19,6 +19,7 @@ export function boundaryAfter(header: BatchHeader): LogBoundary {
 }
 
 /**
+ * Checks whether a batch can follow `end`.
  * @returns the reason why the batch cannot follow `end`, as a clause for an error message; undefined if it can follow
  */
 export function continuityViolation(end: LogBoundary, header: BatchHeader, group: number): string | undefined {
@@ -31,13 +32,19 @@ export function continuityViolation(end: LogBoundary, header: BatchHeader, group
   return undefined;
 }
 
-/** @throws LogContinuityError if the batch cannot follow `end` */
+/**
+ * Asserts that a batch continues the log.
+ * @throws LogContinuityError if the batch cannot follow `end`
+ */
 export function assertContinues(end: LogBoundary, header: BatchHeader, group: number): void {
   const violation = continuityViolation(end, header, group);
   if (violation) throw new LogContinuityError(`Batch ${header.index} does not continue the log: ${violation}.`);
 }
 
-/** @throws LogContinuityError if `at` is not a valid boundary for the start of a log */
+/**
+ * Asserts that a log can start at this boundary.
+ * @throws LogContinuityError if `at` is not a valid boundary for the start of a log
+ */
 export function assertBoundary(at: LogBoundary): void {
   for (const [name, value] of [
     ['index', at.index],

@@ -27,7 +27,10 @@ export class DiskReads {
   private readonly opened: OpenFiles;
   private readonly activeReads = new Set<ActiveRead>();
 
-  /** @param onDamage called whenever corruption is found, in addition to the error being thrown */
+  /**
+   * Creates the reader of a log's segments.
+   * @param onDamage called whenever corruption is found, in addition to the error being thrown
+   */
   constructor(
     files: FileSystem,
     private readonly onDamage: (error: LogDamageError) => void = () => undefined,
@@ -35,7 +38,10 @@ export class DiskReads {
     this.opened = new OpenFiles(files, MAX_OPEN_FILES);
   }
 
-  /** @throws LogRangeError, LogDamageError */
+  /**
+   * Reads the batches from `from` up to at most `upTo` from one segment.
+   * @throws LogRangeError, LogDamageError
+   */
   read(segment: Segment, from: number, upTo: number, maxBytes: number): Promise<Buffer[]> {
     const byteLimit = Math.min(maxBytes, MAX_READ_BYTES);
     return this.trackRead(segment, from, async (activeRead) => {
@@ -54,7 +60,10 @@ export class DiskReads {
     });
   }
 
-  /** @throws LogRangeError, LogDamageError */
+  /**
+   * Searches a segment for a batch.
+   * @throws LogRangeError, LogDamageError
+   */
   async find<T extends Pick<BatchHeader, 'index'>>(
     segment: Segment,
     search: (reader: SegmentReader) => Promise<T>,
@@ -90,7 +99,10 @@ export class DiskReads {
     }
   }
 
-  /** @returns where the batch ends in the file, in bytes */
+  /**
+   * Finds the end of a batch.
+   * @returns where the batch ends in the file, in bytes
+   */
   endOf(segment: Segment, index: number): Promise<number> {
     return this.opened.use(segment, (file) => new SegmentReader(segment, file, 0).endOf(index));
   }

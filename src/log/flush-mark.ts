@@ -41,7 +41,10 @@ export interface FlushMark {
 
 const ZEROS = Buffer.alloc(SECTOR_BYTES);
 
-/** @param into a buffer of {@link FLUSH_MARK_BYTES}, which can be reused */
+/**
+ * Encodes a flush mark.
+ * @param into a buffer of {@link FLUSH_MARK_BYTES}, which can be reused
+ */
 export function writeFlushMark(into: Buffer, segmentId: Buffer, mark: FlushMark): void {
   into.fill(0);
   into.writeUInt32LE(FLUSH_MARK_MAGIC, 0);
@@ -54,7 +57,10 @@ export function writeFlushMark(into: Buffer, segmentId: Buffer, mark: FlushMark)
   into.writeUInt32LE(crc32(into.subarray(8)), 4);
 }
 
-/** @returns the mark at `at`; undefined if there is none that belongs to this segment and position */
+/**
+ * Decodes a flush mark.
+ * @returns the mark at `at`; undefined if there is none that belongs to this segment and position
+ */
 export function readFlushMark(buf: Buffer, at: number, segmentId: Buffer, position: number): FlushMark | undefined {
   if (buf.length - at < FLUSH_MARK_BYTES || buf.readUInt32LE(at) !== FLUSH_MARK_MAGIC) return undefined;
   if (crc32(buf.subarray(at + 8, at + FLUSH_MARK_BYTES)) !== buf.readUInt32LE(at + 4)) return undefined;

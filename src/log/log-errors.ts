@@ -1,5 +1,6 @@
 /**
- * A batch does not continue the log, or an argument is invalid. This is a bug in the caller, and nothing was changed.
+ * Thrown if a batch does not continue the log, or an argument is invalid. This is a bug in the caller, and nothing was
+ * changed.
  */
 export class LogContinuityError extends Error {
   override readonly name = 'LogContinuityError';
@@ -65,7 +66,8 @@ export interface LogDamage {
 }
 
 /**
- * Durable entries can no longer be read. Nothing was removed. {@link LogDamage} says which entries have to be replaced.
+ * Thrown if durable entries can no longer be read. Nothing was removed. {@link LogDamage} says which entries have to be
+ * replaced.
  */
 export class LogDamageError extends Error {
   override readonly name = 'LogDamageError';

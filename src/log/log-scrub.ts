@@ -39,7 +39,7 @@ export class LogScrub {
 
   constructor(private readonly options: LogScrubOptions) {}
 
-  /** Must be called regularly. */
+  /** Lets the scrub take its next step. Must be called regularly. */
   tick(): void {
     this.ticksLeft -= 1;
     if (this.stopped || (this.options.busy() && this.skipped < MAX_SKIPPED_TICKS)) {

@@ -50,7 +50,7 @@ export interface LogStore {
   /** All entries up to this index survive a power loss. */
   readonly durableIndex: number;
 
-  /** @returns the term of an entry, including the one at `firstIndex - 1`; undefined for other entries */
+  /** Returns the term of an entry, including the one at `firstIndex - 1`. Returns undefined for any other index. */
   termAt(index: number): number | undefined;
 
   /**
@@ -102,7 +102,7 @@ export interface LogStore {
    */
   read(from: number, maxBytes: number): Promise<Buffer[]>;
 
-  /** @returns index of the entry that contains the record; undefined if the log does not contain it */
+  /** Returns the index of the entry that contains the record, or undefined if the log does not contain it. */
   indexOfOffset(offset: number): Promise<number | undefined>;
 
   /** Makes all appended entries durable and closes the files. */

@@ -64,7 +64,7 @@ interface Waiter {
 }
 
 export interface WriterEvents {
-  /** All entries up to `index` are durable. */
+  /** Called when all entries up to `index` are durable. */
   onDurable(index: number): void;
   /** Called once, with the first failure. */
   onFatal(error: LogFailedError): void;
@@ -90,7 +90,10 @@ export class LogWriter {
   private readonly mark = Buffer.alloc(FLUSH_MARK_BYTES);
   private active: { readonly segment: Segment; readonly file: RandomAccessFile } | undefined;
 
-  /** @param prepareNext prepares the file of the segment after the given one, if that is due */
+  /**
+   * Creates the writer of a log.
+   * @param prepareNext prepares the file of the segment after the given one, if that is due
+   */
   constructor(
     private readonly files: SegmentFiles,
     private readonly prepareNext: (segment: Segment) => void,
@@ -101,7 +104,10 @@ export class LogWriter {
     this.add({ kind: 'append', segment, batch, header });
   }
 
-  /** @param lastKeptIndex see {@link ChangeStep.lastKeptIndex} */
+  /**
+   * Queues a change to the files, which runs after all earlier appends and before all later ones.
+   * @param lastKeptIndex see {@link ChangeStep.lastKeptIndex}
+   */
   change(run: () => Promise<void>, lastKeptIndex: number): Promise<void> {
     const step: ChangeStep = { kind: 'change', run, lastKeptIndex };
     this.changes.push(step);
@@ -345,8 +351,8 @@ export class LogWriter {
   }
 
   /**
-   * After a failure the contents of the disk are unknown, and another fsync would not reveal them, so nothing is
-   * retried.
+   * Stops the writer after an I/O error. Nothing is retried, because the contents of the disk are unknown and another
+   * fsync would not reveal them.
    */
   private fail(cause: unknown): void {
     if (this.failure) return;

@@ -12,6 +12,7 @@ const SUFFIX = '.lost';
 const FILE_NAME_PATTERN = /^(\d{20})\.lost$/;
 
 /**
+ * Finds the loss marker among a log's files.
  * @param names the names of the files in the log's folder
  * @returns the highest index that may be lost; undefined if no loss is recorded
  */

@@ -27,11 +27,11 @@ const MAX_PENDING_BYTES = 64 * 1024 * 1024;
 const COALESCE_BYTES = 32 * 1024;
 const COALESCE_MS = 20;
 
-/** Tells which segment a record is in. This is decided when the record is appended, even before it is written. */
+/** Tells which segment a record is in. The segment is chosen when the record is appended, before it is written. */
 export interface OutcomeSegments {
   /** Records before this offset have been dropped. */
   readonly firstOffset: number;
-  /** @returns undefined if the log does not contain the offset */
+  /** Returns the segment of a record, or undefined if the log does not contain the offset. */
   segmentOfOffset(offset: number): Segment | undefined;
   hasSegment(segment: Segment): boolean;
 }
@@ -126,7 +126,7 @@ export class OutcomeStore {
     return new Promise((resolve) => this.backlogWaiters.push(resolve));
   }
 
-  /** @returns `count` rows from `offset` on, with zeros for missing ones */
+  /** Returns `count` rows starting at `offset`, with zeros for missing ones. */
   async read(offset: number, count: number): Promise<Buffer> {
     this.assertOpen('to read outcomes');
     const rows = Buffer.alloc(count * OUTCOME_ROW_BYTES);

@@ -11,7 +11,7 @@ import { encodeValues, RecordType } from './chunk';
 
 /** The position of a record among its producer's records. A duplicate has the same id, epoch and sequence. */
 export interface ProducerSequence {
-  /** Random, never 0. */
+  /** The producer's id, which is random and never 0. */
   readonly id: bigint;
   /** A producer that takes over an id increments the epoch, which fences off the previous producer. */
   readonly epoch: number;
@@ -50,7 +50,7 @@ export function encodeProducedChunk(records: readonly ProducedRecord[]): Buffer 
       );
 }
 
-/** Throws RangeError if the key or the idempotency key is too long. */
+/** Encodes one record. Throws RangeError if the key or the idempotency key is too long. */
 export function encodeProducedRecord({ value, key, producer, idempotencyKey }: ProducedRecord): Buffer {
   const idempotencyKeyBytes = Buffer.from(idempotencyKey, 'utf8');
   if (key.length > RECORD_KEY_MAX_BYTES || idempotencyKeyBytes.length > IDEMPOTENCY_KEY_MAX_BYTES) {

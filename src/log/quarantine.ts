@@ -50,7 +50,8 @@ export async function quarantineSegments(options: QuarantineOptions): Promise<st
 }
 
 /**
- * The new segment of an interrupted reset sorts as the newest. Once it is removed, the old segments form the log again.
+ * Orders segment files by their first index. The new segment of an interrupted reset sorts as the newest, so that the
+ * old segments form the log again once it is removed.
  */
 function byFirstIndex(a: string, b: string): number {
   return (firstIndexOf(a) ?? Infinity) - (firstIndexOf(b) ?? Infinity);
@@ -119,7 +120,10 @@ class HighestIndexScanner {
     this.validEnd = at + header.length;
   }
 
-  /** A flush mark records how many entries follow it, even if they are unreadable. Any segment id is accepted. */
+  /**
+   * Takes account of a possible flush mark, which records how many entries follow it even if they are unreadable. Any
+   * segment id is accepted.
+   */
   private visitMark(bytes: Buffer, at: number, position: number): void {
     const id = bytes.subarray(at + MARK_ID_AT, at + MARK_ID_AT + SEGMENT_ID_BYTES);
     const mark = bytes.length - at < FLUSH_MARK_BYTES ? undefined : readFlushMark(bytes, at, id, position);
@@ -129,7 +133,7 @@ class HighestIndexScanner {
   }
 }
 
-/** @returns the position after the last byte that is not zero */
+/** Returns the position after the last byte that is not zero. */
 function lastNonZero(bytes: Buffer): number {
   let end = bytes.length;
   while (end > 0 && bytes[end - 1] === 0) end -= 1;

@@ -103,7 +103,10 @@ class Recovery {
     await this.files.finishReset(join(this.files.directory, segmentName(before.index + 1)));
   }
 
-  /** @returns the names of the remaining files */
+  /**
+   * Removes files that an interrupted operation has left behind.
+   * @returns the names of the remaining files
+   */
   private async removeLeftovers(): Promise<string[]> {
     const names = await this.files.files.list(this.files.directory);
     const all = new Set(names);
@@ -120,6 +123,7 @@ class Recovery {
   }
 
   /**
+   * Opens and verifies one segment.
    * @param newer number of segments after this one
    * @param nextFirst first index of the next segment
    */
@@ -193,7 +197,7 @@ class Recovery {
     );
   }
 
-  /** A segment must continue exactly where the previous one ends. */
+  /** Checks that a segment continues exactly where the previous one ends. */
   private checkChain(path: string, { before }: SegmentHeader): void {
     const { end } = this;
     if (!end || (end.index === before.index && end.hash.equals(before.hash) && end.nextOffset === before.nextOffset))
@@ -244,8 +248,9 @@ class Recovery {
   }
 
   /**
-   * If a process is killed between a write and its fsync, the bytes can be read but may still be lost. Recovery treats
-   * everything it reads as durable, so the file is synced first. Only the newest two segments can contain such bytes.
+   * Syncs a segment's file. If a process is killed between a write and its fsync, the bytes can be read but may still
+   * be lost. Recovery treats everything it reads as durable, so the sync has to come first. Only the newest two
+   * segments can contain such bytes.
    */
   private async makeDurable(path: string): Promise<void> {
     await withFile(this.files.files, path, 'update', (file) => file.datasync());

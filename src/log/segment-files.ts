@@ -197,7 +197,10 @@ export class SegmentFiles {
     await this.files.syncDirectory(this.directory);
   }
 
-  /** Outcomes are removed first. Otherwise they could be mistaken for those of a later segment with the same name. */
+  /**
+   * Removes a segment and its outcomes. The outcomes go first, because they could otherwise be mistaken for those of a
+   * later segment with the same name.
+   */
   private async removeSegment(path: string): Promise<void> {
     await this.removeOutcomes(path);
     await this.removeFile(path);
@@ -223,7 +226,10 @@ export class SegmentFiles {
     await this.syncDirectory();
   }
 
-  /** @returns false if the disk is full, in which case nothing was changed */
+  /**
+   * Makes one attempt to create a complete segment under its final name.
+   * @returns false if the disk is full, in which case nothing was changed
+   */
   private async tryInstall(
     segment: SegmentFile,
     path: string,
@@ -286,6 +292,7 @@ export class SegmentFiles {
   }
 
   /**
+   * Checks that there is space for a new segment.
    * @throws FileSystemError with code ENOSPC if a new segment would use the headroom that is needed to remove old
    * segments
    */
@@ -298,7 +305,7 @@ export class SegmentFiles {
 
   /**
    * Creates a spare file if there is enough space. The log grows segment by segment, so this is a good time to measure
-   * it.
+   * the free space.
    */
   private async createSpareIfSpace(bytes: number, forLargeBatches: boolean): Promise<Spare | undefined> {
     await this.space?.refresh();

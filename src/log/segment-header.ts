@@ -45,7 +45,7 @@ export function segmentName(firstIndex: number): string {
   return String(firstIndex).padStart(NAME_DIGITS, '0') + SEGMENT_SUFFIX;
 }
 
-/** @returns the first index in the name of a segment; undefined if it is not a segment */
+/** Returns the first index from a segment's file name, or undefined for any other name. */
 export function firstIndexOf(name: string): number | undefined {
   const digits = FILE_NAME_PATTERN.exec(name)?.[1];
   const index = Number(digits);
@@ -68,7 +68,10 @@ export function encodeSegmentHeader({ group, id, before, fileBytes }: SegmentHea
   return header;
 }
 
-/** @param buf the first bytes of a file, which may be too short */
+/**
+ * Decodes a segment's header, or reports what is wrong with it.
+ * @param buf the first bytes of a file, which may be too short
+ */
 export function decodeSegmentHeader(buf: Buffer): SegmentHeader | SegmentHeaderProblem {
   if (buf.length < SEGMENT_HEADER_BYTES || buf.readUInt32LE(0) !== MAGIC) return 'damaged';
   // The CRC is computed the same way in all versions. Check it first, so that a corrupt version number is not mistaken

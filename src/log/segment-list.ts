@@ -36,7 +36,7 @@ export class SegmentList {
     return this.segments[lastIndexWhere(this.segments, (s) => s.firstIndex <= segment.firstIndex)] === segment;
   }
 
-  /** If the last segment is empty, the new one replaces it. */
+  /** Appends a segment. If the last segment is empty, the new one replaces it. */
   push(segment: Segment): void {
     if (this.last.isEmpty) this.segments.pop();
     this.segments.push(segment);
@@ -72,7 +72,7 @@ export class SegmentList {
     return this.segments.splice(0, drop);
   }
 
-  /** @returns the old segments */
+  /** Replaces all segments with this one, and returns the old segments. */
   replaceAll(segment: Segment): Segment[] {
     return this.segments.splice(0, this.segments.length, segment);
   }

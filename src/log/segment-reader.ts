@@ -26,7 +26,10 @@ const MAX_SEEK_BYTES = 65 * 1024;
 export class SegmentReader {
   private readonly window: SegmentWindow;
 
-  /** @param expectedBytes approximate number of bytes that will be read */
+  /**
+   * Creates a reader for one segment.
+   * @param expectedBytes approximate number of bytes that will be read
+   */
   constructor(
     private readonly segment: Segment,
     file: RandomAccessFile,
@@ -55,14 +58,14 @@ export class SegmentReader {
     return batches;
   }
 
-  /** @returns the batch that contains the record, which must be in this segment */
+  /** Returns the header of the batch that contains the record, which must be in this segment. */
   async atOffset(offset: number): Promise<BatchHeader> {
     const at = this.segment.index.positionOfOffset(offset) ?? SEGMENT_HEADER_BYTES;
     const { header } = await this.find(at, (h) => h.baseOffset + h.count > offset, this.segment.lastIndex);
     return header;
   }
 
-  /** @returns where the batch at `index` ends, in bytes */
+  /** Returns the byte position at which the batch at `index` ends. */
   async endOf(index: number): Promise<number> {
     const at = this.segment.index.positionOfIndex(index) ?? SEGMENT_HEADER_BYTES;
     const { header, position } = await this.find(at, (h) => h.index >= index, index);
@@ -139,7 +142,7 @@ export interface WalkPaused {
   readonly position: number;
 }
 
-/** There should be a batch or a flush mark at `position`, but there is neither. */
+/** Thrown if there should be a batch or a flush mark at `position`, but there is neither. */
 export class BrokenWalkError extends Error {
   override readonly name = 'BrokenWalkError';
 

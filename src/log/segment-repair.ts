@@ -58,7 +58,7 @@ export type RepairRefusal =
   /** The damaged file is not a segment. */
   | 'no_segment';
 
-/** The given entries cannot repair the segment, and more entries would not help. Nothing was changed. */
+/** Thrown if the given entries cannot repair the segment, and more entries would not help. Nothing was changed. */
 export class RepairRefusedError extends Error {
   override readonly name = 'RepairRefusedError';
 
@@ -97,7 +97,7 @@ class SegmentRepair {
   /** Positions of the good batches in the damaged file, by index. */
   private readonly intactPositions = new Map<number, number>();
   private readonly receivedChunks = new Map<number, Buffer>();
-  /** According to the flush marks: the last entry that was certainly durable, and the last one that may have been. */
+  /** The last entry that was certainly durable and the last one that may have been, according to the flush marks. */
   private flushMarkBounds = { durable: 0, possible: 0 };
 
   constructor(
@@ -136,8 +136,8 @@ class SegmentRepair {
         await file.write([mark, batch], position);
         position = nextMarkPosition(position + FLUSH_MARK_BYTES + batch.length);
       }
-      // The final mark states that everything before it is durable. That holds by the time the file gets its final
-      // name.
+      // The final mark states that everything before it is durable. That will be true by the time the file gets its
+      // final name.
       writeFlushMark(mark, planned.header.id, { position, firstIndex: last + 1, bytes: 0, batches: 0, zeroSectors: 0 });
       await file.write([mark], position);
     });
@@ -209,7 +209,7 @@ class SegmentRepair {
     return Math.max(this.options.damage.toIndex, this.flushMarkBounds.durable, ...this.intactPositions.keys());
   }
 
-  /** @returns first index of the next segment */
+  /** Returns the first index of the next segment, or undefined if there is none. */
   private async nextSegment(before: LogBoundary): Promise<number | undefined> {
     const names = await this.files.files.list(this.files.directory);
     const later = names.map(firstIndexOf).filter((index) => index !== undefined && index > before.index + 1);

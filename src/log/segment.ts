@@ -165,7 +165,7 @@ export class SparseIndex {
   private readonly offsets: number[] = [];
   private readonly positions: number[] = [];
 
-  /** Batches must be added in order. */
+  /** Offers a batch to the index. Batches must be added in order. */
   add(header: BatchHeader, position: number): void {
     const last = this.positions.at(-1);
     if (last !== undefined && position - last < SPACING_BYTES) return;
@@ -180,12 +180,12 @@ export class SparseIndex {
     for (const column of [this.indexes, this.offsets, this.positions]) column.length = keepCount;
   }
 
-  /** @returns where to start searching for the entry; undefined if no batch at or before it is in the index */
+  /** Returns the position from which to search for an entry, or undefined if no batch at or before it is indexed. */
   positionOfIndex(index: number): number | undefined {
     return this.positions[lastIndexWhere(this.indexes, (value) => value <= index)];
   }
 
-  /** @returns where to start searching for the entry that contains the record */
+  /** Returns the position from which to search for the entry that contains a record. */
   positionOfOffset(offset: number): number | undefined {
     return this.positions[lastIndexWhere(this.offsets, (value) => value <= offset)];
   }

@@ -22,7 +22,7 @@ export interface SegmentedLogOptions {
   readonly dir: string;
   readonly files: FileSystem;
   readonly group: number;
-  /** Each segment is twice as large as the previous one, up to this size. */
+  /** Maximum segment size. Each segment is twice as large as the previous one until this size is reached. */
   readonly segmentBytes?: number;
   readonly firstSegmentBytes?: number;
   /**
@@ -76,7 +76,10 @@ const DEFAULTS = {
 
 export type CompleteLogOptions = Required<SegmentedLogOptions>;
 
-/** @throws RangeError if an option is invalid */
+/**
+ * Validates the options and fills in the defaults.
+ * @throws RangeError if an option is invalid
+ */
 export function withDefaults(userOptions: SegmentedLogOptions): CompleteLogOptions {
   const segmentBytes = userOptions.segmentBytes ?? DEFAULTS.segmentBytes;
   const options = { ...DEFAULTS, firstSegmentBytes: Math.min(MIB, segmentBytes), space: undefined, ...userOptions };
@@ -310,7 +313,7 @@ export class SegmentedLog implements LogStore {
     segments.push(segment);
     await writer.change(
       () => writer.begin(segment),
-      // This drops no entries.
+      // Starting a new segment drops no entries.
       KEEPS_ALL,
     );
   }
@@ -326,7 +329,7 @@ export class SegmentedLog implements LogStore {
     return new LogScrub({ segments, durableIndex: () => this.durable, reads: this.reads, busy, onFailed });
   }
 
-  /** Call this every second or so. If the files of the log were deleted or replaced, `onFatal` is called. */
+  /** Calls `onFatal` if the files of the log were deleted or replaced. Call this about once a second. */
   checkFileStillExists(): void {
     if (!this.closing) this.writer.checkFileStillExists();
   }

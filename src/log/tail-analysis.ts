@@ -119,12 +119,15 @@ class TailAnalyzer {
     return lostAcknowledged === undefined ? cut : { ...cut, lostAcknowledged };
   }
 
-  /** @param validIndex index of the first good entry after the damage */
+  /**
+   * Returns the verdict for damage that is followed by intact entries.
+   * @param validIndex index of the first good entry after the damage
+   */
   private damaged(validIndex: number): TailAnalysis {
     return { verdict: 'damaged', from: this.scan.endPosition, toIndex: Math.max(this.expected, validIndex - 1) };
   }
 
-  /** @returns position after the last byte that is not zero; `from` if all bytes from there on are zero */
+  /** Returns the position after the last byte that is not zero, or `from` if all bytes from there on are zero. */
   private async lastNonZero(from: number): Promise<number> {
     let last = from;
     for (let at = from; at < this.size; at += STEP_BYTES) {

@@ -8,7 +8,10 @@ export class TailCache {
   private head = 0;
   private bytes = 0;
 
-  /** @param firstIndex index of the first batch that will be appended */
+  /**
+   * Creates an empty cache.
+   * @param firstIndex index of the first batch that will be appended
+   */
   constructor(
     private maxBytes: number,
     private firstIndex: number,
@@ -23,7 +26,10 @@ export class TailCache {
     return this.bytes;
   }
 
-  /** @param writtenTo batches up to this index are on the disk and can be removed from memory */
+  /**
+   * Adds the next batch, and evicts old ones if the cache is over its limit.
+   * @param writtenTo batches up to this index are on the disk and can be removed from memory
+   */
   append(batch: Buffer, writtenTo: number): void {
     this.batches.push(batch);
     this.bytes += batch.length;
@@ -64,7 +70,7 @@ export class TailCache {
     this.firstIndex = firstIndex;
   }
 
-  /** @returns undefined if the batch is not in memory */
+  /** Returns the batch at `index`, or undefined if it is not in memory. */
   get(index: number): Buffer | undefined {
     return index < this.firstIndex ? undefined : this.batches[this.head + (index - this.firstIndex)];
   }
@@ -87,7 +93,7 @@ export class TailCache {
   }
 
   /**
-   * Binary search.
+   * Finds a cached batch by binary search.
    * @param test false for the oldest batches, true for all others
    * @returns index of the first batch for which `test` is true, or of the next batch if there is none
    */

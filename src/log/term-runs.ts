@@ -11,7 +11,10 @@ interface Run {
 export class TermRuns {
   private readonly runs: Run[];
 
-  /** @param boundary index of the entry before the first one, whose term is known as well */
+  /**
+   * Creates the term list of an empty log.
+   * @param boundary index of the entry before the first one, whose term is known as well
+   */
   constructor(
     boundary: number,
     term: number,

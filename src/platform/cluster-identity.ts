@@ -1,8 +1,8 @@
 /** The cluster that a node belongs to. Sent with every datagram and handshake. */
 export interface ClusterIdentity {
-  /** 32 hex digits; empty until the node belongs to a cluster. */
+  /** The cluster's id, as 32 hex digits. Empty until the node belongs to a cluster. */
   readonly clusterId: string;
-  /** `--cluster-name`, if given. */
+  /** The value of `--cluster-name`, if given. */
   readonly clusterName?: string | undefined;
 }
 

@@ -92,7 +92,7 @@ export class DiskSpace implements WatchedDisk {
 
   private constructor(private readonly options: DiskSpaceOptions) {}
 
-  /** Checks the disk now and then every second. */
+  /** Starts monitoring. The disk is checked immediately, and once a second after that. */
   static async open(options: DiskSpaceOptions): Promise<DiskSpace> {
     if (!(options.reserveBytes >= 0))
       throw new RangeError(`A reserve of ${options.reserveBytes} bytes is not possible.`);

@@ -34,8 +34,9 @@ const CLOCK_STEP_THRESHOLD_MS = 20;
 let originMs = performance.timeOrigin;
 
 /**
- * The wall clock has only millisecond resolution, so the microseconds come from the monotonic clock. The result follows
- * steps of the wall clock, because a clock correction would otherwise have no effect until the next restart.
+ * Returns the wall clock in microseconds. The wall clock has only millisecond resolution, so the microseconds come from
+ * the monotonic clock. The result follows steps of the wall clock, because a clock correction would otherwise have no
+ * effect until the next restart.
  */
 function wallMicros(): number {
   const monotonic = performance.now();

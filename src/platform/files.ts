@@ -9,10 +9,10 @@
 
 import { errorCode } from './error-text';
 
-/** `update` opens an existing file; `create` fails if it exists. */
+/** How a file is opened. `update` opens an existing file; `create` fails if it exists. */
 export type OpenMode = 'read' | 'update' | 'create';
 
-/** All positions and lengths are in bytes. */
+/** An open file. All positions and lengths are in bytes. */
 export interface RandomAccessFile {
   readonly path: string;
   /**
@@ -36,7 +36,10 @@ export interface RandomAccessFile {
 }
 
 export interface FileSystem {
-  /** @throws FileSystemError with code ENOENT or EEXIST, among others */
+  /**
+   * Opens a file.
+   * @throws FileSystemError with code ENOENT or EEXIST, among others
+   */
   open(path: string, mode: OpenMode): Promise<RandomAccessFile>;
   /**
    * The names in the folder, in ascending order.
@@ -50,7 +53,10 @@ export interface FileSystem {
   /** Like a file's `read`, for the rare cases that need a synchronous answer. */
   readSync(path: string, into: Buffer, position: number): number;
   rename(from: string, to: string): Promise<void>;
-  /** @throws FileSystemError with code ENOENT */
+  /**
+   * Deletes a file.
+   * @throws FileSystemError with code ENOENT
+   */
   unlink(path: string): Promise<void>;
   /** Removes the folder with everything in it, if it exists. After a crash, a part of it may still be there. */
   removeFolder(directory: string): Promise<void>;
@@ -131,7 +137,7 @@ export function undefinedIfMissing(error: unknown): undefined {
   throw error;
 }
 
-/** The disk is full, or this user's quota is used up. */
+/** Whether an error means that the disk is full, or that this user's quota is used up. */
 export function isDiskFull(error: unknown): boolean {
   return error instanceof FileSystemError && (error.code === 'ENOSPC' || error.code === 'EDQUOT');
 }

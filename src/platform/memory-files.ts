@@ -13,7 +13,10 @@ export class MemoryFiles implements FileSystem {
   private readonly folders = new Set<string>();
   private usedBytes = 0;
 
-  /** @param capacityBytes maximum total length of all files; beyond it, writes fail as on a full disk */
+  /**
+   * Creates an empty file system.
+   * @param capacityBytes maximum total length of all files; beyond it, writes fail as on a full disk
+   */
   constructor(private readonly capacityBytes: number) {}
 
   async open(path: string, mode: OpenMode): Promise<RandomAccessFile> {
@@ -117,7 +120,7 @@ class FileContents {
     return Math.max(0, end - position);
   }
 
-  /** The caller must have resized the file to fit the write. */
+  /** Writes bytes at a position. The caller must have resized the file to fit the write. */
   write(bytes: Buffer, position: number): void {
     for (let from = 0; from < bytes.length;) {
       const offsetInPage = (position + from) % PAGE_BYTES;

@@ -9,7 +9,7 @@ import { FilePreallocator } from './tuning/file-preallocator';
 
 const FLAGS: Readonly<Record<OpenMode, string>> = { read: 'r', update: 'r+', create: 'wx+' };
 
-/** Only the owner can read and write the files, since they hold financial data. */
+/** Mode of new files. Only the owner can read and write them, since they hold financial data. */
 const FILE_MODE = 0o600;
 const DIRECTORY_MODE = 0o700;
 
@@ -25,7 +25,10 @@ export class NodeFiles implements FileSystem {
   private readonly inlineSyncs = new InlineSyncPolicy();
   private readonly directWrites = new DirectWrites();
   private readonly preallocator = new FilePreallocator();
-  /** Determined once for the disk of the first `freeBytes` call, since a node uses only one disk. */
+  /**
+   * The file system's block size. It is determined once, at the first `freeBytes` call, since a node uses only one
+   * disk.
+   */
   private blockBytes: number | undefined;
 
   async open(path: string, mode: OpenMode): Promise<RandomAccessFile> {
@@ -314,7 +317,10 @@ function codeOf(error: unknown): string {
   return typeof error === 'object' && error !== null && 'code' in error ? String(error.code) : String(error);
 }
 
-/** Uses the callback API because it takes a third of the time that `fs/promises` needs. */
+/**
+ * Runs a file operation and returns a promise. It uses the callback API, which takes a third of the time of
+ * `fs/promises`.
+ */
 function run<T>(operation: string, path: string, call: (done: Done<T>) => void): Promise<T> {
   return new Promise<T>((resolve, reject) => {
     call((error, value) => {

@@ -9,7 +9,8 @@ const TWO_32 = 0x1_0000_0000;
 const MAX_HIGH = 0x1f_ffff;
 
 /**
- * Returns -1 instead of throwing if the number is not a safe integer, so that the caller can name the invalid field.
+ * Reads an unsigned 64-bit integer. Returns -1 if it is not a safe integer, so that the caller can report which field
+ * is invalid.
  */
 export function readU64(buf: Buffer, at: number): number {
   const high = buf.readUInt32LE(at + 4);

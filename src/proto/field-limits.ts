@@ -33,7 +33,7 @@ const LIMIT_OVERRIDES: Readonly<Record<string, number>> = {
   'Record.value': Infinity,
   'Record.key': Infinity,
   'SubmitBatchRequest.rows': Infinity,
-  // The request is checked against the limits of its own method.
+  // The embedded request is checked later, against the limits of its own method.
   'BatchedCall.request': Infinity,
   'ReconcileRequest.file': MAX_UPLOAD_BYTES,
   'ReconcileRequest.profile': 64 * 1024,

@@ -4,6 +4,7 @@ import { type ExceededLimit } from './wire-check';
 /** A request that was not decoded because one of its fields is too large. */
 export class Oversized extends Malformed {
   /**
+   * Describes one oversized request.
    * @param decodeRest decodes the request without its lists and without the oversized field, or returns undefined if
    * that fails too
    */

@@ -112,7 +112,7 @@ export function statusOf(error: Pick<ServiceError, 'metadata'>): RpcStatus | und
   return Buffer.isBuffer(value) ? decodeRpcStatus(value) : undefined;
 }
 
-/** Returns undefined if the bytes are not a google.rpc.Status. Details of unknown types are ignored. */
+/** Decodes a google.rpc.Status, ignoring details of unknown types. Returns undefined if the bytes are invalid. */
 export function decodeRpcStatus(bytes: Buffer): RpcStatus | undefined {
   try {
     const { code, message, details } = codec('Status').deserialize(bytes);

@@ -29,7 +29,10 @@ const FIXED64 = 1;
 const LENGTH_DELIMITED = 2;
 const FIXED32 = 5;
 
-/** No published message is nested deeper. The limit keeps a recursive message type from overflowing the stack. */
+/**
+ * Maximum nesting depth. No published message is deeper, and the limit keeps a recursive message type from overflowing
+ * the stack.
+ */
 const MAX_DEPTH = 16;
 
 /** Up to this length in bytes, a JavaScript loop checks text faster than a call into C++. */
@@ -65,7 +68,10 @@ const WIRE_OF_TYPE: Readonly<Record<string, number>> = {
   TYPE_MESSAGE: LENGTH_DELIMITED,
 };
 
-/** `lookUp` finds a message type by its full name; relative names are those of package `scope`. */
+/**
+ * Builds the expected wire format of a message type. `lookUp` finds a type by its full name, and relative names are
+ * resolved in the package `scope`.
+ */
 export function compileShape(
   type: MessageType,
   scope: string,
@@ -152,7 +158,10 @@ function countOf(bytes: Buffer, shape: WireShape, list: FieldShape): number | un
 class WireFormatError extends Error {}
 
 class FieldTooLargeError extends Error {
-  /** @param bytes undefined if the field has too many items */
+  /**
+   * Creates the error for a field that exceeds its limit.
+   * @param bytes undefined if the field has too many items
+   */
   constructor(
     readonly field: FieldShape,
     readonly bytes?: number,

@@ -51,7 +51,10 @@ export interface ConsumerSessionsOptions {
 }
 
 const HEARTBEATS_PER_SESSION = 6;
-/** A member that is waiting for partitions sends heartbeats more often, so that rebalancing finishes quickly. */
+/**
+ * Heartbeats per session timeout while a member waits for partitions. The rate is high, so that rebalancing finishes
+ * quickly.
+ */
 const REBALANCE_HEARTBEATS_PER_SESSION = 30;
 const CATCH_UP_TIMEOUT_MS = 2_000;
 
@@ -78,7 +81,7 @@ interface StoredPositions {
  */
 export class ConsumerSessions {
   private readonly writer: PositionWriter;
-  /** Keyed by stream and consumer. */
+  /** The session of each consumer, keyed by stream and consumer name. */
   private readonly sessions = new Map<string, Session>();
   /** The term that the sessions belong to. */
   private term = 0;

@@ -37,7 +37,10 @@ interface Slot {
   owner?: Member | undefined;
   /** The highest epoch that was ever assigned for the partition. */
   epoch: number;
-  /** `claimed`: the new epoch is not committed yet. `asked`: the owner was asked to release the partition. */
+  /**
+   * The state of the assignment. `claimed`: the new epoch is not committed yet. `asked`: the owner was asked to release
+   * the partition.
+   */
   state: 'free' | 'claimed' | 'held' | 'asked';
 }
 
@@ -63,6 +66,7 @@ export class PartitionAssignor {
   private unconfirmedClaims = 0;
 
   /**
+   * Creates an assignor without members.
    * @param epochs the committed epoch of each partition
    * @param discoveryEndsAt until this time, members may appear that own partitions assigned by an earlier leader
    */
@@ -181,8 +185,8 @@ export class PartitionAssignor {
   }
 
   /**
-   * Whether the member may commit this position. One with an old epoch is ignored. A member that has left may commit
-   * its final positions until the partition is reassigned.
+   * Whether the member may commit this position. A position with an old epoch is ignored. A member that has left may
+   * commit its final positions until the partition is reassigned.
    */
   private mayCommit({ partition, epoch }: PartitionPosition, member: Member): boolean {
     const slot = this.slots[partition];

@@ -26,13 +26,13 @@ import { heapBytesOf } from './calls/request-reader';
 import { type ServedMethod, servedMethod } from './calls/served-method';
 import { encodeFailure, type GrpcApi, requireDecoded } from './grpc-api';
 
-/** The methods that programs call at a high rate. */
+/** The methods that can be batched. They are the ones that programs call at a high rate. */
 const BATCHED_METHODS = {
   'log.v1.Log': ['Produce', 'Consume'],
   'ledger.v1.Ledger': ['CreateTransfers', 'Send', 'GetAccount', 'GetBalance', 'GetBalances', 'GetTransfer'],
 } as const;
 
-/** A response is closed at this size. The stream also stops reading while this much is waiting to be sent. */
+/** Size at which a response message is sent. The stream also stops reading while this much is waiting to be sent. */
 const MAX_RESPONSE_BYTES = 256 * 1024;
 /** Estimated heap size of a result, beyond the bytes of its response. */
 const RESULT_BYTES = 256;
@@ -71,7 +71,7 @@ export function batchCalls(api: GrpcApi): (call: Call) => void {
 }
 
 class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut> {
-  /** The lease of the stream, which holds the results until they are sent. */
+  /** The stream's lease, which is charged for the results until they are sent. */
   private readonly lease: Lease | undefined;
   private running = 0;
   private hasStartedCalls = false;
@@ -95,7 +95,7 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
     let group: OpenCall[] = [];
     calls.forEach((call, i) => {
       if (call.method !== '') path = call.method;
-      // The message has been counted against the request rate, which covers its first call.
+      // The first call is not charged to the request rate, because the message itself has already been charged.
       const opened = this.open(call, path, shared.access, i === 0);
       if (opened === undefined) return;
       if (group.length > 0 && !this.canJoin(group, opened)) {
@@ -131,7 +131,10 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
     this.call.write({ closing_status: encodeFailure(this.api.apiError(error, 'BatchCalls')) });
   }
 
-  /** Returns undefined if the call has failed already. */
+  /**
+   * Admits one call and decodes its request. Returns undefined if that fails, in which case the error is already
+   * queued.
+   */
   private open(call: BatchedCall, path: string, access: Access, isCounted: boolean): OpenCall | undefined {
     const method = this.methods.get(path);
     let lease: Lease | undefined;
@@ -212,7 +215,7 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
     this.addResult({ id, response: EMPTY, status: encodeFailure(this.api.apiError(error, where)) });
   }
 
-  /** Throws a RefusedError if the caller may not call the method. */
+  /** Builds the context of one call. Throws a RefusedError if the caller may not call the method. */
   private contextOf(
     { timeout_ms: timeoutMs }: BatchedCall,
     method: BatchedMethod,
@@ -229,7 +232,7 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
     this.lease?.claim(bytes);
     const { onResults } = this;
     this.onResults = undefined;
-    // The next tick follows all promise callbacks that are due, so calls that finish together share one response.
+    // The next tick runs after all pending promise callbacks, so calls that finish together share one response.
     if (onResults) process.nextTick(onResults);
   }
 }

@@ -27,7 +27,7 @@ export interface DryRunSetup {
 export interface ArchiveChannel {
   /** Carries the node's responses. */
   readonly responses: MessagePort;
-  /** The node sets its first element to 1 after each response. Its memory is shared between the threads. */
+  /** A flag in memory that both threads share. The node sets its first element to 1 after each response. */
   readonly hasResponse: Int32Array;
 }
 

@@ -7,7 +7,7 @@ const PIECE_BYTES = 512 << 10;
 
 /** A point-in-time view of a partition's state on this node. */
 export interface DryRunSource extends PartitionSetup, Pick<RowArchive, 'readRow' | 'readExtras'> {
-  /** See LedgerState.snapshot. */
+  /** The frames of the state's snapshot. See LedgerState.snapshot. */
   readonly frames: Iterable<Buffer>;
   /** Finds these ids in the archived rows. Rejects if the node's state was replaced meanwhile. */
   lookUp(ids: Uint32Array): Promise<readonly ArchivedRow[]>;

@@ -14,7 +14,7 @@ export class DryRunState {
 
   constructor(
     private readonly tables: Tables,
-    /** Undefined if all transfers are in memory. */
+    /** Reads archived transfers from the node. Undefined if all transfers are in memory. */
     private readonly archive: RemoteArchive | undefined,
   ) {
     this.state = new LedgerState(tables);

@@ -38,7 +38,10 @@ export class DryRunThread implements DryRun {
   private wake: (() => void) | undefined;
   private failure: NodeError | undefined;
 
-  /** @param program path of the worker's entry point, which calls `runDryRunWorker` */
+  /**
+   * Starts the worker thread.
+   * @param program path of the worker's entry point, which calls `runDryRunWorker`
+   */
   constructor(program: string) {
     this.worker = new Worker(program, {
       resourceLimits: { maxOldGenerationSizeMb: HEAP_LIMIT_MIB },
@@ -147,7 +150,7 @@ export class DryRunThread implements DryRun {
       const found = packFound(await source.lookUp(request.ids));
       port1.postMessage(found, transferListOf(found));
     } else {
-      // These are copied, because they may be views of large blocks, which `postMessage` would send in full.
+      // The buffers are copied, because they may be views of large blocks, which `postMessage` would send in full.
       const { read, row } = request;
       port1.postMessage(
         read === 'row' ? new Uint32Array(await source.readRow(row)) : new Uint8Array(await source.readExtras(row)),

@@ -3,12 +3,12 @@ import { TRANSFER_WORDS } from '../../ledger/tables/transfer-row';
 
 /**
  * Archived rows, packed for transfer to another thread. The original rows consist of many small buffers, and their
- * extras are views of large blocks, which `postMessage` would copy in full.
+ * extras (variable-length fields) are views of large blocks, which `postMessage` would copy in full.
  */
 export interface FoundRows {
   readonly rows: Uint32Array<ArrayBuffer>;
   readonly words: Uint32Array<ArrayBuffer>;
-  /** Size of each row's extras in bytes. */
+  /** Size of each row's extras (variable-length fields) in bytes. */
   readonly lengths: Uint32Array<ArrayBuffer>;
   readonly extras: Uint8Array<ArrayBuffer>;
 }
@@ -35,7 +35,7 @@ export function transferListOf({ rows, words, lengths, extras }: FoundRows): Arr
   return [rows.buffer, words.buffer, lengths.buffer, extras.buffer];
 }
 
-/** Rows never have empty extras, so a length of 0 means that there are none. */
+/** Unpacks rows that came from another thread. A length of 0 means that a row has no extras. */
 export function unpackFound({ rows, words, lengths, extras }: FoundRows): ArchivedRow[] {
   let at = 0;
   return Array.from(rows, (row, i) => {

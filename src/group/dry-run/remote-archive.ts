@@ -42,7 +42,7 @@ export class RemoteArchive implements RowArchive {
     return keys.flatMap((key) => this.rowsById.get(key) ?? []);
   }
 
-  /** Call this between batches, so that the cache never has more than the ids of one batch. */
+  /** Empties the cache. Call this between batches, so that the cache never holds more than the ids of one batch. */
   clearCache(): void {
     this.rowsById.clear();
   }

@@ -41,12 +41,12 @@ export class StateComparison {
     return this.lastComparedIndex;
   }
 
-  /** Serves PEER_CALLS.checks. */
+  /** Answers a peer's request for this node's state checks (PEER_CALLS.checks). */
   serve(): Buffer {
     return encodeJson({ checks: this.options.checks().map(({ index, digest }) => [index, digest.toString('hex')]) });
   }
 
-  /** Called periodically. Never rejects. */
+  /** Compares new state checks with those of the other voters. It is called periodically, and never rejects. */
   async step(): Promise<void> {
     const local = this.options.checks();
     if (this.busy || (local.at(-1)?.index ?? 0) <= this.lastComparedIndex) return;

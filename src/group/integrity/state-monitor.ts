@@ -28,13 +28,13 @@ export class StateMonitor {
     this.comparison = new StateComparison({ ...options, diverged });
   }
 
-  /** Called every second. Never rejects. */
+  /** Runs one comparison. It is called every second, and never rejects. */
   async step(): Promise<void> {
     await this.comparison.step();
     if (this.quarantine.reason === undefined || !this.options.replica.isLeader) return;
     try {
-      // A quarantined node still votes and stores the log, which the divergence doesn't affect, so it can be elected
-      // leader.
+      // A quarantined node can still be elected leader, because it still votes and stores the log. So it has to give up
+      // leadership each time.
       await this.options.handOver();
     } catch (error) {
       this.options.events.warn(

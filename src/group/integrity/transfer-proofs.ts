@@ -38,7 +38,7 @@ const MAX_WAITING = 16;
 const READ_BYTES = 4 << 20;
 /** Number of blocks whose leaves are cached, at about 12 KB each. A cache miss reads up to 128 batches. */
 const MAX_CACHED_BLOCKS = 64;
-/** A proof must fit into one message. */
+/** Maximum size of a proof, which must fit into one message. */
 const MAX_PROOF_BYTES = 12 << 20;
 
 /** Signs log heads, and creates inclusion proofs for transfers and consistency proofs between heads. */
@@ -115,7 +115,7 @@ export class TransferProofs {
       if (missing === undefined) break;
       blocks.set(blockOf(missing.index), await this.leavesOf(blockOf(missing.index)));
     }
-    // There is no await between computing the paths and the head, so all describe the same tree.
+    // There is no await between computing the paths and the head, so they all describe the same tree.
     const head = this.head();
     return records.map(({ index, batch, outcomes, record }) => {
       const path = tree().path(index - 1, blocks.get(blockOf(index)));

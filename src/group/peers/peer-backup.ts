@@ -33,8 +33,8 @@ interface OutgoingBackup {
 }
 
 /**
- * Serves PEER_CALLS.backup. A request without a number starts a backup. A request with a number gets the next piece of
- * that backup; an empty piece marks the end.
+ * Sends backups to peers (PEER_CALLS.backup). A request without a backup number starts a backup. A request with one
+ * gets the next piece of that backup; an empty piece marks the end.
  */
 export class BackupSender {
   private current: OutgoingBackup | undefined;

@@ -82,7 +82,10 @@ export class PeerBodyError extends Error {
 
 const SUBMIT_HEADER = 12;
 
-/** u8 type, u8 kind (0 records, 1 system), u16 subject length, u32 count, u32 chunk length, subject, chunk. */
+/**
+ * Encodes a forwarded write: u8 type, u8 kind (0 records, 1 system), u16 subject length, u32 count, u32 chunk length,
+ * subject, chunk.
+ */
 export function encodeSubmit(request: SubmitRequest): Buffer {
   const subject = Buffer.from(request.subject, 'utf8');
   const body = Buffer.allocUnsafe(SUBMIT_HEADER + subject.length + request.chunk.length);
@@ -96,7 +99,7 @@ export function encodeSubmit(request: SubmitRequest): Buffer {
   return body;
 }
 
-/** Also validates the chunk, because a malformed one would stay in the log forever. */
+/** Decodes a forwarded write. It also validates the chunk, because a malformed one would stay in the log forever. */
 export function decodeSubmit(body: Buffer): SubmitRequest {
   requireBytes(body, 0, SUBMIT_HEADER);
   const type = body.readUInt8(0);
@@ -118,7 +121,10 @@ export function decodeSubmit(body: Buffer): SubmitRequest {
   return { type, kind: kind === 1 ? 'system' : 'records', subject, count, chunk };
 }
 
-/** Format: u16 length, comma-separated `traceparent` values, then the body of `submit`. */
+/**
+ * Encodes a forwarded write with its traces: u16 length, comma-separated `traceparent` values, then the body of
+ * `submit`.
+ */
 export function encodeTraced(parents: readonly string[], submit: Buffer): Buffer {
   const text = Buffer.from(parents.slice(0, MAX_TRACES).join(','), 'latin1');
   const length = Buffer.allocUnsafe(2);
@@ -149,8 +155,9 @@ const NO_BYTES = Buffer.alloc(0);
 const POSITION_BYTES = 12;
 
 /**
- * u64 index, term, base offset, time; u16 leader name length; u16 flags; leader name; outcome rows. With HAS_OTHERS, the positions in
- * other groups come before the rows: u32 count, then u32 group and u64 index of each.
+ * Encodes the response to a forwarded write: u64 index, term, base offset, time; u16 leader name length; u16 flags;
+ * leader name; outcome rows. With HAS_OTHERS, the positions in other groups come before the rows: u32 count, then u32
+ * group and u64 index of each.
  */
 export function encodeCommitted(committed: Committed): Buffer {
   const leader = Buffer.from(committed.leader, 'utf8');
@@ -212,8 +219,11 @@ const PAGE_HEADER = 20;
 const RECORD_HEADER = 32;
 const HAS_KEY = 0x8000;
 
-/** u64 first offset, u64 next offset, u32 count; each record: u64 offset, term, timestamp, u16 type, u16 subject length,
- * u32 length, value, subject. With HAS_KEY in the type, u16 key length and the key follow. */
+/**
+ * Encodes a page of records: u64 first offset, u64 next offset, u32 count; each record: u64 offset, term, timestamp,
+ * u16 type, u16 subject length, u32 length, value, subject. With HAS_KEY in the type, u16 key length and the key
+ * follow.
+ */
 export function encodeRecordPage(page: RecordPage): Buffer {
   const parts: Buffer[] = [Buffer.allocUnsafe(PAGE_HEADER)];
   const header = parts[0] as Buffer;

@@ -11,7 +11,10 @@ import { LogRangeError } from '../../log/log-errors';
 import type { LogStore } from '../../log/log-store';
 import { decodeBody, encodeJson, PeerBodyError } from './peer-calls';
 
-/** A response ends after the batch that reaches this size, or before a batch that would not fit into a frame. */
+/**
+ * Size limit of a response. A response ends after the batch that reaches this size, or before a batch that would not
+ * fit into a frame.
+ */
 const MAX_RESPONSE_BYTES = 4 << 20;
 const RESPONSE_HEADER_BYTES = 24;
 const ENTRIES_REQUEST = z.object({ from: z.int(), to: z.int() });
@@ -30,7 +33,10 @@ export function encodeEntriesRequest(from: number, to: number): Buffer {
   return encodeJson({ from, to });
 }
 
-/** Serves PEER_CALLS.entries. Rejects with LogDamageError if this node's log is corrupt as well. */
+/**
+ * Answers a peer's request for log entries (PEER_CALLS.entries). Rejects with LogDamageError if this node's log is
+ * corrupt as well.
+ */
 export async function serveEntries(log: LogStore, commit: number, body: Buffer): Promise<Buffer> {
   const { from, to } = decodeBody(ENTRIES_REQUEST, body);
   const head = Buffer.alloc(RESPONSE_HEADER_BYTES);
@@ -61,7 +67,7 @@ async function readRange(log: LogStore, from: number, to: number): Promise<reado
   }
 }
 
-/** Throws PeerBodyError if the response is invalid. */
+/** Decodes a peer's response with log entries. Throws PeerBodyError if it is invalid. */
 export function decodeEntries(body: Buffer, from: number): PeerEntries {
   if (body.length < RESPONSE_HEADER_BYTES) {
     throw new PeerBodyError(

@@ -32,8 +32,8 @@ const RECORDS_REQUEST = z.object({ from: z.int(), maxBytes: z.int() });
 const BATCHES_REQUEST = z.object({ fromIndex: z.int(), maxBytes: z.int() });
 
 /**
- * Fetches older records from peers and serves them to peers. A node may lack them because it got a snapshot when it joined, or keeps
- * less of the log than others.
+ * Fetches older records from peers and serves them to peers. A node may lack such records because it got a snapshot
+ * when it joined, or retains less of the log than other nodes.
  */
 export class PeerRecords {
   constructor(private readonly options: PeerRecordsOptions) {}
@@ -72,7 +72,8 @@ export class PeerRecords {
     const parts: Buffer[] = [];
     let bytes = 0;
     for (const { batch, outcomes } of batches) {
-      // The outcomes of small records are larger than the batch itself, and the response must fit into a frame.
+      // The response must fit into a frame. Outcomes count too, because for small records they are larger than the
+      // batch.
       if (bytes > 0 && bytes + batch.length + outcomes.length > MAX_PEER_BYTES) break;
       parts.push(batch, outcomes);
       bytes += batch.length + outcomes.length;
@@ -103,7 +104,10 @@ export class PeerRecords {
   }
 }
 
-/** The header of each batch contains its length and the number of outcome rows that follow it. */
+/**
+ * Decodes a peer's response with batches. The header of each batch contains its length and the number of outcome rows
+ * that follow it.
+ */
 function decodeBatches(body: Buffer, fromIndex: number): FetchedBatch[] {
   const found: FetchedBatch[] = [];
   for (let at = 0; at < body.length;) {

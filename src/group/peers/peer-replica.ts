@@ -14,7 +14,9 @@ import { throwAsCallError } from './peer-errors';
 export interface ReplicaRequest {
   readonly name: CallName;
   readonly args: readonly unknown[];
-  /** The replica first applies its log up to this index, so that the calling node never sees a partition go back. */
+  /**
+   * The replica first applies its log up to this index, so that the calling node never sees an older state than before.
+   */
   readonly minIndex: number;
 }
 

@@ -38,7 +38,10 @@ export class RemotePartition extends RemoteGroup {
   private setup: SetupProgress = { rulesVersion: 0, hasLedgers: false };
   private readonly unavailable: LedgerReader;
 
-  /** @param first returns this node's state of partition 0 */
+  /**
+   * Creates the proxy of one partition.
+   * @param first returns this node's state of partition 0
+   */
   constructor(
     options: RemoteGroupOptions,
     private readonly first: () => LedgerReader,
@@ -51,7 +54,7 @@ export class RemotePartition extends RemoteGroup {
     this.unavailable = new QueryReader(options.group, { answer, rulesVersion: () => this.setup.rulesVersion }, first);
   }
 
-  /** Throws a NodeError when it is asked about accounts or transfers. Use `withReplica` for those. */
+  /** A reader that throws a NodeError when it is asked about accounts or transfers. Use `withReplica` for those. */
   override get reader(): LedgerReader {
     return this.unavailable;
   }
@@ -82,13 +85,13 @@ export class RemotePartition extends RemoteGroup {
     await this.learnSetup(deadlineMs);
   }
 
-  /** Must be called whenever this node has opened a replica of the partition. */
+  /** Registers a local replica. Must be called whenever this node has opened a replica of the partition. */
   onOpen(group: GroupRuntime): void {
     this.noteLocalPosition();
     this.lastOpen = group;
   }
 
-  /** Learns the leader and the position. Called periodically. Never rejects. */
+  /** Asks a member for the partition's leader and position. It is called periodically, and never rejects. */
   async refresh(): Promise<void> {
     this.noteLocalPosition();
     if (this.isRefreshing) return;
@@ -128,7 +131,7 @@ export class RemotePartition extends RemoteGroup {
     return this.callAny('continuation', [from, to]);
   }
 
-  /** Feeds this node's projection. */
+  /** Fetches batches for this node's projection. */
   fetch(fromIndex: number, maxBytes: number): Promise<FetchResult> {
     return this.callAny('batches', [fromIndex, maxBytes]);
   }
@@ -158,7 +161,7 @@ export class RemotePartition extends RemoteGroup {
 
   /**
    * Fetches the partition's setup state, unless the partition is already known to have ledgers and the rules version of
-   * partition 0. An empty script is enough, because every response includes that state.
+   * partition 0. A request without queries is enough, because every response includes that state.
    */
   private async learnSetup(deadlineMs: number): Promise<void> {
     const { rulesVersion, hasLedgers } = this.setup;

@@ -15,7 +15,10 @@ export interface LogEnd {
 export interface ReplicaInterface {
   ask(script: Script): ScriptAnswers;
 
-  /** Answers the script now and after every batch, so that the caller can choose a state. */
+  /**
+   * Starts a recording: the replica answers the script's queries now and after every batch, so that the caller can
+   * later choose one of those states.
+   */
   record(script: Script): number;
   /** Resolves to the recorded states, which include everything that was committed before the call. */
   stopRecording(number: number, deadlineMs: number): Promise<readonly StateVersion[]>;
@@ -28,19 +31,19 @@ export interface ReplicaInterface {
   prove(id: string, offset: number, kind: ProofKind): Promise<TransferProof>;
   continuation(from: number, to: number): Promise<Continuation>;
 
-  /** Feeds the projection of another node. */
+  /** Returns batches for the projection of another node. */
   batches(fromIndex: number, maxBytes: number): Promise<FetchResult>;
 
   /** Captures the state for a large dry run; see DryRunSource. */
   beginCopy(): { number: number; hashSeed: number; archived: number; chain: Uint8Array };
-  /** Returns undefined after the last piece. */
+  /** Returns the next piece of a copied state, or undefined after the last piece. */
   copyPiece(number: number): Uint8Array | undefined;
   archivedRows(number: number, ids: Uint32Array): Promise<readonly ArchivedRow[]>;
   archivedRow(number: number, row: number): Uint32Array;
   archivedExtras(number: number, row: number): Uint8Array;
   endCopy(number: number): void;
 
-  /** See PreparedBackup. */
+  /** Prepares a backup, and resolves to its session number. See PreparedBackup. */
   prepareBackup(): Promise<number>;
   /** Keeps the backup from timing out while the caller reads the backups of other partitions. */
   keepBackup(number: number): void;

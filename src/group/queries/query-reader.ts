@@ -41,7 +41,10 @@ const NO_TOTALS = { debitsPosted: 0n, creditsPosted: 0n, debitsPending: 0n, cred
 export class QueryReader implements LedgerReader {
   readonly inFlight: InFlightView;
 
-  /** @param first this node's state of partition 0, which has the metadata of the cluster and all ledgers */
+  /**
+   * Creates a reader for one partition.
+   * @param first this node's state of partition 0, which has the metadata of the cluster and all ledgers
+   */
   constructor(
     private readonly partition: number,
     private readonly source: AnswerSource,
@@ -76,7 +79,8 @@ export class QueryReader implements LedgerReader {
   accountByHandle: LedgerReader['accountByHandle'] = (handle) =>
     this.source.answer('accountByHandle', [handle], NOT_FOUND);
   /**
-   * This query has no placeholder, because an empty page would make the caller request a page of every later partition.
+   * Lists accounts. Unlike other queries, this one has no placeholder answer, because an empty page would make the
+   * caller request a page of every later partition.
    */
   accountsFrom: LedgerReader['accountsFrom'] = (handle, limit, code) =>
     this.source.answer('accountsFrom', [handle, limit, code ?? null]);
@@ -120,8 +124,8 @@ function chartOf(data: ChartData | undefined): StoredChart | undefined {
 }
 
 /**
- * The transfers in flight change with every batch, so a query for a single transfer would be outdated when it is
- * answered. This view copies all of them with one query instead.
+ * A view of the transfers in flight that copies all of them with one query. They change with every batch, so a query
+ * for a single transfer would be outdated by the time it is answered.
  */
 class QueryInFlight implements InFlightView {
   private indexed: { readonly copy: InFlightCopy; readonly table: CrossTransferTable } | undefined;

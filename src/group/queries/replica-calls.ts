@@ -25,7 +25,7 @@ interface CalledGroup {
   readonly backup: Pick<GroupBackup, 'prepare' | 'logBytes'>;
 }
 
-/** The answers to one script in every state since the recording began. */
+/** The answers to one script (a list of queries) in every state since the recording began. */
 interface Recording {
   readonly script: Script;
   readonly versions: ScriptAnswers[];
@@ -44,18 +44,23 @@ interface OutgoingBackup {
 
 const MAX_RECORDINGS = 256;
 const RECORDING_IDLE_MS = 5_000;
-/** Bounds the work and the memory that one recording takes: the number of its queries times the number of states. */
+/** Maximum size of a recording, as its number of queries times its number of states. It bounds work and memory. */
 const MAX_RECORDED_ANSWERS = 500_000;
 const MAX_RECORDED_VERSIONS = 2_000;
 const MAX_COPIES = 4;
-/** The idle timeout of a copy. It exceeds the maximum duration of a dry run. */
+/** The idle timeout of a state copy for a dry run. It exceeds the maximum duration of a dry run. */
 const COPY_IDLE_MS = 11 * 60_000;
 const BACKUP_IDLE_MS = 60_000;
 const BACKUP_PIECE_BYTES = 1 << 20;
-/** The response must fit into a frame, and the outcomes of small records are larger than their batch. */
+/**
+ * Maximum batch bytes per response. It leaves space in the frame for outcomes, which can be larger than their batch.
+ */
 const MAX_FETCHED_BYTES = 4 << 20;
 
-/** The private members use `#`, so that a peer cannot call them by name. */
+/**
+ * Serves the calls that other nodes make to this replica. The private members use `#`, so that a peer cannot call them
+ * by name.
+ */
 export class ReplicaCalls implements ReplicaInterface {
   readonly #options: CalledGroup;
   readonly #backups: Sessions<OutgoingBackup>;
@@ -206,7 +211,9 @@ export class ReplicaCalls implements ReplicaInterface {
     this.#backups.end(number);
   }
 
-  /** Must be called after each applied entry, before the next one is applied. */
+  /**
+   * Adds the new state to the active recordings. Must be called after each applied entry, before the next is applied.
+   */
   onApplied(): void {
     if (this.#recordings.size === 0) return;
     for (const [number, { script, versions, isStopped }] of this.#recordings.values()) {
@@ -220,7 +227,7 @@ export class ReplicaCalls implements ReplicaInterface {
     }
   }
 
-  /** Must be called when the replica stops. */
+  /** Ends all sessions. Must be called when the replica stops. */
   endSessions(): void {
     this.#recordings.endAll();
     this.#copies.endAll();

@@ -80,7 +80,7 @@ export interface StateVersion {
 }
 
 /**
- * The records of a scripted dry run get offsets from here on, which no log reaches. Later steps refer to earlier ones by
+ * The first offset of the records in a remote dry run. No real log reaches it. Later steps refer to earlier ones by
  * offset, so the offsets must not change when the script is run again on a newer state.
  */
 const DRY_RUN_BASE_OFFSET = 2 ** 46;
@@ -95,7 +95,10 @@ interface QueriedMachine {
   runDryRun<T>(time: number, work: (apply: (chunk: Buffer) => Buffer) => T, firstOffset: number): T;
 }
 
-/** @param time the time of the dry run's records */
+/**
+ * Answers a script's queries from one state, and runs its dry-run steps.
+ * @param time the time of the dry run's records
+ */
 export function runScript(
   machine: QueriedMachine,
   { queries, steps, withBalances }: Script,

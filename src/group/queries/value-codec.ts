@@ -65,7 +65,7 @@ function fromJson(json: unknown, blobs: Buffer): unknown {
   }
 }
 
-/** Uses `Object.fromEntries`, because a label may have the key `__proto__`. */
+/** Converts each value of an object. It uses `Object.fromEntries`, because a label may have the key `__proto__`. */
 function mapValues(object: object, convert: (value: unknown) => unknown): object {
   return Object.fromEntries(Object.entries(object).map(([key, value]) => [key, convert(value)]));
 }

@@ -24,12 +24,12 @@ export class FullDiskHandover {
 
   constructor(private readonly options: FullDiskHandoverOptions) {}
 
-  /** Serves PEER_CALLS.disk. */
+  /** Answers a peer that asks whether this node's disk is full (PEER_CALLS.disk). */
   serve(): Buffer {
     return encodeJson({ full: this.options.space.full });
   }
 
-  /** Called periodically. Never rejects. */
+  /** Transfers leadership if this node leads and its disk is full. It is called periodically, and never rejects. */
   async step(): Promise<void> {
     const { space, replica, events } = this.options;
     if (this.busy || !space.full || !replica.isLeader) return;
@@ -61,7 +61,10 @@ export class FullDiskHandover {
     return eligible.sort((a, b) => b.match - a.match).map((peer) => peer.id);
   }
 
-  /** Also resolves to false if the voter does not respond, or runs a version that lacks this call. */
+  /**
+   * Asks a voter whether it has free disk space. Resolves to false if it does not respond, or runs a version that lacks
+   * this call.
+   */
   private async hasFreeSpace(voter: NodeId): Promise<boolean> {
     try {
       return decodeJson(await this.options.call(voter, PEER_CALLS.disk, encodeJson({})))['full'] === false;

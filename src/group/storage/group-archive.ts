@@ -11,7 +11,9 @@ export interface GroupHistory {
   readonly firstOffset: number;
   /** Returns about `maxBytes` of entries, or none if the archive begins after `fromIndex`. */
   batches(fromIndex: number, maxBytes: number): Promise<readonly FetchedBatch[]>;
-  /** Returns the index of the entry with a record, or undefined if the archive begins after it. */
+  /**
+   * Returns the index of the entry that contains the record at `offset`, or undefined if the archive begins after it.
+   */
   indexOfOffset(offset: number): Promise<number | undefined>;
 }
 

@@ -27,7 +27,7 @@ export interface GroupBackupOptions {
   readonly snapshots: Pick<SnapshotStore, 'newestValid' | 'read'>;
   readonly attachments: Pick<AttachmentStore, 'check' | 'read'>;
   readonly snapshotter: Pick<Snapshotter, 'holdLog'>;
-  /** See `RecordReaderOptions.readOutcomes`. */
+  /** Reads outcome rows. See `RecordReaderOptions.readOutcomes`. */
   readonly readOutcomes: OutcomeManager['read'];
   /** Replaces corrupt outcomes with a peer's copy. Resolves to false if no peer provided one. */
   readonly repairOutcomes: (damage: OutcomeDamageError) => Promise<boolean>;
@@ -50,7 +50,10 @@ export interface PreparedBackup {
   end(deadlineMs: number): Promise<BackupEnd>;
   /** Reads a range of applied entries, about PART_BYTES at a time. */
   entries(from: number, to: number): AsyncIterable<readonly Buffer[]>;
-  /** @param end must not be before the backup's snapshot, which was applied before the first call of `end` */
+  /**
+   * Starts the backup.
+   * @param end must not be before the backup's snapshot, which was applied before the first call of `end`
+   */
   run(end: BackupEnd): RunningBackup;
   close(): Promise<void>;
 }
@@ -91,7 +94,7 @@ export class GroupBackup {
     let reader: SnapshotReader | undefined;
     let isClosed = false;
     const close = async (): Promise<void> => {
-      // By the time of a second call, `running` may belong to the next backup.
+      // Ignore a second call, because by then `running` may belong to the next backup.
       if (isClosed) return;
       isClosed = true;
       release();

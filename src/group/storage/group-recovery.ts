@@ -39,13 +39,16 @@ export interface GroupRecoveryOptions {
    * Peers that can provide lost entries. Without peers, corruption that can't be repaired locally fails the startup.
    */
   readonly peers?: RepairPeers | undefined;
-  /** Reports whether the disk is full. Without it, a full disk ends the process. The caller must close it. */
+  /**
+   * Reports whether the disk is full. If this monitor is omitted, a full disk ends the process. The caller must close
+   * the monitor.
+   */
   readonly space?: WatchedDisk | undefined;
 }
 
 /**
- * Stream logs start with small segments, because a node may have a thousand stream partitions, many of them nearly
- * empty.
+ * Segment settings for stream logs. They start with small segments, because a node may have a thousand stream
+ * partitions, many of them nearly empty.
  */
 const STREAM_LOG = { firstSegmentBytes: 64 << 10, usedBeforeNext: 1 / 8 };
 
@@ -93,7 +96,7 @@ export class GroupRecovery {
     if (!peers || peers.alone()) return false;
     const mark = await this.markLoss();
     const setAside = await quarantineSegments({ ...this.location, fromIndex: 1, lostIndex: mark.index });
-    // Clear the configuration. With one that is older than the lost log, this node could elect itself.
+    // Clear the configuration. Under a configuration that is older than the lost log, this node could elect itself.
     await data.stable.saveSnapshot(group, { index: 0, term: 0, file: '', configuration: EMPTY_CONFIGURATION });
     events.warn({ why, setAside, mark }, 'this node starts over and will resync everything from the leader');
     return true;

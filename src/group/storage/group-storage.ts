@@ -30,7 +30,7 @@ export interface GroupStorageOptions extends GroupRecoveryOptions {
   readonly rules?: Rules | undefined;
   /** Options of the id store. Tests use smaller runs, and no worker thread on a simulated disk. */
   readonly ids?: Pick<IdStoreOptions, 'runRows' | 'keptRows' | 'runExtras' | 'keptExtras' | 'maker'> | undefined;
-  /** See OutcomeStoreOptions. */
+  /** Schedules the outcome store's periodic work. See OutcomeStoreOptions. */
   readonly scheduler?: Pick<Scheduler, 'every'> | undefined;
 }
 
@@ -73,7 +73,10 @@ export class GroupStorage {
     this.mayHaveLost = parts.mayHaveLost;
   }
 
-  /** Rejects with StartupError if the data on disk is unusable and no peer can repair it. */
+  /**
+   * Opens and recovers the group's storage. Rejects with StartupError if the data on disk is unusable and no peer can
+   * repair it.
+   */
   static async open(options: GroupStorageOptions): Promise<GroupStorage> {
     try {
       return await GroupStorage.openParts(options);

@@ -16,7 +16,7 @@ export interface RepairPeers {
   /** True if no other member was ever known, from disk or from gossip, so waiting for one is pointless. */
   readonly alone: () => boolean;
   readonly call: CallMember;
-  /** Sleeps for `millis`. Rejects if the node is stopped. */
+  /** Sleeps for `ms` milliseconds. Rejects if the node is stopped. */
   readonly pause: (ms: number) => Promise<void>;
 }
 
@@ -44,8 +44,8 @@ export class LogRepair {
   constructor(private readonly options: LogRepairOptions) {}
 
   /**
-   * Resolves to 'unavailable' if peers responded repeatedly, but their entries are gone or don't match. Rejects if the
-   * node is stopped or the file system fails.
+   * Repairs the damage. Resolves to 'unavailable' if peers responded repeatedly, but their entries are gone or don't
+   * match. Rejects if the node is stopped or the file system fails.
    */
   async run(damage: LogDamage): Promise<'repaired' | 'unavailable'> {
     const { peers, events } = this.options;
@@ -87,7 +87,7 @@ export class LogRepair {
     }
   }
 
-  /** Resolves to false if the peer does not have the missing entries. */
+  /** Repairs the damage with one peer's entries. Resolves to false if that peer does not have the missing entries. */
   private async repairWith(fetched: FetchedEntries, damage: LogDamage): Promise<boolean> {
     const { dir, files, group } = this.options;
     // Fetch the preceding entry too. If the segment header is corrupt, it is rebuilt from that entry.

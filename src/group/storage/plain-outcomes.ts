@@ -120,7 +120,7 @@ function packedChunks(batch: Buffer): readonly PackedChunk[] {
   return found;
 }
 
-/** Returns no chunks for a malformed batch. The error is reported when the records are read. */
+/** Returns the chunks of a batch, or none if it is malformed. That error is reported when the records are read. */
 export function chunksOf(batch: Buffer): readonly Chunk[] {
   return chunksIfValid(payloadOf(batch));
 }

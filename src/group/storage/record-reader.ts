@@ -34,7 +34,7 @@ interface RecordReaderOptions extends RecordSource {
   readonly fromPeers: (from: number, maxBytes: number, deadlineMs: number) => Promise<RecordPage | undefined>;
 }
 
-/** Counted for each record in addition to its value, so that pages of empty values are limited too. */
+/** Bytes charged per record in addition to its value, so that a page of empty values has a limited size too. */
 const RECORD_OVERHEAD_BYTES = 32;
 const RETRY_AFTER_MS = 500;
 
@@ -91,7 +91,10 @@ export class RecordReader {
     return (await this.readArchived(from, maxBytes)) ?? this.readLocal(from, maxBytes);
   }
 
-  /** Resolves to undefined unless the local log has dropped the record and the archive has it. */
+  /**
+   * Reads records from the archive. Resolves to undefined unless the local log has dropped `from` and the archive has
+   * it.
+   */
   private async readArchived(from: number, maxBytes: number): Promise<RecordPage | undefined> {
     const { history, log } = this.options;
     if (!history || from >= log.firstOffset) return undefined;

@@ -84,7 +84,7 @@ export class StorageMaintenance {
     ];
   }
 
-  /** Resolves when the current work has finished. */
+  /** Stops maintenance, and resolves when the current work has finished. */
   async stop(): Promise<void> {
     for (const stop of this.timerCancellers.splice(0)) stop();
     this.scrub.stop();

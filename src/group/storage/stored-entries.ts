@@ -19,8 +19,8 @@ interface StoredEntrySources {
 }
 
 /**
- * Reads about `maxBytes` of applied entries. The outcomes of plain packed transfers are not expanded on the way, which
- * would be a third of the cost of archiving them.
+ * Reads about `maxBytes` of applied entries. The outcomes of plain packed transfers stay in their compact form, because
+ * expanding them would be a third of the cost of archiving.
  */
 export async function readStoredEntries(
   sources: StoredEntrySources,
@@ -33,7 +33,10 @@ export async function readStoredEntries(
   return batches.map(({ batch, outcomes }) => ({ batch, runs: rowsToStore(batch, outcomes) }));
 }
 
-/** An entry that is not applied yet has no outcomes, so it is never among the results. */
+/**
+ * Reads consecutive entries as long as their outcomes are all in compact form. An entry that is not applied yet has no
+ * outcomes, so it is never returned.
+ */
 async function leadingPlainEntries(
   { log, outcomes }: StoredEntrySources,
   fromIndex: number,
@@ -47,7 +50,7 @@ async function leadingPlainEntries(
       found.push({ batch, runs });
     }
   } catch (error) {
-    // The feed reads dropped and damaged entries from a peer.
+    // These errors are ignored, because the caller then reads the dropped or damaged entries from a peer.
     if (!(error instanceof LogRangeError) && !(error instanceof LogDamageError)) throw error;
   }
   return found;

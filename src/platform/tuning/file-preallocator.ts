@@ -20,7 +20,10 @@ export class FilePreallocator {
   private unsupported = process.platform !== 'linux';
   private readonly waiting: ((isReserved: boolean) => void)[] = [];
 
-  /** @returns false if the system does not support preallocation or the disk is full */
+  /**
+   * Allocates `bytes` of disk space for a file.
+   * @returns false if the system does not support preallocation or the disk is full
+   */
   reserve(path: string, bytes: number): Promise<boolean> {
     if (this.unsupported || path.includes('\n')) return Promise.resolve(false);
     return new Promise((resolve) => {
@@ -54,7 +57,7 @@ export class FilePreallocator {
     for (const resolve of this.waiting.splice(0)) resolve(false);
   }
 
-  /** A busy shell must keep this process alive, but an idle one must not. */
+  /** Makes the shell keep this process alive while the shell is busy, but not while it is idle. */
   private keepAlive(isBusy: boolean): void {
     const { shell } = this;
     if (!shell) return;

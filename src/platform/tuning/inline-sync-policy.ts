@@ -1,4 +1,7 @@
-/** A small sync on a healthy disk takes less than this, even including CPU scheduling delays on a busy machine. */
+/**
+ * Threshold for a fast sync. A small sync on a healthy disk takes less, even with CPU scheduling delays on a busy
+ * machine.
+ */
 const FAST_SYNC_MS = 5;
 const MIN_CONSECUTIVE_FAST_SYNCS = 16;
 const MAX_BYTES = 32 * 1024;

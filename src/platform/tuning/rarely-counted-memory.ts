@@ -1,4 +1,7 @@
-/** Smaller buffers are allocated normally. They hardly matter, because the garbage collector accounts in megabytes. */
+/**
+ * Buffers below this size are allocated normally. They hardly matter, because the garbage collector counts in
+ * megabytes.
+ */
 const MIN_BYTES = 64 * 1024;
 
 /** One in this many large buffers is counted by the garbage collector. */

@@ -70,7 +70,10 @@ const NO_BYTES = Buffer.alloc(0);
 type Encode = (writer: ProtobufWriter, message: object) => void;
 type Decode = (reader: ProtobufReader) => object;
 
-/** Returns undefined if the type needs a feature that is not implemented here, such as a map or a oneof. */
+/**
+ * Compiles the codec of one message type. Returns undefined if the type needs a feature that is not implemented here,
+ * such as a map or a oneof.
+ */
 export function compileCodec(type: TypeDescriptor, findType: FindType): Codec | undefined {
   const source = new CodecSource(findType);
   if (source.add(type) === undefined) return undefined;
@@ -164,7 +167,7 @@ function readField(field: FieldDescriptor, { read, isVarint }: FieldCode): strin
   if (!isRepeated(field)) return `case ${number}: m.${name} = ${read}; break;\n`;
   const push = `m.${name}.push(${read});`;
   if (!isVarint) return `case ${number}: ${push} break;\n`;
-  // A list of numbers may be packed or not.
+  // A repeated numeric field may be encoded packed or unpacked.
   return `case ${number}:
     if (r.isLengthDelimited) { const outer = r.enter(); while (r.hasMore) ${push} r.leave(outer); } else ${push}
     break;\n`;

@@ -3,7 +3,9 @@
  * Buffers encoding guide.
  */
 const TWO_32 = 0x1_0000_0000;
-/** The upper half of an integer below this value leaves it within 2^53, where a number is exact. */
+/**
+ * A 64-bit integer whose upper 32 bits are below this value is less than 2^53, so a JavaScript number holds it exactly.
+ */
 const SAFE_HIGH = 0x20_0000;
 /** Strings up to this length are built in JavaScript, which is faster than a call into C++. */
 const SHORT_TEXT = 12;
@@ -18,8 +20,9 @@ export class ProtobufFormatError extends Error {
 }
 
 /**
- * Usage: `while (reader.next()) switch (reader.field) { case 1: reader.uint() …; default: reader.skip(); }`.
- * To read a nested message: `const end = reader.enter(); while (reader.next()) …; reader.leave(end)`.
+ * Reads a message field by field. Usage: `while (reader.next()) switch (reader.field) { case 1: reader.uint() …;
+ * default: reader.skip(); }`. To read a nested message: `const end = reader.enter(); while (reader.next()) …;
+ * reader.leave(end)`.
  */
 export class ProtobufReader {
   /** Number of the current field. */
@@ -27,7 +30,7 @@ export class ProtobufReader {
   private wireType = 0;
   private position = 0;
   private end: number;
-  /** The halves of the integer that `read64` has read. */
+  /** The lower and upper 32 bits of the integer that `read64` has read. */
   private low = 0;
   private high = 0;
 
@@ -91,7 +94,8 @@ export class ProtobufReader {
     const low = this.low >>> 0;
     if (high === 0) return String(low);
     if (Math.abs(high) >= SAFE_HIGH) return String((BigInt(high) << 32n) + BigInt(low));
-    // Converting a large number is slow, and the items of a batch often have the same timestamp.
+    // The last conversion is cached, because converting a large number is slow and the items of a batch often have the
+    // same timestamp.
     const value = high * TWO_32 + low;
     if (value !== lastLarge.value) {
       lastLarge.value = value;

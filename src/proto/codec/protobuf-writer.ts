@@ -10,7 +10,7 @@ const MAX_VARINT_BYTES = 10;
  * of a call into C++.
  */
 const SHORT_TEXT = 64;
-/** A decimal of up to this many digits is below 2^53, where a number is exact. */
+/** A decimal with up to this many digits is below 2^53, so a JavaScript number holds it exactly. */
 const SAFE_DIGITS = 15;
 const TWO_28 = 0x1000_0000;
 
@@ -96,7 +96,10 @@ export class ProtobufWriter {
     else this.bigVarint(BigInt.asUintN(64, BigInt(value)));
   }
 
-  /** @param text must not contain unpaired surrogates, which cannot be encoded in UTF-8 */
+  /**
+   * Writes a string, preceded by its length.
+   * @param text must not contain unpaired surrogates, which cannot be encoded in UTF-8
+   */
   text(text: string): void {
     // A UTF-16 unit takes at most three bytes in UTF-8.
     this.reserve(MAX_VARINT_BYTES + text.length * 3);
@@ -134,7 +137,7 @@ export class ProtobufWriter {
     this.position += length;
   }
 
-  /** Returns false and writes nothing if a character is not ASCII. */
+  /** Writes a short ASCII string. Returns false and writes nothing if a character is not ASCII. */
   private asciiText(text: string): boolean {
     const { bytes } = this;
     const start = this.position;
@@ -163,7 +166,7 @@ export class ProtobufWriter {
     bytes[this.position++] = rest;
   }
 
-  /** Many fields use -1 for "none", which is worth writing without a bigint. */
+  /** Writes -1 without using a bigint. This case is common, because many fields use -1 for "none". */
   private minusOne(): void {
     for (let i = 1; i < MAX_VARINT_BYTES; i++) this.bytes[this.position++] = 0xff;
     this.bytes[this.position++] = 1;
@@ -186,11 +189,15 @@ export class ProtobufWriter {
   }
 }
 
-/** The shared writer is replaced after a larger message, so that it does not hold on to that much memory. */
+/**
+ * Maximum buffer size that the shared writer keeps. After a larger message the writer is replaced, to free that memory.
+ */
 const MAX_RETAINED_BYTES = 2 * 1024 * 1024;
 let shared = new ProtobufWriter();
 
-/** Returns the message that `write` writes. It must not call this function itself, because the writer is shared. */
+/**
+ * Returns the message that `write` writes. `write` must not call this function itself, because the writer is shared.
+ */
 export function encodeWith(write: (writer: ProtobufWriter) => void): Buffer {
   shared.rewind();
   write(shared);

@@ -28,7 +28,10 @@ function isType(definition: AnyDefinition): definition is Extract<AnyDefinition,
   return typeof definition.format === 'string';
 }
 
-/** @param scope the package in which relative names are looked up */
+/**
+ * Returns a function that finds message and enum types by name.
+ * @param scope the package in which relative names are looked up
+ */
 function typeFinder(definitions: PackageDefinition, scope: string): FindType {
   return (name) => {
     const found = definitions[`${scope}.${name}`] ?? definitions[name];
@@ -36,7 +39,7 @@ function typeFinder(definitions: PackageDefinition, scope: string): FindType {
   };
 }
 
-/** Compiles on first use, because most programs call only a few methods. */
+/** Returns a codec that is compiled on first use, because most programs call only a few methods. */
 function lazyCodec({ type, serialize, deserialize }: MessageTypeDefinition<object, object>, findType: FindType): Codec {
   let codec: Codec | undefined;
   const compile = (): Codec =>

@@ -23,7 +23,10 @@ export function hasCommittedInTerm(r: RaftState): boolean {
   return r.isLeader && r.log.commit >= r.termStart;
 }
 
-/** Clears `mayHaveLost` once the durable log is at least as up to date as the log that may have been lost. */
+/**
+ * Clears `mayHaveLost`, the mark that acknowledged entries may have been lost, once the durable log is at least as up
+ * to date as the lost one.
+ */
 export function clearLossIfRecovered(r: RaftState): void {
   if (r.lost === undefined || r.installing !== undefined) return;
   const { durable } = r.log;

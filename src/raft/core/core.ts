@@ -60,7 +60,9 @@ export class RaftCore {
     return this.r.quiescent;
   }
 
-  /** Reports that the result of CoreOptions.quiescence.isLinked has changed for this peer. */
+  /**
+   * Reports that the connection to this peer was lost or re-established, as seen by CoreOptions.quiescence.isLinked.
+   */
   linkChanged(peer: NodeId): void {
     linkChanged(this.r, peer);
   }
@@ -136,8 +138,8 @@ export class RaftCore {
   appended(ack: StorageAck): void {
     const { r } = this;
     if (ack.hardState !== undefined) r.stored = ack.hardState;
-    // If the term has changed since, the entries may have been replaced, even twice (the ABA problem). The Ready with
-    // the new term has its own acknowledgement, for the log as it was then.
+    // If the term has changed since, the entries may have been replaced, even twice (the ABA problem). Ignoring this
+    // acknowledgement is safe, because the Ready with the new term has its own.
     if (ack.term !== r.term) return;
     if (r.installing === undefined) r.log.durableTo(ack.index, ack.entryTerm);
     if (ack.hardState !== undefined) ownVoteDurable(r, ack.hardState.term, ack.hardState.vote);

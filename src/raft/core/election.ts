@@ -17,7 +17,10 @@ const VOTE_GRACE_FACTOR = 2;
 /** Upper bound on that extra time, in minimum election timeouts, since a disk that stalled may have recovered. */
 const MAX_VOTE_GRACE_TIMEOUTS = 8;
 
-/** Learners never campaign, nor does a node that may have lost entries or is installing a snapshot. */
+/**
+ * Whether this node may start an election. Learners may not, nor may a node that may have lost entries or is installing
+ * a snapshot.
+ */
 export function mayCampaign(r: RaftState): boolean {
   return (
     !r.isLeader && r.installing === undefined && r.lost === undefined && r.membership.isVoterSince(r.log.commit, r.id)
@@ -25,7 +28,8 @@ export function mayCampaign(r: RaftState): boolean {
 }
 
 /**
- * Starts with a pre-vote, so that a node that cannot win does not raise the others' term and depose their leader (9.6).
+ * Starts a campaign with a pre-vote, so that a node that cannot win does not raise the other nodes' term and depose
+ * their leader (9.6).
  */
 export function campaign(r: RaftState): void {
   if (!mayCampaign(r)) return;
@@ -85,7 +89,7 @@ export function handleVoteRequest(r: RaftState, m: PreVote | Vote): void {
 export function handleVoteResp(r: RaftState, m: PreVoteResp | VoteResp): void {
   const isExpected =
     m.type === 'preVoteResp'
-      ? // The term of a grant shows whether it belongs to this campaign or to an earlier one.
+      ? // The term of a granted pre-vote shows whether it answers this campaign or an earlier one.
         r.role === 'preCandidate' && (m.reject || m.term === r.term + 1)
       : r.role === 'candidate';
   if (isExpected) recordVote(r, m.from, !m.reject);
@@ -96,10 +100,10 @@ export function handleTimeoutNow(r: RaftState, m: TimeoutNow): void {
 }
 
 /**
- * Handles the report that a peer's process has exited. If the peer was the leader, the election timeout (3.4) and the
- * denial of votes (4.2.3) no longer have a leader to protect. This node therefore forgets the leader and campaigns
- * after a short delay (see campaignDelayTicks). The rules for pre-votes, terms and votes still apply, so a false report
- * can cause an unnecessary election but cannot violate safety. The leader's next message reinstates it.
+ * Handles the report that a peer's process has exited. If the peer was the leader, there is no reason to wait for the
+ * election timeout (3.4) or to deny votes (4.2.3). This node therefore forgets the leader and campaigns after a short
+ * delay (see campaignDelayTicks). The rules for pre-votes, terms and votes still apply, so a false report can cause an
+ * unnecessary election but cannot violate safety. The leader's next message reinstates it.
  *
  * The caller repeats the report while the peer is down, so that a campaign that came too early for the other nodes is
  * retried soon.
@@ -122,15 +126,16 @@ export function peerGone(r: RaftState, peer: NodeId): void {
 }
 
 /**
- * All followers learn at about the same time that their leader is down. They campaign in configuration order, half a
- * heartbeat interval apart, so the first one can start immediately without risking a split vote.
+ * Returns how long this node waits before it campaigns. All followers learn at about the same time that their leader is
+ * down. They campaign in configuration order, half a heartbeat interval apart, so the first one can start immediately
+ * without risking a split vote.
  */
 function campaignDelayTicks(r: RaftState, gone: NodeId): number {
   const candidates = memberIds(r.configuration).filter((id) => id !== gone && isVoter(r.configuration, id));
   return 1 + Math.max(0, candidates.indexOf(r.id)) * Math.ceil(r.options.heartbeatTicks / 2);
 }
 
-/** Only the first response of each voter counts. */
+/** Records a voter's response. Only the first response of each voter counts. */
 function recordVote(r: RaftState, id: NodeId, granted: boolean): void {
   if (!r.votes.has(id)) r.votes.set(id, granted);
   const result = voteResult(r.configuration, (voter) => r.votes.get(voter));

@@ -8,7 +8,10 @@ export class RaftMessageError extends Error {
   override readonly name = 'RaftMessageError';
 }
 
-/** The message is a function so that it is only formatted on failure. */
+/**
+ * Throws RaftInvariantError if the condition is false. The message is a function, so that it is only formatted on
+ * failure.
+ */
 export function invariant(condition: boolean, message: () => string): asserts condition {
   if (!condition) throw new RaftInvariantError(message());
 }

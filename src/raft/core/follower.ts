@@ -29,7 +29,7 @@ export function handleAppend(r: RaftState, m: Append): void {
 
 export function handleHeartbeat(r: RaftState, m: Heartbeat): void {
   if (r.lost !== undefined && m.commit > r.log.lastIndex) {
-    // The leader assumes that this node still has entries that it has lost.
+    // This node has lost entries that it had acknowledged, and the leader has to be told.
     reject(r, m.from, m.commit, m.term);
   } else if (r.installing === undefined) {
     r.log.commitTo(m.commit);

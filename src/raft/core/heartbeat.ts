@@ -15,7 +15,8 @@ export function broadcastHeartbeat(r: RaftState): void {
       from: r.id,
       to: id,
       term: r.term,
-      // Above `match` the peer's log may differ, and it must not commit those entries.
+      // Cap the commit index at `match`. Beyond it the peer's log may differ, so the peer must not commit those
+      // entries.
       commit: Math.min(peer.match, r.log.commit),
       context: r.reads.newestRound,
       ...(rest && { rest }),

@@ -25,7 +25,10 @@ export class Inflights {
     return this.pendingBytes;
   }
 
-  /** The last message added may exceed the byte limit, because otherwise a large entry could never be sent. */
+  /**
+   * Whether a limit is reached. The last message added may exceed the byte limit, because otherwise a large entry could
+   * never be sent.
+   */
   get full(): boolean {
     return this.messages >= this.maxMessages || this.pendingBytes >= this.maxBytes;
   }
@@ -36,7 +39,7 @@ export class Inflights {
     this.pendingBytes += bytes;
   }
 
-  /** An acknowledgement of `index` covers all appends that end at or below it. */
+  /** Removes the appends that an acknowledgement of `index` covers: all that end at or below that index. */
   freeUpTo(index: number): void {
     let oldest = this.window[this.freed];
     while (oldest !== undefined && oldest.lastIndex <= index) {

@@ -17,7 +17,10 @@ interface WithClock {
   readonly clock?: number;
 }
 
-/** Sent before a real election, so that a node that cannot win does not raise the term (9.6). */
+/**
+ * Asks whether a peer would grant its vote. It is sent before a real election, so that a node that cannot win does not
+ * raise the term (9.6).
+ */
 export interface PreVote extends Envelope {
   readonly type: 'preVote';
   readonly lastIndex: number;
@@ -79,18 +82,21 @@ export interface AppendResp extends Envelope, WithClock {
 
 export interface Heartbeat extends Envelope, WithClock {
   readonly type: 'heartbeat';
-  /** The commit index, but not above the index up to which the receiver's log is known to match. */
+  /** The leader's commit index, capped at the index up to which the receiver's log is known to match. */
   readonly commit: number;
   /** The newest read round that awaits confirmation, or 0 if there is none. */
   readonly context: number;
-  /** The leader asks the follower to become quiescent; see quiescence.ts. Older versions see a normal heartbeat. */
+  /**
+   * If true, the leader asks the follower to become quiescent; see quiescence.ts. Older versions see a normal
+   * heartbeat.
+   */
   readonly rest?: boolean;
 }
 
 export interface HeartbeatResp extends Envelope, WithClock {
   readonly type: 'heartbeatResp';
   readonly context: number;
-  /** The follower has agreed and is now quiescent. */
+  /** If true, the follower has agreed to become quiescent. */
   readonly rest?: boolean;
 }
 
@@ -110,7 +116,7 @@ export interface ReadIndexResp extends Envelope {
   readonly context: number;
   /** The read index. Unused if the read was refused. */
   readonly index: number;
-  /** Empty unless the read was refused. */
+  /** The reason why the read was refused. Empty if it was not. */
   readonly refusal: ReadRefusalReason | '';
 }
 

@@ -44,7 +44,7 @@ export interface CoreOptions {
   /** Election timeout in ticks, chosen at random from [min, max) each time. Requires 0 < heartbeatTicks < min < max. */
   readonly electionTicks: readonly [min: number, max: number];
   readonly heartbeatTicks: number;
-  /** If omitted, the group never becomes quiescent. */
+  /** When an idle group becomes quiescent. If omitted, it never does. */
   readonly quiescence?: QuiescenceOptions;
   readonly random: RandomSource;
   /** Limits on unacknowledged appends per peer. Nothing more is sent once either is reached. */

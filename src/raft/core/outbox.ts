@@ -34,7 +34,10 @@ export class Outbox {
   }
 }
 
-/** If a Ready has two successful append responses for the same peer, only the one with the higher index is needed. */
+/**
+ * Whether `message` makes `earlier` redundant. Of two successful append responses for the same peer, only the one with
+ * the higher index is needed.
+ */
 function supersedes(message: Message, earlier: Message): boolean {
   return (
     message.type === 'appendResp' &&

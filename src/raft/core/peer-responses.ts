@@ -5,7 +5,10 @@ import type { RaftState } from './raft-state';
 import { confirmReads } from './read-index';
 import { quiesceIfFollowersHave } from './quiescence';
 
-/** The response may be late, a duplicate, or for an append that is no longer tracked. */
+/**
+ * Handles a peer's response to an append. The response may be late, a duplicate, or for an append that is no longer
+ * tracked.
+ */
 export function handleAppendResp(r: RaftState, m: AppendResp): void {
   const peer = r.progress.get(m.from);
   if (peer === undefined) return;
@@ -34,7 +37,8 @@ function handleReject(r: RaftState, m: AppendResp, peer: Progress): void {
     peer.regress(m.hintIndex);
     return;
   }
-  // Above this index, the leader's entries have higher terms than the follower's log has at its hint.
+  // Find the highest index at which the logs can match. Above it, the leader's terms are higher than the follower's
+  // term at the hinted index.
   const hint = m.hintTerm > 0 ? r.log.lastIndexUpToTerm(m.hintIndex, m.hintTerm) : m.hintIndex;
   peer.rejected(m.index, hint);
 }

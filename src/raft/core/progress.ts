@@ -13,8 +13,8 @@ export class Progress {
   match = 0;
   state: ProgressState = 'probe';
   /**
-   * Whether the peer has responded since the last quorum check. Starts as true, because a new peer has had no chance
-   * to.
+   * Whether the peer has responded since the last quorum check. It starts as true, because a new peer has had no chance
+   * to respond.
    */
   heardThisPeriod = true;
   /**
@@ -29,13 +29,13 @@ export class Progress {
   probeSent = false;
   /** Forces an append even without new entries, to find out whether an earlier append was lost. */
   mustSend = false;
-  /** The replica is loading entries for this peer from disk. */
+  /** True while the replica is loading entries for this peer from disk. */
   loading = false;
   /** The highest commit index that was sent in an append. */
   sentCommit = 0;
   /** The newest read round that this peer has confirmed. */
   readRound = 0;
-  /** The peer is quiescent until it receives another message. */
+  /** True if the peer is quiescent, which lasts until it receives another message. */
   quiescent = false;
   /** In the snapshot state, the minimum index of the snapshot. */
   snapshotIndex = 0;
@@ -55,7 +55,7 @@ export class Progress {
     return this.heardThisPeriod || this.heardLastPeriod;
   }
 
-  /** Called after each quorum check. */
+  /** Starts a new period for tracking whether the peer responds. Called after each quorum check. */
   beginPeriod(): void {
     this.heardLastPeriod = this.heardThisPeriod;
     this.heardThisPeriod = false;
@@ -123,7 +123,8 @@ export class Progress {
   }
 
   /**
-   * The peer has lost entries above `index` that it had acknowledged, so they must not be counted towards a majority.
+   * Lowers `match` to `index`, because the peer has lost later entries that it had acknowledged. They must no longer
+   * count towards a majority.
    */
   regress(index: number): void {
     this.match = Math.min(this.match, index);

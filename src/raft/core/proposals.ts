@@ -34,8 +34,9 @@ export function propose(
 }
 
 /**
- * Allows one change at a time, and none before this leader has committed an entry of its term. Otherwise two leaders
- * could change the same old configuration and get majorities that do not overlap (Ongaro's erratum of 2015 to 4.1).
+ * Proposes a membership change. It allows one change at a time, and none before this leader has committed an entry of
+ * its term. Otherwise two leaders could change the same old configuration and get majorities that do not overlap
+ * (Ongaro's erratum of 2015 to 4.1).
  */
 export function proposeConfiguration(r: RaftState, change: ConfigurationChange): Proposed | ConfigurationRefusal {
   const refusal = proposalRefusal(r);

@@ -66,7 +66,7 @@ export class RaftState {
 
   /** The snapshot that the replica is installing. Until it is done, the log must not be read or changed. */
   installing: SnapshotMeta | undefined;
-  /** See CoreOptions.mayHaveLost. */
+  /** The last log position that this node may have acknowledged and then lost. See CoreOptions.mayHaveLost. */
   lost: LogPosition | undefined;
 
   constructor(readonly options: CoreOptions) {

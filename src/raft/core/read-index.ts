@@ -29,21 +29,22 @@ export function handleReadIndex(r: RaftState, m: ReadIndex): void {
 }
 
 /**
- * The response is valid regardless of its term, because the leadership was confirmed after this node sent its request.
+ * Handles the leader's answer to a follower's read request. The response is valid regardless of its term, because the
+ * leadership was confirmed after this node sent its request.
  */
 export function handleReadIndexResp(r: RaftState, m: ReadIndexResp): void {
   if (m.refusal === '') r.outbox.readStates.push({ context: m.context, index: m.index });
   else r.outbox.readRefusals.push({ context: m.context, reason: m.refusal });
 }
 
-/** Starts one round for all reads since the last Ready. */
+/** Starts one round of leadership confirmation for all reads that arrived since the last Ready. */
 export function startReadRound(r: RaftState): void {
   if (!r.reads.startRound(r.log.commit)) return;
   confirmReads(r);
   if (r.reads.newestRound > 0) broadcastHeartbeat(r);
 }
 
-/** Answers the rounds that a quorum has confirmed. A single voter is its own quorum. */
+/** Answers the reads of all rounds that a quorum has confirmed. A single voter is its own quorum. */
 export function confirmReads(r: RaftState): void {
   const own = r.reads.newestRound;
   if (own === 0) return;

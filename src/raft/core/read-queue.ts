@@ -20,9 +20,9 @@ interface ReadRound {
 }
 
 /**
- * The linearizable reads that a leader has yet to confirm (6.4). Each is confirmed by a round of heartbeats that
- * started after it arrived, so it never joins a round in progress. Rounds are numbered: confirming one confirms all
- * earlier ones.
+ * The linearizable reads that a leader has yet to confirm (6.4). Each read is confirmed by a round of heartbeats that
+ * started after the read arrived, so a read never joins a round in progress. Rounds are numbered: confirming one
+ * confirms all earlier ones.
  */
 export class ReadQueue {
   private open: PendingRead[] = [];
@@ -34,12 +34,12 @@ export class ReadQueue {
     return this.waiting;
   }
 
-  /** The newest waiting round, which heartbeats carry; 0 if there is none. */
+  /** The number of the newest unconfirmed round, which is sent with heartbeats; 0 if there is none. */
   get newestRound(): number {
     return this.rounds.at(-1)?.round ?? 0;
   }
 
-  /** Returns false if too many reads are waiting. */
+  /** Queues a read. Returns false if too many reads are waiting. */
   add(read: PendingRead): boolean {
     if (this.waiting >= MAX_PENDING_READS) return false;
     this.open.push(read);

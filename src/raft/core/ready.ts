@@ -16,7 +16,10 @@ export interface StorageAck {
 
 export interface ReadState {
   readonly context: number;
-  /** A state that has applied this index reflects everything that was acknowledged before the read was requested. */
+  /**
+   * The read index. A state that has applied it reflects everything that was acknowledged before the read was
+   * requested.
+   */
   readonly index: number;
 }
 
@@ -36,9 +39,9 @@ export interface ReadRefusal {
  * 4. applies `committed` and calls `core.applied`; installs `installSnapshot` and calls `core.snapshotInstalled`.
  */
 export interface Ready {
-  /** Present only if the role or the leader has changed. */
+  /** The new role and leader. Present only if one of them has changed. */
   readonly softState?: SoftState;
-  /** Present only if the term or the vote has changed. */
+  /** The term and vote to persist. Present only if one of them has changed. */
   readonly hardState?: HardState;
   /** Remove the entries from this index on before appending `entries`. */
   readonly truncateFrom?: number;
@@ -59,10 +62,16 @@ export interface Ready {
    * sent one.
    */
   readonly snapshotsToSend: readonly { readonly to: NodeId }[];
-  /** Entries to load from disk for a peer. Then call `core.appendFor`, or `core.entriesLoaded` if that failed. */
+  /**
+   * Entries that the replica must load from disk for a peer. Afterwards it calls `core.appendFor`, or
+   * `core.entriesLoaded` if that failed.
+   */
   readonly reads: readonly { readonly peer: NodeId; readonly from: number }[];
   /** Replace log and state with this received snapshot, then call `core.snapshotInstalled`. */
   readonly installSnapshot?: SnapshotMeta;
-  /** CoreOptions.mayHaveLost no longer applies, so the loss mark on disk can be removed. */
+  /**
+   * Set when the log again has everything that it may have lost (see CoreOptions.mayHaveLost), so that the loss mark on
+   * disk can be removed.
+   */
   readonly lossRecovered?: true;
 }

@@ -50,7 +50,10 @@ export function loadingEnded(r: RaftState, id: NodeId): void {
   if (peer !== undefined) peer.loading = false;
 }
 
-/** Appends in flight may have been lost, so go back to probing to find out which ones arrived. */
+/**
+ * Handles a lost connection to a peer. Appends in flight may have been lost, so the leader goes back to probing to find
+ * out which ones arrived.
+ */
 export function peerUnreachable(r: RaftState, id: NodeId): void {
   const peer = r.progress.get(id);
   if (peer?.state === 'replicate') peer.becomeProbe();

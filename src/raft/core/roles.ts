@@ -6,8 +6,8 @@ import { refuseAllReads } from './read-index';
 import { EntryKind, NO_NODE, type NodeId } from './types';
 
 /**
- * Resets the election timer only if `leader` is known or this node was the leader itself. A denied vote request or a
- * message from a deposed leader must not delay this node's own campaign.
+ * Makes this node a follower. The election timer is reset only if `leader` is known or this node was the leader itself.
+ * A denied vote request or a message from a deposed leader must not delay this node's own campaign.
  * @param leader the leader of `term`, or NO_NODE if it is unknown
  */
 export function becomeFollower(r: RaftState, term: number, leader: NodeId): void {
@@ -32,7 +32,7 @@ export function becomeFollower(r: RaftState, term: number, leader: NodeId): void
   if (wasLeader || leader !== NO_NODE) r.restartElectionTimer();
 }
 
-/** A pre-vote changes neither the term nor the vote (9.6). */
+/** Makes this node a pre-candidate. A pre-vote changes neither the term nor the vote (9.6). */
 export function becomePreCandidate(r: RaftState): void {
   invariant(!r.isLeader, () => `The leader of term ${r.term} cannot become a candidate.`);
   r.role = 'preCandidate';
@@ -51,7 +51,10 @@ export function becomeCandidate(r: RaftState): void {
   r.restartElectionTimer();
 }
 
-/** A leader begins its term with a no-op. Committing it commits all earlier entries (3.6.2, 6.4). */
+/**
+ * Makes this node the leader. It begins its term with a no-op entry, whose commit also commits all earlier entries
+ * (3.6.2, 6.4).
+ */
 export function becomeLeader(r: RaftState): void {
   invariant(
     r.role === 'candidate' && r.vote === r.id,

@@ -37,10 +37,10 @@ export interface CoreStatus {
   readonly transferee: NodeId;
   readonly uncommittedBytes: number;
   readonly pendingReads: number;
-  /** See CoreOptions.mayHaveLost. */
+  /** Whether this node may have lost entries that it had acknowledged. See CoreOptions.mayHaveLost. */
   readonly mayHaveLost: boolean;
   readonly installingSnapshot: boolean;
-  /** Empty unless this node is the leader. */
+  /** The progress of each peer. Empty unless this node is the leader. */
   readonly peers: readonly PeerStatus[];
 }
 

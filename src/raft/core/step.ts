@@ -40,7 +40,8 @@ function acceptHigherTerm(r: RaftState, m: Message): boolean {
       becomeFollower(r, m.term, NO_NODE);
       return true;
     case 'preVoteResp':
-      // Only a denial carries the peer's own term. A grant repeats the requested one, which no node has entered yet.
+      // Only a denial carries the peer's own term. A grant only echoes the requested term, which no node has entered
+      // yet.
       if (m.reject) becomeFollower(r, m.term, NO_NODE);
       return true;
     case 'append':
@@ -64,8 +65,8 @@ function answerLowerTerm(r: RaftState, m: Message): void {
     case 'append':
     case 'heartbeat':
     case 'snapshot':
-      // Report the newer term, so that the leader steps down. Otherwise this node could never follow it again: with
-      // pre-vote it does not campaign, and the leader would never learn of its term.
+      // Report the newer term, so that the leader steps down. Otherwise this node could never follow that leader again:
+      // with pre-vote this node does not campaign, so the leader would never learn of the newer term.
       r.outbox.messages.push({
         type: 'appendResp',
         from: r.id,
@@ -129,8 +130,8 @@ function dispatch(r: RaftState, m: Message): void {
 }
 
 /**
- * Only the leader of a term sends these messages, so a candidate becomes a follower and the election timer is reset
- * (3.4).
+ * Accepts the sender as the leader, because only the leader of a term sends these messages. A candidate becomes a
+ * follower, and the election timer is reset (3.4).
  */
 function followLeader(r: RaftState, m: Append | Heartbeat | InstallSnapshot): void {
   invariant(

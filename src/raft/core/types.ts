@@ -5,8 +5,8 @@
  */
 
 /**
- * 16 lower-case hex digits, generated at random when a data directory is created. A node with a wiped disk is therefore
- * a new node.
+ * A node's id: 16 lower-case hex digits, generated at random when a data directory is created. A node with a wiped disk
+ * is therefore a new node.
  */
 export type NodeId = string;
 
@@ -30,7 +30,7 @@ export interface Entry {
   readonly kind: number;
   /** The sealed batch including its header. The core's byte limits count its length. */
   readonly data: Buffer;
-  /** Decoded from the payload; only present if `kind` is EntryKind.configuration. */
+  /** The configuration decoded from the payload. Present only if `kind` is EntryKind.configuration. */
   readonly config?: Configuration;
 }
 
@@ -82,7 +82,7 @@ export type Role = 'follower' | 'preCandidate' | 'candidate' | 'leader';
 /** State that need not be stored, reported for metrics and for routing requests to the leader. */
 export interface SoftState {
   readonly role: Role;
-  /** NO_NODE while no leader of the current term is known. */
+  /** The current leader, or NO_NODE while no leader of the current term is known. */
   readonly leader: NodeId;
 }
 
@@ -114,6 +114,7 @@ export type ConfigurationChange =
 export type Proposed = LogPosition;
 
 /**
+ * Why a proposal was refused:
  * - not_leader: ask the leader instead (Ready.softState, status().leader).
  * - transferring: a leadership transfer is in progress; retry after it.
  * - leaving: this leader has removed itself and leads only until that is committed.
@@ -122,6 +123,7 @@ export type Proposed = LogPosition;
 export type ProposeRefusal = 'not_leader' | 'transferring' | 'leaving' | 'too_much_uncommitted';
 
 /**
+ * Why a membership change was refused:
  * - not_committed_in_term: the no-op of this leader's term is not committed yet (Ongaro's erratum of 2015); retry soon.
  * - change_pending: the previous change is not committed and applied yet; retry soon.
  * - learner_not_caught_up: as a voter it would delay commits; retry later.
@@ -144,6 +146,7 @@ export type ConfigurationRefusal =
 export type TransferRefusal = 'not_leader' | 'not_a_voter' | 'already_leader';
 
 /**
+ * Why a read was refused:
  * - no_leader: no leader of the current term is known.
  * - not_leader: the node that received the request is not the leader.
  * - not_committed_in_term: the new leader's no-op is not committed, so it does not know the commit index yet (6.4).

@@ -8,7 +8,7 @@ interface AgeRetentionOptions {
   /** Takes a snapshot of the applied state unless there is one already. */
   readonly takeSnapshot: () => Promise<number>;
   readonly appliedIndex: () => number;
-  /** Segments whose newest entry is older than this are dropped. In microseconds. */
+  /** The retention age in microseconds. Segments whose newest entry is older than this are dropped. */
   readonly age: number;
   /** Whether a backup is reading the log from its beginning. Nothing is dropped while this is true. */
   readonly isHeld: () => boolean;
@@ -27,13 +27,16 @@ export const SEGMENTS_PER_AGE = 8;
  * them.
  *
  * This also works for an idle log: its last segment is closed after a fraction of the age, and a snapshot is taken if
- * none covers that segment. Since no further snapshot will displace the older of the two, that one is removed once the
- * newer one has been verified.
+ * none covers that segment. Two snapshots are normally kept, but an idle log gets no further snapshot that would
+ * displace the older one. So the older one is removed once the newer one has been verified.
  */
 export class AgeRetention {
   constructor(private readonly options: AgeRetentionOptions) {}
 
-  /** @param now the current log time */
+  /**
+   * Drops the segments that have expired.
+   * @param now the current log time
+   */
   async enforce(now: number): Promise<void> {
     const { log, store, age, appliedIndex, takeSnapshot, unread } = this.options;
     await log.rollBefore(now - age / SEGMENTS_PER_AGE);

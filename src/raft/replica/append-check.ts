@@ -1,6 +1,6 @@
 import type { WriteRefusedError } from './errors';
 
-/** The decision about a write. */
+/** The result of checking a write for duplicates. */
 export type AppendDecision =
   | 'append'
   /**
@@ -31,8 +31,8 @@ export interface AppendCheck {
   /** Whether this write has to be checked with `decide`. */
   appliesTo(chunk: Buffer): boolean;
   /**
-   * Decides about a write. Every write that got `append` since the last call of `appended` or `dropped` will precede
-   * this one in the log.
+   * Decides whether a write is appended. Every write that got `append` since the last call of `appended` or `dropped`
+   * will precede this one in the log.
    */
   decide(chunk: Buffer, progress: LogProgress): AppendDecision;
   /** Reports that the writes that got `append` are now in the log at this index. */

@@ -11,7 +11,7 @@ interface IndexWaiter {
   readonly reject: (error: ReplicaError) => void;
 }
 
-/** Maximum time for which the state machine may block the event loop. READ_BYTES is how much log is read at once. */
+/** Maximum time for which the state machine may block the event loop. */
 const SLICE_MS = 8;
 const READ_BYTES = 1 << 20;
 
@@ -35,7 +35,7 @@ export class Applier {
   private paused = false;
   private waiters: IndexWaiter[] = [];
   private stopCoalescing: (() => void) | undefined;
-  /** Set while applying is suspended for an incoming snapshot. */
+  /** Resumes applying. Set only while applying is suspended for an incoming snapshot. */
   private stopYielding: (() => void) | undefined;
   /** Batches that were already read, but are waiting for the first of them to be prepared. */
   private prefetched: readonly Buffer[] = [];
@@ -111,7 +111,7 @@ export class Applier {
 
   waitFor(index: number, deadlineAt: number): Promise<void> {
     if (this.appliedTo >= index) return Promise.resolve();
-    // After `stop`, deadlines are no longer checked, so this call would wait forever.
+    // Reject at once after `stop`, because deadlines are no longer checked and the call would wait forever.
     if (this.stopped) return Promise.reject(this.stopped);
     if (this.waiters.length >= this.maxWaiters) {
       return Promise.reject(
@@ -215,7 +215,10 @@ export class Applier {
     this.run();
   }
 
-  /** Returns false if the slice has used up its time, or a promise if the next batch has to be prepared first. */
+  /**
+   * Applies batches in order. Returns false if the slice has used up its time, or a promise if the next batch has to be
+   * prepared first.
+   */
   private applyAll(batches: readonly Buffer[], deadline: number): boolean | Promise<void> {
     for (const [i, batch] of batches.entries()) {
       if (this.appliedTo >= this.commit || this.stopped || this.paused) return true;

@@ -16,14 +16,17 @@ export class ClockGuard {
     private readonly sampleLifetimeMs: number,
   ) {}
 
-  /** @param peerMicros the peer's wall clock when it sent the message that has just arrived */
+  /**
+   * Records a sample of a peer's clock.
+   * @param peerMicros the peer's wall clock when it sent the message that has just arrived
+   */
   observe(peer: string, peerMicros: number): void {
     if (!Number.isSafeInteger(peerMicros) || peerMicros <= 0) return;
     const takenAt = this.clock.monotonicMs();
     this.samples.set(peer, { wallMicros: peerMicros, takenAt, freshUntil: takenAt + this.sampleLifetimeMs });
   }
 
-  /** While the group is quiescent, peers send no samples, so the existing samples do not expire. */
+  /** Stops the existing samples from expiring, because peers send no new ones while the group is quiescent. */
   quiesce(): void {
     this.quiescentSince ??= this.clock.monotonicMs();
   }

@@ -19,7 +19,7 @@ export class CommitAnnouncer {
     private readonly send: () => void,
   ) {}
 
-  /** Must be called whenever the commit index may have advanced. */
+  /** Schedules an announcement if one is needed. Must be called whenever the commit index may have advanced. */
   check(): void {
     if (this.stopWaiting !== undefined) return;
     this.pendingCommit = this.core.unannouncedCommit();

@@ -15,7 +15,7 @@ const CATCH_UP_RATE = 3 / 4;
 export class LogTime {
   /** Timestamp of the last entry. */
   private newest = 0;
-  /** Log time was `from` when the monotonic clock showed `since`. */
+  /** The reference point for extrapolation: log time was `from` when the monotonic clock showed `since`. */
   private from = 0;
   private since = 0;
 
@@ -33,7 +33,10 @@ export class LogTime {
     this.newest = time;
   }
 
-  /** @param wallMicros undefined if this node's wall clock is not trusted */
+  /**
+   * Returns the current log time.
+   * @param wallMicros undefined if this node's wall clock is not trusted
+   */
   at(wallMicros: number | undefined): number {
     return Math.max(wallMicros ?? 0, this.extrapolated());
   }

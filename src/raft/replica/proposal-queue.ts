@@ -10,7 +10,10 @@ export interface Applied {
   readonly baseOffset: number;
   /** Log time of its batch, in microseconds since the Unix epoch. */
   readonly time: number;
-  /** The state machine's outcomes: one fixed-size row per record. A `Committed` write of plain values has none. */
+  /**
+   * The state machine's outcomes: one fixed-size row per record. In a `Committed` result for producers' values, it is
+   * empty.
+   */
   readonly outcomes: Buffer;
   /**
    * True if nothing was appended because the records were already in the log, at or before `index`. Their original time
@@ -29,7 +32,7 @@ export interface Proposal {
   readonly resolve: (applied: Applied) => void;
   readonly reject: (error: ReplicaError | WriteRefusedError) => void;
   /**
-   * True if the caller has already been answered, for example at the deadline. The records still count in their batch.
+   * True if the caller has already been answered, for example at the deadline. The records remain part of their batch.
    */
   settled: boolean;
 }
@@ -54,7 +57,7 @@ export class ProposalQueue {
     return this.waiting.length - this.head;
   }
 
-  /** Throws OVERLOADED if the queue is full. */
+  /** Adds a proposal. Throws OVERLOADED if the queue is full. */
   push(proposal: Proposal): void {
     if (
       this.size >= this.limits.queueProposals ||

@@ -68,8 +68,8 @@ export class ProposalWaiters {
   }
 
   /**
-   * Rejects the proposals whose entries an installed snapshot skipped. It is unknown whether the snapshot includes
-   * them.
+   * Rejects the proposals whose entries will never be applied here, because an installed snapshot covers their indexes.
+   * It is unknown whether the snapshot includes them.
    */
   skipped(upTo: number): void {
     for (const [index, all] of this.byIndex) {

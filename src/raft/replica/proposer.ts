@@ -96,7 +96,7 @@ export class Proposer {
     });
   }
 
-  /** Returns false if the core refused the proposals. */
+  /** Proposes one batch. Returns false if the core refused it. */
   private propose(proposals: readonly Proposal[]): boolean {
     let taken = false;
     this.loop.runOrStop(() => {

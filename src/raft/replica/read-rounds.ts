@@ -37,6 +37,7 @@ export class ReadRounds {
   private round: Round | undefined;
 
   /**
+   * Creates the read batcher of one replica.
    * @param lastContext the first round gets the number after this one; see randomReadContext
    * @param defer runs a task at the end of the event loop iteration
    */

@@ -31,7 +31,10 @@ interface ReadyHandlers {
  */
 const MAX_WAITING_RESPONSES = 1_024;
 
-/** While entries up to this size arrive one by one, a follower applies several together. */
+/**
+ * Size limit for delayed applying. A follower that receives entries up to this size one by one applies several of them
+ * together.
+ */
 const SMALL_ENTRY_BYTES = 16 * 1024;
 
 type ClockedMessage = Extract<Message, { type: 'heartbeat' | 'heartbeatResp' | 'appendResp' | 'voteResp' }>;
@@ -156,7 +159,10 @@ export class ReadyLoop {
     if (ready.lossRecovered) this.background(this.options.lossRecovered());
   }
 
-  /** Applying is slow, so it is deferred if the leader is waiting for this node to persist and acknowledge entries. */
+  /**
+   * Passes a new commit index to the applier. Applying is slow, so it is deferred if the leader is waiting for this
+   * node to persist and acknowledge entries.
+   */
   private commit(to: number, { messagesAfterSync, entries }: Ready): void {
     if (messagesAfterSync.length === 0) {
       this.handlers.committed(to);
@@ -223,9 +229,9 @@ export class ReadyLoop {
   }
 
   /**
-   * Retries on the next tick, because an immediate retry on a failing disk could loop, and logs only the first failure.
-   * A corrupt log terminates the process: the log is only repaired when it is opened, so the peer would otherwise wait
-   * forever.
+   * Handles a failure to read entries for a peer. It retries on the next tick, because an immediate retry on a failing
+   * disk could loop, and logs only the first failure. A corrupt log terminates the process: the log is only repaired
+   * when it is opened, so the peer would otherwise wait forever.
    */
   private loadFailed(peer: NodeId, from: number, error: unknown): void {
     if (error instanceof LogDamageError) {
@@ -255,7 +261,7 @@ export class ReadyLoop {
 
   private install(meta: NonNullable<Ready['installSnapshot']>): void {
     this.background(
-      // Writes still in progress belong to the log that will be replaced.
+      // Wait for the writes in progress first, because they belong to the log that will be replaced.
       this.persisted
         .then(() => this.options.snapshots.install(meta))
         .then(() =>

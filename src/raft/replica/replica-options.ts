@@ -77,9 +77,9 @@ export interface ReplicaOptions {
   /** The snapshot that `machine` was restored from. */
   readonly snapshotMeta: SnapshotMeta;
   readonly configurations: readonly ConfigurationAt[];
-  /** See CoreOptions.mayHaveLost. */
+  /** The last log position that this node may have acknowledged and then lost. See CoreOptions.mayHaveLost. */
   readonly mayHaveLost?: LogPosition;
-  /** Resolves when the hard state is durable. */
+  /** Saves the term and vote, and resolves when they are durable. */
   saveHardState(hardState: HardState): Promise<void>;
   /** Called when the log again holds everything that it may have lost, so that `mayHaveLost` can be cleared. */
   lossRecovered(): Promise<void>;

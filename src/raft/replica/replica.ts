@@ -318,7 +318,7 @@ export class Replica {
     return this.clockGuard.trusts(this.id, this.voters);
   }
 
-  /** Warns once, and again only after the wall clock has caught up. */
+  /** Warns if log time is ahead of the wall clock. The warning is not repeated until the wall clock has caught up. */
   private warnIfLogAhead(): void {
     const { clock, limits, events } = this.options;
     const aheadMicros = this.logTime.at(undefined) - clock.wallMicros();

@@ -11,8 +11,8 @@ const HASH_AT = 128;
 const HASH_BYTES = 32;
 
 /**
- * No-ops and configuration entries don't advance log time. No record needs their timestamp, and a new leader writes its
- * no-op before its clock has been compared with its peers'.
+ * Whether an entry of this kind advances log time. No-ops and configuration entries do not: no record needs their
+ * timestamp, and a new leader writes its no-op before its clock has been compared with its peers'.
  */
 function advancesLogTime(kind: number): boolean {
   return kind !== EntryKind.noop && kind !== EntryKind.configuration;

@@ -132,8 +132,8 @@ export class SnapshotTransfer {
   }
 
   /**
-   * Waits for the throttle before sending, so that the time spent reading and sending a chunk counts towards the rate
-   * limit.
+   * Sends one chunk. It waits for the throttle first, so that the time spent reading and sending a chunk counts towards
+   * the rate limit.
    */
   private async sendChunk(to: NodeId, method: number, at: number, bytes: Buffer): Promise<Buffer> {
     const { throttle } = this.options;
@@ -227,7 +227,10 @@ export class SnapshotTransfer {
     });
   }
 
-  /** @param toVerify number of bytes that the peer rereads and verifies before it responds */
+  /**
+   * Calls the peer, with a timeout that allows for verification.
+   * @param toVerify number of bytes that the peer rereads and verifies before it responds
+   */
   private callPeer(to: NodeId, method: number, body: Buffer, toVerify = 0): Promise<Buffer> {
     const timeoutMs = CALL_TIMEOUT_MS + Math.ceil(toVerify / VERIFIED_BYTES_PER_MS);
     return this.options.call(to, this.options.group, method, body, timeoutMs);

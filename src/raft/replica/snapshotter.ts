@@ -15,13 +15,15 @@ interface SnapshotterOptions {
   readonly stable: StableStore;
   readonly log: SegmentedLog;
   readonly machine: StateMachine;
-  /** A snapshot is taken whenever this much log was applied. */
+  /** A snapshot is taken each time this many bytes of log have been applied. */
   readonly snapshotBytes: number;
-  /** Log beyond this size is dropped if a snapshot covers it. Undefined keeps everything. */
+  /**
+   * Returns the size limit of the log. Older entries are dropped if a snapshot covers them. Undefined means no limit.
+   */
   readonly retentionBytes: () => number | undefined;
   /** The part of the log that readers still need, which retention keeps longer. */
   readonly unread?: UnreadLog | undefined;
-  /** Lets an installation wait while the disk is full. Without it, a full disk is an error like any other. */
+  /** Lets a snapshot installation wait while the disk is full. If omitted, a full disk is an error like any other. */
   readonly space?: FreeSpaceMonitor | undefined;
   readonly events: EventLog;
 }
@@ -34,7 +36,7 @@ interface SnapshottedReplica {
   stateReplaced(index: number): void;
 }
 
-/** The log does not reach back to the beginning, and no snapshot that can be read covers the gap. */
+/** Thrown if the log does not reach back to the beginning, and no snapshot that can be read covers the gap. */
 export class NoUsableSnapshotError extends Error {
   override readonly name = 'NoUsableSnapshotError';
 }
@@ -265,7 +267,10 @@ export class Snapshotter {
     }
   }
 
-  /** Waits for an installation to finish: until then the state does not match `end`. */
+  /**
+   * Writes a snapshot after any installation in progress has finished, because until then the state does not match
+   * `end`.
+   */
   private writeAfterInstall(): Promise<number> {
     const { installing } = this;
     return installing ? installing.catch(() => undefined).then(() => this.write()) : this.write();
@@ -333,7 +338,10 @@ export class Snapshotter {
     events.info({ index: newest.meta.index }, 'the disk is full: dropped the log that the newest snapshot covers');
   }
 
-  /** @param oldest index of the oldest snapshot that is kept; the log after it stays */
+  /**
+   * Drops the part of the log that exceeds the size limit and that snapshots cover.
+   * @param oldest index of the oldest snapshot that is kept; the log after it stays
+   */
   private async trimLog(oldest = 0): Promise<void> {
     if (this.holds > 0) return;
     const upTo = this.lastDroppable(oldest);

@@ -53,7 +53,7 @@ const ENCODED_LIST = z.array(z.tuple([z.string(), z.number()], z.unknown()));
 /** Valid attachment names. The pattern excludes paths and hidden files. */
 const NAME = /^[0-9a-z][0-9a-z.-]{0,199}$/;
 
-/** Returns an empty buffer for an empty list. */
+/** Encodes a list of attachments. An empty list becomes an empty buffer. */
 export function encodeAttachments(attachments: readonly Attachment[]): Buffer {
   if (attachments.length === 0) return Buffer.alloc(0);
   const json = Buffer.from(JSON.stringify(attachments.map(({ name, bytes }) => [name, bytes])));
@@ -62,7 +62,7 @@ export function encodeAttachments(attachments: readonly Attachment[]): Buffer {
   return Buffer.concat([length, json]);
 }
 
-/** Returns undefined for invalid bytes. */
+/** Decodes a list of attachments. Returns undefined if the bytes are invalid. */
 export function decodeAttachments(bytes: Buffer): readonly Attachment[] | undefined {
   if (bytes.length < LENGTH_BYTES) return undefined;
   const end = LENGTH_BYTES + bytes.readUInt32LE(0);

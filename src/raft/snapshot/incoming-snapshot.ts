@@ -82,8 +82,9 @@ export class IncomingSnapshot<T> {
   }
 
   /**
-   * After a failed sync, data can be readable but never reach the disk, and the next sync may still succeed
-   * ("fsyncgate"). A later attempt must therefore not reuse the received bytes.
+   * Runs `sync`, and deletes the partial file if that fails. After a failed sync, data can be readable but never reach
+   * the disk, and the next sync may still succeed ("fsyncgate"). A later attempt must therefore not reuse the received
+   * bytes.
    */
   private async syncOrAbort(sync: () => Promise<void>): Promise<void> {
     try {
@@ -94,7 +95,10 @@ export class IncomingSnapshot<T> {
     }
   }
 
-  /** Rejects concurrent calls, because two concurrent writes would write at the same position. */
+  /**
+   * Runs `work`, but rejects if another call is in progress, because concurrent writes would write at the same
+   * position.
+   */
   private async exclusively<R>(work: () => Promise<R>): Promise<R> {
     if (this.busy || this.ended) {
       throw new Error(`An incoming snapshot was used ${this.ended ? 'after its end' : 'concurrently'}.`);

@@ -11,7 +11,7 @@ type SnapshotErrorCode =
   | 'FOREIGN'
   /** The received bytes leave a gap. The message says which bytes were expected. */
   | 'GAP'
-  /** Nothing has changed; retry when there is space. */
+  /** The disk is full. Nothing has changed, so the call can be retried when there is space. */
   | 'DISK_FULL'
   /** A read, write or sync failed. */
   | 'FAILED';

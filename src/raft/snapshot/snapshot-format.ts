@@ -168,7 +168,10 @@ export function verifyTrailer(trailer: Buffer, found: Totals, at: number): void 
   if (!trailer.equals(encodeTrailer(found))) throw damagedError('its content does not match its trailer', at);
 }
 
-/** @param at position of the damage in the file */
+/**
+ * Builds the error for a corrupt snapshot.
+ * @param at position of the damage in the file
+ */
 export function damagedError(reason: string, at?: number): SnapshotError {
   const location = at === undefined ? '' : ` at byte ${at}`;
   return new SnapshotError('DAMAGED', `The snapshot is damaged${location}: ${reason}.`);

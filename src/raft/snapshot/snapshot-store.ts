@@ -59,7 +59,10 @@ export class SnapshotStore {
 
   private constructor(private readonly options: SnapshotStoreOptions) {}
 
-  /** Reads only the headers; the rest of a file is verified when it is read. Rejects with SnapshotError. */
+  /**
+   * Opens the store. It reads only the snapshots' headers; the rest of a file is verified when it is read. Rejects with
+   * SnapshotError.
+   */
   static async open(options: SnapshotStoreOptions): Promise<SnapshotStore> {
     const store = new SnapshotStore(options);
     const { files, directory } = options;
@@ -75,7 +78,7 @@ export class SnapshotStore {
     return store;
   }
 
-  /** In ascending order of index, then term. */
+  /** Returns the snapshots in ascending order of index, then term. */
   list(): readonly StoredSnapshot[] {
     return [...this.stored.values()].sort((a, b) => a.meta.index - b.meta.index || a.meta.term - b.meta.term);
   }

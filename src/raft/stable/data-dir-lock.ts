@@ -12,7 +12,7 @@ interface Holder {
   readonly start: string | undefined;
 }
 
-/** Another process uses the data directory. */
+/** Thrown if another process is using the data directory. */
 export class DataDirInUseError extends Error {
   override readonly name = 'DataDirInUseError';
 
@@ -41,7 +41,7 @@ export class DataDirLock {
     private readonly content: string,
   ) {}
 
-  /** Creates the directory if it does not exist. Throws DataDirInUseError. */
+  /** Acquires the lock, and creates the directory if it does not exist. Throws DataDirInUseError. */
   static acquire(dataDir: string, processes: ProcessTable = systemProcesses): DataDirLock {
     makeDirectorySync(dataDir);
     const path = join(dataDir, LOCK_FILE);
@@ -58,7 +58,7 @@ export class DataDirLock {
     throw new Error(`Could not take the lock ${path}: other processes took it ${ATTEMPTS} times meanwhile. Try again.`);
   }
 
-  /** Does nothing if another process has taken over the lock. */
+  /** Releases the lock. Does nothing if another process has taken it over. */
   release(): void {
     if (readIfExists(this.path) === this.content) rmSync(this.path, { force: true });
   }
@@ -83,7 +83,8 @@ function createAtomically(path: string, content: string, pid: number): boolean {
 }
 
 /**
- * Renames the lock file and checks its content again before deleting it, since another process may have replaced it.
+ * Removes a stale lock. The file is renamed and its content checked again before it is deleted, since another process
+ * may have replaced it.
  */
 function removeStale(path: string, stale: string, pid: number): void {
   const renamed = `${path}.stale.${pid}`;
@@ -106,7 +107,10 @@ function readIfExists(path: string): string | undefined {
   }
 }
 
-/** Returns undefined for invalid content. Locks are created in one step, so such a file is not held by any process. */
+/**
+ * Parses a lock file. Returns undefined if the content is invalid, which means that no process holds the lock, because
+ * lock files are created atomically.
+ */
 function parseHolder(content: string): Holder | undefined {
   try {
     const { pid, start } = JSON.parse(content) as { pid?: unknown; start?: unknown };
@@ -117,7 +121,7 @@ function parseHolder(content: string): Holder | undefined {
   }
 }
 
-/** If the system does not report start times, the pid alone decides. */
+/** Whether the lock's holder is still running. If the system does not report start times, only the pid is checked. */
 function isHeldBy(holder: Holder, processes: ProcessTable): boolean {
   if (!processes.isAlive(holder.pid)) return false;
   const start = processes.startOf(holder.pid);

@@ -59,7 +59,7 @@ export class GroupVotes {
     return { ...recovery, file: join(storage.directory, FILE_NAME), position: Math.max(0, damaged) * SLOT_BYTES };
   }
 
-  /** Resolves when both copies are durable, or the vote file alone on a full disk. */
+  /** Saves the term and vote. Resolves when both copies are durable or, on a full disk, when the vote file is. */
   save(hardState: HardState): Promise<void> {
     const save = this.last.then(() => this.saveNow(hardState));
     this.last = save.catch(() => undefined);
@@ -105,8 +105,8 @@ function slotRecord(storage: VoteStorage, { hardState, sequence, levelSequence }
 }
 
 /**
- * Lowering the term or changing a vote would violate Raft's safety (figure 2 of the paper), so the process must exit
- * instead.
+ * Throws if the new state lowers the term or changes a vote. Either would violate Raft's safety (figure 2 of the
+ * paper), so the process must exit instead.
  */
 function assertFollows(before: HardState, after: HardState): void {
   const withdrawn = after.term === before.term && before.vote !== '' && after.vote !== before.vote;

@@ -28,7 +28,7 @@ export class KeyValuesError extends Error {
   }
 }
 
-/** Compression is off, so that level-audit.ts can verify every block without LevelDB. */
+/** Options of the database. Compression is off, so that level-audit.ts can verify every block without LevelDB. */
 const OPTIONS = { keyEncoding: 'utf8', valueEncoding: 'buffer', compression: false } as const;
 
 /** A `level` database. Its own lock keeps other processes out. */
@@ -86,11 +86,11 @@ export class MemoryKeyValues implements KeyValues {
   }
 
   async close(): Promise<void> {
-    // The memory is freed with the last reference.
+    // There is nothing to close. The memory is freed by garbage collection.
   }
 }
 
-/** A full disk is detected by the message, because LevelDB passes on the system's error message but not its code. */
+/** Matches the errors of a full disk. The message is used because LevelDB does not pass on the system's error code. */
 const DISK_FULL_MESSAGE = /no space left on device|disk quota exceeded|file too large/i;
 
 function wrapError(error: unknown, context: string): KeyValuesError {

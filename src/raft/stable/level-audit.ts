@@ -15,7 +15,10 @@ import { listIfExists, readFileStart } from '../../platform/files';
 import { crc32c, masked } from './crc32c';
 
 export interface LevelProblem {
-  /** `tail` if no intact record follows. That can be corruption, or just the last write, torn by a crash. */
+  /**
+   * The kind of problem. It is `tail` if no intact record follows, which can mean either corruption or a last write
+   * that was torn by a crash.
+   */
   readonly kind: 'damage' | 'tail';
   readonly file: string;
   /** Byte position in the file. */
@@ -83,7 +86,10 @@ function checkLogFile(bytes: Buffer): FileProblem | undefined {
   return undefined;
 }
 
-/** @returns the end of the valid record, or of the padding, at `at`; undefined if there is neither */
+/**
+ * Checks the record at `at`.
+ * @returns the end of the valid record, or of the padding, at `at`; undefined if there is neither
+ */
 function recordEnd(bytes: Buffer, at: number): number | undefined {
   const blockEnd = (Math.floor(at / BLOCK_BYTES) + 1) * BLOCK_BYTES;
   if (blockEnd - at < HEADER_BYTES) {
@@ -151,7 +157,10 @@ function checkBlock(table: Buffer, { offset, size }: Handle, end: number): FileP
   return damage(offset, 'The checksum of a block in the table does not match.');
 }
 
-/** The values in the index block are the positions of the data blocks. A compressed index is not read. */
+/**
+ * Yields the positions of a table's data blocks, which are the values in its index block. A compressed index is
+ * skipped.
+ */
 function* dataBlocks(table: Buffer, { offset, size }: Handle): Generator<Handle> {
   if (table[offset + size] !== UNCOMPRESSED) return;
   const restarts = table.readUInt32LE(offset + size - 4);
@@ -172,7 +181,10 @@ function readHandle(table: Buffer, at: number): Handle & { readonly next: number
   return { offset: offset.value, size: size.value, next: size.next };
 }
 
-/** @throws RangeError at the end of the table, or if the number is too large for a position in it */
+/**
+ * Reads a variable-length integer.
+ * @throws RangeError at the end of the table, or if the number is too large for a position in it
+ */
 function readVarint(table: Buffer, at: number): { readonly value: number; readonly next: number } {
   let value = 0;
   for (let next = at, factor = 1; factor < 2 ** 35; next++, factor *= 128) {

@@ -46,7 +46,7 @@ export class LevelStableStore implements StableStore {
     private readonly contents: StableContents,
   ) {}
 
-  /** Rejects with UNREADABLE, IDENTITY_LOST, NEWER_FORMAT or LOCKED. */
+  /** Opens the store. Rejects with UNREADABLE, IDENTITY_LOST, NEWER_FORMAT or LOCKED. */
   static async open(options: LevelStableStoreOptions): Promise<LevelStableStore> {
     const { dataDir, files, openKeyValues = (directory) => LevelKeyValues.open(directory) } = options;
     await files.makeDirectory(dataDir);
@@ -275,7 +275,10 @@ export class LevelStableStore implements StableStore {
     };
   }
 
-  /** Groups without an identity mean that the database has lost records, not that the directory is new. */
+  /**
+   * Throws if groups exist although the database has no node identity. That means that the database has lost records,
+   * not that the directory is new.
+   */
   private refuseOrphans(folders: number): void {
     if (folders === 0 && this.contents.votes.size === 0) return;
     const message =

@@ -2,7 +2,7 @@ import type { Configuration, HardState, LogPosition, NodeId } from '../core/type
 
 /** The node that a data directory belongs to. Written once and replaced only by a new incarnation. */
 export interface NodeIdentity {
-  /** 32 hex digits; empty until this node belongs to a cluster. */
+  /** The cluster's id, as 32 hex digits. Empty until this node belongs to a cluster. */
   readonly clusterId: string;
   readonly nodeName: string;
   readonly nodeId: NodeId;
@@ -21,8 +21,9 @@ export interface SnapshotPointer extends LogPosition {
 }
 
 /**
- * Whether this node knows how it voted. It is doubtful if the copies on disk differ in a way that no crash explains, so
- * that a vote may have been lost. The node must then neither vote nor count as a voter until it has a new incarnation.
+ * Whether this node knows how it voted. The vote is doubtful if the copies on disk differ in a way that no crash
+ * explains, so that a vote may have been lost. The node must then neither vote nor count as a voter until it has a new
+ * incarnation.
  */
 export type VoteState =
   | { readonly kind: 'ok'; readonly hardState: HardState }
@@ -48,7 +49,7 @@ type StableStoreErrorCode =
   | 'NOT_INITIALISED'
   | 'GROUP_EXISTS'
   | 'GROUP_UNKNOWN'
-  /** See VoteState. */
+  /** This node's vote may have been lost. See VoteState. */
   | 'VOTE_DOUBTFUL'
   /**
    * The disk is full, so nothing was changed; retry later. Saving a vote never fails this way, because the vote file is
@@ -77,7 +78,7 @@ export class StableStoreError extends Error {
  * rejections are StableStoreErrors.
  */
 export interface StableStore {
-  /** Undefined in a new directory. */
+  /** The node that owns the data directory. Undefined in a new directory. */
   readonly identity: NodeIdentity | undefined;
   /** Descriptions of damaged records that were skipped on opening. For votes, see `voteState`. */
   readonly damage: readonly string[];
@@ -113,7 +114,7 @@ export interface StableStore {
   snapshot(group: number): SnapshotPointer | undefined;
   saveSnapshot(group: number, snapshot: SnapshotPointer): Promise<void>;
 
-  /** See CoreOptions.mayHaveLost. */
+  /** Returns the last log position that this node may have acknowledged and then lost. See CoreOptions.mayHaveLost. */
   lossMark(group: number): LogPosition | undefined;
   saveLossMark(group: number, mark: LogPosition | undefined): Promise<void>;
   /** The end of the log when it was last closed. A log that now ends before it has lost entries. */
@@ -124,7 +125,7 @@ export interface StableStore {
   knownPeers(): readonly string[];
   saveKnownPeers(addresses: readonly string[]): Promise<void>;
 
-  /** Waits for writes in progress. Later writes are rejected. */
+  /** Closes the store after the writes in progress. Later writes are rejected. */
   close(): Promise<void>;
 }
 

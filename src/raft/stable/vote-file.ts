@@ -30,7 +30,7 @@ export class VoteFile {
     return new VoteFile(await files.open(path, 'update'));
   }
 
-  /** Returns undefined if there is no file. */
+  /** Opens a vote file. Returns undefined if there is none. */
   static async open(
     files: FileSystem,
     path: string,
@@ -45,7 +45,7 @@ export class VoteFile {
     return { file: new VoteFile(opened), slots };
   }
 
-  /** Resolves when the record is durable. */
+  /** Writes a record to the next slot, and resolves when it is durable. */
   async write(record: SlotRecord): Promise<void> {
     await this.file.write([encodeSlot(record)], positionOf(record.sequence));
     await this.file.datasync();

@@ -39,9 +39,9 @@ export interface SlotRecord {
   readonly levelSequence: number;
   readonly hardState: HardState;
   readonly nodeId: NodeId;
-  /** 1 for the first node that used this directory. */
+  /** Counts the node identities that have used this directory, starting at 1. */
   readonly incarnation: number;
-  /** Empty if the node did not belong to a cluster yet. */
+  /** The cluster's id. Empty if the node did not belong to a cluster yet. */
   readonly clusterId: string;
 }
 
@@ -66,7 +66,7 @@ export function encodeSlot(record: SlotRecord): Buffer {
   return slot;
 }
 
-/** Never throws. For a corrupt slot, the result contains the reason. */
+/** Decodes a slot. It never throws: for a corrupt slot, the result contains the reason. */
 export function decodeSlot(slot: Buffer): Slot {
   if (slot.length !== SLOT_BYTES) return { kind: 'damaged', why: `it ends after ${slot.length} bytes` };
   if (slot.every((byte) => byte === 0)) return { kind: 'empty' };
@@ -86,7 +86,10 @@ export function decodeSlot(slot: Buffer): Slot {
   return isValid(record) ? { kind: 'valid', record } : { kind: 'damaged', why: 'its fields are invalid' };
 }
 
-/** The lower bounds also catch numbers that are not safe integers, for which `readU64` returns -1. */
+/**
+ * Whether a record's fields are in range. The lower bounds also catch numbers that are not safe integers, for which
+ * `readU64` returns -1.
+ */
 function isValid({ sequence, levelSequence, hardState, nodeId }: SlotRecord): boolean {
   return (
     sequence >= 1 &&

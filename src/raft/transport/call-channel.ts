@@ -49,7 +49,7 @@ export class CallChannel {
     this.link.setAddress(address);
   }
 
-  /** Resolves to the body of the response. Only rejects with CallError. */
+  /** Calls a method of the peer, and resolves to the body of the response. It rejects only with CallError. */
   call(group: number, method: number, body: Buffer, deadlineMs: number): Promise<Buffer> {
     return new Promise((resolve, reject) => {
       const refusal = this.refusal(body);
@@ -141,7 +141,7 @@ export class CallChannel {
     }
   }
 
-  /** Ignores responses to calls whose deadline has passed. */
+  /** Resolves or rejects a call. Responses to calls whose deadline has passed are ignored. */
   private settle(call: PendingCall | undefined, outcome: Buffer | CallError): void {
     if (call === undefined || call.settled) return;
     call.settled = true;

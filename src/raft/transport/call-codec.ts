@@ -51,7 +51,7 @@ export function decodeResponse(bytes: Buffer): { readonly callId: number; readon
   return { callId, body: reader.view(reader.remaining, 'body') };
 }
 
-/** Truncates strings that are too long, so that every error can be sent. */
+/** Encodes an error response. Long strings are truncated, so that every error can be sent. */
 export function encodeFailure(callId: number, error: CallError): Buffer {
   const details = Object.entries(error.details).slice(0, MAX_DETAILS);
   const writer = new WireWriter(256)

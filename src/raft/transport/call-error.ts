@@ -1,7 +1,7 @@
 interface CallErrorOptions {
-  /** See CallError.sent. */
+  /** Whether any byte of the request may have been sent. See CallError.sent. */
   readonly sent: boolean;
-  /** See CallError.remote. */
+  /** Whether the peer returned this error. See CallError.remote. */
   readonly remote?: boolean;
   /** Additional facts, such as the first retained offset. */
   readonly details?: Readonly<Record<string, string>>;
@@ -30,7 +30,9 @@ export class CallError extends Error {
   readonly remote: boolean;
   readonly details: Readonly<Record<string, string>>;
 
-  /** `code` is the name of a gRPC status code. `reason` is a stable identifier in UPPER_SNAKE_CASE. */
+  /**
+   * Creates the error. `code` is the name of a gRPC status code. `reason` is a stable identifier in UPPER_SNAKE_CASE.
+   */
   constructor(
     readonly code: string,
     readonly reason: string,

@@ -16,7 +16,10 @@ export class FrameReader {
   private chunk = EMPTY_BUFFER;
   private at = 0;
 
-  /** `maxFrameBytes` limits how much memory a peer can make this node allocate. It is raised after the handshake. */
+  /**
+   * Creates the reader. `maxFrameBytes` limits how much memory a peer can make this node allocate. It is raised after
+   * the handshake.
+   */
   constructor(public maxFrameBytes: number) {}
 
   /** Adds bytes after those that `next` has not consumed yet. */

@@ -4,7 +4,7 @@ import { WireFormatError } from './wire-format-error';
 import { WireReader } from './wire-reader';
 import { truncateText, WireWriter } from './wire-writer';
 
-/** A peer with another protocol version is refused, with a message that names both versions. */
+/** Version of the peer protocol. A peer with another version is refused, with a message that names both versions. */
 const PROTOCOL_VERSION = 1;
 
 /**
@@ -14,7 +14,7 @@ const PROTOCOL_VERSION = 1;
 export type Channel = 'raft' | 'bulk';
 
 export interface Identity extends ClusterIdentity {
-  /** 16 hex digits. A new data directory gets a new node id. */
+  /** The node's id, as 16 hex digits. A new data directory gets a new node id. */
   readonly nodeId: string;
   readonly nodeName: string;
 }
@@ -30,8 +30,8 @@ const MAX_NODE_NAME_BYTES = 255;
 const MAX_REASON_BYTES = 1024;
 const CLUSTER_ID = /^([0-9a-f]{32})?$/;
 /**
- * A node of a named cluster sends its name as `node-1@prod`. Versions without cluster names only log the node name, so
- * that they still accept such a node during a rolling upgrade.
+ * Separates the node name from the cluster name. A node of a named cluster sends its name as `node-1@prod`. Versions
+ * without cluster names only log the node name, so that they still accept such a node during a rolling upgrade.
  */
 const NAME_SEPARATOR = '@';
 

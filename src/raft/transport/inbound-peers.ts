@@ -25,7 +25,7 @@ export class InboundPeers {
   private readonly handshakes = new Set<Duplex>();
   private readonly established = new Map<FrameConnection, Accepted>();
   private lastSequence = 0;
-  /** Anyone who can reach the port can trigger these warnings, so they are rate-limited. */
+  /** Rate-limits the warnings about inbound connections, because anyone who can reach the port can trigger them. */
   private readonly warnings: LogRateLimiter;
   private closed = false;
 
@@ -122,7 +122,8 @@ export class InboundPeers {
   }
 
   /**
-   * A node has only one connection for Raft messages, so an older one is dead even if TCP has not noticed that yet.
+   * Closes a node's older connection for Raft messages. A node has only one, so an older one is dead even if TCP has
+   * not noticed that yet.
    * @returns false if the given connection is the older one, because its handshake took longer
    */
   private supersedes(nodeId: NodeId, sequence: number): boolean {

@@ -61,8 +61,8 @@ function readFixed(body: Buffer): FixedFields {
 type GroupEnvelope = Required<Envelope>;
 
 /**
- * Appends and their responses are on the write path, so their fields are listed explicitly. An object spread would take
- * longer than the rest of the decoding.
+ * Builds a message from its decoded fields. Appends and their responses are on the write path, so their fields are
+ * listed explicitly. An object spread would take longer than the rest of the decoding.
  */
 function build(type: MessageType, envelope: GroupEnvelope, fixed: FixedFields): Message & { readonly group: number } {
   const { group, from, to, term } = envelope;

@@ -12,7 +12,7 @@ const MAX_CACHED_IDS = 1_000;
 
 const cache = new Map<NodeId, NodeIdNumbers>();
 
-/** Throws RangeError for an invalid id. */
+/** Converts a node id to two numbers. Throws RangeError for an invalid id. */
 function numbersOf(id: NodeId): NodeIdNumbers {
   const found = cache.get(id);
   if (found !== undefined) return found;
@@ -23,7 +23,7 @@ function numbersOf(id: NodeId): NodeIdNumbers {
   return numbers;
 }
 
-/** Throws RangeError for an invalid id. */
+/** Writes the eight bytes of a node id. Throws RangeError for an invalid id. */
 export function writeNodeId(into: Buffer, id: NodeId, at: number): void {
   const { high, low } = numbersOf(id);
   into.writeUInt32BE(high, at);

@@ -76,7 +76,7 @@ export class PortMultiplexer {
   private onReadable(socket: Socket): void {
     this.cancelFirstByteTimeout(socket);
     const first = socket.read() as Buffer | null;
-    // Readable without a byte means that the other side has closed the connection.
+    // If the socket is readable but has no data, the other side has closed the connection.
     if (first === null || first.length === 0) {
       socket.destroy();
       return;

@@ -27,7 +27,7 @@ interface Waiting {
  */
 export class RaftChannel {
   private readonly link: PeerLink;
-  /** Messages are queued during the handshake, so that the first vote request is not lost. */
+  /** Messages that are queued during the handshake, so that the first vote request is not lost. */
   private waiting: Waiting[] = [];
   private waitingBytes = 0;
   private reportPending = false;

@@ -1,6 +1,9 @@
 import { WireFormatError } from './wire-format-error';
 
-/** Rejects invalid UTF-8, because replacement characters would silently turn a corrupt name into a different name. */
+/**
+ * A decoder that rejects invalid UTF-8, because replacement characters would silently turn a corrupt name into a
+ * different name.
+ */
 const strictUtf8 = new TextDecoder('utf-8', { fatal: true });
 
 /** Reads the fields of a body. Throws WireFormatError if the body ends too early. Integers are little-endian. */

@@ -38,7 +38,10 @@ export class WireWriter {
     return this.bytes.subarray(0, this.at);
   }
 
-  /** May replace `bytes` with a larger buffer, so call it before each write. */
+  /**
+   * Makes space for `length` more bytes, and returns their position. It may replace `bytes` with a larger buffer, so
+   * call it before each write.
+   */
   private reserve(length: number): number {
     const at = this.at;
     if (at + length > this.bytes.length) {

@@ -53,7 +53,10 @@ export class RequestReader {
   private isReading = false;
   private isStopped = false;
 
-  /** @param encoding the call's header `grpc-encoding` */
+  /**
+   * Creates the reader of one call.
+   * @param encoding the call's header `grpc-encoding`
+   */
   constructor(
     private readonly stream: ServerHttp2Stream,
     private readonly encoding: string,
@@ -80,7 +83,7 @@ export class RequestReader {
     this.read();
   }
 
-  /** A response has been sent, so the oldest unanswered request is no longer in memory. */
+  /** Called when a response has been sent. It releases the bytes claimed for the oldest unanswered request. */
   onAnswered(): void {
     const bytes = this.unanswered[this.answered];
     if (bytes === undefined) return;
@@ -119,7 +122,10 @@ export class RequestReader {
     else if (this.stream.isPaused()) this.stream.resume();
   }
 
-  /** @returns false if the step needs more data or a response first */
+  /**
+   * Performs the next step of reading a message.
+   * @returns false if the step needs more data or a response first
+   */
   private advance(): boolean {
     switch (this.step) {
       case 'prefix':
@@ -146,7 +152,8 @@ export class RequestReader {
     if (this.unanswered.length - this.answered > READ_AHEAD.requests && this.unansweredBytes > READ_AHEAD.bytes) {
       return false;
     }
-    // The first request was counted with its call. Later ones are delayed, since a refusal would end the stream.
+    // The first request was charged to the rate limit with its call. Later requests over the limit are delayed rather
+    // than refused, because a refusal would end the stream.
     const delayMs = this.isFirst ? 0 : this.lease.takeRequest();
     if (delayMs > 0) {
       this.isWaiting = true;
@@ -195,7 +202,8 @@ export class RequestReader {
         if (!this.isStopped) work();
         this.resumeReading();
       },
-      // Earlier requests of a stream may be in flight, and a refusal would claim that nothing was done.
+      // Only the first request can be refused. After it, earlier requests may be in flight, and a refusal would wrongly
+      // claim that nothing was done.
       refuse: this.isFirst ? (apiError) => this.sink.refuse(apiError) : undefined,
     });
     return false;
@@ -230,8 +238,8 @@ export class RequestReader {
   }
 
   /**
-   * Decompresses synchronously, so that at most one inflated message is uncounted at a time. Returns undefined if the
-   * call has failed.
+   * Decompresses synchronously, so that at most one decompressed message at a time is not yet charged to a quota.
+   * Returns undefined if the call has failed.
    */
   private decompress(body: Buffer): Buffer | undefined {
     const { encoding, sink } = this;

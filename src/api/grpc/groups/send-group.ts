@@ -1,4 +1,4 @@
-/** Commits the sends of concurrent calls as one chunk, if their caller may make any transfer. */
+/** Commits the sends of concurrent calls as one chunk, if their caller has permission to make all transfers. */
 import { encodeCommands } from '../../../ledger/commands/command-codec';
 import { type SplitCommand, type SplitRequest } from '../../../ledger/splits/split';
 import { MONEY_FLOWS_VERSION } from '../../../ledger/tables/tables';

@@ -60,7 +60,10 @@ export class RaftLog {
     return this.pending.length > 0;
   }
 
-  /** Returns undefined for an index before the last entry of the snapshot or after the end of the log. */
+  /**
+   * Returns the term of an entry, or undefined if the index is before the snapshot's last entry or after the end of the
+   * log.
+   */
   termAt(index: number): number | undefined {
     const first = this.pending[0];
     if (first === undefined || index < first.index) return this.view.termAt(index);

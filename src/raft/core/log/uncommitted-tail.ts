@@ -15,8 +15,8 @@ export class UncommittedTail {
   }
 
   /**
-   * A single proposal above the limit is accepted if nothing else is uncommitted, because otherwise it could never
-   * succeed.
+   * Whether a proposal of this size may be appended. A single proposal above the limit is accepted if nothing else is
+   * uncommitted, because otherwise it could never succeed.
    */
   hasCapacityFor(bytes: number): boolean {
     return this.total === 0 || this.total + bytes <= this.maxBytes;
@@ -30,7 +30,9 @@ export class UncommittedTail {
     this.total = 0;
   }
 
-  /** Must be called for every entry. Pass 0 bytes for entries that do not count towards the limit. */
+  /**
+   * Counts a new entry. It must be called for every entry, with 0 bytes for those that do not count towards the limit.
+   */
   add(bytes: number): void {
     this.sizes.push(bytes);
     this.total += bytes;

@@ -1,6 +1,6 @@
 import type { Configuration, NodeId, RemovedServer, Server } from '../types';
 
-/** The number of members is limited because the leader sends every entry to each of them. */
+/** Maximum number of members. It is limited because the leader sends every entry to each member. */
 export const MAX_MEMBERS = 64;
 
 /** Maximum number of permanently removed servers that a configuration remembers. */
@@ -26,7 +26,7 @@ export function isNodeId(value: unknown): value is NodeId {
   return typeof value === 'string' && NODE_ID.test(value);
 }
 
-/** In a joint configuration, a voter in either half counts as a voter. */
+/** Whether the node is a voter. In a joint configuration, a voter in either half counts. */
 export function isVoter(configuration: Configuration, id: NodeId): boolean {
   return configuration.voters.includes(id) || configuration.votersOutgoing.includes(id);
 }
@@ -44,7 +44,10 @@ export function memberIds(configuration: Configuration): NodeId[] {
   return [...new Set([...configuration.voters, ...configuration.votersOutgoing, ...configuration.learners])];
 }
 
-/** Canonical JSON in UTF-8, with sorted lists and a fixed key order, so that a configuration has only one encoding. */
+/**
+ * Encodes a configuration as canonical JSON in UTF-8, with sorted lists and a fixed key order, so that a configuration
+ * has only one encoding.
+ */
 export function encodeConfiguration(configuration: Configuration): Buffer {
   const canonical = canonicalConfiguration(configuration);
   return Buffer.from(
@@ -94,7 +97,8 @@ export function canonicalConfiguration(configuration: Configuration): Configurat
 }
 
 /**
- * Omits an empty list, so that a configuration without removed servers has the same encoding in every program version.
+ * Returns the `removed` field of a configuration. An empty list is omitted, so that such a configuration has the same
+ * encoding in every program version.
  */
 export function withRemoved(removed: readonly RemovedServer[] | undefined): Pick<Configuration, 'removed'> {
   return removed === undefined || removed.length === 0 ? {} : { removed };
