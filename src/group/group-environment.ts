@@ -7,7 +7,7 @@ import {
   type Scheduler,
 } from '../platform/environment';
 import { maintenanceTimers } from '../platform/maintenance-timers';
-import { systemScheduleOnce, type ScheduleOnce } from './change-signal';
+import { systemScheduleOnce, type ScheduleOnce } from '../platform/change-signal';
 
 /**
  * The clock, timers and random source of a node's Raft groups. The simulator provides a separate one for each simulated

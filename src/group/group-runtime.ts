@@ -20,7 +20,7 @@ import {
 import type { SnapshotTransfer } from '../raft/replica/snapshot-transfer';
 import type { UnreadLog } from '../raft/replica/unread-log';
 import type { CallHandler, IncomingCall, PeerTransport } from '../raft/transport';
-import { ChangeSignal } from './change-signal';
+import { ChangeSignal } from '../platform/change-signal';
 import { FullDiskHandover } from './storage/full-disk';
 import { archiveUnavailable, type GroupArchive } from './storage/group-archive';
 import { GroupBackup, type GroupBackupOptions, startOf } from './storage/group-backup';

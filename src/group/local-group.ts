@@ -2,7 +2,7 @@ import type { LedgerReader } from '../ledger/reader';
 import type { Continuation } from '../proof/consistency-proof';
 import type { SignedHead } from '../proof/signed-head';
 import type { ProofKind, TransferProof } from '../proof/transfer-proof';
-import type { ChangeSignal } from './change-signal';
+import type { ChangeSignal } from '../platform/change-signal';
 import type { GroupRuntime } from './group-runtime';
 import {
   type Committed,

@@ -3,7 +3,7 @@ import { OUTCOME_ROW_BYTES } from '../ledger/commands/outcome-row';
 import { LogDamageError, LogRangeError } from '../log/log-errors';
 import type { LogStore } from '../log/log-store';
 import type { FetchResult, FetchedBatch, ProjectionSource } from '../projection/source';
-import type { ChangeSignal } from './change-signal';
+import type { ChangeSignal } from '../platform/change-signal';
 import { firstMissingOutcome, OutcomeDamageError, type OutcomeManager } from './storage/outcome-manager';
 
 const LONG_POLL_MS = 1_000;

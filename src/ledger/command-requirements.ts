@@ -61,3 +61,8 @@ export function meetsRequirements(kind: Command['kind'], rulesVersion: number, o
   const required = REQUIREMENTS[kind];
   return required === undefined || (rulesVersion >= required.since && required.isSystemRecord === offset < 0);
 }
+
+/** Whether commands of this kind are only valid in system batches, which have no offsets. */
+export function isSystemCommand(kind: Command['kind']): boolean {
+  return REQUIREMENTS[kind]?.isSystemRecord === true;
+}

@@ -1,6 +1,6 @@
 import { meetsRequirements } from './command-requirements';
 import { periodMovements, type PeriodMovements } from './accounting/period-movements';
-import { type Chunk, ChunkFormatError, iterateChunks, RecordType } from '../log/chunk';
+import { type Chunk, chunksIfValid, RecordType } from '../log/chunk';
 import { decodeProducedRecord } from '../log/produced-record';
 import {
   type AccessCommand,
@@ -262,16 +262,11 @@ export class LedgerState {
    * unknown.
    */
   private chunksOf(payload: Buffer): readonly Chunk[] {
-    try {
-      const chunks = iterateChunks(payload);
-      // Older rules versions do not support subjects, so they treat a payload with subjects as malformed.
-      const isSupported =
-        this.tables.rulesVersion >= ACCESS_CONTROL_VERSION || chunks.every(({ subject }) => subject === '');
-      return isSupported ? chunks : [];
-    } catch (error) {
-      if (error instanceof ChunkFormatError) return [];
-      throw error;
-    }
+    const chunks = chunksIfValid(payload);
+    // Older rules versions do not support subjects, so they treat a payload with subjects as malformed.
+    const isSupported =
+      this.tables.rulesVersion >= ACCESS_CONTROL_VERSION || chunks.every(({ subject }) => subject === '');
+    return isSupported ? chunks : [];
   }
 
   /** Applies the records and returns their outcome rows. */

@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { ChangeSignal } from '../group/change-signal';
+import { ChangeSignal } from '../platform/change-signal';
 import { type GroupRuntime } from '../group/group-runtime';
 import { PEER_CALLS } from '../group/peers/peer-calls';
 import { ConsumerCoordinator } from '../streams/consumer-coordinator';

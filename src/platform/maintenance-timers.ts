@@ -1,3 +1,4 @@
+import { type ScheduleOnce, systemScheduleOnce } from './change-signal';
 import { type Scheduler } from './environment';
 
 interface Job {
@@ -8,8 +9,6 @@ interface Job {
 
 /** Jobs that are due within this time run immediately, to avoid waking the process again. */
 const EARLY_RUN_MS = 5;
-
-type StartTimer = (ms: number, task: () => void) => () => void;
 
 /**
  * Runs periodic jobs at aligned times, the multiples of each job's interval. An idle node then wakes only a few times a
@@ -23,7 +22,7 @@ export class MaintenanceTimers implements Pick<Scheduler, 'every'> {
   /** @param now returns milliseconds on a monotonic clock */
   constructor(
     private readonly now: () => number,
-    private readonly after: StartTimer,
+    private readonly after: ScheduleOnce,
   ) {}
 
   every(ms: number, task: () => void): () => void {
@@ -66,13 +65,7 @@ function nextMultiple(after: number, ms: number): number {
 }
 
 /** The maintenance timers of this process. They do not keep the process alive. */
-export const maintenanceTimers = new MaintenanceTimers(
-  () => performance.now(),
-  (ms, task) => {
-    const timer = setTimeout(task, ms).unref();
-    return () => clearTimeout(timer);
-  },
-);
+export const maintenanceTimers = new MaintenanceTimers(() => performance.now(), systemScheduleOnce);
 
 /** Runs an asynchronous task periodically, but never twice at once. The task must not reject. Returns a stop function. */
 export function repeatWithoutOverlap(ms: number, task: () => Promise<unknown>): () => void {

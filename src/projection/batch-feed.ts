@@ -1,5 +1,8 @@
+import { ChangeSignal } from '../platform/change-signal';
 import { asError } from '../platform/error-text';
 import { type FetchResult, type ProjectionSource } from './source';
+
+const MAX_WAIT_MS = 60_000;
 
 /**
  * Prefetches the next batches while the database writes the previous ones. At most one response is buffered, which
@@ -9,7 +12,7 @@ export class BatchFeed {
   private inFlight = false;
   private arrived: FetchResult | undefined;
   private failed: Error | undefined;
-  private wake: (() => void) | undefined;
+  private readonly settled = new ChangeSignal();
 
   /** @param maxBytes approximate limit on the total size of the batches in one response */
   constructor(
@@ -25,7 +28,7 @@ export class BatchFeed {
     this.inFlight = true;
     const settle = () => {
       this.inFlight = false;
-      this.wake?.();
+      this.settled.notify();
     };
     this.source.fetch(fromIndex, this.maxBytes).then(
       (fetched) => {
@@ -43,30 +46,12 @@ export class BatchFeed {
    * Waits for the response. Returns undefined after `waitMs` milliseconds or when `signal` is aborted, and rejects if
    * the fetch failed. Must not be called concurrently.
    */
-  async take(signal: AbortSignal, waitMs?: number): Promise<FetchResult | undefined> {
-    if (this.inFlight && !signal.aborted) await this.waitUntilSettled(signal, waitMs);
+  async take(signal: AbortSignal, waitMs = MAX_WAIT_MS): Promise<FetchResult | undefined> {
+    if (this.inFlight) await this.settled.next(waitMs, signal);
     const { arrived, failed } = this;
     this.arrived = undefined;
     this.failed = undefined;
     if (failed) throw failed;
     return arrived;
-  }
-
-  /**
-   * Waits until the response arrives, the time is up or the signal is aborted. This runs repeatedly for the lifetime of
-   * the process, so it must not leak listeners or timers.
-   */
-  private waitUntilSettled(signal: AbortSignal, waitMs: number | undefined): Promise<void> {
-    return new Promise((resolve) => {
-      const done = () => {
-        clearTimeout(timer);
-        signal.removeEventListener('abort', done);
-        this.wake = undefined;
-        resolve();
-      };
-      const timer = waitMs === undefined ? undefined : setTimeout(done, waitMs);
-      signal.addEventListener('abort', done);
-      this.wake = done;
-    });
   }
 }

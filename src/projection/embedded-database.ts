@@ -10,6 +10,7 @@ import {
   copyStatement,
   type Database,
   DatabaseBrokenError,
+  type Queries,
   type QueryResult,
   type TableResult,
   type TextRow,
@@ -45,6 +46,9 @@ export class EmbeddedDatabase implements Database {
   readonly isPooled = false;
   private broken: Error | undefined;
   private allTypeParsers: typeof asText | undefined;
+  readonly query: Queries['query'] = (sql, parameters) => this.statementsOn(this.pglite).query(sql, parameters);
+  readonly table: Queries['table'] = (sql, parameters) => this.statementsOn(this.pglite).table(sql, parameters);
+  readonly script: Queries['script'] = (sql) => this.statementsOn(this.pglite).script(sql);
 
   private constructor(
     private readonly pglite: PGlite,
@@ -68,21 +72,8 @@ export class EmbeddedDatabase implements Database {
     }
   }
 
-  async query(sql: string, parameters: readonly (string | null)[] = []): Promise<QueryResult> {
-    return resultOf(await this.runStatement(() => this.pglite.query<TextRow>(sql, [...parameters])));
-  }
-
-  async table(sql: string, parameters: readonly (string | null)[] = []): Promise<TableResult> {
-    const options = await this.arrayRowOptions(this.pglite);
-    return tableOf(await this.runStatement(() => this.pglite.query<(string | null)[]>(sql, [...parameters], options)));
-  }
-
-  async script(sql: string): Promise<void> {
-    await this.runStatement(() => this.pglite.exec(sql));
-  }
-
   async transaction<T>(work: (transaction: Transaction) => Promise<T>): Promise<T> {
-    return this.pglite.transaction((inner) => work(this.wrapTransaction(inner)));
+    return this.pglite.transaction((inner) => work(this.statementsOn(inner)));
   }
 
   /**
@@ -110,7 +101,7 @@ export class EmbeddedDatabase implements Database {
     this.folder.closeCleanly();
   }
 
-  private wrapTransaction(inner: PGliteTransaction): Transaction {
+  private statementsOn(inner: Pick<PGliteTransaction, 'query' | 'exec'>): Transaction {
     return {
       query: async (sql, parameters = []) =>
         resultOf(await this.runStatement(() => inner.query<TextRow>(sql, [...parameters]))),

@@ -5,6 +5,8 @@
 import { setMaxListeners } from 'node:events';
 import { readdirSync } from 'node:fs';
 import { constants, setPriority } from 'node:os';
+import { Backoff } from '../platform/backoff';
+import { systemRandom } from '../platform/environment';
 import { type Database } from './database';
 import { EmbeddedDatabase } from './embedded-database';
 import { EmbeddedFolder } from './embedded-folder';
@@ -13,7 +15,6 @@ import { HistoryService } from './history/history-service';
 import { EmbeddedHistory } from './history/embedded-history';
 import { ServerHistory } from './history/server-history';
 import { exitWithNode } from './orphan-watch';
-import { Backoff } from './pause';
 import { PostgresDatabase } from './postgres-database';
 import { Projector } from './projector';
 import { ReadRefusedError } from './read-rows';
@@ -132,7 +133,7 @@ function partitionProjection(config: ProjectionConfig, link: NodeLink, connect: 
       service.onStatus(status);
     },
     monotonic: () => performance.now(),
-    backoff: new Backoff(MIN_RETRY_MS, MAX_RETRY_MS),
+    backoff: new Backoff(systemRandom, MIN_RETRY_MS, MAX_RETRY_MS, 0.25),
   });
   return { service, run: (signal) => projector.run(signal).finally(() => history.close()) };
 }

@@ -1,25 +1,4 @@
-import { setMaxListeners } from 'node:events';
-import { sleep } from '../platform/waiting';
-
-/** Exponential backoff in milliseconds: the delay doubles up to a limit, with jitter so that retries spread out. */
-export class Backoff {
-  private attempts = 0;
-
-  constructor(
-    private readonly initialMs: number,
-    private readonly maxMs: number,
-    private readonly random: () => number = Math.random,
-  ) {}
-
-  next(): number {
-    const full = Math.min(this.maxMs, this.initialMs * 2 ** Math.min(this.attempts++, 30));
-    return Math.ceil(full * (0.75 + 0.25 * this.random()));
-  }
-
-  reset(): void {
-    this.attempts = 0;
-  }
-}
+import { ChangeSignal } from '../platform/change-signal';
 
 /** Interval between transactions of an embedded Postgres that keeps up with the log and is not being queried. */
 const PACING_INTERVAL_MS = 1_000;
@@ -35,7 +14,7 @@ export class FetchPacer {
   /** For each partition, the time before which its next fetch is not served. */
   private readonly pausedUntil = new Map<number, number>();
   private unpacedUntil = -Infinity;
-  private interrupt = sharedController();
+  private readonly resumed = new ChangeSignal();
 
   /** @param now a monotonic clock, in milliseconds */
   constructor(
@@ -46,7 +25,7 @@ export class FetchPacer {
   /** Resolves when the partition's next fetch may be served. */
   async wait(partition: number): Promise<void> {
     const ms = (this.pausedUntil.get(partition) ?? -Infinity) - this.now();
-    if (ms > 0) await sleep(ms, this.interrupt.signal);
+    if (ms > 0) await this.resumed.next(ms);
   }
 
   /** Called when a fetch has delivered the newest batches of the partition. */
@@ -58,16 +37,7 @@ export class FetchPacer {
   /** Ends all pauses, because a caller is waiting for the projection. */
   suspendPacing(): void {
     this.unpacedUntil = this.now() + UNPACED_PERIOD_MS;
-    if (this.pausedUntil.size === 0) return;
     this.pausedUntil.clear();
-    this.interrupt.abort();
-    this.interrupt = sharedController();
+    this.resumed.notify();
   }
-}
-
-/** Returns an AbortController without a listener limit, because every partition may listen to its signal. */
-function sharedController(): AbortController {
-  const controller = new AbortController();
-  setMaxListeners(0, controller.signal);
-  return controller;
 }

@@ -1,11 +1,14 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { join } from 'node:path';
 import { type Writable } from 'node:stream';
+import { Backoff } from '../platform/backoff';
+import { ChangeSignal } from '../platform/change-signal';
+import { systemRandom } from '../platform/environment';
 import { extractCrashMessage } from '../platform/error-text';
 import { type HistoryResultOf, type AsOf, type HistoryQuery } from '../ledger/history';
 import { PendingHistoryQueries } from './history/pending-history-queries';
 import { HistoryRefusal } from './history/history-service';
-import { Backoff, FetchPacer } from './pause';
+import { FetchPacer } from './pause';
 import { PendingReads } from './pending-reads';
 import {
   type FromChild,
@@ -84,8 +87,8 @@ export class ProjectionProcess {
   private isPlannedRestart = false;
   private stderrTail = '';
   private readonly reads = new PendingReads((number) => this.controlPipe?.write(`${number}\n`));
-  private readonly statusWaiters = new Set<() => void>();
-  private readonly backoff = new Backoff(MIN_RESTART_DELAY_MS, MAX_RESTART_DELAY_MS);
+  private readonly statusChanged = new ChangeSignal();
+  private readonly backoff = new Backoff(systemRandom, MIN_RESTART_DELAY_MS, MAX_RESTART_DELAY_MS, 0.25);
   private readonly historyQueries = new PendingHistoryQueries(
     () => `it is ${this.status().state}${this.status().why && ` (${this.status().why})`}`,
   );
@@ -132,7 +135,7 @@ export class ProjectionProcess {
       if (remainingMs <= 0) throw this.behindError(index, timeoutMs, partition);
       const isStandingBy = this.status(partition).why === STANDING_BY;
       if (isStandingBy && (await this.indexInDatabase(remainingMs)) >= index) return;
-      await this.waitForStatus(isStandingBy ? STANDBY_POLL_MS : remainingMs);
+      await this.statusChanged.next(isStandingBy ? STANDBY_POLL_MS : remainingMs);
     }
   }
 
@@ -203,19 +206,6 @@ export class ProjectionProcess {
     );
   }
 
-  /** Resolves on the next status report, or after `ms` milliseconds. */
-  private waitForStatus(ms: number): Promise<void> {
-    return new Promise((resolve) => {
-      const done = () => {
-        clearTimeout(timer);
-        this.statusWaiters.delete(done);
-        resolve();
-      };
-      const timer = setTimeout(done, ms);
-      this.statusWaiters.add(done);
-    });
-  }
-
   private spawn(): void {
     this.isPlannedRestart = false;
     this.stderrTail = '';
@@ -260,7 +250,7 @@ export class ProjectionProcess {
     );
     if (!this.isPlannedRestart || !this.shouldRun) this.historyQueries.refuseAll(`its process ended (${exitReason})`);
     if (!this.shouldRun) return;
-    const wait = this.isPlannedRestart ? 0 : this.backoff.next();
+    const wait = this.isPlannedRestart ? 0 : Math.ceil(this.backoff.next());
     const stderrTail = this.stderrTail.trim();
     if (this.isPlannedRestart) this.setStateOfAll('starting', 'its process is being started');
     else {
@@ -322,7 +312,7 @@ export class ProjectionProcess {
 
   private setStatus(partition: number, status: ProjectionStatus): void {
     this.statuses.set(partition, status);
-    for (const wake of [...this.statusWaiters]) wake();
+    this.statusChanged.notify();
     this.options.onStatus?.(status, partition);
   }
 }

@@ -1,8 +1,8 @@
+import { Backoff } from '../platform/backoff';
 import { BatchFeed } from './batch-feed';
 import { type ProjectorIdentity, type StoredCheckpoint } from './checkpoint';
 import { type Database, DatabaseBrokenError } from './database';
 import { sleep } from '../platform/waiting';
-import { type Backoff } from './pause';
 import { type ChangeSetSupplier, ProjectionSession, type SessionOptions } from './session';
 import { type FetchResult, type ProjectionSource, type ProjectionStatus, STANDING_BY } from './source';
 import { type ChangeSet } from './rows/change-set';

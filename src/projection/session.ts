@@ -12,7 +12,8 @@ import {
 import { BalanceUpdates } from './rows/balance-updates';
 import { type Database, type Queries, type Transaction } from './database';
 import { AccountCache } from './rows/account-cache';
-import { assertCount, spendIds, updateBalances, writeChangeSet } from './rows/write-change-set';
+import { assertCount } from './rows/update-rows';
+import { spendIds, updateBalances, writeChangeSet } from './rows/write-change-set';
 import { loadCrossTransfers } from './rows/cross-transfer-cache';
 import { catchUpGroups } from './rows/group-catch-up';
 import { loadLedgers } from './rows/ledger-cache';

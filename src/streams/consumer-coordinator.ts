@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { type ChangeSignal } from '../group/change-signal';
+import { type ChangeSignal } from '../platform/change-signal';
 import { NodeError } from '../errors/node-error';
 import { type ConsumerChange, type ConsumerMembership } from '../group/node-port';
 import { type CallMember, decodeBody, encodeJson, PEER_CALLS, PeerBodyError } from '../group/peers/peer-calls';

@@ -1,4 +1,4 @@
-import { type ChangeSignal } from '../group/change-signal';
+import { type ChangeSignal } from '../platform/change-signal';
 import { NodeError } from '../errors/node-error';
 import { type AssignedPartition, type ConsumerMembership } from '../group/node-port';
 import { type PartitionPosition } from '../ledger/commands/commands';

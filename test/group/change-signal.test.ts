@@ -1,4 +1,4 @@
-import { ChangeSignal } from '../../src/group/change-signal';
+import { ChangeSignal } from '../../src/platform/change-signal';
 
 const LONG = 60_000;
 

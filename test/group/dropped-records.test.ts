@@ -1,4 +1,4 @@
-import { ChangeSignal } from '../../src/group/change-signal';
+import { ChangeSignal } from '../../src/platform/change-signal';
 import { LedgerMachine } from '../../src/group/ledger-machine';
 import { OutcomeManager, type OutcomeDamageError } from '../../src/group/storage/outcome-manager';
 import { ProjectionFeed } from '../../src/group/projection-feed';

@@ -4,7 +4,7 @@ import { PEER_CALLS, decodeJson, encodeJson, encodeRecordPage } from '../../src/
 import { OutcomeDamageError } from '../../src/group/storage/outcome-manager';
 import { PeerRecords } from '../../src/group/peers/peer-records';
 import { ProjectionFeed } from '../../src/group/projection-feed';
-import { ChangeSignal } from '../../src/group/change-signal';
+import { ChangeSignal } from '../../src/platform/change-signal';
 import { RecordReader } from '../../src/group/storage/record-reader';
 import { CallError } from '../../src/raft/transport';
 import { BatchChain } from '../support/batch-chain';

@@ -1,6 +1,6 @@
 import type { FetchedBatch } from '../../src/projection/source';
 import { BatchKind } from '../../src/log/batch';
-import { ChangeSignal } from '../../src/group/change-signal';
+import { ChangeSignal } from '../../src/platform/change-signal';
 import { OutcomeDamageError } from '../../src/group/storage/outcome-manager';
 import { ProjectionFeed } from '../../src/group/projection-feed';
 import { BatchChain } from '../support/batch-chain';

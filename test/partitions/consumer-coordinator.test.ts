@@ -1,4 +1,4 @@
-import { ChangeSignal } from '../../src/group/change-signal';
+import { ChangeSignal } from '../../src/platform/change-signal';
 import { type AssignedPartition, type ConsumerChange, type ConsumerMembership } from '../../src/group/node-port';
 import { PEER_CALLS } from '../../src/group/peers/peer-calls';
 import { type Command, encodeCommand } from '../../src/ledger/commands/command-codec';

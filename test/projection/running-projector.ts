@@ -1,4 +1,5 @@
-import { Backoff } from '../../src/projection/pause';
+import { Backoff } from '../../src/platform/backoff';
+import { systemRandom } from '../../src/platform/environment';
 import { Projector } from '../../src/projection/projector';
 import { type ProjectionSource, type ProjectionStatus } from '../../src/projection/source';
 import { type TestDatabase } from './databases';
@@ -23,7 +24,7 @@ export class RunningProjector {
         this.status = status;
       },
       monotonic: () => performance.now(),
-      backoff: new Backoff(10, 100),
+      backoff: new Backoff(systemRandom, 10, 100),
     });
     this.done = running.run(this.stopping.signal);
   }

@@ -1,4 +1,4 @@
-import { ChangeSignal } from '../../src/group/change-signal';
+import { ChangeSignal } from '../../src/platform/change-signal';
 import type { GroupRuntime } from '../../src/group/group-runtime';
 import { PEER_CALLS } from '../../src/group/peers/peer-calls';
 import { ConsumerCoordinator } from '../../src/streams/consumer-coordinator';

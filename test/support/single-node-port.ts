@@ -34,7 +34,7 @@ import {
 } from '../../src/group/node-port';
 import { type TargetRules } from '../../src/security/allowed-targets';
 import { ConsumerCoordinator } from '../../src/streams/consumer-coordinator';
-import { ChangeSignal } from '../../src/group/change-signal';
+import { ChangeSignal } from '../../src/platform/change-signal';
 import { DryRunManager, type DryRunOptions } from '../../src/group/dry-run/dry-run-manager';
 import { PartitionedLedger } from '../../src/partitions/ledger-partitions';
 import { type Backend, type Cluster, type Streams } from '../../src/service/backend';

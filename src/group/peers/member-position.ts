@@ -5,7 +5,7 @@
 import { z } from 'zod';
 import type { RecordReader } from '../storage/record-reader';
 import type { Replica } from '../../raft/replica/replica';
-import type { ChangeSignal } from '../change-signal';
+import type { ChangeSignal } from '../../platform/change-signal';
 import type { LedgerMachine } from '../ledger-machine';
 import { decodeBody, encodeJson } from './peer-calls';
 import type { ReadBarrier } from '../read-barrier';

@@ -4,7 +4,7 @@ import type { EventLog } from '../../platform/environment';
 import type { NodeId } from '../../raft/core';
 import { ReplicaError } from '../../raft/replica/errors';
 import { CallError } from '../../raft/transport';
-import { ChangeSignal } from '../change-signal';
+import { ChangeSignal } from '../../platform/change-signal';
 import type { GroupEnvironment } from '../group-environment';
 import type { GroupRuntime } from '../group-runtime';
 import {

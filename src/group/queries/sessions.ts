@@ -1,5 +1,5 @@
 import { NodeError } from '../../errors/node-error';
-import { type ScheduleOnce } from '../change-signal';
+import { type ScheduleOnce } from '../../platform/change-signal';
 
 interface SessionsOptions<T> {
   /** A plural noun that names the sessions in error messages. */

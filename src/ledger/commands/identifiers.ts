@@ -132,6 +132,11 @@ export function formatId(id: TransferId): string {
   return id.kind === 'uuid' ? formatUuid(id.bytes) : id.text;
 }
 
+/** Returns the name of an account, or `#` and its handle. */
+export function formatAccountRef(account: { readonly name: string } | { readonly handle: number }): string {
+  return 'name' in account ? account.name : `#${account.handle}`;
+}
+
 /** Returns a string that is unique to the id, for use as a Map key. This is several times cheaper than `formatId`. */
 export function mapKeyOf(id: TransferId): string {
   // The key of a UUID has only characters below U+0100, so the prefix keeps the key of a text id distinct from it.

@@ -7,6 +7,7 @@
  * ```
  */
 import { MAX_MINOR, u128FromBytes } from './amounts';
+import type { TransferCommand } from './commands';
 import { hasTimestamp } from './id-time';
 import { type ValidationErrorName } from './result-codes';
 import { TransferFlag } from './transfer-fields';
@@ -69,6 +70,25 @@ export function readPackedRow(rows: Buffer, at = 0): PackedTransfer {
     flags: rows.readUInt32LE(at + 60),
   };
 }
+
+/** Returns the command that a packed row stands for. */
+export function packedCommand(row: Buffer): TransferCommand {
+  const { id, debitHandle, creditHandle, amount, code, userData, flags } = readPackedRow(row);
+  return {
+    kind: 'transfer',
+    id: { kind: 'uuid', bytes: Buffer.from(id.buffer, id.byteOffset, id.length) },
+    debit: { handle: debitHandle },
+    credit: { handle: creditHandle },
+    amount: { minor: amount },
+    ledger: '',
+    code,
+    userData,
+    metadata: NO_METADATA,
+    flags,
+  };
+}
+
+const NO_METADATA = Buffer.alloc(0);
 
 /**
  * Runs all stateless checks on a packed batch before it is written to the log. Each row is checked in the order given

@@ -7,7 +7,7 @@ import { LogRecordField, decodeCommand, encodeCommand, type Command } from './co
 import { formatUuid, parseUuid } from './identifiers';
 import { invariant } from '../invariant';
 import { decodeOutcomeRow, isOutcomeRowSet, type OutcomeRow } from './outcome-row';
-import { PACKED_ROW_BYTES, readPackedRow } from './packed-rows';
+import { PACKED_ROW_BYTES, packedCommand } from './packed-rows';
 import { ResultCode } from './result-codes';
 import { WireReader, WireType, WireWriter } from './wire';
 
@@ -69,8 +69,7 @@ export function recordValue(
   const record = new WireWriter();
   // The bytes of a malformed record may not be a protobuf message, so they go into a field of type bytes.
   if (row.result === ResultCode.MALFORMED_RECORD) record.message(LogRecordField.UNDECODABLE, bytes);
-  else if (width === PACKED_ROW_BYTES) record.raw(encodePackedCommand(bytes));
-  else record.raw(bytes);
+  else record.raw(commandValue(width, bytes));
   record.message(LogRecordField.OUTCOME, encodeOutcome(row, ledgerCodes(row.ledgerNumber) ?? '', holds, names));
   return record.finish();
 }
@@ -89,23 +88,7 @@ export function commandOfRecordValue(value: Buffer): Command | undefined {
 
 /** Like {@link recordValue}, but for a record whose outcome is not known. The value contains only the command. */
 export function commandValue(width: number, bytes: Buffer): Buffer {
-  return width === PACKED_ROW_BYTES ? encodePackedCommand(bytes) : bytes;
-}
-
-function encodePackedCommand(bytes: Buffer): Buffer {
-  const row = readPackedRow(bytes);
-  return encodeCommand({
-    kind: 'transfer',
-    id: { kind: 'uuid', bytes: Buffer.from(row.id) },
-    debit: { handle: row.debitHandle },
-    credit: { handle: row.creditHandle },
-    amount: { minor: row.amount },
-    ledger: '',
-    code: row.code,
-    userData: row.userData,
-    metadata: Buffer.alloc(0),
-    flags: row.flags,
-  });
+  return width === PACKED_ROW_BYTES ? encodeCommand(packedCommand(bytes)) : bytes;
 }
 
 function encodeOutcome(

@@ -1,5 +1,5 @@
 import { groupNotFound, NodeError } from '../../errors/node-error';
-import type { ChangeSignal } from '../../group/change-signal';
+import type { ChangeSignal } from '../../platform/change-signal';
 import type { GroupRuntime } from '../../group/group-runtime';
 import { LocalGroup, type ServingGroup } from '../../group/local-group';
 import type { GroupPort, NodeInfo, Readiness } from '../../group/node-port';

@@ -1,4 +1,4 @@
-import { ChangeSignal } from '../../group/change-signal';
+import { ChangeSignal } from '../../platform/change-signal';
 import { type GroupEnvironment, systemEnvironment } from '../../group/group-environment';
 import type { CatalogReader } from '../../ledger/reader';
 

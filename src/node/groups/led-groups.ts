@@ -1,4 +1,4 @@
-import { ChangeSignal } from '../../group/change-signal';
+import { ChangeSignal } from '../../platform/change-signal';
 import type { GroupEnvironment } from '../../group/group-environment';
 import type { GroupRuntime } from '../../group/group-runtime';
 import { NodeError } from '../../errors/node-error';

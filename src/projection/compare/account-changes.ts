@@ -6,6 +6,7 @@ import {
   type OpenAccountCommand,
   type UpdateAccountCommand,
 } from '../../ledger/commands/command-codec';
+import { formatAccountRef } from '../../ledger/commands/identifiers';
 import { type AccountView, type LedgerReader, type LedgerView } from '../../ledger/reader';
 import { ResultCode, resultName } from '../../ledger/commands/result-codes';
 import { type DecidedRecord, isMalformed, type LogRecord } from './records';
@@ -84,7 +85,7 @@ export class AccountChanges {
     const after = before && result === ResultCode.OK ? applyUpdate(before, command) : before;
     if (after) this.settings.set(handle, after);
     const { account: accountRef } = command;
-    const unknown = handle !== 0 ? null : 'name' in accountRef ? accountRef.name : `#${accountRef.handle}`;
+    const unknown = handle !== 0 ? null : formatAccountRef(accountRef);
     const values = [
       String(context.group),
       context.time,

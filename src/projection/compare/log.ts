@@ -44,6 +44,17 @@ const CALLER_TABLE: ComparedTable = {
   offset: 'last_offset',
 };
 
+const TABLES = [
+  TRANSFER_TABLE,
+  CHANGE_TABLE,
+  BATCH_TABLE,
+  MALFORMED_TABLE,
+  CALLER_TABLE,
+  ENDED_SIDE_TABLE,
+  CHART_TABLE,
+  LABEL_CHANGE_TABLE,
+];
+
 /** A batch that the replay has not applied yet. */
 interface PendingBatch {
   readonly header: BatchHeader;
@@ -68,14 +79,7 @@ export class LogComparison {
     private readonly group: number,
     /** The first offset that is compared, where the replay begins. */
     readonly from: number,
-    private readonly transfers: TableComparison,
-    private readonly changes: TableComparison,
-    private readonly batches: TableComparison,
-    private readonly malformed: TableComparison,
-    private readonly callers: TableComparison,
-    private readonly endedSides: TableComparison,
-    private readonly charts: TableComparison,
-    private readonly labelChanges: TableComparison,
+    private readonly tables: ReadonlyMap<ComparedTable, TableComparison>,
     private readonly steps: CrossTransferSteps,
   ) {}
 
@@ -90,21 +94,9 @@ export class LogComparison {
     differences: Differences,
     initial?: LedgerReader,
   ): Promise<LogComparison> {
-    const open = (table: ComparedTable): Promise<TableComparison> =>
-      TableComparison.open(queries, table, group, from, differences);
-    return new LogComparison(
-      group,
-      from,
-      await open(TRANSFER_TABLE),
-      await open(CHANGE_TABLE),
-      await open(BATCH_TABLE),
-      await open(MALFORMED_TABLE),
-      await open(CALLER_TABLE),
-      await open(ENDED_SIDE_TABLE),
-      await open(CHART_TABLE),
-      await open(LABEL_CHANGE_TABLE),
-      new CrossTransferSteps(group, initial),
-    );
+    const tables = new Map<ComparedTable, TableComparison>();
+    for (const table of TABLES) tables.set(table, await TableComparison.open(queries, table, group, from, differences));
+    return new LogComparison(group, from, tables, new CrossTransferSteps(group, initial));
   }
 
   /**
@@ -130,24 +122,30 @@ export class LogComparison {
     const events = decidedRecords(records, header, outcomes);
     const at = [String(this.group), context.time];
     const steps = events.map((event) => this.steps.next(event, context.time));
-    await this.transfers.expect(this.transferRows(events, steps, context, reader));
-    await this.changes.expect(changes.rows(events, reader, context));
-    await this.batches.expect([{ offset: lastOffset, values: [String(this.group), String(baseOffset), context.time] }]);
+    const expect = (table: ComparedTable, rows: ExpectedRow[]): Promise<void> => this.tables.get(table)!.expect(rows);
+    await expect(TRANSFER_TABLE, this.transferRows(events, steps, context, reader));
+    await expect(CHANGE_TABLE, changes.rows(events, reader, context));
+    await expect(BATCH_TABLE, [{ offset: lastOffset, values: [String(this.group), String(baseOffset), context.time] }]);
     const callers = [...this.callerRows(records, baseOffset), ...this.stepCallerRows(events, steps)];
-    await this.callers.expect(callers.sort((a, b) => a.offset - b.offset));
-    await this.endedSides.expect(steps.flatMap(({ ended }) => ended ?? []));
-    await this.charts.expect(chartRows(events));
-    await this.labelChanges.expect(labelChangeRows(events));
-    const malformed = events.filter(isMalformed);
-    await this.malformed.expect(malformed.map(({ bytes, offset }) => ({ offset, values: [...at, bytesText(bytes)] })));
+    await expect(
+      CALLER_TABLE,
+      callers.sort((a, b) => a.offset - b.offset),
+    );
+    await expect(
+      ENDED_SIDE_TABLE,
+      steps.flatMap(({ ended }) => ended ?? []),
+    );
+    await expect(CHART_TABLE, chartRows(events));
+    await expect(LABEL_CHANGE_TABLE, labelChangeRows(events));
+    const malformed = events
+      .filter(isMalformed)
+      .map(({ bytes, offset }) => ({ offset, values: [...at, bytesText(bytes)] }));
+    await expect(MALFORMED_TABLE, malformed);
   }
 
   /** Finishes the comparison and returns the last batch, or undefined if there was none. */
   async end(): Promise<LastBatch | undefined> {
-    const { transfers, changes, batches, malformed, callers, endedSides, charts, labelChanges } = this;
-    for (const table of [transfers, changes, batches, malformed, callers, endedSides, charts, labelChanges]) {
-      await table.end();
-    }
+    for (const table of this.tables.values()) await table.end();
     return this.last;
   }
 

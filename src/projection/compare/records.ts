@@ -1,4 +1,5 @@
 /** Decodes the records of a batch and their outcomes for the comparisons. */
+import { packedCommand } from '../../ledger/commands/packed-rows';
 import { type BatchHeader, BatchKind, payloadOf } from '../../log/batch';
 import { type Chunk, chunksIfValid, LEDGER_ROW_BYTES, RecordType } from '../../log/chunk';
 import {
@@ -13,7 +14,6 @@ import {
   OUTCOME_ROW_BYTES,
   type OutcomeRow,
 } from '../../ledger/commands/outcome-row';
-import { readPackedRow } from '../../ledger/commands/packed-rows';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { decidedRecord } from '../../ledger/splits/leg-records';
 import { refusedSend } from '../../ledger/splits/refused-send';
@@ -87,28 +87,12 @@ function recordOf(chunk: Chunk, ordinal: number): LogRecord {
   const bytes = chunk.record(ordinal);
   const { subject } = chunk;
   if (chunk.type !== RecordType.Ledger) return { bytes, command: undefined, subject };
-  const command = chunk.width === LEDGER_ROW_BYTES ? decodePackedTransfer(bytes) : decodeCommand(bytes);
+  const command = chunk.width === LEDGER_ROW_BYTES ? packedCommand(bytes) : decodeCommand(bytes);
   if (command?.kind !== 'split') return { bytes, subject, command };
   return {
     bytes,
     subject,
     command,
     asLeg: (outcomes, at) => decodeCommand(decidedRecord(chunk, ordinal, outcomes, at)),
-  };
-}
-
-function decodePackedTransfer(bytes: Buffer): TransferCommand {
-  const row = readPackedRow(bytes);
-  return {
-    kind: 'transfer',
-    id: { kind: 'uuid', bytes: Buffer.from(row.id.buffer, row.id.byteOffset, row.id.length) },
-    debit: { handle: row.debitHandle },
-    credit: { handle: row.creditHandle },
-    amount: { minor: row.amount },
-    ledger: '',
-    code: row.code,
-    userData: row.userData,
-    metadata: EMPTY_BUFFER,
-    flags: row.flags,
   };
 }

@@ -2,6 +2,8 @@
  * Answers history queries in the projection process. It limits their concurrency, and makes each query wait until the
  * projection is recent enough.
  */
+import { ChangeSignal } from '../../platform/change-signal';
+import { SlotQueue } from '../slot-queue';
 import { queryActivity } from './activity-query';
 import { querySearch } from './search-query';
 import { querySums } from './sums-query';
@@ -46,16 +48,23 @@ export class HistoryService {
   private projected: AsOf = { index: 0, offset: -1 };
   private pausedSince: number | undefined;
   private pauseReason = '';
-  private running = 0;
-  private readonly queue: (() => void)[] = [];
-  private readonly watchers = new Set<() => void>();
+  private readonly slots: SlotQueue;
+  private readonly progress = new ChangeSignal();
 
   /** @param monotonic a monotonic clock, in milliseconds */
   constructor(
     private readonly database: HistoryDatabase,
     private readonly owner: Pick<ProjectorIdentity, 'clusterId' | 'group'>,
     private readonly monotonic: () => number,
-  ) {}
+  ) {
+    const busy = (why: string) => (): Error => new HistoryRefusal('BUSY', `${why}; try again later.`);
+    this.slots = new SlotQueue({
+      maxRunning: database.maxConcurrency,
+      maxWaiting: MAX_WAITING,
+      queueFull: busy(`${MAX_WAITING} history queries are already waiting`),
+      abandoned: busy('This history query timed out while waiting for other queries to finish'),
+    });
+  }
 
   /** Must be called with every status report from the projector. */
   onStatus({ state, why: pauseReason, checkpointIndex, checkpointOffset }: ProjectionStatus): void {
@@ -63,7 +72,7 @@ export class HistoryService {
     if (state === 'running') this.projected = { index: checkpointIndex, offset: checkpointOffset };
     if (state === 'paused' && pauseReason !== STANDING_BY) this.pausedSince ??= this.monotonic();
     else this.pausedSince = undefined;
-    for (const wake of this.watchers) wake();
+    this.progress.notify();
   }
 
   /**
@@ -75,27 +84,26 @@ export class HistoryService {
   async execute<Q extends HistoryQuery>(query: Q, required: AsOf, timeoutMs: number): Promise<HistoryResultOf<Q>> {
     const startedAt = this.monotonic();
     const deadline = startedAt + timeoutMs;
-    const listDeadline = startedAt + timeoutMs * LIST_TIMEOUT_FRACTION;
+    const atDeadline = (): AbortSignal => AbortSignal.timeout(Math.max(0, Math.ceil(deadline - this.monotonic())));
+    const isLate = (): boolean => this.monotonic() >= startedAt + timeoutMs * LIST_TIMEOUT_FRACTION;
+    const onFailure = (error: unknown): undefined => {
+      if (!(error instanceof HistoryNotReadyError)) throw queryFailedError(error);
+      this.pauseReason = error.message;
+    };
     for (;;) {
       await this.waitFor(required, deadline);
-      await this.acquireSlot(deadline);
-      try {
-        const queryResult = await this.queryResult(query, () => this.monotonic() >= listDeadline);
-        if (queryResult) return queryResult as HistoryResultOf<Q>;
-        this.projected = { index: 0, offset: -1 };
-      } catch (error) {
-        if (!(error instanceof HistoryNotReadyError)) throw queryFailedError(error);
-        this.pauseReason = error.message;
-        this.projected = { index: 0, offset: -1 };
-      } finally {
-        this.releaseSlot();
-      }
+      const queryResult = await this.slots.run(atDeadline, () => this.queryResult(query, isLate).catch(onFailure));
+      if (queryResult) return queryResult as HistoryResultOf<Q>;
+      this.projected = { index: 0, offset: -1 };
       if (this.monotonic() >= deadline) throw this.behindError(required);
-      await this.waitForProgress(POLL_INTERVAL_MS);
+      await this.progress.next(POLL_INTERVAL_MS);
     }
   }
 
-  private queryResult(query: HistoryQuery, isLate: () => boolean): Promise<HistoryResultOf<HistoryQuery> | undefined> {
+  private async queryResult(
+    query: HistoryQuery,
+    isLate: () => boolean,
+  ): Promise<HistoryResultOf<HistoryQuery> | undefined> {
     const { database } = this;
     const { group } = this.owner;
     if (query.kind === 'activity') return queryActivity(database, group, query);
@@ -118,7 +126,7 @@ export class HistoryService {
         );
       }
       if (now >= deadline) throw this.behindError(required);
-      await this.waitForProgress(Math.min(POLL_INTERVAL_MS, deadline - now));
+      await this.progress.next(Math.min(POLL_INTERVAL_MS, deadline - now));
     }
   }
 
@@ -139,54 +147,6 @@ export class HistoryService {
 
   private describeLag(required: AsOf): string {
     return `It is at Raft index ${this.projected.index}, but the query needs ${required.index}.`;
-  }
-
-  private async acquireSlot(deadline: number): Promise<void> {
-    if (this.running < this.database.maxConcurrency) {
-      this.running++;
-      return;
-    }
-    if (this.queue.length >= MAX_WAITING) {
-      throw new HistoryRefusal('BUSY', `${MAX_WAITING} history queries are already waiting; try again later.`);
-    }
-    await new Promise<void>((resolve, reject) => {
-      const onSlotFree = (): void => {
-        clearTimeout(timer);
-        resolve();
-      };
-      const timer = setTimeout(
-        () => {
-          this.queue.splice(this.queue.indexOf(onSlotFree), 1);
-          reject(
-            new HistoryRefusal(
-              'BUSY',
-              'This history query timed out while waiting for other queries to finish; try again later.',
-            ),
-          );
-        },
-        Math.max(0, deadline - this.monotonic()),
-      );
-      this.queue.push(onSlotFree);
-    });
-  }
-
-  /** Hands the slot to the query that has waited longest, or frees it. */
-  private releaseSlot(): void {
-    const waiting = this.queue.shift();
-    if (waiting) waiting();
-    else this.running--;
-  }
-
-  private waitForProgress(maxWaitMs: number): Promise<void> {
-    return new Promise((resolve) => {
-      const done = (): void => {
-        clearTimeout(timer);
-        this.watchers.delete(done);
-        resolve();
-      };
-      const timer = setTimeout(done, maxWaitMs);
-      this.watchers.add(done);
-    });
   }
 }
 

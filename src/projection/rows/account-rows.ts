@@ -7,7 +7,7 @@ import {
   type OpenAccountCommand,
   type UpdateAccountCommand,
 } from '../../ledger/commands/command-codec';
-import { isLedgerCode } from '../../ledger/commands/identifiers';
+import { formatAccountRef, isLedgerCode } from '../../ledger/commands/identifiers';
 import { type OutcomeRow } from '../../ledger/commands/outcome-row';
 import { ResultCode, resultName } from '../../ledger/commands/result-codes';
 import { type ChangedAccounts } from './changed-accounts';
@@ -19,15 +19,9 @@ import { type AccountCache } from './account-cache';
 import { type CachedLedger, type LedgerCache } from './ledger-cache';
 import { type RecordContext } from './record-context';
 import { type NewRows } from './table-rows';
-import { type Labels } from '../../ledger/labels/labels';
 
 /** The fields of a new account other than its limits and closed flag. */
-interface AccountExtras {
-  readonly userData: bigint;
-  readonly metadata: Buffer;
-  readonly importedTime?: number | undefined;
-  readonly labels?: Labels | undefined;
-}
+type AccountExtras = Pick<OpenAccountCommand, 'userData' | 'metadata' | 'importedTime' | 'labels'>;
 
 /**
  * Writes rows for ledgers, accounts and account changes. It applies no ledger rules, and only records what the outcomes
@@ -54,8 +48,8 @@ export class AccountRows {
     ledgers.int4(scale);
     ledgers.bool(command.autoOpen);
     ledgers.ascii(halfUp ? 'half_up' : 'reject');
-    limitOrNull(ledgers, defaultMinBalance, scale);
-    limitOrNull(ledgers, defaultMaxBalance, scale);
+    ledgers.numericOrNull(defaultMinBalance, scale);
+    ledgers.numericOrNull(defaultMaxBalance, scale);
     ledgers.timestamptz(time);
     ledgers.int8(offset);
   }
@@ -123,10 +117,8 @@ export class AccountRows {
     changes.int8(context.offset);
     changes.timestamptz(context.time);
     changes.ascii(resultName(outcome.result));
-    if (account) changes.int8(account.handle);
-    else changes.null();
-    if (account) changes.null();
-    else changes.text('name' in command.account ? command.account.name : `#${command.account.handle}`);
+    changes.int8OrNull(account?.handle);
+    changes.textOrNull(account ? undefined : formatAccountRef(command.account));
     settings(changes, before, account?.ledger);
     settings(changes, account?.settings, account?.ledger);
   }
@@ -158,15 +150,14 @@ export class AccountRows {
     accounts.int8(handle);
     accounts.text(name);
     accounts.ascii(ledger.code);
-    limitOrNull(accounts, settings.min, ledger.scale);
-    limitOrNull(accounts, settings.max, ledger.scale);
+    accounts.numericOrNull(settings.min, ledger.scale);
+    accounts.numericOrNull(settings.max, ledger.scale);
     accounts.bool(settings.closed);
     accounts.numeric(extras.userData, 0);
     accounts.bytes(extras.metadata);
     accounts.timestamptz(time);
     accounts.int8(offset);
-    if (extras.importedTime === undefined) accounts.null();
-    else accounts.timestamptz(extras.importedTime);
+    accounts.timestamptzOrNull(extras.importedTime);
     accounts.jsonOrNull(extras.labels);
   }
 }
@@ -184,8 +175,8 @@ function applyUpdate(
 }
 
 function settings(rows: CopyRows, values: AccountSettings | undefined, ledger: CachedLedger | undefined): void {
-  limitOrNull(rows, values?.min, ledger?.scale ?? 0);
-  limitOrNull(rows, values?.max, ledger?.scale ?? 0);
+  rows.numericOrNull(values?.min, ledger?.scale ?? 0);
+  rows.numericOrNull(values?.max, ledger?.scale ?? 0);
   if (values === undefined) rows.null();
   else rows.bool(values.closed);
 }
@@ -197,9 +188,4 @@ function limitOf(spec: LimitSpec, side: 'min' | 'max', ledger: CachedLedger): bi
   if (typeof limit !== 'bigint')
     throw new Error(`An account was given "${spec.text}" as its ${side} balance, which is not a valid limit.`);
   return limit;
-}
-
-function limitOrNull(rows: CopyRows, limit: bigint | undefined, scale: number): void {
-  if (limit === undefined) rows.null();
-  else rows.numeric(limit, scale);
 }

@@ -1,4 +1,3 @@
-import { formatMinor } from '../../ledger/commands/amounts';
 import { minus, plus, type Quantity } from './exact-sum';
 import { type CachedLedger } from './ledger-cache';
 import { NO_GROUP } from './name-groups';
@@ -68,11 +67,6 @@ export class CachedAccount {
   applyCredit({ moved, held, released }: Effect, offset: number): void {
     this.receive(moved, offset);
     this.creditsPending = minus(plus(this.creditsPending, held), released);
-  }
-
-  /** Formats a quantity as Postgres prints it, at the ledger's scale. */
-  text(quantity: Quantity): string {
-    return formatMinor(BigInt(quantity), this.ledger.scale);
   }
 
   private recordChange(offset: number): void {

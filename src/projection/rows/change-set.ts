@@ -1,6 +1,7 @@
+import { isSystemCommand } from '../../ledger/command-requirements';
 import { BatchKind, type BatchHeader, payloadOf, verifyBatch } from '../../log/batch';
-import { type Chunk, ChunkFormatError, iterateChunks, RecordType } from '../../log/chunk';
-import { type Command, decodeCommand, type TransferCommand } from '../../ledger/commands/command-codec';
+import { type Chunk, chunksIfValid, RecordType } from '../../log/chunk';
+import { type Command, decodeCommand } from '../../ledger/commands/command-codec';
 import {
   decodeOutcomeRow,
   isOutcomeRowSet,
@@ -8,7 +9,7 @@ import {
   OutcomeFlag,
   type OutcomeRow,
 } from '../../ledger/commands/outcome-row';
-import { PACKED_ROW_BYTES, readPackedRow } from '../../ledger/commands/packed-rows';
+import { PACKED_ROW_BYTES, packedCommand } from '../../ledger/commands/packed-rows';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { AccountRows } from './account-rows';
 import { ChangedAccounts } from './changed-accounts';
@@ -215,7 +216,7 @@ export class ChangeSet {
   /** Adds the records of a batch. If the payload is malformed, its records have outcomes but no bytes. */
   private addRecords(header: BatchHeader, payload: Buffer, outcomes: Buffer): void {
     let ordinal = 0;
-    const chunks = chunksOf(payload);
+    const chunks = chunksIfValid(payload);
     this.addCallers(header, chunks);
     for (const chunk of chunks) {
       const count = Math.min(chunk.count, header.count - ordinal);
@@ -351,12 +352,12 @@ export class ChangeSet {
   /** Adds the records of a system batch. They have no offsets, so no outcomes are stored for them. */
   private addSystemRecords(header: BatchHeader, payload: Buffer): void {
     const context = { group: this.group, offset: -1, time: header.time };
-    for (const chunk of chunksOf(payload)) {
+    for (const chunk of chunksIfValid(payload)) {
       if (chunk.type !== RecordType.Ledger || chunk.width !== 0) continue;
       for (let i = 0; i < chunk.count; i++) {
         const command = decodeCommand(chunk.record(i));
         if (command?.kind === 'create_ledger') this.accountRows.addSystemLedger(command, context);
-        else if (command && !COMMANDS_WITHOUT_ROWS.has(command.kind)) {
+        else if (command && !isSystemCommand(command.kind)) {
           throw new Error(
             `Batch ${header.index} of the system has a command "${command.kind}" whose outcome this program cannot know: upgrade this node.`,
           );
@@ -364,54 +365,6 @@ export class ChangeSet {
       }
     }
   }
-}
-
-/** System commands that produce no rows. */
-const COMMANDS_WITHOUT_ROWS: ReadonlySet<Command['kind']> = new Set<Command['kind']>([
-  'set_dedup_age',
-  'use_placement_keys',
-  'create_access_key',
-  'revoke_access_key',
-  'set_access_policy',
-  'claim_id',
-  'create_stream',
-  'delete_stream',
-  'place_group',
-  'set_replication',
-  'commit_positions',
-  'create_webhook',
-  'delete_webhook',
-  'report_webhook',
-  'rotate_webhook_secret',
-  'delete_consumer',
-]);
-
-/**
- * Returns the chunks of a payload. As in the state machine, a payload that is malformed anywhere has no chunks at all.
- */
-function chunksOf(payload: Buffer): readonly Chunk[] {
-  try {
-    return iterateChunks(payload);
-  } catch (error) {
-    if (error instanceof ChunkFormatError) return [];
-    throw error;
-  }
-}
-
-function packedCommand(bytes: Buffer): TransferCommand {
-  const { id, debitHandle, creditHandle, amount, code, userData, flags } = readPackedRow(bytes);
-  return {
-    kind: 'transfer',
-    id: { kind: 'uuid', bytes: Buffer.from(id.buffer, id.byteOffset, id.length) },
-    debit: { handle: debitHandle },
-    credit: { handle: creditHandle },
-    amount: { minor: amount },
-    ledger: '',
-    code,
-    userData,
-    metadata: EMPTY_BUFFER,
-    flags,
-  };
 }
 
 const TWO_TO_32 = 2 ** 32;

@@ -2,6 +2,7 @@ import { formatMinor } from '../../ledger/commands/amounts';
 import { type ChangedBalance } from './balance-updates';
 import { type CachedAccount } from './cached-account';
 import { type CopyRows } from './copy-rows';
+import type { UpdateRow } from './update-rows';
 
 let lastNumber = 0;
 
@@ -11,14 +12,10 @@ export class ChangedAccounts {
   private readonly accounts: CachedAccount[] = [];
   private readonly withChangedSettings: CachedAccount[] = [];
   private changed: ChangedBalance[] = [];
-  private settings: string[] = [];
+  private settings: UpdateRow[] = [];
 
   get size(): number {
     return this.accounts.length;
-  }
-
-  get settingsUpdateCount(): number {
-    return this.withChangedSettings.length;
   }
 
   /** Registers an account that is about to be changed. Call this before making the change. */
@@ -48,7 +45,7 @@ export class ChangedAccounts {
   end(balances: CopyRows): void {
     this.copyOpened(balances);
     this.changed = this.accounts.filter((account) => account.openedIn !== this.number).map(balanceOf);
-    this.settings = this.buildSettingsArrays();
+    this.settings = this.withChangedSettings.map(settingsOf);
   }
 
   /** The new balances of accounts that already had a row. Only valid after {@link end}. */
@@ -56,8 +53,8 @@ export class ChangedAccounts {
     return this.changed;
   }
 
-  /** Array literals of handle, minimum, maximum and closed for the updated accounts. Only valid after {@link end}. */
-  settingsArrays(): readonly string[] {
+  /** Returns the handle, limits and closed flag of each account whose settings changed. Call it after `end`. */
+  settingsUpdates(): readonly UpdateRow[] {
     return this.settings;
   }
 
@@ -74,20 +71,8 @@ export class ChangedAccounts {
       balances.int8(account.version);
       balances.int8(account.lastOffset);
       balances.int4(account.nameGroup);
-      if (Number.isSafeInteger(account.firstEffective)) balances.timestamptz(account.firstEffective);
-      else balances.null();
+      balances.timestamptzOrNull(Number.isSafeInteger(account.firstEffective) ? account.firstEffective : undefined);
     }
-  }
-
-  private buildSettingsArrays(): string[] {
-    const columns: (string | number)[][] = [[], [], [], []];
-    for (const { handle, ledger, settings } of this.withChangedSettings) {
-      columns[0]?.push(handle);
-      columns[1]?.push(limitText(settings.min, ledger.scale) ?? 'NULL');
-      columns[2]?.push(limitText(settings.max, ledger.scale) ?? 'NULL');
-      columns[3]?.push(String(settings.closed));
-    }
-    return columns.map((column) => `{${column.join(',')}}`);
   }
 }
 
@@ -106,6 +91,8 @@ function balanceOf(account: CachedAccount): ChangedBalance {
   };
 }
 
-function limitText(limit: bigint | undefined, scale: number): string | undefined {
-  return limit === undefined ? undefined : formatMinor(limit, scale);
+function settingsOf({ handle, ledger, settings: { min, max, closed } }: CachedAccount): UpdateRow {
+  const limitText = (limit: bigint | undefined): string =>
+    limit === undefined ? 'NULL' : formatMinor(limit, ledger.scale);
+  return [handle, limitText(min), limitText(max), closed];
 }

@@ -1,6 +1,9 @@
+import { encodeTransfer } from '../../ledger/commands/command-codec';
+import { formatAccountRef } from '../../ledger/commands/identifiers';
 import { type CopyRows } from './copy-rows';
-import { keyOf, type CachedCrossTransfer, storedCommand } from './cross-transfer-cache';
+import { keyOf, type CachedCrossTransfer } from './cross-transfer-cache';
 import { type RecordContext } from './record-context';
+import type { UpdateRow } from './update-rows';
 
 /**
  * The status of one side of a cross-partition transfer. Until the transfer is decided, the payer's side is `trying` and
@@ -33,11 +36,6 @@ export class ChangedCrossTransfers {
   >();
   private readonly ends = new Map<string, { readonly crossTransfer: CachedCrossTransfer; readonly end: SideState }>();
 
-  /** Number of existing rows that have to be updated. */
-  get updates(): number {
-    return this.existingRowUpdates().length;
-  }
-
   begin(crossTransfer: NewCrossTransfer, initialState: SideState): void {
     this.started.set(keyOf(crossTransfer.side, crossTransfer.from, crossTransfer.start), {
       crossTransfer,
@@ -60,8 +58,8 @@ export class ChangedCrossTransfers {
       rows.int8(crossTransfer.start);
       rows.int4(crossTransfer.to);
       rows.text(crossTransfer.id);
-      rows.text(nameOf(crossTransfer, 'debit'));
-      rows.text(nameOf(crossTransfer, 'credit'));
+      rows.text(formatAccountRef(crossTransfer.transfer.debit));
+      rows.text(formatAccountRef(crossTransfer.transfer.credit));
       rows.text(crossTransfer.ledger);
       rows.numeric(crossTransfer.amount, crossTransfer.scale);
       rows.text(crossTransfer.subject);
@@ -74,37 +72,18 @@ export class ChangedCrossTransfers {
         rows.null();
       } else {
         rows.nulls(2);
-        rows.bytes(storedCommand(crossTransfer));
+        rows.bytes(encodeTransfer(crossTransfer.transfer));
       }
     }
   }
 
-  /**
-   * Returns the updates as array literals: side, payer's partition, start offset, status, result, time in microseconds,
-   * and end offset.
-   */
-  endArrays(): string[] {
-    const columns: (string | number)[][] = [[], [], [], [], [], [], []];
-    for (const { crossTransfer, end } of this.existingRowUpdates()) {
+  /** Returns the sides that end in this change set and whose rows are already in the database. */
+  endUpdates(): UpdateRow[] {
+    return [...this.ends].flatMap(([key, { crossTransfer, end }]) => {
       const { side, from, start } = crossTransfer;
-      const values = [side, from, start, end.status, end.result, end.place.time, end.place.offset];
-      values.forEach((value, i) => columns[i]?.push(value));
-    }
-    return columns.map((column) => `{${column.join(',')}}`);
+      return this.started.has(key)
+        ? []
+        : [[side, from, start, end.status, end.result, end.place.time, end.place.offset]];
+    });
   }
-
-  private existingRowUpdates(): readonly { readonly crossTransfer: CachedCrossTransfer; readonly end: SideState }[] {
-    return [...this.ends].flatMap(([key, end]) => (this.started.has(key) ? [] : [end]));
-  }
-}
-
-/**
- * Returns an account's name. Cross-partition transfers always refer to accounts by name, so the handle is a fallback.
- */
-function nameOf(
-  { transfer }: { readonly transfer: CachedCrossTransfer['transfer'] },
-  side: 'debit' | 'credit',
-): string {
-  const account = transfer[side];
-  return 'name' in account ? account.name : `#${account.handle}`;
 }

@@ -3,6 +3,7 @@ import { type Queries } from '../database';
 import { toQuantity, type Quantity } from './exact-sum';
 import { minorUnits } from './ledger-cache';
 import { formatMinor } from '../../ledger/commands/amounts';
+import type { UpdateRow } from './update-rows';
 
 export type HoldEnd = 'posted' | 'voided' | 'expired';
 
@@ -38,13 +39,6 @@ export class ChangedHolds {
 
   constructor(private readonly group: number) {}
 
-  /** Number of existing rows that have to be updated. */
-  get updates(): number {
-    let count = 0;
-    for (const number of this.ends.keys()) if (!this.created.has(number)) count++;
-    return count;
-  }
-
   create(hold: NewHold): void {
     if (this.created.has(hold.number))
       throw new Error(`Hold ${hold.number} is created by the log for the second time.`);
@@ -61,12 +55,12 @@ export class ChangedHolds {
   }
 
   /** Returns the changes for an UPDATE that runs after the new rows were written. Amounts are decimals. */
-  changeList(): { readonly number: number; readonly added: string; readonly micros: number | undefined }[] {
-    return Array.from(this.changes, ([number, { added, scale, expiresAt }]) => ({
+  changeUpdates(): UpdateRow[] {
+    return Array.from(this.changes, ([number, { added, scale, expiresAt }]) => [
       number,
-      added: formatMinor(added, scale),
-      micros: expiresAt,
-    }));
+      formatMinor(added, scale),
+      expiresAt ?? 'NULL',
+    ]);
   }
 
   end(number: number, status: HoldEnd, offset: number): void {
@@ -107,23 +101,15 @@ export class ChangedHolds {
       rows.int8(hold.debit);
       rows.int8(hold.credit);
       rows.numeric(hold.amount, hold.scale);
-      if (hold.expiresAt === undefined) rows.null();
-      else rows.timestamptz(hold.expiresAt);
+      rows.timestamptzOrNull(hold.expiresAt);
       rows.ascii(end?.status ?? 'pending');
-      if (end === undefined) rows.null();
-      else rows.int8(end.offset);
+      rows.int8OrNull(end?.offset);
     }
   }
 
-  /** Returns the updates as array literals: number, status and end offset. */
-  endArrays(): string[] {
-    const columns: (string | number)[][] = [[], [], []];
-    for (const [number, { status, offset }] of this.ends) {
-      if (this.created.has(number)) continue;
-      columns[0]?.push(number);
-      columns[1]?.push(status);
-      columns[2]?.push(offset);
-    }
-    return columns.map((column) => `{${column.join(',')}}`);
+  /** Returns the holds that end in this change set and whose rows are already in the database. */
+  endUpdates(): UpdateRow[] {
+    const ends = [...this.ends].filter(([number]) => !this.created.has(number));
+    return ends.map(([number, { status, offset }]) => [number, status, offset]);
   }
 }

@@ -80,6 +80,26 @@ export class CopyRows {
     this.at = this.buffer.writeBigInt64BE(INFINITY, this.at);
   }
 
+  int8OrNull(value: number | undefined): void {
+    if (value === undefined) this.null();
+    else this.int8(value);
+  }
+
+  numericOrNull(minor: bigint | number | undefined, scale: number): void {
+    if (minor === undefined) this.null();
+    else this.numeric(minor, scale);
+  }
+
+  textOrNull(value: string | undefined): void {
+    if (value === undefined) this.null();
+    else this.text(value);
+  }
+
+  timestamptzOrNull(micros: number | undefined): void {
+    if (micros === undefined) this.null();
+    else this.timestamptz(micros);
+  }
+
   /**
    * @param minor the value in units of 10^-scale
    * @param scale the number of digits after the decimal point that Postgres shows, 0 or more
@@ -102,8 +122,7 @@ export class CopyRows {
 
   /** Writes an object as `jsonb`, whose binary format is the version number 1 followed by the text. */
   jsonOrNull(value: object | undefined): void {
-    if (value === undefined) this.null();
-    else this.text(`\u0001${JSON.stringify(value)}`);
+    this.textOrNull(value && `\u0001${JSON.stringify(value)}`);
   }
 
   /** A faster alternative to {@link text} for ASCII-only values, such as result names, ledger codes and UUIDs. */

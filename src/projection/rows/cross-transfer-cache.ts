@@ -1,4 +1,4 @@
-import { type CrossTransferRequest, decodeTransferCommand, encodeTransfer } from '../../ledger/commands/command-codec';
+import { type CrossTransferRequest, decodeTransferCommand } from '../../ledger/commands/command-codec';
 import { type Queries } from '../database';
 import { minorUnits } from './ledger-cache';
 
@@ -73,9 +73,4 @@ export async function loadCrossTransfers(database: Queries): Promise<CrossTransf
     });
   }
   return cache;
-}
-
-/** Encodes the `command` column, which {@link loadCrossTransfers} reads back. */
-export function storedCommand({ transfer }: CachedCrossTransfer): Buffer {
-  return encodeTransfer(transfer);
 }

@@ -1,6 +1,7 @@
 import { formatMinor } from '../../ledger/commands/amounts';
 import { plus, type Quantity } from './exact-sum';
 import { type CachedAccount } from './cached-account';
+import type { UpdateRow } from './update-rows';
 
 /** Bucket width of each level in microseconds: an exact moment, an hour and a day. */
 const BUCKETS = [0, 3_600_000_000, 86_400_000_000] as const;
@@ -50,20 +51,12 @@ export class DatedTotals {
     }
   }
 
-  /**
-   * Returns Postgres array literals: account, by-effective flag, level, bucket start in microseconds, debits, credits.
-   */
-  arrays(): string[] {
-    const columns: (string | number)[][] = [[], [], [], [], [], []];
-    for (const { account, at, byEffective, credits, debits, level } of this.totals.values()) {
-      columns[0]?.push(account.handle);
-      columns[1]?.push(String(byEffective));
-      columns[2]?.push(level);
-      columns[3]?.push(at);
-      columns[4]?.push(formatMinor(BigInt(debits), account.ledger.scale));
-      columns[5]?.push(formatMinor(BigInt(credits), account.ledger.scale));
-    }
-    return columns.map((column) => `{${column.join(',')}}`);
+  /** Returns what to add to the total of each account, time basis, level and time. */
+  updates(): UpdateRow[] {
+    return Array.from(this.totals.values(), ({ account, at, byEffective, credits, debits, level }) => {
+      const sums = [debits, credits].map((sum) => formatMinor(BigInt(sum), account.ledger.scale));
+      return [account.handle, byEffective, level, at, ...sums];
+    });
   }
 
   private totalFor(account: CachedAccount, byEffective: boolean, level: number, at: number): Total {

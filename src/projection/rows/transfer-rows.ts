@@ -5,7 +5,7 @@ import {
   type ReferringCommand,
   type TransferCommand,
 } from '../../ledger/commands/command-codec';
-import { formatId, formatUuid } from '../../ledger/commands/identifiers';
+import { formatAccountRef, formatId, formatUuid } from '../../ledger/commands/identifiers';
 import { PLAIN_OK_WORD, type OutcomeRow } from '../../ledger/commands/outcome-row';
 import { burnsId, ResultCode, resultName } from '../../ledger/commands/result-codes';
 import { TransferFlag } from '../../ledger/commands/transfer-fields';
@@ -109,22 +109,17 @@ export class TransferRows {
     transfers.numeric(command.userData, 0);
     writeTotals(transfers, payer);
     writeTotals(transfers, payee);
-    const balancing = command.kind === 'transfer' && (command.flags & TransferFlag.BALANCING) !== 0;
-    const { debit, credit } = command;
     const { hold } = outcome;
     // The temporary hold that a cross-partition transfer uses internally is hidden from the transfer's visible row.
     const hidesInternalHold = step !== undefined && step.kind !== 'crossing' && hold === 0;
     const visibleEffect = hidesInternalHold ? { ...effect, held: 0, released: 0 } : this.effectOf(holds);
     writeOptionalColumns(transfers, command, {
-      balancing,
       payer,
       payee,
       ledger,
       requested,
       hold,
       expiresAt,
-      debit,
-      credit,
       effect: visibleEffect,
       remote: step?.remote,
     });
@@ -210,7 +205,8 @@ export class TransferRows {
     rows.numeric(userData, 0);
     writeTotals(rows, payer);
     writeTotals(rows, payee);
-    writeEmptyOptionalColumns(rows);
+    rows.bool(false);
+    rows.nulls(OPTIONAL_COLUMN_COUNT);
   }
 
   private writeAccountsAndLedger(
@@ -219,10 +215,8 @@ export class TransferRows {
     credit: number,
     ledger: CachedLedger | undefined,
   ): void {
-    if (debit === 0) transfers.null();
-    else transfers.int8(debit);
-    if (credit === 0) transfers.null();
-    else transfers.int8(credit);
+    transfers.int8OrNull(debit || undefined);
+    transfers.int8OrNull(credit || undefined);
     if (ledger) transfers.ascii(ledger.code);
     else transfers.null();
   }
@@ -405,9 +399,6 @@ function wasAmountParsed(result: ResultCode): boolean {
 
 /** The values for the columns that most rows leave empty. */
 interface OptionalColumns {
-  readonly balancing: boolean;
-  readonly debit: AccountRef | undefined;
-  readonly credit: AccountRef | undefined;
   readonly payer: CachedAccount | undefined;
   readonly payee: CachedAccount | undefined;
   readonly ledger: CachedLedger | undefined;
@@ -434,15 +425,8 @@ function writeTotals(rows: CopyRows, account: CachedAccount | undefined): void {
   rows.numeric(debits, scale);
   rows.numeric(credits, scale);
   // Pending totals are nearly always zero, and a NULL takes no space in the row.
-  if (debitsPending === 0) rows.nulls(1);
-  else rows.numeric(debitsPending, scale);
-  if (creditsPending === 0) rows.nulls(1);
-  else rows.numeric(creditsPending, scale);
-}
-
-function writeEmptyOptionalColumns(rows: CopyRows): void {
-  rows.bool(false);
-  rows.nulls(OPTIONAL_COLUMN_COUNT);
+  rows.numericOrNull(debitsPending === 0 ? undefined : debitsPending, scale);
+  rows.numericOrNull(creditsPending === 0 ? undefined : creditsPending, scale);
 }
 
 function writeOptionalColumns(
@@ -450,25 +434,21 @@ function writeOptionalColumns(
   command: TransferCommand | ReferringCommand,
   columns: OptionalColumns,
 ): void {
-  const { requested, effect, ledger } = columns;
+  const { requested, effect, ledger, remote } = columns;
+  const { debit, credit } = command;
   const scale = ledger?.scale ?? 0;
-  rows.bool(columns.balancing);
-  writeUnknownAccount(rows, columns.remote === 'debit' ? undefined : columns.payer, columns.debit);
-  writeUnknownAccount(rows, columns.remote === 'credit' ? undefined : columns.payee, columns.credit);
-  if (requested && 'unscaled' in requested) rows.numeric(requested.unscaled, 0);
-  else rows.null();
-  if (effect.held === 0) rows.null();
-  else rows.numeric(effect.held, scale);
-  if (effect.released === 0) rows.null();
-  else rows.numeric(effect.released, scale);
-  if (columns.hold === 0) rows.null();
-  else rows.int8(columns.hold);
+  rows.bool(command.kind === 'transfer' && (command.flags & TransferFlag.BALANCING) !== 0);
+  rows.textOrNull(debit && (remote === 'debit' || !columns.payer) ? formatAccountRef(debit) : undefined);
+  rows.textOrNull(credit && (remote === 'credit' || !columns.payee) ? formatAccountRef(credit) : undefined);
+  rows.numericOrNull(requested && 'unscaled' in requested ? requested.unscaled : undefined, 0);
+  rows.numericOrNull(effect.held === 0 ? undefined : effect.held, scale);
+  rows.numericOrNull(effect.released === 0 ? undefined : effect.released, scale);
+  rows.int8OrNull(columns.hold || undefined);
   timeOrNull(rows, columns.expiresAt);
   if (command.metadata.length > 0) rows.bytes(command.metadata);
   else rows.null();
   for (const { key } of TRANSFER_ATTRIBUTES) timeOrNull(rows, command[key]);
-  if (command.kind === 'refer') rows.text(formatId(command.to));
-  else rows.null();
+  rows.textOrNull(command.kind === 'refer' ? formatId(command.to) : undefined);
   const { group } = command;
   if (group === undefined) {
     rows.nulls(3);
@@ -479,19 +459,6 @@ function writeOptionalColumns(
   }
   const { labels, inheritedLabels } = command;
   rows.jsonOrNull(inheritedLabels ? { ...inheritedLabels, ...labels } : labels);
-}
-
-/**
- * Writes the name or handle that the command gave for an unknown account. Writes NULL if the account exists or the
- * command omitted it.
- */
-function writeUnknownAccount(
-  rows: CopyRows,
-  account: CachedAccount | undefined,
-  accountRef: AccountRef | undefined,
-): void {
-  if (account !== undefined || accountRef === undefined) rows.null();
-  else rows.text('name' in accountRef ? accountRef.name : `#${accountRef.handle}`);
 }
 
 /**

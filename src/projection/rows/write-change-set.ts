@@ -1,12 +1,9 @@
 /** Writes a change set to the database: new rows with COPY, and updates with one statement per table. */
 import { type Transaction } from '../database';
 import { type BalanceUpdates } from './balance-updates';
-import { type ChangedAccounts } from './changed-accounts';
-import { type ChangedCrossTransfers } from './changed-cross-transfers';
-import { type ChangedHolds } from './changed-holds';
-import { type DatedTotals } from './dated-totals';
 import { type ChangeSet } from './change-set';
 import { type TransferPart } from './transfer-parts';
+import { assertCount, updateRows } from './update-rows';
 
 /**
  * Writes everything except balances, which are updated once for several change sets.
@@ -31,25 +28,13 @@ export async function writeChangeSet(
     assertCount(target, written, rows.count);
   }
   const { accounts, crossTransfers, datedTotals, holds } = changeSet;
-  if (accounts.settingsUpdateCount > 0) {
-    assertCount('ledger.accounts', await updateAccountSettings(transaction, accounts), accounts.settingsUpdateCount);
-  }
-  await changeHolds(transaction, holds, group);
-  if (holds.updates > 0) assertCount('ledger.holds', await endHolds(transaction, holds, group), holds.updates);
-  if (crossTransfers.updates > 0) {
-    assertCount('ledger.crossings', await endCrossTransfers(transaction, crossTransfers), crossTransfers.updates);
-  }
-  if (datedTotals.size > 0)
-    assertCount('ledger.dated_totals', await addDatedTotals(transaction, datedTotals), datedTotals.size);
+  await updateRows(transaction, 'ledger.accounts', ACCOUNT_SETTINGS_SQL, accounts.settingsUpdates());
+  await updateRows(transaction, 'ledger.holds', CHANGE_HOLDS_SQL, holds.changeUpdates(), String(group));
+  await updateRows(transaction, 'ledger.holds', END_HOLDS_SQL, holds.endUpdates(), String(group));
+  await updateRows(transaction, 'ledger.crossings', END_CROSS_TRANSFERS_SQL, crossTransfers.endUpdates());
+  await updateRows(transaction, 'ledger.dated_totals', DATED_TOTALS_SQL, datedTotals.updates());
   await changeSet.groups.write(transaction);
   await changeSet.labels.write(transaction, group, loadingPart && `ledger.${loadingPart.name}`);
-}
-
-/** Throws on an unexpected row count, which indicates corruption, so that nothing more is written. */
-export function assertCount(table: string, written: number, expected: number): void {
-  if (written !== expected) {
-    throw new Error(`${table} took ${written} rows where ${expected} were expected; the transaction is rolled back.`);
-  }
 }
 
 /** Updates the balances. Each row's version is checked, so that another writer's change is never overwritten. */
@@ -68,74 +53,42 @@ export async function updateBalances(transaction: Transaction, balances: Balance
   return affected;
 }
 
-async function updateAccountSettings(transaction: Transaction, accounts: ChangedAccounts): Promise<number> {
-  const { affected } = await transaction.query(
-    `UPDATE ledger.accounts a
+const ACCOUNT_SETTINGS_SQL = `UPDATE ledger.accounts a
         SET min_balance = d.min, max_balance = d.max, closed = d.closed
        FROM unnest($1::text::bigint[], $2::text::numeric[], $3::text::numeric[], $4::text::boolean[])
             AS d (handle, min, max, closed)
-      WHERE a.handle = d.handle`,
-    accounts.settingsArrays(),
-  );
-  return affected;
-}
+      WHERE a.handle = d.handle`;
 
-async function changeHolds(transaction: Transaction, holds: ChangedHolds, group: number): Promise<void> {
-  const changes = holds.changeList();
-  if (changes.length === 0) return;
-  const { affected } = await transaction.query(
-    `UPDATE ledger.holds h
+const CHANGE_HOLDS_SQL = `UPDATE ledger.holds h
         SET amount = h.amount + d.added,
             expires_at = coalesce(timestamptz 'epoch' + d.micros * interval '1 microsecond', h.expires_at)
-       FROM jsonb_to_recordset($1::text::jsonb) AS d (number bigint, added numeric, micros bigint)
-      WHERE h.partition = $2::text::integer AND h.number = d.number`,
-    [JSON.stringify(changes), String(group)],
-  );
-  assertCount('ledger.holds', affected, changes.length);
-}
+       FROM unnest($1::text::bigint[], $2::text::numeric[], $3::text::bigint[]) AS d (number, added, micros)
+      WHERE h.partition = $4::text::integer AND h.number = d.number`;
 
 /** Updates only holds that are still pending, so that another writer's change is never overwritten. */
-async function endHolds(transaction: Transaction, holds: ChangedHolds, group: number): Promise<number> {
-  const { affected } = await transaction.query(
-    `UPDATE ledger.holds h
+const END_HOLDS_SQL = `UPDATE ledger.holds h
         SET status = d.status, ended_offset = d.ended
        FROM unnest($1::text::bigint[], $2::text::text[], $3::text::bigint[]) AS d (number, status, ended)
-      WHERE h.partition = $4::text::integer AND h.number = d.number AND h.status = 'pending'`,
-    [...holds.endArrays(), String(group)],
-  );
-  return affected;
-}
+      WHERE h.partition = $4::text::integer AND h.number = d.number AND h.status = 'pending'`;
 
 /**
  * Updates only cross-partition transfers that are still in flight, so that another writer's change is never
  * overwritten.
  */
-async function endCrossTransfers(transaction: Transaction, crossTransfers: ChangedCrossTransfers): Promise<number> {
-  const { affected } = await transaction.query(
-    `UPDATE ledger.crossings c
+const END_CROSS_TRANSFERS_SQL = `UPDATE ledger.crossings c
         SET status = d.status, result = d.result, ended_offset = d.ended, command = NULL,
             ended_at = timestamptz 'epoch' + d.micros * interval '1 microsecond'
        FROM unnest($1::text::text[], $2::text::integer[], $3::text::bigint[], $4::text::text[], $5::text::text[],
                    $6::text::bigint[], $7::text::bigint[]) AS d (side, payer, start, status, result, micros, ended)
-      WHERE c.side = d.side AND c.payer_partition = d.payer AND c.start_offset = d.start AND c.command IS NOT NULL`,
-    crossTransfers.endArrays(),
-  );
-  return affected;
-}
+      WHERE c.side = d.side AND c.payer_partition = d.payer AND c.start_offset = d.start AND c.command IS NOT NULL`;
 
 /** Adds to the existing totals, and inserts missing ones. */
-async function addDatedTotals(transaction: Transaction, datedTotals: DatedTotals): Promise<number> {
-  const { affected } = await transaction.query(
-    `INSERT INTO ledger.dated_totals AS t (account, by_effective, level, at, debits, credits)
+const DATED_TOTALS_SQL = `INSERT INTO ledger.dated_totals AS t (account, by_effective, level, at, debits, credits)
      SELECT account, by_effective, level, timestamptz 'epoch' + micros * interval '1 microsecond', debits, credits
        FROM unnest($1::text::bigint[], $2::text::boolean[], $3::text::smallint[], $4::text::bigint[], $5::text::numeric[],
                    $6::text::numeric[]) AS d (account, by_effective, level, micros, debits, credits)
      ON CONFLICT (account, by_effective, level, at) DO UPDATE
-        SET debits = t.debits + excluded.debits, credits = t.credits + excluded.credits`,
-    datedTotals.arrays(),
-  );
-  return affected;
-}
+        SET debits = t.debits + excluded.debits, credits = t.credits + excluded.credits`;
 
 /**
  * Sets `spends_id` on the first of these refused transfers for each id, unless an earlier row has spent the id. The

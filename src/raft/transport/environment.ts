@@ -1,4 +1,5 @@
 import type { Duplex } from 'node:stream';
+import { systemScheduleOnce } from '../../platform/change-signal';
 import type { Clock, EventLog, Random } from '../../platform/environment';
 import { maintenanceTimers } from '../../platform/maintenance-timers';
 import type { Hello, Identity } from './hello';
@@ -13,11 +14,7 @@ export interface Timers {
 
 /** Timers that don't keep the process alive. */
 export const systemTimers: Timers = {
-  after: (ms, task) => {
-    const timer = setTimeout(task, ms);
-    timer.unref();
-    return () => clearTimeout(timer);
-  },
+  after: systemScheduleOnce,
   every: (ms, task) => maintenanceTimers.every(ms, task),
 };
 

@@ -1,4 +1,4 @@
-import { Backoff } from './backoff';
+import { Backoff } from '../../platform/backoff';
 import type { TransportEnvironment, TransportLimits } from './environment';
 import type { Frame } from './frame';
 import type { FrameConnection } from './frame-connection';

@@ -1,5 +1,5 @@
 /** Waits for the next record, with a timeout. */
-import { systemScheduleOnce } from '../../group/change-signal';
+import { systemScheduleOnce } from '../../platform/change-signal';
 import { type GroupPort } from '../../group/node-port';
 
 /** The clock that a record feed uses. The simulator supplies its own. */

@@ -7,7 +7,8 @@ import { encodeValues } from '../../../src/log/chunk';
 import { type Command, encodeCommand } from '../../../src/ledger/commands/command-codec';
 import { compareRows } from '../../../src/projection/compare/rows';
 import { PostgresDatabase } from '../../../src/projection/postgres-database';
-import { Backoff } from '../../../src/projection/pause';
+import { Backoff } from '../../../src/platform/backoff';
+import { systemRandom } from '../../../src/platform/environment';
 import { Projector } from '../../../src/projection/projector';
 import { decodeRulesVersion, Rules } from '../../../src/ledger/rules-versions';
 import { LedgerState } from '../../../src/ledger/state';
@@ -203,7 +204,7 @@ export class ClusterHistory {
         if (status.state === 'paused' || status.checkpointIndex >= last) done.abort();
       },
       monotonic: () => performance.now(),
-      backoff: new Backoff(1, 1),
+      backoff: new Backoff(systemRandom, 1, 1),
     });
     await projector.run(done.signal);
     if (why !== '') throw new Error(`The projection of node ${n + 1} paused: ${why}`);

@@ -1,4 +1,4 @@
-import { ChangeSignal } from '../../../src/group/change-signal';
+import { ChangeSignal } from '../../../src/platform/change-signal';
 import type { CatalogReader } from '../../../src/ledger/reader';
 import { CatalogWatch } from '../../../src/node/groups/catalog-watch';
 

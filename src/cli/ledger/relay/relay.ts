@@ -1,4 +1,6 @@
 import { type ConsumedRecord, LedgerError } from '../../../client';
+import { Backoff } from '../../../platform/backoff';
+import { systemRandom } from '../../../platform/environment';
 import { errorText } from '../../../platform/error-text';
 import { sleep } from '../../../platform/waiting';
 import { type Broker, RefusedMessage } from './broker';
@@ -22,7 +24,7 @@ export interface RelayOptions {
 /** Forwards records until the signal is aborted. Rejects only on errors that a retry cannot fix. */
 export async function relay(options: RelayOptions): Promise<void> {
   const { join, signal, onRetry } = options;
-  const backoff = new Backoff(signal);
+  const backoff = new Backoff(systemRandom, MIN_BACKOFF_MS, MAX_BACKOFF_MS, 0);
   while (!signal.aborted) {
     try {
       for await (const records of join()) {
@@ -35,7 +37,7 @@ export async function relay(options: RelayOptions): Promise<void> {
         error instanceof LedgerError && (error.code === 'UNAVAILABLE' || error.code === 'DEADLINE_EXCEEDED');
       if (!isTransient) throw error;
       onRetry(`the cluster does not answer: ${error.message}`);
-      await backoff.wait();
+      await sleep(backoff.next(), signal);
     }
   }
 }
@@ -47,7 +49,7 @@ export async function relay(options: RelayOptions): Promise<void> {
 async function sendAll(records: readonly ConsumedRecord[], options: RelayOptions): Promise<boolean> {
   const { broker, stream, signal, onSent, onRetry } = options;
   const messages = records.map((record) => messageOf(record, stream));
-  const backoff = new Backoff(signal);
+  const backoff = new Backoff(systemRandom, MIN_BACKOFF_MS, MAX_BACKOFF_MS, 0);
   while (!signal.aborted) {
     try {
       await broker.send(messages);
@@ -56,25 +58,8 @@ async function sendAll(records: readonly ConsumedRecord[], options: RelayOptions
     } catch (error) {
       if (error instanceof RefusedMessage) throw error;
       onRetry(`the broker did not accept ${messages.length} records, which will be retried: ${errorText(error)}`);
-      await backoff.wait();
+      await sleep(backoff.next(), signal);
     }
   }
   return false;
-}
-
-class Backoff {
-  private delayMs = MIN_BACKOFF_MS;
-
-  constructor(private readonly signal: AbortSignal) {}
-
-  reset(): void {
-    this.delayMs = MIN_BACKOFF_MS;
-  }
-
-  /** Waits for the current delay, then doubles it. Returns early if the signal is aborted. */
-  async wait(): Promise<void> {
-    const { signal, delayMs } = this;
-    this.delayMs = Math.min(MAX_BACKOFF_MS, 2 * delayMs);
-    await sleep(delayMs, signal);
-  }
 }

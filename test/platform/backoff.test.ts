@@ -1,5 +1,5 @@
-import { Backoff } from '../../../src/raft/transport/backoff';
-import { LogRateLimiter } from '../../../src/platform/log-rate-limiter';
+import { Backoff } from '../../src/platform/backoff';
+import { LogRateLimiter } from '../../src/platform/log-rate-limiter';
 
 describe('waits between attempts', () => {
   test('double up to their bound, and lie in the upper half of it', () => {

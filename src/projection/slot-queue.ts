@@ -1,0 +1,43 @@
+interface SlotQueueOptions {
+  readonly maxRunning: number;
+  readonly maxWaiting: number;
+  readonly queueFull: () => Error;
+  readonly abandoned: () => Error;
+}
+
+/** Limits how many queries run at once. The others wait in the order of their arrival. */
+export class SlotQueue {
+  private readonly waiting = new Set<() => void>();
+  private running = 0;
+
+  constructor(private readonly options: SlotQueueOptions) {}
+
+  /** @param giveUp is only called if the query has to wait, and returns a signal that makes it leave the queue */
+  async run<T>(giveUp: () => AbortSignal, query: () => Promise<T>): Promise<T> {
+    if (this.running < this.options.maxRunning) this.running++;
+    else await this.wait(giveUp());
+    try {
+      return await query();
+    } finally {
+      const [next] = this.waiting;
+      // The next query inherits this query's slot, so the count does not change.
+      if (next) next();
+      else this.running--;
+    }
+  }
+
+  private wait(signal: AbortSignal): Promise<void> {
+    const { maxWaiting, queueFull, abandoned } = this.options;
+    if (this.waiting.size >= maxWaiting) throw queueFull();
+    return new Promise((resolve, reject) => {
+      const leave = (): void => {
+        this.waiting.delete(leave);
+        signal.removeEventListener('abort', leave);
+        if (signal.aborted) reject(abandoned());
+        else resolve();
+      };
+      this.waiting.add(leave);
+      signal.addEventListener('abort', leave);
+    });
+  }
+}
