@@ -3,7 +3,7 @@
  * account's local handle, with the partition number in bits 32 to 37. So global handles are safe integers and unique in
  * the cluster, and in partition 0 they equal the local ones.
  */
-import { partitionOfKey } from './key-partition';
+import { partitionOfKey, partitionOfRange } from './key-partition';
 
 /** Size of each partition's range of global handles. */
 const HANDLES_PER_PARTITION = 0x1_0000_0000;
@@ -45,6 +45,16 @@ export function partitionOfAccount(name: string, { partitions: count, hasKeys, s
   if (transitPartition < count) return transitPartition;
   const first = skipsFirst ? 1 : 0;
   return first + partitionOfKey(hasKeys ? placementKeyOf(name) : name, count - first);
+}
+
+/** Like `partitionOfAccount`, for a name that is encoded in `bytes`. Returns -1 if the name is reserved. */
+export function partitionOfEncodedName(bytes: Buffer, start: number, end: number, placement: Placement): number {
+  if (placement.hasKeys || bytes[start] === IN_TRANSIT_PREFIX.charCodeAt(0)) {
+    const name = bytes.toString('utf8', start, end);
+    return isReservedName(name) ? -1 : partitionOfAccount(name, placement);
+  }
+  const first = placement.skipsFirst ? 1 : 0;
+  return first + partitionOfRange(bytes, start, end, placement.partitions - first);
 }
 
 export function isReservedName(name: string): boolean {

@@ -5,9 +5,8 @@
  */
 import { type Command } from '../ledger/commands/commands';
 import { mapKeyOf, type TransferId } from '../ledger/commands/identifiers';
-import { HOME_BYTE } from './id-placement';
 import { type WantedId } from './id-claims';
-import { isRoute, type LedgerRoutes, type Route, type Routed, unitSize } from './ledger-routes';
+import { isRoute, type LedgerRoutes, type Routed, unitSize } from './ledger-routes';
 
 /** A command, or all commands of a transaction. */
 export interface Unit {
@@ -57,28 +56,6 @@ export function nextRound(units: readonly Unit[], router: LedgerRoutes): readonl
     round.push({ first, commands, routes, ids });
   }
   return round;
-}
-
-/**
- * Returns the routes of a call that can be written in one round without claiming ids. Returns undefined if any command
- * has no direct route.
- */
-export function directRoutes(commands: readonly Command[], router: LedgerRoutes): readonly Route[] | undefined {
-  const routes: Route[] = [];
-  /**
-   * Four-byte fingerprints of the ids of the cross-partition transfers seen so far. A later transfer with the same
-   * fingerprint may be reusing the id, so it has to wait until the earlier transfer has ended.
-   */
-  const crossTransferFingerprints = new Set<number>();
-  for (const command of commands) {
-    const route = router.directRoute(command);
-    if (route === undefined || command.kind !== 'transfer' || command.id.kind !== 'uuid') return undefined;
-    const part = command.id.bytes.readInt32LE(HOME_BYTE - 4);
-    if (crossTransferFingerprints.has(part)) return undefined;
-    if (route.command !== command) crossTransferFingerprints.add(part);
-    routes.push(route);
-  }
-  return routes;
 }
 
 export function idKey(id: TransferId, isTransaction: boolean): string {

@@ -1,11 +1,12 @@
 /** Converts the outcome that one partition has written to the outcome that a ledger with one partition would give. */
-import { type AccountRef, type StartCrossTransferCommand } from '../ledger/commands/commands';
-import { type OutcomeRow } from '../ledger/commands/outcome-row';
+import { type AccountRef } from '../ledger/commands/commands';
+import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../ledger/commands/outcome-row';
 import { ResultCode } from '../ledger/commands/result-codes';
 import { type AccountView, type LedgerReader } from '../ledger/reader';
 import { legCommand } from '../ledger/splits/split';
 import { globalHandle } from './account-placement';
-import { type Route } from './ledger-routes';
+import { type DirectPart } from './direct-routes';
+import { type Parties, type Route } from './ledger-routes';
 
 /** Result codes that apply to a whole transaction. An outcome with such a code names no accounts and no ledger. */
 const TRANSACTION_LEVEL_RESULTS: ReadonlySet<ResultCode> = new Set([
@@ -21,24 +22,36 @@ type WritableRow = { -readonly [Key in keyof OutcomeRow]: OutcomeRow[Key] };
  * @param reader the combined view of all partitions
  */
 export function withGlobalHandles(
-  { partition, command: routed, split, payeeHandle }: Route,
+  { partition, command: routed, split }: Route,
   row: WritableRow,
   reader: LedgerReader,
 ): OutcomeRow {
   const command =
     split && row.leg ? legCommand(split, row.leg, { id: split.id, index: 0, size: row.leg.size }) : routed;
-  if (command.kind === 'start_crossing' && (payeeHandle === undefined || row.result !== ResultCode.OK))
-    return ofCrossTransfer(command, row, reader);
+  if (command.kind === 'start_crossing') return ofCrossTransfer(command.from, command.transfer, row, reader);
+  return ofLocalTransfer(partition, row);
+}
+
+/** Like `withGlobalHandles`, for all outcomes of a part of a call that had direct routes. */
+export function outcomesOfDirectPart(part: DirectPart, rows: Buffer, reader: LedgerReader): readonly OutcomeRow[] {
+  const { partition, callIndexes, crossTransfers } = part;
+  const outcomes = callIndexes.map((_, i) => ofLocalTransfer(partition, decodeOutcomeRow(rows, i * OUTCOME_ROW_BYTES)));
+  for (const transfer of crossTransfers) {
+    const { index, payeeHandle } = transfer;
+    const row: WritableRow = outcomes[index] as OutcomeRow;
+    if (row.result === ResultCode.OK && payeeHandle !== undefined) row.creditHandle = payeeHandle;
+    else outcomes[index] = ofCrossTransfer(partition, transfer, decodeOutcomeRow(rows, index * OUTCOME_ROW_BYTES), reader);
+  }
+  return outcomes;
+}
+
+function ofLocalTransfer(partition: number, row: WritableRow): OutcomeRow {
   row.debitHandle = globalHandle(partition, row.debitHandle);
-  row.creditHandle = payeeHandle ?? globalHandle(partition, row.creditHandle);
+  row.creditHandle = globalHandle(partition, row.creditHandle);
   return row;
 }
 
-function ofCrossTransfer(
-  { from, transfer }: StartCrossTransferCommand,
-  row: OutcomeRow,
-  reader: LedgerReader,
-): OutcomeRow {
+function ofCrossTransfer(from: number, transfer: Parties, row: OutcomeRow, reader: LedgerReader): OutcomeRow {
   if (TRANSACTION_LEVEL_RESULTS.has(row.result))
     return { ...row, debitHandle: 0, creditHandle: 0, ledgerNumber: 0, scale: 0 };
   const accountOf = (ref: AccountRef): AccountView | undefined =>

@@ -18,12 +18,17 @@ export function partitionOfKey(key: string | Uint8Array, count: number): number 
   if (!Number.isInteger(count) || count < 1) {
     throw new RangeError(`The number of partitions must be an integer of at least 1, but it is ${count}.`);
   }
+  if (typeof key !== 'string') return partitionOfRange(key, 0, key.length, count);
+  if (NOT_ASCII.test(key)) return partitionOfKey(Buffer.from(key, 'utf8'), count);
   let hash = OFFSET_BASIS;
-  if (typeof key === 'string' && !NOT_ASCII.test(key)) {
-    // Hash the characters directly. Encoding the string would be slow, and routing hashes each name several times.
-    for (let i = 0; i < key.length; i++) hash = Math.imul(hash ^ key.charCodeAt(i), PRIME);
-  } else {
-    for (const byte of typeof key === 'string' ? Buffer.from(key, 'utf8') : key) hash = Math.imul(hash ^ byte, PRIME);
-  }
+  // Every routed transfer hashes its names several times, so avoid encoding them.
+  for (let i = 0; i < key.length; i++) hash = Math.imul(hash ^ key.charCodeAt(i), PRIME);
   return Math.abs((hash | 0) % count);
+}
+
+/** Like `partitionOfKey`, for a key that is a part of `bytes`. */
+export function partitionOfRange(bytes: Uint8Array, start: number, end: number, count: number): number {
+  let hash = OFFSET_BASIS | 0;
+  for (let at = start; at < end; at++) hash = Math.imul(hash ^ (bytes[at] as number), PRIME);
+  return Math.abs(hash % count);
 }

@@ -42,7 +42,11 @@ export class PartitionedReader implements LedgerReader {
 
   /** Returns the partition of an account, whether it exists or not. */
   partitionOf(name: string): number {
-    return this.count === 1 ? 0 : partitionOfAccount(name, this.knownPlacement ?? this.readPlacement());
+    return this.count === 1 ? 0 : partitionOfAccount(name, this.placement);
+  }
+
+  get placement(): Placement {
+    return this.knownPlacement ?? this.readPlacement();
   }
 
   /**

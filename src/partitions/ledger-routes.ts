@@ -20,7 +20,6 @@ import { type PartitionedReader } from './ledger-reader';
 import { type SplitCommand, type SplitRequest } from '../ledger/splits/split';
 import { PARTITION_GUARANTEES_VERSION } from '../ledger/tables/tables';
 import { nameOf } from './cross/reservations';
-import { homeOfId } from './id-placement';
 import { conditionRefusal, routeSplit } from './split-routes';
 
 export interface Route {
@@ -29,8 +28,6 @@ export interface Route {
   readonly command: Command;
   /** Set on every record of a split: the request that the split's first record carries. */
   readonly split?: SplitRequest;
-  /** The global handle of a cross-partition transfer's payee, if the router has looked it up. */
-  readonly payeeHandle?: number | undefined;
   /**
    * Set if the transaction has two possible routes, with and without proposals. The choice depends on the limits of its
    * accounts.
@@ -42,6 +39,9 @@ export interface Route {
 interface TransferRoute extends Route {
   readonly payee: number;
 }
+
+/** The accounts of a transfer, and its ledger if it names one. */
+export type Parties = Pick<TransferCommand, 'debit' | 'credit' | 'ledger'>;
 
 export type Routed = Route | ResultInfo;
 
@@ -142,7 +142,7 @@ export class LedgerRoutes {
    * Predicts whether the payee, which is in another partition, will refuse the transfer, based on this node's copy of
    * that account. Returns the result code of the refusal.
    */
-  private payeeRefusal({ debit, credit, ledger }: TransferCommand): ResultCode | undefined {
+  payeeRefusal({ debit, credit, ledger }: Parties): ResultCode | undefined {
     const payee = this.accountOf(credit);
     const opener = !payee && 'name' in credit ? this.mayBeOpened.get(credit.name) : undefined;
     // An earlier command may open the payee. A transfer that names its ledger can still be checked below, because the
@@ -179,27 +179,6 @@ export class LedgerRoutes {
       for (const route of this.routeUnit(unit)) routes.push(route);
     }
     return routes;
-  }
-
-  /**
-   * Fast path for the most common transfer: one that is not part of a transaction, gives its accounts by name, and has
-   * a UUID whose home is the payer's partition. Returns undefined for any other command, or if this node may have to
-   * catch up first.
-   */
-  directRoute(command: Command): Route | undefined {
-    if (command.kind !== 'transfer' || command.id.kind !== 'uuid' || command.group || command.conditions)
-      return undefined;
-    const { id, debit, credit } = command;
-    if (!('name' in debit && 'name' in credit) || isReservedName(debit.name) || isReservedName(credit.name))
-      return undefined;
-    const partition = this.reader.partitionOf(debit.name);
-    if (homeOfId(id, this.count) !== partition || this.otherOwner(id, false, partition) !== undefined) return undefined;
-    const payee = this.reader.partitionOf(credit.name);
-    if (payee === partition) return { partition, command, payeeHandle: undefined };
-    const start = this.toCrossTransfer(command, partition, payee);
-    return 'payeeRefusal' in start
-      ? undefined
-      : { partition, command: start, payeeHandle: this.accountOf(credit)?.handle };
   }
 
   /**
@@ -508,7 +487,7 @@ export class LedgerRoutes {
     return isRoute(route) ? route : undefined;
   }
 
-  private accountOf(ref: AccountRef): AccountView | undefined {
+  accountOf(ref: AccountRef): AccountView | undefined {
     const key = 'name' in ref ? ref.name : ref.handle;
     const known = this.accounts.get(key);
     if (known) return known;

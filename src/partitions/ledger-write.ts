@@ -1,24 +1,25 @@
 /** The write path of the ledger: routes the commands of a call, encodes them once, and commits them in their partitions. */
 import { NodeError } from '../errors/node-error';
 import { type Committed, type GroupPosition, type SubmitRequest } from '../group/node-port';
-import { encodeCommands } from '../ledger/commands/command-codec';
+import { decodeCommands, encodeCommands } from '../ledger/commands/command-codec';
 import { type Command } from '../ledger/commands/commands';
 import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../ledger/commands/outcome-row';
 import { PACKED_ROW_BYTES } from '../ledger/commands/packed-rows';
 import { ResultCode, resultCodeByName, resultInfo } from '../ledger/commands/result-codes';
 import { encodeRecords, encodeRows, RecordType } from '../log/chunk';
-import { directRoutes, idKey, nextRound, type RoutedUnit, type Unit, unitsOf } from './call-rounds';
+import { idKey, nextRound, type RoutedUnit, type Unit, unitsOf } from './call-rounds';
 import { pause } from './cross/cross-transfer-clock';
 import { findReplayedTransactions, refusalsOf } from './cross/transaction-replays';
 import { type IdClaims, type WantedId } from './id-claims';
 import { homeOfId } from './id-placement';
 import { type CommandResults, type Outcome, type PackedResult, type RecordResults, type WriteOptions } from './ledger';
-import { isRoute, LedgerRoutes, type Route, type Routed } from './ledger-routes';
+import { isRoute, LedgerRoutes, type Route } from './ledger-routes';
 import { copyLedgers, isCopiedToPartitions, missingSetup } from './ledger-setup';
-import { placeOutcomes, rowId, rowsOf, splitRows, transferAt, writeOutcome } from './packed-rows';
+import { asRow, placeOutcomes, rowId, rowsOf, splitRows, transferAt, writeOutcome } from './packed-rows';
 import { touchRouted } from './reads/routed-data';
 import { type PartitionSet } from './partition-set';
-import { withGlobalHandles } from './global-outcomes';
+import { outcomesOfDirectPart, withGlobalHandles } from './global-outcomes';
+import { type DirectPart, DirectRoutes } from './direct-routes';
 
 /** The commands of one round that go to the same partition. */
 interface Part {
@@ -56,13 +57,17 @@ export class LedgerWrite {
 
   async submit(commands: readonly Command[]): Promise<CommandResults> {
     const outcomes = await this.flagPartialWrite(
-      this.partitions.count === 1 ? this.writeUnrouted(commands) : this.writeInRounds(commands, false),
+      this.partitions.count === 1 ? this.writeUnrouted(commands) : this.writeRouted(commands),
     );
     return { outcomes, offset: this.last.offset, ...this.summary() };
   }
 
   async submitRecords(records: readonly Buffer[], count: number): Promise<RecordResults> {
-    if (this.partitions.count > 1) throw new Error('Encoded records cannot be routed to partitions.');
+    if (this.partitions.count > 1) {
+      const body = records.length === 1 ? (records[0] as Buffer) : Buffer.concat(records);
+      const outcomes = await this.flagPartialWrite(this.writeEncoded(body, count, () => decodeCommands(body)));
+      return { outcomes: outcomes.map(asRow), ...this.summary() };
+    }
     const chunk = encodeRecords(RecordType.Ledger, records, count);
     this.options.checkSize?.(chunk.length);
     const committed = await this.commit(0, chunk, count);
@@ -98,10 +103,8 @@ export class LedgerWrite {
     const outcomes = Buffer.alloc((rows.length / PACKED_ROW_BYTES) * OUTCOME_ROW_BYTES);
     const unpack = async (rowIndexes: readonly number[], isRetry: boolean): Promise<void> => {
       if (rowIndexes.length === 0) return;
-      const written = await this.writeInRounds(
-        rowIndexes.map((rowIndex) => transferAt(rows, rowIndex)),
-        isRetry,
-      );
+      const commands = rowIndexes.map((rowIndex) => transferAt(rows, rowIndex));
+      const written = await this.writeInRounds(commands, isRetry, await this.prepare(true));
       rowIndexes.forEach((rowIndex, i) => writeOutcome(outcomes, rowIndex, written[i] as Outcome));
     };
     const writePacked = async (own: readonly number[], partition: number): Promise<void> => {
@@ -124,8 +127,41 @@ export class LedgerWrite {
     return outcomes;
   }
 
-  /** Writes rounds until every command has a final outcome, or until the deadline. */
-  private async writeInRounds(commands: readonly Command[], isRetry: boolean): Promise<readonly Outcome[]> {
+  private async writeRouted(commands: readonly Command[]): Promise<readonly Outcome[]> {
+    const mayBeDirect = commands.every((command) => command.kind === 'transfer' && command.id.kind === 'uuid' && !command.group);
+    if (mayBeDirect) return this.writeEncoded(encodeCommands(commands), commands.length, () => commands);
+    return this.writeInRounds(commands, false, await this.prepare(commands.some((command) => 'id' in command)));
+  }
+
+  /**
+   * Writes transfers in one round if they all have direct routes.
+   * @param decode returns the same transfers as commands, which are needed for any other route and for retries
+   */
+  private async writeEncoded(records: Buffer, count: number, decode: () => readonly Command[]): Promise<readonly Outcome[]> {
+    const { partitions } = this;
+    const usesClaims = await this.prepare(true);
+    const routes = usesClaims ? DirectRoutes.of(records, partitions.combinedReader.placement) : undefined;
+    if (!routes || !(await this.route([], (router) => routes.areConfirmedBy(router, partitions.hasOnlyClaimedIds))))
+      return this.writeInRounds(decode(), false, usesClaims);
+    const outcomes = new Array<Outcome>(count).fill(NOT_WRITTEN_OUTCOME);
+    const { parts } = routes;
+    const chunks = parts.map((part) => this.toChunk(part.records.finish(), part.callIndexes.length));
+    await awaitAllWrites(parts.map((part, i) => this.writeDirectPart(part, chunks[i] as Buffer, outcomes)));
+    if (!outcomes.some(isUnfinished) || !(await this.pauseBetweenRounds(MIN_RETRY_DELAY_MS))) return outcomes;
+    return this.writeInRounds(decode(), true, usesClaims, outcomes);
+  }
+
+  private async writeDirectPart(part: DirectPart, chunk: Buffer, outcomes: Outcome[]): Promise<void> {
+    const { partitions } = this;
+    const committed = await this.commit(part.partition, chunk, part.callIndexes.length);
+    const rows = await partitions.lookUp(this.remainingMs(), () =>
+      outcomesOfDirectPart(part, committed.outcomes, partitions.combinedReader),
+    );
+    this.storeOutcomes(part.callIndexes, rows, committed, outcomes);
+  }
+
+  /** Waits until commands can be routed. Resolves to whether their ids have to be claimed. */
+  private async prepare(hasIds: boolean): Promise<boolean> {
     const { partitions } = this;
     if (partitions.lacksFirstLedger()) {
       // Without catching up, a partition would refuse the commands because it lacks their ledger, and their ids would
@@ -134,17 +170,23 @@ export class LedgerWrite {
       await this.copyLedgers();
       await partitions.reach(this.positions, this.remainingMs());
     }
-    const hasIds = commands.some((command) => 'id' in command);
-    const usesClaims = hasIds && (await this.claims.prepare(() => this.remainingMs()));
-    const outcomes: Outcome[] = commands.map(() => NOT_WRITTEN_OUTCOME);
-    const direct =
-      usesClaims && !isRetry ? await this.route(commands, (router) => directRoutes(commands, router)) : undefined;
-    if (direct) {
-      await this.writeRoutes([{ first: 0, routes: direct }], outcomes);
-      if (!outcomes.some(isUnfinished) || !(await this.pauseBetweenRounds(MIN_RETRY_DELAY_MS))) return outcomes;
-    }
+    return hasIds && this.claims.prepare(() => this.remainingMs());
+  }
+
+  /**
+   * Writes rounds until every command has a final outcome, or until the deadline.
+   * @param usesClaims the result of `prepare`
+   * @param outcomes the outcomes so far. Only commands without a final outcome are written
+   */
+  private async writeInRounds(
+    commands: readonly Command[],
+    isRetry: boolean,
+    usesClaims: boolean,
+    outcomes: Outcome[] = commands.map(() => NOT_WRITTEN_OUTCOME),
+  ): Promise<readonly Outcome[]> {
+    const { partitions } = this;
     let pending: readonly Unit[] = unitsOf(commands).filter(({ first }) => isUnfinished(outcomes[first] as Outcome));
-    for (let delayMs = direct ? MIN_RETRY_DELAY_MS : 0; pending.length > 0;) {
+    for (let delayMs = 0; pending.length > 0;) {
       const round = await this.nextRound(pending);
       const claimed = usesClaims ? await this.claimIds(round, outcomes, isRetry || delayMs > 0) : round;
       await this.writeRoutes(claimed, outcomes);
@@ -252,9 +294,7 @@ export class LedgerWrite {
   }
 
   private async writeRoutes(
-    round: readonly { first: number; routes: readonly Routed[] }[],
-    outcomes: Outcome[],
-  ): Promise<void> {
+round: readonly RoutedUnit[], outcomes: Outcome[]  ): Promise<void> {
     const parts = new Map<number, Part>();
     for (const { first, routes } of round) {
       routes.forEach((route, i) => {
@@ -282,11 +322,21 @@ export class LedgerWrite {
         ),
       ),
     );
+    this.storeOutcomes(callIndexes, rows, committed, outcomes);
+  }
+
+  /** Puts the outcomes of one part at their positions in the call. */
+  private storeOutcomes(
+    callIndexes: readonly number[],
+    rows: readonly OutcomeRow[],
+    { baseOffset }: Committed,
+    outcomes: Outcome[],
+  ): void {
     callIndexes.forEach((callIndex, i) => {
       outcomes[callIndex] = outcomeAfterRetry(rows[i] as OutcomeRow, outcomes[callIndex] as Outcome);
     });
     const callIndex = callIndexes.at(-1) ?? -1;
-    if (callIndex >= this.last.callIndex) this.last = { callIndex, offset: committed.baseOffset + routes.length - 1 };
+    if (callIndex >= this.last.callIndex) this.last = { callIndex, offset: baseOffset + rows.length - 1 };
   }
 
   /**
@@ -325,7 +375,11 @@ export class LedgerWrite {
   }
 
   private encode(commands: readonly Command[]): Buffer {
-    const chunk = encodeRecords(RecordType.Ledger, [encodeCommands(commands)], commands.length);
+    return this.toChunk(encodeCommands(commands), commands.length);
+  }
+
+  private toChunk(records: Buffer, count: number): Buffer {
+    const chunk = encodeRecords(RecordType.Ledger, [records], count);
     if (this.chunks === 0) this.options.checkSize?.(chunk.length);
     return chunk;
   }

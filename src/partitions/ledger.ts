@@ -101,7 +101,8 @@ export interface Ledger extends ReadPort, Pick<GroupPort, 'reader' | 'barrier' |
   /** Commits each command in its partition. Commands whose payers are in the same partition are applied in order. */
   submit(commands: readonly Command[], options: WriteOptions): Promise<CommandResults>;
   /**
-   * Like `submit`, for commands that are already encoded. Only a ledger with one partition accepts them.
+   * Like `submit`, for commands that are already encoded. With several partitions, they must be transfers whose accounts
+   * have no reserved names.
    * @param records parts of a chunk's body, with `count` records in all
    */
   submitRecords(records: readonly Buffer[], count: number, options: WriteOptions): Promise<RecordResults>;

@@ -1,7 +1,7 @@
 /**
  * Splits packed rows across the partitions of a ledger. Each partition gets its own rows, with partition-local handles.
  */
-import { OUTCOME_ROW_BYTES, OutcomeFlag, type OutcomeRow } from '../ledger/commands/outcome-row';
+import { decodeOutcomeRow, OUTCOME_ROW_BYTES, OutcomeFlag, type OutcomeRow } from '../ledger/commands/outcome-row';
 import { resultCodeByName, type ResultInfo } from '../ledger/commands/result-codes';
 import { u128ToBytes } from '../ledger/commands/amounts';
 import { type TransferCommand } from '../ledger/commands/commands';
@@ -126,4 +126,12 @@ export function writeOutcome(batch: Buffer, rowIndex: number, row: OutcomeRow | 
   u128ToBytes(row.amount).copy(batch, at + 32);
   batch.writeBigUInt64LE(BigInt(row.timestamp), at + 48);
   batch.writeUInt8(row.scale, at + 56);
+}
+
+/** Gives a refusal that never reached a log the form of a row. */
+export function asRow(outcome: OutcomeRow | ResultInfo): OutcomeRow {
+  if ('result' in outcome) return outcome;
+  const row = Buffer.alloc(OUTCOME_ROW_BYTES);
+  writeOutcome(row, 0, outcome);
+  return decodeOutcomeRow(row);
 }

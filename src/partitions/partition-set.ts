@@ -59,6 +59,11 @@ export class PartitionSet {
     return this.source.holdsAll !== false;
   }
 
+  /** Whether this ledger is known to have claimed every id before using it outside its home partition. */
+  get hasOnlyClaimedIds(): boolean {
+    return this.source.reader(0).replication()?.isFromStart === true;
+  }
+
   get count(): number {
     return this.source.partitionCount;
   }
@@ -96,10 +101,9 @@ export class PartitionSet {
     const { time, recentAccounts } = this;
     const deadline = time.now() + deadlineMs;
     const attempts = new QueryAttempts(this.source, recentAccounts);
-    const hasOnlyClaimedIds = this.source.reader(0).replication()?.isFromStart === true;
     recentAccounts.expire(time.now());
     for (;;) {
-      this.reliesOnClaims = hasOnlyClaimedIds;
+      this.reliesOnClaims = this.hasOnlyClaimedIds;
       const attempt = this.attempt(attempts, read);
       this.reliesOnClaims = false;
       if (attempt) return resultOf(attempt);

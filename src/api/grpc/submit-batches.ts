@@ -65,7 +65,7 @@ class BatchSession extends DuplexSession<Request, Response> {
     const { api, call } = this;
     const { count, request, sequence } = plain;
     const isSuitable =
-      count <= api.limits.batchItems && api.batches.mayTransferAll(api.accessOf(call)) && api.batches.isValid(plain);
+      count <= api.limits.batchItems && api.batches.maySubmitPlain(api.accessOf(call)) && api.batches.isValid(plain);
     if (!isSuitable) {
       this.enqueueDecoded(decodeBatch(request) as SubmitBatchRequest);
       return;

@@ -3,6 +3,7 @@
  * command and without an outcome. An unknown field makes a command malformed. If a field occurs twice, the last value
  * wins.
  */
+import { invariant } from '../invariant';
 import { CLOSE_PERIOD, SEAL_PERIOD, SET_CHART } from '../accounting/accounting-codec';
 import { METADATA_CODECS } from '../metadata/metadata-codecs';
 import { u128FromBytes, u128ToBytes } from './amounts';
@@ -119,6 +120,7 @@ export function encodeCommand(command: Command | EncodedStep): Buffer {
 
 /** The typical size of an encoded command. Most commands are transfers of about this size. */
 const USUAL_RECORD_BYTES = 128;
+const RECORD_LENGTH_BYTES = 4;
 
 /** Encodes the body of a chunk of type 1 and width 0, in which each record is preceded by its length. */
 export function encodeCommands(commands: readonly Command[]): Buffer {
@@ -129,6 +131,13 @@ export function encodeCommands(commands: readonly Command[]): Buffer {
     body.endRecord(start);
   }
   return body.finish();
+}
+
+/** Appends a record, preceded by its length, that starts the encoded transfer as a cross-partition transfer. */
+export function writeEncodedStart(body: WireWriter, transfer: Buffer, from: number, to: number): void {
+  const start = body.beginRecord();
+  writeCommand(body, { kind: 'start_crossing', transfer, from, to });
+  body.endRecord(start);
 }
 
 function writeCommand(record: WireWriter, command: Command | EncodedStep): void {
@@ -416,6 +425,19 @@ export function decodeCommand(bytes: Uint8Array): Command | undefined {
     default:
       return decodeNonTransfer(field, bytes, start, end);
   }
+}
+
+/** The inverse of `encodeCommands`, for records that this program has encoded. */
+export function decodeCommands(body: Buffer): Command[] {
+  const commands: Command[] = [];
+  for (let at = 0; at < body.length; ) {
+    const start = at + RECORD_LENGTH_BYTES;
+    at = start + body.readUInt32LE(at);
+    const command = decodeCommand(body.subarray(start, at));
+    invariant(command !== undefined, 'A record that this program has encoded must decode to a command.');
+    commands.push(command);
+  }
+  return commands;
 }
 
 /**

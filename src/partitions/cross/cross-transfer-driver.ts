@@ -80,6 +80,8 @@ const RESULT_CACHE_MS = 5_000;
  * Maximum number of standalone transfers that are processed together in one run. Their records must fit into one entry.
  */
 const MAX_STANDALONE_PER_RUN = 64;
+/** Maximum time that the decision of a standalone transfer waits for the responses to transfers that started with it. */
+const DECISION_DELAY_MS = 100;
 /** Maximum number of cross-partition transfers in flight. Each takes about a kilobyte in both partitions. */
 export const MAX_CROSS_TRANSFERS = 50_000;
 
@@ -210,11 +212,23 @@ export class CrossTransferDriver implements SeenPartitions {
         this.startRun(members, (reply) => this.runTogether(members, reply));
       } else if (standalone.get(first.to)?.push(first) === undefined) standalone.set(first.to, [first]);
     }
-    for (const [to, all] of standalone) {
-      for (let at = 0; at < all.length; at += MAX_STANDALONE_PER_RUN) {
-        const runTransfers = all.slice(at, at + MAX_STANDALONE_PER_RUN);
-        this.startRun(runTransfers, (reply) => this.runStandalone(to, runTransfers, reply));
-      }
+    if (standalone.size === 0) return;
+    const runs = [...standalone].flatMap(([to, all]) =>
+      Array.from({ length: Math.ceil(all.length / MAX_STANDALONE_PER_RUN) }, (_, i) => {
+        const portion = all.slice(i * MAX_STANDALONE_PER_RUN, (i + 1) * MAX_STANDALONE_PER_RUN);
+        return { portion, reserved: this.reserveStandalone(to, portion) };
+      }),
+    );
+    // Transfers that start together usually have one caller, who waits for all of them. Their decisions therefore wait
+    // for each other too, so that they need only one commit.
+    const responses = Promise.allSettled(runs.map(({ reserved }) => reserved));
+    const othersReserved = runs.length > 1 && withTimeout(this.options.time, DECISION_DELAY_MS, responses);
+    for (const { portion, reserved } of runs) {
+      this.startRun(portion, async (reply) => {
+        const response = await reserved;
+        await othersReserved;
+        return response !== undefined && this.decideStandalone(portion, response, reply);
+      });
     }
   }
 
@@ -302,19 +316,26 @@ export class CrossTransferDriver implements SeenPartitions {
    * Drives standalone transfers whose payees are in one partition. That partition settles its side in one step, and its
    * response is final. So these transfers must never time out, however long that partition is unreachable.
    */
-  private async runStandalone(
+  private reserveStandalone(
     to: number,
     crossTransfers: readonly CrossTransferState[],
-    reply: Reply,
-  ): Promise<boolean> {
+  ): Promise<readonly AppliedRecord[] | undefined> {
     const { partition: from, ledger } = this.options;
-    const reserved = await this.submitWithRetries(to, () => {
+    return this.submitWithRetries(to, () => {
       const oldest = ledger().oldestCrossTransfer() ?? 0;
       return crossTransfers.map((one) =>
         reservationOf(one, { from, start: one.start, oldest: Math.min(one.start, oldest) }),
       );
     });
-    if (reserved === undefined) return false;
+  }
+
+  private async decideStandalone(
+    crossTransfers: readonly CrossTransferState[],
+    reserved: readonly AppliedRecord[],
+    reply: Reply,
+  ): Promise<boolean> {
+    const { partition: from } = this.options;
+    const { to } = crossTransfers[0] as CrossTransferState;
     const resultAt = (i: number): ResultCode => (reserved[i] as AppliedRecord).outcome.readUInt8(0);
     const decided = await this.submitWithRetries(from, () =>
       crossTransfers.map(({ start }, i) => ({ kind: 'decide_crossing', start, result: resultAt(i), finishes: true })),

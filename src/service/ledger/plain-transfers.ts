@@ -14,6 +14,7 @@ import { WireReader, WireType, WireWriter } from '../../ledger/commands/wire';
 import { toBigInt64 } from '../../ledger/commands/words';
 import { METADATA_MAX_BYTES } from '../../ledger/rules/account-rules';
 import { sameBytes } from '../../ledger/tables/byte-arena';
+import { IN_TRANSIT_PREFIX } from '../../partitions/account-placement';
 import { MAX_LIST_ITEMS } from '../../proto/field-limits';
 
 /** The numbers of the fields of `ledger.v1.Transfer` that a plain transfer may have. */
@@ -23,6 +24,7 @@ const REQUIRED = (1 << Request.ID) | (1 << Request.DEBIT) | (1 << Request.CREDIT
 const MIN_UUID_LENGTH = 32;
 /** Bytes that a record needs in addition to the transfer's message, for its length, tags and transaction fields. */
 const RECORD_OVERHEAD_BYTES = 16;
+const RESERVED = Buffer.from(IN_TRANSIT_PREFIX);
 const NO_RECORDS: Buffer = Buffer.alloc(0);
 
 /** The transfers of one request, which all belong to one transaction or all to none. */
@@ -124,9 +126,9 @@ export class PlainTransferReader {
       case Request.DEBIT:
         debit.start = start;
         debit.length = length;
-        return this.writeText(out, Field.DEBIT_ACCOUNT, NAME_MAX_BYTES);
+        return this.writeName(out, Field.DEBIT_ACCOUNT);
       case Request.CREDIT:
-        return !this.equals(debit) && this.writeText(out, Field.CREDIT_ACCOUNT, NAME_MAX_BYTES);
+        return !this.equals(debit) && this.writeName(out, Field.CREDIT_ACCOUNT);
       case Request.AMOUNT:
         return this.writeAmount(out, plain);
       case Request.LEDGER:
@@ -137,6 +139,13 @@ export class PlainTransferReader {
       default:
         return field === Request.GROUP && this.writeMembership(out, plain, index);
     }
+  }
+
+  /** Declines the names of in-transit accounts, which a ledger with several partitions has to refuse. */
+  private writeName(out: WireWriter, field: number): boolean {
+    const { bytes, start, length } = this.reader;
+    const isReserved = length >= RESERVED.length && sameBytes(bytes, start, RESERVED, 0, RESERVED.length);
+    return !isReserved && this.writeText(out, field, NAME_MAX_BYTES);
   }
 
   private writeId(out: WireWriter, uuidField: number, textField: number): boolean {

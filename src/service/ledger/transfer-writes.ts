@@ -40,9 +40,17 @@ export class TransferWrites {
     return concealing ? { ...submitted, outcomes: await concealing } : submitted;
   }
 
-  /** Whether the caller may use `submitPlain`, which neither routes transfers nor looks at their accounts. */
+  /** Whether the caller may use `submitPlain`, which does not check permissions for individual accounts. */
+  maySubmitPlain(access: Access): boolean {
+    return access.grants.allowsAll('transfer');
+  }
+
+  /**
+   * Whether several calls of this caller may share one `submitPlain`. With several partitions they may not, because a
+   * partition that is slow or down would hold up the calls for the others.
+   */
   mayTransferAll(access: Access): boolean {
-    return this.ledger.partitionCount === 1 && access.grants.allowsAll('transfer');
+    return this.ledger.partitionCount === 1 && this.maySubmitPlain(access);
   }
 
   /** Whether the transfers pass the checks that depend on the ledger's settings, whichever ledger they are in. */
@@ -55,7 +63,7 @@ export class TransferWrites {
     return places <= this.minScale && reader.dedupAgeMs() === 0;
   }
 
-  /** Submits the valid transfers or sends of several requests as one chunk. `mayTransferAll` must have returned true. */
+  /** Submits the valid transfers or sends of several requests as one chunk. `maySubmitPlain` must have returned true. */
   async submitPlain(requests: readonly EncodedRequest[], context: CallContext): Promise<RecordResults> {
     const { access, budget } = context;
     // Other transfers wait for a lookup and for authorization. Plain transfers wait in the same way, so that they
@@ -65,7 +73,7 @@ export class TransferWrites {
     const confirmation = access.confirm(budget.workMs);
     if (confirmation) await confirmation;
     await authorizeWrites(access, { commands: [], lookedUp: [] }, knownState(this.ledger, budget));
-    if (!this.mayTransferAll(access)) {
+    if (!this.maySubmitPlain(access)) {
       throw new RefusedError('POLICY_CHANGED', 'The policy changed during the call. Ask again.');
     }
     const records = requests.map((request) => request.records);

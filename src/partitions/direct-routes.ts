@@ -1,0 +1,141 @@
+/**
+ * Routes the most common transfers in their encoded form, which costs a fraction of routing commands. Such a transfer is
+ * not part of a transaction, gives its accounts by name, and has a UUID whose home is the payer's partition. A call that
+ * has only these can be written in one round, without claiming ids.
+ */
+import { CommandRange, writeEncodedStart } from '../ledger/commands/command-codec';
+import { type TransferId } from '../ledger/commands/identifiers';
+import { decodeTransfer } from '../ledger/commands/transfer-codec';
+import { type AccountFields, IdKind, TransferFields } from '../ledger/commands/transfer-fields';
+import { WireReader, WireWriter } from '../ledger/commands/wire';
+import { word } from '../ledger/commands/words';
+import { partitionOfEncodedName, type Placement } from './account-placement';
+import { HOME_BYTE } from './id-placement';
+import { type LedgerRoutes, type Parties } from './ledger-routes';
+
+const LENGTH_BYTES = 4;
+const UUID_BYTES = 16;
+/** The id is the first field of an encoded transfer, so only its tag and length precede it. */
+const ID_AT = 2;
+
+/** The transfers of a call that go to the same partition. */
+export interface DirectPart {
+  readonly partition: number;
+  /** The index of each transfer in the call. */
+  readonly callIndexes: number[];
+  /** The log records, each preceded by its length. */
+  readonly records: WireWriter;
+  readonly crossTransfers: DirectCrossTransfer[];
+}
+
+export interface DirectCrossTransfer extends Parties {
+  /** The index of the transfer in its part. */
+  readonly index: number;
+  /** The global handle of the payee, if `areConfirmedBy` has found that account. */
+  payeeHandle: number | undefined;
+}
+
+const scratch = { range: new CommandRange(), reader: new WireReader(), fields: new TransferFields() };
+
+export class DirectRoutes {
+  private readonly byPartition: (DirectPart | undefined)[] = [];
+  /** The position of each transfer's id in `records`. */
+  private readonly idPositions: number[] = [];
+  /**
+   * Parts of the ids of the cross-partition transfers so far. A later transfer with the same part may be reusing the id,
+   * so it would have to wait until the earlier transfer has ended.
+   */
+  private readonly fingerprints = new Set<number>();
+
+  private constructor(
+    private readonly records: Buffer,
+    private readonly placement: Placement,
+  ) {}
+
+  /**
+   * Divides the transfers among their payers' partitions. Returns undefined if any of them has no direct route.
+   * @param records encoded transfers, each preceded by its length
+   */
+  static of(records: Buffer, placement: Placement): DirectRoutes | undefined {
+    const routes = new DirectRoutes(records, placement);
+    for (let at = 0, end = 0; at < records.length; at = end) {
+      end = at + LENGTH_BYTES + records.readUInt32LE(at);
+      if (!routes.add(at, end)) return undefined;
+    }
+    return routes;
+  }
+
+  get parts(): readonly DirectPart[] {
+    return this.byPartition.filter((part) => part !== undefined);
+  }
+
+  /**
+   * Whether the routes hold in the router's state. They do not if a payee is expected to refuse its transfer, or if
+   * another partition has used one of the ids.
+   * @param reliesOnClaims whether a home partition knows about every use of its ids, so that they need no lookup
+   */
+  areConfirmedBy(router: LedgerRoutes, reliesOnClaims: boolean): boolean {
+    let isConfirmed = true;
+    // Neither loop stops early, so that everything that is missing on this node is fetched together.
+    for (const transfer of this.parts.flatMap(({ crossTransfers }) => crossTransfers)) {
+      if (router.payeeRefusal(transfer) !== undefined) isConfirmed = false;
+      transfer.payeeHandle = router.accountOf(transfer.credit)?.handle;
+    }
+    for (const at of reliesOnClaims ? [] : this.idPositions) {
+      const id: TransferId = { kind: 'uuid', bytes: this.records.subarray(at, at + UUID_BYTES) };
+      if (router.otherOwner(id, false, this.homeOfIdAt(at)) !== undefined) isConfirmed = false;
+    }
+    return isConfirmed;
+  }
+
+  /** Adds the record that begins with its length at `at`. Returns false if it has no direct route. */
+  private add(at: number, end: number): boolean {
+    const { records } = this;
+    const { range, reader, fields } = scratch;
+    range.find(records, at + LENGTH_BYTES, end);
+    if (!decodeTransfer(reader, fields, records, range.start, range.end) || !isSimple(fields)) return false;
+    const [from, to] = [this.partitionOf(fields.debit), this.partitionOf(fields.credit)];
+    // The upper bits are dropped, because a Set is faster with small integers.
+    const fingerprint = word(fields.id.words, 3) & 0x3fff_ffff ^ (word(fields.id.words, 2) >>> 2);
+    if (from !== this.homeOfIdAt(range.start + ID_AT) || to < 0 || this.fingerprints.has(fingerprint)) return false;
+    const part = (this.byPartition[from] ??= this.newPart(from));
+    if (from === to) part.records.rawRange(records, at, end - at);
+    else {
+      this.fingerprints.add(fingerprint);
+      writeEncodedStart(part.records, records.subarray(range.start, range.end), from, to);
+      part.crossTransfers.push(crossTransferOf(fields, part.callIndexes.length));
+    }
+    part.callIndexes.push(this.idPositions.push(range.start + ID_AT) - 1);
+    return true;
+  }
+
+  private newPart(partition: number): DirectPart {
+    const records = new WireWriter(Math.ceil((2 * this.records.length) / this.placement.partitions));
+    return { partition, callIndexes: [], records, crossTransfers: [] };
+  }
+
+  private partitionOf({ nameStart, nameLength }: AccountFields): number {
+    return partitionOfEncodedName(this.records, nameStart, nameStart + nameLength, this.placement);
+  }
+
+  private homeOfIdAt(at: number): number {
+    return (this.records[at + HOME_BYTE] as number) % this.placement.partitions;
+  }
+}
+
+function isSimple(fields: TransferFields): boolean {
+  const { id, debit, credit, groupSize, conditions } = fields;
+  const standsAlone = groupSize === 0 && conditions.length === 0 && !fields.hasReference;
+  return standsAlone && id.kind === IdKind.UUID && debit.hasName && credit.hasName;
+}
+
+function crossTransferOf(fields: TransferFields, index: number): DirectCrossTransfer {
+  const { debit, credit, ledgerStart, ledgerLength } = fields;
+  return {
+    index,
+    debit: { name: fields.text(debit.nameStart, debit.nameLength) },
+    credit: { name: fields.text(credit.nameStart, credit.nameLength) },
+    ledger: fields.text(ledgerStart, ledgerLength),
+    payeeHandle: undefined,
+  };
+}
