@@ -36,8 +36,8 @@ insecure: false
 database:
   # Default: each node embeds its own Postgres. `off`: none.
   url: ''
-  # A Secret whose key `url` is postgres://USER:PASSWORD@HOST/$(NODE_NAME). Each node needs a database of its own,
-  # so it replaces $(NODE_NAME) with its name.
+  # A Secret whose key `url` is postgres://USER:PASSWORD@HOST/$(NODE_NAME). Each node replaces
+  # $(NODE_NAME) with its name, and so gets a database of its own. Without it, the nodes share one database.
   secret: ''
 
 # The continuous archive; see docs/archive.md.

@@ -96,7 +96,7 @@ export class DirectRoutes {
     if (!decodeTransfer(reader, fields, records, range.start, range.end) || !isSimple(fields)) return false;
     const [from, to] = [this.partitionOf(fields.debit), this.partitionOf(fields.credit)];
     // The upper bits are dropped, because a Set is faster with small integers.
-    const fingerprint = word(fields.id.words, 3) & 0x3fff_ffff ^ (word(fields.id.words, 2) >>> 2);
+    const fingerprint = (word(fields.id.words, 3) & 0x3fff_ffff) ^ (word(fields.id.words, 2) >>> 2);
     if (from !== this.homeOfIdAt(range.start + ID_AT) || to < 0 || this.fingerprints.has(fingerprint)) return false;
     const part = (this.byPartition[from] ??= this.newPart(from));
     if (from === to) part.records.rawRange(records, at, end - at);

@@ -40,7 +40,8 @@ export function outcomesOfDirectPart(part: DirectPart, rows: Buffer, reader: Led
     const { index, payeeHandle } = transfer;
     const row: WritableRow = outcomes[index] as OutcomeRow;
     if (row.result === ResultCode.OK && payeeHandle !== undefined) row.creditHandle = payeeHandle;
-    else outcomes[index] = ofCrossTransfer(partition, transfer, decodeOutcomeRow(rows, index * OUTCOME_ROW_BYTES), reader);
+    else
+      outcomes[index] = ofCrossTransfer(partition, transfer, decodeOutcomeRow(rows, index * OUTCOME_ROW_BYTES), reader);
   }
   return outcomes;
 }

@@ -128,7 +128,9 @@ export class LedgerWrite {
   }
 
   private async writeRouted(commands: readonly Command[]): Promise<readonly Outcome[]> {
-    const mayBeDirect = commands.every((command) => command.kind === 'transfer' && command.id.kind === 'uuid' && !command.group);
+    const mayBeDirect = commands.every(
+      (command) => command.kind === 'transfer' && command.id.kind === 'uuid' && !command.group,
+    );
     if (mayBeDirect) return this.writeEncoded(encodeCommands(commands), commands.length, () => commands);
     return this.writeInRounds(commands, false, await this.prepare(commands.some((command) => 'id' in command)));
   }
@@ -137,7 +139,11 @@ export class LedgerWrite {
    * Writes transfers in one round if they all have direct routes.
    * @param decode returns the same transfers as commands, which are needed for any other route and for retries
    */
-  private async writeEncoded(records: Buffer, count: number, decode: () => readonly Command[]): Promise<readonly Outcome[]> {
+  private async writeEncoded(
+    records: Buffer,
+    count: number,
+    decode: () => readonly Command[],
+  ): Promise<readonly Outcome[]> {
     const { partitions } = this;
     const usesClaims = await this.prepare(true);
     const routes = usesClaims ? DirectRoutes.of(records, partitions.combinedReader.placement) : undefined;
@@ -293,8 +299,7 @@ export class LedgerWrite {
     return claimed;
   }
 
-  private async writeRoutes(
-round: readonly RoutedUnit[], outcomes: Outcome[]  ): Promise<void> {
+  private async writeRoutes(round: readonly RoutedUnit[], outcomes: Outcome[]): Promise<void> {
     const parts = new Map<number, Part>();
     for (const { first, routes } of round) {
       routes.forEach((route, i) => {

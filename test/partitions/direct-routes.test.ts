@@ -32,7 +32,9 @@ async function submitEncoded(...commands: Command[]): Promise<readonly OutcomeRo
 
 test('local and cross-partition transfers get the outcomes of the general route, in the order of the call', async () => {
   await partitions.submit(update('f', { max: '100' }));
-  const payments = ['ae1', 'dc2', 'ab3', 'cg4', 'ba5', 'af1', 'dh999', 'da999'].map((text) => [text[0]!, text[1]!, text.slice(2)] as const);
+  const payments = ['ae1', 'dc2', 'ab3', 'cg4', 'ba5', 'af1', 'dh999', 'da999'].map(
+    (text) => [text[0]!, text[1]!, text.slice(2)] as const,
+  );
   const direct = payments.map(([from, to, amount]) => pay(from, to, amount));
   expect(DirectRoutes.of(encodeCommands(direct), PLACEMENT)?.parts.map(({ callIndexes }) => callIndexes)).toEqual([
     [0, 2, 5],
@@ -40,10 +42,17 @@ test('local and cross-partition transfers get the outcomes of the general route,
     [3],
     [4],
   ]);
-  const general = await partitions.submit(...payments.map(([from, to, amount], i) => pay(from, to, amount, `text ${i}`)));
+  const general = await partitions.submit(
+    ...payments.map(([from, to, amount], i) => pay(from, to, amount, `text ${i}`)),
+  );
   const withoutPosition = (row: object) => ({ ...row, offset: 0, timestamp: 0 });
   expect((await submitEncoded(...direct)).map(withoutPosition)).toEqual(general.map(withoutPosition));
-  expect(general.map(nameOf).slice(4)).toEqual(['ok', 'exceeds_max_balance', 'insufficient_funds', 'insufficient_funds']);
+  expect(general.map(nameOf).slice(4)).toEqual([
+    'ok',
+    'exceeds_max_balance',
+    'insufficient_funds',
+    'insufficient_funds',
+  ]);
 });
 
 test('an id that a call uses twice is paid once', async () => {
@@ -73,7 +82,8 @@ test.each([
   { partitions: 9, hasKeys: false, skipsFirst: true },
   { partitions: 5, hasKeys: true },
 ])('an encoded name has the partition of the same text, with the placement %j', (placement) => {
-  const partitionOf = (name: string) => partitionOfEncodedName(Buffer.from(`<${name}>`), 1, 1 + Buffer.byteLength(name), placement);
+  const partitionOf = (name: string) =>
+    partitionOfEncodedName(Buffer.from(`<${name}>`), 1, 1 + Buffer.byteLength(name), placement);
   const names = ['a', 'Zoë', 'invoices', '{shop-7}:cash', 'x:{shop-7}', '{}', '口座', 'in-transit'];
   expect(names.map(partitionOf)).toEqual(names.map((name) => partitionOfAccount(name, placement)));
   expect(partitionOf('in-transit:1:2:USD')).toBe(-1);

@@ -430,7 +430,7 @@ export function decodeCommand(bytes: Uint8Array): Command | undefined {
 /** The inverse of `encodeCommands`, for records that this program has encoded. */
 export function decodeCommands(body: Buffer): Command[] {
   const commands: Command[] = [];
-  for (let at = 0; at < body.length; ) {
+  for (let at = 0; at < body.length;) {
     const start = at + RECORD_LENGTH_BYTES;
     at = start + body.readUInt32LE(at);
     const command = decodeCommand(body.subarray(start, at));

@@ -117,6 +117,7 @@ export const COMMIT_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'acknowledgement-of-an-earlier-term',
+    runs: ['--partitions', '1', '--nodes', '5', '--only', 'seesaw'],
     source: 'ABA: a script of etcd’s',
     breaks:
       'A write is acknowledged in a later term, after its entry was replaced and came back (and is not written again).',

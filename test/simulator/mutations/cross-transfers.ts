@@ -84,7 +84,7 @@ const BUGS: readonly Mutation[] = [
         file: PAYEE,
         original: `if (settles) context.setHold(this.rules.plan.hold);`,
         replacement: `if (settles) context.setHold(this.rules.plan.hold);
-    if (settles) crossTransfers.finishBefore(parties.from, parties.start + 1);`,
+    if (settles) crossTransfers.finishBefore(from, start + 1);`,
       },
     ],
   },

@@ -54,6 +54,7 @@ export const DISK_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'segment-header-not-synced',
+    runs: ['--partitions', '1', '--nodes', '3', '--only', 'ambush,power'],
     source: 'etcd',
     breaks: 'A segment gets its name before its header is durable.',
     edits: [

@@ -30,6 +30,7 @@ export const QUIESCENCE_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'resting-leader-answers-reads-alone',
+    runs: ['--partitions', '1', '--nodes', '3', '--seconds', '1', '--only', 'overslept'],
     source: '6.4; a lease without an end',
     breaks: 'A quiescent leader assumes that it still leads, and answers reads without asking a majority.',
     edits: [
@@ -37,7 +38,7 @@ export const QUIESCENCE_MUTATIONS: readonly Mutation[] = [
         file: 'src/raft/core/read-index.ts',
         original: `  wakeFollower(r);
   if (r.isLeader) {`,
-        replacement: `  if (r.isLeader && r.resting) {
+        replacement: `  if (r.isLeader && r.quiescent) {
     r.outbox.readStates.push({ context, index: r.log.commit });
     return;
   }

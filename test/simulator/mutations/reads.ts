@@ -70,7 +70,7 @@ export const READ_MUTATIONS: readonly Mutation[] = [
         original: `      const context = this.contextOf(first.call, first.method, shared);`,
         replacement: `      const context = this.contextOf(first.call, first.method, shared);
       if (first.method.shortName === 'GetBalance' && first.request.consistency.level === 0) {
-        const { api } = this;
+        const api: typeof this.api & { confirming?: Promise<void> } = this.api;
         const confirm = () => api.node.ledger.barrier({ level: 'LINEARIZABLE' }, context.budget.workMs);
         await (api.confirming ??= confirm().finally(() => (api.confirming = undefined)));
         for (const { request } of calls) request.consistency.level = 2;
@@ -92,6 +92,7 @@ export const READ_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'rounds-numbered-anew-by-each-process',
+    runs: ['--partitions', '1', '--nodes', '5', '--only', 'late-word'],
     source: 'this program, seed 494',
     breaks: 'A late response to a round of the previous process is accepted for a round of this one.',
     edits: [
@@ -142,6 +143,7 @@ export const READ_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'records-filtered-before-their-accounts-are-known',
+    runs: ['--partitions', '1', '--nodes', '3', '--only', 'lagging-reader,snapshot'],
     source: 'this program’s contract',
     breaks:
       'A node that is behind filters records of a peer by the accounts that it knows itself, and leaves out those of newer ones.',

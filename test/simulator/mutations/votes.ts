@@ -55,6 +55,7 @@ export const VOTE_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'longer-log-wins',
+    runs: ['--partitions', '1', '--nodes', '3', '--only', 'isolated-leader,stranded-leader,bounce,kill,partition'],
     source: '3.6.1',
     breaks: 'Logs are compared by their length alone, not by the term of their last entry first.',
     edits: [
