@@ -202,10 +202,10 @@ export class Gossip extends EventEmitter<GossipEvents> {
 
   private async depart(left: boolean): Promise<void> {
     this.stopRounds();
-    const others = this.table.hosts('alive', 'suspect');
+    const liveHosts = this.table.hosts('alive', 'suspect');
     this.swim.stop();
-    for (let sent = 0; sent < DEPARTURE_NOTICES && others.length > 0; sent++) {
-      this.swim.announceDeparture(others, left);
+    for (let sent = 0; sent < DEPARTURE_NOTICES && liveHosts.length > 0; sent++) {
+      this.swim.announceDeparture(liveHosts, left);
       await pause(DEPARTURE_NOTICE_INTERVAL_MS);
     }
     await this.socket.close();

@@ -228,9 +228,9 @@ export class HardenedSwim {
   private replaceSync(): void {
     const { membership, net } = this.swim;
     membership.sync = (hosts) => {
-      const others = membership.all(false, true).map((data) => ({ type: UPDATE, data }) as const);
+      const memberUpdates = membership.all(false, true).map((data) => ({ type: UPDATE, data }) as const);
       // The request for a reply goes last, so that the peer has already read and refuted any wrong record about itself.
-      const messages = [...others, { type: SYNC, data: membership.local.data() } as const];
+      const messages = [...memberUpdates, { type: SYNC, data: membership.local.data() } as const];
       for (const host of hosts) net.sendMessages(messages, host);
     };
   }

@@ -59,7 +59,7 @@ export interface GroupOptions extends Omit<GroupStorageOptions, 'space'> {
   readonly config: GroupStorageOptions['config'] & {
     /** Catch-up rate limit for each lagging member, in bytes per second. */
     readonly catchUpBytes: number;
-    /** In milliseconds, like `electionTimeout`. */
+    /** The heartbeat interval in milliseconds. */
     readonly heartbeatInterval: number;
     readonly electionTimeout: readonly [number, number];
   };
@@ -74,7 +74,7 @@ export interface GroupOptions extends Omit<GroupStorageOptions, 'space'> {
   readonly livePeers: () => readonly NodeId[];
   /** The node's disk space monitor, if there is one already. Otherwise the group opens its own. */
   readonly disk?: WatchedDisk | undefined;
-  /** Wraps the write of the leader. A partition of the ledger completes its cross-partition transfers this way. */
+  /** Wraps the leader's write function. A ledger partition uses this to complete its cross-partition transfers. */
   readonly wrapWrite?: ((write: LeaderWrite) => LeaderWrite) | undefined;
   /** Opens the group's part of the archive, given the start of the local log. Undefined without an archive. */
   readonly openArchive?: ((localStart: () => LogBoundary) => GroupArchive) | undefined;
@@ -86,7 +86,7 @@ export interface GroupOptions extends Omit<GroupStorageOptions, 'space'> {
   readonly scheduler?: Scheduler | undefined;
   /** Schedules maintenance tasks, which run about once a second. */
   readonly maintenance?: Pick<Scheduler, 'every'> | undefined;
-  /** Defaults to `systemEnvironment`. */
+  /** The clock, timers and random source. Defaults to `systemEnvironment`. */
   readonly environment?: GroupEnvironment | undefined;
   /** Replaces `new Replica`. The simulator uses it to set smaller limits and to observe the replica. */
   readonly createReplica?: ((options: ReplicaOptions, storage: GroupStorage) => Replica) | undefined;
@@ -307,7 +307,10 @@ export class GroupRuntime {
     return readStoredEntries({ log, outcomes, feed: this.projectionFeed }, fromIndex, maxBytes);
   }
 
-  /** Returns 1 if this node or a peer that answers has the whole log, and otherwise where the local log begins. */
+  /**
+   * Returns the first log index that is available: 1 if this node or a reachable peer has the whole log, and otherwise
+   * the start of the local log.
+   */
   async firstAvailableIndex(): Promise<number> {
     if (this.log.firstIndex === 1) return 1;
     const [fromPeers] = await Promise.allSettled([this.peerRecords.batches(1, 1)]);

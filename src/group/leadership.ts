@@ -23,7 +23,7 @@ export class Leadership {
       const target = name === '' ? bestSuccessor(status) : voterNamed(status, name);
       if (target === status.id) return;
       const refusal = target === undefined ? 'not_a_voter' : replica.transferLeadership(target);
-      if (refusal !== undefined && refusal !== 'already_leader') throw cannotHandOver(name, refusal);
+      if (refusal !== undefined && refusal !== 'already_leader') throw transferRefusedError(name, refusal);
       return;
     }
     if (status.leader === '') {
@@ -69,7 +69,7 @@ function voterNamed(status: CoreStatus, name: string): NodeId | undefined {
   return server && status.configuration.voters.includes(server.id) ? server.id : undefined;
 }
 
-function cannotHandOver(name: string, refusal: string): NodeError {
+function transferRefusedError(name: string, refusal: string): NodeError {
   const to = name === '' ? 'another voter' : `"${name}"`;
   const hasNoCandidate = name === '' && refusal === 'not_a_voter';
   const explanation = hasNoCandidate ? 'no other voter has answered recently' : refusal.replaceAll('_', ' ');

@@ -44,14 +44,14 @@ interface Pending {
   readonly began: boolean;
 }
 
-const COMMITTING: Pending = { why: 'the change is being committed', began: true };
+const PENDING_COMMIT: Pending = { why: 'the change is being committed', began: true };
 
 /** The leader's next action for a change. */
 type Step = { readonly change: ConfigurationChange } | 'done' | 'hand_over';
 
-const BEGAN = z.boolean().default(false);
-const CHANGE_REQUEST = z.object({ change: z.enum(['add', 'remove']), name: z.string(), began: BEGAN });
-const CHANGE_RESPONSE = z.object({ why: z.string().optional(), began: BEGAN });
+const BEGAN_FIELD = z.boolean().default(false);
+const CHANGE_REQUEST = z.object({ change: z.enum(['add', 'remove']), name: z.string(), began: BEGAN_FIELD });
+const CHANGE_RESPONSE = z.object({ why: z.string().optional(), began: BEGAN_FIELD });
 
 /**
  * Adds and removes members at an operator's request. Every node accepts these calls and forwards them to the leader.
@@ -92,7 +92,7 @@ export class MemberChanges {
     const { replica, call } = this.options;
     if (replica.isLeader) return this.stepOnLeader(request);
     const { leader } = replica.status();
-    if (leader === '') return notYet('no leader is known');
+    if (leader === '') return pendingBecause('no leader is known');
     try {
       const body = encodeJson(request);
       const { why, began } = decodeBody(
@@ -143,19 +143,19 @@ export class MemberChanges {
     const status = replica.status();
     const step = change === 'add' ? nextAddStep(status, name, began) : nextRemoveStep(status, name, alive);
     // A configuration takes effect before it is committed, and until then it may still be overwritten.
-    if (step === 'done') return status.commit >= status.configurationIndex ? 'done' : COMMITTING;
+    if (step === 'done') return status.commit >= status.configurationIndex ? 'done' : PENDING_COMMIT;
     if (step === 'hand_over') {
       await handOver(0);
-      return notYet('leadership is being handed over first');
+      return pendingBecause('leadership is being handed over first');
     }
     const refusal = replica.changeConfiguration(step.change);
-    if (refusal === undefined) return COMMITTING;
-    if (TEMPORARY_REFUSALS.includes(refusal)) return notYet(refusal.replaceAll('_', ' '));
+    if (refusal === undefined) return PENDING_COMMIT;
+    if (TEMPORARY_REFUSALS.includes(refusal)) return pendingBecause(refusal.replaceAll('_', ' '));
     throw membershipRefused(refusal.toUpperCase(), `"${name}": ${refusal.replaceAll('_', ' ')}.`);
   }
 }
 
-function notYet(why: string): Pending {
+function pendingBecause(why: string): Pending {
   return { why, began: false };
 }
 

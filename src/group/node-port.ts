@@ -230,7 +230,7 @@ export interface RowsResult {
   readonly columns: readonly string[];
   readonly rows: readonly (readonly (string | null)[])[];
   /** True if the result was truncated, because it has more rows than were requested or than fit into a response. */
-  readonly isCut: boolean;
+  readonly isTruncated: boolean;
   /** Offset of the last record that the projection reflects; -1 if there is none. */
   readonly offset: number;
   /** Index of the last log entry that the projection reflects. */

@@ -10,7 +10,7 @@ const LONG_POLL_MS = 1_000;
 
 interface ProjectionFeedOptions {
   readonly log: LogStore;
-  /** See `RecordReaderOptions.readOutcomes`. */
+  /** Reads outcome rows. See `RecordReaderOptions.readOutcomes`. */
   readonly readOutcomes: OutcomeManager['read'];
   /** Replaces corrupt outcomes with a peer's copy. Resolves to false if no peer provided one. */
   readonly repairOutcomes: (damage: OutcomeDamageError) => Promise<boolean>;

@@ -191,10 +191,10 @@ function forwardingFailed(failure: CallError, leader: string): NodeError {
   return outcomeUnknown(failure.message, leader);
 }
 
-function outcomeUnknown(why: string, leader: string): NodeError {
+function outcomeUnknown(detail: string, leader: string): NodeError {
   return new NodeError(
     'OUTCOME_UNKNOWN',
-    `The write was sent to the leader "${leader}", which did not answer in time (${why}). ` +
+    `The write was sent to the leader "${leader}", which did not answer in time (${detail}). ` +
       'It may have been done; repeat it with the same id.',
     { retryAfterMs: 200 },
   );

@@ -196,13 +196,13 @@ export class IdArchive implements RowArchive {
     const reader = async (): Promise<void> => {
       const ownCandidates = candidates.slice(assigned, (assigned += candidatesPerReader));
       let next = this.rows;
-      let wasNext = false;
+      let wasInNextRow = false;
       for (const candidate of ownCandidates) {
         // Trying the next row is free within a block that is already loaded. Load a new block for it only if the
         // previous id was also found in the next row.
-        const tryNext: boolean = counts[candidate.at / ID_WORDS] === 1 && (wasNext || next % BLOCK_ROWS !== 0);
+        const tryNext: boolean = counts[candidate.at / ID_WORDS] === 1 && (wasInNextRow || next % BLOCK_ROWS !== 0);
         let row: ArchivedRow | undefined = tryNext ? await this.nextRow(blocks, next, ids, candidate.at) : undefined;
-        wasNext = row !== undefined;
+        wasInNextRow = row !== undefined;
         row ??= await this.indexedRow(blocks, ids, candidate);
         if (!row) continue;
         found.push(row);

@@ -13,7 +13,7 @@ const MERGE_FAN_IN = 4;
  */
 export const MAX_INDEXED_ROWS = 1 << 26;
 
-interface Named {
+interface NamedIndex {
   readonly name: RunName;
 }
 
@@ -22,7 +22,7 @@ interface Named {
  * together with any smaller indexes between them. This keeps the number of indexes low however many runs there are.
  * Returns undefined if there is nothing to merge.
  */
-export function nextMerge<T extends Named>(indexes: readonly T[]): readonly T[] | undefined {
+export function nextMerge<T extends NamedIndex>(indexes: readonly T[]): readonly T[] | undefined {
   const levels = [...new Set(indexes.map(levelOf))].sort((a, b) => a - b);
   for (const level of levels) {
     const toMerge = findMergeAtLevel(indexes, level);
@@ -31,7 +31,7 @@ export function nextMerge<T extends Named>(indexes: readonly T[]): readonly T[] 
   return undefined;
 }
 
-function findMergeAtLevel<T extends Named>(indexes: readonly T[], level: number): readonly T[] | undefined {
+function findMergeAtLevel<T extends NamedIndex>(indexes: readonly T[], level: number): readonly T[] | undefined {
   let positionsAtLevel: number[] = [];
   for (const [at, index] of indexes.entries()) {
     if (levelOf(index) > level) positionsAtLevel = [];
@@ -45,7 +45,7 @@ function findMergeAtLevel<T extends Named>(indexes: readonly T[], level: number)
 }
 
 /** Returns the merge level of an index. Indexes of level n have at least 4^n rows, but fewer than 4^(n+1). */
-function levelOf({ name }: Named): number {
+function levelOf({ name }: NamedIndex): number {
   return (31 - Math.clz32(name.count)) >>> 1;
 }
 

@@ -54,9 +54,9 @@ export class IdFileDamageError extends Error {
     readonly file: string,
     /** Position in the file, in bytes. */
     readonly position: number,
-    readonly what: string,
+    readonly problem: string,
   ) {
-    super(`${file} is damaged at byte ${position}: ${what}.`);
+    super(`${file} is damaged at byte ${position}: ${problem}.`);
   }
 }
 
@@ -111,7 +111,7 @@ export function encodeRunHeader(header: RunHeader): Buffer {
 
 /** Decodes the header of a run. Throws IdFileDamageError if the header is damaged or does not match the name. */
 export function decodeRunHeader(file: string, bytes: Buffer, name: RunName): RunHeader {
-  const damaged = (what: string): IdFileDamageError => new IdFileDamageError(file, 0, what);
+  const damaged = (problem: string): IdFileDamageError => new IdFileDamageError(file, 0, problem);
   if (bytes.length < RUN_HEADER_BYTES) throw damaged(`it ends after ${bytes.length} bytes`);
   if (bytes.readUInt32LE(0) !== MAGIC) throw damaged('it does not begin with the header of a run');
   if (crc32(bytes.subarray(CRC_AT + 4, RUN_HEADER_BYTES)) !== bytes.readUInt32LE(CRC_AT)) {

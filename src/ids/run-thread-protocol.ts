@@ -28,13 +28,13 @@ export type FromThread =
  * class.
  */
 type Failure =
-  | { readonly kind: 'damage'; readonly file: string; readonly position: number; readonly what: string }
+  | { readonly kind: 'damage'; readonly file: string; readonly position: number; readonly problem: string }
   | { readonly kind: 'files'; readonly operation: string; readonly path: string; readonly code: string }
   | { readonly kind: 'other'; readonly message: string };
 
 export function serializeError(error: unknown): Failure {
   if (error instanceof IdFileDamageError) {
-    return { kind: 'damage', file: error.file, position: error.position, what: error.what };
+    return { kind: 'damage', file: error.file, position: error.position, problem: error.problem };
   }
   if (error instanceof FileSystemError) {
     return { kind: 'files', operation: error.operation, path: error.path, code: error.code };
@@ -45,7 +45,7 @@ export function serializeError(error: unknown): Failure {
 export function deserializeError(failure: Failure): Error {
   switch (failure.kind) {
     case 'damage':
-      return new IdFileDamageError(failure.file, failure.position, failure.what);
+      return new IdFileDamageError(failure.file, failure.position, failure.problem);
     case 'files':
       return new FileSystemError(failure.operation, failure.path, failure.code);
     case 'other':

@@ -248,10 +248,10 @@ export class SegmentedLog implements LogStore {
     this.reads.compactedTo(firstIndex);
     // Remove a segment only once a later one exists on disk. Otherwise the log could be empty at the next start.
     const hasSuccessorOnDisk = (_: Segment, at: number): boolean => (dropped[at + 1] ?? this.segments.first).isOnDisk;
-    const early = dropped.filter(hasSuccessorOnDisk);
-    const late = dropped.slice(early.length);
-    const removals = [this.writer.removeEarly(() => this.removeOldest(early))];
-    if (late.length > 0) removals.push(this.writer.remove(() => this.removeOldest(late)));
+    const removableNow = dropped.filter(hasSuccessorOnDisk);
+    const removableLater = dropped.slice(removableNow.length);
+    const removals = [this.writer.removeEarly(() => this.removeOldest(removableNow))];
+    if (removableLater.length > 0) removals.push(this.writer.remove(() => this.removeOldest(removableLater)));
     await Promise.all(removals);
   }
 

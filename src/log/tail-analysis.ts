@@ -55,9 +55,14 @@ export function adjustForShortFile(
 ): TailAnalysis {
   if (size >= header.fileBytes || analysis.verdict === 'damaged') return analysis;
   const from = scan.endPosition;
-  const possible = scan.end.index + Math.ceil((header.fileBytes - from) / BATCH_HEADER_BYTES);
+  const highestPossibleIndex = scan.end.index + Math.ceil((header.fileBytes - from) / BATCH_HEADER_BYTES);
   const lostIndex = analysis.verdict === 'cut' ? (analysis.lostAcknowledged ?? 0) : 0;
-  return { verdict: 'cut', from, to: Math.max(from, size), lostAcknowledged: Math.max(possible, lostIndex) };
+  return {
+    verdict: 'cut',
+    from,
+    to: Math.max(from, size),
+    lostAcknowledged: Math.max(highestPossibleIndex, lostIndex),
+  };
 }
 
 class TailAnalyzer {

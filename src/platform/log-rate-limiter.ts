@@ -10,7 +10,7 @@ const WINDOW_MS = 10_000;
 export class LogRateLimiter {
   private windowStart = Number.NEGATIVE_INFINITY;
   private written = 0;
-  private withheld = 0;
+  private suppressedCount = 0;
 
   constructor(
     private readonly clock: Pick<Clock, 'monotonicMs'>,
@@ -20,13 +20,14 @@ export class LogRateLimiter {
   warn(fields: Readonly<Record<string, unknown>>, message: string): void {
     const now = this.clock.monotonicMs();
     if (now - this.windowStart >= WINDOW_MS) {
-      if (this.withheld > 0) this.log.warn({ withheld: this.withheld }, 'similar warnings were suppressed');
+      if (this.suppressedCount > 0)
+        this.log.warn({ withheld: this.suppressedCount }, 'similar warnings were suppressed');
       this.windowStart = now;
       this.written = 0;
-      this.withheld = 0;
+      this.suppressedCount = 0;
     }
     if (this.written >= MAX_LINES_PER_WINDOW) {
-      this.withheld += 1;
+      this.suppressedCount += 1;
       return;
     }
     this.written += 1;

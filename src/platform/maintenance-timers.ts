@@ -19,7 +19,10 @@ export class MaintenanceTimers implements Pick<Scheduler, 'every'> {
   private cancel: (() => void) | undefined;
   private wakesAt = Infinity;
 
-  /** @param now returns milliseconds on a monotonic clock */
+  /**
+   * Creates a scheduler without jobs.
+   * @param now returns milliseconds on a monotonic clock
+   */
   constructor(
     private readonly now: () => number,
     private readonly after: ScheduleOnce,

@@ -6,7 +6,7 @@
 const TWO_32 = 0x1_0000_0000;
 
 /** The high word of the largest safe integer. */
-const MAX_HIGH = 0x1f_ffff;
+const MAX_SAFE_HIGH_WORD = 0x1f_ffff;
 
 /**
  * Reads an unsigned 64-bit integer. Returns -1 if it is not a safe integer, so that the caller can report which field
@@ -14,7 +14,7 @@ const MAX_HIGH = 0x1f_ffff;
  */
 export function readU64(buf: Buffer, at: number): number {
   const high = buf.readUInt32LE(at + 4);
-  return high > MAX_HIGH ? -1 : high * TWO_32 + buf.readUInt32LE(at);
+  return high > MAX_SAFE_HIGH_WORD ? -1 : high * TWO_32 + buf.readUInt32LE(at);
 }
 
 export function writeU64(buf: Buffer, value: number, at: number): void {

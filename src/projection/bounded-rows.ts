@@ -53,7 +53,7 @@ export class BoundedRows {
       const message = `A row of the answer, or an error message, has more than ${MAX_CHARACTERS} characters.`;
       throw new StatementError(PROGRAM_LIMIT_EXCEEDED, message);
     }
-    return { columns: this.columns, rows: this.rows, isCut: this.isTooLarge || this.hasMoreRows };
+    return { columns: this.columns, rows: this.rows, isTruncated: this.isTooLarge || this.hasMoreRows };
   }
 }
 

@@ -32,7 +32,7 @@ export interface BoundedStatement {
 
 export interface BoundedTable extends TableResult {
   /** True if the limits truncated the result. */
-  readonly isCut: boolean;
+  readonly isTruncated: boolean;
 }
 
 export interface Queries {

@@ -79,7 +79,7 @@ export class ConsumerCoordinator {
     return member;
   }
 
-  /** Serves PEER_CALLS.consumerMembers. */
+  /** Answers a peer's request for the consumer members on this node (PEER_CALLS.consumerMembers). */
   serveMembers(): Buffer {
     return encodeJson({ beats: this.localMemberReports() });
   }
@@ -109,12 +109,12 @@ export class ConsumerCoordinator {
     return { beats, isComplete: responses.every((response) => response !== undefined) };
   }
 
-  /** Serves PEER_CALLS.consumerHeartbeat. */
+  /** Handles a member's heartbeat from another node (PEER_CALLS.consumerHeartbeat). */
   async serve(body: Buffer): Promise<Buffer> {
     return encodeJson(await this.sessions.heartbeat(decodeBody(HEARTBEAT, body)).catch(throwAsCallError));
   }
 
-  /** Serves PEER_CALLS.consumerChange. */
+  /** Handles a peer's request to reset or delete a consumer (PEER_CALLS.consumerChange). */
   async serveChange(body: Buffer): Promise<Buffer> {
     await this.sessions.change(decodeBody(CHANGE, body)).catch(throwAsCallError);
     return encodeJson({});

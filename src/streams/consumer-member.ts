@@ -55,7 +55,10 @@ export class ConsumerMember implements ConsumerMembership {
     this.lastAckedSentAt = options.now();
   }
 
-  /** Rejects with a NodeError if the cluster does not accept the member before the deadline. */
+  /**
+   * Joins a consumer as a new member. Rejects with a NodeError if the cluster does not accept the member before the
+   * deadline.
+   */
   static async join(options: ConsumerMemberOptions, deadlineMs: number): Promise<ConsumerMember> {
     const member = new ConsumerMember(options);
     const deadline = options.now() + deadlineMs;

@@ -44,7 +44,7 @@ describe.each(KINDS)('reading the rows of a projection into %s', (kind) => {
     expect(answer).toEqual({
       columns: ['name', 'ledger', 'max_balance', 'x', 'x'],
       rows: [['bank', 'USD', null, null, '1']],
-      isCut: false,
+      isTruncated: false,
       offset: history.state.nextOffset - 1,
       index: history.lastIndex,
       offsets: [history.state.nextOffset - 1],
@@ -54,12 +54,12 @@ describe.each(KINDS)('reading the rows of a projection into %s', (kind) => {
   });
 
   test('returns the requested number of rows, and reports that there are more', async () => {
-    const { rows, isCut } = await read('SELECT n FROM generate_series(1, 50) n', { maxRows: 7 });
+    const { rows, isTruncated } = await read('SELECT n FROM generate_series(1, 50) n', { maxRows: 7 });
     expect(rows.flat()).toEqual(['1', '2', '3', '4', '5', '6', '7']);
-    expect(isCut).toBe(true);
-    expect((await read('SELECT n FROM generate_series(1, 7) n', { maxRows: 7 })).isCut).toBe(false);
+    expect(isTruncated).toBe(true);
+    expect((await read('SELECT n FROM generate_series(1, 7) n', { maxRows: 7 })).isTruncated).toBe(false);
     const wide = await read(`SELECT repeat('x', 400000) FROM generate_series(1, 5)`);
-    expect({ rows: wide.rows.length, isCut: wide.isCut }).toEqual({ rows: 2, isCut: true });
+    expect({ rows: wide.rows.length, isTruncated: wide.isTruncated }).toEqual({ rows: 2, isTruncated: true });
     await expect(read(`SELECT repeat('x', 1200000)`)).rejects.toMatchObject({ reason: 'refused' });
   });
 
@@ -67,9 +67,9 @@ describe.each(KINDS)('reading the rows of a projection into %s', (kind) => {
     const huge = await read(`SELECT repeat(repeat('x', 1000), 500 + n) FROM generate_series(1, 10000) n`, {
       maxRows: 10_000,
     });
-    expect({ rows: huge.rows.length, isCut: huge.isCut }).toEqual({ rows: 2, isCut: true });
+    expect({ rows: huge.rows.length, isTruncated: huge.isTruncated }).toEqual({ rows: 2, isTruncated: true });
     const nulls = await read(`SELECT ${'NULL, '.repeat(999)}NULL FROM generate_series(1, 600)`, { maxRows: 10_000 });
-    expect({ rows: nulls.rows.length, isCut: nulls.isCut }).toEqual({ rows: 500, isCut: true });
+    expect({ rows: nulls.rows.length, isTruncated: nulls.isTruncated }).toEqual({ rows: 500, isTruncated: true });
     for (const sql of [`SELECT repeat(repeat('x', 1000), 9000)`, `SELECT repeat(repeat('x', 1000), 9000)::int`]) {
       await expect(read(sql)).rejects.toMatchObject({
         reason: 'refused',

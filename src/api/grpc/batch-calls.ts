@@ -141,10 +141,10 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
     try {
       if (!method) throw notBatched(path);
       lease = this.lease?.openCall(isCounted);
-      const special = mayBeGrouped(call) ? this.groupHandlerOf(method)?.decode?.(call.request, access) : undefined;
-      const request = special ?? method.decode(call.request);
+      const groupRequest = mayBeGrouped(call) ? this.groupHandlerOf(method)?.decode?.(call.request, access) : undefined;
+      const request = groupRequest ?? method.decode(call.request);
       lease?.claim(call.request.length + heapBytesOf(request));
-      return { call, method, request, isForGroup: special !== undefined, lease };
+      return { call, method, request, isForGroup: groupRequest !== undefined, lease };
     } catch (error) {
       lease?.close();
       this.addFailure(call, error, method?.shortName ?? 'BatchCalls');

@@ -171,11 +171,11 @@ async function sql(
     throw invalid('statement', 'SQL_REFUSED', 'A statement cannot contain a NUL character.');
   const parameters = request.parameters.map(({ is_null: isNull, text }) => (isNull ? null : text));
   const work = api.node.ledger.readRows({ sql: statement, parameters, maxRows, signal }, token, budget.workMs);
-  const { columns, isCut, offset, offsets, rows } = await withTimeout(work, budget.timeoutMs, 'read');
+  const { columns, isTruncated, offset, offsets, rows } = await withTimeout(work, budget.timeoutMs, 'read');
   return {
     columns: [...columns],
     rows: rows.map((row) => ({ values: row.map((text) => ({ is_null: text === null, text: text ?? '' })) })),
-    truncated: isCut,
+    truncated: isTruncated,
     offset,
     offsets: [...offsets],
   };

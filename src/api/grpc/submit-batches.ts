@@ -218,7 +218,7 @@ function classifyRows(outcomes: Buffer): { refused: RowResult<Int64>[]; repeats:
   return { refused, repeats };
 }
 
-/** The amounts that balancing rows moved; the caller only knows the upper bound it asked for. */
+/** Returns the amounts that balancing rows actually moved. The caller knows only the upper bound that it requested. */
 function balancedAmounts(rows: Buffer, outcomes: Buffer): RowAmount[] {
   const amounts: RowAmount[] = [];
   for (let at = 0, row = 0; at < rows.length; at += PACKED_ROW_BYTES, row++) {

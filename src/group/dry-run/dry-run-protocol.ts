@@ -23,7 +23,10 @@ export interface DryRunSetup {
   readonly memoryBytes: number;
 }
 
-/** The rules are synchronous, so the worker thread blocks while the node reads archived rows for it. */
+/**
+ * The channel through which the worker thread reads archived rows from the node. The thread blocks meanwhile, because
+ * the ledger's rules are synchronous.
+ */
 export interface ArchiveChannel {
   /** Carries the node's responses. */
   readonly responses: MessagePort;

@@ -16,8 +16,8 @@ export interface StateComparisonOptions {
   readonly call: QueryMember;
   readonly nameOf: (id: NodeId) => string;
   readonly events: EventLog;
-  /** Called if this node differs from the majority. `why` says where, in one sentence. */
-  readonly diverged: (why: string) => void;
+  /** Called if this node differs from the majority. `reason` says where, in one sentence. */
+  readonly diverged: (reason: string) => void;
 }
 
 /** Hexadecimal digests by index. */
@@ -63,9 +63,11 @@ export class StateComparison {
   private async compare(local: Checks): Promise<void> {
     const { id, configuration } = this.options.replica.status();
     const { voters } = configuration;
-    const others = voters.filter((voter) => voter !== id);
-    if (others.length === 0) return;
-    const responses = await Promise.all(others.map(async (voter) => [voter, await this.fetchChecks(voter)] as const));
+    const otherVoters = voters.filter((voter) => voter !== id);
+    if (otherVoters.length === 0) return;
+    const responses = await Promise.all(
+      otherVoters.map(async (voter) => [voter, await this.fetchChecks(voter)] as const),
+    );
     const checksByVoter = new Map<NodeId, Checks>(
       responses.flatMap(([voter, checks]) => (checks ? [[voter, checks]] : [])),
     );

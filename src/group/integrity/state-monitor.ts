@@ -7,7 +7,7 @@ interface StateMonitorOptions extends Omit<StateComparisonOptions, 'diverged'> {
   /** Starts a leadership transfer. */
   readonly handOver: () => Promise<void>;
   /** Prevents snapshots, which would persist the diverged state. */
-  readonly forbidSnapshots: (why: string) => void;
+  readonly forbidSnapshots: (reason: string) => void;
 }
 
 /** Compares this node's state with that of its peers, and quarantines the node if its state has diverged. */
@@ -17,13 +17,13 @@ export class StateMonitor {
 
   constructor(private readonly options: StateMonitorOptions) {
     const { events, forbidSnapshots } = options;
-    const diverged = (why: string): void => {
+    const diverged = (reason: string): void => {
       events.error(
-        { why },
+        { why: reason },
         'the state of this node is wrong: it refuses all calls from now on; see docs/operations.md',
       );
-      forbidSnapshots(why);
-      this.quarantine.enter(why);
+      forbidSnapshots(reason);
+      this.quarantine.enter(reason);
     };
     this.comparison = new StateComparison({ ...options, diverged });
   }

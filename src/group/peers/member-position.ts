@@ -75,7 +75,7 @@ export async function localPosition(
 /** Fraction of the caller's deadline that is reserved for delivering the response. */
 const RESPONSE_TIME_FRACTION = 0.1;
 
-/** Serves PEER_CALLS.position. */
+/** Answers a peer's query for this member's log position (PEER_CALLS.position). */
 export async function servePosition(group: QueriedGroup, body: Buffer, deadlineMs: number): Promise<Buffer> {
   const query = decodeBody(POSITION_QUERY, body);
   try {

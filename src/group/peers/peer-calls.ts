@@ -150,7 +150,7 @@ function countChunkRecords(chunk: Buffer): number {
 
 const COMMITTED_HEADER = 36;
 const REPLAYED = 1;
-const HAS_OTHERS = 2;
+const HAS_OTHER_POSITIONS = 2;
 const NO_BYTES = Buffer.alloc(0);
 const POSITION_BYTES = 12;
 
@@ -161,21 +161,21 @@ const POSITION_BYTES = 12;
  */
 export function encodeCommitted(committed: Committed): Buffer {
   const leader = Buffer.from(committed.leader, 'utf8');
-  const others = encodeOthers(committed.others);
+  const others = encodeOtherPositions(committed.others);
   const body = Buffer.allocUnsafe(COMMITTED_HEADER + leader.length + others.length + committed.outcomes.length);
   body.writeBigUInt64LE(BigInt(committed.index), 0);
   body.writeBigUInt64LE(BigInt(committed.term), 8);
   body.writeBigUInt64LE(BigInt(committed.baseOffset), 16);
   body.writeBigUInt64LE(BigInt(committed.time), 24);
   body.writeUInt16LE(leader.length, 32);
-  body.writeUInt16LE((committed.replayed === true ? REPLAYED : 0) | (others.length > 0 ? HAS_OTHERS : 0), 34);
+  body.writeUInt16LE((committed.replayed === true ? REPLAYED : 0) | (others.length > 0 ? HAS_OTHER_POSITIONS : 0), 34);
   leader.copy(body, COMMITTED_HEADER);
   others.copy(body, COMMITTED_HEADER + leader.length);
   committed.outcomes.copy(body, COMMITTED_HEADER + leader.length + others.length);
   return body;
 }
 
-function encodeOthers(others: readonly GroupPosition[] = []): Buffer {
+function encodeOtherPositions(others: readonly GroupPosition[] = []): Buffer {
   if (others.length === 0) return NO_BYTES;
   const bytes = Buffer.alloc(4 + others.length * POSITION_BYTES);
   bytes.writeUInt32LE(others.length, 0);
@@ -188,24 +188,24 @@ function encodeOthers(others: readonly GroupPosition[] = []): Buffer {
 
 export function decodeCommitted(body: Buffer): Committed {
   requireBytes(body, 0, COMMITTED_HEADER);
-  const othersAt = COMMITTED_HEADER + body.readUInt16LE(32);
+  const otherPositionsAt = COMMITTED_HEADER + body.readUInt16LE(32);
   const flags = body.readUInt16LE(34);
-  requireBytes(body, COMMITTED_HEADER, othersAt - COMMITTED_HEADER);
-  const others = (flags & HAS_OTHERS) === 0 ? undefined : decodeOthers(body, othersAt);
-  const outcomesAt = othersAt + (others ? 4 + others.length * POSITION_BYTES : 0);
+  requireBytes(body, COMMITTED_HEADER, otherPositionsAt - COMMITTED_HEADER);
+  const others = (flags & HAS_OTHER_POSITIONS) === 0 ? undefined : decodeOtherPositions(body, otherPositionsAt);
+  const outcomesAt = otherPositionsAt + (others ? 4 + others.length * POSITION_BYTES : 0);
   return {
     index: readSafeInteger(body, 0),
     term: readSafeInteger(body, 8),
     baseOffset: readSafeInteger(body, 16),
     time: readSafeInteger(body, 24),
-    leader: body.toString('utf8', COMMITTED_HEADER, othersAt),
+    leader: body.toString('utf8', COMMITTED_HEADER, otherPositionsAt),
     outcomes: body.subarray(outcomesAt),
     ...((flags & REPLAYED) !== 0 && { replayed: true }),
     ...(others && { others }),
   };
 }
 
-function decodeOthers(body: Buffer, start: number): readonly GroupPosition[] {
+function decodeOtherPositions(body: Buffer, start: number): readonly GroupPosition[] {
   requireBytes(body, start, 4);
   const count = body.readUInt32LE(start);
   requireBytes(body, start + 4, count * POSITION_BYTES);

@@ -284,7 +284,7 @@ export class RemoteGroup implements GroupPort {
     throw lastError ?? new NodeError('NOT_READY', message, { retryAfterMs: QUERY_TIMEOUT_MS });
   }
 
-  /** Updates the known position. From a member that is behind, only the leader is taken. */
+  /** Updates the known position. If the reporting member is behind, only its information about the leader is used. */
   protected updatePosition(position: MemberPosition): MemberPosition {
     const isNewer = position.appliedIndex >= this.lastPosition.appliedIndex;
     this.lastPosition = isNewer ? position : { ...this.lastPosition, leader: position.leader };

@@ -28,7 +28,7 @@ export interface AnswerSource {
 }
 
 const NOT_FOUND = { value: undefined };
-const NO = { value: false };
+const FALSE_PLACEHOLDER = { value: false };
 const EMPTY_LIST = { value: [] };
 const NO_BOOKS = { value: { chart: undefined, periods: [] } };
 const NO_COUNTS = { value: { ledgers: 0, accounts: 0, transfers: 0, replayed: 0, transfersByResult: [] } };
@@ -141,11 +141,11 @@ class QueryInFlight implements InFlightView {
   }
 
   isUsed(id: TransferId, isTransaction: boolean): boolean {
-    return this.source.answer('isUsed', [formatId(id), isTransaction], NO);
+    return this.source.answer('isUsed', [formatId(id), isTransaction], FALSE_PLACEHOLDER);
   }
 
   isInFlight(id: TransferId, isTransaction: boolean): boolean {
-    return this.source.answer('isInFlight', [formatId(id), isTransaction], NO);
+    return this.source.answer('isInFlight', [formatId(id), isTransaction], FALSE_PLACEHOLDER);
   }
 
   stateAt(start: number): ReturnType<InFlightView['stateAt']> {

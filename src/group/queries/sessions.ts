@@ -30,7 +30,7 @@ export class Sessions<T> {
     for (const [number, { value }] of this.open) yield [number, value];
   }
 
-  /** Returns the number of the new session. Throws OVERLOADED at the limit. */
+  /** Starts a session and returns its number. Throws OVERLOADED if there are too many sessions. */
   begin(create: () => T): number {
     const { name, limit, firstNumber } = this.options;
     if (this.open.size >= limit) {
@@ -43,7 +43,7 @@ export class Sessions<T> {
     return number;
   }
 
-  /** Throws NOT_READY if the session has ended. */
+  /** Returns a session's state and resets its idle timeout. Throws NOT_READY if the session has ended. */
   use(number: number): T {
     const session = this.open.get(number);
     if (!session) {

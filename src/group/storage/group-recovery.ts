@@ -106,18 +106,18 @@ export class GroupRecovery {
   async possibleLoss(log: SegmentedLog): Promise<LogPosition | undefined> {
     const { group, data } = this.options;
     const { stable } = data;
-    const marked = stable.lossMark(group);
+    const storedMark = stable.lossMark(group);
     const { lostAcknowledged } = log.recovery;
-    const known = lostAcknowledged === undefined || (marked && marked.index >= lostAcknowledged);
+    const known = lostAcknowledged === undefined || (storedMark && storedMark.index >= lostAcknowledged);
     // The term of a lost entry is unknown, but it can't be above the stored one.
     const cut = known ? undefined : { index: lostAcknowledged, term: this.hardState.term };
-    const mark = higher(higher(marked, cut), stable.logEnd(group));
+    const mark = laterPosition(laterPosition(storedMark, cut), stable.logEnd(group));
     if (!mark || isAtLeastAsUpToDate({ index: log.lastIndex, term: log.lastTerm }, mark)) {
-      if (marked) await stable.saveLossMark(group, undefined);
+      if (storedMark) await stable.saveLossMark(group, undefined);
       if (lostAcknowledged !== undefined) await log.clearRecordedLoss();
       return undefined;
     }
-    if (mark !== marked) await stable.saveLossMark(group, mark);
+    if (mark !== storedMark) await stable.saveLossMark(group, mark);
     return mark;
   }
 
@@ -211,7 +211,7 @@ function segmentAgeOf(retentionAge = WEEK_MS * SEGMENTS_PER_AGE): number {
   return (retentionAge * 1_000) / SEGMENTS_PER_AGE;
 }
 
-function higher(a: LogPosition | undefined, b: LogPosition | undefined): LogPosition | undefined {
+function laterPosition(a: LogPosition | undefined, b: LogPosition | undefined): LogPosition | undefined {
   if (!a || !b) return a ?? b;
   return isAtLeastAsUpToDate(a, b) ? a : b;
 }

@@ -14,9 +14,9 @@ export async function prepareRemoteBackup(call: CallReplica, deadlineMs: number)
       // A failed call can be ignored: the replica ends an idle backup by itself, and the next read then reports that.
       if (!(error instanceof NodeError)) throw error;
     });
-  const keeping = setInterval(() => void notifyLeader('keepBackup'), KEEP_INTERVAL_MS).unref();
+  const keepAliveTimer = setInterval(() => void notifyLeader('keepBackup'), KEEP_INTERVAL_MS).unref();
   const close = (): Promise<void> => {
-    clearInterval(keeping);
+    clearInterval(keepAliveTimer);
     return notifyLeader('endBackup');
   };
   async function* entries(from: number, to: number): AsyncGenerator<readonly Buffer[]> {

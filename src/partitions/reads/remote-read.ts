@@ -52,17 +52,21 @@ export class RemoteRead {
     const { attempts } = this;
     const { set, remainingMs } = this.options;
     if (attempts.answered.length > 0) await attempts.fetch(attempts.answered, remainingMs());
-    for (let isCut = false; ;) {
+    for (let hasConsistentCut = false; ;) {
       const view = new CommittedView(set.states);
       const attempt = set.attempt(attempts, () => read(view));
       if (!attempt) {
         await this.fetchMissing();
-        isCut = false;
+        hasConsistentCut = false;
       } else if (view.mustWait) return undefined;
       // A dry run only predicts, so it may see each partition at a slightly different moment.
-      else if (isCut || attempts.answered.some(({ hasDryRun }) => hasDryRun) || isConsistent(this.versions()))
+      else if (
+        hasConsistentCut ||
+        attempts.answered.some(({ hasDryRun }) => hasDryRun) ||
+        isConsistent(this.versions())
+      )
         return { value: resultOf(attempt) };
-      else isCut = await this.cut();
+      else hasConsistentCut = await this.cut();
     }
   }
 

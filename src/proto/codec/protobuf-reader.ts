@@ -6,10 +6,10 @@ const TWO_32 = 0x1_0000_0000;
 /**
  * A 64-bit integer whose upper 32 bits are below this value is less than 2^53, so a JavaScript number holds it exactly.
  */
-const SAFE_HIGH = 0x20_0000;
+const SAFE_HIGH_WORD_LIMIT = 0x20_0000;
 /** Strings up to this length are built in JavaScript, which is faster than a call into C++. */
 const SHORT_TEXT = 12;
-const lastLarge = { value: 0, text: '0' };
+const lastLargeInteger = { value: 0, text: '0' };
 
 /** Thrown when the bytes are not the expected message, which means that the other side uses a different protocol. */
 export class ProtobufFormatError extends Error {
@@ -93,15 +93,15 @@ export class ProtobufReader {
     const high = isSigned ? this.high : this.high >>> 0;
     const low = this.low >>> 0;
     if (high === 0) return String(low);
-    if (Math.abs(high) >= SAFE_HIGH) return String((BigInt(high) << 32n) + BigInt(low));
+    if (Math.abs(high) >= SAFE_HIGH_WORD_LIMIT) return String((BigInt(high) << 32n) + BigInt(low));
     // The last conversion is cached, because converting a large number is slow and the items of a batch often have the
     // same timestamp.
     const value = high * TWO_32 + low;
-    if (value !== lastLarge.value) {
-      lastLarge.value = value;
-      lastLarge.text = String(value);
+    if (value !== lastLargeInteger.value) {
+      lastLargeInteger.value = value;
+      lastLargeInteger.text = String(value);
     }
-    return lastLarge.text;
+    return lastLargeInteger.text;
   }
 
   bool(): boolean {

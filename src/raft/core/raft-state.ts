@@ -119,9 +119,12 @@ export class RaftState {
 
   /** A random integer in [0, below). */
   randomBelow(below: number): number {
-    const drawn = this.options.random.next();
-    invariant(drawn >= 0 && drawn < 1, () => `The random source returned ${drawn}, which is not in [0, 1).`);
-    return Math.floor(drawn * below);
+    const randomValue = this.options.random.next();
+    invariant(
+      randomValue >= 0 && randomValue < 1,
+      () => `The random source returned ${randomValue}, which is not in [0, 1).`,
+    );
+    return Math.floor(randomValue * below);
   }
 
   /** Called after a configuration change, so that a leader tracks the progress of exactly the current members. */

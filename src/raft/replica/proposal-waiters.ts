@@ -23,8 +23,8 @@ export class ProposalWaiters {
 
   add(index: number, term: number, proposals: readonly Proposal[]): void {
     const waiting = { term, proposals };
-    const others = this.byIndex.get(index);
-    if (others) others.push(waiting);
+    const existingWaiters = this.byIndex.get(index);
+    if (existingWaiters) existingWaiters.push(waiting);
     else this.byIndex.set(index, [waiting]);
   }
 

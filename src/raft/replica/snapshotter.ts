@@ -66,7 +66,7 @@ export class Snapshotter {
   /** The last applied batch. */
   private end: LogBoundary = EMPTY_LOG;
   private bytesSince = 0;
-  private taking: Promise<number> | undefined;
+  private snapshotInProgress: Promise<number> | undefined;
   private installing: Promise<void> | undefined;
   /**
    * Set while a snapshot is due but has failed on a full disk. `left` is the number of `runMaintenance` calls until the
@@ -74,7 +74,7 @@ export class Snapshotter {
    */
   private retry: { readonly calls: number; left: number } | undefined;
   private stopped = false;
-  private checking: Promise<void> = Promise.resolve();
+  private olderSnapshotsCheck: Promise<void> = Promise.resolve();
   private holds = 0;
   private disabledReason: string | undefined;
 
@@ -115,7 +115,7 @@ export class Snapshotter {
       // entry.
       if (log.termAt(meta.index) !== meta.term) await log.reset(meta);
       this.end = meta;
-      this.checking = this.checkOlder(meta.index);
+      this.olderSnapshotsCheck = this.checkOlder(meta.index);
       return meta;
     }
     const pointer = stable.snapshot(group);
@@ -135,7 +135,8 @@ export class Snapshotter {
     const { index, term, baseOffset, count, hash, time } = header;
     this.end = { index, term, nextOffset: baseOffset + count, hash, time };
     this.bytesSince += bytes;
-    if (this.bytesSince < this.options.snapshotBytes || this.taking || this.stopped || this.disabledReason) return;
+    if (this.bytesSince < this.options.snapshotBytes || this.snapshotInProgress || this.stopped || this.disabledReason)
+      return;
     this.takeInBackground();
   }
 
@@ -144,7 +145,7 @@ export class Snapshotter {
    * full.
    */
   runMaintenance(): void {
-    if (this.taking || this.stopped || this.disabledReason) return;
+    if (this.snapshotInProgress || this.stopped || this.disabledReason) return;
     if (this.retry) this.retry.left -= 1;
     if (this.retry ? this.retry.left <= 0 : this.couldFreeSpace()) this.takeInBackground();
   }
@@ -156,15 +157,15 @@ export class Snapshotter {
   take(): Promise<number> {
     if (this.disabledReason !== undefined)
       return Promise.reject(new Error(`Snapshots are disabled: ${this.disabledReason}`));
-    this.taking ??= this.writeAfterInstall().finally(() => {
-      this.taking = undefined;
+    this.snapshotInProgress ??= this.writeAfterInstall().finally(() => {
+      this.snapshotInProgress = undefined;
     });
-    return this.taking;
+    return this.snapshotInProgress;
   }
 
   /** Takes a snapshot now because the newest one turned out to be damaged, and peers and the next start need one. */
   replaceNewest(): void {
-    if (!this.taking && !this.stopped && this.disabledReason === undefined) this.takeInBackground();
+    if (!this.snapshotInProgress && !this.stopped && this.disabledReason === undefined) this.takeInBackground();
   }
 
   /**
@@ -176,7 +177,7 @@ export class Snapshotter {
 
   /** Replaces state and log with the snapshot that `targetMeta` describes, which has been received completely. */
   async install(targetMeta: SnapshotMeta): Promise<void> {
-    await this.taking?.catch(() => undefined);
+    await this.snapshotInProgress?.catch(() => undefined);
     this.installing = this.replaceAll(targetMeta).finally(() => {
       this.installing = undefined;
     });
@@ -216,8 +217,8 @@ export class Snapshotter {
 
   async stop(): Promise<void> {
     this.stopped = true;
-    await this.taking?.catch(() => undefined);
-    await this.checking;
+    await this.snapshotInProgress?.catch(() => undefined);
+    await this.olderSnapshotsCheck;
   }
 
   /** Checks in the background that the older snapshots are intact, before one of them is needed as a fallback. */

@@ -9,7 +9,7 @@ const BLOCK_BYTES = 1 << 20;
 export class SequentialReader {
   private current: Buffer = Buffer.alloc(0);
   private spare: Buffer = Buffer.allocUnsafeSlow(BLOCK_BYTES);
-  private filling: Promise<Buffer>;
+  private pendingRead: Promise<Buffer>;
   /** Scratch buffer for a read that spans two blocks. */
   private joined = Buffer.alloc(0);
 
@@ -17,7 +17,7 @@ export class SequentialReader {
     private readonly file: Pick<RandomAccessFile, 'read'>,
     private position: number,
   ) {
-    this.filling = this.fill(Buffer.allocUnsafeSlow(BLOCK_BYTES));
+    this.pendingRead = this.fill(Buffer.allocUnsafeSlow(BLOCK_BYTES));
   }
 
   /** Reads the next bytes; fewer than `length` only at the end of the file. They are valid until the next call. */
@@ -41,13 +41,13 @@ export class SequentialReader {
 
   /** Resolves when no read is in progress, so that the file may be closed. */
   async settled(): Promise<void> {
-    await this.filling.catch(() => undefined);
+    await this.pendingRead.catch(() => undefined);
   }
 
   private async swapBlocks(): Promise<void> {
-    const filled = await this.filling;
+    const filled = await this.pendingRead;
     this.current = filled;
-    this.filling = filled.length < BLOCK_BYTES ? Promise.resolve(Buffer.alloc(0)) : this.fill(this.spare);
+    this.pendingRead = filled.length < BLOCK_BYTES ? Promise.resolve(Buffer.alloc(0)) : this.fill(this.spare);
     this.spare = filled;
   }
 

@@ -109,8 +109,8 @@ function slotRecord(storage: VoteStorage, { hardState, sequence, levelSequence }
  * paper), so the process must exit instead.
  */
 function assertFollows(before: HardState, after: HardState): void {
-  const withdrawn = after.term === before.term && before.vote !== '' && after.vote !== before.vote;
-  if (after.term < before.term || withdrawn) {
+  const isVoteChanged = after.term === before.term && before.vote !== '' && after.vote !== before.vote;
+  if (after.term < before.term || isVoteChanged) {
     throw new RangeError(
       `Term ${after.term} with vote "${after.vote}" cannot follow term ${before.term} with vote "${before.vote}":` +
         ' a term never decreases, and a vote never changes within a term.',

@@ -31,8 +31,8 @@ const BLOCK_BYTES = 32 * 1024;
 const HEADER_BYTES = 7;
 /** Record types: a whole write, or the first, a middle or the last part of one. */
 const FULL = 1;
-const FIRST = 2;
-const LAST = 4;
+const FIRST_FRAGMENT = 2;
+const LAST_FRAGMENT = 4;
 const LOG_NAME = /^(\d+\.log|MANIFEST-\d+)$/;
 const TABLE_NAME = /^\d+\.(ldb|sst)$/;
 const CURRENT = 'CURRENT';
@@ -99,7 +99,7 @@ function recordEnd(bytes: Buffer, at: number): number | undefined {
   if (at + HEADER_BYTES > bytes.length) return undefined;
   const end = at + HEADER_BYTES + bytes.readUInt16LE(at + 4);
   const type = bytes[at + 6]!;
-  if (type === 0 || type > LAST || end > Math.min(blockEnd, bytes.length)) return undefined;
+  if (type === 0 || type > LAST_FRAGMENT || end > Math.min(blockEnd, bytes.length)) return undefined;
   return bytes.readUInt32LE(at) === masked(crc32c(bytes, at + 6, end)) ? end : undefined;
 }
 
@@ -117,7 +117,7 @@ function hasWriteAfter(bytes: Buffer, at: number): boolean {
 
 function beginsWrite(bytes: Buffer, at: number): boolean {
   const type = bytes[at + HEADER_BYTES - 1];
-  return (type === FULL || type === FIRST) && recordEnd(bytes, at) !== undefined;
+  return (type === FULL || type === FIRST_FRAGMENT) && recordEnd(bytes, at) !== undefined;
 }
 
 /**

@@ -36,7 +36,7 @@ function encodeFixed(message: Message): Buffer {
   fixed.writeUInt8(MESSAGE_NUMBERS[message.type], Offset.type);
   fixed.writeUInt8(bitsOf(message), Offset.bits);
   fixed.writeUInt16LE(0, Offset.reserved);
-  fixed.writeUInt32LE(smallOf(message), Offset.small);
+  fixed.writeUInt32LE(smallFieldOf(message), Offset.small);
   writeNodeId(fixed, message.from, Offset.from);
   writeNodeId(fixed, message.to, Offset.to);
   writeNumber(fixed, message.term, Offset.term);
@@ -91,7 +91,7 @@ function bitsOf(message: Message): number {
   }
 }
 
-function smallOf(message: Message): number {
+function smallFieldOf(message: Message): number {
   if (message.type === 'append') return message.entries.length;
   if (message.type === 'readIndexResp') return REFUSAL_NUMBERS[message.refusal];
   return 0;

@@ -44,7 +44,7 @@ interface Party {
   readonly name: ByteRange;
   /** The maximum of a source, or the fixed amount of a destination. */
   readonly amount: string | undefined;
-  /** In the form in which it is stored. */
+  /** A destination's share, in its stored form. */
   readonly share: string | undefined;
 }
 
@@ -66,7 +66,8 @@ export class PlainSend {
 }
 
 /**
- * Returns undefined unless the request is valid and plain, and its ledger is known.
+ * Reads a send directly from the bytes of its request. Returns undefined unless the request is valid and plain, and its
+ * ledger is known.
  * @param request from a caller that may make any transfer
  * @param state must contain all accounts
  */
@@ -124,7 +125,7 @@ export function readPlainSend(request: Buffer, state: LedgerReader): PlainSend |
   return new PlainSend(request, idRange, sources, destinations, legIds, out.finish());
 }
 
-/** Returns undefined unless the list has 1 to `limit` items, which are all plain. */
+/** Reads the sources or destinations of a send. Returns undefined unless there are 1 to `limit` and all are plain. */
 function readParties(reader: CanonicalReader, request: Buffer, field: number, limit: number): Party[] | undefined {
   const parties: Party[] = [];
   for (let item = reader.message(field); item; item = reader.message(field)) {
@@ -171,7 +172,7 @@ function storedAmount(text: string, { scale, rounding }: LedgerView): string | u
   return 'text' in amount && amountErrorAt(amount.text, scale, rounding) === undefined ? amount.text : undefined;
 }
 
-/** Returns false if an amount is not plain. */
+/** Writes the sources or destinations of a send. Returns false if an amount is not plain. */
 function writeParties(
   out: WireWriter,
   field: number,

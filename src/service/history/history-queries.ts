@@ -51,10 +51,10 @@ export interface TransferListRequest {
 /** A validated query whose account has yet to be resolved against the state. */
 export interface CheckedTransferQuery {
   readonly isFirstPage: boolean;
-  question(
+  resolve(
     reader: LedgerReader,
     access: Access,
-  ): { readonly question: PastTransfersQuery; readonly account: AccountState | undefined };
+  ): { readonly query: PastTransfersQuery; readonly account: AccountState | undefined };
   /** Returns the token for the next page, or an empty string after the last page. */
   nextToken(asOf: { index: number; offset: number }, next: { time: number; offset: number } | undefined): string;
 }
@@ -72,10 +72,10 @@ export function checkTransferQuery(request: TransferListRequest, limits: Limits)
   const after = request.pageToken === '' ? undefined : decodeHistoryPageToken(request.pageToken, queryKey);
   return {
     isFirstPage: after === undefined,
-    question: (reader, access) => {
+    resolve: (reader, access) => {
       const account = request.account === '' ? undefined : readableAccount(reader, access, request.account, 'account');
       const accountFilter = account && { account: account.account.handle };
-      return { account, question: { kind: 'transfers', ...filters, ...accountFilter, limit, ...(after && { after }) } };
+      return { account, query: { kind: 'transfers', ...filters, ...accountFilter, limit, ...(after && { after }) } };
     },
     nextToken: (asOf, next) => (next === undefined ? '' : encodeHistoryPageToken({ asOf, place: next }, queryKey)),
   };

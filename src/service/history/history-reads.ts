@@ -68,7 +68,7 @@ export async function readHistory<Q extends AccountHistoryQuery>(
   // With several partitions, report the combined position of all partitions from before the query ran.
   const positionAt = (index: number, at: number): ReadPosition =>
     ledger.partitionCount > 1 ? { token, offset } : { token: ledger.partition(0).tokenFor(index), offset: at };
-  // TypeScript does not narrow Q from the check of `question.kind`.
+  // TypeScript does not narrow Q from the check of the query's `kind`.
   return { answer: answer as HistoryResultOf<Q>, positionAt };
 }
 
@@ -78,7 +78,7 @@ async function readFrom<Q extends AccountHistoryQuery>(
   { workMs, timeoutMs }: Budget,
 ): Promise<HistoryRead<Q>> {
   const minPosition = requiredPosition(source.query, consistency, source.log);
-  const answer = await withTimeout(source.ask(minPosition, workMs), timeoutMs, 'read');
+  const answer = await withTimeout(source.run(minPosition, workMs), timeoutMs, 'read');
   return { answer, positionAt: (index, offset) => ({ token: source.log.tokenFor(index), offset }) };
 }
 
@@ -101,7 +101,7 @@ async function readSinglePartition(
 interface HistorySource<Q extends AccountHistoryQuery> {
   readonly log: Pick<GroupPort, 'position' | 'tokenFor'>;
   readonly query: Q;
-  ask(minPosition: AsOf, deadlineMs: number): Promise<HistoryResultOf<Q>>;
+  run(minPosition: AsOf, deadlineMs: number): Promise<HistoryResultOf<Q>>;
 }
 
 /** Lists transfers of all accounts, merged from all partitions. */
@@ -125,7 +125,7 @@ function partitionSource<Q extends AccountHistoryQuery>(ledger: Ledger, request:
   return {
     log: ledger.partition(partition),
     query,
-    ask: async (minPosition, deadlineMs) => {
+    run: async (minPosition, deadlineMs) => {
       const answer = await ledger.history(partition, query, minPosition, deadlineMs);
       if (ledger.partitionCount === 1 || !('transfers' in answer)) return answer;
       return { ...answer, transfers: await withGlobalHandles(ledger, answer.transfers, deadlineMs) };

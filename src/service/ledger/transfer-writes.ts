@@ -85,7 +85,10 @@ export class TransferWrites {
     return results;
   }
 
-  /** @param rows packed rows that have already been validated */
+  /**
+   * Authorizes and submits packed rows.
+   * @param rows packed rows that have already been validated
+   */
   async submitRows(rows: Buffer, context: CallContext): Promise<PackedResult> {
     this.quota.admit(context.quotaOwner);
     const confirmation = context.access.confirm(context.budget.workMs);

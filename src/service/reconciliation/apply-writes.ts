@@ -132,7 +132,8 @@ function transferOf(
 ): Transfer {
   const isDebit = amount > 0n === (moneyIn === 'debit');
   return {
-    // Later ids are scoped by account, as in `ledger import` when another account has already used the plain id.
+    // Ids after the first attempt include the account, as they do in `ledger import` if another account has used the
+    // plain id.
     id: attempt === 0 ? id : scopedId(account.name, id + '\n'.repeat(attempt - 1)),
     debit_account: isDebit ? account.name : book,
     credit_account: isDebit ? book : account.name,

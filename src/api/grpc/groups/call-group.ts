@@ -34,8 +34,8 @@ export interface GroupHandler<Request, Response> {
   /** Whether `next` may be in the group that begins with `first`. */
   canJoin(first: Request, next: Request): boolean;
   /**
-   * Resolves to one result for each request. A Buffer is a response that is already encoded. If it rejects, all calls
-   * fail with that error.
+   * Resolves to one result for each request. A Buffer is a response that is already encoded. If the promise rejects,
+   * all calls fail with that error.
    */
   handle(requests: readonly Request[], context: CallContext): Promise<readonly (Response | FailedCall)[]>;
 }

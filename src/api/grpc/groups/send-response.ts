@@ -12,7 +12,7 @@ import { itemResult, transferResult } from '../ledger-codec';
 const idText = new Uint8Array(UUID_TEXT_LENGTH);
 
 /**
- * Returns the same bytes as encoding the result of `flowOut`.
+ * Encodes the response to a send, with the same bytes as encoding the result of `flowOut`.
  * @param outcomes one for each record of the send
  */
 export function encodeSendResponse(send: PlainSend, outcomes: readonly OutcomeRow[], position: ReadPosition): Buffer {

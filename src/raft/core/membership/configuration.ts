@@ -121,8 +121,8 @@ export function configurationProblem(configuration: Configuration): string | und
   if (voters.length === 0 && (votersOutgoing.length > 0 || learners.length > 0)) {
     return 'The configuration has members but no voter, so nothing could ever be committed.';
   }
-  const voting = new Set([...voters, ...votersOutgoing]);
-  const duplicateId = learners.find((id) => voting.has(id));
+  const allVoters = new Set([...voters, ...votersOutgoing]);
+  const duplicateId = learners.find((id) => allVoters.has(id));
   if (duplicateId !== undefined) return `Server ${duplicateId} is both a voter and a learner.`;
   const serverIds = new Set(servers.map((server) => server.id));
   const members = memberIds(configuration);
