@@ -89,6 +89,8 @@ export interface RouteDefinition<
   readonly idempotencyKey?: 'request_id' | 'id' | 'idempotency_key';
   /** The route's own responses. The errors that any route can return are added automatically. */
   readonly responses: R;
+  /** A faster handler for the most common bodies, which validates them itself. It returns undefined to leave one to `handle`. */
+  readonly handlePlain?: (json: JsonObject, context: CallContext, services: Services) => Promise<Result> | undefined;
   readonly handle: (request: HttpRequest<Body, Params>, services: Services) => Result | Promise<Result>;
 }
 

@@ -4,6 +4,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import { type AddressInfo, type Socket } from 'node:net';
 import { type Access } from '../../security/access';
 import { type Admission } from '../../security/admission';
+import { type CallContext } from '../../service/call-context';
 import { type CallTrace, type CallTracer, traced } from '../../service/call-trace';
 import { type ConnectionCaller } from '../../security/connection-caller';
 import type { LiveCertificates } from '../../security/live-certificates';
@@ -27,7 +28,7 @@ import { ConsoleCors } from './console-cors';
 import { refuseLongParameters, refuseUnknownParameters } from './query';
 import { type Reply, errorReply, send } from './reply';
 import { type Match, MethodNotAllowed, Router } from './router';
-import { type Route, type Services } from './route';
+import { type HttpRequest, type Route, type Services } from './route';
 import { ROUTES } from './routes';
 import { addTls } from './tls';
 import { MetricsHistory } from '../../service/cluster/metrics-history';
@@ -295,40 +296,36 @@ class HttpApi {
     access.revalidate();
     if (this.stopping && !READ_METHODS.has(request.method ?? '')) throw shuttingDown();
     const idempotencyKey = idempotencyKeyOf(request, route);
-    const lastEventId = request.headers['last-event-id']?.toString();
     const { caller } = access;
     const trace = this.traceOf(request, route.call);
-    const receivedAt = performance.now();
-    const reply = await traced(trace, () => {
-      route.authorize?.(access, params);
-      const json = jsonOf(route, bytes, idempotencyKey);
-      const body = route.body?.parse(json);
-      const owner = quotaOwner(caller, request.socket.remoteAddress);
-      const { budget, services } = this;
-      return route.handle(
-        {
-          params,
-          query,
-          lastEventId,
-          idempotencyKey,
-          json,
-          file: bytes,
-          body,
-          lease,
-          caller,
-          access,
-          quotaOwner: owner,
-          budget,
-          receivedAt,
-          trace,
-        },
-        services,
-      );
-    });
+    const owner = quotaOwner(caller, request.socket.remoteAddress);
+    const context = { caller, access, quotaOwner: owner, budget: this.budget, receivedAt: performance.now(), trace };
+    const received = { lastEventId: request.headers['last-event-id']?.toString(), idempotencyKey, file: bytes, lease };
+    const run = (): ReturnType<Route['handle']> => this.runRoute({ route, params, query }, received, context);
+    const reply = await (trace ? traced(trace, run) : run());
     // A streamed reply checks the caller's permissions itself, while it produces its parts.
     if ('parts' in reply) return { ...reply, lease, access };
     await access.checkBeforeResponse();
     return 'follow' in reply ? { ...reply, lease, access } : limited.encode(reply);
+  }
+
+  private runRoute(
+    { route, params, query }: Match,
+    {
+      lastEventId,
+      idempotencyKey,
+      file,
+      lease,
+    }: Pick<HttpRequest, 'lastEventId' | 'idempotencyKey' | 'file' | 'lease'>,
+    context: CallContext,
+  ): ReturnType<Route['handle']> {
+    route.authorize?.(context.access, params);
+    const json = jsonOf(route, file, idempotencyKey);
+    const plain = route.handlePlain?.(json, context, this.services);
+    if (plain) return plain;
+    const body = route.body?.parse(json);
+    const request = { params, query, lastEventId, idempotencyKey, json, file, body, lease };
+    return route.handle(Object.assign(request, context), this.services);
   }
 
   private traceOf(request: IncomingMessage, call: string): CallTrace | undefined {

@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import { NodeError } from '../../../src/errors/node-error';
 import { HttpTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
@@ -43,6 +44,33 @@ describe('a payment', () => {
     expect(answer.headers.get('idempotency-replayed')).toBeNull();
     expect(answer.text).toBe(`{"request_id":"${UUID}","from":"Alice","amount":"0.50","to":"Bob"}`);
     expect(port.posted('Bob')).toBe('0.50');
+  });
+
+  test.each([
+    {},
+    { ledger: 'USD' },
+    { ledger: 'EUR' },
+    { ledger: '' },
+    { ledger: null },
+    { memo: 'x' },
+    { from: ' Alice ' },
+    { from: 'Bob' },
+    { to: 'Carol' },
+    { to: 5 },
+    { amount: '007.10' },
+    { amount: '0.005' },
+    { amount: '0.015' },
+    { amount: '0' },
+    { amount: 1 },
+    { amount: '9'.repeat(37) },
+    { request_id: 'order-1' },
+  ])('between existing accounts gets the same response with and without the fast path: %j', async (fields) => {
+    await post({ ...REQUEST, request_id: randomUUID() });
+    const plain = await post({ ...REQUEST, ...fields });
+    // Null counts as absent, but the fast path declines a request that has another field.
+    const general = await post({ ...REQUEST, ...fields, code: null });
+    expect(asJson(plain)).toEqual(asJson(general));
+    expect(general.headers.has('idempotency-replayed')).toBe(plain.status === 201);
   });
 
   test('is applied once, and a retry gets the same response marked as replayed', async () => {

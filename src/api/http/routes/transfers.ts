@@ -2,7 +2,6 @@
 import { z } from 'zod';
 import { checkedId, readTransfer } from '../../../service/ledger/readable';
 import { formatMinor, MAX_SCALE, minorFromRest, normaliseAmount } from '../../../ledger/commands/amounts';
-import { type TransferCommand } from '../../../ledger/commands/command-codec';
 import {
   formatId,
   isLedgerCode,
@@ -23,6 +22,8 @@ import { catchUp, readAt } from '../../../service/ledger/reads';
 import { refuseItem, type SubmittedItems } from '../../../service/ledger/submit-items';
 import { commandFromParts, transferCommand, type TransferItem } from '../../../service/ledger/transfer-item';
 import { DEFAULT_LEDGER, ledgerOfAccounts } from '../payment-ledger';
+import { type NamedTransfer, plainPayment } from '../plain-payment';
+import { type JsonObject } from '../body';
 import { type Backend } from '../../../service/backend';
 import { CONSISTENCY, consistencyOf } from '../query';
 import { errorReply, ok, replayHeaders, type Reply } from '../reply';
@@ -81,6 +82,7 @@ export const TRANSFER_ROUTES = [
     body: TransferRequest,
     idempotencyKey: 'request_id',
     responses: { 201: [COMPLETED, namedSchema('Transfer', z.union([Payment, DoneTransfer]))], ...REFUSALS },
+    handlePlain: createPlainPayment,
     handle: createTransfer,
   }),
   route('GET /api/v1/transfers/{request_id}', {
@@ -140,11 +142,20 @@ function followUpRoute(
 
 type DetailedReply = Reply<Json<typeof DoneTransfer | typeof ErrorBody>>;
 
-async function createTransfer(
-  request: HttpRequest<TransferBody>,
+type PaymentReply = Reply<Json<typeof Payment>> | DetailedReply;
+
+function createPlainPayment(
+  json: JsonObject,
+  context: CallContext,
   services: Services,
-): Promise<Reply<Json<typeof Payment>> | DetailedReply> {
+): Promise<PaymentReply> | undefined {
   const { node, transfers } = services;
+  const command = transfers.mayTransferAll(context.access) ? plainPayment(json, node.ledger.reader) : undefined;
+  return command && submitPayment(services, context, command, json);
+}
+
+async function createTransfer(request: HttpRequest<TransferBody>, services: Services): Promise<PaymentReply> {
+  const { node } = services;
   const item = transferOf(request.body);
   // The id is checked first for all kinds of transfers.
   const id = normaliseId(item.id);
@@ -152,23 +163,32 @@ async function createTransfer(
   const refersToAnother =
     (item.kind !== TransferKind.PLAIN && item.kind !== TransferKind.PENDING) || item.reverses !== '';
   if (refersToAnother) return submitFollowUp(services, request, item);
-  const explicitLedger = request.body.ledger;
-  const ledger = explicitLedger ?? (await ledgerOfAccounts(node, item, request));
+  const ledger = request.body.ledger ?? (await ledgerOfAccounts(node, item, request));
   const command = await readPayment(node, id, { ...item, ledger }, request.budget);
-  let submitted = await transfers.submit([command], 'transfer', request);
-  const isInferred = explicitLedger === undefined && ledger !== DEFAULT_LEDGER;
+  return submitPayment(services, request, command, request.json);
+}
+
+/** @param json the body of the request */
+async function submitPayment(
+  { node, transfers }: Services,
+  context: CallContext,
+  command: NamedTransfer,
+  json: JsonObject,
+): Promise<PaymentReply> {
+  let submitted = await transfers.submit([command], 'transfer', context);
+  const isInferred = typeof json['ledger'] !== 'string' && command.ledger !== DEFAULT_LEDGER;
   if (isInferred && singleOutcome(submitted.outcomes).result === ResultCode.EXISTS_WITH_DIFFERENT_LEDGER) {
     // An earlier attempt may have used the default ledger because the payment's accounts did not exist yet. Resubmit
     // with that ledger to get its result. The id is already taken, so no money can move.
-    submitted = await transfers.submit([{ ...command, ledger: DEFAULT_LEDGER }], 'transfer', request);
+    submitted = await transfers.submit([{ ...command, ledger: DEFAULT_LEDGER }], 'transfer', context);
   }
-  if (hasExtendedFields(request.json)) return detailedReply(node, request, command, submitted);
+  if (hasExtendedFields(json)) return detailedReply(node, context, command, submitted);
   const outcome = singleOutcome(submitted.outcomes);
   const replayed = replayHeaders(outcome.replayed);
   if (outcome.result !== ResultCode.OK) return errorReply(errorForResult(infoOf(outcome)), replayed);
   const { debit, credit } = command;
   const answer = {
-    request_id: formatId(id),
+    request_id: formatId(command.id),
     from: debit.name,
     amount: formatMinor(outcome.amountMoved, outcome.scale),
     to: credit.name,
@@ -200,11 +220,6 @@ async function detailedReply(
     COMPLETED_TRANSFER.json({ command, outcome, reader }),
   );
   return ok({ ...value, token: position.token }, 201, replayed);
-}
-
-interface NamedTransfer extends TransferCommand {
-  readonly debit: { readonly name: string };
-  readonly credit: { readonly name: string };
 }
 
 /** Validates a payment. Clients rely on which error is reported first, so the order of the checks is fixed. */
