@@ -56,7 +56,10 @@ const MAX_TEXT_LENGTH = 1_000;
 const MAX_METADATA_BYTES = 4_096;
 const MAX_LABELS_LENGTH = 16_384;
 
-/** Rejects strings with an unpaired surrogate. It has no UTF-8 encoding, so the server would receive different text. */
+/**
+ * Whether a value is well-formed text. A string with an unpaired surrogate is not: it has no UTF-8 encoding, so the
+ * server would receive different text.
+ */
 function isText(value: unknown): value is string {
   return typeof value === 'string' && (value as WellFormedText).isWellFormed();
 }

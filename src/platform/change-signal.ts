@@ -1,4 +1,4 @@
-/** Runs `task` once after `millis` milliseconds. Returns a function that cancels the timer. */
+/** Runs `task` once after `ms` milliseconds. Returns a function that cancels the timer. */
 export type ScheduleOnce = (ms: number, task: () => void) => () => void;
 
 export const systemScheduleOnce: ScheduleOnce = (ms, task) => {
@@ -21,7 +21,7 @@ export class ChangeSignal {
     for (const wake of woken) wake();
   }
 
-  /** Resolves at the next `notify`, after `millis`, or when `signal` is aborted, whichever comes first. */
+  /** Resolves at the next `notify`, after `ms` milliseconds, or when `signal` is aborted, whichever is first. */
   next(ms: number, signal?: AbortSignal): Promise<void> {
     if (signal?.aborted) return Promise.resolve();
     return new Promise((resolve) => {

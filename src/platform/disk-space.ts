@@ -233,8 +233,8 @@ function shutdownError(): DiskFullError {
 }
 
 /**
- * A write could not be completed because the disk is full. Nothing that depends on the write was acknowledged: it was
- * refused, or it can be repeated.
+ * Thrown if a write could not be completed because the disk is full. Nothing that depends on the write was
+ * acknowledged: it was refused, or it can be repeated.
  */
 export class DiskFullError extends Error {
   override readonly name = 'DiskFullError';

@@ -40,7 +40,7 @@ export interface Streams {
    * @param stream empty for the default stream
    */
   joinConsumer(consumer: string, stream: string, deadlineMs: number): Promise<ConsumerMembership>;
-  /** Rejects with CONSUMER_ACTIVE while the consumer has members. */
+  /** Resets or deletes a named consumer. Rejects with CONSUMER_ACTIVE while the consumer has members. */
   changeConsumer(change: ConsumerChange, deadlineMs: number): Promise<void>;
 }
 

@@ -101,7 +101,10 @@ class BatchSession extends DuplexSession<Request, Response> {
     this.responses.push(Promise.resolve({ ...errorResponse(rest, failure), ...(count !== undefined && { count }) }));
   }
 
-  /** A batch may combine transfers from several callers, so it can have several trace parents. */
+  /**
+   * Starts the trace of a batch. A batch may combine transfers from several callers, so it can have several trace
+   * parents.
+   */
   private traceOf(tracer: CallTracer, { traceparents }: SubmitBatchRequest): CallTrace | undefined {
     if (traceparents.length === 0) return undefined;
     return tracer.begin(this.call.getPath().slice(1), traceparents);

@@ -21,7 +21,10 @@ export const TRANSACTION_METHOD: Method<TransactionResponse> = {
   responseDeserialize: decodeResponse,
 };
 
-/** @param ids the ids of the transfers, in order */
+/**
+ * Encodes a transaction as a CreateTransfersRequest.
+ * @param ids the ids of the transfers, in order
+ */
 export function encodeTransaction(id: string, transfers: readonly DryRunTransfer[], ids: readonly string[]): Buffer {
   return encodeWith((writer) => {
     transfers.forEach((transfer, i) => {

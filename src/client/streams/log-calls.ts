@@ -118,7 +118,7 @@ function withAcknowledgedCount(error: LedgerError, window: Window): LedgerError 
   return new LedgerError(error.code, reason, message, { details, cause: error, address: error.address });
 }
 
-/** Rejects with OUT_OF_RANGE if there is no record at the offset. */
+/** Reads the record at an offset. Rejects with OUT_OF_RANGE if there is no record at the offset. */
 export async function consume(caller: Caller, offset: number, limits: CallLimits): Promise<RecordView> {
   const request = LOG.Consume.requestSerialize({ offset });
   const { record } = await caller.batched({ ...limits, target: 'follower', kind: 'read' }, LOG.Consume, request);

@@ -261,7 +261,7 @@ export class RemoteGroup implements GroupPort {
    */
   protected async tryMembers<T>(
     deadlineMs: number,
-    isQuick: boolean,
+    hasAttemptTimeout: boolean,
     attempt: (member: NodeId, deadlineMs: number) => Promise<T>,
   ): Promise<T> {
     const { group, members } = this.options;
@@ -273,7 +273,7 @@ export class RemoteGroup implements GroupPort {
       if (remainingMs <= 0) break;
       const shareMs = Math.max(QUERY_TIMEOUT_MS, remainingMs * ATTEMPT_FRACTION);
       try {
-        return await attempt(member, isQuick ? Math.min(remainingMs, shareMs) : remainingMs);
+        return await attempt(member, hasAttemptTimeout ? Math.min(remainingMs, shareMs) : remainingMs);
       } catch (error) {
         if (!isRetryable(error)) throw error;
         this.failedMember = member;

@@ -18,7 +18,7 @@ import { withFailedCondition } from './condition-items';
 export interface SubmittedItems {
   /** One outcome per item, in the same order. */
   readonly outcomes: readonly (OutcomeRow | ItemError)[];
-  /** Undefined if every item failed validation, so that nothing reached the log. */
+  /** The position and time of the write. Undefined if every item failed validation, so that nothing reached the log. */
   readonly committed: Pick<Committed, 'baseOffset' | 'time'> | undefined;
   readonly position: ReadPosition;
 }

@@ -20,7 +20,7 @@ export interface TransactionSpan {
 }
 
 interface ParsedSpan extends TransactionSpan {
-  /** Undefined if the id is invalid. */
+  /** The parsed transaction id. Undefined if the id is invalid. */
   readonly parsedId: TransferId | undefined;
 }
 

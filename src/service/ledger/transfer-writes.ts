@@ -36,8 +36,14 @@ export class TransferWrites {
     const submitted = await submitItems(this.ledger, this.limits, items, field, context, this.writer);
     this.recordLatency(context);
     this.quota.charge(context.quotaOwner, countIdConsumingRefusals(submitted.outcomes));
-    const concealing = concealOutcomes(this.ledger, items, submitted.outcomes, submitted.position.token, context);
-    return concealing ? { ...submitted, outcomes: await concealing } : submitted;
+    const pendingConcealment = concealOutcomes(
+      this.ledger,
+      items,
+      submitted.outcomes,
+      submitted.position.token,
+      context,
+    );
+    return pendingConcealment ? { ...submitted, outcomes: await pendingConcealment } : submitted;
   }
 
   /** Whether the caller may use `submitPlain`, which does not check permissions for individual accounts. */
@@ -98,8 +104,8 @@ export class TransferWrites {
     const answer = await withTimeout(submitted, context.budget.timeoutMs, 'write');
     this.recordLatency(context);
     this.quota.charge(context.quotaOwner, countIdConsumingRows(answer.outcomes));
-    const concealing = concealRows(this.ledger, rows, answer.outcomes, answer.token, context);
-    return concealing ? { ...answer, outcomes: await concealing } : answer;
+    const pendingConcealment = concealRows(this.ledger, rows, answer.outcomes, answer.token, context);
+    return pendingConcealment ? { ...answer, outcomes: await pendingConcealment } : answer;
   }
 
   private recordLatency({ receivedAt }: CallContext): void {

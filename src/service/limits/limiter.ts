@@ -224,7 +224,7 @@ export class Limiter {
   }
 }
 
-/** A caller that has not been authenticated yet may turn out to be an operator. */
+/** Stands for a caller that has not been authenticated yet, and so may turn out to be an operator. */
 const POSSIBLE_OPERATOR = { isOperator: (): boolean => true };
 
 function quotaError(usage: Usage, call: NewCall, claimsConnection: boolean, now: number): ApiError | undefined {
